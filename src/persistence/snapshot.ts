@@ -17,6 +17,7 @@
  * for very big sets, hashes, sorted sets and streams; and keys emitted ahead of the cursor wait in the writer until
  * they are taken.
  */
+import Denque from 'denque';
 import type { Directory } from '../keyspace/directory.js';
 import type { Engine } from '../keyspace/engine.js';
 import { NONE, STREAM } from '../keyspace/entry.js';
@@ -37,6 +38,8 @@ interface Census {
 
 /** Bytes that are made between two looks at the clock. Code that runs for the first time makes one in 3 ms. */
 const PIECE_BYTES = 4096;
+/** Bytes from which on keys that wait are put aside: a buffer that doubled again and again would be copied at once. */
+const PARKED_BYTES = 48 * 1024;
 
 type State = 'running' | 'done' | 'cancelled';
 
@@ -56,6 +59,12 @@ export class Snapshot implements SnapshotGuard {
   /** True once the first open value is partly written: nothing else may come between. */
   private isInside = false;
   private selectedBeside = NO_DATABASE;
+  /** Earlier bytes of `beside`. */
+  private readonly parked: Uint8Array[] = [];
+  /** Bytes that have waited, and come next: piece by piece, as they may be many. */
+  private readonly due = new Denque<Uint8Array>();
+  /** Sum of the parked and the due ones. */
+  private waitingBytes = 0;
 
   constructor(
     private readonly engine: Engine,
@@ -77,7 +86,7 @@ export class Snapshot implements SnapshotGuard {
 
   /** Bytes that wait to be taken, or for a huge value to be complete. */
   get heldBytes(): number {
-    return this.writer.pendingBytes + this.beside.pendingBytes + this.open.heldBytes;
+    return this.writer.pendingBytes + this.beside.pendingBytes + this.waitingBytes + this.open.heldBytes;
   }
 
   /** Steps until about `bytes` wait in the writer or all is written, as long as there is time. */
@@ -98,7 +107,8 @@ export class Snapshot implements SnapshotGuard {
     let buckets = bucketsFor(bytes);
     while (writer.pendingBytes < bytes) {
       const { first } = this.open;
-      if (this.pieces !== null) this.goOn(this.pieces, bytes - writer.pendingBytes);
+      if (!this.due.isEmpty()) this.passDue(bytes - writer.pendingBytes);
+      else if (this.pieces !== null) this.goOn(this.pieces, bytes - writer.pendingBytes);
       else if (first !== undefined) {
         this.goOnOpen(first, bytes - writer.pendingBytes);
         if (!first.isDone) return 'more';
@@ -121,6 +131,8 @@ export class Snapshot implements SnapshotGuard {
   private leave(state: State): void {
     this.state = state;
     this.pieces = null;
+    this.due.clear();
+    this.parked.length = this.waitingBytes = 0;
     this.open.closeAll();
     this.engine.endSnapshot(this.walk, state === 'done');
   }
@@ -158,10 +170,31 @@ export class Snapshot implements SnapshotGuard {
 
   /** Writes the keys that had to wait for the end of a value in pieces. */
   private letIn(): void {
-    if (this.beside.pendingBytes === 0) return;
-    this.writer.append(this.beside.lend());
+    if (this.selectedBeside === NO_DATABASE) return;
+    for (const bytes of this.parked.splice(0)) this.due.push(bytes);
+    this.pass(this.beside);
     this.selected = this.selectedBeside;
     this.selectedBeside = NO_DATABASE;
+  }
+
+  /** Makes the bytes of another writer the next ones of the file. */
+  private pass(from: KeyWriter): void {
+    if (this.due.isEmpty() && from.pendingBytes < PARKED_BYTES) this.writer.append(from.lend());
+    else this.due.push(this.hold(from));
+  }
+
+  private hold(from: KeyWriter): Uint8Array {
+    this.waitingBytes += from.pendingBytes;
+    return from.take();
+  }
+
+  private passDue(wanted: number): void {
+    const bytes = this.due.shift() as Uint8Array;
+    const length = Math.min(bytes.length, Math.max(wanted, PIECE_BYTES));
+    this.writer.append(bytes.subarray(0, length));
+    this.waitingBytes -= length;
+    if (length < bytes.length) this.due.unshift(bytes.subarray(length));
+    else if (this.due.isEmpty() && !this.isInside) this.letIn();
   }
 
   // ── keys that cannot wait ─────────────────────────────────────────────────
@@ -172,9 +205,10 @@ export class Snapshot implements SnapshotGuard {
     if (db.isMarked(e)) return;
     this.keysAhead++;
     if (this.isVeryBig(e)) return this.openValue(db, index, e);
-    const writer = this.pieces === null && !this.isInside ? this.writer : this.beside;
+    const writer = this.pieces === null && !this.isInside && this.due.isEmpty() ? this.writer : this.beside;
     if (!writer.isHuge(this.engine.database(index), e)) this.emit(db, index, e, writer);
     else writer.hastily(() => this.emit(db, index, e, writer));
+    if (this.beside.pendingBytes >= PARKED_BYTES) this.parked.push(this.hold(this.beside));
     this.peakBytes = Math.max(this.peakBytes, this.heldBytes);
   }
 
@@ -204,7 +238,7 @@ export class Snapshot implements SnapshotGuard {
   private goOnOpen(value: OpenValue, bytes: number): void {
     this.isInside = true;
     value.piece(bytes);
-    this.writer.append(value.writer.lend());
+    this.pass(value.writer);
     if (!value.isDone) return;
     this.isInside = false;
     this.selected = value.index;

@@ -292,3 +292,25 @@ test('any write means any', () => {
   const writing = new CommandTable(GROUPS).commands.filter(({ flags }) => (flags & FLAG.WRITE) !== 0);
   expect(writing.map(({ name }) => name).filter((name) => !isKnown(name))).toEqual([]);
 });
+
+test('keys that have waited behind a very big value go out in small steps, while more of them change', () => {
+  const server = new Commander(DATABASES);
+  const value = (i: number) => `${i}`.padEnd(200, '.');
+  for (let i = 0; i < 17_000; i++) server.run('SADD', 'big', `member ${i}`);
+  for (let i = 0; i < 3000; i++) server.run('SET', `key ${i}`, value(i));
+  const moment = contentOf(server.engine);
+  const writer = new RdbWriter({ compress: false, checksum: true, usage: 'none' });
+  const snapshot = new Snapshot(server.engine, writer, []);
+  for (let i = 0; i < 9000; i++) server.run('SREM', 'big', `member ${i}`);
+  snapshot.step(4096);
+  for (let i = 0; i < 2000; i++) server.run('DEL', `key ${i}`);
+  expect(snapshot.heldBytes).toBeGreaterThan(500_000);
+  const file = [writer.take()];
+  for (let i = 2000; snapshot.step(4096) === 'more'; i++) {
+    server.run('DEL', `key ${i}`);
+    file.push(writer.take());
+  }
+  expect(Math.max(...file.map(({ length }) => length))).toBeLessThan(64 * 1024);
+  expect(loadedFrom([...file, writer.take()])).toEqual(moment);
+  expect(snapshot.heldBytes).toBe(0);
+});
