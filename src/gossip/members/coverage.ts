@@ -77,7 +77,7 @@ export function describeNotServing(reason: NotServing): string {
     case 'slot-owner-failed':
       return `the slots of ${reason.nodeId} are not served: it has failed`;
     case 'in-minority':
-      return `I reach ${reason.reachable} primaries with slots, a majority would be ${reason.quorum}`;
+      return `I reach ${reason.reachable} of the primaries with slots, a majority would be ${reason.quorum}`;
     case 'stalled':
       return (
         `I stood still for ${reason.gapMs} ms, and may have been replaced: ` +
