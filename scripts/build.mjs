@@ -131,15 +131,18 @@ function lay(name, write) {
   renameSync(draftOf(path), path);
 }
 
-/** Lua for scripts, as its package has it: read at the first script (src/server/lua-module.ts). */
-function layLua() {
+/** Lua for scripts, with our changes, which would cost the first script 40 ms (src/server/lua-module.ts). */
+async function layLua(esbuild) {
+  const entryPoints = [join(ROOT, 'src/scripting/wasm/lua-code.ts')];
+  const { outputFiles } = await esbuild.build({ entryPoints, bundle: true, write: false, format: 'esm' });
+  const { asInRedis } = await import(`data:text/javascript,${encodeURIComponent(outputFiles[0].text)}`);
   const wasm = fileURLToPath(import.meta.resolve('wasmoon-lua5.1/dist/liblua5.1.wasm'));
-  lay('lua51.wasm', (draft) => copyFileSync(wasm, draft));
+  lay('lua51.wasm', (draft) => writeFileSync(draft, asInRedis(readFileSync(wasm))));
 }
 
 async function buildAll(esbuild) {
   mkdirSync(DIST, { recursive: true });
-  layLua();
+  await layLua(esbuild);
   const inputs = [];
   for (const row of PROGRAMS) inputs.push(...(await buildProgram(esbuild, ...row)));
   lay('index.d.cts', (draft) => copyFileSync(join(ROOT, 'src/embed/public.d.ts'), draft));

@@ -9,7 +9,7 @@
  * All scripts run in one thread of Lua, apart from the main one, because only such a thread can be stopped and resumed.
  * A thread that ended with an error, or was dropped, cannot be used again: the next script gets a new one.
  *
- * A hook looks at the clock after every hundred thousand instructions, as Redis' does. Within C code that calls back
+ * A hook looks at the clock after every hundred thousand rounds of Lua's loops. Within C code that calls back
  * (gsub with a function, sort, a metamethod) nothing can be stopped: the script is stopped as soon as it comes back,
  * and fails if it does not within `hardLimitMs`. Whatever it then does in such a place fails at once, so that no
  * pcall around it helps. C code that does not call back is ended as well (lua-loops.ts), and its Lua with it.
@@ -18,6 +18,7 @@ import { type Chance, random } from './chance.js';
 import { Guards } from './guards.js';
 import { asInt } from './libraries/json-settings.js';
 import { type Lua, type Native, REGISTRY, TYPE } from './lua.js';
+import { LuaValues } from './lua-values.js';
 import { SANDBOX } from './sandbox.js';
 
 /** A compiled script or function: its place in Lua's registry. */
@@ -41,12 +42,12 @@ const OVER: Pass = { kind: 'over' };
 const STOPPED: Pass = { kind: 'stopped' };
 
 const YIELD = 1;
-/** Events at which a hook is called: when a function returns, and after so many instructions. */
+/** Events at which a hook is called: when a function returns, and when its work is done (lua-loops.ts). */
 const ON_RETURN = 2;
 const ON_COUNT = 8;
 /** The number of the second one in lua_Debug. */
 const COUNTED = 3;
-const INSTRUCTIONS = 100_000;
+const ROUNDS = 100_000;
 /** Offsets in a lua_State of 5.1.5: how many C calls are open, and how many were when the thread was resumed. */
 const OPEN_CALLS = 52;
 const BASE_CALLS = 54;
@@ -68,6 +69,7 @@ export class EndlessLoop extends Error {
 export class Interpreter {
   private thread = 0;
   private threadRef = 0;
+  private readonly values: LuaValues;
   private readonly hook: number;
   private readonly record: number;
   private readonly env: number;
@@ -98,6 +100,7 @@ export class Interpreter {
     pushLibraries: (state: number) => void,
   ) {
     const { api, state } = lua;
+    this.values = new LuaValues(lua);
     this.hook = lua.hookOf((thread, record) => this.look(thread, record));
     lua.looked = () => {
       if (this.isStuck(this.now())) throw new EndlessLoop();
@@ -122,11 +125,6 @@ export class Interpreter {
     const { api } = lua;
     return [
       (thread) => this.answerCanYield(thread),
-      (thread) => {
-        this.timeIs(this.now(), thread);
-        api.lua_pushnumber(thread, 0);
-        return 1;
-      },
       (thread) => {
         const isLua = api.lua_type(thread, 1) === TYPE.FUNCTION && api.lua_iscfunction(thread, 1) === 0;
         api.lua_pushboolean(thread, isLua ? 1 : 0);
@@ -184,10 +182,9 @@ export class Interpreter {
 
   /** Prepares the thread of the next run. The caller then pushes the arguments of the function there. */
   begin(chunk: Chunk, nowMs: number): number {
-    const { api } = this.lua;
     if (this.thread === 0) this.makeThread();
-    api.lua_settop(this.thread, 0);
-    api.lua_rawgeti(this.thread, REGISTRY, chunk);
+    this.values.clear(this.thread);
+    this.lua.api.lua_rawgeti(this.thread, REGISTRY, chunk);
     this.startedAt = nowMs;
     this.isFresh = true;
     this.wasStuck = false;
@@ -197,7 +194,7 @@ export class Interpreter {
   private makeThread(): void {
     const { api, state } = this.lua;
     this.thread = api.lua_newthread(state);
-    api.lua_sethook(this.thread, this.hook, ON_COUNT, INSTRUCTIONS);
+    this.hookAt(this.thread, ON_COUNT, ROUNDS);
     api.lua_rawgeti(state, REGISTRY, this.hide);
     api.lua_pushvalue(state, -2);
     api.lua_call(state, 1, 0);
@@ -212,10 +209,10 @@ export class Interpreter {
     const { api } = this.lua;
     this.deadline = (this.isFresh ? this.startedAt : this.now()) + sliceMs;
     this.isFresh = false;
+    this.lua.hookAfter(ROUNDS);
     const code = api.lua_resume(thread, args);
     if (code === 0) {
-      if (api.lua_gettop(thread) === 0) api.lua_pushnil(thread);
-      else api.lua_settop(thread, 1);
+      if (this.values.count(thread) !== 1) api.lua_settop(thread, 1); // the first of many, or nil
       return OVER;
     }
     if (code === YIELD && api.lua_gettop(thread) === 0) return STOPPED;
@@ -289,28 +286,33 @@ export class Interpreter {
     return view.getUint16(thread + OPEN_CALLS, true) <= view.getUint16(thread + BASE_CALLS, true);
   }
 
+  private hookAt(thread: number, events: number, rounds: number): void {
+    this.lua.api.lua_sethook(thread, this.hook, events, 0);
+    this.lua.hookAfter(rounds);
+  }
+
   private look(thread: number, record: number): void {
     const { api, view } = this.lua;
     // A function returns, perhaps out of C code: at the next instruction the script can be stopped then.
-    if (view.getUint32(record, true) !== COUNTED) return void api.lua_sethook(thread, this.hook, ON_COUNT, 1);
+    if (view.getUint32(record, true) !== COUNTED) return this.hookAt(thread, ON_COUNT, 0);
     const now = this.now();
-    if (now < this.deadline) return;
+    if (now < this.deadline) return this.lua.hookAfter(ROUNDS);
     if (!this.canYield(thread)) return this.awaitReturn(thread, now);
-    api.lua_sethook(thread, this.hook, ON_COUNT, INSTRUCTIONS);
+    this.hookAt(thread, ON_COUNT, ROUNDS);
     this.place = this.placeOf(thread);
     api.lua_yield(thread, 0);
   }
 
   /** Stops a script at its next instruction if its time is over: a few commands may have taken all of it. */
-  timeIs(now: number, thread: number): void {
-    if (now >= this.deadline) this.lua.api.lua_sethook(thread, this.hook, ON_COUNT, 1);
+  timeIs(now: number): void {
+    if (now >= this.deadline) this.lua.hookAfter(0);
   }
 
   private awaitReturn(thread: number, now: number): void {
     const { api } = this.lua;
-    if (!this.isStuck(now)) return void api.lua_sethook(thread, this.hook, ON_COUNT | ON_RETURN, INSTRUCTIONS);
+    if (!this.isStuck(now)) return this.hookAt(thread, ON_COUNT | ON_RETURN, ROUNDS);
     this.wasStuck = true;
-    api.lua_sethook(thread, this.hook, ON_COUNT, 1);
+    this.hookAt(thread, ON_COUNT, 0);
     this.lua.pushText(thread, TOO_LONG);
     api.lua_error(thread);
   }

@@ -12,88 +12,12 @@
  * thrown (the stack of the process is used up by C code that calls itself) leaves this Lua half-way: `isBroken` is set,
  * and the caller makes a new Lua.
  */
-import { viewOf } from '../base/bytes.js';
+import { copyBytes, viewOf } from '../base/bytes.js';
 import type { WasmModule } from '../base/host.js';
-import { COUNTER, LOOKED } from './lua-loops.js';
-import { wasmFunction } from './wasm-function.js';
-
-type Address = number;
-
-/** Functions of Lua's C API. `state` is a lua_State, `i` an index of its stack. */
-export interface LuaApi {
-  malloc(bytes: number): Address;
-  free(at: Address): void;
-  lua_newthread(state: Address): Address;
-  lua_resume(state: Address, args: number): number;
-  lua_yield(state: Address, results: number): number;
-  lua_status(state: Address): number;
-  lua_sethook(state: Address, hook: number, mask: number, count: number): number;
-  lua_gettop(state: Address): number;
-  lua_settop(state: Address, i: number): void;
-  lua_pushvalue(state: Address, i: number): void;
-  lua_insert(state: Address, i: number): void;
-  lua_replace(state: Address, i: number): void;
-  lua_remove(state: Address, i: number): void;
-  lua_xmove(from: Address, to: Address, n: number): void;
-  lua_checkstack(state: Address, n: number): number;
-  lua_type(state: Address, i: number): number;
-  lua_typename(state: Address, type: number): Address;
-  lua_rawequal(state: Address, i: number, k: number): number;
-  lua_isnumber(state: Address, i: number): number;
-  lua_iscfunction(state: Address, i: number): number;
-  lua_tocfunction(state: Address, i: number): number;
-  lua_tonumber(state: Address, i: number): number;
-  lua_toboolean(state: Address, i: number): number;
-  lua_tolstring(state: Address, i: number, length: Address): Address;
-  lua_touserdata(state: Address, i: number): Address;
-  lua_newuserdata(state: Address, bytes: number): Address;
-  lua_topointer(state: Address, i: number): Address;
-  lua_objlen(state: Address, i: number): number;
-  lua_pushnil(state: Address): void;
-  lua_pushnumber(state: Address, n: number): void;
-  lua_pushboolean(state: Address, yes: number): void;
-  lua_pushlstring(state: Address, at: Address, length: number): void;
-  lua_pushlightuserdata(state: Address, at: Address): void;
-  lua_pushthread(state: Address): number;
-  lua_pushcclosure(state: Address, fn: number, upvalues: number): void;
-  lua_createtable(state: Address, items: number, fields: number): void;
-  lua_getfield(state: Address, i: number, name: Address): void;
-  lua_setfield(state: Address, i: number, name: Address): void;
-  lua_settable(state: Address, i: number): void;
-  lua_rawget(state: Address, i: number): void;
-  lua_rawset(state: Address, i: number): void;
-  lua_rawgeti(state: Address, i: number, n: number): void;
-  lua_rawseti(state: Address, i: number, n: number): void;
-  lua_next(state: Address, i: number): number;
-  lua_setfenv(state: Address, i: number): number;
-  lua_call(state: Address, args: number, results: number): void;
-  lua_pcall(state: Address, args: number, results: number, handler: number): number;
-  lua_error(state: Address): never;
-  lua_concat(state: Address, n: number): void;
-  lua_gc(state: Address, what: number, data: number): number;
-  lua_getstack(state: Address, level: number, record: Address): number;
-  lua_getinfo(state: Address, what: Address, record: Address): number;
-  luaL_newstate(): Address;
-  luaL_loadbuffer(state: Address, at: Address, length: number, name: Address): number;
-  luaL_ref(state: Address, table: number): number;
-  luaL_unref(state: Address, table: number, ref: number): void;
-  luaL_where(state: Address, level: number): void;
-  luaL_argerror(state: Address, i: number, text: Address): never;
-  luaL_checknumber(state: Address, i: number): number;
-  luaL_checklstring(state: Address, i: number, length: Address): Address;
-  luaL_checkoption(state: Address, i: number, otherwise: Address, names: Address): number;
-  luaL_checkstack(state: Address, n: number, text: Address): void;
-}
-
-interface Emscripten {
-  readonly memory: WebAssembly.Memory;
-  readonly __indirect_function_table: WebAssembly.Table;
-  stackSave(): number;
-  stackRestore(at: number): void;
-  setThrew(threw: number, value: number): void;
-  emscripten_stack_init(): void;
-  __wasm_call_ctors(): void;
-}
+import type { Request } from '../resp/request.js';
+import type { Address, Emscripten, LuaApi } from './wasm/lua-api.js';
+import { COUNTER, LOOKED, WORK } from './wasm/lua-loops.js';
+import { wasmFunction } from './wasm/wasm-function.js';
 
 /** A function that Lua calls: returns the number of results that it has pushed. */
 export type Native = (state: Address) => number;
@@ -217,6 +141,16 @@ export class Lua {
     return 0;
   }
 
+  /** Has the hook called after so many rounds of loops, in whichever thread runs then; 0: before each instruction. */
+  hookAfter(rounds: number): void {
+    this.view.setInt32(WORK, -rounds, true);
+  }
+
+  /** Counts work that was done outside of Lua's own loops. */
+  worked(rounds: number): void {
+    this.view.setInt32(WORK, Math.min(0, this.view.getInt32(WORK, true) + rounds), true);
+  }
+
   private grow(wanted: number): number {
     if (wanted > this.maxBytes) return 0;
     const size = Math.min(this.maxBytes, Math.max(wanted, this.u8.length * GROWTH));
@@ -333,8 +267,11 @@ export class Lua {
     return this.api.luaL_checklstring(state, i, this.lengthAt);
   }
 
+  /** The length counts as work: its caller is going to read the string. */
   get lastLength(): number {
-    return this.view.getUint32(this.lengthAt, true);
+    const length = this.view.getUint32(this.lengthAt, true);
+    this.worked(length);
+    return length;
   }
 
   /** The string at index i as latin1; '' where there is none. */
@@ -359,6 +296,14 @@ export class Lua {
     if (length <= SHORT_BYTES) for (let i = 0; i < length; i++) u8[scratch + i] = bytes[offset + i]!;
     else u8.set(bytes.subarray(offset, offset + length), scratch);
     this.api.lua_pushlstring(state, scratch, length);
+  }
+
+  /** Pushes argument i of a request, whose view lets it be copied by words. */
+  pushArgument(state: Address, { buf, view, off, len }: Request, i: number): void {
+    const length = len[i]!;
+    if (length > SCRATCH_BYTES) return this.pushLong(state, buf, off[i]!, length);
+    copyBytes(this.u8, this.view, this.scratch, buf, view, off[i]!, length);
+    this.api.lua_pushlstring(state, this.scratch, length);
   }
 
   private pushLong(state: Address, bytes: Uint8Array, offset: number, length: number): void {

@@ -57,8 +57,8 @@ export class RedisLibrary {
   constructor(
     private readonly lua: Lua,
     private readonly door: ScriptDoor,
-    /** Called when a command is over, with the thread that called it. */
-    private readonly commandOver: (state: number) => void,
+    /** Called when a command is over. */
+    private readonly commandOver: () => void,
   ) {
     this.request = new Request(lua.u8, lua.view);
     this.values = new LuaValues(lua);
@@ -136,7 +136,7 @@ export class RedisLibrary {
     } finally {
       door.done(); // also where Lua has no memory for it
     }
-    this.commandOver(state);
+    this.commandOver();
   }
 
   /** Reads the arguments on the stack into a request; returns what is wrong with them, or null. */

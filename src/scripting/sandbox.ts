@@ -15,7 +15,7 @@
  */
 
 export const SANDBOX = `
-local libraries, can_yield, glance, is_lua, guard, random, seed, has_old_names = ...
+local libraries, can_yield, is_lua, guard, random, seed, has_old_names = ...
 local pcall, next, rawset, rawget, setmetatable, getmetatable = pcall, next, rawset, rawget, setmetatable, getmetatable
 local type, error, select, tostring = type, error, select, tostring
 local create, resume, yield, status, running =
@@ -26,9 +26,6 @@ local create, resume, yield, status, running =
 local MARK, REFUSED = {}, {}
 -- Threads that the script did not make: those of pcall (with who called it), and the one it runs in (false).
 local hidden = setmetatable({}, { __mode = 'k' })
-
--- Each thread counts its own instructions up to the next look at the clock: many short ones would never come to it.
-local entered = 0
 
 local function go_on(thread, ok, ...)
   if not ok or status(thread) == 'dead' then return ok, ... end
@@ -46,8 +43,6 @@ local function protect_on(thread, ok, ...)
 end
 
 local function protect(f, ...)
-  entered = entered + 1
-  if entered > 50 then entered = glance() end
   if not is_lua(f) then return pcall(f, ...) end -- C code cannot be stopped anyway
   local thread = create(f)
   hidden[thread] = running()
@@ -86,8 +81,6 @@ local in_c = {}
 local threads = { create = guard(create, in_c, 'read'), status = status }
 function threads.yield(...) return resumed(yield(MARK, ...)) end
 function threads.resume(thread, ...)
-  entered = entered + 1
-  if entered > 50 then entered = glance() end
   return go_on(thread, resume(thread, ...))
 end
 function threads.wrap(f)

@@ -1,5 +1,5 @@
 /**
- * Lua 5.1 as the build has laid it beside the program; from the sources it is that of the package.
+ * Lua 5.1 as the build has laid it beside the program; from the sources it is made of that of the package.
  *
  * It takes some milliseconds to compile, so that happens only at the first script.
  */
@@ -7,12 +7,12 @@ import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import type { WasmModule } from '../base/host.js';
-import { asInRedis } from '../scripting/lua-code.js';
+import { asInRedis } from '../scripting/wasm/lua-code.js';
 
 const PACKAGED = 'wasmoon-lua5.1/dist/liblua5.1.wasm';
 
 export function compileLua(): WasmModule {
   const built = fileURLToPath(new URL('lua51.wasm', import.meta.url));
-  const path = existsSync(built) ? built : createRequire(import.meta.url).resolve(PACKAGED);
-  return new WebAssembly.Module(asInRedis(readFileSync(path)));
+  if (existsSync(built)) return new WebAssembly.Module(readFileSync(built));
+  return new WebAssembly.Module(asInRedis(readFileSync(createRequire(import.meta.url).resolve(PACKAGED))));
 }

@@ -2,7 +2,7 @@
  * Scripts without an end, in each way that Lua knows. Most are stopped in between, so that others hear BUSY and can end
  * them. Within one call of C code nothing can be stopped: after ten seconds it is ended by itself.
  */
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { LoneNode, type TestConnection } from '../support/lone-node.js';
 
 /** `lookMicros`: time that passes with each look at the clock. */
@@ -64,6 +64,34 @@ describe('others hear BUSY, and end', () => {
   });
 });
 
+// biome-ignore format: a table
+const HEAVY: [string, string][] = [
+  ['strings are joined',      's = s .. i'],
+  ['strings are repeated',    "local r = ('x'):rep(2e5)"],
+  ['strings are compared',    'local r = s < s'],
+  ['a number is read',        'tonumber(s)'],
+  ['a text is compiled',      'loadstring(s)'],
+  ['a list is shifted',       'table.remove(t, 1)'],
+  ['garbage is collected',    'collectgarbage()'],
+  ['a digest is made',        'redis.sha1hex(s)'],
+  ['JSON is read',            'cjson.decode(s)'],
+  ['JSON cannot be written',  'pcall(cjson.encode, {t, type})'],
+  ['a coroutine does it',     'coroutine.wrap(function() return s:upper() end)()'],
+];
+
+test.each(HEAVY)('few instructions with much work are stopped in between: %s', (_, round) => {
+  const { server, client, other } = started(60_000);
+  const made = "local s, t = (' '):rep(2e5) .. 1, {} for i = 1, 11e4 do t[i] = i end";
+  const script = `${made} redis.call('set', 'k', 'v') for i = 1, 8 do ${round} redis.log(3, 'round') end return 1`;
+  const logged = vi.spyOn(server.node, 'log');
+  const stopped = vi.spyOn(server.node.migration, 'goOnSoon');
+  client.run('EVAL', script, '0');
+  expect(hear(server, client)).toBe(':1\r\n');
+  const firstRound = logged.mock.invocationCallOrder[logged.mock.calls.findIndex(([, text]) => text === 'round')]!;
+  expect(stopped.mock.invocationCallOrder.filter((at) => at > firstRound).length).toBeGreaterThanOrEqual(6);
+  expect(other.run('GET', 'k')).toBe('$1\r\nv\r\n');
+});
+
 const LETTERS = "local s = ('a'):rep(200000) ";
 
 // biome-ignore format: a table
@@ -79,13 +107,14 @@ const ENDED: [string, string][] = [
 
 describe('within one call of C code', () => {
   test.each(ENDED)('%s is ended', (_, script) => {
-    const { client } = started(1_000_000);
-    expect(client.run('EVAL', script, '0')).toMatch(/^-ERR .*script stopped: it was in a C function for too long/);
+    const { server, client } = started(1_000_000);
+    const reply = client.run('EVAL', script, '0') || hear(server, client);
+    expect(reply).toMatch(/^-ERR .*script stopped: it was in a C function for too long/);
     expect(client.run('EVAL', 'return 1', '0')).toBe(':1\r\n');
   });
 
   test('a library that does so when it is loaded is refused, and the others stay', () => {
-    const { client } = started(1_000_000);
+    const { client } = started(100_000);
     client.run('FUNCTION', 'LOAD', "#!lua name=good\nredis.register_function('f', function() return 7 end)");
     for (const pattern of ["('a*'):rep(20) .. 'b'", "('a?'):rep(300000)"]) {
       const text = `#!lua name=bad\nlocal s = ('a'):rep(300000) s:find(${pattern})`;

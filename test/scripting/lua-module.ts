@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type { WasmModule } from '../../src/base/host.js';
-import { asInRedis } from '../../src/scripting/lua-code.js';
+import { asInRedis } from '../../src/scripting/wasm/lua-code.js';
 
 const path = createRequire(import.meta.url).resolve('wasmoon-lua5.1/dist/liblua5.1.wasm');
 

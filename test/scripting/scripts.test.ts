@@ -140,7 +140,7 @@ test('quick commands of a script share a look at the clock, a long one has its o
   };
   const none = looksAt('return nil');
   expect(looksAt("for i = 1, 9 do redis.call('SET', KEYS[1], i) end")).toBe(none);
-  expect(looksAt("redis.call('SET', KEYS[1], ('x'):rep(1e5))")).toBe(none + 1);
+  expect(looksAt("redis.call('SET', KEYS[1], ('x'):rep(7e4))")).toBe(none + 1);
 });
 
 describe('what differs', () => {

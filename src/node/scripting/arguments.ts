@@ -63,7 +63,7 @@ export function pushArguments(lua: Lua, state: number, request: Request, from: n
 /** Fills the table that is at `place` when one value more is on the stack. */
 function fill(lua: Lua, state: number, place: number, request: Request, from: number, to: number): void {
   for (let i = from; i < to; i++) {
-    lua.pushBytes(state, request.buf, request.off[i]!, request.len[i]!);
+    lua.pushArgument(state, request, i);
     lua.api.lua_rawseti(state, place, i - from + 1);
   }
 }

@@ -28,7 +28,7 @@ export interface Engine {
 
 export function makeEngine(node: Node, door: ScriptDoor, whose: 'scripts' | 'functions'): Engine {
   const lua = new Lua(node.host.luaModule(), LUA_BYTES);
-  const library = new RedisLibrary(lua, door, (thread) => interpreter.timeIs(node.dispatcher.startedMs, thread));
+  const library = new RedisLibrary(lua, door, () => interpreter.timeIs(node.dispatcher.startedMs));
   const now = (): number => node.host.monotonicMs();
   const { luaEnableDeprecatedApi } = node.config;
   const interpreter = new Interpreter(

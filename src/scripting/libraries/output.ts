@@ -22,6 +22,7 @@ export class Output {
   constructor(private readonly lua: Lua) {}
 
   restart(): void {
+    this.lua.worked(this.length); // also what an error has left unfinished
     if (this.limit - this.start > KEPT) this.release();
     this.end = this.start;
   }

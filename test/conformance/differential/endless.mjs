@@ -6,7 +6,7 @@
  *   killed    others hear BUSY, and SCRIPT KILL (FUNCTION KILL) ends it
  *   shutdown  the same, but it has written: only SHUTDOWN NOSAVE ends it, and the server
  *   ended     nobody hears anything, until the server ends it after ten seconds
- *   hangs     nobody hears anything ever again: only SIGKILL helps
+ *   hangs     nobody hears anything for minutes, or ever again: only SIGKILL helps
  *
  * Each kind gets servers of its own. Ends with `N passed, N failed`, where a row fails if it is not as the table says.
  */
@@ -27,7 +27,7 @@ const KINDS = [
   ['a coroutine',                  'killed',   'killed',   'coroutine.wrap(function() while true do end end)()'],
   ['a function of a library',      'killed',   'killed',   null],
   ['commands',                     'killed',   'killed',   "while true do redis.call('get', 'x') end"],
-  ['long strings',                 'killed',   'killed',   "while true do local s = ('x'):rep(1e5) end"],
+  ['long strings',                 'hangs',    'killed',   "while true do local s = ('x'):rep(1e7) end"],
   ['a loop behind a write',        'shutdown', 'shutdown', "redis.call('set', 'k', 'v') while true do end"],
   ['gsub with a function, often',  'killed',   'killed',   "while true do ('x'):gsub('.', function() for i = 1, 999 do end end) end"],
   ['gsub with a function',         'killed',   'ended',    "('x'):gsub('.', function() while true do end end)"],

@@ -1,5 +1,5 @@
 /**
- * Stock Lua's WebAssembly, with the one number in it that Redis has changed, and with its longest loops counted.
+ * Stock Lua's WebAssembly, with the one number in it that Redis has changed, and with its loops counted.
  *
  * Lua looks at no more than 32 characters of a long string for its hash; Redis looks at all of them, so that nobody can
  * make many keys alike. The order of a table hangs on it, and so does that of each JSON object. The step from one

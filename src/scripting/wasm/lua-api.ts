@@ -1,0 +1,84 @@
+/**
+ * The functions that Lua's WebAssembly exports, as far as they are used.
+ *
+ * A pointer of C is an `Address` here: an offset into the memory of that Lua.
+ */
+
+export type Address = number;
+
+/** Functions of Lua's C API. `state` is a lua_State, `i` an index of its stack. */
+export interface LuaApi {
+  malloc(bytes: number): Address;
+  free(at: Address): void;
+  lua_newthread(state: Address): Address;
+  lua_resume(state: Address, args: number): number;
+  lua_yield(state: Address, results: number): number;
+  lua_status(state: Address): number;
+  lua_sethook(state: Address, hook: number, mask: number, count: number): number;
+  lua_gettop(state: Address): number;
+  lua_settop(state: Address, i: number): void;
+  lua_pushvalue(state: Address, i: number): void;
+  lua_insert(state: Address, i: number): void;
+  lua_replace(state: Address, i: number): void;
+  lua_remove(state: Address, i: number): void;
+  lua_xmove(from: Address, to: Address, n: number): void;
+  lua_checkstack(state: Address, n: number): number;
+  lua_type(state: Address, i: number): number;
+  lua_typename(state: Address, type: number): Address;
+  lua_rawequal(state: Address, i: number, k: number): number;
+  lua_isnumber(state: Address, i: number): number;
+  lua_iscfunction(state: Address, i: number): number;
+  lua_tocfunction(state: Address, i: number): number;
+  lua_tonumber(state: Address, i: number): number;
+  lua_toboolean(state: Address, i: number): number;
+  lua_tolstring(state: Address, i: number, length: Address): Address;
+  lua_touserdata(state: Address, i: number): Address;
+  lua_newuserdata(state: Address, bytes: number): Address;
+  lua_topointer(state: Address, i: number): Address;
+  lua_objlen(state: Address, i: number): number;
+  lua_pushnil(state: Address): void;
+  lua_pushnumber(state: Address, n: number): void;
+  lua_pushboolean(state: Address, yes: number): void;
+  lua_pushlstring(state: Address, at: Address, length: number): void;
+  lua_pushlightuserdata(state: Address, at: Address): void;
+  lua_pushthread(state: Address): number;
+  lua_pushcclosure(state: Address, fn: number, upvalues: number): void;
+  lua_createtable(state: Address, items: number, fields: number): void;
+  lua_getfield(state: Address, i: number, name: Address): void;
+  lua_setfield(state: Address, i: number, name: Address): void;
+  lua_settable(state: Address, i: number): void;
+  lua_rawget(state: Address, i: number): void;
+  lua_rawset(state: Address, i: number): void;
+  lua_rawgeti(state: Address, i: number, n: number): void;
+  lua_rawseti(state: Address, i: number, n: number): void;
+  lua_next(state: Address, i: number): number;
+  lua_setfenv(state: Address, i: number): number;
+  lua_call(state: Address, args: number, results: number): void;
+  lua_pcall(state: Address, args: number, results: number, handler: number): number;
+  lua_error(state: Address): never;
+  lua_concat(state: Address, n: number): void;
+  lua_gc(state: Address, what: number, data: number): number;
+  lua_getstack(state: Address, level: number, record: Address): number;
+  lua_getinfo(state: Address, what: Address, record: Address): number;
+  luaL_newstate(): Address;
+  luaL_loadbuffer(state: Address, at: Address, length: number, name: Address): number;
+  luaL_ref(state: Address, table: number): number;
+  luaL_unref(state: Address, table: number, ref: number): void;
+  luaL_where(state: Address, level: number): void;
+  luaL_argerror(state: Address, i: number, text: Address): never;
+  luaL_checknumber(state: Address, i: number): number;
+  luaL_checklstring(state: Address, i: number, length: Address): Address;
+  luaL_checkoption(state: Address, i: number, otherwise: Address, names: Address): number;
+  luaL_checkstack(state: Address, n: number, text: Address): void;
+}
+
+/** Functions that its compiler has added. */
+export interface Emscripten {
+  readonly memory: WebAssembly.Memory;
+  readonly __indirect_function_table: WebAssembly.Table;
+  stackSave(): number;
+  stackRestore(at: number): void;
+  setThrew(threw: number, value: number): void;
+  emscripten_stack_init(): void;
+  __wasm_call_ctors(): void;
+}
