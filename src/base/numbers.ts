@@ -98,6 +98,19 @@ export function parseBound(u8: Uint8Array, off: number, len: number): number {
   return form === null ? Number.NaN : doubleOf(text, form);
 }
 
+/** A weight of SORT: like a bound, but it has to lie in the range of normal doubles. */
+export function parseWeight(u8: Uint8Array, off: number, len: number): number {
+  const x = parsePlainDecimal(u8, off, len);
+  if (!Number.isNaN(x)) return x;
+  const zero = u8.subarray(off, off + len).indexOf(0);
+  const end = off + (zero < 0 ? len : zero);
+  if (end === off) return 0;
+  let p = off;
+  while (p < end && isSpace(u8[p])) p++;
+  const rare = parseDouble(u8, p, end - p);
+  return rare !== 0 && Math.abs(rare) < 2 ** -1022 ? Number.NaN : rare;
+}
+
 /** Digits with or without a dot, at most fifteen: both parts are exact doubles, so the one division rounds right. */
 function parsePlainDecimal(u8: Uint8Array, off: number, len: number): number {
   let p = off;

@@ -7,6 +7,9 @@
  *               │   └ their count
  *               └ key of the first spec
  *
+ * A spec takes the first keyword that it sees, though that may be a group's name, or an option that a later one
+ * replaces. So a request is routed by its options as the handler reads them, and rights are needed for both.
+ *
  * A request whose key arguments make no sense (a count of zero, or beyond its end) has no keys: its handler refuses it
  * before it touches any.
  *
@@ -44,13 +47,43 @@ export class KeyPlaces {
   }
 }
 
-/** Fills `keys` and returns how many there are. */
+const READ = KEY_FLAG.RO | KEY_FLAG.ACCESS;
+const STORED = KEY_FLAG.OW | KEY_FLAG.UPDATE;
+
+/** Commands whose options say where their keys are, each with the function that adds these. */
+const BY_OPTIONS: ReadonlyMap<string, (request: Request, from: number, keys: KeyPlaces) => void> = new Map([
+  ['xread', addStreams],
+  ['xreadgroup', addStreams],
+  ['georadius', addRadiusKeys],
+  ['georadiusbymember', addRadiusKeys],
+]);
+
+/** Fills `keys` with those that the handler will use, and returns how many there are. */
 export function findKeys(command: Command, request: Request, keys: KeyPlaces): number {
-  return findKeysFrom(command, request, 0, keys);
+  const add = BY_OPTIONS.get(command.name);
+  if (add === undefined) return findBySpecs(command, request, 0, keys);
+  keys.count = 0;
+  add(request, 0, keys);
+  return keys.count;
 }
 
-/** Fills `keys` for a command that begins at a later argument. Places are counted from the start of the request. */
+/**
+ * Fills `keys` with those of the specs, and any other that the handler will use, for a command that begins at argument
+ * `from`. Places are counted from the start of the request.
+ */
 export function findKeysFrom(command: Command, request: Request, from: number, keys: KeyPlaces): number {
+  const count = findBySpecs(command, request, from, keys);
+  const add = BY_OPTIONS.get(command.name);
+  if (add === undefined) return count;
+  const named = new Set(keys.at.subarray(0, count));
+  add(request, from, keys);
+  const all = keys.count;
+  keys.count = count;
+  for (let k = count; k < all; k++) if (!named.has(keys.at[k])) keys.push(keys.at[k], keys.flags[k]);
+  return keys.count;
+}
+
+function findBySpecs(command: Command, request: Request, from: number, keys: KeyPlaces): number {
   keys.count = 0;
   const { keySpecs } = command;
   for (let i = 0; i < keySpecs.length; i++) {
@@ -60,7 +93,7 @@ export function findKeysFrom(command: Command, request: Request, from: number, k
       if (placeBehind(spec, request, from) < 0) continue;
       return findMigrated(spec, request, from, keys);
     }
-    if (spec.begin === 'unknown') return findSorted(request, from, keys);
+    if (spec.begin === 'unknown') return command.name === 'sort' ? findSorted(request, from, keys) : keys.count;
     if (!applySpec(spec, request, from, keys)) return (keys.count = 0);
     if ((spec.flags & KEY_FLAG.VARIABLE_FLAGS) !== 0) keys.flags[0] = useOf(command, request, keys.at[0]);
   }
@@ -95,8 +128,29 @@ function findSorted(request: Request, from: number, keys: KeyPlaces): number {
     else if (request.is(i, 'by') || request.is(i, 'get')) i++;
     else if (request.is(i, 'store') && i + 1 < request.argc) store = ++i;
   }
-  if (store > 0) keys.push(store, KEY_FLAG.OW | KEY_FLAG.UPDATE);
+  if (store > 0) keys.push(store, STORED);
   return keys.count;
+}
+
+/** GEORADIUS stores under the key behind the last STORE or STOREDIST. */
+function addRadiusKeys(request: Request, from: number, keys: KeyPlaces): void {
+  let store = 0;
+  for (let i = from + 5; i < request.argc - 1; i++)
+    if (request.is(i, 'store') || request.is(i, 'storedist')) store = ++i;
+  keys.push(from + 1, READ);
+  if (store > 0) keys.push(store, STORED);
+}
+
+/** XREAD has its streams, and as many ids, behind the STREAMS that is no argument of another option. */
+function addStreams(request: Request, from: number, keys: KeyPlaces): void {
+  let i = from + 1;
+  for (; i < request.argc && !request.is(i, 'streams'); i++) {
+    if (request.is(i, 'group')) i += 2;
+    else if (request.is(i, 'count') || request.is(i, 'block')) i++;
+    else if (!request.is(i, 'noack')) return;
+  }
+  const words = request.argc - i - 1;
+  if (words % 2 === 0) for (let k = 1; k <= words / 2; k++) keys.push(i + k, READ);
 }
 
 /** True if one of the key specs names real keys. */
@@ -170,8 +224,8 @@ function wrappedCount(digits: Uint8Array, isNegative: boolean): number {
 
 /** Uses of the key of SET and BITFIELD depend on their options; their rows can but name all of them. */
 function useOf(command: Command, request: Request, key: number): number {
-  if (command.name === 'bitfield' && onlyReads(request, key)) return KEY_FLAG.RO | KEY_FLAG.ACCESS;
-  if (command.name === 'set' && !readsOld(request, key)) return KEY_FLAG.OW | KEY_FLAG.UPDATE;
+  if (command.name === 'bitfield' && onlyReads(request, key)) return READ;
+  if (command.name === 'set' && !readsOld(request, key)) return STORED;
   return KEY_FLAG.RW | KEY_FLAG.ACCESS | KEY_FLAG.UPDATE;
 }
 

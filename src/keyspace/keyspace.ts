@@ -29,6 +29,7 @@ import {
   SEG_SHIFT,
   STRING,
   STRING_EMBSTR,
+  STRING_RAW,
   TYPE_OF_KIND,
   WRONG,
 } from './entry.js';
@@ -187,7 +188,7 @@ export class Database extends NewEntries {
    * there can still be read meanwhile.
    */
   replaceString(e: number, request: Request, k: number, n: number, write: (to: number) => void): void {
-    const to = e === NONE ? this.create(request, k, STRING, n) : this.move(e, STRING, IMMORTAL, n);
+    const to = e === NONE ? this.create(request, k, STRING_RAW, n) : this.move(e, STRING_RAW, IMMORTAL, n);
     write(to);
     if (e !== NONE) this.discard(e, this.engine.lazily.serverDelete);
   }

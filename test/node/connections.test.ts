@@ -363,3 +363,12 @@ test('a client that goes amid its own pipeline leaves nothing to the next one', 
   second.send(inline('ECHO mine'));
   expect(second.take()).toBe('$4\r\nmine\r\n');
 });
+
+test('a client has no buffer of its own until a request is cut', () => {
+  const server = new LoneNode();
+  const [client, other] = [server.connect(), server.connect()];
+  client.say('CLIENT SETNAME it');
+  expect(other.say('CLIENT LIST')).toMatch(/name=it .* qbuf=0 qbuf-free=0 /);
+  client.send(Buffer.from('*1\r\n$4\r\nPI'));
+  expect(other.say('CLIENT LIST')).toMatch(/name=it .* qbuf-free=[1-9]/);
+});

@@ -44,7 +44,7 @@ function run(request: Request, reply: ReplyWriter, db: Database, readsOnly: bool
   if (e === WRONG) return;
   let grows = false;
   if (writes) {
-    const end = Math.max(...steps.filter(({ does }) => does !== 'get').map(({ at, width }) => at + width));
+    const end = steps.reduce((last, { does, at, width }) => (does === 'get' ? last : Math.max(last, at + width)), 0);
     const length = Math.ceil(end / 8);
     grows = e === NONE || db.valueLength(e) < length;
     e = lengthen(e, request, db, length);
@@ -52,8 +52,9 @@ function run(request: Request, reply: ReplyWriter, db: Database, readsOnly: bool
   }
   reply.arrayHeader(steps.length);
   let changes = 0;
-  for (const step of steps) if (perform(step, e, reply, db) || (grows && step.does !== 'get')) changes++;
-  if (changes > 0) db.wrote(request, 1, EVENT.setbit, changes);
+  for (const step of steps) if (perform(step, e, reply, db, grows)) changes++;
+  // Where all steps have failed the string has grown nevertheless: replicas must hear of that.
+  if (changes > 0 || grows) db.wrote(request, 1, EVENT.setbit, Math.max(1, changes));
 }
 
 // ── reading the request ─────────────────────────────────────────────────────
@@ -109,8 +110,8 @@ function readPlace(request: Request, i: number, width: number, db: Database): nu
 
 // ── doing it ────────────────────────────────────────────────────────────────
 
-/** Answers one step; true where it changed the value. */
-function perform(step: Step, e: number, reply: ReplyWriter, db: Database): boolean {
+/** Answers one step; true where it changed the value, or wrote to one that has grown. */
+function perform(step: Step, e: number, reply: ReplyWriter, db: Database, hasGrown: boolean): boolean {
   const before = read(step, e, db);
   if (step.does === 'get') {
     answer(before, reply);
@@ -126,7 +127,7 @@ function perform(step: Step, e: number, reply: ReplyWriter, db: Database): boole
   }
   write(step, e, value, db);
   answer(step.does === 'set' ? before : value, reply);
-  return value !== before;
+  return hasGrown || value !== before;
 }
 
 function answer(n: bigint, reply: ReplyWriter): void {

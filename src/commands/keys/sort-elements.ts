@@ -9,7 +9,7 @@
  * HOT. `i` and `k` are places in the collection. bench: SORT_1000
  */
 import { copyBytes, tryBuffer, viewOf } from '../../base/bytes.js';
-import { parseDouble } from '../../base/numbers.js';
+import { parseWeight } from '../../base/numbers.js';
 import { Slice } from '../../base/slice.js';
 import { TYPE_LIST, TYPE_SET } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/keyspace.js';
@@ -61,7 +61,7 @@ export class Elements implements Weights {
 
   number(i: number): number {
     const at = this.begins[i];
-    return parseDouble(this.bytes, at, this.begins[i + 1] - at);
+    return parseWeight(this.bytes, at, this.begins[i + 1] - at);
   }
 
   compare(i: number, k: number): number {

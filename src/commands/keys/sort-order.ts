@@ -10,7 +10,7 @@
  *
  * HOT. `p` is a place. bench: SORT_1000
  */
-import { parseDouble } from '../../base/numbers.js';
+import { parseWeight } from '../../base/numbers.js';
 
 export interface OrderOptions {
   readonly isAlpha: boolean;
@@ -42,7 +42,7 @@ export class FoundWeights implements Weights {
 
   number(i: number): number {
     const weight = this.found[i]!;
-    return weight === null ? 0 : parseDouble(weight, 0, weight.length);
+    return weight === null ? 0 : parseWeight(weight, 0, weight.length);
   }
 
   compare(i: number, k: number): number {

@@ -10,6 +10,7 @@ import { copyOf, viewOf } from '../../base/bytes.js';
 import { Slice } from '../../base/slice.js';
 import { NONE, TYPE_HASH, TYPE_STRING } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/keyspace.js';
+import { Request } from '../../resp/request.js';
 
 const STAR = 42;
 const ARROW = '->';
@@ -20,8 +21,11 @@ export class Pattern {
   private readonly before: Buffer;
   private readonly behind: Buffer;
   private readonly field: Buffer | null;
+  /** The key as a request of one word: it is read like any other, with its hit or miss. */
+  private readonly asked: Request;
 
   constructor(text: Buffer) {
+    this.asked = new Request(text, viewOf(text));
     const star = text.indexOf(STAR);
     const arrow = text.indexOf(ARROW, star + 1);
     const hasField = star >= 0 && arrow >= 0 && arrow + ARROW.length < text.length;
@@ -37,7 +41,12 @@ export class Pattern {
     if (this.isElement) return element;
     if (this.isConstant) return null;
     const key = Buffer.concat([this.before, element, this.behind, Buffer.alloc(8)]); // which is read in words
-    const e = db.peekBytes(key, viewOf(key), 0, key.length - 8);
+    const { asked } = this;
+    asked.restart();
+    asked.buf = key;
+    asked.view = viewOf(key);
+    asked.push(0, key.length - 8);
+    const e = db.lookup(asked, 0);
     if (e === NONE) return null;
     const type = db.type(e);
     if (this.field !== null) return type === TYPE_HASH ? fieldOf(db, e, this.field) : null;

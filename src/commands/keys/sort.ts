@@ -9,7 +9,7 @@
  * is.
  */
 import { ERRORS } from '../../base/errors.js';
-import { LIST, NONE, TYPE_LIST, TYPE_SET, TYPE_ZSET } from '../../keyspace/entry.js';
+import { LIST, NONE, TYPE_LIST, TYPE_SET, TYPE_ZSET, ZSET_PACK } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/keyspace.js';
 import { RIGHT } from '../../keyspace/types/door.js';
@@ -42,9 +42,10 @@ function run(request: Request, reply: ReplyWriter, db: Database, session: Sessio
   const e = db.lookup(request, 1);
   const type = e === NONE ? TYPE_LIST : db.type(e);
   if (type !== TYPE_LIST && type !== TYPE_SET && type !== TYPE_ZSET) return reply.error(ERRORS.WRONGTYPE);
+  if (type === TYPE_ZSET) enlarge(db, e);
   let { by, isAlpha } = options;
   // A set has no order: without one its elements would stand otherwise at each server.
-  if (by?.isConstant && type === TYPE_SET && (options.store > 0 || session.inExec)) {
+  if (by?.isConstant && type === TYPE_SET && (options.store > 0 || session.isScript)) {
     by = null;
     isAlpha = true;
   }
@@ -57,6 +58,14 @@ function run(request: Request, reply: ReplyWriter, db: Database, session: Sessio
   if (options.store > 0) store(found(elements, chosen, options.gets, db), request, options.store, reply, db);
   else if (options.gets.length > 0) answer(found(elements, chosen, options.gets, db), reply);
   else answerElements(elements, chosen, reply);
+}
+
+/** Leaves a small sorted set in the encoding of big ones, as Redis does. */
+function enlarge(db: Database, e: number): void {
+  const { arena, values } = db.engine;
+  if (db.kind(e) !== ZSET_PACK || arena.isShort) return;
+  db.willChange(e);
+  values.sortedSets.enlarge(e);
 }
 
 function readOptions(request: Request, reply: ReplyWriter, session: Session, mayStore: boolean): Options | null {
@@ -78,9 +87,10 @@ function readOptions(request: Request, reply: ReplyWriter, session: Session, may
       i += 2;
     } else if (mayStore && request.is(i, 'store') && left >= 1) options.store = ++i;
     else if (request.is(i, 'by') && left >= 1) {
-      options.by = new Pattern(request.bytes(++i));
-      if (!options.by.isConstant && session.node.isCluster) return fail(ERRORS.SORT_BY_IN_CLUSTER);
-      if (!options.by.isConstant && !session.mayReadAllKeys(request)) return fail(ERRORS.SORT_BY_DENIED);
+      const by = new Pattern(request.bytes(++i));
+      if (!options.by?.isConstant) options.by = by; // no later BY brings the order back
+      if (!by.isConstant && session.node.isCluster) return fail(ERRORS.SORT_BY_IN_CLUSTER);
+      if (!by.isConstant && !session.mayReadAllKeys(request)) return fail(ERRORS.SORT_BY_DENIED);
     } else if (request.is(i, 'get') && left >= 1) {
       if (session.node.isCluster) return fail(ERRORS.SORT_GET_IN_CLUSTER);
       if (!session.mayReadAllKeys(request)) return fail(ERRORS.SORT_GET_DENIED);
@@ -131,4 +141,5 @@ function store(found: readonly (Buffer | null)[], request: Request, k: number, r
     for (const each of found) lists.push(list, RIGHT, Slice.of(each ?? Buffer.alloc(0)));
   });
   reply.integer(db.store(draft, request, k, EVENT.sortstore));
+  if (found.length > 0) db.engine.dirty += found.length - 1; // each element counts as a change
 }

@@ -212,7 +212,8 @@ export class SortedSetType {
     if (this.count(e) > this.limits.zsetMaxListpackEntries && kindOf(this.arena, e) === ZSET_PACK) this.enlarge(e);
   }
 
-  private enlarge(e: number): void {
+  /** Makes a big sorted set of a small one. */
+  enlarge(e: number): void {
     const { arena, packs } = this;
     const { member } = this.walk;
     const r = recordOf(arena, e);

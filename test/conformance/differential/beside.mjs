@@ -13,6 +13,7 @@ export const LIMITS = {
   'zset-max-listpack-value':   ['64', '3'],
   'set-max-intset-entries':    ['512', '3'],
   'list-max-listpack-size':    ['-2', '3', '-1'],
+  'hll-sparse-max-bytes':      ['3000', '40'],
   'stream-node-max-entries':   ['100', '3', '1'],
   'stream-node-max-bytes':     ['4096', '60', '0'],
 };

@@ -45,7 +45,7 @@ const WORDS = {
             '18446744073709551615-18446744073709551615', '-', '+', '$', '1-', '-1', 'x', '', '1-1-1', '01-1', '>'],
   bounded: ['-', '-', '+', '+', '1', '2', '3', '1-1', '2-1', '(1-1', '(2', '(0', '(0-0', '(', '(-', '(+', 'x', '',
             '18446744073709551615', '(18446744073709551615-18446744073709551615'],
-  group:   ['g', 'g', 'g', 'h', 'h', '', 'no'],
+  group:   ['g', 'g', 'g', 'h', 'h', '', 'no', 'streams'],
   consumer: ['anna', 'anna', 'bert', 'bert', 'carl', '', 'c\r\n'],
   idle:    ['0', '0', '0', '100000', '-1', 'x', '9223372036854775807'],
   read:    ['0', '1', '2', '5', '-1', '-2', 'x'],
@@ -58,6 +58,17 @@ const WORDS = {
             '~[lz]*', '~', 'resetkeys', 'allkeys', '&*', '&a*', '&abc', 'resetchannels', 'reset', 'clearselectors',
             '(+get ~l*)', '(+@all %R~*)', '(+@write', '~t*)', '(%R~s* %W~l* +@all -keys)', 'on', 'off', 'nopass',
             '>a', '<a', '+bad', '+@bad', '%X~a', '(bad)', '', '+get|', '~a b'],
+  bit:     ['0', '1', '7', '8', '9', '31', '63', '64', '100', '4000', '-1', '4294967296', 'x', ''],
+  place:   ['0', '0', '1', '7', '13', '64', '#0', '#1', '#3', '#', '#-1', '-1', '4294967296', 'x'],
+  width:   ['u1', 'u4', 'u8', 'i8', 'i5', 'u16', 'i32', 'u32', 'u53', 'i54', 'u63', 'i64', 'I8', 'u64', 'i0', 'x'],
+  lon:     ['13.361389', '15.087269', '13.5', '14', '13.3613', '0', '-0.1', '179.9', '180', '-180', '180.1', 'x'],
+  lat:     ['38.115556', '37.502669', '38', '37.9', '38.1156', '0', '-0.1', '85.05112878', '-85', '80', '86', 'nan'],
+  reach:   ['0', '1', '20', '100', '200', '200.5', '3000', '20000', '1e6', '1e9', '-1', 'x'],
+  unit:    ['m', 'km', 'km', 'km', 'KM', 'mi', 'ft', 'x'],
+  town:    ['a', 'b', 'c', 'd', 'e', 'f', '1', '', 'store'],
+  digit:   ['1', '1', '2', '2', '3', '3', '4', '10', '-5',
+             '1.5', '1e1', 'inf', '', ' 2', '1e999', '0x2'],
+  lookup:  ['s*', 's*', 'h*->x', 'h*->', 'l*', '#', 'nosort', '*', '', 'store'],
   odd:     ['', '0', '-1', 'x', 'COUNT', 'LIMIT', '1', '*', '\x00', 'WITHSCORES', 'NX', '1e3', '9223372036854775808',
             'sss', 'z1'],
 };
@@ -86,6 +97,9 @@ export const POOLS = {
   key: anyKey,
   names: (random) => bytes(`${EQUAL_SCORES}${1 + random.below(2)}`),
   element: anyElement,
+  counter: ownKey('p'),
+  map: (random) => bytes(random.pick(['g1', 'g1', 'g1', 'g2', 'g2', 'g3', 's1'])),
+  numbers: (random) => bytes(`n${1 + random.below(3)}`),
   collection: (random) => (random.below(2) === 0 ? ownKey('z')(random) : ownKey('t')(random)),
 };
 
@@ -96,6 +110,13 @@ const MERGE_OPTIONS = '(WEIGHTS weight weight | AGGREGATE (SUM | MIN | MAX | bad
 const TWO_ZSETS = '(1 collection | 2 collection collection | number collection+)';
 
 const TRIM_OPTIONS = '(NOMKSTREAM | MAXLEN (= | ~)? count | MINID (= | ~)? id | LIMIT count)';
+
+/** The key of stored distances. Its bytes are not compared: C rounds one sine in a thousand the other way. */
+export const FAR = 'FAR';
+const FIELD = '(GET width place | (SET | INCRBY) width place integer | OVERFLOW (WRAP | SAT | bad))';
+const GEO_OPTIONS = 'WITHCOORD | WITHDIST | WITHHASH | ASC | DESC | COUNT count (ANY)?';
+const AREA = '(FROMMEMBER town | FROMLONLAT lon lat) (BYRADIUS reach unit | BYBOX reach reach unit)';
+const SORT_OPTIONS = 'ASC | DESC | LIMIT index count | GET lookup | STORE (list | numbers)';
 
 export const LINES = `
   APPEND string value
@@ -215,6 +236,7 @@ export const LINES = `
   XREADGROUP GROUP group consumer (COUNT count)? STREAMS stream >
   XREADGROUP GROUP group consumer (COUNT count)? STREAMS stream >
   XREADGROUP GROUP group consumer (COUNT count | NOACK)* STREAMS (stream id | stream stream > > | stream stream id >)
+  XREADGROUP (COUNT count | NOACK)+ GROUP group consumer STREAMS stream >
   XACK stream group id+
   XPENDING stream group
   XPENDING stream group (IDLE idle)? bounded bounded count consumer?
@@ -224,6 +246,35 @@ export const LINES = `
   XAUTOCLAIM stream group consumer idle bounded (COUNT count | JUSTID)*
   XAUTOCLAIM stream group consumer 0 - (COUNT count | JUSTID)*
   XINFO (STREAM stream | GROUPS stream | CONSUMERS stream group | STREAM stream FULL (COUNT count)? | HELP)
+
+  SETBIT string bit (0 | 1 | 1 | 2)
+  GETBIT string bit
+  BITCOUNT string (index index (BYTE | BIT | bad)?)?
+  BITPOS string (0 | 1 | 2) (index (index (BYTE | BIT | bad)?)?)?
+  BITOP (AND | OR | XOR | NOT | bad) string string+
+  BITFIELD string (SET u1 0 1 OVERFLOW FAIL)? ${FIELD}*
+  BITFIELD_RO string (GET width place)* ${FIELD}?
+
+  PFADD counter element*
+  PFADD counter element+
+  (PFCOUNT | PFMERGE) counter+
+  PFDEBUG (DECODE | ENCODING | TODENSE | bad) counter
+  (APPEND counter value | SETBIT counter (3 | 39 | 120 | 130 | 150) 1 | PFCOUNT counter)
+
+  GEOADD map (lon lat town)+
+  GEOADD map lon lat town
+  GEOADD map (NX | XX | CH)* (lon lat town)+
+  (GEOPOS | GEOHASH) map town*
+  GEODIST map town town unit?
+  (GEORADIUS map lon lat | GEORADIUSBYMEMBER map town) reach unit (${GEO_OPTIONS} | STORE map | STOREDIST ${FAR})*
+  (GEORADIUS_RO map lon lat | GEORADIUSBYMEMBER_RO map town) reach unit (${GEO_OPTIONS} | STORE map)*
+  GEOSEARCH map ${AREA} (${GEO_OPTIONS})*
+  GEOSEARCHSTORE (zset map ${AREA} | ${FAR} map ${AREA} STOREDIST) (${GEO_OPTIONS})*
+
+  (RPUSH numbers digit+ | ZADD numbers (digit digit)+ | SADD numbers (1 | 2 | 3 | 10)+)
+  (SET string digit | SORT numbers)
+  (SORT | SORT_RO) numbers (${SORT_OPTIONS} | BY lookup)*
+  (SORT | SORT_RO) (numbers | list | set | zset) ALPHA (${SORT_OPTIONS})*
 
   (DEL | UNLINK | EXISTS | TOUCH) key+
   (TYPE | PERSIST | TTL | PTTL | EXPIRETIME | PEXPIRETIME | DUMP) key

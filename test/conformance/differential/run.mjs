@@ -7,14 +7,17 @@
  * its end every key is compared: type, encoding, time of death, digest. What differs is told with the shortest sequence
  * of commands that still shows it. Ends with `N passed, N failed`, where N counts cases.
  *
+ * With `--cluster` each server is a cluster of one node, and is also asked which keys each request has.
+ *
  * What may be said is in commands.mjs, how replies are compared in replies.mjs.
  */
 import { once } from 'node:events';
 import net from 'node:net';
 import { parseArgs } from 'node:util';
+import { pause } from '../../../bench/servers.mjs';
 import { encode } from '../replication/servers.mjs';
 import { besideRedis, CONFIG, LIMITS } from './beside.mjs';
-import { LINES, POOLS } from './commands.mjs';
+import { FAR, LINES, POOLS } from './commands.mjs';
 import { makeRequest, parseLine, Random } from './grammar.mjs';
 import { figuresIn, Replies, Rules } from './replies.mjs';
 
@@ -27,6 +30,7 @@ const { values: options } = parseArgs({
     cases: { type: 'string', default: '200' },
     length: { type: 'string', default: '150' },
     seed: { type: 'string', default: '1' },
+    cluster: { type: 'boolean', default: false },
     only: { type: 'string', default: '' },
   },
 });
@@ -82,12 +86,19 @@ function epilogue(keys) {
 
 function keysIn(requests) {
   const texts = new Set(requests.flat().map((arg) => arg.toString('latin1')));
-  return [...texts].filter((text) => text.length < 400).map((text) => Buffer.from(text, 'latin1'));
+  return [...texts]
+    .filter((text) => text.length < 400 && text.toUpperCase() !== FAR)
+    .map((text) => Buffer.from(text, 'latin1'));
+}
+
+/** Redis' SORT takes the `errno` of an earlier command for its own: reading a score clears that. */
+function unburdened(args) {
+  return args[0].toString().startsWith('SORT') ? [words('ZADD none XX 1.5 x'), args] : [args];
 }
 
 /** The first request whose replies differ, and these; null where all are alike. */
 async function compare(ports, before, requests) {
-  const all = [...before, ...requests, ...epilogue(keysIn(requests))];
+  const all = [...before, ...requests.flatMap(unburdened), ...epilogue(keysIn(requests))];
   const [theirs, ours] = await Promise.all(ports.map((port) => converse(port, all)));
   const rules = new Rules();
   const at = all.findIndex((args, i) => !rules.areAlike(args, theirs[i], ours[i]));
@@ -139,14 +150,21 @@ async function runCase(ports, seed) {
   const random = new Random(seed);
   const before = prologue(random);
   const requests = Array.from({ length: Number(options.length) }, () => makeRequest(random.pick(trees), random, POOLS));
+  if (options.cluster) requests.push(...requests.map((args) => [...words('COMMAND GETKEYSANDFLAGS'), ...args]));
   const found = await compare(ports, before, requests);
   if (found === null) return void counts.passed++;
   counts.failed++;
   if (counts.failed <= SHOWN) report(seed, before, await shorten(ports, before, requests, found));
 }
 
-await besideRedis(CONFIG, async (servers) => {
+async function takeAllSlots(port) {
+  await converse(port, [words('CLUSTER ADDSLOTSRANGE 0 16383')]);
+  while (!String(await converse(port, [words('CLUSTER INFO')])).includes('cluster_state:ok')) await pause(100);
+}
+
+await besideRedis({ ...CONFIG, 'cluster-enabled': options.cluster ? 'yes' : 'no' }, async (servers) => {
   const ports = servers.map(({ port }) => port);
+  if (options.cluster) await Promise.all(ports.map(takeAllSlots));
   for (let i = 0; i < Number(options.cases); i++) await runCase(ports, Number(options.seed) + i);
   return counts;
 });

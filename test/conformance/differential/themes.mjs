@@ -235,6 +235,26 @@ const GROUPS = linesOf(`
   EXEC
 `);
 
+const OTHER_TYPES = linesOf(`
+  SETBIT string number (0 | 1)
+  BITFIELD string (GET u4 index | SET u8 index number | INCRBY u2 index number | SET u1 0 1 OVERFLOW FAIL)*
+  BITOP (AND | OR | XOR) (string | key) string string
+  (BITCOUNT string | BITPOS string 1 | GETBIT string number)
+  PFADD string element*
+  PFADD string element
+  (PFCOUNT | PFMERGE) string string?
+  GEOADD zset (NX | XX | CH)? number number element
+  GEOADD zset number index element
+  GEORADIUS zset 1 1 (1 | 300 | 900) km STORE (zset | key)
+  GEOSEARCHSTORE (zset | key) zset FROMMEMBER element BYBOX 900 900 km
+  SORT (list | set | zset) ALPHA (DESC | LIMIT index count | GET s* | GET h*->a)* (STORE (list | key))?
+  SORT (list | zset) BY (s* | nosort) (STORE list)?
+  (RPUSH list | SADD set) element element
+  XADD stream (MAXLEN (~)? count | MINID (~)? id | NOMKSTREAM)? (id | 9-*) element value
+  XTRIM stream (MAXLEN (~)? count | MINID (~)? id)
+  (DEL key | EXPIRE key time | BLPOP list 0 | BZPOPMIN zset 0 | WATCH key | MULTI | EXEC | EXEC)
+`);
+
 const REPLIES = linesOf(`
   CLIENT REPLY (OFF | SKIP | ON)
   CLIENT REPLY (OFF | SKIP | SKIP | ON)
@@ -345,4 +365,5 @@ export const THEMES = {
   groups: [...GROUPS, ...GROUPS, ...GROUPS, 'WATCH stream', 'SWAPDB 0 1', 'FLUSHALL', 'SELECT (0 | 1)'],
   looks: [...LOOKS, ...LOOKS, ...WRITES],
   copies: [...COPIES, ...COPIES, ...COPIES, ...WRITES],
+  types: [...OTHER_TYPES, ...OTHER_TYPES, ...OTHER_TYPES, ...OTHER_TYPES, ...WRITES],
 };

@@ -1,0 +1,56 @@
+/** Keys that stand among options, and what commands with such options leave in the books. */
+import { expect, test } from 'vitest';
+import { findKeys, KeyPlaces } from '../../../src/commands/keys.js';
+import { RequestParser } from '../../../src/resp/reader.js';
+import { LoneNode } from '../../support/lone-node.js';
+import { ALL } from '../table-of-all.js';
+
+function routedBy(line: string): string {
+  const parser = new RequestParser(Buffer.from(`${line}\n`), { protoMaxBulkLen: 100 });
+  parser.feed(line.length + 1);
+  parser.batch();
+  const request = parser.reqs[0]!;
+  const keys = new KeyPlaces();
+  const count = findKeys(ALL.commands[ALL.find(request)]!, request, keys);
+  return Array.from(keys.at.subarray(0, count), (i) => request.text(i)).join(' ');
+}
+
+// biome-ignore format: a table
+test.each([
+  ['SORT a STORE b STORE c',                          'a c'],
+  ['SORT_RO a STORE b',                               'a'],
+  ['GEORADIUS a 0 0 1 m STORE b STORE c',             'a c'],
+  ['GEORADIUSBYMEMBER a m 1 m STOREDIST b STORE c',   'a c'],
+  ['XREADGROUP COUNT 1 GROUP streams c STREAMS a >',  'a'],
+  ['XREAD STREAMS a b 0 0',                           'a b'],
+  ['XREAD STREAMS a b 0 0 0',                         ''],
+  ['XREAD what STREAMS a b 0 0',                      ''],
+])('%s is routed by "%s"', (line, keys) => expect(routedBy(line)).toBe(keys));
+
+test.each([
+  'GEORADIUS own 0 0 1 m STORE own STORE other',
+  'GEORADIUS own 0 0 1 m STORE own STORE storedist ASC',
+  'XREADGROUP COUNT 1 GROUP streams own STREAMS other >',
+])('rights are needed for the key that is used: %s', (line) => {
+  const client = new LoneNode().connect();
+  client.say('ACL SETUSER default resetkeys ~own ~ASC ~STREAMS');
+  expect(client.say(line)).toMatch(/^-NOPERM/);
+});
+
+test('SORT counts each key that it looks up, and each element that it stores', () => {
+  const client = new LoneNode().connect();
+  for (const line of ['RPUSH l 1 2 3', 'SET w1 5', 'SORT l BY w* STORE d']) client.say(line);
+  expect(client.say('INFO')).toMatch(/since_last_save:7\r.*keyspace_hits:2\r\nkeyspace_misses:2\r/s);
+});
+
+test('SORT ALPHA compares all bytes', () => {
+  const client = new LoneNode().connect();
+  client.run('RPUSH', 'l', 'a\0b', 'a\0a', 'B');
+  expect(client.say('SORT l ALPHA')).toBe('*3\r\n$1\r\nB\r\n$3\r\na\0a\r\n$3\r\na\0b\r\n');
+});
+
+test('a BITFIELD whose steps all fail is one change if it made the string grow', () => {
+  const client = new LoneNode().connect();
+  for (let i = 0; i < 2; i++) client.say('BITFIELD b OVERFLOW FAIL INCRBY u2 0 9 INCRBY u2 0 9');
+  expect(client.say('INFO persistence')).toContain('since_last_save:1\r');
+});
