@@ -17,7 +17,7 @@ export function readAclFile(lines: readonly string[], path: string, origin: Orig
   const users = new Map<string, User>();
   const errors: string[] = [];
   for (const [i, line] of lines.entries())
-    if (line !== '') errors.push(...readLine(line, { path, number: i + 1 }, users, origin));
+    if (line !== '') for (const error of readLine(line, { path, number: i + 1 }, users, origin)) errors.push(error);
   if (errors.length > 0) return `${errors.join('')}${NOTHING_CHANGED}`;
   return new Users(origin, [...users.values()]);
 }

@@ -16,19 +16,14 @@ const MISUSE =
   'Deprecation warning: Allowing a first arg of an otherwise blocked command is a misuse of ACL and may get disabled ' +
   'in the future';
 
-interface FirstArgument {
-  readonly written: string;
-  readonly lower: string;
-}
-
 export class AllowedCommands {
   /** True after `+@all`, until anything is taken away. */
   isAll = false;
   private allowsLater = false;
   /** 1 for each command that is allowed, by its id; null while all are alike. */
   private bits: Uint8Array | null = null;
-  /** First arguments by the id of their command. */
-  private firstArguments = new Map<number, readonly FirstArgument[]>();
+  /** First arguments by the id of their command: in lower case, and as they were written. */
+  private readonly firstArguments = new Map<number, Map<string, string>>();
 
   constructor(private readonly book: CommandBook) {}
 
@@ -37,7 +32,7 @@ export class AllowedCommands {
     copy.isAll = this.isAll;
     copy.allowsLater = this.allowsLater;
     copy.bits = this.bits?.slice() ?? null;
-    copy.firstArguments = new Map(this.firstArguments);
+    for (const [id, words] of this.firstArguments) copy.firstArguments.set(id, new Map(words));
     return copy;
   }
 
@@ -45,7 +40,9 @@ export class AllowedCommands {
   allows(id: number, request: Request, from: number): boolean {
     if (this.isAll || this.bits?.[id] === 1) return true;
     const words = this.firstArguments.get(id);
-    return words !== undefined && from + 1 < request.argc && words.some(({ lower }) => request.is(from + 1, lower));
+    if (words === undefined || from + 1 >= request.argc) return false;
+    for (const lower of words.keys()) if (request.is(from + 1, lower)) return true;
+    return false;
   }
 
   setAll(allowed: boolean): void {
@@ -86,9 +83,9 @@ export class AllowedCommands {
   }
 
   private allowFirstArgument({ id }: Command, written: string): void {
-    const words = this.firstArguments.get(id) ?? [];
+    const words = this.firstArguments.get(id) ?? new Map<string, string>();
     const lower = lowerCase(written);
-    if (!words.some((word) => word.lower === lower)) this.firstArguments.set(id, [...words, { written, lower }]);
+    if (!words.has(lower)) this.firstArguments.set(id, words.set(lower, written));
   }
 
   private setCategory(name: string, allowed: boolean): boolean {
@@ -132,8 +129,7 @@ export class AllowedCommands {
       rest.setCategory(best, !adds);
       left.delete(best);
     }
-    for (const command of this.book.commands) words.push(...this.differences(command, said));
-    return words.join(' ');
+    return words.concat(this.book.commands.flatMap((command) => this.differences(command, said))).join(' ');
   }
 
   /** The category with the fewest commands that are not meant; null where no category has more right than wrong. */
@@ -167,7 +163,8 @@ export class AllowedCommands {
       said.set(command, isAllowed);
     }
     if (!isAllowed)
-      for (const { written } of this.firstArguments.get(command.id) ?? []) words.push(`+${command.name}|${written}`);
+      for (const written of this.firstArguments.get(command.id)?.values() ?? [])
+        words.push(`+${command.name}|${written}`);
     return words;
   }
 }

@@ -48,17 +48,13 @@ export function caseOf(command: Command, request: Request, from: number, keys: K
 
 const NOT_FOUND_YET = -1;
 
-interface Pattern {
-  readonly text: string;
+interface KeyPattern {
   readonly glob: Glob;
-}
-
-interface KeyPattern extends Pattern {
   /** READS, WRITES or both. */
   readonly uses: number;
 }
 
-const patternOf = (text: string): Pattern => ({ text, glob: new Glob(Buffer.from(text, 'latin1')) });
+const globOf = (text: string): Glob => new Glob(Buffer.from(text, 'latin1'));
 
 /** The rights that a command needs for a key: neither, where it only asks whether there is one. */
 function usesOf(keyFlags: number): number {
@@ -67,8 +63,9 @@ function usesOf(keyFlags: number): number {
 
 export class Selector {
   private allKeys = false;
-  private keys: readonly KeyPattern[] = [];
-  private channels: readonly Pattern[] = [];
+  /** Patterns by their texts. */
+  private keys = new Map<string, KeyPattern>();
+  private channels = new Map<string, Glob>();
 
   constructor(
     private readonly commands: AllowedCommands,
@@ -78,8 +75,8 @@ export class Selector {
   copy(): Selector {
     const copy = new Selector(this.commands.copy(), this.allChannels);
     copy.allKeys = this.allKeys;
-    copy.keys = this.keys;
-    copy.channels = this.channels;
+    copy.keys = new Map(this.keys);
+    copy.channels = new Map(this.channels);
     return copy;
   }
 
@@ -110,12 +107,12 @@ export class Selector {
 
   private setKeys(all: boolean): void {
     this.allKeys = all;
-    this.keys = [];
+    this.keys.clear();
   }
 
   private setChannels(all: boolean): void {
     this.allChannels = all;
-    this.channels = [];
+    this.channels.clear();
   }
 
   /** Adds `~pattern`, or `%R~pattern`, `%W~pattern`, `%RW~pattern`. */
@@ -125,16 +122,14 @@ export class Selector {
     const uses = USES.get(lowerCase(rule.slice(0, tilde)));
     const text = rule.slice(tilde + 1);
     if (uses === undefined || hasBlank(text)) return RULE_ERRORS.syntax;
-    const at = this.keys.findIndex((pattern) => pattern.text === text);
-    if (at < 0) this.keys = [...this.keys, { ...patternOf(text), uses }];
-    else this.keys = this.keys.map((each, i) => (i === at ? { ...each, uses: each.uses | uses } : each));
+    this.keys.set(text, { glob: globOf(text), uses: uses | (this.keys.get(text)?.uses ?? 0) });
     return null;
   }
 
   private addChannels(text: string): RuleError | null {
     if (this.allChannels) return RULE_ERRORS.allChannels;
     if (hasBlank(text)) return RULE_ERRORS.syntax;
-    if (!this.channels.some((pattern) => pattern.text === text)) this.channels = [...this.channels, patternOf(text)];
+    this.channels.set(text, globOf(text));
     return null;
   }
 
@@ -142,11 +137,11 @@ export class Selector {
 
   /** As ACL GETUSER shows them. */
   get keyRules(): string {
-    return this.allKeys ? '~*' : this.keys.map(({ uses, text }) => `${KEY_PREFIX[uses]}${text}`).join(' ');
+    return this.allKeys ? '~*' : Array.from(this.keys, ([text, { uses }]) => `${KEY_PREFIX[uses]}${text}`).join(' ');
   }
 
   get channelRules(): string {
-    return this.allChannels ? '&*' : this.channels.map(({ text }) => `&${text}`).join(' ');
+    return this.allChannels ? '&*' : Array.from(this.channels.keys(), (text) => `&${text}`).join(' ');
   }
 
   get commandRules(): string {
@@ -184,7 +179,7 @@ export class Selector {
   }
 
   private allowsKey({ buf, off, len }: Request, at: number, uses: number): boolean {
-    for (const pattern of this.keys)
+    for (const pattern of this.keys.values())
       if ((pattern.uses & uses) === uses && pattern.glob.matches(buf, off[at], len[at])) return true;
     return false;
   }
@@ -205,13 +200,14 @@ export class Selector {
   /** Whether a channel may be used. A pattern to listen by must be one of ours, to the letter. */
   allowsChannel(name: string, isPattern: boolean): boolean {
     if (this.allChannels) return true;
-    if (isPattern) return this.channels.some(({ text }) => text === name);
+    if (isPattern) return this.channels.has(name);
     const bytes = Buffer.from(name, 'latin1');
-    return this.channels.some(({ glob }) => glob.matches(bytes));
+    for (const glob of this.channels.values()) if (glob.matches(bytes)) return true;
+    return false;
   }
 
   /** Whether any key may be read, even one that the request does not name. */
   get readsAllKeys(): boolean {
-    return this.allKeys || this.keys.some(({ text, uses }) => text === '*' && (uses & READS) !== 0);
+    return this.allKeys || ((this.keys.get('*')?.uses ?? 0) & READS) !== 0;
   }
 }

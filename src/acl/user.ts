@@ -38,7 +38,7 @@ export class User implements UserFacts {
   /** True if any password is right, and none is needed. */
   noPassword = false;
   /** SHA-256, 64 digits each. */
-  digests: readonly string[] = [];
+  digests = new Set<string>();
   /**
    * The password that was right last: a client that opens a connection for each request need not wait for its digest,
    * some 10 µs.
@@ -69,7 +69,7 @@ export class User implements UserFacts {
   become(other: User): void {
     this.enabled = other.enabled;
     this.noPassword = other.noPassword;
-    this.digests = other.digests;
+    this.digests = new Set(other.digests);
     this.lastRight = null;
     this.payload = other.payload;
     this.root = other.root.copy();
@@ -90,7 +90,7 @@ export class User implements UserFacts {
   }
 
   hasPassword(password: string): boolean {
-    return this.digests.includes(digestOf(password));
+    return this.digests.has(digestOf(password));
   }
 
   /** Checks a password. It takes equally long for any wrong one. */
@@ -106,19 +106,18 @@ export class User implements UserFacts {
 
   private setPasswords(none: boolean): void {
     this.noPassword = none;
-    this.digests = [];
+    this.digests.clear();
     this.lastRight = null;
   }
 
   private addDigest(digest: string): null {
-    if (!this.digests.includes(digest)) this.digests = [...this.digests, digest];
+    this.digests.add(digest);
     this.noPassword = false;
     return null;
   }
 
   private dropDigest(digest: string): RuleError | null {
-    if (!this.digests.includes(digest)) return RULE_ERRORS.noSuchPassword;
-    this.digests = this.digests.filter((one) => one !== digest);
+    if (!this.digests.delete(digest)) return RULE_ERRORS.noSuchPassword;
     this.lastRight = null;
     return null;
   }
@@ -176,7 +175,8 @@ export class User implements UserFacts {
   /** Rules that make such a user of a new one: the line of ACL LIST, behind the name. */
   describe(): string {
     const others = this.others.map((selector) => `(${selector.describe()})`);
-    return [...this.flags, ...this.digests.map((digest) => `#${digest}`), this.root.describe(), ...others].join(' ');
+    const passwords = Array.from(this.digests, (digest) => `#${digest}`);
+    return [...this.flags, ...passwords, this.root.describe(), ...others].join(' ');
   }
 
   // ── checks ────────────────────────────────────────────────────────────────

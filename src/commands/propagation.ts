@@ -121,7 +121,10 @@ export class Propagation implements Changes, Words {
 
   /** Sends replicas a command of the node itself, in no database: PING, REPLCONF GETACK. */
   command(...args: readonly (string | Uint8Array)[]): void {
-    const parts = args.map((arg) => (typeof arg === 'string' ? Buffer.from(arg, 'latin1') : arg));
+    this.toReplicas(args.map((arg) => (typeof arg === 'string' ? Buffer.from(arg, 'latin1') : arg)));
+  }
+
+  private toReplicas(parts: readonly Uint8Array[]): void {
     const bytes = parts.flatMap((part) => [Buffer.from(`$${part.length}\r\n`), part, Buffer.from('\r\n')]);
     const whole = Buffer.concat([Buffer.from(`*${parts.length}\r\n`), ...bytes]);
     this.readers.stream.sink?.append(whole, 0, whole.length);
@@ -252,7 +255,7 @@ export class Propagation implements Changes, Words {
   }
 
   verbatim(request: Request, i: number): void {
-    this.command(...Array.from({ length: request.argc - i }, (_, k) => request.bytes(i + k)));
+    this.toReplicas(Array.from({ length: request.argc - i }, (_, k) => request.bytes(i + k)));
   }
 
   /** Begins a command of the node's own, outside of any client's command. `settle` ends it. */

@@ -17,7 +17,7 @@ export interface UserFacts {
   readonly name: string;
   readonly flags: readonly string[];
   /** SHA-256 of its passwords. */
-  readonly digests: readonly string[];
+  readonly digests: ReadonlySet<string>;
   readonly root: SelectorFacts;
   readonly others: readonly SelectorFacts[];
   /** All of it as rules. */

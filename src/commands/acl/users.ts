@@ -31,7 +31,7 @@ export const aclGetUser: Handler = (request, reply, _db, session) => {
   reply.setHeader(user.flags.length);
   for (const flag of user.flags) reply.bulkText(flag);
   reply.bulkText('passwords');
-  writeTexts(user.digests, reply);
+  writeTexts([...user.digests], reply);
   writeSelector(user.root, reply);
   reply.bulkText('selectors');
   reply.arrayHeader(user.others.length);

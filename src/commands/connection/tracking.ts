@@ -71,13 +71,26 @@ export function judgeTracking(order: TrackingOrder, now: TrackingState | null): 
 
 /** The error for two prefixes that would tell of the same key, or null. */
 function overlapOf(asked: readonly string[], present: readonly string[]): string | null {
+  const suspects = overlapping([...asked, ...present]);
   for (const [i, prefix] of asked.entries()) {
+    if (!suspects.has(prefix)) continue;
     const before = present.find((each) => overlap(prefix, each));
     if (before !== undefined) return prefixesOverlap(prefix, 'an existing', before);
     const other = asked.slice(i + 1).find((each) => overlap(prefix, each));
     if (other !== undefined) return prefixesOverlap(prefix, 'another provided', other);
   }
   return null;
+}
+
+/** The prefixes that overlap with any other: once sorted, each is followed by all that begin with it. */
+function overlapping(prefixes: string[]): Set<string> {
+  const found = new Set<string>();
+  let shortest: string | null = null;
+  for (const prefix of prefixes.sort()) {
+    if (shortest !== null && prefix.startsWith(shortest)) found.add(shortest).add(prefix);
+    else shortest = prefix;
+  }
+  return found;
 }
 
 function overlap(a: string, b: string): boolean {

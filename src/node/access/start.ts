@@ -124,7 +124,7 @@ function settled(config: Config, users: Users, notes: Line[]): Opening {
   const isSaid = config.aclfile !== '' || config.users.some(([name]) => name === DEFAULT);
   const note = heedRequirePass(config, users);
   if (note !== null && isSaid) notes.push(['warning', note]);
-  if (!users.all().some((user) => user.enabled && (user.noPassword || user.digests.length > 0)))
+  if (!users.all().some((user) => user.enabled && (user.noPassword || user.digests.size > 0)))
     notes.push(['warning', 'WARNING: nobody can log in at all: every user is off or has no password.']);
   return { users, refusal: null, notes };
 }

@@ -55,7 +55,8 @@ export class ShardSlots {
     for (const [slot, listened] of this.bySlot) {
       const owner = view.ownerOf(slot);
       const isOurs = owner === view.shardPrimaryId;
-      if (listened.isOurs && !(isOurs && owner === listened.owner)) lost.push(...listened.channels);
+      if (listened.isOurs && !(isOurs && owner === listened.owner))
+        for (const name of listened.channels) lost.push(name);
       listened.owner = owner; // where an import began the slot may become ours yet
       listened.isOurs = isOurs;
     }
