@@ -26,6 +26,7 @@ const BARS = [
   ['aof',                      1.0,     null,  'share of throughput that the file leaves, ours / redis'],
   ['tls',                      0.9,     null,  'throughput, ours / redis'],
   ['memory per key',           null,    0.55,  'growth of resident memory, ours / redis'],
+  ['memory of a type',         null,    1.0,   'growth of resident memory, ours / redis'],
   ['idle connection',          null,    12,    'KiB each, of 10,000'],
   ['idle node',                null,    2,     '% of a core, each of six nodes'],
   ['idle memory',              null,    60,    'MB resident, each of six nodes'],

@@ -13,40 +13,60 @@ const VALUE = 'v'.repeat(32);
 const SETTLE_MS = 2_000;
 const CONNECT_AT_ONCE = 100;
 
-/** Bytes per key of both servers, and their ratio. */
-export async function measureKeys({ keys, start }, verdicts) {
+const keyOf = (i) => `key:${String(i).padStart(12, '0')}`;
+const setKey = (i) => `*3\r\n$3\r\nSET\r\n$16\r\n${keyOf(i)}\r\n$32\r\n${VALUE}\r\n`;
+const fieldsOf = (i) => `name user${i} age ${i % 90} town somewhere`;
+const setHash = (i) => `HSET ${keyOf(i)} ${fieldsOf(i)}\r\n`;
+const addEntry = (i) => `XADD s * ${fieldsOf(i)}\r\n`;
+const addLong = (i) => `XADD s * f ${keyOf(i).padEnd(1000, 'v')}\r\n`;
+
+// biome-ignore format: a table
+const SHAPES = [
+  // what                                  share of --keys   bar                 request number i
+  ['keys of 16 bytes with values of 32',   1,                'memory per key',   setKey],
+  ['hashes of three fields',               1 / 4,            'memory of a type', setHash],
+  ['entries of three fields in a stream',  1 / 4,            'memory of a type', addEntry],
+  ['entries of 1,000 bytes in a stream',   1 / 16,           'memory of a type', addLong],
+];
+
+/** Bytes per key of both servers, and their ratio; the same for other types. */
+export async function measureKeys(setting, verdicts) {
+  const found = [];
+  for (const shape of SHAPES) found.push(await measureShape(shape, setting, verdicts));
+  return { ...found[0], types: found.slice(1) };
+}
+
+async function measureShape([what, share, bar, requestOf], setting, verdicts) {
+  const keys = Math.round(setting.keys * share);
   const bytes = {};
   const resident = {};
   for (const kind of ['ours', 'real']) {
-    const server = await start(kind);
+    const server = await setting.start(kind);
     await ask(server.port, 'PING\r\n');
     await pause(SETTLE_MS);
     const before = residentKiB(server.pid);
-    await fill(server.port, keys);
+    await fill(server.port, keys, requestOf);
     await pause(SETTLE_MS);
     resident[kind] = residentKiB(server.pid);
     bytes[kind] = ((resident[kind] - before) * 1024) / keys;
     await server.stop();
   }
   const ratio = bytes.ours / bytes.real;
-  const verdict = verdicts.judge('memory per key', `${thousands(keys)} keys`, ratio);
-  console.log(`\nmemory, ${thousands(keys)} keys of 16 bytes with values of 32`);
-  for (const kind of ['ours', 'real']) {
+  const verdict = verdicts.judge(bar, what, ratio);
+  console.log(`\nmemory, ${thousands(keys)} ${what}`);
+  for (const kind of ['ours', 'real'])
     console.log(
-      `  ${kind.padEnd(6)}${fixed(bytes[kind], 1)} bytes a key, resident ${fixed(resident[kind] / 1024, 0)} MiB`,
+      `  ${kind.padEnd(6)}${fixed(bytes[kind], 1)} bytes each, resident ${fixed(resident[kind] / 1024, 0)} MiB`,
     );
-  }
   console.log(`  ratio ${fixed(ratio)} ${verdict}, of resident memory ${fixed(resident.ours / resident.real)}`);
-  return { keys, bytes, resident, ratio };
+  return { what, keys, bytes, resident, ratio };
 }
 
 /** One connection for all: a batch goes out when the ECHO behind the last one has come back. */
-export async function fill(port, keys) {
+export async function fill(port, keys, requestOf = setKey) {
   for (let from = 0; from < keys; from += BATCH) {
     const parts = [];
-    for (let i = from; i < Math.min(from + BATCH, keys); i++) {
-      parts.push(`*3\r\n$3\r\nSET\r\n$16\r\nkey:${String(i).padStart(12, '0')}\r\n$32\r\n${VALUE}\r\n`);
-    }
+    for (let i = from; i < Math.min(from + BATCH, keys); i++) parts.push(requestOf(i));
     await ask(port, `${parts.join('')}*2\r\n$4\r\nECHO\r\n$4\r\n~end\r\n`, (answer) => answer.endsWith('~end\r\n'));
   }
 }
