@@ -186,7 +186,7 @@ export class Dispatcher<S extends Session> {
       this.reject(request, session, "ERR Replica can't interact with the keyspace", id);
       return false;
     }
-    if ((gate.alert & ALERT.paused) !== 0 && gate.postpone(request, id, session)) return false;
+    if ((gate.alert & ALERT.paused) !== 0 && gate.postpone(request, session)) return false;
     if (transaction === null || this.runsAtOnce(id)) return true;
     const mark = this.out.mark();
     transaction.queue(request);
@@ -214,13 +214,13 @@ export class Dispatcher<S extends Session> {
     if ((gate.alert & ALERT.memory) === 0) return true;
     let bytes = takenBy(request);
     if (id === this.execId) for (const queued of session.transaction?.queued ?? []) bytes += takenBy(queued);
-    return gate.haveMemory(bytes, session) || !this.takesMemory(id, session);
+    return gate.haveMemory(bytes, session) || !this.takesMemory(request, id, session);
   }
 
   /** Whether a command may need memory. Anything that MULTI queues counts as if it did. */
-  private takesMemory(id: number, session: S): boolean {
+  private takesMemory(request: Request, id: number, session: S): boolean {
     if (session.transaction !== null && !LEAVES_MULTI.has(this.table.commands[id].name)) return true;
-    return (this.flagsOf(id, session) & FLAG.DENYOOM) !== 0;
+    return this.gate.wouldRun(FLAG.DENYOOM, request, session);
   }
 
   /** The flags of a command; EXEC also has those of all commands that it will run. */

@@ -31,10 +31,12 @@ export interface Gate<S extends Session> {
    * `maxmemory` alone, as in Redis.
    */
   haveMemory(bytes: number, session: S): boolean;
+  /** Whether a command has one of these flags: also by what its script declares, or by what EXEC has queued. */
+  wouldRun(flags: number, request: Request, session: S): boolean;
   /** Ends the node: there is no memory for a command of its primary. */
   cannotObey(command: string, why: string): void;
   /** Whether this request waits for the end of a pause; the session then waits. */
-  postpone(request: Request, id: number, session: S): boolean;
+  postpone(request: Request, session: S): boolean;
   /** The rules of roles: null, or why a replica, or a primary with too few replicas, may not run the command. */
   roleRefusal(request: Request, id: number, session: S): string | null;
   /** The rules for DEBUG and MODULE, as configured, and for commands that only our primary may send. */

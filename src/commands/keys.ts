@@ -83,7 +83,8 @@ export function findKeysFrom(command: Command, request: Request, from: number, k
   return keys.count;
 }
 
-function findBySpecs(command: Command, request: Request, from: number, keys: KeyPlaces): number {
+/** Fills `keys` with those that the specs name, as COMMAND GETKEYS tells them. */
+export function findBySpecs(command: Command, request: Request, from: number, keys: KeyPlaces): number {
   keys.count = 0;
   const { keySpecs } = command;
   for (let i = 0; i < keySpecs.length; i++) {

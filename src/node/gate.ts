@@ -114,14 +114,21 @@ export class NodeGate implements Gate<Client> {
     return refusal(this.node, id, { flags: all, lacks }, client);
   }
 
+  wouldRun(flags: number, request: Request, client: Client): boolean {
+    const isExec = this.node.table.commands[request.command]?.name === 'exec';
+    const all = isExec ? (client.transaction?.queued ?? []) : [request];
+    return all.some((each) => (this.flagsOf(each) & flags) !== 0);
+  }
+
   /** The flags of a command. A script that declares what it does is judged by that, as if it were a command itself. */
   private flagsOf(request: Request): number {
     const flags = this.node.table.flags[request.command] ?? 0;
     const declared = this.node.scripting.declaredBy(request);
     if (declared === null) return flags;
     const writes = (declared & SCRIPT_FLAG['no-writes']) === 0 ? FLAG.WRITE : 0;
+    const takesMemory = writes !== 0 && (declared & SCRIPT_FLAG['allow-oom']) === 0 ? FLAG.DENYOOM : 0;
     const isForStale = (declared & SCRIPT_FLAG['allow-stale']) !== 0 ? FLAG.STALE : 0;
-    return (flags & ~(FLAG.WRITE | FLAG.MAY_REPLICATE | FLAG.STALE)) | writes | isForStale;
+    return (flags & ~(FLAG.WRITE | FLAG.MAY_REPLICATE | FLAG.STALE)) | writes | takesMemory | isForStale;
   }
 
   protectedRefusal(name: string, client: Client): string | null {
@@ -173,25 +180,14 @@ export class NodeGate implements Gate<Client> {
     return [...this.pauses].filter(([, pause]) => pause.until <= now).map(([cause]) => cause);
   }
 
-  postpone(request: Request, id: number, client: Client): boolean {
+  postpone(request: Request, client: Client): boolean {
     const { pause } = this;
     if (pause === null || ((client.monitor || client.isReplica) && !this.isAmidExec)) return false;
     if (this.node.scripting.busyReply !== null) return false; // what may not run beside the script was refused
-    if (pause.kind === 'writes' && !this.mayWrite(request, id, client)) return false;
+    if (pause.kind === 'writes' && !this.wouldRun(FLAG.WRITE | FLAG.MAY_REPLICATE, request, client)) return false;
     client.waiting = client.postponed = true;
     this.waiting.push(client);
     return true;
-  }
-
-  private mayWrite(request: Request, id: number, client: Client): boolean {
-    const isExec = this.node.table.commands[id]?.name === 'exec';
-    if (isExec) return client.transaction?.queued.some((each) => this.mayChange(each)) === true;
-    return this.mayChange(request);
-  }
-
-  /** Whether a command may change keys, or tell replicas of something. */
-  private mayChange(request: Request): boolean {
-    return (this.flagsOf(request) & (FLAG.WRITE | FLAG.MAY_REPLICATE)) !== 0;
   }
 
   get waitingCount(): number {

@@ -60,7 +60,7 @@ describe('others hear BUSY, and end', () => {
     other.run('GET', 'k');
     expect(hear(server, other)).toMatch(/^-BUSY .* FUNCTION KILL or SHUTDOWN NOSAVE/);
     expect(other.run('FUNCTION', 'KILL')).toBe('+OK\r\n');
-    expect(hear(server, client)).toMatch(/^-ERR Script killed by user with FUNCTION KILL/);
+    expect(hear(server, client)).toMatch(/^-ERR Script killed by user with SCRIPT KILL/);
   });
 });
 

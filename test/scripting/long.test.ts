@@ -38,7 +38,9 @@ test('others hear BUSY after busy-reply-threshold, and SCRIPT KILL ends it', () 
   other.run('GET', 'k');
   expect(untilAnswered(server, other)).toMatch(/^-BUSY Redis is busy running a script/);
   expect(other.run('SCRIPT', 'KILL')).toBe('+OK\r\n');
-  expect(untilAnswered(server, client)).toMatch(/^-ERR Script killed by user with SCRIPT KILL\. script: .*:1\.\r\n$/);
+  expect(untilAnswered(server, client)).toMatch(
+    /^-ERR Script killed by user with SCRIPT KILL\.{3} script: .*:1\.\r\n$/,
+  );
   expect(other.run('SCRIPT', 'KILL')).toMatch(/^-NOTBUSY/);
 });
 

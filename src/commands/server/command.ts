@@ -10,7 +10,7 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { writeDocs, writeInfo, writeKeyFlags } from '../docs.js';
 import type { Session } from '../handler.js';
-import { findKeysFrom, hasKeys, KeyPlaces } from '../keys.js';
+import { findBySpecs, hasKeys, KeyPlaces } from '../keys.js';
 import { CATEGORIES, FLAG } from '../row.js';
 import type { Command, CommandTable } from '../table.js';
 
@@ -121,7 +121,7 @@ function keysOf(request: Request, reply: ReplyWriter, table: CommandTable): KeyP
   if (command.arity > 0 ? argc !== command.arity : argc < -command.arity)
     return refuse(reply, 'ERR Invalid number of arguments specified for command');
   const keys = new KeyPlaces();
-  if (findKeysFrom(command, request, IT, keys) > 0 || (command.flags & FLAG.NO_MANDATORY_KEYS) !== 0) return keys;
+  if (findBySpecs(command, request, IT, keys) > 0 || (command.flags & FLAG.NO_MANDATORY_KEYS) !== 0) return keys;
   return refuse(reply, 'ERR Invalid arguments specified for command');
 }
 

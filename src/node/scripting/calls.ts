@@ -21,7 +21,7 @@ export interface Permit {
   /** True if memory was full when the script began. */
   readonly wasFull: boolean;
   hasWritten: boolean;
-  /** The slot of the keys that it has used, -1 before the first. */
+  /** The slot of the keys that it has declared or used, -1 before the first. */
   slot: number;
 }
 
@@ -135,10 +135,9 @@ export class Calls {
 
 /** Error for a key that is not served here: a script cannot be redirected. */
 function wordsOf(redirect: string): string {
-  if (redirect.startsWith('CROSSSLOT')) return OTHER_SLOT;
-  if (redirect.startsWith('CLUSTERDOWN Hash slot')) return 'ERR Script attempted to access a slot not served';
-  if (redirect.startsWith('CLUSTERDOWN') && redirect.includes('read commands'))
+  if (!redirect.startsWith('CLUSTERDOWN The cluster'))
+    return 'ERR Script attempted to access a non local key in a cluster node';
+  if (redirect.includes('read commands'))
     return 'ERR Script attempted to execute a write command while the cluster is down and readonly';
-  if (redirect.startsWith('CLUSTERDOWN')) return 'ERR Script attempted to execute a command while the cluster is down';
-  return 'ERR Script attempted to access a non local key in a cluster node';
+  return 'ERR Script attempted to execute a command while the cluster is down';
 }

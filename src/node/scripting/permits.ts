@@ -13,9 +13,9 @@ import type { Permit } from './calls.js';
 
 const NO_CLUSTER = "ERR Can not run script on cluster, 'no-cluster' flag is set.";
 const STALE =
-  "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no' and 'allow-stale' flag is not set on " +
+  "MASTERDOWN Link with MASTER is down, replica-serve-stale-data is set to 'no' and 'allow-stale' flag is not set on " +
   'the script.';
-const ON_REPLICA = 'READONLY Can not run script with write flag on readonly replica.';
+const ON_REPLICA = 'READONLY Can not run script with write flag on readonly replica';
 const BY_READER = 'ERR Can not execute a script with write flag using *_ro command.';
 const CANNOT_SAVE =
   "MISCONF Redis is configured to save RDB snapshots, but it's currently unable to persist to disk. Writable scripts are " +

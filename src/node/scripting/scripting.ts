@@ -44,7 +44,8 @@ const NOT_BUSY = 'NOTBUSY No scripts in execution right now.';
 const UNKILLABLE =
   'UNKILLABLE Sorry the script already executed write commands against the dataset. You can either wait the script ' +
   'termination or kill the server in a hard way using the SHUTDOWN NOSAVE command.';
-const killed = (how: KillCommand): string => `ERR Script killed by user with ${how}.`;
+/** Redis says the same of a function. */
+const KILLED = 'ERR Script killed by user with SCRIPT KILL...';
 const TOO_LATE = 'ERR the role or the slots of this node changed, and the script was ended: it had written nothing';
 
 interface Running {
@@ -177,7 +178,7 @@ export class Scripting implements ScriptingDoor {
     pushArguments(lua, thread, request, FIRST_KEY + keys, request.argc);
   }
 
-  private permitOf({ program, readsOnly }: ScriptCall, caller: Client): Permit {
+  private permitOf({ program, readsOnly, request }: ScriptCall, caller: Client): Permit {
     const { flags } = program;
     const isDeclared = (flags & UNDECLARED) === 0;
     const neverWrites = isDeclared && (flags & SCRIPT_FLAG['no-writes']) !== 0;
@@ -188,7 +189,7 @@ export class Scripting implements ScriptingDoor {
       crossesSlots: !isDeclared || (flags & SCRIPT_FLAG['allow-cross-slot-keys']) !== 0,
       wasFull: this.node.config.maxmemory > 0 && !this.node.gate.haveMemory(0, caller),
       hasWritten: false,
-      slot: -1,
+      slot: isDeclared ? (this.node.redirector?.slotOf(request, request.command) ?? -1) : -1,
     };
   }
 
@@ -206,7 +207,7 @@ export class Scripting implements ScriptingDoor {
   private goOn(running: Running, reply: ReplyWriter): void {
     const { client } = running;
     if (!client.inExec) client.stopped = null;
-    if (running.isKilled) this.giveUp(running, killed(killerOf(running)), reply);
+    if (running.isKilled) this.giveUp(running, KILLED, reply);
     else this.pass(running, 0, reply);
   }
 

@@ -73,7 +73,9 @@ async function end(heard, server, runner, other) {
   const killer = /only call (\w+ KILL)/.exec(heard)[1].split(' ');
   const reply = await other.ask(...killer);
   if (reply === '+OK')
-    return /^-ERR .*[Ss]cript killed by user/.test(await within(SILENCE_MS, runner)) ? 'killed' : 'no error';
+    return /^-ERR .*killed by user with SCRIPT KILL\.{3}/.test(await within(SILENCE_MS, runner))
+      ? 'killed'
+      : 'no error';
   if (!reply.startsWith('-UNKILLABLE')) return reply;
   other.send('SHUTDOWN', 'NOSAVE');
   await within(SILENCE_MS, other);

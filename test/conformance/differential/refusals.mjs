@@ -1,0 +1,100 @@
+/**
+ * Each kind of script in each kind of trouble, at a redis-server and at ours: the same refusal, or the same result?
+ *
+ *   node test/conformance/differential/refusals.mjs [--only stale]
+ *
+ *   state of the server × flags of the script × what it does × EVAL, FCALL and their _RO × alone or in MULTI
+ *
+ * Ends with `N passed, N failed`, where N counts states.
+ */
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { freePort, pause, startServer, stopAll } from '../../../bench/servers.mjs';
+import { Client } from './side.mjs';
+
+const ORPHAN = `REPLICAOF 127.0.0.1 ${await freePort()}`;
+const FULL = 'CONFIG SET maxmemory 1';
+/** Slots of the keys b and c, but not that of a. */
+const SOME_SLOTS = 'CLUSTER ADDSLOTSRANGE 0 10000';
+
+/** Requests that lead to each state; one with an arrow is repeated until its reply has that text. */
+const STATES = {
+  sound: [],
+  replica: [ORPHAN],
+  'writable replica': [ORPHAN, 'CONFIG SET replica-read-only no'],
+  'stale replica': [ORPHAN, 'CONFIG SET replica-serve-stale-data no'],
+  'full memory': [FULL],
+  'too few replicas': ['CONFIG SET min-replicas-to-write 1'],
+  'too few replicas, full memory': ['CONFIG SET min-replicas-to-write 1', FULL],
+  'failed save': ['BGSAVE', 'INFO -> rdb_last_bgsave_status:err'],
+  'limited user': ['ACL SETUSER default -set resetkeys ~b resetchannels'],
+  'cluster with gaps': ['CONFIG SET cluster-require-full-coverage no', SOME_SLOTS, 'CLUSTER INFO -> state:ok'],
+  'cluster down': [SOME_SLOTS],
+  'cluster down, with reads': [SOME_SLOTS, 'CONFIG SET cluster-allow-reads-when-down yes'],
+};
+
+const FLAGS = [
+  '',
+  'no-writes',
+  'allow-oom',
+  'allow-stale',
+  'no-writes,allow-stale',
+  'no-cluster',
+  'allow-cross-slot-keys',
+];
+const DEEDS = ['echo x', 'get b', 'set b 1', 'del b', 'get c', 'get a', 'mget b c', 'publish c m', 'pfcount {b}p'];
+const quoted = (words) => words.filter(Boolean).map((word) => `'${word}'`);
+const BODIES = DEEDS.map((deed) => `return redis.call(${quoted(deed.split(' '))})`);
+const PROGRAMS = FLAGS.flatMap((flags) => BODIES.map((body) => ({ flags, body })));
+const LIBRARY = PROGRAMS.map(({ flags, body }, i) => {
+  const head = `function_name='f${i}', flags={${quoted(flags.split(','))}}`;
+  return `redis.register_function{${head}, callback=function() ${body} end}`;
+});
+const CALLS = [
+  ...BODIES.map((body) => ['EVAL', body]),
+  ...PROGRAMS.map(({ flags, body }) => ['EVAL', `#!lua flags=${flags}\n${body}`]),
+  ...PROGRAMS.map((_, i) => ['FCALL', `f${i}`]),
+]
+  .flatMap(([name, program]) => [name, `${name}_RO`].map((form) => [form, program]))
+  .flatMap((call) => [['0'], ['1', 'b']].map((keys) => [...call, ...keys]));
+
+const { values: options } = parseArgs({ options: { only: { type: 'string', default: '' } } });
+
+async function repliesOf(kind, state) {
+  const config = { save: '9999 1', 'cluster-enabled': state.startsWith('cluster') ? 'yes' : 'no' };
+  const server = await startServer({ kind, config });
+  mkdirSync(join(server.folder, 'dump.rdb')); // no save succeeds
+  const client = await Client.open(server.port);
+  await client.ask('FUNCTION', 'LOAD', ['#!lua name=all', ...LIBRARY].join('\n'));
+  for (const [line, awaited = ''] of STATES[state].map((step) => step.split(' -> ')))
+    while (!String(await client.ask(...line.split(' '))).includes(awaited)) await pause(100);
+  const replies = [];
+  for (const call of CALLS) {
+    const heard = [];
+    for (const request of [call, ['MULTI'], call, ['EXEC']]) heard.push(await client.ask(...request));
+    replies.push(heard.join(' | '));
+  }
+  process.kill(server.pid, 'SIGKILL');
+  await server.stop();
+  return replies;
+}
+
+const counts = { passed: 0, failed: 0 };
+try {
+  for (const state of Object.keys(STATES).filter((name) => name.includes(options.only))) {
+    const [theirs, ours] = await Promise.all(['real', 'ours'].map((kind) => repliesOf(kind, state)));
+    const wrong = [...CALLS.keys()].filter((i) => theirs[i] !== ours[i]);
+    counts[wrong.length === 0 ? 'passed' : 'failed']++;
+    console.log(
+      `${wrong.length === 0 ? 'ok    ' : 'failed'} ${state}: ${wrong.length} of ${CALLS.length} calls differ`,
+    );
+    const oneOfEach = new Map(wrong.toReversed().map((i) => [theirs[i].slice(0, 40) + ours[i].slice(0, 40), i]));
+    for (const i of oneOfEach.values())
+      console.log(`  ${JSON.stringify(CALLS[i].join(' '))}\n    redis ${theirs[i]}\n    ours  ${ours[i]}`);
+  }
+} finally {
+  await stopAll();
+}
+console.log(`${counts.passed} passed, ${counts.failed} failed`);
+process.exit(counts.failed === 0 ? 0 : 1);
