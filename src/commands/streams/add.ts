@@ -87,7 +87,7 @@ function tellOutcome(request: Request, db: Database, e: number, options: StreamO
   const { id, idAt, isExact, thresholdAt } = options;
   const words = changes.instead(db.index, request.argc);
   for (let i = 0; i < request.argc; i++) {
-    if (i === idAt) words.slice(id.text(slices[3]));
+    if (i === idAt && options.chosen !== 'all') words.slice(id.text(slices[3]));
     else if (isExact || i < thresholdAt - 1 || i > thresholdAt) words.argument(request, i);
     else if (i < thresholdAt) words.word('=');
     else tellThreshold(words, db, e, options);

@@ -238,15 +238,24 @@ export class Scripting implements ScriptingDoor {
     if (typeof pass === 'string') return this.replaceBroken(running, pass, reply);
     this.end(running); // before the answer, for which there may be no memory: the next script is a new one all the same
     reply.resp = client.resp;
-    if (pass.kind === 'over') {
-      engine.toReply.resp = this.calls.client.resp;
-      engine.toReply.write(engine.interpreter.current, reply);
-    } else {
+    if (pass.kind === 'over') this.answer(running, reply);
+    else {
       const { text, place, isCounted } = pass.error;
       const whole = place === '' ? cString(text) : `${cString(text)} script: ${call.program.name}${place}`;
       if (isCounted) reply.errorAgain(whole);
       else reply.error(whole);
     }
+  }
+
+  /** Writes a script's value. Each error of a command in it is a failed call, and all others together are one. */
+  private answer({ engine, call }: Running, reply: ReplyWriter): void {
+    const { errorCount, repeatedErrors } = reply;
+    engine.toReply.resp = this.calls.client.resp;
+    engine.toReply.write(engine.interpreter.current, reply);
+    const ofCommands = reply.repeatedErrors - repeatedErrors;
+    if (ofCommands === 0) return;
+    const failures = Math.min(ofCommands + 1, reply.errorCount - errorCount);
+    this.node.dispatcher.stats.failed[call.request.command]! += failures - 1; // the dispatcher counts one
   }
 
   /** Runs Lua; returns the error of a script that has broken it. An exception of a command is thrown on. */
