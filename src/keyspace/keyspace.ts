@@ -303,15 +303,16 @@ export class Database extends NewEntries {
 
   /**
    * Stores a finished result (`draft`) under the key of argument k, in place of any old value. An empty result only
-   * removes the old one, even if that has expired. Returns the number of elements.
+   * removes the old one, even if that has expired. Returns the number of elements. It is one change, or with
+   * `countsEach` one for each of them.
    */
-  store(draft: number, request: Request, k: number, event: number): number {
+  store(draft: number, request: Request, k: number, event: number, countsEach = false): number {
     const count = this.engine.values.count(this.kind(draft), this.record(draft));
     const before = count > 0 ? this.find(request, k) : this.peekAnyway(request, k);
     if (count > 0) {
       if (before === NONE) this.adopt(draft, request, k, IMMORTAL);
       else this.replaceBy(draft, before);
-      this.wrote(request, k, event, 1);
+      this.wrote(request, k, event, countsEach ? count : 1);
       return count;
     }
     this.release(draft);

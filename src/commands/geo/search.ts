@@ -151,8 +151,6 @@ function store(
       sortedSets.put(to, member, storesDistance ? exactDistance(area.centre, each) / area.unit : each.score);
     }
   });
-  const count = db.store(draft, request, key, form.stores === 'always' ? EVENT.geosearchstore : EVENT.georadiusstore);
-  // Each member counts as a change, and one is counted already.
-  if (count > 1) db.engine.dirty += count - 1;
-  reply.integer(count);
+  const event = form.stores === 'always' ? EVENT.geosearchstore : EVENT.georadiusstore;
+  reply.integer(db.store(draft, request, key, event, true));
 }

@@ -140,6 +140,5 @@ function store(found: readonly (Buffer | null)[], request: Request, k: number, r
   const draft = db.drafted(LIST, (list) => {
     for (const each of found) lists.push(list, RIGHT, Slice.of(each ?? Buffer.alloc(0)));
   });
-  reply.integer(db.store(draft, request, k, EVENT.sortstore));
-  if (found.length > 0) db.engine.dirty += found.length - 1; // each element counts as a change
+  reply.integer(db.store(draft, request, k, EVENT.sortstore, true));
 }
