@@ -25,10 +25,15 @@ export const CONFIG = { rdbcompression: 'no', 'enable-debug-command': 'yes' };
 export async function besideRedis(config, compare) {
   for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => stopAll().finally(() => process.exit(130)));
   let failed = 1;
+  let servers = [];
   try {
-    const counts = await compare(await Promise.all(['real', 'ours'].map((kind) => startServer({ kind, config }))));
+    servers = await Promise.all(['real', 'ours'].map((kind) => startServer({ kind, config })));
+    const counts = await compare(servers);
     console.log(`${counts.passed} passed, ${counts.failed} failed`);
     failed = counts.failed;
+  } catch (error) {
+    for (const { kind, lastWords } of servers) console.log(`${kind} said last:\n${lastWords()}`);
+    throw error;
   } finally {
     await stopAll();
   }

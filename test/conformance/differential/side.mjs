@@ -35,7 +35,10 @@ export class Client {
       client.#wake();
     });
     client.socket.on('error', () => {});
-    client.socket.on('close', () => client.heard.push('(closed)'));
+    client.socket.on('close', () => {
+      client.heard.push('(closed)');
+      client.#wake();
+    });
     await once(client.socket, 'connect');
     client.address = `127.0.0.1:${client.socket.localPort}`;
     return client;
@@ -46,6 +49,7 @@ export class Client {
   }
 
   async ask(...args) {
+    if (this.socket.destroyed) throw new Error(`nobody is left to answer ${args[0]}`);
     this.send(...args);
     while (this.heard.length === 0)
       await new Promise((done) => {
