@@ -69,7 +69,7 @@ export class Guards {
   private unpack(state: number, original: Native): number {
     const { api } = this.lua;
     const numberAt = (i: number, otherwise: number): number =>
-      api.lua_type(state, i) <= TYPE.NIL ? otherwise : api.lua_tonumber(state, i);
+      api.lua_type(state, i) <= TYPE.NIL ? otherwise : api.lua_tointeger(state, i);
     const isTable = api.lua_type(state, 1) === TYPE.TABLE;
     if (isTable && numberAt(3, api.lua_objlen(state, 1)) - numberAt(2, 1) > MOST_UNPACKED)
       this.lua.raise(state, 'too many results to unpack');

@@ -30,6 +30,7 @@ export interface LuaApi {
   lua_iscfunction(state: Address, i: number): number;
   lua_tocfunction(state: Address, i: number): number;
   lua_tonumber(state: Address, i: number): number;
+  lua_tointeger(state: Address, i: number): number;
   lua_toboolean(state: Address, i: number): number;
   lua_tolstring(state: Address, i: number, length: Address): Address;
   lua_touserdata(state: Address, i: number): Address;

@@ -1,0 +1,101 @@
+/**
+ * As much of WebAssembly's binary format as it takes to change the instructions of a program.
+ *
+ *   program = header, sections       code section = count, bodies       body = size, variables, instructions
+ *
+ * Jumps name a block and no place, so an instruction can give way to more bytes than its own.
+ */
+
+// biome-ignore format: a table
+export const OP = {
+  BLOCK: 0x02, LOOP: 0x03, IF: 0x04, END: 0x0b, CALL: 0x10, DROP: 0x1a, LOCAL: 0x20, LOAD: 0x28, STORE: 0x36,
+  CONST: 0x41, LESS: 0x48, ADD: 0x6a, SUB: 0x6b,
+} as const;
+
+const HEADER_BYTES = 8;
+const CODE_SECTION = 10;
+
+/** Reads numbers as WebAssembly writes them, seven bits a byte. */
+class Reader {
+  constructor(
+    readonly code: Buffer,
+    public at: number,
+  ) {}
+
+  number(): number {
+    let n = 0;
+    for (let scale = 1; ; scale *= 128) {
+      const byte = this.code[this.at++]!;
+      n += (byte & 127) * scale;
+      if (byte < 128) return n;
+    }
+  }
+
+  skip(numbers: number): void {
+    for (let i = 0; i < numbers; i++) this.number();
+  }
+
+  /** The bytes whose count stands in front of them. */
+  sized(): Buffer {
+    const length = this.number();
+    return this.code.subarray(this.at, (this.at += length));
+  }
+}
+
+/** The same program with other bodies of its functions, which are counted from 0 and without those that it imports. */
+export function mapBodies(code: Buffer, change: (body: Buffer, index: number) => Buffer): Buffer {
+  const program = new Reader(code, HEADER_BYTES);
+  while (code[program.at++] !== CODE_SECTION) program.sized();
+  const before = code.subarray(0, program.at);
+  const section = new Reader(program.sized(), 0);
+  const bodies = Array.from({ length: section.number() }, (_, index) => sized(change(section.sized(), index)));
+  return Buffer.concat([before, sized(Buffer.concat([numberOf(bodies.length), ...bodies])), code.subarray(program.at)]);
+}
+
+/** The same body with other bytes for each instruction of one kind; these are counted from 0. */
+export function mapInstructions(body: Buffer, op: number, change: (old: Buffer, index: number) => Buffer): Buffer {
+  const parts: Buffer[] = [];
+  const reader = new Reader(body, 0);
+  for (let groups = reader.number(); groups > 0; groups--) reader.skip(2); // its variables
+  let from = 0;
+  for (let index = 0; reader.at < body.length; ) {
+    const { at } = reader;
+    skipInstruction(reader);
+    if (body[at] !== op) continue;
+    parts.push(body.subarray(from, at), change(body.subarray(at, reader.at), index++));
+    from = reader.at;
+  }
+  return Buffer.concat([...parts, body.subarray(from)]);
+}
+
+/** The same body with other bytes for some that it has just once. */
+export function exchanged(body: Buffer, old: Buffer, fresh: Buffer): Buffer {
+  const at = body.indexOf(old);
+  if (at < 0 || body.includes(old, at + 1)) throw new Error('this is another program than the one we know');
+  return Buffer.concat([body.subarray(0, at), fresh, body.subarray(at + old.length)]);
+}
+
+function skipInstruction(reader: Reader): void {
+  const op = reader.code[reader.at++]!;
+  if (op === 0x44) reader.at += 8;
+  else if (op === 0x43) reader.at += 4;
+  else if (op === 0x0e) reader.skip(reader.number() + 1);
+  else reader.skip(numbersBehind(op));
+}
+
+/** How many numbers stand behind an instruction: types of blocks, variables, functions, constants, places in memory. */
+function numbersBehind(op: number): number {
+  if (op === 0x11 || (op >= OP.LOAD && op <= 0x3e)) return 2;
+  const controls = (op >= OP.BLOCK && op <= OP.IF) || op === 0x0c || op === 0x0d || op === OP.CALL;
+  return controls || (op >= OP.LOCAL && op <= 0x24) || (op >= 0x3f && op <= 0x42) || op === 0xfc ? 1 : 0;
+}
+
+function sized(bytes: Buffer): Buffer {
+  return Buffer.concat([numberOf(bytes.length), bytes]);
+}
+
+export function numberOf(n: number): Buffer {
+  const bytes = [];
+  for (; n > 127; n = Math.floor(n / 128)) bytes.push((n & 127) | 128);
+  return Buffer.from([...bytes, n]);
+}
