@@ -75,12 +75,18 @@ export function findKeysFrom(command: Command, request: Request, from: number, k
   const count = findBySpecs(command, request, from, keys);
   const add = BY_OPTIONS.get(command.name);
   if (add === undefined) return count;
-  const named = new Set(keys.at.subarray(0, count));
   add(request, from, keys);
   const all = keys.count;
   keys.count = count;
-  for (let k = count; k < all; k++) if (!named.has(keys.at[k])) keys.push(keys.at[k], keys.flags[k]);
+  for (let k = count; k < all; k++) if (!isNamed(keys.at[k], keys.at, count)) keys.push(keys.at[k], keys.flags[k]);
   return keys.count;
+}
+
+/** Whether the specs of a command of BY_OPTIONS have named a place: they name a run of streams, or up to three keys. */
+function isNamed(place: number, named: Int32Array, count: number): boolean {
+  if (count > 3) return place >= named[0] && place <= named[count - 1];
+  for (let k = 0; k < count; k++) if (named[k] === place) return true;
+  return false;
 }
 
 /** Fills `keys` with those that the specs name, as COMMAND GETKEYS tells them. */

@@ -31,6 +31,8 @@ export class NodeGate implements Gate<Client> {
   private readonly waiting: Client[] = [];
   /** True while an EXEC is not over: its pause holds monitors and replicas back as well, which no other pause does. */
   isAmidExec = false;
+  /** True if no room could be made for the last request. Its scripts go by that: nothing is evicted amid an EXEC. */
+  wasFull = false;
 
   constructor(private readonly node: Node) {}
 
@@ -61,8 +63,11 @@ export class NodeGate implements Gate<Client> {
   haveMemory(bytes: number, client: Client): boolean {
     const { clientEviction, intake, memory } = this.node;
     clientEviction.relieve(intake.served);
-    if (this.pause === null && !memory.makeRoom()) return false;
-    if (!client.inExec) this.node.tracking.tellNow(client); // of keys that were evicted: what it reads next is newer
+    if (this.pause === null) {
+      this.wasFull = !memory.makeRoom();
+      if (this.wasFull) return false;
+    }
+    this.node.tracking.tellNow(client); // of keys that were evicted: what it reads next is newer
     return memory.hasRoomFor(bytes) || client.fromPrimary;
   }
 

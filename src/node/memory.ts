@@ -134,7 +134,7 @@ export class Memory {
     this.exceededAt = null;
   }
 
-  /** CONFIG SET maxmemory: evicts at once what exceeds the new limit. */
+  /** CONFIG SET maxmemory: evicts what exceeds the new limit, once the command and its EXEC are over. */
   limitChanged(): null {
     const { maxmemory } = this.config;
     const used = this.usedBytes();
@@ -145,7 +145,7 @@ export class Memory {
           `(${used}). This will result in key eviction and/or the inability to accept new write ` +
           'commands depending on the maxmemory-policy.',
       );
-    this.makeRoom();
+    this.evictSoon();
     return null;
   }
 
@@ -260,7 +260,7 @@ export class Memory {
     return tenacity <= 10 ? 0.05 * tenacity : 0.5 * 1.15 ** (tenacity - 10);
   }
 
-  /** Continues to evict between other work, after the time for it was used up. */
+  /** Evicts between other work. */
   private evictSoon(): void {
     if (this.evicting) return;
     this.evicting = true;

@@ -91,7 +91,7 @@ describe('a huge value is freed bit by bit, and nobody can tell', () => {
     if (said.includes('log')) for (const value of members) client.run('XADD', 'log', '*', 'f', value);
     else client.run('SADD', 'huge', ...members);
     client.say(`CONFIG SET maxmemory ${used(client)}`);
-    expect(client.run('SET', 'other', VALUE.repeat(100))).toBe('+OK\r\n');
+    expect(client.say('SETRANGE other 99999 v')).toBe(':100000\r\n');
     expect(client.say('SET more v')).toBe(OOM);
     client.say(said);
     expect(client.say('SET more v')).toBe('+OK\r\n');
@@ -172,4 +172,12 @@ describe('small integers', () => {
     client.say('SET a 1');
     expect(client.say('OBJECT REFCOUNT a')).toBe(`:${count}\r\n`);
   });
+});
+
+test('a limit that is lowered amid an EXEC evicts behind it, with no further command', () => {
+  const { server, client } = serverOf('allkeys-random');
+  for (const line of ['MULTI', 'SET a 1', 'CONFIG SET maxmemory 1', 'GET a']) client.say(line);
+  expect(client.say('EXEC')).toBe('*3\r\n+OK\r\n+OK\r\n$1\r\n1\r\n');
+  server.pass(1);
+  expect(server.node.engine.database(0).size).toBe(0);
 });

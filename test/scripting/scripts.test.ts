@@ -217,3 +217,14 @@ test('a script that declares nothing against it is refused where memory is full,
     "-OOM command not allowed when used memory > 'maxmemory'.\r\n",
   );
 });
+
+test.each(['noeviction', 'allkeys-random'])(
+  '%s: memory that runs full amid an EXEC is nothing to its scripts',
+  (policy) => {
+    const client = new LoneNode('maxmemory 8mb', `maxmemory-policy ${policy}`).connect();
+    client.run('MULTI');
+    client.run('SETRANGE', 'big', '9999999', 'x');
+    client.run('EVAL', "redis.call('set', 'a', 1) return redis.call('strlen', 'big')", '0');
+    expect(client.run('EXEC')).toBe('*2\r\n:10000000\r\n:10000000\r\n');
+  },
+);

@@ -103,6 +103,7 @@ export const quit: Handler = (_request, reply, _db, session) => {
 };
 
 export const reset: Handler = (_request, reply, _db, session) => {
+  if (session.isReplica || session.fromPrimary) return reply.error('ERR can only reset normal client connections');
   session.reset();
   reply.resp = session.resp;
   reply.simple('RESET');

@@ -187,7 +187,7 @@ export class Scripting implements ScriptingDoor {
       readsOnly: readsOnly || neverWrites,
       ignoresMemory: neverWrites || (flags & SCRIPT_FLAG['allow-oom']) !== 0,
       crossesSlots: !isDeclared || (flags & SCRIPT_FLAG['allow-cross-slot-keys']) !== 0,
-      wasFull: this.node.config.maxmemory > 0 && !this.node.gate.haveMemory(0, caller),
+      wasFull: this.node.config.maxmemory > 0 && this.node.gate.wasFull,
       hasWritten: false,
       slot: isDeclared ? (this.node.redirector?.slotOf(request, request.command) ?? -1) : -1,
     };

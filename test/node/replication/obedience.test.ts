@@ -134,6 +134,7 @@ describe('errors on the link', () => {
   test.each([
     ['PING', []],
     ['GET k', ["'Replica can't interact with the keyspace' after processing the command 'get'"]],
+    ['RESET', ["'can only reset normal client connections' after processing the command 'reset'"]],
     ['NOSUCH', ["'unknown command 'NOSUCH', with args beginning with: ' after processing the command '<unknown>'"]],
   ])('who asked for the stream and says %s is sent away', (command, errors) => {
     const server = new LoneNode('repl-diskless-sync-delay 100');
