@@ -93,13 +93,13 @@ export class Guards {
   }
 
   /**
-   * Metatables that scripts share are not shown: in one of them a script could leave something for the next. Nor are
+   * Metatables of shared tables are not shown: in one of them a script could leave something for the next. Nor are
    * those of `newproxy`: Lua runs their `__gc` where nothing can stop it.
    */
   private metatable(state: number, original: Native): number {
     const { api } = this.lua;
     const type = api.lua_type(state, 1);
-    const isHidden = type === TYPE.STRING || type === TYPE.USERDATA;
+    const isHidden = type === TYPE.USERDATA;
     const isShared = isHidden || this.pushReal(state);
     original(state);
     if (isHidden || (isShared && api.lua_toboolean(state, -1) === 0)) api.lua_pushnil(state);

@@ -203,8 +203,8 @@ export class RedisLibrary {
       this.pushField(state, 'err', 'ERR wrong number or type of arguments');
       return 1;
     }
-    const text = cString(lua.text(state, 1));
-    this.pushField(state, name, name === 'err' ? withCode(text.startsWith('-') ? text.slice(1) : text) : text);
+    const text = lua.text(state, 1);
+    this.pushField(state, name, name === 'err' ? withCode(cString(text.startsWith('-') ? text.slice(1) : text)) : text);
     return 1;
   }
 
@@ -269,7 +269,11 @@ export class RedisLibrary {
   }
 }
 
-/** An error of one word has no code yet. */
+/** An error of one word has no code yet. Line ends around what follows the code are dropped. */
 function withCode(text: string): string {
-  return text.includes(' ') ? text : `ERR ${text}`;
+  const code = text.slice(0, text.indexOf(' ') + 1);
+  let [from, to] = [code.length, text.length];
+  while (from < to && '\r\n'.includes(text.charAt(from))) from++;
+  while (from < to && '\r\n'.includes(text.charAt(to - 1))) to--;
+  return (code || 'ERR ') + text.slice(from, to);
 }

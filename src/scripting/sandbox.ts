@@ -59,10 +59,14 @@ local function unwrap(ok, ...)
   return ok, e, text
 end
 
+-- A handler is given its own errors as well, as often as Redis' stack of C has room for.
 local function handle(handler, ok, ...)
   if ok then return ok, ... end
-  local good, value = protect(handler, (...))
-  if good then return false, value end
+  local value = ...
+  for _ = 1, type(handler) == 'function' and 221 or 0 do
+    ok, value = protect(handler, value)
+    if ok then return false, value end
+  end
   return false, 'error in error handling'
 end
 
@@ -110,7 +114,10 @@ for _, name in ipairs { 'assert', 'collectgarbage', 'error', 'gcinfo', 'ipairs',
 
 for name, how in next, { unpack = 'unpack', next = 'read', rawget = 'read', rawset = 'change',
   setmetatable = 'change', getmetatable = 'metatable' } do globals[name] = guard(_G[name], real, how) end
-function globals.pcall(f, ...) return unwrap(protect(f, ...)) end
+function globals.pcall(...)
+  if (...) == nil and select('#', ...) == 0 then return pcall(true) end -- Redis calls what was to be its first result
+  return unwrap(protect(...))
+end
 function globals.xpcall(...)
   local f, handler = ...
   if select('#', ...) < 2 then error("bad argument #2 to 'xpcall' (value expected)", 2) end
@@ -156,6 +163,7 @@ math.random, math.randomseed = random, seed
 for _, name in ipairs { 'insert', 'remove', 'sort', 'setn' } do table[name] = guard(table[name], real, 'change') end
 
 globals.string, globals.table, globals.math = freeze(string), freeze(table), freeze(math)
+getmetatable('').__metatable = freeze { __index = globals.string }
 globals.coroutine = freeze(threads)
 for name, library in next, libraries do globals[name] = freeze(library) end
 function globals.__redis__err__handler(e) return e end

@@ -48,7 +48,7 @@ test('a digest is found in capitals, and in nothing else that looks alike', () =
 test.each([
   ['redis', 'nil'],
   ['cjson', 'nil'],
-  ["''", 'nil'],
+  ["''", 'table'],
   ['_G', 'table'],
 ])('a script leaves nothing for the next one in the metatable of %s', (shared, type) => {
   const client = new LoneNode().connect();
@@ -163,6 +163,16 @@ describe('what differs', () => {
 
   test('null of JSON has another text', () => {
     expect(ask('EVAL', 'return tostring(cjson.null)', '0')).toBe('$11\r\nuserdata: 0\r\n');
+  });
+
+  test('a NaN that is read, or sent as a double, has no sign', () => {
+    const script = "return {tostring(tonumber('-nan')), {double = 0/0}}";
+    expect(ask('EVAL', script, '0')).toBe('*2\r\n$3\r\nnan\r\n$3\r\nnan\r\n');
+  });
+
+  test('what C leaves open to its library and its compiler', () => {
+    expect(ask('EVAL', "return tonumber('0x')", '0')).toBe(':0\r\n');
+    expect(ask('EVAL', 'return math.fmod()', '0')).toContain('bad argument #1');
   });
 
   test('a list of two thousand million elements is refused before it is written', () => {

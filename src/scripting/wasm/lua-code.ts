@@ -36,6 +36,8 @@ const CHANGES: ReadonlyMap<number, (body: Buffer) => Buffer> = new Map([
     48,
     (body) => exchanged(body, bytesOf('e0416304402003aa0c010b418080808078'), bytesOf('e0436304402003b0a70c010b4100')),
   ],
+  // math.frexp: the exponent begins as 0, because this C library does not set that of inf and nan
+  [313, (body) => exchanged(body, bytesOf('2001410c6a'), bytesOf('2001410036020c2001410c6a'))],
   // luaS_newlstr: the step from one character to the next is (length >> 5) + 1; 5 becomes 31
   [389, (body) => exchanged(body, bytesOf('2002200241057622'), bytesOf('20022002411f7622'))],
   [391, withPlaces], // string.byte

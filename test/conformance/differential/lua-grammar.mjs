@@ -148,8 +148,18 @@ const NESTED = {
 /** gmatch would find `^` for ever. */
 const NOT_ANCHORED = PLAIN.p.filter((pattern) => !pattern.includes('^%s'));
 /** An error that is a table without a text in `err` ends redis-server 7.0.15. */
-const ERRORS = ['$s', '$n', "{err = 'My error'}", '{err = text($v)}', 'redis.error_reply(text($v))', 'nil', 'true'];
-const WORDS = { ...PLAIN, e: ERRORS, m: NOT_ANCHORED, v: ['$n', '$s', '$t', '$b', '$x', '$s', '$n'] };
+const ERRORS = [
+  'text($s)',
+  'tonumber(text($n))',
+  "{err = 'My error'}",
+  '{err = text($v)}',
+  'redis.error_reply(text($v))',
+  'nil',
+  'true',
+];
+/** Handlers of xpcall give no commands: how often one that fails is called again hangs on the depth of C's stack. */
+const HANDLERS = PLAIN.f.filter((handler) => handler !== 'redis.call');
+const WORDS = { ...PLAIN, e: ERRORS, h: HANDLERS, m: NOT_ANCHORED, v: ['$n', '$s', '$t', '$b', '$x', '$s', '$n'] };
 
 /** Statements; `$l` is a block of them. */
 // biome-ignore format: a table
@@ -169,10 +179,10 @@ const STATEMENTS = [
   'for i = $w, $w, -1 do\nnote(i)\n$l\nend', 'for key, value in ipairs($t) do\nnote(key, value)\nend',
   'for key, value in pairs($t) do\nnote(key, value)\nend',
   'for word, more in string.gmatch($s, $m) do\nnote(word, more)\nend',
-  'do\nlocal n = 0\nwhile n < 3 do\nn = n + 1\n$l\nend\nend',
-  'do\nlocal n = 0\nrepeat\nn = n + 1\n$l\nuntil n > 2 or $b\nend',
+  'do\nlocal n = 0\nwhile n < 3 do n = n + 1\n$l\nend\nend',
+  'do\nlocal n = 0\nrepeat n = n + 1\n$l\nuntil n > 2 or $b\nend',
   'note(pcall(function()\n$l\nreturn $v\nend))', 'note(pcall(function()\n$l\nend))',
-  'note(xpcall(function()\n$l\nend, $f))',
+  'note(xpcall(function()\n$l\nend, $h))',
   'note(pcall(error, $v))',  'note(pcall(assert, $b, $v))', 'note(pcall(assert, $v))',
   'note(table.remove($t, $w))', 'put(c, #c + 1, $v)', 'note(pcall(table.insert, $t, $w, $v))',
   'note(pcall(table.sort, $t))',

@@ -6,7 +6,7 @@
  * A case is a story (tales.mjs) of two clients, one of RESP3, who run `length` scripts in all: by EVAL, EVALSHA, their
  * twins that only read, in transactions, and as functions. What a script may look like is in lua-grammar.mjs. Ends with
  * `N passed, N failed`, where N counts cases; `--cases 2000` are eighty thousand scripts. No case begins after
- * `limit` seconds.
+ * `limit` seconds. Some scripts end redis-server itself, and after a number like 5e-324 its next SORT fails.
  */
 import { createHash } from 'node:crypto';
 import { parseArgs } from 'node:util';
@@ -59,9 +59,9 @@ function callsOf(maker, random) {
   return [words('SCRIPT', 'LOAD', text), words('EVALSHA', digest, count, ...keys, ...args)];
 }
 
-/** One script in thirty lacks a letter, or has one too many. */
+/** One script in thirty lacks a letter, or has one too many; none whose loop could lose its end by that. */
 function spoilt(script, random) {
-  if (random.below(30) > 0) return script;
+  if (random.below(30) > 0 || /^(while|repeat)/m.test(script)) return script;
   const from = script.indexOf('\n') + 1;
   const at = from + random.below(script.length - from);
   return (

@@ -48,7 +48,9 @@ export async function compareTales(cases, makeStory, seconds = Number.POSITIVE_I
 }
 
 async function runStory(sides, story, counts) {
-  const first = await compare(sides, story);
+  const first = await compare(sides, story).catch((cause) => {
+    throw new Error(`seed ${story.seed} was not told to its end`, { cause });
+  });
   const found = first === null ? null : await surely(sides, story, first.what);
   if (found === null) return void counts.passed++;
   counts.failed++;
@@ -78,16 +80,20 @@ function parting(story, a, b) {
   return what === undefined ? null : { at: story.steps.length, what, theirs: a[what], ours: b[what] };
 }
 
-const isEqual = (x, y) => JSON.stringify(x) === JSON.stringify(y);
+/** The sign of a NaN is a matter of the processor and the C library. */
+const textOf = (heard) => JSON.stringify(heard)?.replaceAll('-nan', 'nan');
+const isEqual = (x, y) => textOf(x) === textOf(y);
 
 function same(x, y) {
   if (Array.isArray(x) && Array.isArray(y)) return x.length === y.length && x.every((part, i) => same(part, y[i]));
   return x === y || (typeof x === 'string' && typeof y === 'string' && areNear(x, y));
 }
 
-/** Moments, and long spans of time, by two clocks. */
+/** Moments, and long spans of time, by two clocks; also those that are 2^63 / 1000 ms away. */
 function areNear(x, y) {
-  const [a, b] = [x, y].map((text) => (/^[:$]?\d{5,14}$/.test(text) ? Number(text.replace(/\D/, '')) : Number.NaN));
+  const [a, b] = [x, y].map((text) =>
+    /^[:$]?(\d{5,14}|922\d{13})$/.test(text) ? Number(text.replace(/\D/, '')) : Number.NaN,
+  );
   return Math.abs(a - b) <= 3000 && Math.max(a, b) > 50_000;
 }
 
