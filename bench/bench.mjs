@@ -3,6 +3,7 @@
  *
  * Parts: throughput (redis-benchmark, 50 clients, 1,000,000 keys), scripts (the same by EVALSHA), streams, types (bits,
  * HyperLogLog, geo, SORT), fresh, visits, aof, tls (latency/pairs.mjs), stalls (of the event loop, with their causes),
+ * roles (a full cache, long values, a primary with its replica, PUBLISH in a cluster),
  * start (first PONG), connections (10,000 idle), cluster (npm start, six idle nodes), embedded (inside of a test),
  * memory and saving (4,000,000 keys). Ratios are ours / redis. Ends with code 1 if a bar is missed or redis-server
  * cannot be had: there is no pass by skipping. A busy machine shows in wide ranges.
@@ -19,6 +20,7 @@ import { Verdicts } from './bars.mjs';
 import { measureCluster } from './cluster.mjs';
 import { measureEmbedded } from './embedded/embedded.mjs';
 import { measureAof, measureFresh, measureTls, measureVisits } from './latency/pairs.mjs';
+import { measureRoles } from './latency/roles.mjs';
 import { measureStalls } from './latency/stalls.mjs';
 import { measureConnections, measureKeys, measureStart } from './memory.mjs';
 import { measureSaving } from './saving.mjs';
@@ -82,6 +84,7 @@ const measure = {
   visits: (verdicts) => measureVisits({ rounds, start }, verdicts),
   aof: (verdicts) => measureAof({ rounds, scale: size.scale, start }, verdicts),
   tls: (verdicts) => measureTls({ rounds, scale: size.scale, start }, verdicts),
+  roles: () => measureRoles({ rounds, scale: size.scale, start }),
   stalls: () => measureStalls(size),
   start: (verdicts) => measureStart({ rounds: size.starts, start }, verdicts),
   connections: (verdicts) => measureConnections({ count: size.connections, start }, verdicts),

@@ -38,13 +38,13 @@ async function inTurns(title, rounds, trial) {
 }
 
 /** The same on two servers that stay, after a run that does not count. */
-async function whenWarm(title, rounds, servers, [requests, ...words]) {
+export async function whenWarm(title, rounds, servers, [requests, ...words]) {
   const trial = (kind) => runBenchmark(servers[kind], Math.round(requests), words);
   for (const kind of KINDS) await trial(kind);
   return inTurns(title, rounds, trial);
 }
 
-async function withPair(start, use) {
+export async function withPair(start, use) {
   const servers = { ours: await start('ours'), real: await start('real') };
   return use(servers).finally(() => Promise.all(KINDS.map((kind) => servers[kind].stop())));
 }

@@ -58,9 +58,8 @@ export interface LinkEvents {
 export interface ByteLink {
   /** Queues a copy of these bytes. */
   write(bytes: Uint8Array): void;
-  /** Keeps what is written until `uncork`, which sends it together. */
-  cork?(): void;
-  uncork?(): void;
+  /** Keeps what is written until the end of this turn, and sends it together: each write wakes the other end. */
+  gather?(): void;
   /** Bytes that were written and that the system has not taken yet. */
   queuedBytes(): number;
   /** Closes at once and drops queued bytes. `onDown` follows. */
@@ -263,6 +262,7 @@ declare global {
       constructor(bytes: Uint8Array);
       static imports(module: Module): { module: string; name: string }[];
     }
+    class CompileError extends Error {}
     class Instance {
       constructor(module: Module, imports?: Record<string, Record<string, unknown>>);
       readonly exports: Record<string, unknown>;

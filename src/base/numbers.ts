@@ -10,6 +10,7 @@
  * HOT up to fifteen digits; the rest may make strings and BigInts. All functions read `len` bytes of `u8` from `off`
  * on. bench: INCR, ZADD
  */
+import { sameBytes } from './bytes.js';
 import { type NumberForm, readForm } from './number-form.js';
 
 const MINUS = 45;
@@ -24,6 +25,9 @@ export const INT64_MAX = 2n ** 63n - 1n;
 const INT64_MIN = -(2n ** 63n);
 /** From this many digits on %.17g prints an exponent. */
 const SCORE_DIGITS = 17;
+
+/** The most common bounds: no string is made of them. */
+const [LOWEST, HIGHEST] = [Buffer.from('-inf'), Buffer.from('+inf')];
 
 const POWERS_OF_TEN = Float64Array.from({ length: SAFE_DIGITS + 8 }, (_, i) => 10 ** i);
 
@@ -57,10 +61,14 @@ function parseLongInteger(u8: Uint8Array, off: number, len: number): number {
 
 /** A canonical 64-bit integer, exact over all 64 bits; null if it is none. */
 export function parseInt64(u8: Uint8Array, off: number, len: number): bigint | null {
-  if (len === 0 || len > INT64_CHARS) return null;
+  if (len <= SAFE_DIGITS) {
+    const short = parseInteger(u8, off, len);
+    return Number.isNaN(short) ? null : BigInt(short);
+  }
+  if (len > INT64_CHARS) return null;
   let p = u8[off] === MINUS ? off + 1 : off;
   const end = off + len;
-  if (p === end || (u8[p] === ZERO && len > 1)) return null;
+  if (u8[p] === ZERO) return null;
   for (const first = p; p < end; p++) {
     const d = u8[p] - ZERO;
     if (!(d >= 0 && d <= 9) || p - first > 18) return null;
@@ -88,6 +96,8 @@ export function parseDouble(u8: Uint8Array, off: number, len: number): number {
 export function parseBound(u8: Uint8Array, off: number, len: number): number {
   const x = parsePlainDecimal(u8, off, len);
   if (!Number.isNaN(x)) return x;
+  if (len === 4 && sameBytes(u8, off, LOWEST, 0, 4)) return Number.NEGATIVE_INFINITY;
+  if (len === 4 && sameBytes(u8, off, HIGHEST, 0, 4)) return Number.POSITIVE_INFINITY;
   let p = off;
   while (p < off + len && isSpace(u8[p])) p++;
   let n = 0;

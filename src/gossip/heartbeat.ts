@@ -40,7 +40,7 @@ function introduceMyself(state: ClusterState): Sender {
     flags: flagsOf(me, me),
     currentEpoch: state.currentEpoch,
     configEpoch: shardPrimary.configEpoch,
-    slots: state.slots.bitmapOf(shardPrimary.id).slice(),
+    slots: state.slots.snapshotOf(shardPrimary.id),
     replOffset: state.announcedOffset(),
     clusterState: state.health.state === 'ok' ? STATE.ok : STATE.fail,
     messageFlags: paused ? MESSAGE_FLAG.paused : 0,

@@ -25,6 +25,7 @@ import {
   MESSAGES,
   MODULE_HEAD,
   MODULE_HEAD_SIZE,
+  PREFIX_SIZE,
   PROTOCOL_VERSION,
   PUBLISH_HEAD,
   PUBLISH_HEAD_SIZE,
@@ -118,7 +119,22 @@ export function encodePacket({ type, sender, body }: Packet): Uint8Array {
   return packet;
 }
 
-export function decodePacket(bytes: Uint8Array): Decoded {
+/** The header that was read last: a flood of messages has the same one again and again, but for its length. */
+export class LastHeader {
+  private readonly bytes = Buffer.alloc(HEADER_SIZE);
+  private sender: Sender | null = null;
+
+  senderOf(packet: Uint8Array): Sender | null {
+    return this.bytes.compare(packet, PREFIX_SIZE, HEADER_SIZE, PREFIX_SIZE) === 0 ? this.sender : null;
+  }
+
+  note(packet: Uint8Array, sender: Sender): void {
+    this.bytes.set(packet.subarray(0, HEADER_SIZE));
+    this.sender = sender;
+  }
+}
+
+export function decodePacket(bytes: Uint8Array, last?: LastHeader): Decoded {
   if (bytes.length < HEADER_SIZE) return refuse({ why: 'too-short', received: bytes.length });
   const envelope = readRecord(ENVELOPE, bytes, 0);
   if (envelope.signature !== SIGNATURE) return refuse({ why: 'wrong-signature' });
@@ -130,9 +146,13 @@ export function decodePacket(bytes: Uint8Array): Decoded {
   if (envelope.totalLength !== bytes.length) {
     return refuse({ why: 'wrong-length', type, stated: envelope.totalLength, expected: bytes.length });
   }
-  const sender = readRecord(SENDER, bytes, 0);
-  const fault = faultIn(type, sender, SENDER_RULES);
-  if (fault) return refuse(fault);
+  let sender = last?.senderOf(bytes) ?? null;
+  if (sender === null) {
+    sender = readRecord(SENDER, bytes, 0);
+    const fault = faultIn(type, sender, SENDER_RULES);
+    if (fault) return refuse(fault);
+    last?.note(bytes, sender);
+  }
   const read = READERS[kind](type, envelope, bytes);
   if (!read.ok) return read;
   return { ok: true, packet: { type, sender, body: read.body } as Packet };

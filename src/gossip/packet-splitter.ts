@@ -13,7 +13,7 @@
 
 import { viewOf } from '../base/bytes.js';
 import { SLOT_COUNT } from '../slots/slot-set.js';
-import { GOSSIP_ENTRY_SIZE, HEADER_SIZE, MESSAGES, SIGNATURE } from './packet-layout.js';
+import { GOSSIP_ENTRY_SIZE, HEADER_SIZE, MESSAGES, PREFIX_SIZE, SIGNATURE } from './packet-layout.js';
 import { readText } from './wire/record.js';
 
 /** The standing of the other end: whether it has proved to be a member. That decides how large its packets may be. */
@@ -41,11 +41,7 @@ export type BrokenStream =
   | { why: 'length-below-header'; stated: number }
   | { why: 'length-above-limit'; stated: number; limit: number };
 
-/**
- * The bytes with signature and length: enough to know how many must come. With the type it is known whether that is too
- * many.
- */
-const PREFIX_SIZE = 8;
+/** The bytes up to the type, with which it is known whether the length is too much. */
 const PREFIX_WITH_TYPE = 14;
 /** The bodies whose length depends on a client. */
 const MESSAGE_KINDS: readonly string[] = ['publish', 'module'];

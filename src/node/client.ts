@@ -88,6 +88,7 @@ export interface StoppedExec {
 }
 
 const NOTHING = Buffer.alloc(0);
+const NO_VIEW = viewOf(NOTHING);
 
 /** The commands that MULTI gathers: copies, since the read buffer is reused. */
 class QueuedCommands implements Transaction {
@@ -97,8 +98,8 @@ class QueuedCommands implements Transaction {
   /** Bytes of all arguments: CLIENT LIST's multi-mem. */
   bytes = 0;
   /** Where the next copies go: many commands share a buffer, since each one takes time to be freed. */
-  private room = Buffer.alloc(0);
-  private view = viewOf(this.room);
+  private room = NOTHING;
+  private view = NO_VIEW;
   private taken = 0;
 
   constructor(
@@ -118,7 +119,7 @@ class QueuedCommands implements Transaction {
   }
 
   private addRoom(bytes: number): void {
-    this.room = Buffer.allocUnsafeSlow(Math.max(bytes, LEAST_ROOM, Math.min(this.room.length * 2, MOST_ROOM)));
+    this.room = Buffer.allocUnsafe(Math.max(bytes, LEAST_ROOM, Math.min(this.room.length * 2, MOST_ROOM)));
     this.view = viewOf(this.room);
     this.taken = 0;
   }

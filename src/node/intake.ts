@@ -9,6 +9,7 @@
 import type { Dispatcher } from '../commands/dispatch.js';
 import { PROTOCOL_ERROR, type RequestLimits, RequestParser } from '../resp/reader.js';
 import type { Request } from '../resp/request.js';
+import { Spares } from '../resp/spares.js';
 import type { ReplyWriter } from '../resp/writer.js';
 import type { Client } from './client.js';
 import { UNLIMITED_BYTES } from './clients.js';
@@ -55,6 +56,8 @@ export class Intake {
   served: Client | null = null;
   /** Number of commands that had run before this read. */
   private ranBefore = 0;
+  /** Buffers for requests that come in several reads, and for the stream of replication. */
+  readonly spares = new Spares();
   private readonly parser: RequestParser;
 
   constructor(
@@ -65,7 +68,7 @@ export class Intake {
     private readonly doorman: Doorman,
     private readonly close: (client: Client) => void,
   ) {
-    this.parser = new RequestParser(this.shared, limits);
+    this.parser = new RequestParser(this.shared, limits, this.spares);
     out.maySpill = (bytes) => this.served === null || doorman.mayHold(this.served, bytes);
     out.mayTake = (bytes) => doorman.mayTake(bytes);
     out.onNoMemory = () => this.served !== null && doorman.noMemory(this.served, 'its replies');
@@ -123,8 +126,10 @@ export class Intake {
     } else if (client.closing) this.forget(client, parser);
     else if (parser === this.parser) {
       if (!parser.idle) this.checkLimit(client, (client.parser = parser.carryOver()));
-    } else if (parser.idle && !client.waiting) client.parser = null;
-    else this.checkLimit(client, parser);
+    } else if (parser.idle && !client.waiting) {
+      client.parser = null;
+      parser.release();
+    } else this.checkLimit(client, parser);
     if (client.gone) return this.abandon(parser);
     this.outbox.flush(client);
     if (client.closing && !client.gone && !client.waiting) this.close(client); // an EXEC that stands still ends first

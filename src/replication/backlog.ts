@@ -4,19 +4,22 @@
  *   blocks   [ d e f g ][ h i j k ][ l m . . ]
  *              ▲ first      ▲ a replica    ▲ end
  *
- * A block is only ever written behind its used part, so what `read` returns never changes: it can be given to a link
- * as it is, without a copy, and lives as long as anybody holds it. Whole blocks are dropped from the front, as long as
- * `limit` bytes remain and no replica still has to read them: a replica that lags keeps them here, once for all that
- * lag, and not in a buffer of its own.
+ * A block is only ever written behind its used part, so what `read` returns can be given to a link as it is, without a
+ * copy. Whole blocks are dropped from the front, as long as `limit` bytes remain and no replica still has to read them:
+ * a replica that lags keeps them here, once for all that lag, and not in a buffer of its own. A dropped block is used
+ * again, unless it was handed over to a link that could not send it at once.
  *
  * Places are counted as offsets of the stream: the byte at place p is the one with p bytes before it.
  *
  * HOT: append, read. bench: SET with one replica
  */
+import { Spares } from '../resp/spares.js';
+
 interface Block {
   readonly from: number;
   readonly bytes: Buffer;
   used: number;
+  isHandedOver: boolean;
 }
 
 /** Redis' own figure for the least block; a sixteenth of the limit keeps what is held too long below 7 %. */
@@ -38,6 +41,7 @@ export class Backlog {
   constructor(
     public limit: number,
     start: number,
+    private readonly spares = new Spares(),
   ) {
     this.oldest = this.behind = start;
   }
@@ -76,7 +80,7 @@ export class Backlog {
 
   private grow(place: number): Block {
     const size = Math.min(Math.max(BLOCK_MIN, Math.floor(this.limit / BLOCKS)), BLOCK_MAX);
-    const block = { from: place, bytes: Buffer.allocUnsafeSlow(size), used: 0 };
+    const block = { from: place, bytes: this.spares.take(size), used: 0, isHandedOver: false };
     this.heldBytes += size;
     this.blocks.push(block);
     return block;
@@ -87,6 +91,11 @@ export class Backlog {
     if (place < this.oldest || place > this.behind) throw new Error(`the backlog has no byte ${place}`);
     const block = this.blocks[this.indexOf(place)];
     return block === undefined ? NOTHING : block.bytes.subarray(place - block.from, block.used);
+  }
+
+  /** Notes that somebody keeps what was read at this place: it will never change. */
+  handOver(place: number): void {
+    this.blocks[this.indexOf(place)].isHandedOver = true;
   }
 
   /** The last block that begins at a place or before it. Nearly always it is the last of all. */
@@ -112,6 +121,7 @@ export class Backlog {
       if (next > needed || this.behind - next < this.limit) break;
       this.oldest = next;
       this.heldBytes -= block.bytes.length;
+      if (!block.isHandedOver) this.spares.give(block.bytes);
     }
     if (count > 0) this.blocks.splice(0, count);
   }

@@ -18,6 +18,7 @@
 import { viewOf } from '../base/bytes.js';
 import { readWords } from './inline.js';
 import { Request } from './request.js';
+import { Spares } from './spares.js';
 
 export const NEED_MORE = 0;
 export const COMMAND = 1;
@@ -78,6 +79,7 @@ export class RequestParser {
   constructor(
     private buf: Buffer,
     private readonly limits: RequestLimits,
+    private readonly spares = new Spares(),
   ) {
     this.req = new Request(buf, viewOf(buf));
     this.reqs.push(this.req);
@@ -294,9 +296,9 @@ export class RequestParser {
   /** Moves the unfinished command into a parser of its own; this one is clean again. */
   carryOver(): RequestParser {
     const rest = this.end - this.commandStart;
-    const buf = Buffer.allocUnsafeSlow(Math.max(PRIVATE_MIN, rest * 2));
+    const buf = this.spares.take(Math.max(PRIVATE_MIN, rest * 2));
     this.buf.copy(buf, 0, this.commandStart, this.end);
-    const p = new RequestParser(buf, this.limits);
+    const p = new RequestParser(buf, this.limits, this.spares);
     p.unauthenticated = this.unauthenticated;
     p.argsLeft = this.argsLeft;
     p.bulkLen = this.bulkLen;
@@ -343,10 +345,16 @@ export class RequestParser {
     return Math.min(Math.floor(size), PRIVATE_MAX);
   }
 
+  /** Private parsers only: gives the buffer away, with all requests in it. */
+  release(): void {
+    this.spares.give(this.buf);
+  }
+
   private grow(size: number): void {
     const start = this.commandStart;
-    const grown = Buffer.allocUnsafeSlow(size);
+    const grown = this.spares.take(size);
     this.buf.copy(grown, 0, start, this.end);
+    this.release();
     this.buf = grown;
     const view = viewOf(grown);
     for (const req of this.reqs) {

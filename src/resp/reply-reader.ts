@@ -95,32 +95,14 @@ function isWhole(digits: string): boolean {
 
 /** The bytes of one request. Binary-safe; text goes out as UTF-8. */
 export function encodeRequest(args: readonly (string | Uint8Array)[]): Buffer {
-  return Buffer.concat(partsOf(args));
-}
-
-/** The same in few pieces, one behind the other: an argument of 64 KiB or more is one by itself, and is not copied. */
-export function requestPieces(args: readonly (string | Uint8Array)[]): Uint8Array[] {
-  const parts = partsOf(args);
-  const pieces: Uint8Array[] = [];
-  let from = 0;
-  parts.forEach((part, i) => {
-    if (part.length < LONG_ARGUMENT) return;
-    pieces.push(Buffer.concat(parts.slice(from, i)), part);
-    from = i + 1;
-  });
-  return [...pieces, Buffer.concat(parts.slice(from))];
-}
-
-function partsOf(args: readonly (string | Uint8Array)[]): Uint8Array[] {
   const parts: Uint8Array[] = [Buffer.from(`*${args.length}\r\n`)];
   for (const arg of args) {
     const bytes = typeof arg === 'string' ? Buffer.from(arg) : arg;
     parts.push(Buffer.from(`$${bytes.length}\r\n`), bytes, CRLF);
   }
-  return parts;
+  return Buffer.concat(parts);
 }
 
-const LONG_ARGUMENT = 1 << 16;
 const CRLF = Buffer.from('\r\n');
 
 /** A reply as text, where text is what the command answers; `null` for everything else. */

@@ -8,7 +8,7 @@
  *
  * HOT. bench: all
  */
-import { copyOf, viewOf } from '../base/bytes.js';
+import { copyBytes, copyOf, viewOf } from '../base/bytes.js';
 import { quotedLength, writeQuoted } from '../base/quoting.js';
 
 /**
@@ -138,7 +138,7 @@ export class Request {
     const copy = new Request(buf, view, this.argc);
     copy.start = p;
     for (let i = 0; i < this.argc; i++) {
-      this.buf.copy(buf, p, this.off[i], this.off[i] + this.len[i]);
+      copyBytes(buf, view, p, this.buf, this.view, this.off[i], this.len[i]);
       copy.push(p, this.len[i]);
       p += this.len[i];
     }

@@ -28,6 +28,8 @@ interface Holding {
   count: number;
   /** Ranges of the bitmap, kept because nodes.conf needs them again and again; null while they are not known. */
   ranges: readonly SlotRange[] | null;
+  /** A copy of the bitmap, kept because each packet needs one; null while there is none. */
+  copy: Uint8Array | null;
 }
 
 const NO_SLOTS: Uint8Array = emptyBitmap();
@@ -74,6 +76,12 @@ export class SlotMap<Owner = string> {
   /** The slots of an owner: a view of the map itself, to be read before the next change, or copied. */
   bitmapOf(owner: Owner): Uint8Array {
     return this.holdings.get(owner)?.bitmap ?? NO_SLOTS;
+  }
+
+  /** The slots of an owner as they are now: to be read at any time, and never changed. */
+  snapshotOf(owner: Owner): Uint8Array {
+    const holding = this.holdings.get(owner);
+    return holding === undefined ? NO_SLOTS : (holding.copy ??= holding.bitmap.slice());
   }
 
   /** Ascending; a copy, so that the slots may change hands meanwhile. */
@@ -128,9 +136,8 @@ export class SlotMap<Owner = string> {
   }
 
   private take(slot: number, owner: Owner): void {
-    const holding = this.holdings.get(owner)!;
+    const holding = this.holdingToChange(owner);
     clearSlot(holding.bitmap, slot);
-    holding.ranges = null;
     if (--holding.count === 0) this.holdings.delete(owner);
     this.assigned--;
   }
@@ -144,8 +151,8 @@ export class SlotMap<Owner = string> {
 
   private holdingToChange(owner: Owner): Holding {
     let holding = this.holdings.get(owner);
-    if (!holding) this.holdings.set(owner, (holding = { bitmap: emptyBitmap(), count: 0, ranges: null }));
-    holding.ranges = null;
+    if (!holding) this.holdings.set(owner, (holding = { bitmap: emptyBitmap(), count: 0, ranges: null, copy: null }));
+    holding.ranges = holding.copy = null;
     return holding;
   }
 }

@@ -255,7 +255,7 @@ describe('keys that go without a command', () => {
     expect(alive.size).toBeLessThan(300);
   });
 
-  test('eviction inside of a transaction does not cut it in two', () => {
+  test('eviction that a transaction asks for comes behind it', () => {
     const { client, lines } = started('maxmemory-policy allkeys-lru');
     const value = 'x'.repeat(100_000);
     for (let i = 0; i < 20; i++) client.run('SET', `k${i}`, value);
@@ -265,10 +265,9 @@ describe('keys that go without a command', () => {
     client.say('CONFIG SET maxmemory 2mb');
     client.say('SET b 1');
     client.say('EXEC');
-    const told = lines();
-    expect(told[0]).toBe('MULTI');
-    expect(told.at(-1)).toBe('EXEC');
-    expect(told.some((line) => line.startsWith('DEL k'))).toBe(true);
+    expect(lines()).toEqual(['MULTI', 'SET a 1', 'SET b 1', 'EXEC']);
+    client.say('PING');
+    expect(lines().some((line) => line.startsWith('DEL k'))).toBe(true);
   });
 
   test('WATCH of a key that is dead', () => {

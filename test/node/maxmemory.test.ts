@@ -181,3 +181,24 @@ test('a limit that is lowered amid an EXEC evicts behind it, with no further com
   server.pass(1);
   expect(server.node.engine.database(0).size).toBe(0);
 });
+
+describe.each(['allkeys-lru', 'volatile-lru', 'volatile-ttl'])('%s takes the older half first', (policy) => {
+  test.each([
+    ['in all slots', 'old', 'new'],
+    ['in one slot', '{a}old', '{a}new'],
+    ['the old ones in one slot', '{a}old', 'new'],
+    ['the new ones in one slot', 'old', '{a}new'],
+  ])('of keys %s', (_, old, fresh) => {
+    const server = new LoneNode(`maxmemory-policy ${policy}`);
+    const client = server.connect();
+    const keysOf = (prefix: string) => Array.from({ length: 500 }, (_, i) => `${prefix}:${i}`);
+    for (const prefix of [old, fresh]) {
+      for (const key of keysOf(prefix)) client.run('SET', key, VALUE, 'EX', '1000');
+      server.pass(3000);
+    }
+    client.say(`CONFIG SET maxmemory ${used(client) - 250_000}`);
+    const lost = (prefix: string) => 500 - Number(client.run('EXISTS', ...keysOf(prefix)).slice(1));
+    expect(lost(old)).toBeGreaterThan(180);
+    expect(lost(fresh)).toBeLessThan(20);
+  });
+});

@@ -76,7 +76,7 @@ export const FAULTS = [
   ['unsigned-16-bits',               'keyspace/types/structures/listpack.ts',  'if (b === INT_16) return view.getInt16',                       'if (b === INT_16) return view.getUint16',  'keyspace/types'],
   ['signed-low-half',                'keyspace/types/structures/intset.ts',    'd : view.getUint32(at, true) - (value.lo >>> 0)',              'd : view.getInt32(at, true) - value.lo',   'keyspace/types'],
   ['evicted-untold-to-replicas',     'keyspace/upkeep/eviction.ts',            'db.tellRemoved(e, lazily);',                                   '',                                         'commands/propagation'],
-  ['volatile-evicts-persisted',      'keyspace/upkeep/eviction.ts',            ' && (!this.mortalOnly || (db.meta(e) & EXTRA) !== 0)',         '',                                         'node/maxmemory keyspace'],
+  ['volatile-evicts-persisted',      'keyspace/upkeep/eviction.ts',            ' || !this.mayGo(db, candidate.entry)',                         '',                                         'node/maxmemory keyspace'],
   ['swapdb-seen-from-one-side',      'keyspace/engine.ts',                     'this.observer?.replacing(b, a);',                              '',                                         'commands/transactions'],
   ['evicted-keys-not-reset',         'keyspace/engine.ts',                     'this.evictedKeys = this.lazyFree',                             'this.lazyFree',                            'node/info node/maxmemory'],
   ['swapped-mortals-miscounted',     'keyspace/directory.ts',                  'this.mortalCount = holdings.mortalCount;',                     '',                                         'keyspace commands/server'],

@@ -69,3 +69,16 @@ test('what was read never changes, whatever is written behind it', () => {
   expect(early.toString()).toBe('abc');
   expect(backlog.read(2).toString()).toBe('cdef');
 });
+
+test.each([
+  [false, 'b'],
+  [true, 'a'],
+])('a dropped block is used again, unless it was handed over: %s', (isHandedOver, letter) => {
+  const backlog = new Backlog(0, 0);
+  backlog.append(Buffer.from('a'), 0, 1);
+  const read = backlog.read(0);
+  if (isHandedOver) backlog.handOver(0);
+  backlog.trim(backlog.end);
+  backlog.append(Buffer.from('b'), 0, 1);
+  expect(read.toString()).toBe(letter);
+});

@@ -1,7 +1,7 @@
 /** Replies as values: a table of what comes out, and that it comes out the same however the bytes are cut. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { encodeRequest, type Reply, ReplyError, ReplyReader, requestPieces } from '../../src/resp/reply-reader.js';
+import { encodeRequest, type Reply, ReplyError, ReplyReader } from '../../src/resp/reply-reader.js';
 
 interface Heard {
   replies: Reply[];
@@ -82,12 +82,4 @@ test('a request is counted in bytes, not in letters', () => {
   expect(encodeRequest(['SET', 'ä', Buffer.from([0, 255])]).toString('latin1')).toBe(
     '*3\r\n$3\r\nSET\r\n$2\r\n\xc3\xa4\r\n$2\r\n\x00\xff\r\n',
   );
-});
-
-test('a long argument is sent as it is, not copied', () => {
-  const long = Buffer.alloc(100_000, 'x');
-  const pieces = requestPieces(['SET', 'k', long, 'EX', '5']);
-  expect(pieces[1]).toBe(long);
-  expect(Buffer.concat(pieces)).toEqual(encodeRequest(['SET', 'k', long, 'EX', '5']));
-  expect(requestPieces(['PING'])).toEqual([encodeRequest(['PING'])]);
 });

@@ -17,7 +17,7 @@ beforeEach(async () => {
     cameFrom = socket.remoteAddress;
     socket.on('data', (bytes) => {
       heard += bytes.toString();
-      socket.end('bye');
+      if (heard === 'hello') socket.end('bye');
     });
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -41,7 +41,10 @@ async function visit(from: string | undefined, port = (server.address() as Addre
     const missed = (source: string, reason: string) => void story.push(`not from ${source}: ${reason}`);
     const link = openLink(address, events, openPlainly, missed);
     link.write(Buffer.from('hel'));
-    link.write(Buffer.from('lo'));
+    link.gather();
+    link.write(Buffer.from('l'));
+    link.gather();
+    link.write(Buffer.from('o'));
   });
   return story;
 }

@@ -30,6 +30,9 @@ interface Step extends Field {
   readonly overflow: Overflow;
 }
 
+/** The highest number of each count of bits. */
+const HIGHEST = Array.from({ length: 64 }, (_, bits) => 2n ** BigInt(bits) - 1n);
+const OPERATIONS = ['get', 'set', 'incrby'] as const;
 const OVERFLOWS: readonly Overflow[] = ['wrap', 'sat', 'fail'];
 
 export const bitfield = (request: Request, reply: ReplyWriter, db: Database): void => run(request, reply, db, false);
@@ -75,7 +78,7 @@ function readSteps(request: Request, reply: ReplyWriter, db: Database, readsOnly
       i += 2;
       continue;
     }
-    const does = (['get', 'set', 'incrby'] as const).find((name) => request.is(i, name));
+    const does = OPERATIONS.find((name) => request.is(i, name));
     if (does === undefined || left < (does === 'get' ? 2 : 3)) return fail(ERRORS.SYNTAX);
     const type = readType(request, i + 1);
     if (type === null) return fail(ERRORS.BITFIELD_TYPE);
@@ -83,7 +86,7 @@ function readSteps(request: Request, reply: ReplyWriter, db: Database, readsOnly
     if (at === null) return fail(ERRORS.BIT_OFFSET);
     const operand = does === 'get' ? 0n : int64At(request, i + 3);
     if (operand === null) return fail(ERRORS.NOT_INTEGER);
-    steps.push({ ...type, at, does, operand, overflow });
+    steps.push({ isSigned: type.isSigned, width: type.width, at, does, operand, overflow });
     i += does === 'get' ? 3 : 4;
   }
   if (readsOnly && steps.some(({ does }) => does !== 'get')) return fail(ERRORS.BITFIELD_READS);
@@ -138,7 +141,7 @@ function answer(n: bigint, reply: ReplyWriter): void {
 
 /** The value as the field can have it; null where it does not fit and must not be made to. */
 function fitted(value: bigint, { isSigned, width, overflow }: Step): bigint | null {
-  const max = isSigned ? 2n ** BigInt(width - 1) - 1n : 2n ** BigInt(width) - 1n;
+  const max = HIGHEST[isSigned ? width - 1 : width];
   const min = isSigned ? -max - 1n : 0n;
   if (value >= min && value <= max) return value;
   if (overflow === 'fail') return null;
@@ -146,30 +149,43 @@ function fitted(value: bigint, { isSigned, width, overflow }: Step): bigint | nu
   return isSigned ? BigInt.asIntN(width, value) : BigInt.asUintN(width, value);
 }
 
-/** Bits beyond the end are zeros. */
 function read({ at, width, isSigned }: Field, e: number, db: Database): bigint {
-  let value = 0n;
-  const length = e === NONE ? 0 : db.valueLength(e);
-  for (let i = at; i < at + width; ) {
-    const n = Math.min(8 - (i % 8), at + width - i);
-    const byte = i / 8 < length ? db.bytes(e)[db.valueOffset(e) + Math.floor(i / 8)] : 0;
-    value = (value << BigInt(n)) | BigInt((byte >> (8 - (i % 8) - n)) & ((1 << n) - 1));
-    i += n;
-  }
+  const upper = Math.max(0, width - 32);
+  let value = BigInt(readBits(at + upper, at + width, e, db));
+  if (upper > 0) value |= BigInt(readBits(at, at + upper, e, db)) << 32n;
   return isSigned ? BigInt.asIntN(width, value) : value;
 }
 
 function write({ at, width }: Field, e: number, value: bigint, db: Database): void {
+  const upper = Math.max(0, width - 32);
+  writeBits(at + upper, at + width, e, Number(BigInt.asIntN(32, value)), db);
+  if (upper > 0) writeBits(at, at + upper, e, Number(value >> 32n), db);
+}
+
+/** Reads up to 32 bits; those beyond the end of the string are zeros. */
+function readBits(from: number, to: number, e: number, db: Database): number {
+  let value = 0;
+  const length = e === NONE ? 0 : db.valueLength(e);
+  for (let i = from; i < to; ) {
+    const n = Math.min(8 - (i & 7), to - i);
+    const byte = i / 8 < length ? db.bytes(e)[db.valueOffset(e) + Math.floor(i / 8)] : 0;
+    value = (value << n) | ((byte >> (8 - (i & 7) - n)) & ((1 << n) - 1));
+    i += n;
+  }
+  return value >>> 0;
+}
+
+/** Writes up to 32 bits, the lowest of `value`. */
+function writeBits(from: number, to: number, e: number, value: number, db: Database): void {
   const bytes = db.bytes(e);
   const offset = db.valueOffset(e);
-  let rest = BigInt.asUintN(width, value);
-  for (let end = at + width; end > at; ) {
-    const n = Math.min(end % 8 === 0 ? 8 : end % 8, end - at);
-    const shift = end % 8 === 0 ? 0 : 8 - (end % 8);
+  for (let end = to, rest = value; end > from; ) {
+    const shift = -end & 7;
+    const n = Math.min(8 - shift, end - from);
     const mask = ((1 << n) - 1) << shift;
     const place = offset + Math.floor((end - 1) / 8);
-    bytes[place] = (bytes[place] & ~mask) | (Number(rest & BigInt((1 << n) - 1)) << shift);
-    rest >>= BigInt(n);
+    bytes[place] = (bytes[place] & ~mask) | ((rest << shift) & mask);
+    rest >>= n;
     end -= n;
   }
 }

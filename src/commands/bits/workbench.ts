@@ -1,5 +1,5 @@
 /**
- * Long strings of bits, 64 at a time: two of them combined, and their ones counted.
+ * Long strings of bits, 64 or 128 at a time: two of them combined, and their ones counted.
  *
  *   key a ──copy──▶ into ─┐
  *   key b ──copy──▶ from ─┴─ and, or, xor ──▶ into ──copy──▶ the result, 16 KiB a piece
@@ -23,9 +23,10 @@ export interface Workbench {
   ones(length: number): number;
 }
 
-/** Bytes that one round of a loop looks at: the same few instructions, four times. */
+/** Bytes that one round of a loop looks at, and where its words of 64 and of 128 bits begin. */
 const STEP_BYTES = 32;
 const WORDS = [0, 8, 16, 24];
+const VECTORS = [0, 16];
 
 let workbench: Workbench | null = null;
 
@@ -77,13 +78,13 @@ interface Program {
   ones(end: number): number;
 }
 
-/** Null where the system has no room for its memory. */
+/** Null where the system has no room for its memory, or the processor no vectors. */
 export function fastWorkbench(): Workbench | null {
   let program: Program;
   try {
     program = new WebAssembly.Instance(new WebAssembly.Module(moduleBytes())).exports as unknown as Program;
   } catch (error) {
-    if (error instanceof RangeError) return null;
+    if (error instanceof RangeError || error instanceof WebAssembly.CompileError) return null;
     throw error;
   }
   const { memory, and, or, xor, ones } = program;
@@ -102,10 +103,11 @@ const I32 = 0x7f;
 const I64 = 0x7e;
 const FUNCTION = 0x60;
 const END = 0x0b;
+const VECTOR = 0xfd;
 
 /** The module: `into` lies at 0 of its memory, `from` behind it. Each function goes from `end` down to 0. */
 function moduleBytes(): Uint8Array {
-  const bodies = [combining(0x83), combining(0x84), combining(0x85), COUNTING];
+  const bodies = [combining(0x4e), combining(0x50), combining(0x51), COUNTING];
   return Uint8Array.from([
     ...[0, 97, 115, 109, 1, 0, 0, 0],
     ...section(1, [FUNCTION, 1, I32, 0], [FUNCTION, 1, I32, 1, I32]),
@@ -125,8 +127,8 @@ function moduleBytes(): Uint8Array {
 
 /** `into[i] = into[i] OP from[i]`. */
 function combining(operation: number): number[] {
-  const word = (at: number): number[] => [...get(0), ...load(at), ...load(PIECE_BYTES + at), operation, ...store(at)];
-  return [0, ...downToZero(WORDS.flatMap(word)), END];
+  const both = (at: number): number[] => [...loadVector(at), ...loadVector(PIECE_BYTES + at), VECTOR, operation];
+  return [0, ...downToZero(VECTORS.flatMap((at) => [...get(0), ...both(at), ...storeVector(at)])), END];
 }
 
 /** `sum = sum + popcnt(into[i])`, from a local of 64 bits. */
@@ -156,8 +158,12 @@ function load(at: number): number[] {
   return [...get(0), 0x29, 3, ...number(at)];
 }
 
-function store(at: number): number[] {
-  return [0x37, 3, ...number(at)];
+function loadVector(at: number): number[] {
+  return [...get(0), VECTOR, 0x00, 4, ...number(at)];
+}
+
+function storeVector(at: number): number[] {
+  return [VECTOR, 0x0b, 4, ...number(at)];
 }
 
 function section(kind: number, ...items: readonly number[][]): number[] {

@@ -13,6 +13,7 @@ import { RIGHT } from '../../keyspace/types/door.js';
 import { FROM } from '../../keyspace/types/sorted-set.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
+import { Copies } from '../../keyspace/types/copies.js';
 import { type Area, distanceWithin, type Span, spansOf } from './area.js';
 import { exactDistance, writeDistance } from './distance.js';
 import { locate, type Position } from './grid.js';
@@ -56,36 +57,45 @@ export function geosearchstore(request: Request, reply: ReplyWriter, db: Databas
 
 /** A member that was found, and how far from the centre it is, in metres. */
 interface Found extends Position {
-  readonly member: Buffer;
+  /** The place among the copies. */
+  readonly member: number;
   readonly score: number;
   readonly distance: number;
 }
+
+interface Finds {
+  readonly found: Found[];
+  readonly members: Copies;
+}
+
+const USUAL_COUNT = 128;
 
 function search(request: Request, reply: ReplyWriter, db: Database, form: Form): void {
   const e = db.lookupOf(request, form.source, TYPE_ZSET, reply);
   if (e === WRONG) return;
   const query = readQuery(request, reply, db, e, form);
   if (query === null) return;
-  const found = e === NONE ? [] : chosen(findAll(db, e, query), query);
-  if (query.store > 0) store(found, query, form, request, reply, db);
-  else answer(found, query, reply);
+  const finds: Finds = { found: [], members: new Copies(USUAL_COUNT) };
+  if (e !== NONE) findAll(db, e, query, finds);
+  choose(finds.found, query);
+  if (query.store > 0) store(finds, query, form, request, reply, db);
+  else answer(finds, query, reply);
 }
 
-function findAll(db: Database, e: number, { area, isAny, count }: Query): Found[] {
-  const found: Found[] = [];
+function findAll(db: Database, e: number, { area, isAny, count }: Query, finds: Finds): void {
   const limit = isAny ? count : Number.POSITIVE_INFINITY;
   for (const span of spansOf(area)) {
-    findWithin(db, e, span, area, limit, found);
-    if (found.length >= limit) break;
+    findWithin(db, e, span, area, limit, finds);
+    if (finds.found.length >= limit) return;
   }
-  return found;
 }
 
 /** Used again for each member. */
 const place: Position = { longitude: 0, latitude: 0 };
 
 /** Adds the members of a span that lie within the area, up to a limit. */
-function findWithin(db: Database, e: number, { min, end }: Span, area: Area, limit: number, found: Found[]): void {
+function findWithin(db: Database, e: number, { min, end }: Span, area: Area, limit: number, finds: Finds): void {
+  const { found, members } = finds;
   const { sortedSets } = db.engine.values;
   const { cursor } = sortedSets;
   const first = sortedSets.countScores(e, min, FROM);
@@ -96,32 +106,33 @@ function findWithin(db: Database, e: number, { min, end }: Span, area: Area, lim
     const distance = distanceWithin(area, place);
     if (distance < 0) continue;
     const { longitude, latitude } = place;
-    found.push({ member: cursor.member.copy(), score, distance, longitude, latitude });
+    found.push({ member: members.count, score, distance, longitude, latitude });
+    members.add(cursor.member);
     if (found.length >= limit) return;
   }
 }
 
 /** Puts what was found in order, and keeps as many as are asked for: the nearest, if nothing else is said. */
-function chosen(found: Found[], { order, count, isAny }: Query): Found[] {
+function choose(found: Found[], { order, count, isAny }: Query): void {
   const isCut = count > 0 && count < found.length;
   if (order !== 'none' || (count > 0 && !isAny)) {
     const compare = order === 'farthest' ? farthestFirst : nearestFirst;
     if (isCut) sortFirst(found, count, compare);
     else found.sort(compare);
   }
-  return isCut ? found.slice(0, count) : found;
+  if (isCut) found.length = count;
 }
 
 const nearestFirst = (a: Found, b: Found): number => a.distance - b.distance;
 const farthestFirst = (a: Found, b: Found): number => b.distance - a.distance;
 
-function answer(found: readonly Found[], query: Query, reply: ReplyWriter): void {
+function answer({ found, members }: Finds, query: Query, reply: ReplyWriter): void {
   const { withDistance, withHash, withPosition, area } = query;
   const parts = 1 + Number(withDistance) + Number(withHash) + Number(withPosition);
   reply.arrayHeader(found.length);
   for (const each of found) {
     if (parts > 1) reply.arrayHeader(parts);
-    reply.bulkBytes(each.member);
+    members.write(each.member, reply);
     if (withDistance) writeDistance(reply, each.distance / area.unit);
     if (withHash) writeHash(reply, each.score);
     if (withPosition) writePosition(reply, each);
@@ -135,7 +146,7 @@ function writeHash(reply: ReplyWriter, score: number): void {
 }
 
 function store(
-  found: readonly Found[],
+  { found, members }: Finds,
   { store: key, storesDistance, area }: Query,
   form: Form,
   request: Request,
@@ -146,8 +157,7 @@ function store(
   const member = new Slice();
   const draft = db.drafted(found.length > limits.zsetMaxListpackEntries ? ZSET_TREE : ZSET_PACK, (to) => {
     for (const each of found) {
-      const { buffer, byteOffset, length } = each.member;
-      member.set(each.member, new DataView(buffer, byteOffset, length), 0, length);
+      members.read(each.member, member);
       sortedSets.put(to, member, storesDistance ? exactDistance(area.centre, each) / area.unit : each.score);
     }
   });

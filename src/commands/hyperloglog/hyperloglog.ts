@@ -12,11 +12,12 @@ import type { ReplyWriter } from '../../resp/writer.js';
 import { CARDINALITY_AT, DAMAGED, HEADER_BYTES, STALE, STALE_AT } from './draft.js';
 import { estimate } from './estimate.js';
 import { placeOf } from './hash.js';
-import { raise, REGISTER_BITS, REGISTER_COUNT } from './registers.js';
+import { countUnpacked, raise, REGISTER_BITS, REGISTER_COUNT } from './registers.js';
 import { countRegisters, draft, isDense, putDown, sketchAt, takeUp, unite } from './sketch.js';
 
 /** The registers of several keys together, and how many there are of each rank. Both are cleared before use. */
 const union = new Uint8Array(REGISTER_COUNT);
+const unionByFours = new Int32Array(union.buffer);
 const histogram = new Int32Array(64);
 
 /** PFADD key [element …] */
@@ -99,7 +100,7 @@ function countUnion(request: Request, reply: ReplyWriter, db: Database): void {
     if (e !== NONE && !unite(union, e, db)) return reply.error(ERRORS.DAMAGED_HYPERLOGLOG);
   }
   histogram.fill(0);
-  for (let i = 0; i < REGISTER_COUNT; i++) histogram[union[i]]++;
+  countUnpacked(histogram, unionByFours);
   const count = estimate(histogram);
   if (Number.isSafeInteger(count)) reply.integer(count);
   else reply.bigInteger(asLong(count));
@@ -126,7 +127,10 @@ export function pfmerge(request: Request, reply: ReplyWriter, db: Database): voi
   if (becomesDense) draft.putAll(union);
   else {
     const most = db.engine.values.limits.hllSparseMaxBytes;
-    for (let i = 0; i < REGISTER_COUNT; i++) if (union[i] !== 0) draft.raise(i, union[i], most);
+    for (let four = 0; four < unionByFours.length; four++) {
+      if (unionByFours[four] === 0) continue;
+      for (let i = four * 4; i < four * 4 + 4; i++) if (union[i] !== 0) draft.raise(i, union[i], most);
+    }
   }
   draft.bytes[STALE_AT] |= STALE;
   putDown(e, request, 1, db);

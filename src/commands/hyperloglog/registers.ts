@@ -69,3 +69,14 @@ export function countPacked(histogram: Int32Array, bytes: Uint8Array, from: numb
     histogram[word >> 18]++;
   }
 }
+
+/** The same for registers of a byte each. Zeros are counted apart: one count in memory waits for the one before. */
+export function countUnpacked(histogram: Int32Array, byFours: Int32Array): void {
+  let zeros = REGISTER_COUNT;
+  for (let i = 0; i < byFours.length; i++)
+    for (let rest = byFours[i]; rest !== 0; rest >>= 8) {
+      histogram[rest & HIGHEST]++;
+      zeros--;
+    }
+  histogram[0] += zeros;
+}

@@ -10,7 +10,6 @@
  *
  * HOT. `p` is a place. bench: SORT_1000
  */
-import { parseWeight } from '../../base/numbers.js';
 
 export interface OrderOptions {
   readonly isAlpha: boolean;
@@ -32,25 +31,6 @@ const HEAPS = 256;
 /** Places of elements, in their new order. */
 export type Places = number[] | Uint32Array;
 
-/** The texts that BY has found. An element without a weight counts as 0, and with ALPHA comes first. */
-export class FoundWeights implements Weights {
-  constructor(private readonly found: readonly (Buffer | null)[]) {}
-
-  get count(): number {
-    return this.found.length;
-  }
-
-  number(i: number): number {
-    const weight = this.found[i]!;
-    return weight === null ? 0 : parseWeight(weight, 0, weight.length);
-  }
-
-  compare(i: number, k: number): number {
-    const [a, b] = [this.found[i]!, this.found[k]!];
-    return a === null || b === null ? Number(a !== null) - Number(b !== null) : a.compare(b);
-  }
-}
-
 /** Sorts elements by their weights. Null where one is no number and there is no ALPHA. */
 export function order(elements: Weights, weights: Weights, { isAlpha, isDescending }: OrderOptions): Places | null {
   const places = isAlpha ? placesByBytes(weights, isDescending) : placesByNumbers(elements, weights);
@@ -60,7 +40,9 @@ export function order(elements: Weights, weights: Weights, { isAlpha, isDescendi
 
 /** The places as they are. */
 export function placesOf({ count }: Weights): number[] {
-  return Array.from({ length: count }, (_, i) => i);
+  const places: number[] = [];
+  for (let i = 0; i < count; i++) places.push(i); // Array.from takes ten times as long
+  return places;
 }
 
 /** Equal ones stay in their order, also when all is turned round. */

@@ -6,26 +6,31 @@
  *   user_*->age     the field of a hash
  *   nosort          no star: the same for all
  */
-import { copyOf, viewOf } from '../../base/bytes.js';
+import { copyBytes, viewOf } from '../../base/bytes.js';
 import { Slice } from '../../base/slice.js';
 import { NONE, TYPE_HASH, TYPE_STRING } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/keyspace.js';
 import { Request } from '../../resp/request.js';
+import type { ReplyWriter } from '../../resp/writer.js';
+import { Copies, roomFor } from '../../keyspace/types/copies.js';
+import type { Places, Weights } from './sort-order.js';
 
 const STAR = 42;
 const ARROW = '->';
+/** Bytes behind a key, which is read in words. */
+const MARGIN = 8;
+const EMPTY = new Slice();
 
 export class Pattern {
   readonly isConstant: boolean;
   private readonly isElement: boolean;
   private readonly before: Buffer;
   private readonly behind: Buffer;
-  private readonly field: Buffer | null;
+  private readonly field: Slice | null;
   /** The key as a request of one word: it is read like any other, with its hit or miss. */
   private readonly asked: Request;
 
   constructor(text: Buffer) {
-    this.asked = new Request(text, viewOf(text));
     const star = text.indexOf(STAR);
     const arrow = text.indexOf(ARROW, star + 1);
     const hasField = star >= 0 && arrow >= 0 && arrow + ARROW.length < text.length;
@@ -33,31 +38,67 @@ export class Pattern {
     this.isElement = text.length === 1 && text[0] === 35;
     this.before = text.subarray(0, Math.max(0, star));
     this.behind = text.subarray(star + 1, hasField ? arrow : text.length);
-    this.field = hasField ? text.subarray(arrow + ARROW.length) : null;
+    this.field = hasField ? Slice.of(text.subarray(arrow + ARROW.length)) : null;
+    this.asked = new Request(this.before, viewOf(this.before));
   }
 
-  /** A copy of what is there; null where nothing is, or something of another type. */
-  of(element: Buffer, db: Database): Buffer | null {
-    if (this.isElement) return element;
-    if (this.isConstant) return null;
-    const key = Buffer.concat([this.before, element, this.behind, Buffer.alloc(8)]); // which is read in words
-    const { asked } = this;
+  /** Turns the slice of an element to what is there for it; false where nothing is, or something of another type. */
+  follow(slice: Slice, db: Database): boolean {
+    if (this.isElement || this.isConstant) return this.isElement;
+    const e = db.lookup(this.keyOf(slice), 0);
+    if (e === NONE || db.type(e) !== (this.field === null ? TYPE_STRING : TYPE_HASH)) return false;
+    if (this.field !== null) return db.engine.values.hashes.get(e, this.field, slice);
+    slice.set(db.bytes(e), db.view(e), db.valueOffset(e), db.valueLength(e));
+    return true;
+  }
+
+  private keyOf({ u8, view, off, len }: Slice): Request {
+    const { asked, before, behind } = this;
+    const length = before.length + len + behind.length;
+    if (asked.buf.length < length + MARGIN) {
+      asked.buf = Buffer.concat([before], length + MARGIN);
+      asked.view = viewOf(asked.buf);
+    }
+    copyBytes(asked.buf, asked.view, before.length, u8, view, off, len);
+    asked.buf.set(behind, before.length + len);
     asked.restart();
-    asked.buf = key;
-    asked.view = viewOf(key);
-    asked.push(0, key.length - 8);
-    const e = db.lookup(asked, 0);
-    if (e === NONE) return null;
-    const type = db.type(e);
-    if (this.field !== null) return type === TYPE_HASH ? fieldOf(db, e, this.field) : null;
-    if (type !== TYPE_STRING) return null;
-    const at = db.valueOffset(e);
-    return copyOf(db.bytes(e), at, db.valueLength(e));
+    asked.push(0, length);
+    return asked;
   }
 }
 
-function fieldOf(db: Database, e: number, name: Buffer): Buffer | null {
-  const value = new Slice();
-  if (!db.engine.values.hashes.get(e, Slice.of(name), value)) return null;
-  return value.copy();
+/** The texts that patterns find for elements. One that is missing is empty, counts as 0, and with ALPHA comes first. */
+export class Findings implements Weights {
+  readonly count: number;
+  readonly texts: Copies;
+  private readonly isThere: Uint8Array;
+
+  constructor(elements: Copies, places: Places, patterns: readonly Pattern[], db: Database) {
+    this.count = places.length * patterns.length;
+    this.texts = new Copies(places.length);
+    this.isThere = roomFor(this.count);
+    const slice = new Slice();
+    for (const place of places)
+      for (const pattern of patterns) {
+        const isFound = pattern.follow(elements.read(place, slice), db);
+        this.isThere[this.texts.count] = Number(isFound);
+        this.texts.add(isFound ? slice : EMPTY);
+      }
+  }
+
+  number(i: number): number {
+    return this.texts.number(i);
+  }
+
+  compare(i: number, k: number): number {
+    return this.isThere[i] - this.isThere[k] || this.texts.compare(i, k);
+  }
+
+  write(reply: ReplyWriter): void {
+    reply.arrayHeader(this.count);
+    for (let i = 0; i < this.count; i++) {
+      if (this.isThere[i] === 0) reply.nil();
+      else this.texts.write(i, reply);
+    }
+  }
 }

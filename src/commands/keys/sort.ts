@@ -18,9 +18,10 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import type { Handler, Session } from '../handler.js';
 import { readInteger } from '../arguments.js';
-import { Elements, elementsOf } from './sort-elements.js';
-import { FoundWeights, order, type Places, placesOf } from './sort-order.js';
-import { Pattern } from './sort-pattern.js';
+import { Copies } from '../../keyspace/types/copies.js';
+import { elementsOf } from './sort-elements.js';
+import { order, type Places, placesOf } from './sort-order.js';
+import { Findings, Pattern } from './sort-pattern.js';
 
 interface Options {
   by: Pattern | null;
@@ -43,21 +44,22 @@ function run(request: Request, reply: ReplyWriter, db: Database, session: Sessio
   const type = e === NONE ? TYPE_LIST : db.type(e);
   if (type !== TYPE_LIST && type !== TYPE_SET && type !== TYPE_ZSET) return reply.error(ERRORS.WRONGTYPE);
   if (type === TYPE_ZSET) enlarge(db, e);
-  let { by, isAlpha } = options;
   // A set has no order: without one its elements would stand otherwise at each server.
-  if (by?.isConstant && type === TYPE_SET && (options.store > 0 || session.isScript)) {
-    by = null;
-    isAlpha = true;
+  if (options.by?.isConstant && type === TYPE_SET && (options.store > 0 || session.isScript)) {
+    options.by = null;
+    options.isAlpha = true;
   }
-  const elements = e === NONE ? new Elements(0) : elementsOf(db, e, type);
+  const { by, gets } = options;
+  const elements = e === NONE ? new Copies(0) : elementsOf(db, e, type);
   const places = by?.isConstant
     ? asTheyStand(elements, type !== TYPE_SET && options.isDescending)
-    : order(elements, by === null ? elements : weightsOf(elements, by, db), { ...options, isAlpha });
+    : order(elements, by === null ? elements : new Findings(elements, placesOf(elements), [by], db), options);
   if (places === null) return reply.error(ERRORS.SORT_DOUBLE);
   const chosen = limited(places, options);
-  if (options.store > 0) store(found(elements, chosen, options.gets, db), request, options.store, reply, db);
-  else if (options.gets.length > 0) answer(found(elements, chosen, options.gets, db), reply);
-  else answerElements(elements, chosen, reply);
+  const found = gets.length === 0 ? null : new Findings(elements, chosen, gets, db);
+  if (options.store === 0) return found === null ? answer(elements, chosen, reply) : found.write(reply);
+  const list = found === null ? listOf(elements, chosen, db) : listOf(found.texts, null, db);
+  reply.integer(db.store(list, request, options.store, EVENT.sortstore, true));
 }
 
 /** Leaves a small sorted set in the encoding of big ones, as Redis does. */
@@ -100,13 +102,9 @@ function readOptions(request: Request, reply: ReplyWriter, session: Session, may
   return options;
 }
 
-function asTheyStand(elements: Elements, isTurned: boolean): Places {
+function asTheyStand(elements: Copies, isTurned: boolean): Places {
   const places = placesOf(elements);
   return isTurned ? places.reverse() : places;
-}
-
-function weightsOf(elements: Elements, by: Pattern, db: Database): FoundWeights {
-  return new FoundWeights(placesOf(elements).map((i) => by.of(elements.at(i), db)));
 }
 
 function limited(places: Places, { from, count }: Options): Places {
@@ -116,29 +114,17 @@ function limited(places: Places, { from, count }: Options): Places {
 
 // ── result ──────────────────────────────────────────────────────────────────
 
-/** Collects what GET asks for, or else the elements themselves. */
-function found(elements: Elements, places: Places, gets: readonly Pattern[], db: Database): (Buffer | null)[] {
-  const chosen = Array.from(places, (i) => elements.at(i));
-  return gets.length === 0 ? chosen : chosen.flatMap((each) => gets.map((get) => get.of(each, db)));
-}
-
-function answerElements(elements: Elements, places: Places, reply: ReplyWriter): void {
+function answer(elements: Copies, places: Places, reply: ReplyWriter): void {
   reply.arrayHeader(places.length);
   for (let n = 0; n < places.length; n++) elements.write(places[n], reply);
 }
 
-function answer(found: readonly (Buffer | null)[], reply: ReplyWriter): void {
-  reply.arrayHeader(found.length);
-  for (const each of found) {
-    if (each === null) reply.nil();
-    else reply.bulkBytes(each);
-  }
-}
-
-function store(found: readonly (Buffer | null)[], request: Request, k: number, reply: ReplyWriter, db: Database): void {
+/** A draft with the copies at these places, or with all. */
+function listOf(copies: Copies, places: Places | null, db: Database): number {
   const { lists } = db.engine.values;
-  const draft = db.drafted(LIST, (list) => {
-    for (const each of found) lists.push(list, RIGHT, Slice.of(each ?? Buffer.alloc(0)));
+  const count = places?.length ?? copies.count;
+  const element = new Slice();
+  return db.drafted(LIST, (list) => {
+    for (let n = 0; n < count; n++) lists.push(list, RIGHT, copies.read(places?.[n] ?? n, element));
   });
-  reply.integer(db.store(draft, request, k, EVENT.sortstore, true));
 }

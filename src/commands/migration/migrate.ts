@@ -66,8 +66,13 @@ function readOrder(request: Request, reply: ReplyWriter): MigrateOrder | null {
   if (options === null) return null;
   const timeoutMs = readInteger(request, TIMEOUT, reply);
   if (Number.isNaN(timeoutMs) || Number.isNaN(readInteger(request, DATABASE, reply))) return null;
+  const { copies, replaces, login, firstKey, keyCount } = options;
   return {
-    ...options,
+    copies,
+    replaces,
+    login,
+    firstKey,
+    keyCount,
     host: request.text(1),
     port: request.text(2),
     database: request.text(DATABASE),
@@ -83,7 +88,7 @@ function readOptions(request: Request, reply: ReplyWriter): Options | null {
     else if (request.is(i, 'replace')) options.replaces = true;
     else if (words > 0 && i + words < request.argc) {
       options.login = [];
-      for (const last = i + words; i < last; ) options.login.push(bytesOf(request, ++i));
+      for (const last = i + words; i < last; ) options.login.push(request.bytes(++i));
     } else if (request.is(i, 'keys')) {
       if (request.len[KEY] !== 0) return refuse(reply, ERRORS.MIGRATE_KEYS);
       options.firstKey = i + 1;
@@ -92,10 +97,6 @@ function readOptions(request: Request, reply: ReplyWriter): Options | null {
     } else return refuse(reply, ERRORS.SYNTAX);
   }
   return options;
-}
-
-function bytesOf({ buf, off, len }: Request, i: number): Buffer {
-  return Buffer.from(buf.subarray(off[i], off[i] + len[i]));
 }
 
 function refuse(reply: ReplyWriter, text: string): null {

@@ -34,8 +34,9 @@ function eachShared(db: Database, sources: readonly number[], take: (member: Sli
   const { cursor } = sets;
   sets.start(smallest, cursor);
   while (sets.next(cursor)) {
-    if (!others.every((other) => sets.has(other, cursor.member))) continue;
-    if (!take(cursor.member)) return;
+    let sharers = 0;
+    while (sharers < others.length && sets.has(others[sharers], cursor.member)) sharers++;
+    if (sharers === others.length && !take(cursor.member)) return;
   }
 }
 
@@ -59,12 +60,23 @@ function unite(db: Database, sources: readonly number[], draft: number): void {
 
 function subtract(db: Database, sources: readonly number[], draft: number): void {
   const [first, ...others] = sources;
-  if (first === NONE) return;
+  if (first === NONE || others.includes(first)) return;
   const { sets } = db.engine.values;
   const { cursor } = sets;
   const present = others.filter((other) => other !== NONE);
+  const isAsked = isAskingCheaper([first, ...present].map((e) => sets.count(e)));
+  const [asked, walked] = isAsked ? [present, []] : [[], present];
   for (sets.start(first, cursor); sets.next(cursor); )
-    if (!present.some((other) => sets.has(other, cursor.member))) sets.add(draft, cursor.member);
+    if (!asked.some((other) => sets.has(other, cursor.member))) sets.add(draft, cursor.member);
+  for (const other of walked) for (sets.start(other, cursor); sets.next(cursor); ) sets.delete(draft, cursor.member);
+}
+
+/**
+ * Whether a difference of sets of these sizes is sooner had by asking all others for each member of the first, or by
+ * taking their members from a copy of it. The rule is that of Redis: the encoding of the result hangs on it.
+ */
+export function isAskingCheaper(counts: readonly number[]): boolean {
+  return Math.floor((counts[0] * counts.length) / 2) <= counts.reduce((sum, count) => sum + count);
 }
 
 function answer(request: Request, reply: ReplyWriter, db: Database, combine: Combine): void {
@@ -82,8 +94,18 @@ function store(request: Request, reply: ReplyWriter, db: Database, combine: Comb
   reply.integer(db.store(draft, request, 1, event));
 }
 
+/** SINTER needs no draft: it meets no member twice. */
 export function sinter(request: Request, reply: ReplyWriter, db: Database): void {
-  answer(request, reply, db, intersect);
+  const sources = sourcesOf(request, 1, request.argc, reply, db);
+  if (sources === null) return;
+  const mark = reply.mark();
+  let count = 0;
+  eachShared(db, sources, ({ u8, view, off, len }) => {
+    reply.bulk(u8, view, off, len);
+    count++;
+    return true;
+  });
+  reply.setAt(mark, count);
 }
 
 export function sinterstore(request: Request, reply: ReplyWriter, db: Database): void {

@@ -12,6 +12,7 @@ import type { Database } from '../../keyspace/keyspace.js';
 import type { Slice } from '../../base/slice.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
+import { isAskingCheaper } from '../sets/combine.js';
 import { shrink, writeOut } from './results.js';
 import { eachMember, type Form, orZero, type Plan, readPlan, scoreIn, type Source } from './sources.js';
 
@@ -122,8 +123,14 @@ function subtract(db: Database, plan: Plan, draft: number): void {
   const { sortedSets } = db.engine.values;
   const [first, ...others] = plan.sources;
   if (others.some(({ e }) => e === first.e)) return;
+  const [asked, walked] = isAskingCheaper(plan.sources.map(({ count }) => count)) ? [others, []] : [[], others];
   eachMember(db, first, (member, score) => {
-    if (others.every((other) => Number.isNaN(scoreIn(db, other, member)))) sortedSets.put(draft, member, score);
+    if (asked.every((other) => Number.isNaN(scoreIn(db, other, member)))) sortedSets.put(draft, member, score);
     return true;
   });
+  for (const other of walked)
+    eachMember(db, other, (member) => {
+      sortedSets.delete(draft, member);
+      return true;
+    });
 }

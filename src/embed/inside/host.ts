@@ -135,7 +135,10 @@ export class EmbeddedHost implements Host {
     });
     return {
       onUp: () => this.whenAwake(() => events?.onUp()),
-      onBytes: (bytes) => this.whenAwake(() => events?.onBytes(bytes)), // a socket gives each read bytes of its own
+      onBytes: (lent) => {
+        const bytes = this.isStill ? Buffer.from(lent) : lent;
+        this.whenAwake(() => events?.onBytes(bytes));
+      },
       onDown: (reason) => this.whenAwake(() => events?.onDown(reason)),
     };
   }

@@ -67,7 +67,7 @@ export function viewCluster(state: ClusterState, turn: Turn): ClusterView {
 
 export function viewNode(state: ClusterState, node: Node, turn: Turn): NodeView {
   const { inHandshake, replOffset } = node;
-  return { ...savedNode(state, node, turn), inHandshake, replOffset };
+  return Object.assign(savedNode(state, node, turn), { inHandshake, replOffset }); // a spread takes microseconds
 }
 
 export function viewLinks(state: ClusterState, turn: Turn): LinkView[] {

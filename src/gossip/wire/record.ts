@@ -95,11 +95,17 @@ export function copyOf(bytes: Uint8Array, from: number, to: number): Uint8Array 
   return new Uint8Array(bytes.subarray(from, to));
 }
 
+/** Up to so many letters are joined sooner than a Buffer is made. */
+const FEW_LETTERS = 12;
+
 /** Reads one letter a byte, up to the first NUL. */
 export function readText(bytes: Uint8Array, at: number, size: number): string {
   let end = at;
   while (end < at + size && bytes[end] !== 0) end++;
-  return end === at ? '' : Buffer.from(bytes.buffer, bytes.byteOffset + at, end - at).toString('latin1');
+  if (end - at > FEW_LETTERS) return Buffer.from(bytes.buffer, bytes.byteOffset + at, end - at).toString('latin1');
+  let text = '';
+  for (let i = at; i < end; i++) text += String.fromCharCode(bytes[i]!);
+  return text;
 }
 
 export function writeText(text: string, bytes: Uint8Array, at: number, size: number): void {

@@ -1,21 +1,22 @@
 /**
  * maxmemory: which key goes when there is no room.
  *
- *   a few random keys ──▶ pool of the sixteen stalest seen ──▶ the stalest of them that still exists goes
+ *   a few keys from a random place on ──▶ pool of the sixteen stalest seen ──▶ the stalest that still exists goes
  *
  * The pool lives from call to call, so that a handful of samples a time comes near to true LRU, LFU or TTL order. It
- * holds copies of keys, since entries move. The random policies need no pool.
+ * knows a key by its slot, hash and address: one that has moved since was written since, and is passed over. The
+ * random policies draw lots among the samples.
+ *
+ * HOT: a cache that is full evicts for each write. `t` is a slot's table, `e` an entry. bench: --parts roles
  */
-import type { Engine } from '../engine.js';
-import { EXTRA, NONE } from '../entry.js';
-import { EVENT } from '../events.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
+import type { Engine } from '../engine.js';
+import { EXTRA, HASH, NEXT, NONE, SEG_MASK, SEG_SHIFT } from '../entry.js';
+import { EVENT } from '../events.js';
 import type { Database } from '../keyspace.js';
-import { randomSlot } from '../scan.js';
+import { nextSlot, randomSlot } from '../scan.js';
 
 const POOL_SIZE = 16;
-/** Random looks into a slot for a mortal key, before all of its keys are walked. */
-const LOOKS = 8;
 
 export type Policy =
   | 'noeviction'
@@ -27,27 +28,44 @@ export type Policy =
   | 'volatile-random'
   | 'volatile-ttl';
 
-interface Candidate {
-  readonly staleness: number;
-  readonly database: number;
-  readonly key: Buffer;
+class Candidate {
+  staleness = 0;
+  database = 0;
+  slot = 0;
+  hash = 0;
+  entry = NONE;
 }
 
 export class Eviction {
   policy: Policy = 'noeviction';
   /** maxmemory-samples. */
   samples = 5;
-  private pool: Candidate[] = [];
+  /** The first `pooled` of these count, the stalest last. */
+  private readonly pool = Array.from({ length: POOL_SIZE }, () => new Candidate());
+  private pooled = 0;
   private nextDatabase = 0;
+  private mortalOnly = false;
+  private byChance = false;
 
   constructor(private readonly engine: Engine) {}
 
   /** Removes one key. False where the policy has none to give. */
   evictOne(lazily: boolean): boolean {
     if (this.policy === 'noeviction') return false;
-    const victim = this.policy.endsWith('random') ? this.randomVictim() : this.pooledVictim();
-    if (victim === null) return false;
-    const { db, e } = victim;
+    this.mortalOnly = this.policy.startsWith('volatile');
+    this.byChance = this.policy === 'allkeys-random' || this.policy === 'volatile-random';
+    while (this.byChance ? this.sampleNext() : this.sampleAll())
+      while (this.pooled > 0) {
+        const candidate = this.pool[--this.pooled];
+        const db = this.engine.database(candidate.database);
+        if (!this.isThere(db, candidate) || !this.mayGo(db, candidate.entry)) continue;
+        this.evict(db, candidate.entry, lazily);
+        return true;
+      }
+    return false;
+  }
+
+  private evict(db: Database, e: number, lazily: boolean): void {
     const { lazyFree, observer, stopwatch } = this.engine;
     this.engine.evictedKeys++;
     observer?.keyChanged(db.index, db.bytes(e), db.keyOffset(e), db.keyLength(e), EVENT.evicted);
@@ -59,97 +77,98 @@ export class Eviction {
       lazyFree.settle();
     }
     stopwatch?.stop('eviction-del');
-    return true;
   }
 
-  private get mortalOnly(): boolean {
-    return this.policy.startsWith('volatile');
+  private mayGo(db: Database, e: number): boolean {
+    return !this.mortalOnly || (db.meta(e) & EXTRA) !== 0;
   }
 
-  private randomVictim(): { db: Database; e: number } | null {
-    const { databaseCount } = this.engine;
-    for (let i = 0; i < databaseCount; i++) {
-      const db = this.engine.database(this.nextDatabase++ % databaseCount);
-      const e = this.randomEntry(db);
-      if (e !== NONE) return { db, e };
-    }
-    return null;
+  private isThere(db: Database, { slot, hash, entry }: Candidate): boolean {
+    let e = db.size === 0 ? NONE : this.engine.tables.firstOf(db.slotTable(slot), hash);
+    while (e !== NONE && e !== entry) e = this.wordOf(e, NEXT);
+    return e !== NONE && this.wordOf(e, HASH) === hash;
   }
 
-  private pooledVictim(): { db: Database; e: number } | null {
-    for (;;) {
-      if (!this.fillPool()) return null;
-      while (this.pool.length > 0) {
-        const { database, key } = this.pool.pop() as Candidate;
-        const db = this.engine.database(database);
-        const view = new DataView(key.buffer, key.byteOffset, key.length);
-        const e = db.peekBytes(key, view, 0, key.length);
-        if (e !== NONE && (!this.mortalOnly || (db.meta(e) & EXTRA) !== 0)) return { db, e };
-      }
-    }
+  private wordOf(e: number, word: number): number {
+    return this.engine.arena.i32[e >>> SEG_SHIFT][((e & SEG_MASK) << 1) + word];
   }
 
-  /** False where there is nothing at all to choose from. */
-  private fillPool(): boolean {
+  // ── samples: false where there is nothing to choose from ──────────────────
+
+  private sampleAll(): boolean {
     let any = false;
-    for (let i = 0; i < this.engine.databaseCount; i++) {
-      const db = this.engine.database(i);
-      if ((this.mortalOnly ? db.mortalCount : db.size) === 0) continue;
-      any = true;
-      for (let s = 0; s < this.samples; s++) this.consider(db, this.randomEntry(db));
-    }
+    for (let i = 0; i < this.engine.databaseCount; i++) if (this.sample(this.engine.database(i))) any = true;
     return any;
   }
 
-  private consider(db: Database, e: number): void {
-    if (e === NONE) return;
+  /** Fills the pool anew, from the database whose turn it is. */
+  private sampleNext(): boolean {
+    const { databaseCount } = this.engine;
+    this.forgetPool();
+    for (let i = 0; i < databaseCount; i++)
+      if (this.sample(this.engine.database(this.nextDatabase++ % databaseCount))) return true;
+    return false;
+  }
+
+  /** Considers neighbours, which their hashes have made so: to draw each by itself takes four times as long. */
+  private sample(db: Database): boolean {
+    let left = Math.min(this.samples, this.mortalOnly ? db.mortalCount : db.size);
+    if (left === 0) return false;
+    let slot = randomSlot(db);
+    for (let skipped = this.engine.random(); ; skipped = 0) {
+      if (!this.mortalOnly || db.mortalInSlot[slot] > 0) left -= this.sampleSlot(db, slot, skipped, left);
+      if (left <= 0) return true;
+      slot = nextSlot(db, slot);
+      if (slot === SLOT_COUNT) slot = nextSlot(db, -1);
+    }
+  }
+
+  /** Considers whole buckets behind a share of them that is skipped, until it has enough keys; returns how many. */
+  private sampleSlot(db: Database, slot: number, skipped: number, enough: number): number {
+    const { tables } = this.engine;
+    const t = db.slotTable(slot);
+    const buckets = tables.bucketCount(t);
+    let seen = 0;
+    for (let bucket = Math.floor(skipped * buckets); bucket < buckets && seen < enough; bucket++)
+      for (let e = tables.bucketHead(t, bucket); e !== NONE; e = this.wordOf(e, NEXT)) {
+        if (!this.mayGo(db, e)) continue;
+        this.consider(db, slot, e);
+        seen++;
+      }
+    return seen;
+  }
+
+  // ── the pool ──────────────────────────────────────────────────────────────
+
+  private consider(db: Database, slot: number, e: number): void {
     const staleness = this.stalenessOf(db, e);
-    const { pool } = this;
-    if (pool.length === POOL_SIZE && staleness <= (pool[0]?.staleness ?? 0)) return;
-    const key = Buffer.from(db.keyBytes(e));
-    if (pool.some((known) => known.database === db.index && known.key.equals(key))) return;
-    let at = pool.length;
-    while (at > 0 && (pool[at - 1]?.staleness ?? 0) > staleness) at--;
-    pool.splice(at, 0, { staleness, database: db.index, key });
-    if (pool.length > POOL_SIZE) pool.shift();
+    const { pool, pooled } = this;
+    if (pooled === POOL_SIZE && staleness <= pool[0].staleness) return;
+    let at = 0;
+    while (at < pooled && pool[at].entry !== e) at++;
+    if (at === POOL_SIZE)
+      at = 0; // the freshest gives way
+    else if (at === pooled) this.pooled++;
+    const candidate = pool[at];
+    for (; at > 0 && pool[at - 1].staleness > staleness; at--) pool[at] = pool[at - 1];
+    for (; at + 1 < this.pooled && pool[at + 1].staleness < staleness; at++) pool[at] = pool[at + 1];
+    pool[at] = candidate;
+    candidate.staleness = staleness;
+    candidate.database = db.index;
+    candidate.slot = slot;
+    candidate.hash = this.wordOf(e, HASH);
+    candidate.entry = e;
   }
 
   private stalenessOf(db: Database, e: number): number {
+    if (this.byChance) return this.engine.random();
     if (this.policy === 'volatile-ttl') return -db.expireAt(e);
     const { usageClock, usage, now } = this.engine;
     return usageClock.staleness(usage, db.meta(e) & ~0xff, now);
   }
 
-  private randomEntry(db: Database): number {
-    return this.mortalOnly ? this.randomMortal(db) : this.randomOfAll(db);
-  }
-
-  private randomOfAll(db: Database): number {
-    if (db.size === 0) return NONE;
-    return this.engine.tables.random(db.slotTable(randomSlot(db)), this.engine.random);
-  }
-
-  /** A random mortal key: a random one of the next slot that has any, from a random slot on. */
-  private randomMortal(db: Database): number {
-    if (db.mortalCount === 0) return NONE;
-    let slot = Math.floor(this.engine.random() * SLOT_COUNT);
-    while (db.mortalInSlot[slot] === 0) slot = (slot + 1) % SLOT_COUNT;
-    const t = db.slotTable(slot);
-    const { tables, random } = this.engine;
-    for (let look = 0; look < LOOKS; look++) {
-      const e = tables.random(t, random);
-      if ((db.meta(e) & EXTRA) !== 0) return e;
-    }
-    let chosen = NONE;
-    let seen = 0;
-    tables.each(t, (e) => {
-      if ((db.meta(e) & EXTRA) !== 0 && random() * ++seen < 1) chosen = e;
-    });
-    return chosen;
-  }
-
   /** The policy changed: what the pool holds was ordered by another one. */
   forgetPool(): void {
-    this.pool = [];
+    this.pooled = 0;
   }
 }

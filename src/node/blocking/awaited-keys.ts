@@ -62,6 +62,10 @@ export class AwaitedKeys<W> {
     this.ofGroups.add(waiter);
   }
 
+  get isLossMinded(): boolean {
+    return this.ofGroups.size > 0;
+  }
+
   forget(waiter: W): void {
     this.ofGroups.delete(waiter);
     for (const { database, key } of this.byWaiter.get(waiter) ?? []) {
@@ -89,7 +93,7 @@ export class AwaitedKeys<W> {
     const keys = this.byDatabase.get(database);
     if (keys === undefined) return;
     const isNew = event === EVENT.new && isAwaitable(this.engine.database(database).lastType);
-    if (!isNew && !SIGNALS.has(event) && this.ofGroups.size === 0) return;
+    if (!isNew && !SIGNALS.has(event) && !this.isLossMinded) return;
     const key = Buffer.from(bytes.buffer, bytes.byteOffset + offset, length).toString('latin1');
     const waiters = keys.get(key);
     if (waiters === undefined) return;
@@ -98,7 +102,7 @@ export class AwaitedKeys<W> {
   }
 
   private readAsGroup(waiters: ReadonlySet<W>): boolean {
-    if (this.ofGroups.size > 0) for (const waiter of waiters) if (this.ofGroups.has(waiter)) return true;
+    if (this.isLossMinded) for (const waiter of waiters) if (this.ofGroups.has(waiter)) return true;
     return false;
   }
 

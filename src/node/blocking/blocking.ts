@@ -16,6 +16,7 @@
  * Pause, RESET and QUIT need nothing here: the requests of a waiting client are not looked at, and those of others do
  * not concern it.
  */
+import { copyOf } from '../../base/bytes.js';
 import { ERRORS } from '../../base/errors.js';
 import type { Timer } from '../../base/host.js';
 import { ALERT } from '../../commands/gate.js';
@@ -124,13 +125,14 @@ export class Blocking {
 
   private serveKey(ready: AwaitedKey): void {
     const { awaited } = this.node.keyEvents;
+    let type = awaited.typeOf(ready);
     for (const client of awaited.waitersOf(ready)) {
-      const waiter = this.waiters.get(client);
-      const type = awaited.typeOf(ready);
       if (type === NO_TYPE) break;
+      const waiter = this.waiters.get(client);
       if (waiter?.wait.keys?.type === type) this.serve(waiter, waiter.wait.keys, ready);
+      if (!this.waiters.has(client)) type = awaited.typeOf(ready);
     }
-    if (awaited.typeOf(ready) !== TYPE_STREAM) this.tellLost(ready);
+    if (type !== TYPE_STREAM && awaited.isLossMinded) this.tellLost(ready);
     this.node.engine.changes?.settle(); // a key that was dead when it was looked at
   }
 
@@ -255,7 +257,9 @@ export class Blocking {
 }
 
 function keysOf(request: Request, { first, last }: KeyWait): string[] {
-  return Array.from({ length: last - first + 1 }, (_, k) => request.text(first + k));
+  const keys: string[] = [];
+  for (let i = first; i <= last; i++) keys.push(request.text(i));
+  return keys;
 }
 
 function argumentOf(request: Request, { first, last }: KeyWait, key: string): number {
@@ -268,7 +272,7 @@ function argumentOf(request: Request, { first, last }: KeyWait, key: string): nu
 function takeAll(reply: ReplyWriter): Buffer[] {
   if (reply.spilledBytes > 0) return reply.takeSpilled();
   if (reply.pos === 0) return [];
-  const bytes = Buffer.from(reply.buf.subarray(0, reply.pos));
+  const bytes = copyOf(reply.buf, 0, reply.pos);
   reply.pos = 0;
   if (reply.buf.length > BASE_SIZE) reply.replaceBuffer();
   return [bytes];

@@ -13,7 +13,7 @@ import type { ResyncOffer } from '../../gossip/failover/rescue.js';
 import type { LinkId } from '../../gossip/node-table.js';
 import { describeConfFault } from '../../gossip/nodes-conf.js';
 import type { Order, OrderAnswer } from '../../gossip/operator/order.js';
-import { decodePacket, typeNumberOf } from '../../gossip/packet-codec.js';
+import { decodePacket, LastHeader, typeNumberOf } from '../../gossip/packet-codec.js';
 import { describeBroken, PacketSplitter } from '../../gossip/packet-splitter.js';
 import type { Clocks, Effect, Event, Replicated } from '../../gossip/turn.js';
 import type { Config } from '../config.js';
@@ -35,6 +35,7 @@ interface PeerLink {
 export class Membership {
   private readonly links = new Map<LinkId, PeerLink>();
   private readonly performer: Performer;
+  private readonly lastHeader = new LastHeader();
   private accepted = 0;
   /** True if the last order was one that Redis answers only after a sync. */
   private mustConfirm = false;
@@ -207,7 +208,7 @@ export class Membership {
         this.host.log.log('warning', 'Dropping packet that matches debug drop filter');
         continue;
       }
-      const decoded = decodePacket(packet);
+      const decoded = decodePacket(packet, this.lastHeader);
       if (!decoded.ok) {
         this.step({ kind: 'ReceivedMalformed', link: id, malformed: decoded.malformed });
         continue;

@@ -78,6 +78,7 @@ export class Performer {
       case 'Save':
         return this.save(effect);
       case 'Send':
+        if (effect.packet.body.kind === 'publish') this.gather(effect.links);
         return this.send(effect.links, encodePacket(effect.packet));
       case 'Connect':
         return links.connect(effect.link, effect.ip, effect.busPort);
@@ -139,6 +140,10 @@ export class Performer {
     if (this.heldBytes > MOST_HELD_BYTES) this.keepNow();
   }
 
+  private gather(links: readonly LinkId[]): void {
+    for (const id of links) this.links.linkOf(id)?.gather?.();
+  }
+
   private write(links: readonly LinkId[], bytes: Uint8Array): void {
     for (const id of links) this.links.linkOf(id)?.write(bytes);
   }
@@ -152,21 +157,14 @@ export class Performer {
     const { held, file } = this;
     let count = 0;
     while (count < held.length && (held[count] as HeldSend).state <= file.keptUpTo) count++;
-    this.writeHeld(held.splice(0, count));
+    for (const { links, bytes } of held.splice(0, count)) {
+      this.heldBytes -= bytes.length;
+      this.gather(links);
+      this.write(links, bytes);
+    }
     if (!this.isKept) return;
     this.setUnkept(false);
     for (const run of this.waiters.splice(0)) run();
-  }
-
-  /** Sends messages that waited for one sync, by one write to each peer: each write wakes it. */
-  private writeHeld(sends: readonly HeldSend[]): void {
-    const peers = [...new Set(sends.flatMap(({ links }) => links))].map((id) => this.links.linkOf(id));
-    for (const peer of peers) peer?.cork?.();
-    for (const { links, bytes } of sends) {
-      this.heldBytes -= bytes.length;
-      this.write(links, bytes);
-    }
-    for (const peer of peers) peer?.uncork?.();
   }
 
   private setUnkept(isUnkept: boolean): void {

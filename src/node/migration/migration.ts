@@ -206,11 +206,12 @@ class Transfer implements TargetUser {
     if (order.login.length > 0) this.prelude(['AUTH', ...order.login]);
     if (target.database !== order.database) this.prelude(['SELECT', order.database]);
     if (this.preludes === 0) this.sendKeys(target);
+    else target.requests.flush();
     if (this.target !== null) this.wait();
   }
 
   private prelude(args: readonly (string | Uint8Array)[]): void {
-    this.target?.send(args);
+    this.target?.requests.add(args);
     this.preludes++;
   }
 
@@ -225,9 +226,10 @@ class Transfer implements TargetUser {
       const e = database.peek(request, i);
       if (e === NONE) continue;
       const restore = [command, request.bytes(i), this.lifeOf(e), node.dumps.quickPayload(database, e)];
-      target.send(order.replaces ? [...restore, 'REPLACE'] : restore);
+      target.requests.add(order.replaces ? [...restore, 'REPLACE'] : restore);
       this.sent.push(i);
     }
+    target.requests.flush();
     if (this.sent.length === 0) this.finish();
   }
 
@@ -244,7 +246,6 @@ class Transfer implements TargetUser {
     this.error ??= refusal;
     if (this.preludes > 0) this.preludeDone(target);
     else this.restored(this.answered++, refusal);
-    if (this.target !== null) this.wait();
   }
 
   private preludeDone(target: Target): void {
@@ -281,7 +282,7 @@ class Transfer implements TargetUser {
   // ── time ──────────────────────────────────────────────────────────────────
 
   /** Starts the time for the next sign of life again. */
-  private wait(): void {
+  wait(): void {
     this.timer?.cancel();
     this.unsentBefore = this.target?.unsentBytes ?? 0;
     this.timer = afterSilence(this.node.host, this.order.timeoutMs, () => this.timeOut());

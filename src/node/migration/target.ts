@@ -5,12 +5,15 @@
  *   connecting ──▶ up ──▶ down          requests are sent in the order written, replies come back in that order
  */
 import type { ByteLink, Host, StreamAddress } from '../../base/host.js';
-import { type Reply, ReplyReader, requestPieces } from '../../resp/reply-reader.js';
+import { Pipeline } from '../../resp/pipeline.js';
+import { type Reply, ReplyReader } from '../../resp/reply-reader.js';
 
 /** The user of the connection at this moment. */
 export interface TargetUser {
   up(): void;
   reply(reply: Reply): void;
+  /** Called behind the last reply of a read. */
+  wait(): void;
   /** The connection ended; `reason` is what the system said, '' for nothing. */
   down(reason: string): void;
 }
@@ -22,7 +25,9 @@ export class Target {
   database: string | null = null;
   /** Monotonic ms. */
   usedAt = 0;
+  readonly requests = new Pipeline((bytes) => this.link.write(bytes));
   private readonly link: ByteLink;
+  private replies = 0;
   private readonly reader: ReplyReader;
 
   constructor(
@@ -36,14 +41,9 @@ export class Target {
     });
     this.link = host.connect(address, {
       onUp: () => this.up(),
-      // The reader keeps views of what it is given, and the bytes are ours only for now.
-      onBytes: (bytes) => this.state === 'up' && this.reader.feed(Buffer.from(bytes)),
+      onBytes: (bytes) => this.read(bytes),
       onDown: (reason) => this.down(reason),
     });
-  }
-
-  send(args: readonly (string | Uint8Array)[]): void {
-    for (const piece of requestPieces(args)) this.link.write(piece);
   }
 
   get unsentBytes(): number {
@@ -61,8 +61,16 @@ export class Target {
     this.user?.up();
   }
 
+  private read(bytes: Uint8Array): void {
+    if (this.state !== 'up') return;
+    const { replies } = this;
+    this.reader.feed(Buffer.from(bytes)); // it keeps views of what it is given, and the bytes are ours only for now
+    if (this.replies > replies) this.user?.wait();
+  }
+
   private heard(reply: Reply): void {
     if (this.state !== 'up') return;
+    this.replies++;
     if (this.user === null)
       this.close(); // nothing was asked
     else this.user.reply(reply);

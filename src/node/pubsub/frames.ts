@@ -6,7 +6,10 @@
  *
  * A message is encoded once for all clients of one protocol, and never changed: they share the bytes.
  */
+import { decimalLength, writeDigits, writeLatin1 } from '../../base/bytes.js';
 
+const ARRAY = 0x2a; // *
+const BULK = 0x24; // $
 const PUSH = 0x3e; // >
 
 /** A message for many clients, encoded once for each protocol. */
@@ -15,7 +18,7 @@ export class Frame {
   private push: Buffer | null = null;
 
   constructor(...parts: readonly (string | Uint8Array)[]) {
-    this.array = encode(parts);
+    this.array = arrayOf(parts);
   }
 
   /** The message for a client of this protocol. */
@@ -24,24 +27,24 @@ export class Frame {
   }
 }
 
-/** Texts are latin1. */
-function encode(parts: readonly (string | Uint8Array)[]): Buffer {
-  const headers = parts.map((part) => `$${part.length}\r\n`);
-  const start = `*${parts.length}\r\n`;
-  let size = start.length;
-  parts.forEach((part, i) => {
-    size += (headers[i]?.length ?? 0) + part.length + 2;
-  });
+/** An array of bulk strings; texts are latin1. */
+export function arrayOf(parts: readonly (string | Uint8Array)[]): Buffer {
+  let size = decimalLength(parts.length) + 3;
+  for (const { length } of parts) size += decimalLength(length) + length + 5;
   const bytes = Buffer.allocUnsafe(size);
-  let at = bytes.write(start, 'latin1');
-  parts.forEach((part, i) => {
-    at += bytes.write(headers[i] ?? '', at, 'latin1');
-    if (typeof part === 'string') bytes.write(part, at, 'latin1');
+  let at = writeHeader(bytes, 0, ARRAY, parts.length);
+  for (const part of parts) {
+    at = writeHeader(bytes, at, BULK, part.length);
+    if (typeof part === 'string') writeLatin1(bytes, at, part);
     else bytes.set(part, at);
-    at += part.length;
-    at += bytes.write('\r\n', at, 'latin1');
-  });
+    at = writeLatin1(bytes, at + part.length, '\r\n');
+  }
   return bytes;
+}
+
+function writeHeader(bytes: Buffer, at: number, type: number, n: number): number {
+  bytes[at] = type;
+  return writeLatin1(bytes, writeDigits(bytes, at + 1, n), '\r\n');
 }
 
 function asPush(array: Buffer): Buffer {

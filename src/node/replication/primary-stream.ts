@@ -10,6 +10,7 @@
  */
 import type { ByteLink } from '../../base/host.js';
 import { FLAG } from '../../commands/row.js';
+import { Backlog } from '../../replication/backlog.js';
 import { PROTOCOL_ERROR, RequestParser } from '../../resp/reader.js';
 import type { Request } from '../../resp/request.js';
 import type { Client, Connection } from '../client.js';
@@ -18,6 +19,8 @@ import { errorToPeer } from './peer-errors.js';
 import { diskTrouble } from './refusals.js';
 
 const BUFFER_BYTES = 64 * 1024;
+/** Size of a buffer that does not outlast the command for which it has grown. */
+const LONGEST_KEPT = 4 << 20;
 const NOTHING = Buffer.alloc(0);
 /** A primary sends arrays, and nothing but line ends beside them: other text shows that the stream is broken. */
 const TYPED =
@@ -70,14 +73,14 @@ export class PrimaryStream {
   readonly client: Client;
   /** Monotonic ms when the link was ended from here (CLIENT KILL): the link reports that later, maybe much later. */
   endedAt: number | null = null;
-  private readonly parser: RequestParser;
+  private parser: RequestParser;
   /** Offset of the stream behind the last byte that came. */
   private readOffset: number;
   /** Offset up to which the bytes were passed on. */
   private passedOffset: number;
   private reachedOffset: number;
-  /** Bytes that came and are not passed on. */
-  private kept: Buffer[] = [];
+  /** Has at its end the bytes that came and are not passed on. */
+  private readonly kept: Backlog;
 
   constructor(
     private readonly node: Node,
@@ -87,11 +90,17 @@ export class PrimaryStream {
     private readonly keeper: StreamKeeper,
   ) {
     this.readOffset = this.passedOffset = this.reachedOffset = offset;
-    this.parser = new RequestParser(Buffer.allocUnsafeSlow(BUFFER_BYTES), node.config);
+    this.parser = this.freshParser();
+    this.kept = new Backlog(0, 0, node.intake.spares);
     const connection = new PrimaryConnection(link, () => (this.endedAt ??= node.host.monotonicMs()));
     this.client = node.clients.adopt(connection, node.host.monotonicMs());
     this.client.fromPrimary = true;
     this.client.database = database;
+  }
+
+  private freshParser(): RequestParser {
+    const { config, intake } = this.node;
+    return new RequestParser(intake.spares.take(BUFFER_BYTES), config, intake.spares);
   }
 
   /** Offset behind the last byte that came, applied or not. */
@@ -107,12 +116,13 @@ export class PrimaryStream {
     const { parser, node } = this;
     if (!parser.append(bytes, bytes.length)) return this.keeper.broken('too big a command');
     this.readOffset += bytes.length;
-    if (node.migration.isAmidExec) return void this.kept.push(Buffer.from(bytes));
+    if (node.migration.isAmidExec) return this.kept.append(bytes, 0, bytes.length);
     node.turnOf(this.client);
     const isStream = this.runAll();
     this.passOn(bytes);
     if (!isStream) this.keeper.broken('Master using the inline protocol. Desync?');
     else if (parser.status === PROTOCOL_ERROR) this.keeper.broken(parser.error);
+    else if (parser.capacity > LONGEST_KEPT && parser.idle) this.parser = this.freshParser();
   }
 
   /** Runs the commands that came in the middle of an EXEC, after it. */
@@ -171,20 +181,21 @@ export class PrimaryStream {
 
   /** Passes applied bytes on. New bytes are copied only if a part of them has to wait. */
   private passOn(bytes: Buffer): void {
-    if (this.kept.length === 0 && this.reachedOffset === this.readOffset) {
+    if (this.passedOffset + bytes.length === this.readOffset && this.reachedOffset === this.readOffset) {
       this.keeper.applied(bytes, 0, bytes.length);
       this.passedOffset = this.readOffset;
       return;
     }
-    this.kept.push(Buffer.from(bytes));
+    const { kept } = this;
+    kept.append(bytes, 0, bytes.length);
+    const skipped = this.readOffset - kept.end;
     while (this.passedOffset < this.reachedOffset) {
-      const first = this.kept[0]!;
+      const first = kept.read(this.passedOffset - skipped);
       const count = Math.min(first.length, this.reachedOffset - this.passedOffset);
       this.keeper.applied(first, 0, count);
       this.passedOffset += count;
-      if (count < first.length) this.kept[0] = first.subarray(count);
-      else this.kept.shift();
     }
+    kept.trim(this.passedOffset - skipped);
   }
 
   end(): void {

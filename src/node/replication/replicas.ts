@@ -115,9 +115,10 @@ export class Replicas {
       const until = Math.min(backlog.end, feed.place + TURN_BYTES);
       while (feed.place < until && link.queuedBytes() < LINK_BYTES) {
         const part = backlog.read(feed.place);
-        feed.place += part.length;
         this.node.replication.sent(part.length);
         link.write(part);
+        if (link.queuedBytes() > 0) backlog.handOver(feed.place);
+        feed.place += part.length;
       }
     }
     const waiting = backlog.end - feed.place + link.queuedBytes();

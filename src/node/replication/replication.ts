@@ -148,7 +148,7 @@ export class Replication implements ChangeSink {
   }
 
   private createBacklog(): void {
-    this.backlog = new Backlog(this.node.config.replBacklogSize, this.history.offset);
+    this.backlog = new Backlog(this.node.config.replBacklogSize, this.history.offset, this.node.intake.spares);
     this.followRole();
   }
 

@@ -6,7 +6,7 @@
 import { appendWhole, type FileError, type Host, type LogFile } from '../../base/host.js';
 import type { Config } from '../config.js';
 
-/** Approximate size of the pieces in which the file is written. */
+/** Size of the pieces in which the file is written. */
 const PIECE_BYTES = 256 * 1024;
 
 /**
@@ -25,7 +25,7 @@ export function syncFileName(host: Host, pid: number): string {
 export class Spool {
   readonly path: string;
   private readonly file: LogFile;
-  private waiting: Buffer[] = [];
+  private readonly waiting = Buffer.allocUnsafeSlow(PIECE_BYTES);
   private waitingBytes = 0;
   private isOpen = true;
 
@@ -35,19 +35,20 @@ export class Spool {
   }
 
   /** Adds bytes to the file, as a copy. */
-  add(bytes: Uint8Array): void {
-    this.waiting.push(Buffer.from(bytes));
-    this.waitingBytes += bytes.length;
-    if (this.waitingBytes >= PIECE_BYTES) this.flush();
+  add(bytes: Buffer): void {
+    for (let at = 0; at < bytes.length; ) {
+      const count = bytes.copy(this.waiting, this.waitingBytes, at);
+      at += count;
+      this.waitingBytes += count;
+      if (this.waitingBytes === PIECE_BYTES) this.flush();
+    }
   }
 
   private flush(): void {
     const { waitingBytes } = this;
     if (waitingBytes === 0) return;
-    const bytes = this.waiting.length === 1 ? (this.waiting[0] as Buffer) : Buffer.concat(this.waiting);
-    this.waiting = [];
     this.waitingBytes = 0;
-    appendWhole(this.file, bytes);
+    appendWhole(this.file, this.waiting.subarray(0, waitingBytes));
   }
 
   /** Completes the file; `done` is called in a later turn, when it is durable. */

@@ -8,19 +8,12 @@
 
 const PUSH = Buffer.from('>2\r\n$10\r\ninvalidate\r\n');
 const ON_CHANNEL = Buffer.from('*3\r\n$7\r\nmessage\r\n$20\r\n__redis__:invalidate\r\n');
-const LINE_END = Buffer.from('\r\n');
 
 const ALL_KEYS = [Buffer.from('$-1\r\n'), Buffer.from('_\r\n')] as const;
 
 /** The word for all keys, in the protocol of the client that keeps them: as in Redis, whoever is told. */
 export function allKeys(resp: number): Buffer {
   return ALL_KEYS[resp === 3 ? 1 : 0];
-}
-
-export function someKeys(keys: readonly Buffer[]): Buffer {
-  const parts: Buffer[] = [Buffer.from(`*${keys.length}\r\n`)];
-  for (const key of keys) parts.push(Buffer.from(`$${key.length}\r\n`), key, LINE_END);
-  return Buffer.concat(parts);
 }
 
 export function invalidation(what: Buffer, resp: number): Buffer {

@@ -20,9 +20,10 @@ import { ReadKeys } from '../../keyspace/tracking/read-keys.js';
 import type { Request } from '../../resp/request.js';
 import type { Client } from '../client.js';
 import type { Node } from '../node.js';
+import { arrayOf } from '../pubsub/frames.js';
 import { NodeSurroundings } from '../pubsub/surroundings.js';
 import { Broadcasts } from './broadcasts.js';
-import { allKeys, brokenRedirect, invalidation, someKeys } from './messages.js';
+import { allKeys, brokenRedirect, invalidation } from './messages.js';
 
 /** Keys that are forgotten at a time when there are too many, and as many more each time that this was not enough. */
 const FORGOTTEN_AT_ONCE = 100;
@@ -53,7 +54,7 @@ export class Tracking implements TrackingDoor {
     this.around = new NodeSurroundings(node);
     this.readKeys = new ReadKeys(engine.random);
     this.broadcasts = new Broadcasts(engine.random, {
-      tell: (client, keys) => this.tell(client, someKeys(keys)),
+      tell: (client, keys) => this.tell(client, arrayOf(keys)),
       tellAll: () => this.flushed(),
       endOfTurn: (run) => host.endOfTurn(run),
     });
@@ -172,7 +173,7 @@ export class Tracking implements TrackingDoor {
     if (speaker !== null && (reader === speaker || reader.tracking?.redirect === speaker.id)) {
       this.later.push({ speaker, reader, key });
       this.node.gate.set('ready', true);
-    } else this.tell(reader, key === null ? allKeys(reader.resp) : someKeys([key]));
+    } else this.tell(reader, key === null ? allKeys(reader.resp) : arrayOf([key]));
   }
 
   /** All keys of a database are gone: everybody may forget all copies. */
@@ -198,10 +199,11 @@ export class Tracking implements TrackingDoor {
 
   /** Tells a client what its command has changed, now that this is answered. */
   tellNow(client: Client): void {
+    if (this.later.length === 0) return;
     const due = this.later.filter(({ speaker }) => speaker === client);
     if (due.length === 0) return;
     this.later = this.later.filter(({ speaker }) => speaker !== client);
-    for (const { reader, key } of due) this.tell(reader, key === null ? allKeys(reader.resp) : someKeys([key]));
+    for (const { reader, key } of due) this.tell(reader, key === null ? allKeys(reader.resp) : arrayOf([key]));
   }
 
   private tell(client: Client, what: Buffer): void {

@@ -62,12 +62,11 @@ export class SocketLink implements ByteLink {
     if (this.openAnew !== null) this.early.push(bytes);
   }
 
-  cork(): void {
-    this.socket.cork();
-  }
-
-  uncork(): void {
-    this.socket.uncork();
+  gather(): void {
+    const { socket } = this;
+    if (socket.writableCorked > 0) return;
+    socket.cork();
+    setImmediate(() => socket.uncork());
   }
 
   queuedBytes(): number {
@@ -112,7 +111,17 @@ export interface Place {
 
 type Opener = (place: Place) => net.Socket;
 
-export const openPlainly: Opener = (place) => net.connect({ ...place, noDelay: true });
+/** The buffer into which all plain links that we open are read: Node would make one for each read. */
+const READ_BUFFER = Buffer.allocUnsafeSlow(64 * 1024);
+
+export const openPlainly: Opener = (place) => {
+  const callback = (length: number): boolean => {
+    socket.emit('data', READ_BUFFER.subarray(0, length));
+    return !socket.isPaused();
+  };
+  const socket = net.connect({ ...place, noDelay: true, onread: { buffer: READ_BUFFER, callback } });
+  return socket;
+};
 
 /** `withoutSource` is told of an address that links could not be opened from, and why. */
 export function openLink(

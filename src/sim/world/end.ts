@@ -160,8 +160,15 @@ export class End implements ByteLink {
 
   private take(bytes: Uint8Array | null): void {
     if (this.isClosed) return;
-    if (bytes !== null) this.events?.onBytes(bytes);
+    if (bytes !== null) this.lend(bytes);
     else if (this.events?.onEnd !== undefined) this.events.onEnd();
     else this.close();
+  }
+
+  /** Shows bytes as a socket does: whoever keeps them without a copy finds others in their place. */
+  private lend(bytes: Uint8Array): void {
+    const lent = Buffer.from(bytes);
+    this.events?.onBytes(lent);
+    lent.fill(0xff);
   }
 }

@@ -72,6 +72,7 @@ describe('events', () => {
     client.say('CONFIG SET maxmemory-eviction-tenacity 100');
     server.host.lookMicros = 30_000;
     client.say('CONFIG SET maxmemory 2mb');
+    server.pass(1);
     server.host.lookMicros = 0;
     expect(client.say('LATENCY LATEST')).toContain('eviction-cycle');
     expect(client.say('LATENCY LATEST')).toContain('eviction-del');

@@ -7,6 +7,7 @@ import {
   describeMalformed,
   encodePacket,
   type GossipEntry,
+  LastHeader,
   type Packet,
   type Sender,
 } from '../../../src/gossip/packet-codec.js';
@@ -338,4 +339,15 @@ describe('no bytes make the decoder throw', () => {
       { numRuns: tries(500) },
     );
   });
+});
+
+test('a header that is remembered stands for none that differs in any byte', () => {
+  const last = new LastHeader();
+  const bytes = goldenBytes(GOLDEN[0]!);
+  const shown = (value: unknown) => JSON.stringify(value, (_, part) => (part instanceof Uint8Array ? hex(part) : part));
+  for (let at = 0; at < HEADER_SIZE; at++) {
+    const other = bytes.slice();
+    other[at]! ^= 0x40;
+    for (const each of [bytes, other, other]) expect(shown(decodePacket(each, last))).toBe(shown(decodePacket(each)));
+  }
 });

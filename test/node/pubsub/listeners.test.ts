@@ -186,6 +186,7 @@ describe('notify-keyspace-events', () => {
     const [client, listener] = [server.connect(), listening(server, 'SUBSCRIBE', '__keyevent@0__:evicted')];
     client.run('SET', 'k', 'x'.repeat(100_000));
     client.run('CONFIG', 'SET', 'maxmemory', '1');
+    client.run('PING');
     expect(listener.take()).toBe('*3\r\n$7\r\nmessage\r\n$22\r\n__keyevent@0__:evicted\r\n$1\r\nk\r\n');
   });
 

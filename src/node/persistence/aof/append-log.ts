@@ -48,6 +48,7 @@ export class AppendLog {
   private number = 0;
   private buf = Buffer.allocUnsafeSlow(BUFFER_BYTES);
   private held = 0;
+  private isRoomUsed = false;
   private syncedBytes = 0;
   private isSyncing = false;
   private isArmed = false;
@@ -220,6 +221,14 @@ export class AppendLog {
    *  asked again once a second. */
   tick(tenths: number): void {
     if (this.writeTrouble === null || tenths % 10 === 0) this.flush();
+    if (tenths % 10 === 0) this.shrink();
+  }
+
+  /** Gives up a long buffer that a second had no use for: to let it grow anew in each turn doubles a write's cost. */
+  private shrink(): void {
+    const isSpare = !this.isRoomUsed && this.held === 0 && this.buf.length > KEPT_BYTES;
+    if (isSpare) this.buf = Buffer.allocUnsafeSlow(BUFFER_BYTES);
+    this.isRoomUsed = false;
   }
 
   private mustWait(): boolean {
@@ -261,7 +270,7 @@ export class AppendLog {
     this.totalBytes += count;
     this.held -= count;
     if (this.held > 0) this.buf.copy(this.buf, 0, count, count + this.held);
-    else if (this.buf.length > KEPT_BYTES) this.buf = Buffer.allocUnsafeSlow(BUFFER_BYTES);
+    if (count > this.buf.length / 4) this.isRoomUsed = true;
   }
 
   private failed(file: LogFile, written: number, error: string): void {

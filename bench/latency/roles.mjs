@@ -1,0 +1,63 @@
+/**
+ * A node at work, beside redis-server: the default tests know only one that is alone, has room, and gets short values.
+ *
+ *   a cache that is full       each write evicts
+ *   a primary of a cluster     with a replica, and a third node: writes go to one, messages to both
+ *
+ * CPU is that of the node that is asked.
+ */
+import { ask, pause } from '../servers.mjs';
+import { whenWarm, withPair } from './pairs.mjs';
+
+const LONG_SETS = [4000, '-d', 100_000, '-r', 1000, '-t', 'set'];
+const LOOKS = 300;
+
+async function untilSaid({ port }, request, text) {
+  for (let look = 0; !(await ask(port, `${request}\r\n`)).includes(text); look++) {
+    if (look === LOOKS) throw new Error(`${request} does not say ${text}`);
+    await pause(100);
+  }
+}
+
+async function startPrimary(start, kind) {
+  const nodes = [];
+  while (nodes.length < 3) nodes.push(await start(kind, { 'cluster-enabled': 'yes', 'repl-diskless-sync-delay': 0 }));
+  const [primary, replica, third] = nodes;
+  await untilSaid(primary, 'CLUSTER ADDSLOTSRANGE 0 16383', '+OK');
+  for (const node of [replica, third]) await untilSaid(primary, `CLUSTER MEET 127.0.0.1 ${node.port}`, '+OK');
+  const [, id] = (await ask(primary.port, 'CLUSTER MYID\r\n')).split('\r\n');
+  await untilSaid(replica, `CLUSTER REPLICATE ${id}`, '+OK');
+  await untilSaid(replica, 'INFO replication', 'master_link_status:up');
+  for (const node of nodes) await untilSaid(node, 'CLUSTER INFO', 'cluster_state:ok');
+  return { ...primary, stop: () => Promise.all(nodes.map((node) => node.stop())) };
+}
+
+const ROLES = {
+  'a cache that is full': {
+    begin: (start, kind) => start(kind, { maxmemory: '20mb', 'maxmemory-policy': 'allkeys-lru' }),
+    runs: { 'SET at P=16': [200_000, '-P', 16, '-d', 200, '-t', 'set'] },
+  },
+  alone: { begin: (start, kind) => start(kind), runs: { 'SET of 100 KB': LONG_SETS } },
+  'a primary of a cluster': {
+    begin: startPrimary,
+    runs: {
+      'SET at P=1': [60_000, '-t', 'set'],
+      'SET at P=16': [400_000, '-P', 16, '-t', 'set'],
+      'SET of 100 KB': LONG_SETS,
+      PUBLISH: [40_000, 'PUBLISH', 'news', 'hello'],
+    },
+  },
+};
+
+export async function measureRoles({ rounds, scale, start }) {
+  const found = {};
+  console.log();
+  for (const [role, { begin, runs }] of Object.entries(ROLES)) {
+    const measure = async (servers) => {
+      for (const [name, [requests, ...words]] of Object.entries(runs))
+        found[`${role}, ${name}`] = await whenWarm(`${role}, ${name}`, rounds, servers, [requests * scale, ...words]);
+    };
+    await withPair((kind) => begin(start, kind), measure);
+  }
+  return found;
+}

@@ -1,0 +1,32 @@
+/** Buffers that are used again: by one at a time, and only so many are kept. */
+import { expect, test } from 'vitest';
+import { Spares } from '../../src/resp/spares.js';
+
+const MIB = 1 << 20;
+
+test.each([
+  [100_000, 131_072, true],
+  [100_000, 65_537, true],
+  [100_000, 65_536, false],
+  [100_000, 131_073, false],
+  [5 * MIB, 5 * MIB, false],
+])('one of %i bytes serves for %i: %s', (given, wanted, serves) => {
+  const spares = new Spares();
+  const first = spares.take(given);
+  spares.give(first);
+  const [second, third] = [spares.take(wanted), spares.take(wanted)];
+  expect([second.length, second.buffer === first.buffer, third.buffer === first.buffer]).toEqual([
+    wanted,
+    serves,
+    false,
+  ]);
+});
+
+test('no more than 16 MiB stay, and those that came last', () => {
+  const spares = new Spares();
+  const twenty = () => Array.from({ length: 20 }, () => spares.take(MIB));
+  const given = twenty();
+  for (const each of given) spares.give(each);
+  const places = twenty().map(({ buffer }) => given.findIndex((each) => each.buffer === buffer));
+  expect(places.filter((place) => place >= 0)).toEqual([19, 18, 17, 16]);
+});
