@@ -5,7 +5,7 @@
  *
  * The sum is kept in step with every read and every backlog, so that clients are not counted needlessly. It may be too
  * high, for clients that have read their replies since: therefore all are counted once more before one is closed. It
- * happens between the turns, and before keys would have to go (maxmemory): a client that does not read its replies must
+ * happens between the reads, and before keys would have to go (maxmemory): a client that does not read its replies must
  * not cost others their data.
  *
  * What clients have queued, watch and listen to lies on the JavaScript heap, which has an end of its own. Shortly
@@ -74,8 +74,9 @@ export class ClientEviction {
     if (this.total >= this.limit) this.lookSoon();
   }
 
-  /** Notes that `bytes` were read, which may have left something on the heap. */
-  noteRead(bytes: number): void {
+  /** Notes that a client's read of `bytes` is served: it may hold more, and have left something on the heap. */
+  noteRead(client: Client, bytes: number): void {
+    if (!client.gone) this.update(client);
     this.readSinceLook += bytes;
     if (this.readSinceLook < LOOK_EVERY_BYTES || this.around.heapIsShort === undefined) return;
     this.readSinceLook = 0;
@@ -121,10 +122,14 @@ export class ClientEviction {
   private lookSoon(): void {
     if (this.looking) return;
     this.looking = true;
-    this.around.endOfTurn(() => {
-      this.looking = false;
-      this.relieve(null);
-    });
+    this.around.endOfTurn(() => this.relieveIfDue());
+  }
+
+  /** Called before a read is served, and at the end of a turn. */
+  relieveIfDue(): void {
+    if (!this.looking) return;
+    this.looking = false;
+    this.relieve(null);
   }
 
   /** Closes clients until the rest fits, but never the one that is being served. */

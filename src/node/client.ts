@@ -145,6 +145,8 @@ export class Client implements Session, Addressee {
   libraryVersion = '';
   noTouch = false;
   tracking: TrackingState | null = null;
+  /** Memory of the prefixes that it tracks. */
+  prefixBytes = 0;
   fromPrimary = false;
   inExec = false;
   isScript = false;
@@ -193,7 +195,7 @@ export class Client implements Session, Addressee {
    *  watches, subscriptions. */
   get heldBytes(): number {
     const watched = this.node.watchedKeys.countOf(this) * WATCH_BYTES;
-    const listens = this.node.pubsub.bytesOf(this);
+    const listens = this.node.pubsub.bytesOf(this) + this.prefixBytes;
     const asked =
       ((this.transaction ?? this.running)?.bytes ?? 0) + (this.waiting ? this.node.blocking.bytesOf(this) : 0);
     const waits = this.isReplica ? 0 : this.waitingBytes; // of a replica it is a part of the backlog, which is counted
@@ -204,7 +206,7 @@ export class Client implements Session, Addressee {
   get heapBytes(): number {
     const asked = (this.transaction ?? this.running)?.queued.length ?? 0;
     const names = this.node.watchedKeys.countOf(this) * WATCH_BYTES + this.node.pubsub.bytesOf(this);
-    return asked * QUEUED_BYTES + names;
+    return asked * QUEUED_BYTES + names + this.prefixBytes;
   }
 
   /** Bytes written or pushed for the client, and not sent yet. */

@@ -161,13 +161,16 @@ export class Memory {
     return CLIENT_BYTES + client.heldBytes;
   }
 
-  /** Memory of clients and the bus. It is needed at every write, and measured once a millisecond, or less often if
-   *  there are many clients. */
+  /**
+   * Memory of clients and the bus. It is needed at every write, and measured once a millisecond, or less often if there
+   * are many clients. Messages that leave in this turn do not count: those of evicted keys would evict more keys.
+   */
   private recentLinkBytes(): number {
     const { now } = this.engine;
     if (now - this.lookedAtClientsAt > this.clients.size / CLIENTS_A_MS || now < this.lookedAtClientsAt) {
       this.lookedAtClientsAt = now;
-      this.heldByLinks = this.clientBytes() + this.heldBy.busLinks();
+      this.heldByLinks = this.heldBy.busLinks();
+      for (const client of this.clients.all.values()) this.heldByLinks += this.bytesOf(client) - client.pushedBytes;
     }
     return this.heldByLinks;
   }

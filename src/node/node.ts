@@ -220,9 +220,9 @@ export class Node implements ClientOwner, Consequences {
     this.turnOf(client);
     if (client.feed !== null) client.feed.ackedAt = client.usedAt; // even by an empty line, from one that loads
     try {
+      this.clientEviction.relieveIfDue();
       this.intake.received(client, length);
-      if (!client.gone) this.clientEviction.update(client);
-      this.clientEviction.noteRead(length);
+      this.clientEviction.noteRead(client, length);
     } catch (error) {
       this.survive(client, error);
     }

@@ -50,6 +50,8 @@ const LOWEST = Buffer.from('9223372036854775808');
 /** A private buffer starts with this many bytes, and a huge value does not grow it by more than this at a time. */
 const PRIVATE_MIN = 16 * 1024;
 const GROW_MAX = 64 << 20;
+/** Room for the options that may follow a long value. */
+const BEHIND_VALUE = 256;
 
 export const BATCH = 64;
 
@@ -341,7 +343,8 @@ export class RequestParser {
     const need = this.end - start + length;
     if (need <= this.buf.length) return 0;
     const awaited = this.bulkLen >= 0 ? this.pos - start + this.bulkLen + 2 : 0;
-    const size = Math.max(need, Math.min(awaited, need * 4), Math.min(need * 1.5, need + GROW_MAX));
+    const isOneValue = awaited >= need && this.bulkLen > awaited / 2;
+    const size = isOneValue ? Math.min(awaited + BEHIND_VALUE, need * 4) : Math.min(need * 1.5, need + GROW_MAX);
     return Math.min(Math.floor(size), PRIVATE_MAX);
   }
 

@@ -137,3 +137,14 @@ describe('the JavaScript heap is nearly full', () => {
     expect([filler.open, watcher.open, ...open()]).toEqual([false, true, true]);
   });
 });
+
+test('prefixes that a client tracks are its memory, until it ends that', () => {
+  const client = new LoneNode('maxmemory-clients 200kb').connect();
+  const track = (letter: string) => client.run('CLIENT', 'TRACKING', 'ON', 'BCAST', 'PREFIX', letter.repeat(30 * KB));
+  for (const letter of 'abc') track(letter);
+  client.say('CLIENT TRACKING OFF');
+  for (const letter of 'def') track(letter);
+  expect(client.open).toBe(true);
+  track('g');
+  expect(client.open).toBe(false);
+});

@@ -17,6 +17,8 @@ import type { Database } from '../keyspace.js';
 import { nextSlot, randomSlot } from '../scan.js';
 
 const POOL_SIZE = 16;
+/** Share of all keys that chance puts into no slot of a big database. */
+const CROWDED_SHARE = 1 / 1024;
 
 export type Policy =
   | 'noeviction'
@@ -110,14 +112,23 @@ export class Eviction {
     return false;
   }
 
-  /** Considers neighbours, which their hashes have made so: to draw each by itself takes four times as long. */
   private sample(db: Database): boolean {
     let left = Math.min(this.samples, this.mortalOnly ? db.mortalCount : db.size);
     if (left === 0) return false;
+    while (left > 0) left -= this.sampleNeighbours(db, left);
+    return true;
+  }
+
+  /**
+   * Considers keys that their hashes have made neighbours, and returns how many: to draw each by itself takes far
+   * longer. Those that a hash tag has crowded into a slot may be all alike, so one of them stands for the rest.
+   */
+  private sampleNeighbours(db: Database, wanted: number): number {
     let slot = randomSlot(db);
-    for (let skipped = this.engine.random(); ; skipped = 0) {
-      if (!this.mortalOnly || db.mortalInSlot[slot] > 0) left -= this.sampleSlot(db, slot, skipped, left);
-      if (left <= 0) return true;
+    const enough = db.keysInSlot(slot) > db.size * CROWDED_SHARE ? 1 : wanted;
+    for (let skipped = this.engine.random(), seen = 0; ; skipped = 0) {
+      if (!this.mortalOnly || db.mortalInSlot[slot] > 0) seen += this.sampleSlot(db, slot, skipped, enough - seen);
+      if (seen >= enough) return seen;
       slot = nextSlot(db, slot);
       if (slot === SLOT_COUNT) slot = nextSlot(db, -1);
     }

@@ -36,6 +36,9 @@ interface Later {
   readonly key: Buffer | null;
 }
 
+/** Approximate memory of a prefix, beside its text and its bytes. */
+const PREFIX_BYTES = 300;
+
 export class Tracking implements TrackingDoor {
   readonly readKeys: ReadKeys;
   readonly broadcasts: Broadcasts;
@@ -79,6 +82,7 @@ export class Tracking implements TrackingDoor {
     const prefixes = [...new Set([...(tracking?.prefixes ?? []), ...added])].sort();
     this.broadcasts.add(client, added);
     client.tracking = { ...order, prefixes, hasChosen: tracking?.hasChosen ?? false, isBroken: false };
+    client.prefixBytes = prefixes.reduce((sum, { length }) => sum + PREFIX_BYTES + 2 * length, 0);
     this.clients.add(client);
     this.readers.add(client);
     this.review();
@@ -89,6 +93,7 @@ export class Tracking implements TrackingDoor {
     if (client.tracking === null) return;
     this.broadcasts.remove(client, client.tracking.prefixes);
     client.tracking = null;
+    client.prefixBytes = 0;
     this.clients.delete(client);
     this.review();
   }
