@@ -76,7 +76,7 @@ function estimateStep(metres: number, latitude: number): number {
 
 /** The cell some steps away. Behind the last one comes the first. */
 function moved({ x, y }: Cell, east: number, north: number, step: number): Cell {
-  const mask = 2 ** step - 1;
+  const mask = (1 << step) - 1;
   return { x: east === 0 ? x : (x + east) & mask, y: north === 0 ? y : (y + north) & mask };
 }
 
@@ -93,6 +93,7 @@ export function spansOf(area: Area): Span[] {
   if (step > 1 && fallShort(cellAt(centre, step), bounds, step)) step--;
   const middle = cellAt(centre, step);
   const isNeeded = step >= 2 ? sidesOf(middle, bounds, step) : (): boolean => true;
+  const size = 4 ** (FINEST - step);
   const spans: Span[] = [];
   let last: Cell | null = null;
   for (const [east, north] of AROUND) {
@@ -100,7 +101,6 @@ export function spansOf(area: Area): Span[] {
     const cell = moved(middle, east, north, step);
     // Two neighbours are the same cell where there are but two in a row.
     if (last !== null && last.x === cell.x && last.y === cell.y) continue;
-    const size = 4 ** (FINEST - step);
     spans.push({ min: numberOf(cell, 0) * size, end: numberOf(cell, 1) * size });
     if (east !== 0 || north !== 0) last = cell;
   }

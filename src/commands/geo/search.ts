@@ -56,7 +56,7 @@ export function geosearchstore(request: Request, reply: ReplyWriter, db: Databas
 }
 
 /** A member that was found, and how far from the centre it is, in metres. */
-interface Found extends Position {
+interface Found {
   /** The place among the copies. */
   readonly member: number;
   readonly score: number;
@@ -93,6 +93,11 @@ function findAll(db: Database, e: number, { area, isAny, count }: Query, finds: 
 /** Used again for each member. */
 const place: Position = { longitude: 0, latitude: 0 };
 
+function placeOf(score: number): Position {
+  locate(score, place);
+  return place;
+}
+
 /** Adds the members of a span that lie within the area, up to a limit. */
 function findWithin(db: Database, e: number, { min, end }: Span, area: Area, limit: number, finds: Finds): void {
   const { found, members } = finds;
@@ -102,11 +107,9 @@ function findWithin(db: Database, e: number, { min, end }: Span, area: Area, lim
   for (let more = sortedSets.seek(e, first, cursor); more; more = sortedSets.step(cursor, RIGHT)) {
     const { score } = cursor;
     if (score >= end) return;
-    locate(score, place);
-    const distance = distanceWithin(area, place);
+    const distance = distanceWithin(area, placeOf(score));
     if (distance < 0) continue;
-    const { longitude, latitude } = place;
-    found.push({ member: members.count, score, distance, longitude, latitude });
+    found.push({ member: members.count, score, distance });
     members.add(cursor.member);
     if (found.length >= limit) return;
   }
@@ -135,7 +138,7 @@ function answer({ found, members }: Finds, query: Query, reply: ReplyWriter): vo
     members.write(each.member, reply);
     if (withDistance) writeDistance(reply, each.distance / area.unit);
     if (withHash) writeHash(reply, each.score);
-    if (withPosition) writePosition(reply, each);
+    if (withPosition) writePosition(reply, placeOf(each.score));
   }
 }
 
@@ -158,7 +161,8 @@ function store(
   const draft = db.drafted(found.length > limits.zsetMaxListpackEntries ? ZSET_TREE : ZSET_PACK, (to) => {
     for (const each of found) {
       members.read(each.member, member);
-      sortedSets.put(to, member, storesDistance ? exactDistance(area.centre, each) / area.unit : each.score);
+      const score = storesDistance ? exactDistance(area.centre, placeOf(each.score)) / area.unit : each.score;
+      sortedSets.put(to, member, score);
     }
   });
   const event = form.stores === 'always' ? EVENT.geosearchstore : EVENT.georadiusstore;
