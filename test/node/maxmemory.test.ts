@@ -202,3 +202,15 @@ describe.each(['allkeys-lru', 'volatile-lru', 'volatile-ttl'])('%s takes the old
     expect(lost(fresh)).toBeLessThan(20);
   });
 });
+
+test.each(['allkeys-lru', 'allkeys-random'])('%s: a dead key for which somebody waits goes once', (policy) => {
+  const server = new LoneNode(`maxmemory-policy ${policy}`, 'enable-debug-command yes');
+  const [client, reader] = [server.connect(), server.connect()];
+  for (const line of ['DEBUG SET-ACTIVE-EXPIRE 0', 'XGROUP CREATE x g 0 MKSTREAM', 'PEXPIRE x 5']) client.say(line);
+  reader.say('XREADGROUP GROUP g c BLOCK 0 STREAMS x >');
+  server.pass(10);
+  client.say('CONFIG SET maxmemory 1');
+  expect(client.say('DBSIZE')).toBe(':0\r\n');
+  expect(client.say('INFO stats').match(/(expired|evicted)_keys:\d+/g)).toEqual(['expired_keys:1', 'evicted_keys:0']);
+  expect(reader.take()).toMatch(/^-UNBLOCKED/);
+});

@@ -14,7 +14,7 @@ import type { Engine } from '../engine.js';
 import { EXTRA, HASH, NEXT, NONE, SEG_MASK, SEG_SHIFT } from '../entry.js';
 import { EVENT } from '../events.js';
 import type { Database } from '../keyspace.js';
-import { nextSlot, randomSlot } from '../scan.js';
+import { buryDead, nextSlot, randomSlot } from '../scan.js';
 
 const POOL_SIZE = 16;
 /** Share of all keys that chance puts into no slot of a big database. */
@@ -68,6 +68,8 @@ export class Eviction {
   }
 
   private evict(db: Database, e: number, lazily: boolean): void {
+    // An observer that looks at a dead key would remove it under our hands.
+    if (this.engine.mayExpire && buryDead(db, e)) return void this.engine.lazyFree.settle();
     const { lazyFree, observer, stopwatch } = this.engine;
     this.engine.evictedKeys++;
     observer?.keyChanged(db.index, db.bytes(e), db.keyOffset(e), db.keyLength(e), EVENT.evicted);
