@@ -137,6 +137,27 @@ describe('which key goes', () => {
     expect(left()).not.toContain('mayfly');
   });
 
+  test('also where the samples of the new policy do not meet those of the old one', () => {
+    const { client, evictOne, left } = filled('volatile-lru');
+    evictOne();
+    for (let i = 0; i < 1000; i++) client.run('SET', `brief:${i}`, VALUE.repeat(60), 'EX', '10');
+    client.say('CONFIG SET maxmemory-policy volatile-ttl maxmemory-samples 3');
+    evictOne();
+    expect(left()).toHaveLength(2);
+  });
+
+  test('is none that was made again, for ever, at the address of a mortal one', () => {
+    const client = new LoneNode('maxmemory-policy volatile-ttl').connect();
+    client.run('SET', 'first', VALUE.repeat(200), 'EX', '10');
+    client.run('SET', 'again', VALUE, 'EX', '20');
+    client.run('SET', 'last', VALUE, 'EX', '30');
+    client.say(`CONFIG SET maxmemory ${used(client) - 100_000}`);
+    client.say('DEL again');
+    client.run('SET', 'again', `${VALUE}12345678`);
+    client.say('CONFIG SET maxmemory 1');
+    expect(client.say('KEYS *')).toBe('*1\r\n$5\r\nagain\r\n');
+  });
+
   test('is none that lives for ever by now, with a volatile policy', () => {
     const { client, evictOne, left } = filled('volatile-lru');
     evictOne();

@@ -115,20 +115,20 @@ export class Eviction {
   }
 
   private sample(db: Database): boolean {
-    let left = Math.min(this.samples, this.mortalOnly ? db.mortalCount : db.size);
-    if (left === 0) return false;
-    while (left > 0) left -= this.sampleNeighbours(db, left);
+    const count = this.mortalOnly ? db.mortalCount : db.size;
+    if (count === 0) return false;
+    for (let left = Math.min(this.samples, count); left > 0; ) {
+      const slot = randomSlot(db);
+      // Keys that a hash tag has crowded into a slot may be all alike: one stands for the rest, unless all are wanted.
+      const isCrowded = left < count && db.keysInSlot(slot) > db.size * CROWDED_SHARE;
+      left -= this.sampleNeighbours(db, slot, isCrowded ? 1 : left);
+    }
     return true;
   }
 
-  /**
-   * Considers keys that their hashes have made neighbours, and returns how many: to draw each by itself takes far
-   * longer. Those that a hash tag has crowded into a slot may be all alike, so one of them stands for the rest.
-   */
-  private sampleNeighbours(db: Database, wanted: number): number {
-    let slot = randomSlot(db);
-    const enough = db.keysInSlot(slot) > db.size * CROWDED_SHARE ? 1 : wanted;
-    for (let skipped = this.engine.random(), seen = 0; ; skipped = 0) {
+  /** Considers keys that their hashes have made neighbours, and returns how many: to draw each takes far longer. */
+  private sampleNeighbours(db: Database, first: number, enough: number): number {
+    for (let slot = first, skipped = this.engine.random(), seen = 0; ; skipped = 0) {
       if (!this.mortalOnly || db.mortalInSlot[slot] > 0) seen += this.sampleSlot(db, slot, skipped, enough - seen);
       if (seen >= enough) return seen;
       slot = nextSlot(db, slot);
