@@ -150,7 +150,7 @@ const NOT_ANCHORED = PLAIN.p.filter((pattern) => !pattern.includes('^%s'));
 /** An error that is a table without a text in `err` ends redis-server 7.0.15. */
 const ERRORS = [
   'text($s)',
-  'tonumber(text($n))',
+  '($n) + 0',
   "{err = 'My error'}",
   '{err = text($v)}',
   'redis.error_reply(text($v))',

@@ -80,20 +80,20 @@ function parting(story, a, b) {
   return what === undefined ? null : { at: story.steps.length, what, theirs: a[what], ours: b[what] };
 }
 
-/** The sign of a NaN is a matter of the processor and the C library. */
-const textOf = (heard) => JSON.stringify(heard)?.replaceAll('-nan', 'nan');
-const isEqual = (x, y) => textOf(x) === textOf(y);
+const isEqual = (x, y) => JSON.stringify(x) === JSON.stringify(y);
 
 function same(x, y) {
   if (Array.isArray(x) && Array.isArray(y)) return x.length === y.length && x.every((part, i) => same(part, y[i]));
   return x === y || (typeof x === 'string' && typeof y === 'string' && areNear(x, y));
 }
 
-/** Moments, and long spans of time, by two clocks; also those that are 2^63 / 1000 ms away. */
+/** Whether a word is the moment that lies 2^63 / 1000 ms behind this minute: the grammar has such a time to live. */
+const isFarMoment = (text) => Math.abs(Number(text.slice(1)) - 2 ** 63 / 1000 - Date.now()) < 60_000;
+
+/** Moments, and long spans of time, by two clocks. */
 function areNear(x, y) {
-  const [a, b] = [x, y].map((text) =>
-    /^[:$]?(\d{5,14}|922\d{13})$/.test(text) ? Number(text.replace(/\D/, '')) : Number.NaN,
-  );
+  if (isFarMoment(x) && isFarMoment(y)) return Math.abs(x.slice(1) - y.slice(1)) <= 3000;
+  const [a, b] = [x, y].map((text) => (/^[:$]?\d{5,14}$/.test(text) ? Number(text.replace(/\D/, '')) : Number.NaN));
   return Math.abs(a - b) <= 3000 && Math.max(a, b) > 50_000;
 }
 
