@@ -41,7 +41,7 @@ export function order(elements: Weights, weights: Weights, { isAlpha, isDescendi
 /** The places as they are. */
 export function placesOf({ count }: Weights): number[] {
   const places: number[] = [];
-  for (let i = 0; i < count; i++) places.push(i); // Array.from takes ten times as long
+  for (let i = 0; i < count; i++) places.push(i); // Array.from calls V8's runtime for each
   return places;
 }
 

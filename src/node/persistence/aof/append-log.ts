@@ -224,7 +224,7 @@ export class AppendLog {
     if (tenths % 10 === 0) this.shrink();
   }
 
-  /** Gives up a long buffer that a second had no use for: to let it grow anew in each turn doubles a write's cost. */
+  /** Gives up a long buffer that a second had no use for: long values would make it grow anew in each turn. */
   private shrink(): void {
     const isSpare = !this.isRoomUsed && this.held === 0 && this.buf.length > KEPT_BYTES;
     if (isSpare) this.buf = Buffer.allocUnsafeSlow(BUFFER_BYTES);
