@@ -36,7 +36,7 @@ export class LzfCompressor {
   private base = 0;
 
   /** Compresses n bytes at `off` into `out`; 0 if the result would take more than `most` bytes. */
-  compress(src: Uint8Array, off: number, n: number, most: number): number {
+  compress(src: Uint8Array, view: DataView, off: number, n: number, most: number): number {
     if (n === 0 || most <= 0) return 0;
     if (this.table === NO_PLACES) this.table = new Int32Array(1 << HASH_BITS);
     if (this.out.length < most) {
@@ -47,12 +47,12 @@ export class LzfCompressor {
       this.table.fill(0);
       this.base = 0;
     }
-    const written = this.squeeze(src, off, n, most);
+    const written = this.squeeze(src, view, off, n, most);
     this.base += n;
     return written;
   }
 
-  private squeeze(src: Uint8Array, off: number, n: number, most: number): number {
+  private squeeze(src: Uint8Array, view: DataView, off: number, n: number, most: number): number {
     const { table, out } = this;
     /** A place in the table is that in the text plus this. */
     const bias = this.base - off;
@@ -71,7 +71,7 @@ export class LzfCompressor {
         if (q + 4 >= most && q - (run === 0 ? 1 : 0) + 4 >= most) return 0;
         if (run === 0) q--;
         else out[q - run - 1] = run - 1;
-        const length = matchLength(src, ref, p, end);
+        const length = matchLength(view, ref, p, end);
         q = writeMatch(out, q, back, length);
         run = 0;
         q++;
@@ -103,14 +103,13 @@ function sameThree(src: Uint8Array, a: number, b: number): boolean {
 }
 
 /** The number of bytes from p on that repeat those from ref on; the first three are known to. */
-function matchLength(src: Uint8Array, ref: number, p: number, end: number): number {
-  const most = Math.min(end - p - 2, MAX_MATCH);
+function matchLength(view: DataView, ref: number, p: number, end: number): number {
+  const bound = Math.min(end - p - 2, MAX_MATCH);
+  // C compares so many without a look at the bound, and may so pass it by two.
+  const most = bound > UNBOUNDED ? Math.max(bound, UNBOUNDED + 3) : bound;
   let length = 3;
-  if (most > UNBOUNDED) {
-    // C compares so many without a look at the bound, and may so pass it by two.
-    for (; length < UNBOUNDED + 3; length++) if (src[ref + length] !== src[p + length]) return length;
-  }
-  while (length < most && src[ref + length] === src[p + length]) length++;
+  while (length + 4 <= most && view.getInt32(ref + length, true) === view.getInt32(p + length, true)) length += 4;
+  while (length < most && view.getUint8(ref + length) === view.getUint8(p + length)) length++;
   return length;
 }
 

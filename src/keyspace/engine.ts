@@ -302,7 +302,7 @@ export class Engine {
   sweepSome(): boolean {
     const { sweep } = this;
     if (sweep === null) return false;
-    for (let n = 0; n < SWEPT_AT_ONCE; n++) {
+    for (let n = 0; n < SWEPT_AT_ONCE; n += sweep.placeCount) {
       if (!sweep.next()) {
         this.sweep = null;
         return true;

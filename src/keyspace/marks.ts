@@ -17,10 +17,17 @@
  * new one.
  */
 import { SLOT_COUNT } from '../slots/slot-set.js';
+import { cursorBehind, halfOf } from './types/structures/buckets.js';
 import { type Directory, NO_SNAPSHOT } from './directory.js';
 import type { Engine } from './engine.js';
+import { EMITTED, META, NEXT, NONE, SEG_MASK, SEG_SHIFT } from './entry.js';
 import type { Database } from './keyspace.js';
 import { nextSlot } from './scan.js';
+
+/** Places of a table's cursor that are taken in one step, each with one or two buckets. */
+const STRETCH = 128;
+/** The last word of an entry of 64 bytes, which mostly lies in a second line of the cache. */
+const LAST_WORD = 15;
 
 /** The progress of a snapshot. */
 export interface SnapshotProgress {
@@ -45,45 +52,92 @@ export interface SnapshotGuard {
   keeps(e: number, kind: number, record: number): boolean;
 }
 
-/** A place among all keys, which moves on bucket by bucket. */
+/**
+ * A place among all keys, which moves on by stretches of buckets. Their chains are followed side by side, so that the
+ * CPU waits for many entries at once (read-ahead.ts). HOT. bench: saving
+ */
 export class MarkWalk {
-  /**
-   * Entries of the last bucket (and of one that was split off it) that the snapshot has not written yet. Good until the
-   * next write.
-   */
+  /** Entries of the last stretch that the snapshot has not written yet. Good until the next write. */
   readonly found: number[] = [];
-  /** The number of those: an array that is emptied would be allocated again for each bucket. */
+  /** The number of those: an array that is emptied would be allocated again for each stretch. */
   foundCount = 0;
-  /** The database of that bucket, and the index it had at the beginning. */
+  /** The number of places that the last stretch had: a measure of its work. */
+  placeCount = 0;
+  /** Keeps the loads from being optimised away. */
+  touched = 0;
+  /** The database of that stretch, and the index it had at the beginning. */
   database: Database;
   index = 0;
   private slot = -1;
   private place = 0;
   private lastSlot = -1;
   private lastPlace = 0;
+  /** The entry that each chain of the stretch has come to. */
+  private readonly chains = new Int32Array(2 * STRETCH);
 
   constructor(private readonly engine: Engine) {
     this.database = engine.database(0);
   }
 
-  private readonly gather = (e: number): void => {
-    if (!this.database.isMarked(e)) this.found[this.foundCount++] = e;
-  };
-
-  /** Moves on to the next bucket; false where there is none any more. */
+  /** Moves on to the next stretch; false where there is none any more. */
   next(): boolean {
     this.foundCount = 0;
     while (!this.isOnKeys()) if (!this.nextDatabase()) return false;
-    const { database, engine, place, slot } = this;
-    if (place === 0) engine.ahead.table(database.slotTable(slot));
+    const { database, slot } = this;
     this.lastSlot = slot;
-    this.lastPlace = place;
-    this.place = engine.tables.scan(database.slotTable(slot), place, this.gather);
+    this.lastPlace = this.place;
+    let left = this.takeHeads(database.slotTable(slot));
+    while (left > 0) left = this.followChains(left);
     if (this.place === 0) this.slot = nextSlot(database, slot);
     return true;
   }
 
-  /** Makes the next step meet the same bucket again: not everything in it could be emitted. */
+  /** Moves the place over a stretch of table t; returns the number of its buckets that have entries. */
+  private takeHeads(t: number): number {
+    const { chains } = this;
+    const { tables } = this.engine;
+    const n = tables.bucketCount(t);
+    const half = halfOf(n);
+    let { place } = this;
+    let count = 0;
+    let places = 0;
+    do {
+      for (let b = place & (half - 1); b < n; b += half) count += +((chains[count] = tables.bucketHead(t, b)) !== NONE);
+      place = cursorBehind(place, half);
+    } while (++places < STRETCH && place !== 0);
+    this.place = place;
+    this.placeCount = places;
+    return count;
+  }
+
+  /** Takes one entry of each chain; returns the number of chains that go on. */
+  private followChains(count: number): number {
+    const { chains, found } = this;
+    const { i32 } = this.engine.arena;
+    const { mark } = this.database;
+    let touched = 0;
+    // No branch depends on what is loaded: a wrong guess would throw away the loads that are in flight.
+    for (let k = 0; k < count; k++) {
+      const w = i32[chains[k] >>> SEG_SHIFT];
+      const i = (chains[k] & SEG_MASK) << 1;
+      touched ^= w[i + NEXT] ^ w[Math.min(i + LAST_WORD, w.length - 1)];
+    }
+    this.touched = touched;
+    let { foundCount } = this;
+    let left = 0;
+    for (let k = 0; k < count; k++) {
+      const e = chains[k];
+      const w = i32[e >>> SEG_SHIFT];
+      const i = (e & SEG_MASK) << 1;
+      found[foundCount] = e;
+      foundCount += +((w[i + META] & EMITTED) !== mark);
+      left += +((chains[left] = w[i + NEXT]) !== NONE);
+    }
+    this.foundCount = foundCount;
+    return left;
+  }
+
+  /** Makes the next step meet the same stretch again: not everything in it could be emitted. */
   stay(): void {
     this.slot = this.lastSlot;
     this.place = this.lastPlace;

@@ -20,13 +20,6 @@ import type { Database } from './keyspace.js';
 import { hasMembers } from './types/values.js';
 
 /**
- * The number of buckets of a table whose entries are loaded ahead: they stay in the cache until the walk comes to them.
- */
-const BUCKETS = 4096;
-/** The last word of an entry of 64 bytes, which mostly lies in a second line of the cache. */
-const LAST_WORD = 15;
-
-/**
  * Whether argument 1 of a command is a key, and whether the command may make it. `declared`: its keys stand behind
  * their number, as those of a script, which will most likely use the first one.
  */
@@ -42,7 +35,6 @@ export class ReadAhead {
   private readonly at = new Int32Array(BATCH);
   private readonly hashes = new Int32Array(BATCH);
   private readonly growing = new Int32Array(BATCH);
-  private readonly walked = new Int32Array(BUCKETS);
 
   constructor(private readonly engine: Engine) {}
 
@@ -152,33 +144,6 @@ export class ReadAhead {
         const e = at[k];
         if (e !== NONE) at[k] = i32[e >>> SEG_SHIFT][((e & SEG_MASK) << 1) + NEXT];
       }
-    }
-    this.sum = sum;
-  }
-
-  /**
-   * Reads ahead for a walk over all entries of a table. A long one is not worth it: it would leave the cache before its
-   * turn.
-   */
-  table(t: number): void {
-    const { walked } = this;
-    const { tables, arena } = this.engine;
-    const n = tables.bucketCount(t);
-    if (n > BUCKETS) return;
-    let sum = 0;
-    let left = 0;
-    for (let b = 0; b < n; b++) left += +((walked[left] = tables.bucketHead(t, b)) !== NONE);
-    // No branch depends on what is loaded: a wrong guess would throw away the loads that are in flight.
-    while (left > 0) {
-      for (let k = 0; k < left; k++) {
-        const w = arena.i32[walked[k] >>> SEG_SHIFT];
-        const i = (walked[k] & SEG_MASK) << 1;
-        sum ^= w[Math.min(i + LAST_WORD, w.length - 1)];
-        walked[k] = w[i + NEXT];
-      }
-      const count = left;
-      left = 0;
-      for (let k = 0; k < count; k++) left += +((walked[left] = walked[k]) !== NONE);
     }
     this.sum = sum;
   }

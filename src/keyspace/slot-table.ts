@@ -17,6 +17,7 @@
  * and the index of a table, a bucket and an entry. Addresses are good until the next write. bench: SET, SADD
  */
 import type { Arena } from './arena.js';
+import { bucketOf, cursorBehind, halfOf } from './types/structures/buckets.js';
 import {
   EXTRA,
   HASH,
@@ -44,12 +45,6 @@ const RANDOM_DEPTH = 6;
 
 export const TABLE_BYTES = 16;
 
-function bucketOf(hash: number, n: number): number {
-  const half = 0x40000000 >>> (Math.clz32(n) - 1);
-  const i = hash & (half * 2 - 1);
-  return i >= n ? i & (half - 1) : i;
-}
-
 export class TableOps {
   constructor(readonly arena: Arena) {}
 
@@ -76,7 +71,7 @@ export class TableOps {
     const n = tw[ti + T_N];
     if (n === 0 || tw[ti + T_COUNT] < n) return 0;
     const b = tw[ti + T_BUCKETS];
-    return i32[b >>> SEG_SHIFT][((b & SEG_MASK) << 1) + n - (0x40000000 >>> (Math.clz32(n) - 1))];
+    return i32[b >>> SEG_SHIFT][((b & SEG_MASK) << 1) + n - halfOf(n)];
   }
 
   /** The entry whose key equals the `len` bytes at buf[off..], or 0. */
@@ -197,7 +192,7 @@ export class TableOps {
     const b = tw[ti + T_BUCKETS];
     const bw = i32[b >>> SEG_SHIFT],
       bi = (b & SEG_MASK) << 1;
-    const half = 0x40000000 >>> (Math.clz32(n) - 1);
+    const half = halfOf(n);
     let e = bw[bi + n - half],
       stay = 0,
       move = 0;
@@ -249,7 +244,7 @@ export class TableOps {
     const b = tw[ti + T_BUCKETS];
     const bw = i32[b >>> SEG_SHIFT],
       bi = (b & SEG_MASK) << 1;
-    const buddy = bi + n - (0x40000000 >>> (Math.clz32(n) - 1));
+    const buddy = bi + n - halfOf(n);
     const chain = bw[bi + n];
     if (chain !== 0) {
       let e = chain;
@@ -278,11 +273,11 @@ export class TableOps {
       ti = (t & SEG_MASK) << 1;
     const n = tw[ti + T_N];
     if (n === 0) return 0;
-    const half = 0x40000000 >>> (Math.clz32(n) - 1);
+    const half = halfOf(n);
     const v = cursor & (half - 1);
     this.visitBucket(t, v, visit);
     if (v + half < n) this.visitBucket(t, v + half, visit);
-    return reverse(reverse(cursor | ~(half - 1)) + 1) >>> 0;
+    return cursorBehind(cursor, half);
   }
 
   /** Visits all entries of a table, e.g. all keys in a slot. */
@@ -382,13 +377,4 @@ export class TableOps {
     tw[ti + T_BUCKETS] = tw[ti + T_CAP] = tw[ti + T_COUNT] = 0;
     return true;
   }
-}
-
-/** The bits of a number in reverse order. */
-export function reverse(x: number): number {
-  x = ((x >>> 1) & 0x55555555) | ((x & 0x55555555) << 1);
-  x = ((x >>> 2) & 0x33333333) | ((x & 0x33333333) << 2);
-  x = ((x >>> 4) & 0x0f0f0f0f) | ((x & 0x0f0f0f0f) << 4);
-  x = ((x >>> 8) & 0x00ff00ff) | ((x & 0x00ff00ff) << 8);
-  return (x >>> 16) | (x << 16);
 }

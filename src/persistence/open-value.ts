@@ -15,7 +15,7 @@
 import type { Engine } from '../keyspace/engine.js';
 import { HASH, NONE, SEG_MASK, SEG_SHIFT } from '../keyspace/entry.js';
 import type { Database } from '../keyspace/keyspace.js';
-import { reverse } from '../keyspace/slot-table.js';
+import { reverse } from '../keyspace/types/structures/buckets.js';
 import { kindOf } from '../keyspace/types/record.js';
 import type { StreamGuard } from '../keyspace/types/stream-guard.js';
 import type { MemberGuard } from '../keyspace/types/structures/members.js';

@@ -170,7 +170,7 @@ export class RdbOutput {
   string(u8: Uint8Array, view: DataView, off: number, n: number): void {
     this.reserve(n + HEAD_BYTES);
     if (n <= INTEGER_CHARS && this.putInteger(parseInteger(u8, off, n))) return;
-    if (n > COMPRESS_ABOVE && this.packs && this.options.compress && this.putPacked(u8, off, n)) return;
+    if (n > COMPRESS_ABOVE && this.packs && this.options.compress && this.putPacked(u8, view, off, n)) return;
     this.putLength(n);
     copyBytes(this.u8, this.view, this.end, u8, view, off, n);
     this.end += n;
@@ -197,9 +197,9 @@ export class RdbOutput {
   }
 
   /** False for what does not become shorter. */
-  private putPacked(u8: Uint8Array, off: number, n: number): boolean {
+  private putPacked(u8: Uint8Array, view: DataView, off: number, n: number): boolean {
     const { lzf } = this;
-    const packed = lzf.compress(u8, off, n, n - COMPRESS_GAIN);
+    const packed = lzf.compress(u8, view, off, n, n - COMPRESS_GAIN);
     if (packed === 0) return false;
     this.u8[this.end++] = STRING_FORM.LZF;
     this.putLength(packed);

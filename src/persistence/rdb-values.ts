@@ -33,7 +33,7 @@ import { RdbStream } from './streams/rdb-stream.js';
 import { WholeStream } from './streams/stream-form.js';
 
 /** Strings from this length on are not compressed, and are written in pieces. */
-const LONG_STRING = 1 << 20;
+export const LONG_STRING = 1 << 20;
 /** Collections from this size on are worth the trouble: each element may be long. */
 const MANY_NODES = 16;
 const MANY_MEMBERS = 64;

@@ -5,16 +5,19 @@
  * HOT. `e` is the entry of a key.
  */
 import { viewOf } from '../base/bytes.js';
-import { EXTRA } from '../keyspace/entry.js';
+import { EXTRA, KIND_MASK, KIND_SHIFT } from '../keyspace/entry.js';
 import type { Database } from '../keyspace/keyspace.js';
 import type { TypeValues } from '../keyspace/types/values.js';
 import { writeLibrary } from './functions/library-form.js';
 import { type EntryPieces, type KeyWriter, OPEN_ABOVE } from './key-writer.js';
-import { MAGIC, OPCODE, RDB_VERSION } from './rdb-layout.js';
+import { MAGIC, OPCODE, RDB_VERSION, TYPE } from './rdb-layout.js';
 import { type OutputOptions, RdbOutput } from './rdb-output.js';
-import { isHuge, typeNumber, ValueWriter } from './rdb-values.js';
+import { isHuge, LONG_STRING, typeNumber, ValueWriter } from './rdb-values.js';
 import { RdbStream } from './streams/rdb-stream.js';
 import type { StreamForm } from './streams/stream-form.js';
+
+/** Bits of `meta` that a string without a time of death lacks, unless it was changed in place. */
+const NOT_PLAIN = EXTRA | (KIND_MASK << KIND_SHIFT);
 
 export interface WriterOptions extends OutputOptions {
   /** Whether each key carries when, or how often, it was used: as `maxmemory-policy` is one of LRU or LFU. */
@@ -74,8 +77,23 @@ export class RdbWriter implements KeyWriter {
   }
 
   entry(db: Database, e: number): void {
+    const isPlain = (db.meta(e) & NOT_PLAIN) === 0 && this.options.usage === 'none';
+    if (isPlain && db.valueLength(e) < LONG_STRING) return this.plainString(db, e);
     this.head(db, e);
     if (!this.values.start(db, e)) this.values.step(Number.POSITIVE_INFINITY);
+  }
+
+  /** Writes what most keys are. All is read of the entry before a byte is written, so V8 finds it only once. */
+  private plainString(db: Database, e: number): void {
+    const { out } = this;
+    const u8 = db.bytes(e);
+    const view = db.view(e);
+    const at = db.keyOffset(e);
+    const keyLength = db.keyLength(e);
+    const valueLength = db.valueLength(e);
+    out.byte(TYPE.STRING);
+    out.string(u8, view, at, keyLength);
+    out.string(u8, view, at + keyLength, valueLength);
   }
 
   /** Runs a write for which a client waits: nothing is compressed. */

@@ -1,7 +1,7 @@
 /**
  * A snapshot without fork: all keys as they are at one moment, written little by little while commands go on.
  *
- *   cursor ──▶ the next bucket's keys that are not emitted ──▶ writer ──▶ whoever takes its bytes
+ *   cursor ──▶ the next buckets' keys that are not emitted ──▶ writer ──▶ whoever takes its bytes
  *   a key is about to be changed ──▶ emitted at once, before ──▶ writer
  *                                                                ▲
  *              while a huge value goes out in pieces: ──▶ beside ┤ behind it
@@ -112,9 +112,11 @@ export class Snapshot implements SnapshotGuard {
       else if (first !== undefined) {
         this.goOnOpen(first, bytes - writer.pendingBytes);
         if (!first.isDone) return 'more';
-      } else if (--buckets < 0) return 'more';
-      else if (walk.next()) this.emitFound();
-      else {
+      } else if (buckets <= 0) return 'more';
+      else if (walk.next()) {
+        buckets -= walk.placeCount;
+        this.emitFound(bytes);
+      } else {
         writer.end();
         this.leave('done');
         return 'done';
@@ -139,17 +141,19 @@ export class Snapshot implements SnapshotGuard {
 
   // ── keys in their turn ────────────────────────────────────────────────────
 
-  /** Emits all keys of a bucket; of huge ones, only the first is begun, and the others are met again. */
-  private emitFound(): void {
-    const { found, foundCount, database, index } = this.walk;
-    let huge = NONE;
+  /** Emits the keys that the walk has found, until `bytes` wait or a huge one is begun: the others are met again. */
+  private emitFound(bytes: number): void {
+    const { walk, writer } = this;
+    const { found, foundCount, database, index } = walk;
     for (let i = 0; i < foundCount; i++) {
       const e = found[i];
-      if (!this.writer.isHuge(database, e)) this.emit(database, index, e, this.writer);
-      else if (huge === NONE) huge = e;
-      else this.walk.stay();
+      if (writer.pendingBytes >= bytes) return walk.stay();
+      if (writer.isHuge(database, e)) {
+        if (i + 1 < foundCount) walk.stay();
+        return this.begin(database, index, e);
+      }
+      this.emit(database, index, e, writer);
     }
-    if (huge !== NONE) this.begin(database, index, huge);
   }
 
   private begin(db: Directory, index: number, e: number): void {

@@ -4,6 +4,7 @@
  */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { viewOf } from '../../src/base/bytes.js';
 import { LZF_MOST, LzfCompressor, lzfDecompress } from '../../src/base/lzf.js';
 import { tries } from '../support/tries.js';
 
@@ -15,7 +16,7 @@ const repetitive = fc
   .map((parts) => Buffer.from(parts.map(([text, n]) => text.repeat(n)).join('')));
 
 function there(bytes: Uint8Array): Uint8Array | null {
-  const n = compressor.compress(bytes, 0, bytes.length, bytes.length - 4);
+  const n = compressor.compress(bytes, viewOf(bytes), 0, bytes.length, bytes.length - 4);
   return n === 0 ? null : compressor.out.slice(0, n);
 }
 
@@ -41,7 +42,7 @@ test('what does not get shorter is left', () => expect(there(Buffer.from('abcdef
 test('places of former texts are no places of the next one', () => {
   const fresh = new LzfCompressor();
   const text = Buffer.from('abcabcabcabcabcabcabcabcabcabc');
-  const n = fresh.compress(text, 0, text.length, 26);
+  const n = fresh.compress(text, viewOf(text), 0, text.length, 26);
   const expected = fresh.out.slice(0, n);
   for (let i = 0; i < 5; i++) expect(there(text)).toEqual(expected);
 });

@@ -207,6 +207,24 @@ describe('step by step', () => {
     expect([snapshot.step(1000), recorder.pendingBytes]).toEqual(['more', waiting]);
   });
 
+  test('a table of many stretches that grows and shrinks meanwhile gives each key once', () => {
+    const made = server(0);
+    const each = (command: string, from: number, to: number, ...rest: string[]): void => {
+      for (let i = from; i < to; i++) made.run(command, `{one}${i}`, ...rest);
+    };
+    each('SET', 0, 3000, 'v');
+    const moment = contentOf(made.engine);
+    const { recorder, snapshot } = begun(made);
+    const file: Uint8Array[] = [];
+    for (const change of [() => each('SET', 3000, 20_000, 'new'), () => each('DEL', 1500, 20_000)]) {
+      expect(snapshot.step(recorder.pendingBytes + 3000)).toBe('more');
+      change();
+      file.push(recorder.take());
+    }
+    file.push(...restOf(snapshot, recorder, 500));
+    expect([snapshot.progress.keys, loadedFrom(file)]).toEqual([3000, moment]);
+  });
+
   test('little is made between two looks at the clock', () => {
     const { recorder, snapshot } = begun(server(5000));
     let [before, most, looks] = [recorder.pendingBytes, 0, 0];

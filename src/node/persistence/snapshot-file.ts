@@ -25,15 +25,10 @@ import type { KeyWriter } from '../../persistence/key-writer.js';
 import type { Node } from '../node.js';
 import { Pace } from './pace.js';
 import { type Aux, discard, writeLibraries } from './rdb-file.js';
+import { TimeShare } from './time-share.js';
 
-/** Bytes that are passed on at a time, and the time that a slice lasts before others may run. */
-const STEP_BYTES = 32 * 1024;
-const SLICE_MS = 1;
-/**
- * Pause after a slice, while there are clients to serve: fifty busy ones are meant to keep 0.7 of their commands a
- * second. With 1 ms they kept half, and the save took 1.3 times as long as that of Redis; without any, a tenth.
- */
-const BREATH_MS = 2;
+/** Bytes that are passed on at a time: each write wakes another thread or process. */
+const STEP_BYTES = 48 * 1024;
 /** Most bytes that may wait for the disk. */
 const QUEUE_BYTES = 1024 * 1024;
 const RETRY_MS = 1;
@@ -61,8 +56,7 @@ export class SnapshotFile {
   private changes = 0;
   private timer: Timer | null = null;
   private isOver = false;
-  /** Commands that had run when the last slice ended. */
-  private processed: number;
+  private readonly share: TimeShare;
   private readonly pace: Pace;
 
   constructor(
@@ -70,7 +64,7 @@ export class SnapshotFile {
     private readonly order: FileOrder,
     private readonly done: (end: FileEnd) => void,
   ) {
-    this.processed = node.dispatcher.processed;
+    this.share = new TimeShare(node.host, node.dispatcher);
     this.pace = new Pace(node.host, () => node.config.rdbKeySaveDelay);
     this.out = this.open();
     if (!node.engine.mustSweep) this.begin();
@@ -138,9 +132,10 @@ export class SnapshotFile {
   };
 
   private slice(out: FileWriter): void {
-    const { host, engine, migration } = this.node;
-    const until = host.monotonicMs() + SLICE_MS;
-    const isOutOfTime = (): boolean => host.monotonicMs() >= until;
+    const { engine, migration } = this.node;
+    const { writer } = this.order;
+    const { isOutOfTime } = this.share;
+    this.share.beginSlice();
     do {
       if (this.snapshot === null && engine.mustSweep) {
         engine.sweepSome();
@@ -149,17 +144,14 @@ export class SnapshotFile {
       if (this.snapshot === null && migration.isAmidExec) return this.later(RETRY_MS);
       const snapshot = this.snapshot ?? this.begin();
       if (out.queuedBytes() > QUEUE_BYTES) return this.later(RETRY_MS);
-      const state = snapshot.run(this.pace.isSlow ? 1 : STEP_BYTES, isOutOfTime);
-      if (this.order.writer.pendingBytes > 0) out.write(this.order.writer.lend());
+      const bytes = this.pace.isSlow ? 1 : STEP_BYTES;
+      const state = snapshot.run(bytes, isOutOfTime);
+      if (writer.pendingBytes >= (state === 'done' ? 1 : bytes)) out.write(writer.lend());
       if (state === 'done') return out.finish();
       const aheadMs = this.pace.aheadMs(snapshot.progress.keys);
       if (aheadMs > 0) return this.later(aheadMs);
     } while (!isOutOfTime());
-    const { processed } = this.node.dispatcher;
-    const isServing = processed !== this.processed;
-    this.processed = processed;
-    if (isServing) this.later(BREATH_MS);
-    else host.endOfTurn(this.run);
+    this.timer = this.share.endSlice(this.run);
   }
 
   private later(ms: number): void {

@@ -9,10 +9,12 @@ import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 import { type Aux, discard, writerFor } from '../persistence/rdb-file.js';
 import { type FileEnd, SnapshotFile } from '../persistence/snapshot-file.js';
-import { FullSync, LINK_BYTES, RETRY_MS, SLICE_MS } from './full-sync.js';
+import { FullSync, LINK_BYTES, RETRY_MS } from './full-sync.js';
 import { keepsFiles, syncFileName } from './spool.js';
 
 const PART_BYTES = 128 * 1024;
+/** How long a file is sent without letting others run. */
+const SLICE_MS = 1;
 
 interface Written {
   readonly path: string;

@@ -11,14 +11,12 @@ import type { Node } from '../node.js';
 /** Bytes that may wait in a link before it counts as full. A full link is looked at again after RETRY_MS. */
 export const LINK_BYTES = 512 * 1024;
 export const RETRY_MS = 1;
-/** How long a sync goes on without letting others run. */
-export const SLICE_MS = 1;
 
 export abstract class FullSync {
   /** True until the snapshot is taken and its file complete. */
   isMaking = true;
   protected isOver = false;
-  private timer: Timer | null = null;
+  protected timer: Timer | null = null;
 
   constructor(
     protected readonly node: Node,

@@ -14,7 +14,8 @@ import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 import { Pace } from '../persistence/pace.js';
 import { type Aux, writeLibraries, writerFor } from '../persistence/rdb-file.js';
-import { FullSync, LINK_BYTES, RETRY_MS, SLICE_MS } from './full-sync.js';
+import { TimeShare } from '../persistence/time-share.js';
+import { FullSync, LINK_BYTES, RETRY_MS } from './full-sync.js';
 
 /** Bytes that are sent at a time. */
 const STEP_BYTES = 32 * 1024;
@@ -26,12 +27,14 @@ export class SocketSync extends FullSync {
   /** The snapshot; null if no keys are wanted. */
   private readonly snapshot: Snapshot | null;
   private readonly pace: Pace;
+  private readonly share: TimeShare;
 
   constructor(node: Node, clients: Set<Client>, wishes: Wishes, aux: Aux, done: () => void) {
     super(node, clients, done);
     const { config, engine, host } = node;
     node.storage.saving.begun();
     this.pace = new Pace(host, () => config.rdbKeySaveDelay);
+    this.share = new TimeShare(host, node.dispatcher);
     this.mark = Buffer.from(
       randomId(() => host.random()),
       'latin1',
@@ -77,10 +80,9 @@ export class SocketSync extends FullSync {
   }
 
   protected slice(): void {
-    const { host } = this.node;
+    const { isOutOfTime } = this.share;
     this.noteMoving();
-    const until = host.monotonicMs() + SLICE_MS;
-    const isOutOfTime = (): boolean => host.monotonicMs() >= until;
+    this.share.beginSlice();
     do {
       if (this.isCongested) return this.later(RETRY_MS);
       const aheadMs = this.aheadMs();
@@ -89,7 +91,7 @@ export class SocketSync extends FullSync {
       this.toAll(this.writer.take());
       if (state === 'done') return this.allSent();
     } while (!isOutOfTime());
-    host.endOfTurn(this.run);
+    this.timer = this.share.endSlice(this.run);
   }
 
   private get isCongested(): boolean {

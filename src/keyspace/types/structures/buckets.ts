@@ -1,0 +1,33 @@
+/**
+ * The arithmetic of linear hashing, for the tables of slots and of big collections (slot-table.ts).
+ *
+ *   n = 6, half = 4      │ 0 │ 1 │ 2 │ 3 │ 4 │ 5 │       4 was split off 0, and 5 off 1
+ *   a cursor's order       0       2       1       3     with their bits reversed they count up; 0 and 1 bring 4 and 5
+ *
+ * HOT. bench: SET, GET
+ */
+
+/** The greatest power of two that is at most n, the number of buckets. */
+export function halfOf(n: number): number {
+  return 0x40000000 >>> (Math.clz32(n) - 1);
+}
+
+export function bucketOf(hash: number, n: number): number {
+  const half = halfOf(n);
+  const i = hash & (half * 2 - 1);
+  return i >= n ? i & (half - 1) : i;
+}
+
+/** The next cursor over `half` buckets, 0 at the end. */
+export function cursorBehind(cursor: number, half: number): number {
+  return reverse(reverse(cursor | ~(half - 1)) + 1) >>> 0;
+}
+
+/** The bits of a number in reverse order. */
+export function reverse(x: number): number {
+  x = ((x >>> 1) & 0x55555555) | ((x & 0x55555555) << 1);
+  x = ((x >>> 2) & 0x33333333) | ((x & 0x33333333) << 2);
+  x = ((x >>> 4) & 0x0f0f0f0f) | ((x & 0x0f0f0f0f) << 4);
+  x = ((x >>> 8) & 0x00ff00ff) | ((x & 0x00ff00ff) << 8);
+  return (x >>> 16) | (x << 16);
+}
