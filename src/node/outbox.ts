@@ -38,8 +38,6 @@ export interface Addressee {
 export interface ReplyLink {
   /** Hands bytes to the system. They must not change before they were taken. */
   write(bytes: Buffer): void;
-  /** Hands the system as much of a part as it takes now, and keeps nothing. Returns the number of bytes taken. */
-  writeAtOnce?(bytes: Buffer, start: number, end: number): number;
   queuedBytes(): number;
   /** Closes once everything written has been taken. */
   end(): void;
@@ -173,12 +171,7 @@ export class Outbox {
 
   private send(to: Addressee, start: number, end: number): void {
     if (start === end) return;
-    const { buf } = this.out;
-    if (this.before !== null) this.prepare();
-    const taken = to.link.writeAtOnce?.(buf, start, end) ?? 0;
-    this.sentBytes += taken;
-    if (start + taken === end) return void this.writes++;
-    const part = buf.subarray(start + taken, end);
+    const part = this.out.buf.subarray(start, end);
     if (to.link.queuedBytes() > 0)
       this.write(to, Buffer.from(part)); // a slow client already: an exact copy
     else if (this.write(to, part) > 0) this.handedOver = true;

@@ -2,18 +2,17 @@
  * Connections of clients without a stream of Node, for as long as they need none.
  *
  *   accept ──▶ libuv's handle ──▶ reads into the shared buffer
- *              its descriptor ◀── write(2), of a part of the output buffer
- *                                    └ not taken in full ──▶ a net.Socket around the handle keeps the rest
+ *                             ◀── a part of the output buffer
+ *                                    └ not taken in full ──▶ libuv keeps the rest, a net.Socket what follows it
  *
  * To make a net.Socket and to end it costs twice as much as all else that a short connection does, and most clients
- * never let a reply wait. Queues, errors of writing and the orderly end are still Node's.
+ * never let a reply wait. Queues and the orderly end are still Node's.
  *
  * Handles are no public interface. They are used with the versions of Node that this was tried with, where Node gives
  * them without a warning; everywhere else connections are streams from the start (sockets.ts).
  *
  * HOT. bench: throughput at P = 1, visits
  */
-import { writeSync } from 'node:fs';
 import { type Server, Socket, type SocketConstructorOpts } from 'node:net';
 import { ClientConnection, type End, type Entrance } from './connection.js';
 
@@ -30,6 +29,8 @@ interface Handle {
   onconnection?: (error: number, accepted: Handle) => void;
   useUserBuffer(buffer: Buffer): void;
   readStart(): number;
+  /** Writes what the system takes now; the rest is queued under `request`. Returns 0, or the number of an error. */
+  writeBuffer(request: WriteRequest, bytes: Buffer): number;
   close(closed: (this: Handle) => void): void;
   getpeername?(end: End): number;
   getsockname?(end: End): number;
@@ -37,24 +38,58 @@ interface Handle {
   setKeepAlive?(isOn: boolean, delaySeconds: number, everySeconds: number, questions: number): number;
 }
 
-/** The place where Node leaves the outcome of a read. */
+interface WriteRequest {
+  /** Keeps the bytes from being collected while libuv has their address. */
+  buffer?: Buffer;
+  oncomplete?: (error: number) => void;
+}
+
+/** The array in which Node leaves the outcomes of reads and writes, and their places in it. */
 interface StreamBinding {
-  readonly streamBaseState?: Int32Array;
-  readonly kReadBytesOrError?: number;
+  readonly streamBaseState: Int32Array;
+  readonly kReadBytesOrError: number;
+  readonly kLastWriteWasAsync: number;
+  readonly WriteWrap: new () => WriteRequest;
+}
+
+const NEEDED = ['streamBaseState', 'kReadBytesOrError', 'kLastWriteWasAsync', 'WriteWrap'] as const;
+
+/** All writes of one port. One that is done at once leaves its request untouched: so that serves again. */
+class Writes {
+  private readonly outcomes: Int32Array;
+  private readonly ofWaiting: number;
+  private request: WriteRequest;
+
+  constructor(private readonly binding: StreamBinding) {
+    this.outcomes = binding.streamBaseState;
+    this.ofWaiting = binding.kLastWriteWasAsync;
+    this.request = new binding.WriteWrap();
+  }
+
+  begin(handle: Handle, bytes: Buffer): 'done' | 'broken' | WriteRequest {
+    const { request } = this;
+    const error = handle.writeBuffer(request, bytes);
+    if (error === 0 && this.outcomes[this.ofWaiting] === 0) return 'done';
+    this.request = new this.binding.WriteWrap();
+    request.buffer = bytes;
+    return error === 0 ? request : 'broken';
+  }
 }
 
 class BareConnection extends ClientConnection {
-  /** -1 from the moment at which nothing more may be written: the system gives the number to the next one. */
-  private writableAt: number;
+  /** False from the moment at which nothing more may be written. */
+  private isWritable = true;
+  /** Bytes that libuv has kept of a write that the system did not take in full, until all of them are gone. */
+  private keptBytes = 0;
   private stream: Socket | null = null;
   private hasPeerEnded = false;
 
   constructor(
     private readonly handle: Handle,
+    private readonly writes: Writes,
     entrance: Entrance,
   ) {
     super(entrance);
-    this.writableAt = handle.fd;
     handle.connection = this;
   }
 
@@ -67,28 +102,28 @@ class BareConnection extends ClientConnection {
   }
 
   private get isClosed(): boolean {
-    return this.stream?.destroyed ?? this.writableAt < 0;
-  }
-
-  writeAtOnce(bytes: Buffer, start: number, end: number): number {
-    const { stream, writableAt } = this;
-    if (writableAt < 0 || (stream !== null && (stream.writableLength > 0 || !stream.writable))) return 0;
-    try {
-      return writeSync(writableAt, bytes, start, end - start);
-    } catch {
-      return 0; // full or broken: the stream, which gets the bytes next, finds out which
-    }
+    return this.stream?.destroyed ?? !this.isWritable;
   }
 
   write(bytes: Buffer): void {
-    const taken = this.stream === null ? this.writeAtOnce(bytes, 0, bytes.length) : 0;
-    if (taken === bytes.length || this.writableAt < 0) return;
-    const stream = this.asStream();
-    if (stream.writable) stream.write(taken === 0 ? bytes : bytes.subarray(taken));
+    const { stream } = this;
+    if (!this.isWritable || stream?.writable === false) return;
+    if (this.queuedBytes() > 0) return void this.asStream().write(bytes);
+    const outcome = this.writes.begin(this.handle, bytes);
+    if (outcome === 'broken') this.close();
+    else if (outcome !== 'done') this.keep(outcome);
+  }
+
+  private keep(request: WriteRequest): void {
+    this.keptBytes = this.handle.writeQueueSize;
+    request.oncomplete = (error) => {
+      this.keptBytes = 0;
+      if (error !== 0) this.close();
+    };
   }
 
   queuedBytes(): number {
-    return this.stream === null ? 0 : this.stream.writableLength;
+    return this.stream === null ? this.keptBytes : this.keptBytes + this.stream.writableLength;
   }
 
   override ended(): void {
@@ -97,16 +132,16 @@ class BareConnection extends ClientConnection {
   }
 
   end(): void {
-    if (this.writableAt < 0) return;
-    if (this.hasPeerEnded && this.stream === null) return this.close();
-    this.writableAt = -1;
+    if (!this.isWritable) return;
+    if (this.hasPeerEnded && this.queuedBytes() === 0) return this.close();
+    this.isWritable = false;
     this.asStream().destroySoon();
   }
 
   close(): void {
     if (this.stream !== null) this.stream.destroy();
-    else if (this.writableAt >= 0) this.handle.close(onClosed);
-    this.writableAt = -1;
+    else if (this.isWritable) this.handle.close(onClosed);
+    this.isWritable = false;
   }
 
   /** Gives the handle a stream that writes and closes; reading stays here. */
@@ -146,8 +181,10 @@ function onClosed(this: Handle): void {
 
 /** Lets the clients of a server in without streams from when it listens, if this Node allows it. */
 export function acceptBare(server: Server, entrance: Entrance): Server {
-  const { streamBaseState: outcomes, kReadBytesOrError: ofRead } = streamBinding();
-  if (outcomes === undefined || ofRead === undefined) return server;
+  const binding = streamBinding();
+  if (binding === null) return server;
+  const { streamBaseState: outcomes, kReadBytesOrError: ofRead } = binding;
+  const writes = new Writes(binding);
   const onRead = function (this: Handle): void {
     const outcome = outcomes[ofRead] as number;
     if (outcome > 0) this.connection.hasRead(outcome);
@@ -162,7 +199,7 @@ export function acceptBare(server: Server, entrance: Entrance): Server {
       if (error !== 0) return usual.call(listener, error, handle);
       handle.onread = onRead;
       handle.setNoDelay?.(true);
-      const connection = new BareConnection(handle, entrance);
+      const connection = new BareConnection(handle, writes, entrance);
       if (!connection.enter()) return;
       handle.useUserBuffer(entrance.reception.shared);
       if (handle.readStart() !== 0) connection.close();
@@ -170,14 +207,15 @@ export function acceptBare(server: Server, entrance: Entrance): Server {
   });
 }
 
-function streamBinding(): StreamBinding {
-  const { binding } = process as { binding?: (name: string) => StreamBinding };
+function streamBinding(): StreamBinding | null {
+  const { binding } = process as { binding?: (name: string) => Partial<StreamBinding> };
   const isTried = Number.parseInt(process.versions.node, 10) <= NEWEST_TRIED_NODE;
-  // Windows has no descriptors for sockets. With --pending-deprecation another function stands there, which warns.
-  if (!isTried || process.platform === 'win32' || binding?.name !== 'binding') return {};
+  // Windows was not tried. With --pending-deprecation another function stands there, which warns.
+  if (!isTried || process.platform === 'win32' || binding?.name !== 'binding') return null;
   try {
-    return binding('stream_wrap');
+    const found = binding('stream_wrap');
+    return NEEDED.every((name) => found[name] !== undefined) ? (found as StreamBinding) : null;
   } catch {
-    return {}; // Node's model of permissions forbids it
+    return null; // Node's model of permissions forbids it
   }
 }

@@ -4,6 +4,8 @@ import { type OneServer, RawClient, startWithNodeOptions } from '../one-server.j
 
 /** Makes a server tell of each client that comes in as a socket of Node. */
 const TELLING = `(await import('node:diagnostics_channel')).subscribe('net.server.socket', () => console.log('a socket'))`;
+const LACKING =
+  'const all = process.binding; process.binding = function binding(name) { return { ...all(name), WriteWrap: undefined } }';
 const first = (code: string): string => `--import=data:text/javascript,${encodeURIComponent(code)}`;
 const hasHandles = process.platform !== 'win32' && Number.parseInt(process.versions.node, 10) <= 26;
 
@@ -14,6 +16,7 @@ const PATIENCE = { timeout: 60_000 };
 describe.each([
   ['as it is', [], !hasHandles],
   ['without process.binding', [first('delete process.binding')], true],
+  ['whose binding lacks a part', [first(LACKING)], true],
   ['that warns of process.binding', ['--pending-deprecation'], true],
 ])('a Node %s', (_, options, hasSockets) => {
   let server: OneServer;
@@ -55,6 +58,27 @@ describe.each([
     client.socket.resume();
     expect((await client.take(BIG_REPLY.length)).equals(BIG_REPLY)).toBe(true);
     expect(await client.ask('ECHO a', '+PONG\r\n$1\r\na\r\n')).toBe('+PONG\r\n$1\r\na\r\n');
+    client.close();
+    await untilAlone();
+  });
+
+  test('keeps short replies in their order when the system takes no more of them', async () => {
+    const client = new RawClient(server);
+    client.socket.pause();
+    let expected = '';
+    /** Each is asked in a turn of its own, since the other client is answered in between. */
+    const ask = async (n: number): Promise<string> => {
+      const word = `${n}.`.repeat(4000);
+      expected += `$${word.length}\r\n${word}\r\n`;
+      await client.send(`ECHO ${word}\r\n`);
+      return clients();
+    };
+    let n = 0;
+    while (!/omem=[1-9].* cmd=echo/.test(await ask(n++)));
+    for (const last = n + 5; n < last; ) await ask(n++);
+    client.socket.resume();
+    expect(String(await client.take(expected.length)) === expected).toBe(true);
+    expect(await client.ask('PING', '+PONG\r\n')).toBe('+PONG\r\n');
     client.close();
     await untilAlone();
   });
