@@ -46,12 +46,13 @@ const PREFIX_WITH_TYPE = 14;
 /** The bodies whose length depends on a client. */
 const MESSAGE_KINDS: readonly string[] = ['publish', 'module'];
 const FIRST_CAPACITY = 4096;
+const NO_BYTES = new Uint8Array(0);
 const NO_PACKETS: readonly Uint8Array[] = [];
 
 export class PacketSplitter {
   broken: BrokenStream | null = null;
   private limits = PACKET_LIMIT.stranger;
-  private pending = new Uint8Array(0);
+  private pending = NO_BYTES;
   private pendingLength = 0;
 
   /** Allows larger packets once the link's other end is known. Never taken back. */
@@ -98,7 +99,7 @@ export class PacketSplitter {
     this.hold(chunk, taken, end);
     if (this.pendingLength === length) {
       packets.push(this.pending.subarray(0, length));
-      this.pending = new Uint8Array(0); // handed out: the next packet gets memory of its own
+      this.pending = NO_BYTES; // handed out: the next packet gets memory of its own
       this.pendingLength = 0;
     } else this.lengthAt(this.pending, 0, this.pendingLength); // its type may have come by now
     return end;

@@ -101,6 +101,7 @@ export function describeNotMigrating(reason: NotMigrating): string {
 
 /** Moves to an orphaned primary if this replica is the one to go; called on every tick. */
 export function migrateIfNeeded(state: ClusterState, turn: Turn): void {
+  if (state.table.all().every(({ orphanedAt }) => orphanedAt === NEVER)) return; // as on nearly every tick
   const verdict = judgeMigration(migration(state, turn.now));
   if (!verdict.go) return;
   turn.log('warning', `Migrating to orphaned master ${verdict.to}`);

@@ -27,9 +27,37 @@ const LINK_BYTES = 2048;
 
 export type Opening = { ok: true; membership: Membership } | { ok: false; log: readonly string[] };
 
-interface PeerLink {
+/** The receiver of all that happens on links. */
+interface Listener {
+  up(peer: PeerLink): void;
+  bytes(peer: PeerLink, bytes: Uint8Array): void;
+  down(peer: PeerLink, reason: string): void;
+}
+
+/** A link with what has come of its next packet. It has no closures: 500 simulated nodes have half a million links. */
+class PeerLink implements LinkEvents {
+  readonly splitter = new PacketSplitter();
   readonly link: ByteLink;
-  readonly splitter: PacketSplitter;
+
+  constructor(
+    readonly id: LinkId,
+    private readonly listener: Listener,
+    open: (events: LinkEvents) => ByteLink,
+  ) {
+    this.link = open(this);
+  }
+
+  onUp(): void {
+    this.listener.up(this);
+  }
+
+  onBytes(bytes: Uint8Array): void {
+    this.listener.bytes(this, bytes);
+  }
+
+  onDown(reason: string): void {
+    this.listener.down(this, reason);
+  }
 }
 
 export class Membership {
@@ -180,29 +208,27 @@ export class Membership {
   /** Accepts a link that a peer opened to our bus port. */
   accept(link: ByteLink): LinkEvents {
     const id = -++this.accepted;
-    this.links.set(id, { link, splitter: new PacketSplitter() });
+    const peer = new PeerLink(id, this.listener, () => link);
+    this.links.set(id, peer);
     this.step({ kind: 'LinkAccepted', link: id, remoteIp: link.remoteHost, localIp: link.localHost });
-    return this.eventsOf(id);
+    return peer;
   }
 
   private connect(id: LinkId, ip: string, busPort: number): void {
     const from = this.config.bindSourceAddr;
     const isSecure = this.config.tlsCluster;
     const address = { host: ip, port: busPort, isSecure, ...(from === '' ? {} : { from }) };
-    this.links.set(id, { link: this.host.connect(address, this.eventsOf(id)), splitter: new PacketSplitter() });
+    this.links.set(id, new PeerLink(id, this.listener, (events) => this.host.connect(address, events)));
   }
 
-  private eventsOf(id: LinkId): LinkEvents {
-    return {
-      onUp: () => this.links.has(id) && this.step({ kind: 'LinkUp', link: id }),
-      onBytes: (bytes) => this.onBytes(id, bytes),
-      onDown: (reason) => this.links.delete(id) && this.step({ kind: 'LinkDown', link: id, reason }),
-    };
-  }
+  private readonly listener: Listener = {
+    up: ({ id }) => this.links.has(id) && this.step({ kind: 'LinkUp', link: id }),
+    bytes: (peer, bytes) => this.links.has(peer.id) && this.onBytes(peer, bytes),
+    down: ({ id }, reason) => this.links.delete(id) && this.step({ kind: 'LinkDown', link: id, reason }),
+  };
 
-  private onBytes(id: LinkId, bytes: Uint8Array): void {
-    const peer = this.links.get(id);
-    if (peer === undefined) return;
+  private onBytes(peer: PeerLink, bytes: Uint8Array): void {
+    const { id } = peer;
     for (const packet of peer.splitter.push(bytes)) {
       if (this.droppedType >= 0 && typeNumberOf(packet) === this.droppedType) {
         this.host.log.log('warning', 'Dropping packet that matches debug drop filter');

@@ -133,7 +133,7 @@ export class End implements ByteLink {
     const first = this.inbox[0];
     if (first === undefined || this.isAwaited || (this.readingPaused && !this.isClosed)) return;
     this.isAwaited = true;
-    this.network.at(first.due, this.arrive);
+    this.network.at(first.due, () => this.arrive());
   }
 
   /** Continues to deliver: the way is free again. */
@@ -142,7 +142,7 @@ export class End implements ByteLink {
     this.await();
   }
 
-  private readonly arrive = (): void => {
+  private arrive(): void {
     if (this.readingPaused && !this.isClosed) {
       this.isAwaited = false;
       return;
@@ -156,7 +156,7 @@ export class End implements ByteLink {
     this.network.onArrival(parcel.bytes?.length ?? -1, parcel.bytes, this);
     this.party.deliver(() => this.take(parcel.bytes));
     this.await();
-  };
+  }
 
   private take(bytes: Uint8Array | null): void {
     if (this.isClosed) return;
@@ -167,7 +167,7 @@ export class End implements ByteLink {
 
   /** Shows bytes as a socket does: whoever keeps them without a copy finds others in their place. */
   private lend(bytes: Uint8Array): void {
-    const lent = Buffer.from(bytes);
+    const lent = this.network.read(bytes);
     this.events?.onBytes(lent);
     lent.fill(0xff);
   }

@@ -72,6 +72,7 @@ export class Network {
   private readonly stuck = new Set<End>();
   private opened = 0;
   private skewCount = 0;
+  private readBuffer = Buffer.alloc(0);
   /** Called with every chunk that arrives: the trace's checksum. */
   onArrival: (length: number, bytes: Uint8Array | null, at: End) => void = () => {};
   /** Called with everything that sets out, as one piece, and with the time until the last of it is due. */
@@ -196,6 +197,13 @@ export class Network {
     else this.onDeparture(to, bytes, to.lastDue - this.clock.now);
   }
 
+  /** Puts bytes that arrive into the one buffer of all reads: new ones would make V8 mark its heap again and again. */
+  read(bytes: Uint8Array): Buffer {
+    if (this.readBuffer.length < bytes.length) this.readBuffer = Buffer.alloc(2 * bytes.length);
+    this.readBuffer.set(bytes);
+    return this.readBuffer.subarray(0, bytes.length);
+  }
+
   at(moment: number, run: () => void): void {
     this.clock.at(moment, run);
   }
@@ -218,12 +226,12 @@ export class Network {
 
   private lag(from: string, to: string): number {
     const extra = this.delays.size === 0 ? 0 : (this.delays.get(wayOf(from, to)) ?? 0);
-    return this.baseLag() + (extra === 0 ? 0 : this.dice.between(0, extra)) + this.repeats(wayOf(from, to));
+    return this.baseLag() + (extra === 0 ? 0 : this.dice.between(0, extra)) + this.repeats(from, to);
   }
 
   /** The time until a packet that may be lost is sent for the last time: TCP waits twice as long after each loss. */
-  private repeats(way: string): number {
-    const share = this.losses.size === 0 ? undefined : this.losses.get(way);
+  private repeats(from: string, to: string): number {
+    const share = this.losses.size === 0 ? undefined : this.losses.get(wayOf(from, to));
     if (share === undefined) return 0;
     let lost = 0;
     while (lost < MOST_LOSSES && this.dice.chance(share)) lost++;

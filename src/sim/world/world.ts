@@ -11,7 +11,7 @@ import type { Effect, Event } from '../../gossip/turn.js';
 import type { Node } from '../../node/node.js';
 import { Clock } from './clock.js';
 import type { End } from './end.js';
-import type { Life } from './life.js';
+import { Life } from './life.js';
 import { Machine } from './machine.js';
 import { type Lag, Network, USUAL_LAG } from './network.js';
 import { Story } from './story.js';
@@ -149,8 +149,9 @@ export class World {
   }
 
   private onWrite(end: End, bytes: Uint8Array): void {
-    const machine = this.machines.find(({ life }) => life === end.party);
-    if (machine === undefined) return;
+    const { party } = end;
+    if (!(party instanceof Life) || party.machine.life !== party) return;
+    const { machine } = party;
     const to = this.network.nameAt(end.remoteHost);
     this.story.sent(machine.name, to, bytes);
     for (const watcher of this.watchers) watcher.sent?.(machine, to, bytes, end);
