@@ -2,8 +2,8 @@
  * `npm run bench`: ours against Debian's redis-server 7.0.15, side by side on this machine, judged by the bars.
  *
  * Parts: throughput (redis-benchmark, 50 clients, 1,000,000 keys), scripts (the same by EVALSHA), streams, types (bits,
- * HyperLogLog, geo, SORT), fresh, visits, aof, tls (latency/pairs.mjs), stalls (of the event loop, with their causes),
- * roles (a full cache, long values, a primary with its replica, PUBLISH in a cluster),
+ * HyperLogLog, geo, SORT), single, fresh, visits, aof, tls (latency/pairs.mjs), stalls (of the event loop, with their
+ * causes), roles (a full cache, long values, a primary with its replica, PUBLISH in a cluster),
  * start (first PONG), connections (10,000 idle), cluster (npm start, six idle nodes), embedded (inside of a test),
  * memory and saving (4,000,000 keys). Ratios are ours / redis. Ends with code 1 if a bar is missed or redis-server
  * cannot be had: there is no pass by skipping. A busy machine shows in wide ranges.
@@ -19,7 +19,7 @@ import { Missing, needPrograms } from '../scripts/apt.mjs';
 import { Verdicts } from './bars.mjs';
 import { measureCluster } from './cluster.mjs';
 import { measureEmbedded } from './embedded/embedded.mjs';
-import { measureAof, measureFresh, measureTls, measureVisits } from './latency/pairs.mjs';
+import { measureAof, measureFresh, measureSingle, measureTls, measureVisits } from './latency/pairs.mjs';
 import { measureRoles } from './latency/roles.mjs';
 import { measureStalls } from './latency/stalls.mjs';
 import { measureConnections, measureKeys, measureStart } from './memory.mjs';
@@ -80,6 +80,7 @@ const measure = {
   scripts: (verdicts) => commands(SCRIPT_PLAN, 'scripts ', verdicts),
   streams: (verdicts) => commands(STREAMS, 'types ', verdicts),
   types: (verdicts) => commands(TYPES, 'types ', verdicts),
+  single: () => measureSingle({ rounds, scale: size.scale, start }),
   fresh: (verdicts) => measureFresh({ rounds, start }, verdicts),
   visits: (verdicts) => measureVisits({ rounds, start }, verdicts),
   aof: (verdicts) => measureAof({ rounds, scale: size.scale, start }, verdicts),
@@ -91,7 +92,7 @@ const measure = {
   cluster: (verdicts) => measureCluster({ idleMs: size.idleMs }, verdicts),
   embedded: (verdicts) => measureEmbedded({ rounds: size.starts, start }, verdicts),
   memory: (verdicts) => measureKeys({ keys: Number(options.keys ?? size.keys), start }, verdicts),
-  saving: (verdicts) => measureSaving({ keys: Number(options.keys ?? size.keys), start }, verdicts),
+  saving: (verdicts) => measureSaving({ keys: Number(options.keys ?? size.keys), rounds, start }, verdicts),
 };
 
 const PARTS = Object.keys(measure);

@@ -44,10 +44,11 @@ export async function measureCluster({ idleMs }, verdicts) {
     await pause(SETTLE_MS);
     const idle = await idleShare(pids, idleMs);
     const memory = pids.map((pid) => residentKiB(pid) / 1024);
-    report({ upMs, idle, memory, idleMs }, verdicts);
+    const own = pids.map((pid) => residentKiB(pid, 'RssAnon') / 1024);
+    report({ upMs, idle, memory, own, idleMs }, verdicts);
     const leftBehind = await interrupt(front, gone, pids);
     verdicts.judge('left by Ctrl-C', '', leftBehind);
-    return { upMs, idle, memory, leftBehind };
+    return { upMs, idle, memory, own, leftBehind };
   } finally {
     await interrupt(front, gone, pids);
     rmSync(dir, { recursive: true, force: true });
@@ -126,7 +127,7 @@ async function idleShare(pids, idleMs) {
   return pids.map((pid, i) => ((cpuTicks(pid) - before[i]) * 10 * 100) / elapsed);
 }
 
-function report({ upMs, idle, memory, idleMs }, verdicts) {
+function report({ upMs, idle, memory, own, idleMs }, verdicts) {
   const worst = { idle: Math.max(...idle), memory: Math.max(...memory) };
   console.log('\nsix nodes by npm start');
   console.log(`  up: ${fixed(upMs, 0)} ms ${verdicts.judge('npm start to ok', '', upMs)}`);
@@ -137,4 +138,5 @@ function report({ upMs, idle, memory, idleMs }, verdicts) {
   );
   const sizes = memory.map((size) => fixed(size, 0)).join(' ');
   console.log(`  resident, MB: ${sizes} ${verdicts.judge('idle memory', 'the biggest', worst.memory)}`);
+  console.log(`  of these its own, not pages of Node's program: ${own.map((size) => fixed(size, 0)).join(' ')}`);
 }

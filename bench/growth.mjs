@@ -13,6 +13,8 @@ const READS = 2_000_000;
 /** Virtual time in which all nodes connect, and that which is measured: each hears of each other in it. */
 const BIRTH_MS = 1000;
 const GOSSIP_MS = 8000;
+/** Nodes start over the time of one tick, as real ones never tick in step: else all packets are under way at once. */
+const TICK_MS = 100;
 
 async function microsOf(work) {
   const begunAt = performance.now();
@@ -55,6 +57,7 @@ async function nodes(count) {
   for (const [i, machine] of machines.entries()) {
     machine.disk.replace('nodes.conf', nodesConf(machines, i));
     machine.boot();
+    world.pass(TICK_MS / count);
   }
   world.pass(BIRTH_MS);
   let [packets, bytes] = [0, 0];
@@ -66,7 +69,8 @@ async function nodes(count) {
   const micros = await microsOf(() => world.pass(GOSSIP_MS));
   const serving = machines.filter(({ node }) => node?.membership.cluster.health.state === 'ok').length;
   const pairKiB = (process.memoryUsage.rss() - before) / 1024 / count ** 2;
-  const work = `${thousands(packets)} packets, ${fixed(micros / packets, 0)} us each, ${fixed((micros * 1024) / bytes, 1)} a KiB`;
+  const each = `${fixed(micros / packets, 0)} us each, ${fixed(micros / packets / (count / 10), 1)} an entry`;
+  const work = `${thousands(packets)} packets, ${each}, ${fixed((micros * 1024) / bytes, 1)} a KiB`;
   console.log(
     `${count} nodes, of which ${serving} serve: ${work}; ${fixed(pairKiB, 1)} KiB for each node that a node knows`,
   );

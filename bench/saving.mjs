@@ -2,21 +2,25 @@
  * What a save costs those who are served meanwhile, and how long a start takes: ours beside redis-server.
  *
  * Fifty clients wait for each answer, half of them writes, over all keys of the server; first as it is, then while
- * BGSAVE runs. Memory is the proportional share of the server and of its saving child together, so that what a fork
- * shares counts once. Afterwards the server is killed and started again over the file that was saved.
+ * BGSAVE runs, then a rewrite. Both servers stay up and take turns; figures are medians of the rounds. Memory is the
+ * proportional share of the server and of its saving child together, so that what a fork shares counts once. At the end
+ * each server is started again over the file that it has saved.
  */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import net from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fill } from './memory.mjs';
-import { fixed, thousands } from './numbers.mjs';
+import { fixed, median, thousands } from './numbers.mjs';
 import { ask, pause } from './servers.mjs';
 
 const CLIENTS = 50;
-const NORMAL_MS = 8_000;
-const LOOK_MS = 200;
-const SETTLE_MS = 2_000;
+const KINDS = ['ours', 'real'];
+const NORMAL_MS = 3_000;
+const LOOK_MS = 100;
+/** Looks between two at the memory, for each of which the clients stand still. */
+const LOOKS_A_WEIGHING = 10;
+const SETTLE_MS = 1_000;
 const VALUE = 'w'.repeat(32);
 const WRITTEN = '+OK\r\n'.length;
 const READ = `$32\r\n${VALUE}\r\n`.length;
@@ -83,52 +87,55 @@ class Load {
   }
 }
 
-/** @returns the figures of both servers; judged are tail, throughput, memory and the time of loading. */
-export async function measureSaving({ keys, start }, verdicts) {
-  const found = { ours: await measureOne('ours', keys, start), real: await measureOne('real', keys, start) };
-  const { ours, real } = found;
-  const subject = `${thousands(keys)} keys`;
-  console.log(`\nsaving ${subject} under ${CLIENTS} clients, half of them writing`);
-  for (const [kind, row] of Object.entries(found)) console.log(`  ${kind.padEnd(6)}${lineOf(row)}`);
-  const tail = ours.during.tailMs / real.during.tailMs;
-  const speed = ours.during.perSecond / ours.before.perSecond;
-  const extra = (ours.peakKiB / ours.baseKiB - 1) * 100;
-  const load = ours.loadMs / real.loadMs;
-  console.log(`  p99.9 during the save, ours / redis  ${fixed(tail)} ${verdicts.judge('saving p99.9', subject, tail)}`);
-  console.log(
-    `  throughput, during / normal          ${fixed(speed)} ${verdicts.judge('saving speed', subject, speed)}`,
-  );
-  console.log(
-    `  extra memory in %                    ${fixed(extra)} ${verdicts.judge('saving memory', subject, extra)}`,
-  );
-  console.log(`  load time, ours / redis              ${fixed(load)} ${verdicts.judge('load time', subject, load)}`);
-  for (const what of ['save', 'rewrite']) {
-    const time = ours[`${what}Ms`] / real[`${what}Ms`];
-    const title = `time of the ${what}, ours / redis`;
-    console.log(`  ${title.padEnd(37)}${fixed(time)} ${verdicts.judge('saving time', what, time)}`);
+// biome-ignore format: a table
+const FIGURES = [
+  // what                                 bar              of one round
+  ['p99.9 during the save, ours / redis', 'saving p99.9',  ({ ours, real }) => ours.during.tailMs / real.during.tailMs],
+  ['throughput, during / normal',         'saving speed',  ({ ours }) => ours.during.perSecond / ours.before.perSecond],
+  ['the same of redis',                   '',              ({ real }) => real.during.perSecond / real.before.perSecond],
+  ['extra memory in %',                   'saving memory', ({ ours }) => (ours.peakKiB / ours.baseKiB - 1) * 100],
+  ['time of the save, ours / redis',      'saving time',   ({ ours, real }) => ours.saveMs / real.saveMs],
+  ['time of the rewrite, ours / redis',   'saving time',   ({ ours, real }) => ours.rewriteMs / real.rewriteMs],
+];
+
+/** @returns the figures of both servers in each round, and their times of loading. */
+export async function measureSaving({ keys, rounds, start }, verdicts) {
+  const folders = Object.fromEntries(KINDS.map((kind) => [kind, mkdtempSync(join(tmpdir(), 'sextet-saving-'))]));
+  const startOver = (kind) => start(kind, {}, folders[kind]);
+  const report = (what, bar, value) =>
+    console.log(`  ${what.padEnd(37)}${fixed(value)} ${verdicts.judge(bar, what, value)}`);
+  try {
+    console.log(`\nsaving ${thousands(keys)} keys under ${CLIENTS} clients, half of them writing`);
+    const taken = await runRounds(startOver, keys, rounds);
+    for (const [what, bar, of] of FIGURES) report(what, bar, median(taken.map(of)));
+    const loadMs = {};
+    for (const kind of KINDS) loadMs[kind] = await measureLoad(() => startOver(kind), keys);
+    report('load time, ours / redis', 'load time', loadMs.ours / loadMs.real);
+    return { taken, loadMs };
+  } finally {
+    for (const folder of Object.values(folders)) rmSync(folder, { recursive: true, force: true });
   }
-  return found;
 }
 
-function lineOf({ before, during, saveMs, loadMs, baseKiB, peakKiB }) {
+async function runRounds(start, keys, rounds) {
+  const servers = { ours: await start('ours'), real: await start('real') };
+  for (const kind of KINDS) await fill(servers[kind].port, keys);
+  const taken = Array.from({ length: rounds }, () => ({}));
+  for (const [round, found] of taken.entries()) {
+    for (const kind of round % 2 === 0 ? KINDS : KINDS.toReversed()) {
+      found[kind] = await measureSave(servers[kind], keys);
+      console.log(`  ${kind.padEnd(6)}${lineOf(found[kind])}`);
+    }
+  }
+  for (const kind of KINDS) await servers[kind].stop(); // without save points nothing more is written
+  return taken;
+}
+
+function lineOf({ before, during, saveMs, rewriteMs, baseKiB, peakKiB }) {
   const speeds = `${thousands(before.perSecond)}/s, then ${thousands(during.perSecond)}/s`;
   const tails = `p99.9 ${fixed(before.tailMs)} ms, then ${fixed(during.tailMs)} (worst ${fixed(during.worstMs)})`;
-  const memory = `memory ${fixed(baseKiB / 1024, 0)} MiB, then ${fixed(peakKiB / 1024, 0)}`;
-  return `${speeds}; ${tails}; saved in ${fixed(saveMs / 1000)} s, loaded in ${fixed(loadMs / 1000)} s; ${memory}`;
-}
-
-async function measureOne(kind, keys, start) {
-  const folder = mkdtempSync(join(tmpdir(), 'sextet-saving-'));
-  try {
-    const server = await start(kind, {}, folder);
-    await fill(server.port, keys);
-    await pause(SETTLE_MS);
-    const found = await measureSave(server, keys);
-    await server.stop(); // without save points nothing more is written
-    return { ...found, loadMs: await measureLoad(() => start(kind, {}, folder), keys) };
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
+  const times = `saved in ${fixed(saveMs / 1000)} s, rewritten in ${fixed(rewriteMs / 1000)} s`;
+  return `${speeds}; ${tails}; ${times}; memory ${fixed(baseKiB / 1024, 0)} MiB, then ${fixed(peakKiB / 1024, 0)}`;
 }
 
 async function measureSave(server, keys) {
@@ -142,8 +149,8 @@ async function measureSave(server, keys) {
   const begunAt = performance.now();
   await ask(server.port, 'BGSAVE\r\n');
   let peakKiB = baseKiB;
-  while (await isSaving(server.port)) {
-    peakKiB = Math.max(peakKiB, sharedKiB(server.pid));
+  for (let look = 1; await isSaving(server.port); look++) {
+    if (look % LOOKS_A_WEIGHING === 1) peakKiB = Math.max(peakKiB, sharedKiB(server.pid));
     await pause(LOOK_MS);
   }
   const saveMs = performance.now() - begunAt;

@@ -129,8 +129,9 @@ export function cpuTicks(pid) {
   return Number(fields[11]) + Number(fields[12]);
 }
 
-export function residentKiB(pid) {
-  return Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))[1]);
+/** `RssAnon` is the part that the process shares with no other one. */
+export function residentKiB(pid, part = 'VmRSS') {
+  return Number.parseInt(readFileSync(`/proc/${pid}/status`, 'utf8').split(`${part}:`)[1], 10);
 }
 
 export const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));

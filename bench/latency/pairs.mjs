@@ -1,6 +1,7 @@
 /**
  * What one at a time costs beside redis-server, where the default tests do not look.
  *
+ *   single   one client that waits for each reply, as a test or a script does
  *   fresh    the first ten thousand requests of a process
  *   visits   clients that connect, ask once and leave
  *   aof      the share of throughput that an append-only file leaves
@@ -47,6 +48,11 @@ export async function whenWarm(title, rounds, servers, [requests, ...words]) {
 export async function withPair(start, use) {
   const servers = { ours: await start('ours'), real: await start('real') };
   return use(servers).finally(() => Promise.all(KINDS.map((kind) => servers[kind].stop())));
+}
+
+export function measureSingle({ rounds, scale, start }) {
+  const run = [40_000 * scale, '-c', 1, ...SET];
+  return withPair(start, (servers) => whenWarm('\nSETs of one client, one at a time', rounds, servers, run));
 }
 
 export async function measureFresh({ rounds, start }, verdicts) {
