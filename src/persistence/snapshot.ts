@@ -50,6 +50,8 @@ export class Snapshot implements SnapshotGuard {
   private peakBytes = 0;
   private readonly census: readonly Census[];
   private readonly walk: MarkWalk;
+  /** The number of keys at the end of the walk's last stretch that are not emitted yet; 0 between steps. */
+  private foundLeft = 0;
   private selected = NO_DATABASE;
   /** The huge value that is being written in pieces, and the keys that have to wait for its end. */
   private pieces: EntryPieces | null = null;
@@ -93,8 +95,10 @@ export class Snapshot implements SnapshotGuard {
   run(bytes: number, isOutOfTime: () => boolean): 'more' | 'done' {
     const { writer } = this;
     for (;;) {
-      const state = this.step(Math.min(bytes, writer.pendingBytes + PIECE_BYTES));
-      if (state === 'done' || writer.pendingBytes >= bytes || isOutOfTime()) return state;
+      const state = this.advance(Math.min(bytes, writer.pendingBytes + PIECE_BYTES));
+      if (state === 'more' && writer.pendingBytes < bytes && !isOutOfTime()) continue;
+      this.putBack();
+      return state;
     }
   }
 
@@ -102,6 +106,12 @@ export class Snapshot implements SnapshotGuard {
    * Writes until about `bytes` wait in the writer, all is written, or so much was looked at that it is time to stop.
    */
   step(bytes: number): 'more' | 'done' {
+    const state = this.advance(bytes);
+    this.putBack();
+    return state;
+  }
+
+  private advance(bytes: number): 'more' | 'done' {
     const { walk, writer } = this;
     if (this.state !== 'running') return 'done';
     let buckets = bucketsFor(bytes);
@@ -112,10 +122,11 @@ export class Snapshot implements SnapshotGuard {
       else if (first !== undefined) {
         this.goOnOpen(first, bytes - writer.pendingBytes);
         if (!first.isDone) return 'more';
-      } else if (buckets <= 0) return 'more';
+      } else if (this.foundLeft > 0) this.emitFound(bytes);
+      else if (buckets <= 0) return 'more';
       else if (walk.next()) {
         buckets -= walk.placeCount;
-        this.emitFound(bytes);
+        this.foundLeft = walk.foundCount;
       } else {
         writer.end();
         this.leave('done');
@@ -141,19 +152,21 @@ export class Snapshot implements SnapshotGuard {
 
   // ── keys in their turn ────────────────────────────────────────────────────
 
-  /** Emits the keys that the walk has found, until `bytes` wait or a huge one is begun: the others are met again. */
+  /** Emits keys that the walk has found, until `bytes` wait or a huge one is begun. */
   private emitFound(bytes: number): void {
-    const { walk, writer } = this;
-    const { found, foundCount, database, index } = walk;
-    for (let i = 0; i < foundCount; i++) {
-      const e = found[i];
-      if (writer.pendingBytes >= bytes) return walk.stay();
-      if (writer.isHuge(database, e)) {
-        if (i + 1 < foundCount) walk.stay();
-        return this.begin(database, index, e);
-      }
+    const { writer } = this;
+    const { found, foundCount, database, index } = this.walk;
+    while (this.foundLeft > 0 && writer.pendingBytes < bytes) {
+      const e = found[foundCount - this.foundLeft--];
+      if (writer.isHuge(database, e)) return this.begin(database, index, e);
       this.emit(database, index, e, writer);
     }
+  }
+
+  /** Leaves keys that were found and not emitted to be met again: commands may move them before the next step. */
+  private putBack(): void {
+    if (this.foundLeft > 0) this.walk.stay();
+    this.foundLeft = 0;
   }
 
   private begin(db: Directory, index: number, e: number): void {

@@ -1,5 +1,5 @@
 /**
- * How a snapshot shares the one thread with clients: it has three eighths of the time while they ask, else all.
+ * How a snapshot shares the one thread with clients: it has a third of the time while they ask, else all of it.
  *
  *   clients ask    │ slice │  clients  │ slice │  clients  │     a slice is paid for by the pause in front of it
  *   none asks      │    slice    │    slice    │    slice    │   the event loop goes round in between
@@ -10,7 +10,7 @@
 import type { Host, Timer } from '../../base/host.js';
 
 /** Length of a slice, by that of the pause before it. */
-const SLICE_BY_PAUSE = 0.6;
+const SLICE_BY_PAUSE = 0.5;
 /** Shortest pause that a timer can make. */
 const PAUSE_MS = 1;
 /** Bounds of a slice: it is worth its beginning, and is over within a millisecond with what it writes at its end. */

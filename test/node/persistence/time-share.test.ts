@@ -37,8 +37,8 @@ test('without clients one slice follows the other, each under a millisecond', ()
 test.each([
   // pause   slice
   [0.01,     0.2],
-  [0.5,      0.3],
-  [1,        0.6],
+  [0.5,      0.25],
+  [1,        0.5],
   [50,       0.8],
 ])('clients that had %d ms wait for %d ms', (pauseMs, ms) => {
   const slice = sharing();
