@@ -10,16 +10,14 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import net from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { KINDS } from './latency/pairs.mjs';
 import { fill } from './memory.mjs';
 import { fixed, median, thousands } from './numbers.mjs';
 import { ask, pause } from './servers.mjs';
 
 const CLIENTS = 50;
-const KINDS = ['ours', 'real'];
 const NORMAL_MS = 3_000;
-const LOOK_MS = 100;
-/** Looks between two at the memory, for each of which the clients stand still. */
-const LOOKS_A_WEIGHING = 10;
+const LOOK_MS = 200;
 const SETTLE_MS = 1_000;
 const VALUE = 'w'.repeat(32);
 const WRITTEN = '+OK\r\n'.length;
@@ -98,7 +96,7 @@ const FIGURES = [
   ['time of the rewrite, ours / redis',   'saving time',   ({ ours, real }) => ours.rewriteMs / real.rewriteMs],
 ];
 
-/** @returns the figures of both servers in each round, and their times of loading. */
+/** @returns of each server the figures of its last round and its time of loading; `taken` has all rounds. */
 export async function measureSaving({ keys, rounds, start }, verdicts) {
   const folders = Object.fromEntries(KINDS.map((kind) => [kind, mkdtempSync(join(tmpdir(), 'sextet-saving-'))]));
   const startOver = (kind) => start(kind, {}, folders[kind]);
@@ -108,10 +106,11 @@ export async function measureSaving({ keys, rounds, start }, verdicts) {
     console.log(`\nsaving ${thousands(keys)} keys under ${CLIENTS} clients, half of them writing`);
     const taken = await runRounds(startOver, keys, rounds);
     for (const [what, bar, of] of FIGURES) report(what, bar, median(taken.map(of)));
-    const loadMs = {};
-    for (const kind of KINDS) loadMs[kind] = await measureLoad(() => startOver(kind), keys);
-    report('load time, ours / redis', 'load time', loadMs.ours / loadMs.real);
-    return { taken, loadMs };
+    const found = { taken };
+    for (const kind of KINDS)
+      found[kind] = { ...taken.at(-1)[kind], loadMs: await measureLoad(() => startOver(kind), keys) };
+    report('load time, ours / redis', 'load time', found.ours.loadMs / found.real.loadMs);
+    return found;
   } finally {
     for (const folder of Object.values(folders)) rmSync(folder, { recursive: true, force: true });
   }
@@ -149,8 +148,8 @@ async function measureSave(server, keys) {
   const begunAt = performance.now();
   await ask(server.port, 'BGSAVE\r\n');
   let peakKiB = baseKiB;
-  for (let look = 1; await isSaving(server.port); look++) {
-    if (look % LOOKS_A_WEIGHING === 1) peakKiB = Math.max(peakKiB, sharedKiB(server.pid));
+  while (await isSaving(server.port)) {
+    peakKiB = Math.max(peakKiB, sharedKiB(server.pid));
     await pause(LOOK_MS);
   }
   const saveMs = performance.now() - begunAt;

@@ -12,7 +12,7 @@ import { fixed, median, thousands } from '../numbers.mjs';
 import { freePort } from '../servers.mjs';
 import { runBenchmark } from '../throughput.mjs';
 
-const KINDS = ['ours', 'real'];
+export const KINDS = ['ours', 'real'];
 const SET = ['-t', 'set'];
 const VISIT = ['-k', 0, '-t', 'ping_mbulk'];
 /** Visits after which the compiler has seen their code. */
