@@ -4,8 +4,8 @@
  *   clients ask    │ slice │  clients  │ slice │  clients  │     a slice is paid for by the pause in front of it
  *   none asks      │    slice    │    slice    │    slice    │   the event loop goes round in between
  *
- * Short slices cost clients less than their share: while one runs, they read their replies and send the next requests,
- * which are then served together. With slices of 1 ms and pauses of 2, clients ran out of work in each.
+ * Clients that keep the thread busy lose what the snapshot gets. With a third, a save under load takes some
+ * 1.2 times as long as that of Redis (docs/PERFORMANCE.md).
  */
 import type { Host, Timer } from '../../base/host.js';
 
