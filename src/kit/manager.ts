@@ -7,6 +7,7 @@
  * Each to each, because a chain of introductions waits for gossip at every link. Again, because a handshake carries a
  * name and no slots, and a new role is told with the next pings only, one node a second: an introduction to a node that
  * knows the other already is heard at once, with slots and role, and means nothing else. It saves 0.5 to 2 s.
+ * Until it is answered, its sender lists one node more, under a made-up name: the cluster is up only after that.
  *
  * Orders of one stage are sent together, to all nodes at the same time. No step waits for a fixed span.
  */
@@ -108,7 +109,7 @@ async function untilAllAgree(nodes: readonly ManagedNode[], primaries: number, p
   let last: Verdict | null = null;
   const nudge = new Nudges(nodes);
   const agreed = await until(async () => {
-    last = await verdictOf(nodes);
+    last = withIntroductions(await verdictOf(nodes));
     const { strangers } = last.topology;
     if (strangers.some((one) => !isReplaced(one, nodes))) throw new Trouble(strangerText(last.topology));
     await forget(strangers, nodes);
@@ -119,6 +120,11 @@ async function untilAllAgree(nodes: readonly ManagedNode[], primaries: number, p
   }, PATIENCE);
   if (agreed) return agreed;
   throw new Trouble(unfinishedText(nodes.length, primaries, last));
+}
+
+/** Adds handshakes among the members to the obstacles. One with anybody else is not ours to wait for. */
+function withIntroductions(verdict: Verdict): Verdict {
+  return { ...verdict, open: [...verdict.open, ...verdict.topology.introductions.map(describeDispute)] };
 }
 
 /** True if a node's folder is gone: a new node has its port, or no node knows its address any more. */

@@ -54,6 +54,8 @@ export interface Topology {
   readonly members: ReadonlyMap<string, NodeLine>;
   /** Empty when all see the same, healthy cluster. */
   readonly disputes: readonly Dispute[];
+  /** Handshakes of one member with another that are under way, also where the two know each other already. */
+  readonly introductions: readonly Dispute[];
   /** Nodes that some member knows, but that were not asked. */
   readonly strangers: readonly NodeLine[];
   readonly slotsCovered: number;
@@ -111,7 +113,18 @@ export function mergeViews(views: readonly View[]): Topology {
   for (const line of views.flatMap((view) => [...view.lines.values()])) {
     if (!members.has(line.id) && !line.flags.includes('handshake')) strangers.set(line.id, line);
   }
-  return { members, disputes, strangers: [...strangers.values()], slotsCovered: countSlots(owned) };
+  const introductions = views.flatMap((view) => introductionsOf(view, members));
+  return { members, disputes, introductions, strangers: [...strangers.values()], slotsCovered: countSlots(owned) };
+}
+
+/** A node in a handshake has a made-up name, so its port tells who is meant. */
+function introductionsOf(view: View, members: ReadonlyMap<string, NodeLine>): Dispute[] {
+  const viewer = members.get(view.viewer);
+  const met = [...view.lines.values()].filter(({ flags }) => flags.includes('handshake'));
+  return met.flatMap(({ port }): Dispute[] => {
+    const about = [...members.values()].find((member) => member.port === port);
+    return viewer && about ? [{ viewer, about, what: 'handshake' }] : [];
+  });
 }
 
 function disputesOf(view: View, members: ReadonlyMap<string, NodeLine>): Dispute[] {

@@ -5,11 +5,11 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { diagnose } from '../../src/kit/doctor/diagnose.js';
-import { fieldsOf, type Patient } from '../../src/kit/doctor/patient.js';
-import { parseView } from '../../src/kit/topology.js';
+import { diagnose } from '../../../src/kit/doctor/diagnose.js';
+import { fieldsOf, type Patient } from '../../../src/kit/doctor/patient.js';
+import { parseView } from '../../../src/kit/topology.js';
 
-const GOLDEN = join(import.meta.dirname, '..', 'golden', 'doctor');
+const GOLDEN = join(import.meta.dirname, '..', '..', 'golden', 'doctor');
 const PORTS = [27100, 27101, 27102, 27103, 27104, 27105]; // three primaries, and 27105, 27103, 27104 follow them
 
 type Section = 'info' | 'nodes' | 'cluster' | 'settings';

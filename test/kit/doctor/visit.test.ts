@@ -3,10 +3,10 @@
  * process, and say what the test lets them say.
  */
 import { afterEach, expect, test } from 'vitest';
-import type { ClientAddress } from '../../src/kit/connection.js';
-import { placeOf } from '../../src/kit/doctor/patient.js';
-import { visitAll } from '../../src/kit/doctor/visit.js';
-import { closeServers, serve } from './little-server.js';
+import type { ClientAddress } from '../../../src/kit/connection.js';
+import { placeOf } from '../../../src/kit/doctor/patient.js';
+import { visitAll } from '../../../src/kit/doctor/visit.js';
+import { closeServers, serve } from '../little-server.js';
 
 afterEach(closeServers);
 

@@ -3,7 +3,7 @@
  * is one change to six healthy servers, and the findings, of which the beginning is enough.
  */
 import { expect, test } from 'vitest';
-import { diagnose } from '../../src/kit/doctor/diagnose.js';
+import { diagnose } from '../../../src/kit/doctor/diagnose.js';
 import { type Row, says, testRows, TextWard } from './ward.js';
 
 const ROWS: readonly Row[] = [
