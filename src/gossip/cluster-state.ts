@@ -188,10 +188,11 @@ export class ClusterState {
     if (this.slotCount(node) === 1 && this.someReplicaFollows()) node.canBeOrphaned = true;
   }
 
-  /** The same for all slots of a node at the start, when no other node has any of them. */
-  restoreSlots(ranges: readonly SlotRange[], node: Node): void {
-    for (const range of ranges) this.slots.assignFree(range, node.id);
-    if (ranges.length > 0 && this.someReplicaFollows()) node.canBeOrphaned = true;
+  /** The same for all slots at the start, when nobody has any. */
+  restoreSlots(saved: readonly { id: NodeId; slots: readonly SlotRange[] }[]): void {
+    for (const { id, slots } of saved) for (const range of slots) this.slots.assignFree(range, id);
+    if (!this.someReplicaFollows()) return;
+    for (const node of this.table.all()) if (this.slotCount(node) > 0) node.canBeOrphaned = true;
   }
 
   takeSlots(from: Node): void {

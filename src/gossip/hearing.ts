@@ -180,9 +180,9 @@ function hearOfKnown(state: ClusterState, node: Node, entry: GossipEntry, sender
   trustPongTime(state, node, entry, turn);
 
   const { ip, port, busPort, plainPort } = entry;
-  const elsewhere = !sameAddress(node.address, { ip, port, busPort, plainPort });
   const reachableThere = (entry.flags & FLAG.noAddress) === 0 && ip !== '';
-  if (node.health !== 'ok' && elsewhere && reachableThere) moveTo(state, node, { ip, port, busPort, plainPort }, turn);
+  if (node.health === 'ok' || !reachableThere || sameAddress(node.address, entry)) return;
+  moveTo(state, node, { ip, port, busPort, plainPort }, turn);
 }
 
 /**

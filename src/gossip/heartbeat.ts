@@ -58,13 +58,15 @@ function heartbeat(state: ClusterState, type: HeartbeatName, receiver: Node | nu
  * time.
  */
 function subjectsFor(state: ClusterState, receiver: Node | null): Node[] {
-  const known = state.table.all().filter((node) => node !== state.me && node !== receiver);
-  const nameable = known.filter((node) => !node.inHandshake && !node.noAddress);
-  const rest = nameable.filter(
-    (node) => node.health !== 'suspected' && (node.link !== null || state.slotCount(node) > 0),
-  );
+  const suspects: Node[] = [];
+  const rest: Node[] = [];
+  for (const node of state.table.all()) {
+    if (node === state.me || node === receiver || node.inHandshake || node.noAddress) continue;
+    if (node.health === 'suspected') suspects.push(node);
+    else if (node.link !== null || state.slotCount(node) > 0) rest.push(node);
+  }
   const wanted = Math.max(GOSSIP_MINIMUM, Math.floor(state.table.size * GOSSIP_SHARE));
-  return [...pickSome(rest, wanted, state.random), ...nameable.filter((node) => node.health === 'suspected')];
+  return [...pickSome(rest, wanted, state.random), ...suspects];
 }
 
 function pickSome(nodes: Node[], wanted: number, random: () => number): Node[] {

@@ -119,7 +119,7 @@ export function encodePacket({ type, sender, body }: Packet): Uint8Array {
   return packet;
 }
 
-/** The header that was read last: a flood of messages has the same one again and again, but for its length. */
+/** The header of the last published message: a flood has the same one again and again, but for its length. */
 export class LastHeader {
   private readonly bytes = Buffer.alloc(HEADER_SIZE);
   private sender: Sender | null = null;
@@ -146,12 +146,13 @@ export function decodePacket(bytes: Uint8Array, last?: LastHeader): Decoded {
   if (envelope.totalLength !== bytes.length) {
     return refuse({ why: 'wrong-length', type, stated: envelope.totalLength, expected: bytes.length });
   }
-  let sender = last?.senderOf(bytes) ?? null;
+  const flood = kind === 'publish' ? last : undefined;
+  let sender = flood?.senderOf(bytes) ?? null;
   if (sender === null) {
     sender = readRecord(SENDER, bytes, 0);
     const fault = faultIn(type, sender, SENDER_RULES);
     if (fault) return refuse(fault);
-    last?.note(bytes, sender);
+    flood?.note(bytes, sender);
   }
   const read = READERS[kind](type, envelope, bytes);
   if (!read.ok) return read;

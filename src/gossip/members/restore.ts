@@ -17,7 +17,7 @@ export function restore(saved: SavedCluster, options: ClusterOptions, random: ()
   for (const node of saved.nodes) restoreNode(state, node, now);
   for (const { primaryId } of saved.nodes) if (primaryId !== null) know(state, primaryId, now);
   for (const node of saved.nodes) restoreRole(state, node);
-  for (const { id, slots } of saved.nodes) state.restoreSlots(slots, know(state, id, now));
+  state.restoreSlots(saved.nodes);
   for (const { slot, with: to } of saved.migrating) state.moves.migrate(slot, know(state, to, now).id);
   for (const { slot, with: from } of saved.importing) state.moves.import(slot, know(state, from, now).id);
   state.lastVoteEpoch = saved.lastVoteEpoch;

@@ -8,7 +8,7 @@ import type { Acceptor, EndEvents, Network, Party } from './network.js';
 
 /** null: the other side has said everything. */
 interface Parcel {
-  readonly bytes: Uint8Array | null;
+  readonly bytes: Buffer | null;
   readonly due: number;
 }
 
@@ -122,7 +122,7 @@ export class End implements ByteLink {
   // ── arrivals ──────────────────────────────────────────────────────────────
 
   /** Something is on its way here, and will not overtake what left before. */
-  expect(bytes: Uint8Array | null, due: number): void {
+  expect(bytes: Buffer | null, due: number): void {
     this.lastDue = Math.max(this.lastDue, due);
     this.inbox.push({ bytes, due: this.lastDue });
     this.inboxBytes += bytes?.length ?? 0;
@@ -158,7 +158,7 @@ export class End implements ByteLink {
     this.await();
   }
 
-  private take(bytes: Uint8Array | null): void {
+  private take(bytes: Buffer | null): void {
     if (this.isClosed) return;
     if (bytes !== null) this.lend(bytes);
     else if (this.events?.onEnd !== undefined) this.events.onEnd();
@@ -166,9 +166,8 @@ export class End implements ByteLink {
   }
 
   /** Shows bytes as a socket does: whoever keeps them without a copy finds others in their place. */
-  private lend(bytes: Uint8Array): void {
-    const lent = this.network.read(bytes);
-    this.events?.onBytes(lent);
-    lent.fill(0xff);
+  private lend(bytes: Buffer): void {
+    this.events?.onBytes(bytes);
+    this.network.room.give(bytes.fill(0xff));
   }
 }

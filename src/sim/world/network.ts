@@ -12,6 +12,7 @@
  * later hears of it when the machine is back (RST), or never.
  */
 import type { LinkEvents, StreamAddress } from '../../base/host.js';
+import { Spares } from '../../resp/spares.js';
 import type { Random } from '../random.js';
 import type { Clock } from './clock.js';
 import { End } from './end.js';
@@ -72,7 +73,8 @@ export class Network {
   private readonly stuck = new Set<End>();
   private opened = 0;
   private skewCount = 0;
-  private readBuffer = Buffer.alloc(0);
+  /** Room for chunks on their way, as a kernel has it: in a big cluster thousands are. */
+  readonly room = new Spares();
   /** Called with every chunk that arrives: the trace's checksum. */
   onArrival: (length: number, bytes: Uint8Array | null, at: End) => void = () => {};
   /** Called with everything that sets out, as one piece, and with the time until the last of it is due. */
@@ -190,18 +192,13 @@ export class Network {
       const rest = bytes.length - at;
       const size = this.dice.chance(0.6) ? rest : 1 + this.dice.below(rest);
       const due = this.clock.now + aheadMs + this.lag(from.party.name, to.party.name) + this.skewOf(to);
-      to.expect(bytes.subarray(at, at + size), due);
+      const chunk = this.room.take(size);
+      chunk.set(bytes.subarray(at, at + size));
+      to.expect(chunk, due);
       at += size;
     }
     if (bytes === null) to.expect(null, this.clock.now + aheadMs + this.lag(from.party.name, to.party.name));
     else this.onDeparture(to, bytes, to.lastDue - this.clock.now);
-  }
-
-  /** Puts bytes that arrive into the one buffer of all reads: new ones would make V8 mark its heap again and again. */
-  read(bytes: Uint8Array): Buffer {
-    if (this.readBuffer.length < bytes.length) this.readBuffer = Buffer.alloc(2 * bytes.length);
-    this.readBuffer.set(bytes);
-    return this.readBuffer.subarray(0, bytes.length);
   }
 
   at(moment: number, run: () => void): void {

@@ -343,7 +343,7 @@ describe('no bytes make the decoder throw', () => {
 
 test('a header that is remembered stands for none that differs in any byte', () => {
   const last = new LastHeader();
-  const bytes = goldenBytes(GOLDEN[0]!);
+  const bytes = goldenBytes('publish');
   const shown = (value: unknown) => JSON.stringify(value, (_, part) => (part instanceof Uint8Array ? hex(part) : part));
   for (let at = 0; at < HEADER_SIZE; at++) {
     const other = bytes.slice();
