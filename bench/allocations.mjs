@@ -16,6 +16,8 @@ const AT_ONCE = 16;
 const WARM_UP = 3;
 /** Less than any object has. */
 const NOTHING = 8;
+/** From this row on the node has a backlog. */
+const FOR_REPLICAS = 'SET for replicas';
 
 const small = (i) => i % 1000;
 const any = (i) => (i * 7919) % 20_011;
@@ -53,6 +55,7 @@ const ROWS = [
   // The script that runs, what it may do, and its call.
   ['EVAL of a GET',     232, (i) => ['EVAL', "return redis.call('get', KEYS[1])", '1', `k${any(i)}`]],
   ['ZPOPMIN',           0,  (i) => ['ZPOPMIN', `z${i % 10}`]],
+  [FOR_REPLICAS,        0,  (i) => ['SET', `k${any(i)}`, `v${i % 10}`]],
 ];
 
 const server = new LoneNode('save ""');
@@ -92,6 +95,7 @@ function bytesOf(make) {
 const ofARead = bytesOf(() => ['PING']);
 let failed = 0;
 for (const [name, known, make] of ROWS) {
+  if (name === FOR_REPLICAS) node.replication.openBacklog();
   const bytes = bytesOf(make) - ofARead;
   const isFine = bytes < known + NOTHING;
   if (!isFine) failed++;

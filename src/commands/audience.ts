@@ -8,6 +8,7 @@
  * As in Redis, MULTI goes to both where two or more commands go to anybody, even if nothing is left between it and
  * EXEC. A reader selects a database only when it is given a command there, or the MULTI of a unit that begins in it.
  */
+import { viewOf } from '../base/bytes.js';
 
 /** Readers of a command, as bits: the numbers of redis.REPL_…. */
 export const AUDIENCE = { NOBODY: 0, LOG: 1, STREAM: 2, ALL: 3 } as const;
@@ -20,7 +21,8 @@ const ZERO = 48;
 
 /** Receives changes: whole commands, SELECT included. It must copy what it keeps. */
 export interface ChangeSink {
-  append(bytes: Uint8Array, from: number, to: number): void;
+  /** `view` shows the same bytes. */
+  append(bytes: Uint8Array, from: number, to: number, view: DataView): void;
 }
 
 /** Null where nobody reads; and which database is selected there. */
@@ -78,7 +80,7 @@ export class Audiences {
   giveTo(reader: Reader, who: number, unit: Gathered): void {
     if (reader.sink === null) return;
     const part = this.partOf(reader, who, unit);
-    if (part.length > 0) reader.sink.append(part, 0, part.length);
+    if (part.length > 0) reader.sink.append(part, 0, part.length, viewOf(part));
   }
 
   private partOf(reader: Reader, who: number, { bytes, from, database, isOne }: Gathered): Buffer {

@@ -127,7 +127,7 @@ export class Propagation implements Changes, Words {
   private toReplicas(parts: readonly Uint8Array[]): void {
     const bytes = parts.flatMap((part) => [Buffer.from(`$${part.length}\r\n`), part, Buffer.from('\r\n')]);
     const whole = Buffer.concat([Buffer.from(`*${parts.length}\r\n`), ...bytes]);
-    this.readers.stream.sink?.append(whole, 0, whole.length);
+    this.readers.stream.sink?.append(whole, 0, whole.length, viewOf(whole));
   }
 
   // ── the dispatcher's side ─────────────────────────────────────────────────
@@ -157,8 +157,8 @@ export class Propagation implements Changes, Words {
     if (goesOut && this.haveSelected(whom, database) && isCanonical(request)) {
       const { stream, log } = this.readers;
       this.insists = 'no';
-      if (whom === 'all') log.sink?.append(request.buf, request.start, endOf(request));
-      stream.sink?.append(request.buf, request.start, endOf(request));
+      if (whom === 'all') log.sink?.append(request.buf, request.start, endOf(request), request.view);
+      stream.sink?.append(request.buf, request.start, endOf(request), request.view);
       return;
     }
     this.ran(request, database, changed);
@@ -199,7 +199,7 @@ export class Propagation implements Changes, Words {
   }
 
   private giveTo(reader: Reader, from: number): void {
-    if (reader.sink !== null) reader.sink.append(this.buf, this.lead(reader, from), this.at);
+    if (reader.sink !== null) reader.sink.append(this.buf, this.lead(reader, from), this.at, this.view);
   }
 
   /** Puts SELECT in front if the reader needs it, and returns where the unit begins for that reader. */

@@ -13,11 +13,13 @@
  *
  * HOT: append, read. bench: SET with one replica
  */
+import { copyBytes, viewOf } from '../base/bytes.js';
 import { Spares } from '../resp/spares.js';
 
 interface Block {
   readonly from: number;
   readonly bytes: Buffer;
+  readonly view: DataView;
   used: number;
   isHandedOver: boolean;
 }
@@ -65,14 +67,14 @@ export class Backlog {
     return this.heldBytes + this.blocks.length * BLOCK_COST;
   }
 
-  append(bytes: Uint8Array, from: number, to: number): void {
+  append(bytes: Uint8Array, from: number, to: number, view = viewOf(bytes)): void {
     this.behind += to - from;
     let at = from;
     while (at < to) {
       let last = this.blocks[this.blocks.length - 1];
       if (last === undefined || last.used === last.bytes.length) last = this.grow(this.behind - (to - at));
       const part = Math.min(to - at, last.bytes.length - last.used);
-      last.bytes.set(bytes.subarray(at, at + part), last.used);
+      copyBytes(last.bytes, last.view, last.used, bytes, view, at, part);
       last.used += part;
       at += part;
     }
@@ -80,7 +82,8 @@ export class Backlog {
 
   private grow(place: number): Block {
     const size = Math.min(Math.max(BLOCK_MIN, Math.floor(this.limit / BLOCKS)), BLOCK_MAX);
-    const block = { from: place, bytes: this.spares.take(size), used: 0, isHandedOver: false };
+    const bytes = this.spares.take(size);
+    const block = { from: place, bytes, view: viewOf(bytes), used: 0, isHandedOver: false };
     this.heldBytes += size;
     this.blocks.push(block);
     return block;

@@ -109,10 +109,10 @@ export class Replication implements ChangeSink {
   // ── the stream ────────────────────────────────────────────────────────────
 
   /** Adds the changes of our own commands to the stream. */
-  append(bytes: Uint8Array, from: number, to: number): void {
+  append(bytes: Uint8Array, from: number, to: number, view: DataView): void {
     const { backlog } = this;
     if (backlog === null) return;
-    backlog.append(bytes, from, to);
+    backlog.append(bytes, from, to, view);
     this.history.offset = backlog.end;
     this.pass(backlog);
   }

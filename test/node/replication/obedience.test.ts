@@ -2,6 +2,7 @@
  * How a replica obeys: time that has run out, errors that must not be, memory, and writes of its own.
  */
 import { describe, expect, test } from 'vitest';
+import { viewOf } from '../../../src/base/bytes.js';
 import { expectSame, field, follow, loners, pair } from '../../support/copies.js';
 import type { LittleNode } from '../../support/little-world.js';
 import { LoneNode } from '../../support/lone-node.js';
@@ -163,7 +164,7 @@ describe('a stream that is none', () => {
   ])('%s: not run, and the data is asked for anew', (_, text) => {
     const { all, primary, replica } = pair();
     const bytes = Buffer.from(text);
-    primary.node.replication.append(bytes, 0, bytes.length);
+    primary.node.replication.append(bytes, 0, bytes.length, viewOf(bytes));
     primary.run('SET', 'after', 'v');
     all.pass(1);
     expect(replica.run('GET', 'torn')).toBe('$-1\r\n');
@@ -180,7 +181,7 @@ describe('a stream that is none', () => {
   test('line ends alone are a sign of life', () => {
     const { all, primary, replica } = pair();
     const bytes = Buffer.from('\n\r\n');
-    primary.node.replication.append(bytes, 0, bytes.length);
+    primary.node.replication.append(bytes, 0, bytes.length, viewOf(bytes));
     primary.run('SET', 'after', 'v');
     all.pass(50);
     expectSame(primary, replica);

@@ -14,6 +14,7 @@
  *
  * HOT. `append` is called for each command that changed something. bench: SET with appendonly
  */
+import { copyBytes, viewOf } from '../../../base/bytes.js';
 import { FileError, type LogFile, messageOf } from '../../../base/host.js';
 import { timestampAnnotation } from '../../../persistence/aof/aof-writer.js';
 import type { Node } from '../../node.js';
@@ -22,8 +23,6 @@ import { Holes } from './holes.js';
 /** Size of the buffer at first, and after it had to grow. */
 const BUFFER_BYTES = 64 * 1024;
 const KEPT_BYTES = 1024 * 1024;
-/** Length up to which a command is copied byte by byte: that is quicker than making a view of it. */
-const COPIED_BY_HAND = 128;
 const POSTPONED_SECONDS = 2;
 /** Pause between log lines about a disk that stays full. */
 const SECONDS_BETWEEN_ERRORS = 30;
@@ -47,6 +46,7 @@ export class AppendLog {
   /** Number of the file, by which its holes are noted. */
   private number = 0;
   private buf = Buffer.allocUnsafeSlow(BUFFER_BYTES);
+  private view = viewOf(this.buf);
   private held = 0;
   private isRoomUsed = false;
   private syncedBytes = 0;
@@ -156,9 +156,9 @@ export class AppendLog {
 
   // ── appending ─────────────────────────────────────────────────────────────
 
-  append(bytes: Uint8Array, from: number, to: number): void {
+  append(bytes: Uint8Array, from: number, to: number, view: DataView): void {
     if (this.node.config.aofTimestampEnabled) this.annotate();
-    this.add(bytes, from, to);
+    this.add(bytes, from, to, view);
     const { outbox, host } = this.node;
     outbox.before = this.flushInTurn;
     if (this.isArmed) return;
@@ -166,19 +166,18 @@ export class AppendLog {
     host.endOfTurn(this.endOfTurn); // there may be no reply at all
   }
 
-  private add(bytes: Uint8Array, from: number, to: number): void {
+  private add(bytes: Uint8Array, from: number, to: number, view: DataView): void {
     const length = to - from;
-    if (this.held + length > this.buf.length) this.grow(this.held + length);
-    const { buf } = this;
-    if (length > COPIED_BY_HAND) buf.set(bytes.subarray(from, to), this.held);
-    else for (let d = this.held, s = from; s < to; ) buf[d++] = bytes[s++] as number; // no view is made
+    if (this.held + length > this.buf.length) this.resize(Math.max(this.held + length, this.buf.length * 2));
+    copyBytes(this.buf, this.view, this.held, bytes, view, from, length);
     this.held += length;
   }
 
-  private grow(need: number): void {
-    const grown = Buffer.allocUnsafeSlow(Math.max(need, this.buf.length * 2));
-    this.buf.copy(grown, 0, 0, this.held);
-    this.buf = grown;
+  private resize(size: number): void {
+    const resized = Buffer.allocUnsafeSlow(size);
+    this.buf.copy(resized, 0, 0, this.held);
+    this.buf = resized;
+    this.view = viewOf(resized);
   }
 
   /** `#TS:` in front of the first command of a second. */
@@ -187,7 +186,7 @@ export class AppendLog {
     if (seconds <= this.annotatedAt) return;
     this.annotatedAt = seconds;
     const note = Buffer.from(timestampAnnotation(seconds));
-    this.add(note, 0, note.length);
+    this.add(note, 0, note.length, viewOf(note));
   }
 
   private readonly endOfTurn = (): void => {
@@ -227,7 +226,7 @@ export class AppendLog {
   /** Gives up a long buffer that a second had no use for: long values would make it grow anew in each turn. */
   private shrink(): void {
     const isSpare = !this.isRoomUsed && this.held === 0 && this.buf.length > KEPT_BYTES;
-    if (isSpare) this.buf = Buffer.allocUnsafeSlow(BUFFER_BYTES);
+    if (isSpare) this.resize(BUFFER_BYTES);
     this.isRoomUsed = false;
   }
 
