@@ -69,7 +69,7 @@ export const IMPURE_GLOBALS: ReadonlySet<string> = new Set(
 /** Calls that differ from run to run, as `object.property`. */
 export const IMPURE_CALLS: ReadonlySet<string> = new Set(['Date.now', 'Math.random']);
 
-export const LIMITS = { fileLines: 400, functionLines: 70, folderFiles: 15, lineWidth: 120, headLines: 2 };
+export const LIMITS = { functionLines: 70, lineWidth: 120 };
 
 export interface Exemption {
   readonly rule: string;

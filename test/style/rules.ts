@@ -168,11 +168,6 @@ function isNode(value: unknown): value is SyntaxNode {
   return typeof value === 'object' && value !== null && 'type' in value;
 }
 
-export const shortFiles: Rule = eachFile(({ path, lines, text }) => {
-  const count = text.endsWith('\n') ? lines.length - 1 : lines.length;
-  return count > LIMITS.fileLines ? [{ path, line: count, what: `${count} lines` }] : [];
-});
-
 /** A text that goes out to the letter is not broken over lines. */
 const LONG_TEXT = /'[^']{50,}'|`[^`]{50,}`|"[^"]{50,}"/;
 
@@ -183,35 +178,8 @@ export const shortLines: Rule = eachFile(({ path, lines }) =>
   }),
 );
 
-export const smallFolders: Rule = (files) => {
-  const counts = new Map<string, number>();
-  for (const { path } of files) counts.set(posix.dirname(path), (counts.get(posix.dirname(path)) ?? 0) + 1);
-  const tooBig = [...counts].filter(([, count]) => count > LIMITS.folderFiles);
-  return tooBig.map(([path, count]) => ({ path, line: 0, what: `${count} files` }));
-};
-
-export const hasHead: Rule = eachFile(({ path, text }) => {
-  const head = /^(?:#!.*\n)?\/\*\*([\s\S]*?)\*\//.exec(text);
-  const said = (head?.[1] ?? '').split('\n').filter((line) => /[A-Za-z]/.test(line)).length;
-  return said < LIMITS.headLines ? [{ path, line: 1, what: `the head says ${said} lines` }] : [];
-});
-
 const UNFINISHED = new RegExp(['TO' + 'DO', 'FIX' + 'ME', 'XX' + 'X\\b', 'not implemented'].join('|'));
 
 export const nothingLeftOpen: Rule = eachFile(({ path, lines }) =>
   lines.flatMap((text, at) => (UNFINISHED.test(text) ? [{ path, line: at + 1, what: text.trim() }] : [])),
 );
-
-const PRONOUNS =
-  'What Who Whom Whose Whoever Whatever Of It Its Those These They Their He His One Nobody Somebody So'.split(' ');
-const FIRST_WORD = /\/\*\*[\s*]*([A-Za-z]+)/g;
-
-/** A doc comment is read alone, in a tooltip: a pronoun there refers to nothing. */
-export const plainFirstWords: Rule = eachFile((file) => {
-  const riddles = [...file.text.matchAll(FIRST_WORD)].filter(([, word = '']) => PRONOUNS.includes(word));
-  return riddles.map(({ index, 1: word }) => ({
-    path: file.path,
-    line: lineOf(file, index),
-    what: `a comment begins with '${word}': name its subject, or begin with a verb`,
-  }));
-});

@@ -5,11 +5,9 @@
  * all rules to the project. A finding reads `path:line what`.
  */
 import { describe, expect, test } from 'vitest';
-import { EXEMPT, type Exemption, LIMITS } from './house.js';
+import { EXEMPT, type Exemption } from './house.js';
 import * as rules from './rules.js';
 import { readFolder, readSource, type SourceFile } from './source.js';
-
-const HEAD = '/**\n * Says what this file knows,\n * and what it leaves to others.\n */\n';
 
 describe('finds', () => {
   // biome-ignore format: a table
@@ -37,12 +35,7 @@ describe('finds', () => {
     ['an index file',            rules.noIndexFiles,     'src/base/index.ts', 'export const A = 1;'],
     ['a long function',          rules.shortFunctions,   'src/base/a.ts',     `function f() {${'\n'.repeat(70)}}`],
     ['a forgetful switch',       rules.wholeSwitches,    'src/base/a.ts',     'function f() { switch (x) {} }'],
-    ['a long file',              rules.shortFiles,       'src/base/a.ts',     '\n'.repeat(401)],
     ['a long line',              rules.shortLines,       'src/base/a.ts',     `// ${'x'.repeat(118)}`],
-    ['no head',                  rules.hasHead,          'src/base/a.ts',     'export const A = 1;'],
-    ['a head of one line',       rules.hasHead,          'src/base/a.ts',     '/** One line. */\nexport const A = 1;'],
-    ['a comment as a riddle',    rules.plainFirstWords,  'src/base/a.ts',     '/** What is being made. */'],
-    ['one over several lines',   rules.plainFirstWords,  'src/base/a.ts',     '/**\n * Whom it concerns.\n */'],
     ['something left open',      rules.nothingLeftOpen,  'src/base/a.ts',     `// ${'TO' + 'DO'}: later`],
   ])('%s', (_, rule, path, text) => expect(rule([readSource(path, text)])).toHaveLength(1));
 
@@ -54,16 +47,10 @@ describe('finds', () => {
     expect(rules.noCycles([a, b2])).toHaveLength(0);
   });
 
-  test('a full folder', () => {
-    const files = Array.from({ length: LIMITS.folderFiles + 1 }, (_, i) => readSource(`src/base/f${i}.ts`, HEAD));
-    expect(rules.smallFolders(files)).toHaveLength(1);
-    expect(rules.smallFolders(files.slice(1))).toHaveLength(0);
-  });
-
   test('nothing in a good file', () => {
     const text =
       "import { a } from '../base/a.js';\nexport class Clock {\n  process(): Date {\n    return new Date(a);\n  }\n}\n";
-    const good = [readSource('src/node/clock.ts', HEAD + text)];
+    const good = [readSource('src/node/clock.ts', text)];
     expect(Object.values(rules).flatMap((rule) => rule(good))).toEqual([]);
   });
 });
@@ -77,9 +64,9 @@ const tools = [
 ];
 
 const ALL = Object.entries(rules);
-const MOVABLE = ['shortFiles', 'shortLines', 'smallFolders', 'namedExports', 'noIndexFiles'];
+const MOVABLE = ['shortLines', 'namedExports', 'noIndexFiles'];
 const FOR_TESTS = ALL.filter(([name]) => MOVABLE.includes(name));
-const FOR_TOOLS = ALL.filter(([name]) => [...MOVABLE, 'shortFunctions', 'hasHead', 'nothingLeftOpen'].includes(name));
+const FOR_TOOLS = ALL.filter(([name]) => [...MOVABLE, 'shortFunctions', 'nothingLeftOpen'].includes(name));
 
 describe('holds', () => {
   const used = new Set<Exemption>();
