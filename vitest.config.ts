@@ -6,14 +6,14 @@ import { defineConfig } from 'vitest/config';
  * do much else as well.
  *
  * Files of `unit` share workers and what these have loaded: nothing in src/ keeps state in a module, and loading it
- * anew for each file took as long as the tests did (205 s of CPU, and 118 s so). With `--mode quick`, which is
- * `npm run check`, tests of chance make fewer tries (`test/support/tries.ts`).
+ * anew for each file took as long as the tests did (205 s of CPU, and 118 s so).
  */
 const LONG = ['test/sim/**/*.test.ts', 'test/node/persistence/**/crash*.test.ts'];
 const TEST_LIMIT_MS = 300_000;
+const MODULE_CACHE = { fsModuleCache: true, fsModuleCachePath: 'build/vitest-cache' };
 const DRAWS = ['test/support/tries.ts'];
 
-export default defineConfig(({ mode }) => ({
+export default defineConfig(() => ({
   test: {
     maxWorkers: '100%', // of two cores vitest would leave one alone
     projects: [
@@ -24,7 +24,7 @@ export default defineConfig(({ mode }) => ({
           pool: 'threads',
           isolate: false,
           testTimeout: TEST_LIMIT_MS,
-          env: mode === 'quick' ? { SEXTET_QUICK: 'yes' } : {},
+          experimental: MODULE_CACHE,
           include: ['test/**/*.test.ts'],
           exclude: ['test/world/**', 'test/conformance/**', ...LONG],
         },

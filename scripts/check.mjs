@@ -1,55 +1,95 @@
 /**
- * `npm run check`: types, lint, house rules and unit tests. Silent where all is well; else everything that is wrong, at
- * once, and code 1.
+ * `npm run check`: types, lint and the tests affected by the change, in parallel. Exits with 1 if any of them fails.
  *
- *   npm run check              all of it, under a minute
- *   npm run check -- --fix     first mends what a machine can mend: form and simple lint
- *   npm run check -- vote      of the tests, only files whose path has this word
+ *   npm run check              checks what differs from the upstream branch (or from `main`), committed or not
+ *   npm run check -- vote      runs the tests whose path contains "vote" instead of the affected ones
+ *   npm run check -- --fix     first applies formatting and safe lint fixes
  */
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { howToBuild, mayWrite } from '../bin/run-bundle.js';
+import { affectedTests } from './affected-tests.mjs';
 
 const ROOT = join(import.meta.dirname, '..');
-const words = process.argv.slice(2);
-const files = words.filter((word) => word !== '--fix');
+const TOOLS = { tsc: 'typescript/bin/tsc', biome: '@biomejs/biome/bin/biome', vitest: 'vitest/vitest.mjs' };
+/** Beyond this many changed files biome checks everything, which keeps its command line short enough for Windows. */
+const MAX_LINT_PATHS = 200;
 
-/** What a person has to put right before anything can be checked; else nothing. */
-function obstacle() {
-  if (!existsSync(join(ROOT, 'node_modules', '.bin', 'vitest'))) return `its tools are not installed: ${howToBuild()}`;
-  return mayWrite(ROOT) ? '' : `the tools write into ${ROOT}, which is not allowed: check a copy of it`;
-}
+const toolPath = (tool) => join(ROOT, 'node_modules', TOOLS[tool]);
 
-/** One dot for each test that passed: thousands of them. */
-const DOTS = /^[·x*-]{20,}\n+/m;
-
-/** @returns what it printed where it failed, else nothing */
-function run(tool, ...args) {
-  const path = join(ROOT, 'node_modules', '.bin', tool);
-  const child = spawn(path, args, {
-    cwd: ROOT,
-    env: { ...process.env, NO_COLOR: '1' },
-    shell: process.platform === 'win32',
-    stdio: ['ignore', 'pipe', 'pipe'],
-  });
-  const parts = [];
-  for (const stream of [child.stdout, child.stderr]) stream.on('data', (part) => parts.push(part));
-  return new Promise((resolve, reject) => {
-    child.on('error', reject);
-    child.on('close', (code) => resolve(code === 0 ? '' : Buffer.concat(parts).toString().replace(DOTS, '')));
-  });
-}
-
-const inTheWay = obstacle();
-if (inTheWay !== '') {
-  console.error(`check: ${inTheWay}`);
+function exitWith(message) {
+  console.error(`check: ${message}`);
   process.exit(1);
 }
-const lint = ['check', '.', '--error-on-warnings'];
-if (words.includes('--fix')) await run('biome', 'check', '--write', '.');
-const found = await Promise.all([run('tsc', '-b'), run('biome', ...lint)]);
-found.push(await run('vitest', 'run', '--project', 'unit', '--mode', 'quick', '--reporter', 'dot', ...files));
 
-for (const text of found) if (text !== '') console.log(text.trimEnd());
-process.exitCode = found.some((text) => text !== '') ? 1 : 0;
+/** Resolves to whether the tool succeeded, and its output. */
+function run(tool, ...args) {
+  const options = { cwd: ROOT, env: { ...process.env, NO_COLOR: '1' }, stdio: ['ignore', 'pipe', 'pipe'] };
+  const child = spawn(process.execPath, [toolPath(tool), ...args], options);
+  const chunks = [];
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => chunks.push(chunk));
+  return new Promise((resolve, reject) => {
+    child.on('error', reject);
+    child.on('close', (code) => resolve({ ok: code === 0, output: Buffer.concat(chunks).toString() }));
+  });
+}
+
+/** Returns the lines that git prints, or undefined if it fails. */
+function git(...args) {
+  const { status, stdout } = spawnSync('git', ['-c', 'core.quotePath=off', ...args], { cwd: ROOT, encoding: 'utf8' });
+  return status === 0 ? stdout.split('\n').filter(Boolean) : undefined;
+}
+
+/** Returns all files and the changed ones, or undefined outside a git checkout. */
+function findChange() {
+  const [base] = git('merge-base', 'HEAD', '@{upstream}') ?? git('merge-base', 'HEAD', 'main') ?? ['HEAD'];
+  const modified = git('diff', '--name-only', '--relative', base);
+  if (modified === undefined) return undefined;
+  const untracked = git('ls-files', '--others', '--exclude-standard');
+  const existing = (paths) => [...new Set([...paths, ...untracked])].filter((path) => existsSync(join(ROOT, path)));
+  return { files: existing(git('ls-files')), changed: existing(modified) };
+}
+
+function lintPaths(change) {
+  const lintAll = !change || change.changed.length > MAX_LINT_PATHS || change.changed.includes('biome.json');
+  return lintAll ? ['.'] : change.changed;
+}
+
+async function lint(paths, ...flags) {
+  if (paths.length === 0) return { ok: true };
+  return run('biome', 'check', '--error-on-warnings', '--no-errors-on-unmatched', ...flags, ...paths);
+}
+
+/** Returns the path filters for vitest, and a sentence about the tests that they leave out. */
+function selectTests(words, change) {
+  if (words.length > 0) return { filters: words, note: '`npm test` runs the other files.' };
+  if (!change) return { filters: [], note: 'Cannot find the change without a git checkout. Run `npm test`.' };
+  const { selected, deferred } = affectedTests(change.changed, change.files, ROOT);
+  if (selected.length === 0) return { filters: [], note: 'The change affects none. `npm test` runs them all.' };
+  if (deferred.length === 0) return { filters: selected, note: 'The change affects no other test file.' };
+  const areas = [...new Set(deferred.map((test) => test.split('/')[1]))].sort().join(', ');
+  return { filters: selected, note: `Left to \`npm test\`: ${deferred.length} more affected files (${areas}).` };
+}
+
+if (!existsSync(toolPath('vitest'))) exitWith(`the development tools are not installed: ${howToBuild()}`);
+if (!mayWrite(ROOT)) exitWith(`cannot write to ${ROOT}, where the tools keep their caches. Check a writable copy.`);
+
+const args = process.argv.slice(2);
+const words = args.filter((arg) => arg !== '--fix');
+const change = findChange();
+if (args.includes('--fix')) await lint(lintPaths(change), '--write');
+const { filters, note } = selectTests(words, change);
+
+const [types, style, tests] = await Promise.all([
+  run('tsc', '-b'),
+  lint(lintPaths(change)),
+  filters.length > 0 ? run('vitest', 'run', '--reporter', 'dot', ...filters) : { ok: true, output: '' },
+]);
+
+const failures = [types, style, tests].filter(({ ok }) => !ok);
+for (const { output } of failures) console.log(output.replace(/^[·x*-]{20,}\n+/m, '').trimEnd());
+const verdict = ({ ok }) => (ok ? 'ok' : 'FAILED');
+const testCount = /^ +Tests +(.*?)(?: \(\d+\))?$/m.exec(tests.output)?.[1] ?? 'none run';
+console.log(`check: types ${verdict(types)}, lint ${verdict(style)}, tests ${verdict(tests)} (${testCount}). ${note}`);
+process.exitCode = failures.length > 0 ? 1 : 0;

@@ -45,7 +45,6 @@ const options = {
   isolate: false,
   bail: 1,
   testTimeout: 30_000,
-  env: { SEXTET_QUICK: 'yes' },
   include: ['test/**/*.test.ts'],
   reporters: [reporter],
 };

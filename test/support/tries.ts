@@ -1,25 +1,30 @@
 /**
- * What a test of chance draws, and how often. fast-check begins with the same seed in each run, so that a commit always
- * gives the same result; `SEXTET_SEED=$RANDOM npx vitest ...` looks elsewhere. `npm test` tries as often as the test
- * says; `npm run check`, which people run at each change, a quarter of that (`vitest --mode quick`, see
- * vitest.config.ts, which loads this file before each test file).
+ * Sizes and seeds of randomized tests. A test states its full size, which `npm run test:long` uses (`SEXTET_LONG=1`);
+ * `npm test` and `npm run check` run a fraction of it.
+ *
+ * fast-check starts from the same seed in every run, so a commit always gives the same result. Set `SEXTET_SEED` to try
+ * other inputs.
  */
 import fc from 'fast-check';
 
 fc.configureGlobal({ seed: Number(process.env.SEXTET_SEED ?? 1) });
 
-const SHARE = process.env.SEXTET_QUICK ? 1 / 4 : 1;
+/** True in the full-length run. Use `test.runIf(LONG)` for a test that is slow at any size. */
+export const LONG = Boolean(process.env.SEXTET_LONG);
 
-export function tries(full: number): number {
-  return Math.ceil(full * SHARE);
+const DIVISOR = LONG ? 1 : 4;
+
+/** The number of iterations: `full` in the full-length run, otherwise `short` (default: a quarter). */
+export function tries(full: number, short = Math.ceil(full / DIVISOR)): number {
+  return LONG ? full : short;
 }
 
-/** Seeds from 1 on. */
-export function seeds(full: number): number[] {
-  return Array.from({ length: tries(full) }, (_, i) => i + 1);
+/** The seeds 1, 2, 3, ... up to `tries(full, short)`. */
+export function seeds(full: number, short?: number): number[] {
+  return Array.from({ length: tries(full, short) }, (_, i) => i + 1);
 }
 
-/** Of cases that differ little, all, or each fourth. */
-export function some<T>(cases: readonly T[]): T[] {
-  return cases.filter((_, i) => i % (1 / SHARE) === 0);
+/** Samples a list of similar cases: all of them in the full-length run, otherwise one in `step`. */
+export function some<T>(cases: readonly T[], step = DIVISOR): T[] {
+  return cases.filter((_, i) => LONG || i % step === 0);
 }

@@ -1,6 +1,7 @@
 /** Seeds beyond those of every run that found something: each of them a mend of the node, or of a rule. */
+import { some } from '../../support/tries.js';
 import { holdForSeeds } from './hold.js';
 
 const FOUND = [222, 348, 444, 458, 615, 826, 887, 60_606, 60_677, 60_757, 61_280, 61_307, 61_591, 61_855, 61_935];
 
-for (const seed of FOUND) holdForSeeds(seed, seed);
+for (const seed of some(FOUND, 5)) holdForSeeds(seed, seed);

@@ -1,0 +1,94 @@
+/**
+ * Selects the test files that `npm run check` runs for a change.
+ *
+ * A test is affected when it reaches a changed file through imports, through `dist/` (which it spawns), or by reading
+ * it. A change to a basic module affects nearly every test, so the tests are ranked by distance and cut off at a budget.
+ */
+import { readFileSync } from 'node:fs';
+import { join, posix } from 'node:path';
+
+/** In units of one in-process test file, which takes about a second. */
+const BUDGET = 24;
+const costOf = (test) => (/^test\/(world|sim)\//.test(test) ? 4 : 1);
+
+/** Dependencies that no import shows: [dependent files, what they run or read]. */
+const HIDDEN_DEPENDENCIES = [
+  [
+    /^test\/world\/.*\.test\.ts$/,
+    /^(src\/embed\/start\.ts|src\/cli\/main\.ts|bin\/|lib\/|scripts\/build|package\.json)/,
+  ],
+  [/^test\/world\/lab\/.*\.test\.ts$/, /^src\/lab\//],
+  [/^test\/style\/.*\.test\.ts$/, /^(src|test|bench|scripts|lib)\//],
+  [/^test\/docs\/.*\.test\.ts$|\/readme\.test\.ts$/, /\.md$/],
+  [/\.test\.ts$/, /^(vitest\.config\.ts|package-lock\.json|test\/support\/tries\.ts)$/],
+];
+
+const SOURCE = /\.([cm]?[jt]s|tsx)$/;
+const RELATIVE_IMPORT = /(?:from|import|import\(|require\() ?'(\.[^']+)'/g;
+const TYPE_IMPORT = /^(?:import|export) type [^;]+;/gm;
+
+const isTest = (path) => /^test\/(?!conformance\/).*\.test\.ts$/.test(path);
+
+/** Maps each file to the files that depend on it directly. Readers of data files are found for changed ones only. */
+function dependentsOf(files, changed, read) {
+  const dependents = new Map(files.map((file) => [file, []]));
+  const testData = changed.filter((file) => file.startsWith('test/') && !SOURCE.test(file) && dependents.has(file));
+  for (const file of files.filter((path) => SOURCE.test(path))) {
+    const text = read(file).replace(TYPE_IMPORT, '');
+    for (const [, specifier] of text.matchAll(RELATIVE_IMPORT)) {
+      const path = posix.join(posix.dirname(file), specifier);
+      const candidates = [path, path.replace(/\.js$/, '.ts'), path.replace(/\.js$/, '.tsx')];
+      dependents.get(candidates.find((candidate) => dependents.has(candidate)))?.push(file);
+    }
+    if (!file.startsWith('test/')) continue;
+    for (const data of testData) if (mentions(text, data)) dependents.get(data).push(file);
+  }
+  for (const [dependent, dependency] of HIDDEN_DEPENDENCIES) {
+    const users = files.filter((file) => dependent.test(file));
+    for (const file of files) if (dependency.test(file)) dependents.get(file).push(...users);
+  }
+  return dependents;
+}
+
+/** Tests build the paths of their data files at run time, so this looks for the file's name or its directory's. */
+function mentions(text, path) {
+  const { name, dir } = posix.parse(path);
+  return text.includes(`${name}'`) || text.includes(`${name}.`) || text.includes(`${posix.basename(dir)}/`);
+}
+
+/** Breadth-first search: the number of steps from the nearest changed file to each file that depends on one. */
+function distancesFrom(changed, dependents) {
+  const distances = new Map(changed.map((file) => [file, 0]));
+  for (const [file, distance] of distances) {
+    for (const next of dependents.get(file) ?? []) if (!distances.has(next)) distances.set(next, distance + 1);
+  }
+  return distances;
+}
+
+const wordsOf = (path) => path.replace(/^\w+\/|\..*$/g, '').split(/[/-]/);
+
+/**
+ * @param {string[]} changed paths relative to the root, with forward slashes
+ * @param {string[]} files all files of the repository
+ * @param {string} root
+ * @returns {{ selected: string[], deferred: string[] }} the affected tests within the budget, and the others
+ */
+export function affectedTests(changed, files, root) {
+  const read = (file) => readFileSync(join(root, file), 'utf8');
+  const distances = distancesFrom(changed, dependentsOf(files, changed, read));
+  // Most tests reach a command through the whole node, at equal distances. A shared word in the path is a better hint.
+  const changedWords = new Set(changed.flatMap(wordsOf));
+  const sharedWords = (test) => wordsOf(test).filter((word) => changedWords.has(word)).length;
+  const rank = (test) => distances.get(test) - 3 * sharedWords(test);
+  const affected = [...distances.keys()].filter(isTest).sort((a, b) => rank(a) - rank(b) || a.localeCompare(b));
+
+  const selected = affected.filter((test) => distances.get(test) === 0);
+  const deferred = [];
+  let cost = selected.reduce((sum, test) => sum + costOf(test), 0);
+  for (const test of affected.filter((path) => distances.get(path) > 0)) {
+    const fits = cost + costOf(test) <= BUDGET;
+    (fits ? selected : deferred).push(test);
+    if (fits) cost += costOf(test);
+  }
+  return { selected, deferred };
+}
