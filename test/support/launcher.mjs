@@ -1,0 +1,186 @@
+// @ts-check
+/**
+ * Starts and stops server processes for tests, runners and benchmarks: sextet (`ours`), Redis 7.0.15 (`real`),
+ * Valkey 9.1 (`valkey`) and Redis 8.8 (`redis8`).
+ *
+ * Each server has its own directory and config file and listens on 127.0.0.1. Servers that are still running when this
+ * process exits are killed by pid.
+ */
+import { spawn } from 'node:child_process';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Client } from './client.mjs';
+import { freePort } from './ports.mjs';
+import { serverCommand } from './programs.mjs';
+import { until } from './until.mjs';
+
+export { freePort, isPortFree } from './ports.mjs';
+export { PROJECT, SEXTET_SERVER, serverCommand } from './programs.mjs';
+
+/** @typedef {Record<string, string | number>} Config Directives, with values as they are written in redis.conf. */
+
+/**
+ * @typedef {object} ServerOptions
+ * @property {import('./programs.mjs').ServerKind} [kind] Default: 'ours'
+ * @property {number} [port] Default: a free port
+ * @property {string} [dir] Default: a temporary directory that `stop` removes
+ * @property {Config} [config]
+ * @property {readonly string[]} [args] Arguments after the config file. `{dir}` is replaced.
+ * @property {readonly string[]} [command] Replaces the program and config file. `{conf}` and `{port}` are replaced.
+ * @property {import('./client.mjs').ClientOptions} [client] How to connect, if not by plain TCP to `port`.
+ * @property {boolean} [waitForLoad] Whether to wait while the server replies -LOADING. Default: true
+ */
+
+const DEFAULT_CONFIG = { bind: '127.0.0.1', save: '""', appendonly: 'no', loglevel: 'warning' };
+const START_TIMEOUT_MS = 120_000;
+const STOP_TIMEOUT_MS = 5_000;
+const MAX_LOG_LENGTH = 1 << 20;
+
+/** @type {Set<Server>} */
+const running = new Set();
+/** @type {((port: number) => Config | Promise<Config>)[]} */
+const sharedConfigs = [];
+
+process.once('exit', () => {
+  for (const server of running) server.process.kill('SIGKILL');
+});
+
+export class Server {
+  /** The time from spawn to the first reply. */
+  startedMs = 0;
+  /** @type {string | null} */
+  exitReason = null;
+  #log = '';
+  #options;
+  #exited;
+
+  /**
+   * Use `startServer`.
+   * @param {string[]} command
+   * @param {ServerOptions} options
+   * @param {{ port: number, peerPort: number, dir: string }} location
+   */
+  constructor([program, ...args], options, { port, peerPort, dir }) {
+    this.#options = options;
+    this.kind = options.kind ?? 'ours';
+    this.port = port;
+    /** The port for replicas and MIGRATE: the TLS port if there is one. */
+    this.peerPort = peerPort;
+    this.dir = dir;
+    this.process = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'] });
+    this.pid = /** @type {number} */ (this.process.pid);
+    for (const stream of [this.process.stdout, this.process.stderr]) {
+      stream.setEncoding('utf8').on('data', (text) => {
+        this.#log = (this.#log + text).slice(-MAX_LOG_LENGTH);
+      });
+    }
+    this.#exited = new Promise((resolve) => {
+      this.process.once('error', (error) => resolve((this.exitReason = error.message)));
+      this.process.once('exit', (code, signal) => resolve((this.exitReason = `exit ${code ?? signal}`)));
+    });
+  }
+
+  hasExited() {
+    return this.exitReason !== null;
+  }
+
+  /** The output of the process on stdout and stderr. */
+  log() {
+    return this.#log;
+  }
+
+  logTail() {
+    return this.#log.trim().split('\n').slice(-12).join('\n');
+  }
+
+  /** @param {import('./client.mjs').ClientOptions} [options] */
+  connect(options) {
+    return Client.connect({ port: this.port, ...this.#options.client, ...options });
+  }
+
+  /**
+   * Sends the signal and waits for the exit. Uses SIGKILL if the server does not exit in time.
+   * @param {NodeJS.Signals} [signal]
+   */
+  async stop(signal = 'SIGTERM') {
+    if (!this.hasExited()) this.process.kill(signal);
+    const timer = setTimeout(() => this.process.kill('SIGKILL'), STOP_TIMEOUT_MS);
+    await this.#exited;
+    clearTimeout(timer);
+    running.delete(this);
+    if (this.#options.dir === undefined) rmSync(this.dir, { recursive: true, force: true, maxRetries: 10 });
+  }
+}
+
+/**
+ * Starts a server and waits until it replies to PING.
+ * @param {ServerOptions} [options]
+ */
+export async function startServer(options = {}) {
+  const template = options.command ?? [...(await serverCommand(options.kind ?? 'ours')), '{conf}'];
+  const port = options.port ?? (await freePort());
+  const shared = await Promise.all(sharedConfigs.map((configOf) => configOf(port)));
+  const dir = options.dir ?? mkdtempSync(join(tmpdir(), 'sextet-test-'));
+  const config = Object.assign({ ...DEFAULT_CONFIG, port, dir: JSON.stringify(dir) }, ...shared, options.config);
+  const conf = join(dir, 'redis.conf');
+  mkdirSync(dir, { recursive: true });
+  const lines = Object.entries(config).map(([name, value]) => `${name} ${value}\n`);
+  writeFileSync(conf, lines.join(''));
+  const command = [...template, ...(options.args ?? [])].map((arg) =>
+    arg.replace('{conf}', conf).replace('{port}', String(port)).replace('{dir}', dir),
+  );
+  const spawnedAt = performance.now();
+  const server = new Server(command, options, { port, peerPort: Number(config['tls-port'] ?? port), dir });
+  running.add(server);
+  try {
+    const polling = { timeoutMs: START_TIMEOUT_MS, intervalMs: 5, describe: () => 'no reply to PING' };
+    await until(() => isReady(server, options.waitForLoad ?? true), polling);
+  } catch (error) {
+    await server.stop('SIGKILL');
+    throw new Error(`Cannot start ${command.join(' ')}: ${/** @type {Error} */ (error).message}\n${server.log()}`);
+  }
+  server.startedMs = performance.now() - spawnedAt;
+  return server;
+}
+
+/**
+ * Starts a server and one client, runs the callback, and stops both.
+ * @template T
+ * @param {ServerOptions} options
+ * @param {(server: Server, client: Client) => Promise<T>} run
+ */
+export async function withServer(options, run) {
+  const server = await startServer(options);
+  try {
+    return await run(server, await server.connect());
+  } finally {
+    await server.stop();
+  }
+}
+
+/** Stops every server that this process has started. */
+export async function stopAll() {
+  await Promise.all([...running].map((server) => server.stop()));
+}
+
+/**
+ * Adds directives to every server that starts from now on.
+ * @param {(port: number) => Config | Promise<Config>} configOf
+ */
+export function addSharedConfig(configOf) {
+  sharedConfigs.push(configOf);
+}
+
+/**
+ * @param {Server} server
+ * @param {boolean} waitForLoad
+ */
+async function isReady(server, waitForLoad) {
+  if (server.exitReason !== null) throw new Error(server.exitReason);
+  const client = await server.connect().catch(() => null);
+  if (client === null) return false;
+  const reply = await client.callRaw('PING').catch(() => null);
+  client.close();
+  return reply !== null && !(waitForLoad && reply.includes('-LOADING'));
+}

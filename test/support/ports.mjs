@@ -1,0 +1,61 @@
+// @ts-check
+/**
+ * Picks loopback ports for servers, safely across concurrent runners and vitest workers.
+ *
+ * A TCP port that was probed can be taken by another process before the server binds it. So a process first reserves
+ * the number by binding the UDP port of the same number. That is atomic, does not block TCP, and ends with the process.
+ */
+import { randomInt } from 'node:crypto';
+import { createSocket } from 'node:dgram';
+import { createServer } from 'node:net';
+
+export const BUS_PORT_OFFSET = 10_000;
+
+/** These ports and their bus ports avoid the ephemeral range (32768 and up) and the ranges of `src/kit/ports.ts`. */
+const FIRST_PORT = 12_700;
+const PORT_COUNT = 4_300;
+/** Each reservation costs a file descriptor. An older port is either in use by its server or no longer needed. */
+const MAX_RESERVATIONS = 200;
+
+/** @type {import('node:dgram').Socket[]} */
+const reservations = [];
+let cursor = randomInt(PORT_COUNT);
+
+/** Reserves a port that is free, and whose cluster bus port is free too. */
+export async function freePort() {
+  for (let tries = 0; tries < PORT_COUNT; tries++) {
+    const port = FIRST_PORT + (cursor++ % PORT_COUNT);
+    const reservation = await reserve(port);
+    if (reservation === null) continue;
+    if ((await isPortFree(port)) && (await isPortFree(port + BUS_PORT_OFFSET))) {
+      if (reservations.push(reservation) > MAX_RESERVATIONS) reservations.shift()?.close();
+      return port;
+    }
+    reservation.close();
+  }
+  throw new Error(`No free port between ${FIRST_PORT} and ${FIRST_PORT + PORT_COUNT - 1}`);
+}
+
+/**
+ * @param {number} port
+ * @returns {Promise<boolean>}
+ */
+export function isPortFree(port) {
+  return new Promise((resolve) => {
+    const probe = createServer((socket) => socket.destroy());
+    probe.once('error', () => resolve(false));
+    probe.listen(port, '127.0.0.1', () => probe.close(() => resolve(true)));
+  });
+}
+
+/**
+ * @param {number} port
+ * @returns {Promise<import('node:dgram').Socket | null>}
+ */
+function reserve(port) {
+  return new Promise((resolve) => {
+    const socket = createSocket('udp4');
+    socket.once('error', () => socket.close(() => resolve(null)));
+    socket.bind({ port, address: '127.0.0.1', exclusive: true }, () => resolve(socket.unref()));
+  });
+}

@@ -1,0 +1,66 @@
+// @ts-check
+/** Finds the server programs that the launcher starts, and installs those from conda-forge on first use. */
+import { execFile } from 'node:child_process';
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+
+export const PROJECT = fileURLToPath(new URL('../..', import.meta.url));
+export const SEXTET_SERVER = join(PROJECT, 'bin', 'sextet-server.js');
+const CACHE = join(PROJECT, '.cache', 'servers');
+
+/** The servers that sextet is compared with. The environment variable overrides the path of the program. */
+export const REFERENCE_SERVERS = {
+  real: { program: 'redis-server', version: '7.0.15', variable: 'SEXTET_REDIS_SERVER', isFromConda: false },
+  valkey: { program: 'valkey-server', version: '9.1.0', variable: 'SEXTET_VALKEY_SERVER', isFromConda: true },
+  redis8: { program: 'redis-server', version: '8.8.0', variable: 'SEXTET_REDIS8_SERVER', isFromConda: true },
+};
+
+/** @typedef {'ours' | keyof typeof REFERENCE_SERVERS} ServerKind */
+
+/** @type {Map<string, Promise<string>>} */
+const installations = new Map();
+
+/**
+ * The program, with its leading arguments, that starts a server of this kind.
+ * @param {ServerKind} kind
+ * @returns {Promise<string[]>}
+ */
+export async function serverCommand(kind) {
+  if (kind === 'ours') return [process.execPath, SEXTET_SERVER];
+  if (!Object.hasOwn(REFERENCE_SERVERS, kind))
+    throw new Error(`Unknown server "${kind}". Use one of: ours, ${Object.keys(REFERENCE_SERVERS).join(', ')}`);
+  const server = REFERENCE_SERVERS[kind];
+  const override = process.env[server.variable];
+  if (override) return [override];
+  if (!server.isFromConda) return [server.program];
+  const installation = installations.get(kind) ?? install(server);
+  installations.set(kind, installation);
+  return [await installation];
+}
+
+/**
+ * Installs into a temporary directory and renames it, so that other processes never see a partial installation.
+ * @param {{ program: string, version: string, variable: string }} server
+ */
+async function install({ program, version, variable }) {
+  const prefix = join(CACHE, `${program}-${version}`);
+  const path = join(prefix, 'bin', program);
+  if (existsSync(path)) return path;
+  mkdirSync(CACHE, { recursive: true });
+  const staging = mkdtempSync(join(CACHE, 'staging-'));
+  const source = ['--override-channels', '-c', 'conda-forge', `${program}=${version}`];
+  try {
+    await promisify(execFile)('micromamba', ['create', '-y', '-q', '-p', join(staging, 'env'), ...source]);
+    renameSync(join(staging, 'env'), prefix);
+  } catch (error) {
+    if (existsSync(path)) return path; // another process finished first
+    const { code, message } = /** @type {NodeJS.ErrnoException} */ (error);
+    const reason = code === 'ENOENT' ? 'micromamba is not on PATH. Install micromamba' : `${message.trim()}\nTry again`;
+    throw new Error(`Cannot install ${program} ${version}: ${reason}, or set ${variable} to the path of ${program}.`);
+  } finally {
+    rmSync(staging, { recursive: true, force: true });
+  }
+  return path;
+}
