@@ -124,6 +124,8 @@ export class ClusterState {
 
   /** The primary that our replication was told to copy; null = none yet, or we are a primary. */
   following: { id: NodeId; ip: string; port: number } | null = null;
+  /** A pending VerifyPrimary: our link to the primary, and the number of earlier pings that are unanswered on it. */
+  primaryCheck: { link: LinkId | null; oldAnswers: number } | null = null;
   /** The time at which replication last heard our primary. */
   replicatedAt: Millis = NEVER;
   /** The time at which we became a replica after having been primary. */

@@ -18,6 +18,7 @@ import { noteEmptied, onResyncOffered } from './failover/rescue.js';
 import { onVoteRequest } from './failover/voter.js';
 import { greet, packetFrom } from './heartbeat.js';
 import { hearHeartbeat, hearSender } from './hearing.js';
+import { verifyPrimary } from './members/addresses.js';
 import { hearFail } from './members/failure.js';
 import { reviewHealth } from './members/health.js';
 import { acceptLink, onLinkCongested, onLinkDown, sendTo } from './members/links.js';
@@ -148,6 +149,8 @@ export class Cluster {
         return this.onReplicated(event, turn);
       case 'ResyncOffered':
         return onResyncOffered(state, event.offer, turn);
+      case 'VerifyPrimary':
+        return verifyPrimary(state, turn);
       case 'Loaded':
         return adoptLoadedSlots(state, event.populatedSlots, turn);
       case 'Publish':

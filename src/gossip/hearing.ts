@@ -14,16 +14,9 @@ import type { ClusterState, LinkRecord } from './cluster-state.js';
 import { adoptEpochs, resolveCollision } from './epochs.js';
 import { hearPause } from './failover/manual-failover.js';
 import { answer } from './heartbeat.js';
+import { completePrimaryCheck, learnMyAddress, loseAddress } from './members/addresses.js';
 import { hearAnswer, hearReport } from './members/failure.js';
-import {
-  completeHandshake,
-  forgetNode,
-  letIn,
-  loseAddress,
-  sameAddress,
-  statedAddress,
-  takeIn,
-} from './members/handshake.js';
+import { completeHandshake, forgetNode, letIn, sameAddress, statedAddress, takeIn } from './members/handshake.js';
 import { closeLink, recognise } from './members/links.js';
 import { followPrimary, followRole } from './members/roles.js';
 import type { BusAddress, Node } from './node-table.js';
@@ -85,19 +78,6 @@ function isOvertaken(state: ClusterState, member: Node, said: Sender, turn: Turn
 }
 
 /**
- * Learns our own address: a node that sent us a MEET has used one that works, so it becomes ours, unless one is
- * configured. A PING is enough while we have none at all.
- */
-function learnMyAddress(state: ClusterState, packet: Heartbeat, link: LinkRecord, turn: Turn): void {
-  const { me, options } = state;
-  if (options.announceIp !== '' || link.localIp === '' || link.localIp === me.address.ip) return;
-  if (packet.type !== 'MEET' && me.address.ip !== '') return;
-  me.address = { ...me.address, ip: link.localIp };
-  turn.log('warning', `IP address for this node updated to ${link.localIp}`);
-  turn.save('my address was learnt');
-}
-
-/**
  * Handles a heartbeat on a link that we opened, where we know which node should be at the other end. False if the rest
  * of it is to be ignored.
  */
@@ -122,7 +102,10 @@ function hearOnOurLink(
     loseAddress(state, node, turn);
     return false;
   }
-  if (packet.type === 'PONG') hearAnswer(state, node, turn);
+  if (packet.type === 'PONG') {
+    hearAnswer(state, node, turn);
+    completePrimaryCheck(state, node, packet, turn);
+  }
   return true;
 }
 
@@ -164,7 +147,10 @@ function moveTo(state: ClusterState, node: Node, address: BusAddress, turn: Turn
   node.address = address;
   node.noAddress = false;
   state.healthIsStale = true;
-  if (state.me.primaryId === node.id && state.me.role === 'replica') followPrimary(state, node, turn);
+  const { me, following } = state;
+  if (me.primaryId !== node.id || me.role !== 'replica') return;
+  const isFollowed = following?.id === node.id && following.ip === address.ip && following.port === address.port;
+  if (!isFollowed) followPrimary(state, node, turn);
 }
 
 // ── gossip ──────────────────────────────────────────────────────────────────
@@ -181,7 +167,8 @@ function hearOfKnown(state: ClusterState, node: Node, entry: GossipEntry, sender
 
   const { ip, port, busPort, plainPort } = entry;
   const reachableThere = (entry.flags & FLAG.noAddress) === 0 && ip !== '';
-  if (node.health === 'ok' || !reachableThere || sameAddress(node.address, entry)) return;
+  const isUnreachable = node.health !== 'ok' || node.noAddress;
+  if (!isUnreachable || !reachableThere || sameAddress(node.address, entry)) return;
   moveTo(state, node, { ip, port, busPort, plainPort }, turn);
 }
 

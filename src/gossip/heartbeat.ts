@@ -61,7 +61,8 @@ function subjectsFor(state: ClusterState, receiver: Node | null): Node[] {
   const suspects: Node[] = [];
   const rest: Node[] = [];
   for (const node of state.table.all()) {
-    if (node === state.me || node === receiver || node.inHandshake || node.noAddress) continue;
+    if (node === state.me || node === receiver || node.inHandshake) continue;
+    if (node.noAddress && node.health !== 'failed') continue; // once failed, it is reported to nodes that missed the FAIL
     if (node.health === 'suspected') suspects.push(node);
     else if (node.link !== null || state.slotCount(node) > 0) rest.push(node);
   }

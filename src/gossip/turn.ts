@@ -39,6 +39,7 @@ export type Event =
   | { kind: 'Configured'; options: ClusterOptions } // CONFIG SET
   | Replicated
   | { kind: 'ResyncOffered'; offer: ResyncOffer } // before a full sync replaces our data: answered by one Resync
+  | { kind: 'VerifyPrimary' } // before a sync, see members/addresses.ts
   | { kind: 'Loaded'; populatedSlots: readonly number[] } // the files were read: slots with keys in them
   | { kind: 'Publish'; channel: Uint8Array; message: Uint8Array; sharded: boolean };
 
@@ -76,6 +77,7 @@ export type Effect =
   | { kind: 'Send'; links: readonly LinkId[]; packet: Packet } // one packet for all: encoded once
   | { kind: 'RoleChanged'; role: 'primary' }
   | { kind: 'RoleChanged'; role: 'replica'; primary: { id: NodeId; ip: string; port: number } }
+  | { kind: 'PrimaryVerified' } // of the latest VerifyPrimary, at most one
   | { kind: 'SlotsLost'; slots: readonly number[] } // while we stay primary: their keys go
   | { kind: 'KeysOutdated' } // a replica was reset: all of its keys go
   | { kind: 'WritesPaused'; untilMs: Millis } // monotonic; once it is done, Replicated is to tell the final offset

@@ -231,6 +231,7 @@ export const DIRECTIVES = [
   ['cluster-replica-no-failover',          'yes/no',            'no',          null,         'live',        'cluster-flags', 'never stand for election'],
   ['cluster-migration-barrier',            'signed',            1,             NATURAL,      'live',        '',            'replicas a primary keeps before it lends one'],
   ['cluster-allow-replica-migration',      'yes/no',            'yes',         null,         'live',        '',            'let replicas move to orphaned primaries'],
+  ['cluster-verify-primary-id',            'yes/no',            'yes',         null,         'live ours',   '',            'check the node ID of the primary before each sync'],
   ['cluster-link-sendbuf-limit',           'unsigned memory',   0,             ULONG,        'live',        '',            'unsent bytes after which a bus link is dropped; 0 is no limit'],
 
   // Replication

@@ -346,6 +346,10 @@ export class Node implements ClientOwner, Consequences {
     this.replication.roleChanged(primary);
   }
 
+  primaryVerified(): void {
+    this.replication.upstream.step({ kind: 'PrimaryVerified' });
+  }
+
   /** Removes the keys of slots that another node has got. */
   slotsLost(slots: readonly number[]): void {
     this.migration.endExec();

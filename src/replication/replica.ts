@@ -22,6 +22,8 @@ export interface FollowerFacts {
   readonly user: string;
   readonly password: string;
   readonly timeoutMs: number;
+  /** In a cluster, the node ID that the primary must have. Another node may have taken over its address. */
+  readonly primaryId?: string | undefined;
   /** The stream that our data is made of; null where we have none to go on with. */
   readonly resume: { readonly id: string; readonly offset: number } | null;
 }
@@ -31,6 +33,7 @@ export type FollowEvent =
   | { kind: 'Leave' }
   | { kind: 'Up' }
   | { kind: 'Reply'; line: string } // a line of the handshake, as it came
+  | { kind: 'PrimaryVerified' } // the answer to VerifyPrimary
   | { kind: 'Heard' } // bytes of snapshot or stream, or a sign of life
   | { kind: 'Synced' } // the snapshot is loaded
   | { kind: 'SyncFailed' } // the reason was logged
@@ -45,6 +48,7 @@ export type FollowEffect =
   | { kind: 'Log'; level: 'notice' | 'warning'; text: string }
   | { kind: 'Transfer'; id: string | null; offset: number } // a snapshot comes; null: of a primary without PSYNC
   | { kind: 'Resume'; id: string | null } // the stream goes on where we stopped, perhaps under another id
+  | { kind: 'VerifyPrimary' } // CLUSTER MYID was refused: verify the address over the cluster bus
   | { kind: 'Lost' } // the stream ended; our data stays what it was
   | { kind: 'HandedOver'; accepted: boolean };
 
@@ -86,6 +90,9 @@ export class Follower {
       case 'Reply':
         this.heardAt = now;
         return this.hear(event.line, now);
+      case 'PrimaryVerified':
+        if (this.state === 'handshake' && this.awaited[0] === 'bus') this.askForStream();
+        return;
       case 'Heard':
         this.heardAt = now;
         return;
@@ -173,15 +180,30 @@ export class Follower {
     ask('listening-port', 'REPLCONF', 'listening-port', String(listeningPort));
     if (announcedAddress !== '') ask('ip-address', 'REPLCONF', 'ip-address', announcedAddress);
     ask('capa', 'REPLCONF', 'capa', 'eof', 'capa', 'psync2');
+    if (facts.primaryId !== undefined) ask('MYID', 'CLUSTER', 'MYID');
     this.state = 'handshake';
     this.send(...requests);
   }
 
   private hearAnswer(line: string): void {
     const what = this.awaited.shift();
+    if (what === 'MYID') return this.hearNodeId(line);
     if (line.startsWith('-') && what === 'AUTH') return this.refuse(`Unable to AUTH to MASTER: ${line}`, line);
     if (line.startsWith('-')) this.log('notice', `(Non critical) Master does not understand REPLCONF ${what}: ${line}`);
     if (this.awaited.length === 0) this.askForStream();
+  }
+
+  /** Handles the reply to CLUSTER MYID. The replication user may lack the permission, or CLUSTER may be renamed. */
+  private hearNodeId(line: string): void {
+    const { primaryId } = this.facts();
+    if (primaryId === undefined || line === `+${primaryId}`) return this.askForStream();
+    if (line.startsWith('-') && !line.includes('cluster support disabled')) {
+      this.awaited = ['bus'];
+      return this.emit({ kind: 'VerifyPrimary' });
+    }
+    const found = line.startsWith('+') ? `node ${line.slice(1)}` : 'a server without cluster mode';
+    const reason = `${this.host}:${this.port} is ${found}, not the primary ${primaryId}`;
+    this.refuse(`Refusing to sync: ${reason}`, reason);
   }
 
   private askForStream(): void {

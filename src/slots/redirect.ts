@@ -131,12 +131,15 @@ export function decideBlockedRedirect<Owner>(
 
 export type Refusal<Owner> = Exclude<Redirect<Owner>, { serve: true }>;
 
+const SLOT_NOT_SERVED = 'CLUSTERDOWN Hash slot not served';
+
 /** The error reply, without its leading '-'. `endpointOf` says how this client reaches a node. */
 export function describeRedirect<Owner>(refusal: Refusal<Owner>, endpointOf: (owner: Owner) => Endpoint): string {
   switch (refusal.why) {
     case 'ask':
     case 'moved': {
       const { host, port } = endpointOf(refusal.to);
+      if (port === 0) return SLOT_NOT_SERVED; // a `noaddr` node: clients retry this error, but cannot follow `:0`
       return `${refusal.why === 'ask' ? 'ASK' : 'MOVED'} ${refusal.slot} ${host}:${port}`;
     }
     case 'cross-slot':
@@ -144,7 +147,7 @@ export function describeRedirect<Owner>(refusal: Refusal<Owner>, endpointOf: (ow
     case 'try-again':
       return 'TRYAGAIN Multiple keys request during rehashing of slot';
     case 'slot-unbound':
-      return 'CLUSTERDOWN Hash slot not served';
+      return SLOT_NOT_SERVED;
     case 'cluster-down':
       return 'CLUSTERDOWN The cluster is down';
     case 'read-only-when-down':

@@ -57,6 +57,22 @@ function failIfQuorum(state: ClusterState, node: Node, turn: Turn): void {
   const agreeing = state.failReportCount(node, turn.now) + (state.me.role === 'primary' ? 1 : 0);
   if (agreeing < state.quorum()) return;
   turn.log('notice', `Marking node ${node.id} as failing (quorum reached).`);
+  announceFail(state, node, turn);
+}
+
+/**
+ * Marks a node without an address as failed once it has been silent for the node timeout. There is no quorum to wait
+ * for, because Redis never suspects such a node. Valkey needs none either, and does not wait at all; the wait spares a
+ * failover when the node has only moved.
+ */
+export function failIfLost(state: ClusterState, node: Node, turn: Turn): void {
+  if (node.pingSentAt === NEVER) node.pingSentAt = turn.now; // no ping can be sent, but the silence counts
+  if (node.health === 'failed' || silenceOf(node, turn.now) <= state.options.nodeTimeoutMs) return;
+  turn.log('notice', `Marking node ${node.id} as failing (another node has its address).`);
+  announceFail(state, node, turn);
+}
+
+function announceFail(state: ClusterState, node: Node, turn: Turn): void {
   markFailed(state, node, null, turn);
   sendTo(state, state.table.members(), packetFrom(state, 'FAIL', { kind: 'fail', nodeId: node.id }), turn);
   replaceIfMine(state, node, turn);

@@ -17,7 +17,7 @@ import { newNode, roleOf } from '../node-table.js';
 import type { GossipEntry, Packet } from '../packet-codec.js';
 import { FLAG } from '../packet-layout.js';
 import type { Turn } from '../turn.js';
-import { closeLink, closeLinksOf } from './links.js';
+import { closeLinksOf } from './links.js';
 
 /** A handshake that takes longer than the node timeout is given up, but not within a second. */
 export const MIN_HANDSHAKE_MS = 1000;
@@ -53,16 +53,6 @@ export function completeHandshake(state: ClusterState, node: Node, packet: Packe
   node.role = roleOf(flags);
   turn.save('a handshake completed');
   return true;
-}
-
-/** Drops the address of a node at which another node answers: it is wrong until we hear from the node itself. */
-export function loseAddress(state: ClusterState, node: Node, turn: Turn): void {
-  const age = Math.floor(turn.now - node.createdAt);
-  turn.log('debug', `PONG contains mismatching sender ID. About node ${node.id} added ${age} ms ago`);
-  node.noAddress = true;
-  node.address = { ip: '', port: 0, busPort: 0, plainPort: 0 };
-  closeLink(state, node.link, turn);
-  turn.save('a node lost its address');
 }
 
 /** Adds a node that a member gossips about, unless it was forgotten by order a short while ago. */

@@ -14,7 +14,7 @@ import { meet, ping } from '../heartbeat.js';
 import type { Node } from '../node-table.js';
 import { NEVER } from '../node-table.js';
 import type { Turn } from '../turn.js';
-import { silenceOf, suspect } from './failure.js';
+import { failIfLost, silenceOf, suspect } from './failure.js';
 import { forgetNode, MIN_HANDSHAKE_MS } from './handshake.js';
 import { closeLink, connect } from './links.js';
 
@@ -28,6 +28,7 @@ export function patrol(state: ClusterState, turn: Turn): void {
     else connect(state, node, turn);
   }
   if (state.tickCount % TICKS_PER_RANDOM_PING === 0) pingSomebody(state, turn);
+  for (const node of state.table.members()) if (node.noAddress) failIfLost(state, node, turn);
   const members = state.table.members().filter((node) => !node.noAddress);
   for (const node of members) {
     if (node.metByOrder) meetAgain(state, node, handshakeLimitMs, turn);

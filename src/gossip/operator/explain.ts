@@ -25,7 +25,7 @@ export type ExplainSubject = { kind: 'cluster' } | { kind: 'node'; id: NodeId } 
 
 /** Every `reason` that an explanation can give, by what it is given for. */
 export interface Reasons {
-  readonly service: 'served' | NotServing['why'];
+  readonly service: 'served' | 'owner-no-address' | NotServing['why'];
   readonly candidacy: Exclude<Judgement['next'], 'wait'> | NotPromoted['why'];
   readonly replica: Reasons['candidacy'] | 'replica-unreachable' | 'candidate';
   readonly silence: 'voter-failed' | 'voter-suspected' | 'voter-moved-on' | 'no-answer';
@@ -34,7 +34,7 @@ export interface Reasons {
   readonly health: 'answers' | 'ping-unanswered' | 'silent' | 'quorum' | 'told' | 'handshake' | 'no-address' | 'myself';
   readonly slot:
     | ('served' | 'moved' | 'migrating' | 'slot-unbound' | 'cluster-down')
-    | ('owner-failed' | 'owner-replaced' | 'owner-gave-up');
+    | ('owner-failed' | 'owner-no-address' | 'owner-replaced' | 'owner-gave-up');
 }
 
 /** A reason, and the sentence with its numbers. */
@@ -57,19 +57,28 @@ export function explainSubject(state: ClusterState, subject: ExplainSubject, now
 // ── the cluster, and our part in it ─────────────────────────────────────────
 function explainCluster(state: ClusterState, now: Millis): Told {
   const { health, me } = state;
-  const ailing = state.table.members().filter((node) => node.health !== 'ok');
+  const ailing = state.table.members().filter((node) => node.health !== 'ok' || node.noAddress);
+  const [why, words] = serviceOfCluster(state);
   return new Map<string, Told>([
     ['node', me.id],
     ['role', me.role],
     ['state', health.state],
-    ['reason', health.state === 'ok' ? 'served' : health.why],
-    ['words', health.state === 'ok' ? 'every check is passed' : describeNotServing(health)],
+    ['reason', why],
+    ['words', words],
     ['epoch', state.currentEpoch],
     ['ailing', ailing.map((node) => brieflyAilment(state, node, now))],
     ['failover', explainFailover(state, now)],
     ['migration', explainMigration(state, now)],
     ['votes', [...state.verdicts].map(([id, record]) => explainVote(id, record, now))],
   ]);
+}
+
+function serviceOfCluster(state: ClusterState): Because<'service'> {
+  const { health } = state;
+  if (health.state === 'fail') return [health.why, describeNotServing(health)];
+  const lost = state.voters().find((node) => node.noAddress);
+  if (lost) return ['owner-no-address', `the slots of ${lost.id} are not served: another node has its address`];
+  return ['served', 'every check is passed'];
 }
 
 function brieflyAilment(state: ClusterState, node: Node, now: Millis): Told {
@@ -201,6 +210,7 @@ function hindranceOf(state: ClusterState, replica: Node, rank: number, now: Mill
     return [judgement.next === 'wait' ? judgement.because.why : judgement.next, wordsOf(state, judgement)];
   }
   if (replica.health !== 'ok') return ['replica-unreachable', `it is ${replica.health} itself`];
+  if (replica.noAddress) return ['replica-unreachable', 'another node has its address'];
   if (replica.noFailover) return ['failover-switched-off', 'cluster-replica-no-failover is set there'];
   if (state.table.primaryOf(replica)?.health !== 'failed') return ['primary-is-up', 'its primary is not marked FAIL'];
   if (replica.replOffset === 0) return ['never-synced', 'it tells of no data'];
@@ -255,6 +265,7 @@ function serviceOf(state: ClusterState, slot: number, owner: Node | null): Becau
   if (heir !== null)
     return ['owner-replaced', `${heir.id} serves it, its owner has failed; an operator ends the import`];
   if (owner.health === 'failed') return ['owner-failed', 'its owner has failed, and nobody has taken it yet'];
+  if (owner.noAddress) return ['owner-no-address', 'another node has the address of its owner'];
   if (state.abandoned.has(slot))
     return ['owner-gave-up', 'its owner does not claim it any more, nor does anybody else'];
   if (owner !== state.me) return ['moved', `${owner.id} serves it`];

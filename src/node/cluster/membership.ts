@@ -165,6 +165,11 @@ export class Membership {
     return effects.some((effect) => effect.kind === 'Resync' && effect.verdict.may);
   }
 
+  /** Asks the primary to prove over the bus that it still has its address. `primaryVerified` reports success. */
+  verifyPrimary(): void {
+    this.step({ kind: 'VerifyPrimary' });
+  }
+
   /** Tells the core that data was read from files, and which slots have keys. */
   loaded(populatedSlots: readonly number[]): void {
     this.step({ kind: 'Loaded', populatedSlots });

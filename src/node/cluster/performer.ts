@@ -16,6 +16,8 @@ import type { NodesFile } from './nodes-file.js';
 /** Effects of the cluster's decisions on the rest of the node. */
 export interface Consequences {
   roleChanged(primary: { id: string; ip: string; port: number } | null): void;
+  /** The primary has answered at the address that replication is connected to. */
+  primaryVerified(): void;
   slotsLost(slots: readonly number[]): void;
   keysOutdated(): void;
   writesPaused(untilMs: number): void;
@@ -90,6 +92,8 @@ export class Performer {
         consequences.roleChanged(effect.role === 'replica' ? effect.primary : null);
         if (effect.role === 'primary' && !this.isKept) this.setUnkept(true);
         return;
+      case 'PrimaryVerified':
+        return consequences.primaryVerified();
       case 'SlotsLost':
         return consequences.slotsLost(effect.slots);
       case 'KeysOutdated':

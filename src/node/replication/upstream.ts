@@ -54,6 +54,7 @@ export class Upstream {
       user: config.masteruser,
       password: config.masterauth,
       timeoutMs: config.replTimeout * 1000,
+      primaryId: config.clusterVerifyPrimaryId ? node.membership?.cluster.facts.following?.id : undefined,
       resume: this.canResume ? node.replication.history : null,
     }));
   }
@@ -83,6 +84,8 @@ export class Upstream {
         return this.beginSync(effect.id, effect.offset);
       case 'Resume':
         return this.resume(effect.id);
+      case 'VerifyPrimary':
+        return this.node.membership?.verifyPrimary();
       case 'Lost':
         return this.lose();
       case 'HandedOver':

@@ -33,7 +33,10 @@ export function clustersStayApart({ world, machine, before, after }: CoreStep): 
   return null;
 }
 
-/** 17. A node is failed if a majority suspects it, or a known node's FAIL names it; never oneself. */
+/**
+ * 17. A node is failed if a majority suspects it, a known node's FAIL names it, or it has lost its address and is silent;
+ * never oneself.
+ */
 export function failNeedsAQuorum(step: CoreStep): string | null {
   const { before, after, event, nodeTimeoutMs, machine } = step;
   if (after.me.health === 'failed') return 'I call myself failed';
@@ -46,6 +49,7 @@ export function failNeedsAQuorum(step: CoreStep): string | null {
       return `${id} failed by the word of a stranger`;
     }
     const now = Math.floor((machine.life?.monotonicMs() ?? 0) as number);
+    if (node.noAddress && now - node.heardAt > nodeTimeoutMs) continue;
     let reports = after.me.role === 'primary' ? 1 : 0;
     for (const at of node.failReports.values()) if (now - at <= nodeTimeoutMs * REPORT_VALIDITY) reports++;
     const quorum = Math.floor(after.voters().length / 2) + 1;

@@ -37,6 +37,8 @@ const CONF: readonly string[] = [
   'repl-timeout 10',
   'repl-diskless-sync-delay 0',
   'appendonly no',
+  // No address is reused in the lab, and the extra request would change the checksum of every v1 link.
+  'cluster-verify-primary-id no',
 ];
 
 /** Without Lua a script is refused, and does no harm. */

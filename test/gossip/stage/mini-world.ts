@@ -294,6 +294,7 @@ export class World implements Stage {
       case 'KeysOutdated':
         return machine.copy.clear();
       case 'Resync':
+      case 'PrimaryVerified':
       case 'StateChanged':
       case 'Published':
       case 'Answer':

@@ -49,6 +49,7 @@ function performer({ path = 'nodes.conf', fails = 'nothing' } = {}) {
   const told = (what: string) => (): void => void diary.push(what);
   const consequences: Consequences = {
     roleChanged: told('role changed'),
+    primaryVerified: told('primary verified'),
     slotsLost: told('slots lost'),
     keysOutdated: told('keys outdated'),
     writesPaused: told('writes paused'),

@@ -1,0 +1,58 @@
+/**
+ * Addresses that change and are reused, as in Kubernetes and Docker. Only the node ID identifies a node.
+ *
+ *   another node answers at a node's address ──▶ `noaddr` ──▶ silent for the node timeout ──▶ FAIL (failure.ts)
+ *                                                   └──▶ it pings us, or gossip has its new address (hearing.ts)
+ *
+ * A replica checks the ID of its primary with CLUSTER MYID before each sync. If that command is refused, it pings the
+ * primary over the bus instead, which needs no permission.
+ */
+
+import type { ClusterState, LinkRecord } from '../cluster-state.js';
+import { ping } from '../heartbeat.js';
+import type { Node } from '../node-table.js';
+import type { Packet } from '../packet-codec.js';
+import type { Turn } from '../turn.js';
+import { closeLink } from './links.js';
+
+/** Drops the address of a node at which another node answers. */
+export function loseAddress(state: ClusterState, node: Node, turn: Turn): void {
+  const age = Math.floor(turn.now - node.createdAt);
+  turn.log('notice', `PONG contains mismatching sender ID. About node ${node.id} added ${age} ms ago`);
+  node.noAddress = true;
+  node.address = { ip: '', port: 0, busPort: 0, plainPort: 0 };
+  closeLink(state, node.link, turn);
+  turn.save('a node lost its address');
+}
+
+/**
+ * Learns our own address from an inbound PING or MEET, unless one is configured. A MEET always sets it. A PING sets it
+ * if we have none, or if a member sent it and no inbound link uses the old address, as after a restart at a new one.
+ */
+export function learnMyAddress(state: ClusterState, packet: Packet, link: LinkRecord, turn: Turn): void {
+  const { me, options } = state;
+  if (options.announceIp !== '' || link.localIp === '' || link.localIp === me.address.ip) return;
+  const hasMoved = link.node !== null && ![...state.links.values()].some(({ localIp }) => localIp === me.address.ip);
+  if (packet.type !== 'MEET' && me.address.ip !== '' && !hasMoved) return;
+  me.address = { ...me.address, ip: link.localIp };
+  turn.log('warning', `IP address for this node updated to ${link.localIp}`);
+  turn.save('my address was learnt');
+}
+
+/** Pings our primary. Replication is connected already, so an answer proves that it is connected to the primary. */
+export function verifyPrimary(state: ClusterState, turn: Turn): void {
+  const primary = state.table.primaryOf(state.me);
+  if (primary === null) return;
+  state.primaryCheck = { link: primary.link, oldAnswers: primary.unanswered };
+  ping(state, primary, turn);
+}
+
+/** Handles a PONG on our own link. An answer to an earlier ping proves nothing: its sender may have died since. */
+export function completePrimaryCheck(state: ClusterState, node: Node, pong: Packet, turn: Turn): void {
+  const { primaryCheck: check, following } = state;
+  if (check === null || node.id !== following?.id) return;
+  if (node.link === check.link && check.oldAnswers-- > 0) return;
+  if (node.address.ip !== following.ip || pong.sender.port !== following.port) return;
+  state.primaryCheck = null;
+  turn.emit({ kind: 'PrimaryVerified' });
+}
