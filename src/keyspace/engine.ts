@@ -10,11 +10,10 @@
 import { Slice } from '../base/slice.js';
 import { Arena } from './arena.js';
 import type { Changes } from './changes.js';
-import { NO_SNAPSHOT } from './directory.js';
+import { Database, NO_SNAPSHOT } from './keyspace.js';
 import { EMITTED } from './entry.js';
 import { EVENT, type KeyObserver } from './events.js';
 import { KeyHasher } from './hash.js';
-import { Database } from './keyspace.js';
 import { MarkWalk, type SnapshotGuard } from './marks.js';
 import { ReadAhead } from './read-ahead.js';
 import { LazyFree } from './upkeep/lazy-free.js';

@@ -1,30 +1,43 @@
 /**
- * The keys of one database: finding, making, resizing, removing them. The only writer of key entries.
+ * One database: looks up, creates, resizes and removes keys. No other code writes key entries (layout: entry.ts).
  *
- *   handler ──▶ Database ─▷ NewEntries ─▷ Directory ─▷ Entries          ─▷ extends
- *                           makes them    which table  what one says
+ *   directory (arena block)   │ table 0 │ table 1 │ … │ table 16383 │      a hash table per slot, 16 bytes each
+ *   groups                    │ keys in slots 0–127 │ 128–255 │ …          lets a scan skip empty ranges
+ *   mortalInSlot              │ 0 │ 3 │ …                                  active expiry visits only nonzero slots
  *
- * How a handler works with it: `lookup` (reads: counts hits and misses), `glance` (the same, but no use of the key) or
- * `find` (writes) gives the entry of a key or NONE; `lookupOf` and `findOf` also check the type and answer WRONGTYPE.
- * After a change it calls `wrote`. Whatever may move the entry (`setString`, `resize`, `setExpire`, …) returns its new
- * address.
+ * The expire time is stored inside the entry, so these counters are the only index to maintain. The directory is
+ * allocated at the first write, so an unused database costs nothing.
  *
- * HOT. `w` is a segment's words, `i` an entry's first word in it, `t` a slot's table. An entry's address is good until
- * the next write. bench: SET, GET, INCR
+ * A handler calls `lookup` (reads; counts hits and misses), `glance` (the same, without touching the LRU clock) or
+ * `find` (writes) and gets an entry or NONE. `lookupOf` and `findOf` also check the type and reply WRONGTYPE. After a
+ * change the handler calls `wrote`. A method that may move the entry (`setString`, `resize`, `setExpire`) returns the
+ * new address. The hash, slot and table of the last lookup are cached, so a lookup and a write hash the key once.
+ *
+ * HOT. `e` is an entry, `t` a slot's table, `w` a segment's words, `i` an entry's first word in it. An address is valid
+ * until the next write. bench: SET, GET, INCR
  */
+import { copyBytes } from '../base/bytes.js';
 import { ERRORS } from '../base/errors.js';
 import type { ReplyWriter } from '../resp/writer.js';
 import type { Request } from '../resp/request.js';
 import { SLOT_COUNT } from '../slots/slot-set.js';
-import { NO_ARGUMENT } from './directory.js';
+import type { Arena } from './arena.js';
+import type { Engine } from './engine.js';
 import {
+  EMITTED,
   EXTRA,
   HEADER_BYTES,
   IMMORTAL,
+  KIND_MASK,
+  KIND_SHIFT,
+  LENS,
   LONG,
+  LONG_BYTES,
+  LONG_KEY,
   LONG_VALUE,
   META,
   NONE,
+  RECORD_BYTES,
   SEG_MASK,
   SEG_SHIFT,
   STRING,
@@ -34,14 +47,60 @@ import {
   WRONG,
 } from './entry.js';
 import { EVENT } from './events.js';
-import { LAST_USE, NewEntries } from './new-entries.js';
+import { TABLE_BYTES } from './slot-table.js';
+
+/** Slots are counted in groups, so that a nearly empty keyspace is walked in few steps. */
+export const GROUP_SHIFT = 7;
+const GROUP_COUNT = SLOT_COUNT >> GROUP_SHIFT;
+
+/** Bytes of the arena that the tables of one database take before any key. */
+export const DIRECTORY_BYTES = SLOT_COUNT * TABLE_BYTES;
+
+const NO_COUNTS = new Int32Array(0);
+/** `snapshotIndex` of databases that no snapshot covers. */
+export const NO_SNAPSHOT = -1;
+/** `lastArg` after a look for a key that was not an argument. */
+const NO_ARGUMENT = -1;
+
+const NO_BYTES = new Uint8Array(0);
+const NO_VIEW = new DataView(NO_BYTES.buffer);
+/** Bits of `meta` that go with a value to another key, and with a key when its entry moves. */
+const LAST_USE = ~0xff;
+const INHERITED = LAST_USE | EMITTED;
 
 /**
  * Up to this length a string that has to grow gets twice the room, then a MiB more each time: appending stays linear.
  */
 const ROOM_DOUBLES_UP_TO = 1 << 20;
 
-export class Database extends NewEntries {
+export class Database {
+  readonly arena: Arena;
+  size = 0;
+  mortalCount = 0;
+  /** The average time to live. The sum of all is not kept: INFO's avg_ttl is sampled by the expiry cycle. */
+  averageTtlMs = 0;
+  readonly groups = new Int32Array(GROUP_COUNT);
+  mortalInSlot: Int32Array = NO_COUNTS;
+  private directory = 0;
+
+  /** The EMITTED bit of entries that no snapshot has to emit (any more): new entries get it. See marks.ts. */
+  mark = 0;
+  /** The index under which the running snapshot writes the keys of this database. */
+  snapshotIndex = NO_SNAPSHOT;
+
+  private hash = 0;
+  private table = 0;
+  private slot = 0;
+  private lastArg = NO_ARGUMENT;
+  private lastEntry = NONE;
+
+  constructor(
+    readonly engine: Engine,
+    public index: number,
+  ) {
+    this.arena = engine.arena;
+  }
+
   // ── finding ───────────────────────────────────────────────────────────────
 
   /** The live entry of the key in argument i, for a read: counts a hit or miss, and notes the use. */
@@ -389,6 +448,385 @@ export class Database extends NewEntries {
     if (engine.observer !== null)
       engine.observer.keyChanged(this.index, request.buf, request.off[i], request.len[i], event);
   }
+
+  // ── fields of an entry ────────────────────────────────────────────────────
+
+  meta(e: number): number {
+    return this.arena.i32[e >>> SEG_SHIFT][((e & SEG_MASK) << 1) + META];
+  }
+
+  kind(e: number): number {
+    return (this.meta(e) >>> KIND_SHIFT) & KIND_MASK;
+  }
+
+  type(e: number): number {
+    return TYPE_OF_KIND[this.kind(e)];
+  }
+
+  setKind(e: number, kind: number): void {
+    const w = this.arena.i32[e >>> SEG_SHIFT];
+    const at = ((e & SEG_MASK) << 1) + META;
+    w[at] = (w[at] & ~(KIND_MASK << KIND_SHIFT)) | (kind << KIND_SHIFT);
+  }
+
+  /** Stores when or how often the entry was used: bits 8–31, in place (upkeep/usage.ts). */
+  setUsage(e: number, bits: number): void {
+    const w = this.arena.i32[e >>> SEG_SHIFT];
+    const at = ((e & SEG_MASK) << 1) + META;
+    w[at] = (w[at] & 0xff) | bits;
+  }
+
+  /** The bytes of the segment an entry lies in; offsets below count in it. */
+  bytes(e: number): Uint8Array {
+    return this.arena.u8[e >>> SEG_SHIFT];
+  }
+
+  view(e: number): DataView {
+    return this.arena.view[e >>> SEG_SHIFT];
+  }
+
+  keyOffset(e: number): number {
+    const m = this.meta(e);
+    const start = ((e & SEG_MASK) << 3) + HEADER_BYTES + (m & EXTRA);
+    return (m & LONG) === 0 ? start : start + LONG_BYTES + RECORD_BYTES[(m >>> KIND_SHIFT) & KIND_MASK];
+  }
+
+  keyLength(e: number): number {
+    const w = this.arena.i32[e >>> SEG_SHIFT];
+    const i = (e & SEG_MASK) << 1;
+    return (w[i + META] & LONG) === 0 ? w[i + LENS] & 255 : w[i + 4 + ((w[i + META] & EXTRA) >> 2)];
+  }
+
+  /** The bytes of the key, where they lie: good until the next write. For rare paths. */
+  keyBytes(e: number): Uint8Array {
+    const from = this.keyOffset(e);
+    return this.bytes(e).subarray(from, from + this.keyLength(e));
+  }
+
+  /** For strings: the offset of the value. */
+  valueOffset(e: number): number {
+    return this.keyOffset(e) + this.keyLength(e);
+  }
+
+  /** For strings: the length of the value in bytes. */
+  valueLength(e: number): number {
+    const w = this.arena.i32[e >>> SEG_SHIFT];
+    const i = (e & SEG_MASK) << 1;
+    return (w[i + META] & LONG) === 0 ? w[i + LENS] >>> 8 : w[i + 5 + ((w[i + META] & EXTRA) >> 2)];
+  }
+
+  /** For collections: the address of the record, good until the entry moves. */
+  record(e: number): number {
+    const m = this.meta(e);
+    if ((m & LONG) !== 0) return e + ((HEADER_BYTES + (m & EXTRA) + LONG_BYTES) >> 3);
+    return ((e & ~SEG_MASK) + ((this.keyOffset(e) + this.keyLength(e) + 7) >>> 3)) | 0;
+  }
+
+  writeKey(e: number, reply: ReplyWriter): void {
+    reply.bulk(this.bytes(e), this.view(e), this.keyOffset(e), this.keyLength(e));
+  }
+
+  /** Writes the value of a string as a bulk. */
+  writeValue(e: number, reply: ReplyWriter): void {
+    reply.bulk(this.bytes(e), this.view(e), this.valueOffset(e), this.valueLength(e));
+  }
+
+  /** The time of expiry in ms since 1970, or Infinity. */
+  expireAt(e: number): number {
+    return (this.meta(e) & EXTRA) !== 0
+      ? this.arena.f64[e >>> SEG_SHIFT][(e & SEG_MASK) + 2]
+      : Number.POSITIVE_INFINITY;
+  }
+
+  private putLength(e: number, n: number): void {
+    const w = this.arena.i32[e >>> SEG_SHIFT];
+    const i = (e & SEG_MASK) << 1;
+    if ((w[i + META] & LONG) === 0) w[i + LENS] = (w[i + LENS] & 255) | (n << 8);
+    else w[i + 5 + ((w[i + META] & EXTRA) >> 2)] = n;
+  }
+
+  /** Copies a collection's record. Both then own the same memory, so one of them must be given up. */
+  private copyRecord(from: number, to: number): void {
+    const bytes = RECORD_BYTES[this.kind(from)];
+    const source = this.arena.i32[from >>> SEG_SHIFT];
+    const target = this.arena.i32[to >>> SEG_SHIFT];
+    const a = (this.record(from) & SEG_MASK) << 1;
+    const b = (this.record(to) & SEG_MASK) << 1;
+    for (let x = (bytes >> 2) - 1; x >= 0; x--) target[b + x] = source[a + x];
+  }
+
+  // ── slot tables ───────────────────────────────────────────────────────────
+
+  /** The table of a slot, 0 while the database was never written to. */
+  slotTable(slot: number): number {
+    return this.directory === 0 ? 0 : this.directory + slot * 2;
+  }
+
+  slotOfTable(t: number): number {
+    return (t - this.directory) >> 1;
+  }
+
+  /** Memory of the slot tables themselves. */
+  get directoryBytes(): number {
+    return this.directory === 0 ? 0 : this.arena.capacity(this.directory);
+  }
+
+  keysInSlot(slot: number): number {
+    return this.directory === 0 ? 0 : this.engine.tables.count(this.directory + slot * 2);
+  }
+
+  /** The table in which an entry is: remembered from the last look, or found by hashing the key again. */
+  tableOf(e: number): number {
+    if (e === this.lastEntry) return this.table;
+    const { hasher } = this.engine;
+    hasher.hash(this.bytes(e), this.view(e), this.keyOffset(e), this.keyLength(e));
+    return this.directory + hasher.slot * 2;
+  }
+
+  /** Type of the entry that was found or linked last. */
+  get lastType(): number {
+    return TYPE_OF_KIND[this.kind(this.lastEntry)];
+  }
+
+  /** Links an entry under the key looked up last, which must not be there. */
+  private link(e: number): void {
+    if (this.directory === 0) this.makeDirectory();
+    const t = this.table;
+    this.engine.tables.insert(t, e, this.hash);
+    this.putMark(e); // it may have been made before a snapshot began
+    this.size++;
+    this.groups[this.slotOfTable(t) >> GROUP_SHIFT]++;
+    this.countMortal(t, e, 1);
+    this.lastEntry = e;
+  }
+
+  /** Links an entry that was made without looking for its key; false if the key exists. For loaders. */
+  hang(e: number): boolean {
+    const { hasher } = this.engine;
+    const hash = hasher.hash(this.bytes(e), this.view(e), this.keyOffset(e), this.keyLength(e));
+    return this.hangAt(e, hash, hasher.slot);
+  }
+
+  /** Links an entry whose hash and slot are known, without looking for its key; false if the key exists. */
+  hangAt(e: number, hash: number, slot: number): boolean {
+    this.hash = hash;
+    this.slot = slot;
+    this.lastArg = NO_ARGUMENT;
+    this.lastEntry = NONE;
+    const t = (this.table = this.slotTable(slot));
+    if (t !== 0) {
+      const { tables } = this.engine;
+      const old = tables.find(t, hash, this.bytes(e), this.view(e), this.keyOffset(e), this.keyLength(e));
+      if (old !== NONE) return false;
+    }
+    this.link(e);
+    return true;
+  }
+
+  /** Takes an entry out of its table without freeing it. */
+  unlink(e: number, t: number): void {
+    this.willChange(e);
+    this.countMortal(t, e, -1);
+    this.engine.tables.remove(t, e);
+    this.size--;
+    this.groups[this.slotOfTable(t) >> GROUP_SHIFT]--;
+    if (this.lastEntry === e) this.lastEntry = NONE;
+  }
+
+  /**
+   * Takes an entry out of a slot that has some. Only for databases that are no longer used: mortal keys are not
+   * counted.
+   */
+  takeForGood(slot: number): number {
+    const { tables } = this.engine;
+    const t = this.slotTable(slot);
+    const e = tables.takeLast(t);
+    this.size--;
+    this.groups[slot >> GROUP_SHIFT]--;
+    if (tables.count(t) === 0) tables.drop(t);
+    return e;
+  }
+
+  /** Puts `fresh` in the place of e, which the caller may free then. */
+  private replace(e: number, fresh: number, t: number): void {
+    this.countMortal(t, e, -1);
+    this.engine.tables.replace(t, e, fresh);
+    this.countMortal(t, fresh, 1);
+    if (this.lastEntry === e) this.lastEntry = fresh;
+  }
+
+  /** Lets a snapshot emit a key before it is changed, if it has not yet. `find` and removals call this. */
+  willChange(e: number): void {
+    const { snapshot } = this.engine;
+    if (snapshot !== null && e !== NONE) snapshot.willChange(this, e);
+  }
+
+  isMarked(e: number): boolean {
+    return (this.meta(e) & EMITTED) === this.mark;
+  }
+
+  putMark(e: number): void {
+    const w = this.arena.i32[e >>> SEG_SHIFT];
+    const i = ((e & SEG_MASK) << 1) + META;
+    w[i] = (w[i] & ~EMITTED) | this.mark;
+  }
+
+  private countMortal(t: number, e: number, by: number): void {
+    if ((this.meta(e) & EXTRA) === 0) return;
+    this.mortalCount += by;
+    this.mortalInSlot[this.slotOfTable(t)] += by;
+  }
+
+  private makeDirectory(): void {
+    const { arena } = this;
+    this.directory = arena.alloc(DIRECTORY_BYTES);
+    const w = (this.directory & SEG_MASK) << 1;
+    arena.i32[this.directory >>> SEG_SHIFT].fill(0, w, w + SLOT_COUNT * (TABLE_BYTES >> 2));
+    if (this.mortalInSlot === NO_COUNTS) this.mortalInSlot = new Int32Array(SLOT_COUNT);
+    this.table = this.slotTable(this.slot);
+  }
+
+  private forgetLook(): void {
+    this.lastEntry = NONE;
+    this.lastArg = NO_ARGUMENT;
+  }
+
+  /** Frees the records of the tables, once all of them are empty. */
+  freeDirectory(): void {
+    if (this.directory !== 0) this.arena.free(this.directory);
+    this.forget();
+  }
+
+  /** Forgets all addresses, after the arena was reset. */
+  forget(): void {
+    this.directory = this.size = this.mortalCount = 0;
+    this.averageTtlMs = 0;
+    this.snapshotIndex = NO_SNAPSHOT;
+    this.groups.fill(0);
+    this.mortalInSlot.fill(0);
+    this.forgetLook();
+  }
+
+  /** Exchanges all keys with another database. */
+  exchange(other: Database): void {
+    const mine = this.holdings();
+    this.take(other.holdings());
+    other.take(mine);
+  }
+
+  private holdings(): Holdings {
+    const { directory, size, mortalCount, averageTtlMs, mortalInSlot, mark, snapshotIndex } = this;
+    const groups = this.groups.slice();
+    return { directory, size, mortalCount, averageTtlMs, mortalInSlot, mark, snapshotIndex, groups };
+  }
+
+  private take(holdings: Holdings): void {
+    this.directory = holdings.directory;
+    this.size = holdings.size;
+    this.mortalCount = holdings.mortalCount;
+    this.averageTtlMs = holdings.averageTtlMs;
+    this.mortalInSlot = holdings.mortalInSlot;
+    this.groups.set(holdings.groups);
+    this.mark = holdings.mark;
+    this.snapshotIndex = holdings.snapshotIndex;
+    this.forgetLook();
+  }
+
+  // ── allocating entries ────────────────────────────────────────────────────
+
+  /** An entry that hangs in no table: `hang` or `link` puts it there, `release` frees it. */
+  newEntry(
+    src: Uint8Array,
+    view: DataView,
+    off: number,
+    keyLength: number,
+    kind: number,
+    at: number,
+    room: number,
+  ): number {
+    const { arena } = this;
+    const recordBytes = RECORD_BYTES[kind];
+    const n = recordBytes === 0 ? room : 0;
+    const extra = at === IMMORTAL ? 0 : EXTRA;
+    const long = keyLength >= LONG_KEY || n >= LONG_VALUE ? LONG : 0;
+    const keyAt = HEADER_BYTES + extra + (long === 0 ? 0 : LONG_BYTES + recordBytes);
+    const behindKey = keyAt + keyLength;
+    const e = arena.alloc(recordBytes === 0 || long !== 0 ? behindKey + n : ((behindKey + 7) & ~7) + recordBytes);
+    const seg = e >>> SEG_SHIFT;
+    const w = arena.i32[seg];
+    const i = (e & SEG_MASK) << 1;
+    w[i + META] = extra | long | (kind << KIND_SHIFT) | this.engine.usageBits;
+    w[i + LENS] = keyLength < LONG_KEY ? keyLength | (long !== 0 ? 0 : n << 8) : LONG_KEY;
+    if (long !== 0) {
+      w[i + 4 + (extra >> 2)] = keyLength;
+      w[i + 5 + (extra >> 2)] = n;
+    }
+    if (extra !== 0) arena.f64[seg][(e & SEG_MASK) + 2] = at;
+    copyBytes(arena.u8[seg], arena.view[seg], (i << 2) + keyAt, src, view, off, keyLength);
+    if (recordBytes !== 0) {
+      const r = (this.record(e) & SEG_MASK) << 1;
+      for (let x = recordBytes >> 2; x > 0; x--) w[r + x - 1] = 0;
+    }
+    return e;
+  }
+
+  /** Puts an entry of the same key in the place of e: one of another size, or with room for a time of death. */
+  private move(e: number, kind: number, at: number, n: number): number {
+    const t = this.tableOf(e);
+    const fresh = this.newEntry(this.bytes(e), this.view(e), this.keyOffset(e), this.keyLength(e), kind, at, n);
+    this.inherit(fresh, e, INHERITED);
+    this.replace(e, fresh, t);
+    return fresh;
+  }
+
+  /** A draft that `fill` fills. Where memory ends before that is done, it is given back. */
+  drafted(kind: number, fill: (draft: number) => void): number {
+    const draft = this.draft(kind);
+    try {
+      fill(draft);
+    } catch (error) {
+      this.engine.values.free(this.kind(draft), this.record(draft));
+      this.arena.free(draft);
+      throw error;
+    }
+    return draft;
+  }
+
+  private inherit(fresh: number, e: number, bits: number): void {
+    const w = this.arena.i32[fresh >>> SEG_SHIFT];
+    const i = ((fresh & SEG_MASK) << 1) + META;
+    w[i] = (w[i] & ~bits) | (this.meta(e) & bits);
+  }
+
+  /** An empty collection that is in no table, to be filled with a result. Pass it to `adopt` or to `release`. */
+  draft(kind: number): number {
+    return this.newEntry(NO_BYTES, NO_VIEW, 0, 0, kind, IMMORTAL, 0);
+  }
+
+  /** The bytes of a string are copied; what a collection's record points to changes hands. */
+  private moveValue(e: number, fresh: number): void {
+    if (this.kind(e) > STRING_EMBSTR) {
+      this.copyRecord(e, fresh);
+      this.engine.snapshot?.recordMoved(this.record(e), this.record(fresh));
+    } else this.putBytes(fresh, 0, this.bytes(e), this.view(e), this.valueOffset(e), this.valueLength(e));
+  }
+
+  /** Copies n bytes into a string from `from` on; they must lie within its length. */
+  putBytes(e: number, from: number, src: Uint8Array, view: DataView, off: number, n: number): void {
+    copyBytes(this.bytes(e), this.view(e), this.valueOffset(e) + from, src, view, off, n);
+  }
+}
+
+/** Everything that two databases exchange. */
+interface Holdings {
+  readonly directory: number;
+  readonly size: number;
+  readonly mortalCount: number;
+  readonly averageTtlMs: number;
+  readonly mortalInSlot: Int32Array;
+  readonly mark: number;
+  readonly snapshotIndex: number;
+  readonly groups: Int32Array;
 }
 
 function refuse(reply: ReplyWriter): number {

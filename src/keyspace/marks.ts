@@ -18,10 +18,9 @@
  */
 import { SLOT_COUNT } from '../slots/slot-set.js';
 import { cursorBehind, halfOf } from './types/structures/buckets.js';
-import { type Directory, NO_SNAPSHOT } from './directory.js';
+import { NO_SNAPSHOT, type Database } from './keyspace.js';
 import type { Engine } from './engine.js';
 import { EMITTED, META, NEXT, NONE, SEG_MASK, SEG_SHIFT } from './entry.js';
-import type { Database } from './keyspace.js';
 import { nextSlot } from './scan.js';
 
 /** Places of a table's cursor that are taken in one step, each with one or two buckets. */
@@ -45,7 +44,7 @@ export interface SnapshotGuard {
   readonly heldBytes: number;
   readonly progress: SnapshotProgress;
   /** Emits a key that is about to be changed, if it has not been yet. The entry stays where it is. */
-  willChange(db: Directory, e: number): void;
+  willChange(db: Database, e: number): void;
   /** Called when the record of a collection has moved. */
   recordMoved(from: number, to: number): void;
   /** Asked before an entry that is in no table is freed. True where the guard still needs it, and frees it later. */

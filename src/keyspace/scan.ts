@@ -9,9 +9,8 @@
  * The keys that a step finds are gathered first and looked at afterwards, by the caller: looking may remove an expired
  * key, and a table that shrinks under a walk would lead it astray.
  */
-import type { Database } from './keyspace.js';
+import { GROUP_SHIFT, type Database } from './keyspace.js';
 import { SLOT_COUNT } from '../slots/slot-set.js';
-import { GROUP_SHIFT } from './directory.js';
 import { NONE } from './entry.js';
 
 const GROUP_SLOTS = 1 << GROUP_SHIFT;

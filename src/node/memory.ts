@@ -8,7 +8,7 @@
  */
 import type { Host } from '../base/host.js';
 import type { Engine } from '../keyspace/engine.js';
-import { DIRECTORY_BYTES } from '../keyspace/directory.js';
+import { DIRECTORY_BYTES } from '../keyspace/keyspace.js';
 import { Eviction } from '../keyspace/upkeep/eviction.js';
 import { Expiry } from '../keyspace/upkeep/expiry.js';
 import type { Client } from './client.js';

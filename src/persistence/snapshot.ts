@@ -18,7 +18,7 @@
  * they are taken.
  */
 import Denque from 'denque';
-import type { Directory } from '../keyspace/directory.js';
+import type { Database } from '../keyspace/keyspace.js';
 import type { Engine } from '../keyspace/engine.js';
 import { NONE, STREAM } from '../keyspace/entry.js';
 import type { MarkWalk, SnapshotGuard, SnapshotProgress } from '../keyspace/marks.js';
@@ -169,7 +169,7 @@ export class Snapshot implements SnapshotGuard {
     this.foundLeft = 0;
   }
 
-  private begin(db: Directory, index: number, e: number): void {
+  private begin(db: Database, index: number, e: number): void {
     if (this.isVeryBig(e)) return this.openValue(db, index, e);
     this.select(index);
     db.putMark(e);
@@ -216,7 +216,7 @@ export class Snapshot implements SnapshotGuard {
 
   // ── keys that cannot wait ─────────────────────────────────────────────────
 
-  willChange(db: Directory, e: number): void {
+  willChange(db: Database, e: number): void {
     const index = db.snapshotIndex;
     if (e === this.huge && this.pieces !== null) this.finish(this.pieces);
     if (db.isMarked(e)) return;
@@ -242,7 +242,7 @@ export class Snapshot implements SnapshotGuard {
     return hasMembers(kind) && this.engine.values.members.count(db.record(e)) > this.writer.openAbove;
   }
 
-  private openValue(db: Directory, index: number, e: number): void {
+  private openValue(db: Database, index: number, e: number): void {
     const writer = this.writer.beside();
     const { keys, mortals } = this.census[index];
     db.putMark(e);
@@ -274,7 +274,7 @@ export class Snapshot implements SnapshotGuard {
   // ── writing ───────────────────────────────────────────────────────────────
 
   /** Writes a key. `db` need not be its own: all databases read entries from the same arena. */
-  private emit(db: Directory, index: number, e: number, writer: KeyWriter): void {
+  private emit(db: Database, index: number, e: number, writer: KeyWriter): void {
     if (writer === this.writer) this.select(index);
     else this.selectBeside(index);
     db.putMark(e);

@@ -4,12 +4,11 @@
  * Keys and values are latin1 texts here, one character a byte.
  */
 import { expect } from 'vitest';
-import { GROUP_SHIFT } from '../../src/keyspace/directory.js';
+import { GROUP_SHIFT, type Database } from '../../src/keyspace/keyspace.js';
 import { SLOT_COUNT } from '../../src/slots/slot-set.js';
 import { setInteger } from '../../src/commands/strings/counters.js';
 import { Engine } from '../../src/keyspace/engine.js';
 import { IMMORTAL, NONE, STRING_RAW, TYPE_STRING } from '../../src/keyspace/entry.js';
-import type { Database } from '../../src/keyspace/keyspace.js';
 import { eachKey } from '../../src/keyspace/scan.js';
 import { Request } from '../../src/resp/request.js';
 import { keySlot } from '../../src/slots/key-slot.js';

@@ -79,7 +79,7 @@ export const FAULTS = [
   ['volatile-evicts-persisted',      'keyspace/upkeep/eviction.ts',            ' || !this.mayGo(db, candidate.entry)',                         '',                                         'node/maxmemory keyspace'],
   ['swapdb-seen-from-one-side',      'keyspace/engine.ts',                     'this.observer?.replacing(b, a);',                              '',                                         'commands/transactions'],
   ['evicted-keys-not-reset',         'keyspace/engine.ts',                     'this.evictedKeys = this.lazyFree',                             'this.lazyFree',                            'node/info node/maxmemory'],
-  ['swapped-mortals-miscounted',     'keyspace/directory.ts',                  'this.mortalCount = holdings.mortalCount;',                     '',                                         'keyspace commands/server'],
+  ['swapped-mortals-miscounted',     'keyspace/keyspace.ts',                   'this.mortalCount = holdings.mortalCount;',                     '',                                         'keyspace commands/server'],
   ['pack-value-one-early',            'keyspace/types/hash.ts',                 'value.len > limits.hashMaxListpackValue',                       'value.len >= limits.hashMaxListpackValue', 'keyspace/types/hash'],
   ['lost-slot-untold-to-watchers',    'keyspace/engine.ts',                     'this.observer?.keyChanged(db.index, db.bytes(e), db.keyOffset(e), db.keyLength(e), EVENT.none);', '',                                         'commands/transactions'],
   ['flushed-are-not-lazyfreed',       'keyspace/upkeep/lazy-free.ts',           'this.freed += this.pending;',                                   '',                                         'keyspace/spare'],

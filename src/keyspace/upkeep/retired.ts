@@ -5,10 +5,9 @@
  *   Database ──exchange──▶ a fresh one, retired ──▶ (a running snapshot emits it to its end) ──▶ freed, slot by slot
  */
 import { SLOT_COUNT } from '../../slots/slot-set.js';
-import { NO_SNAPSHOT } from '../directory.js';
+import { NO_SNAPSHOT, type Database } from '../keyspace.js';
 import type { Engine } from '../engine.js';
 import { NONE, STRING_EMBSTR } from '../entry.js';
-import type { Database } from '../keyspace.js';
 import { nextSlot } from '../scan.js';
 
 /** Entries freed between two looks at the clock. */
