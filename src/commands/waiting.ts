@@ -15,7 +15,7 @@
  */
 import { ERRORS } from '../base/errors.js';
 import { parseDouble } from '../base/numbers.js';
-import { NONE, WRONG } from '../keyspace/entry.js';
+import { NONE, type ValueType, WRONG } from '../keyspace/entry.js';
 import type { Database } from '../keyspace/keyspace.js';
 import type { Request } from '../resp/request.js';
 import type { ReplyWriter } from '../resp/writer.js';
@@ -35,7 +35,7 @@ export interface Wait {
 /** A wait for the first of some keys. */
 export interface KeyWait {
   /** TYPE_LIST, TYPE_ZSET or TYPE_STREAM: a key of another type is none. */
-  readonly type: number;
+  readonly type: ValueType;
   /** The first and the last argument of the request that are such keys, with all between them. */
   readonly first: number;
   readonly last: number;
@@ -87,7 +87,7 @@ export function noArray(reply: ReplyWriter): void {
 
 /** The facts that BLPOP and LMPOP need about a type. Pairs have a value for each end, at its number: LEFT or RIGHT. */
 export interface TwoEnded {
-  readonly type: number;
+  readonly type: ValueType;
   /** The number of replies that an element makes: 1, or 2 with its score. LMPOP and its kin nest those. */
   readonly width: 1 | 2;
   /** The names of the two ends in commands. */
@@ -114,7 +114,7 @@ export function popOrWait(of: TwoEnded, side: End): Handler {
     const last = request.argc - 2;
     const timeoutMs = readTimeout(request, last + 1, reply);
     if (Number.isNaN(timeoutMs)) return;
-    const keys = { type: of.type, first: 1, last, take };
+    const keys: KeyWait = { type: of.type, first: 1, last, take };
     takeOrWait(request, reply, db, session, { timeoutMs, keys, timedOut: noArray });
   };
 }
@@ -140,7 +140,7 @@ export function popFirstOrWait(of: TwoEnded): Handler {
     if (asked === null) return;
     const timeoutMs = readTimeout(request, 1, reply);
     if (Number.isNaN(timeoutMs)) return;
-    const keys = { type: of.type, first: 3, last: asked.last, take: popSome(of, asked) };
+    const keys: KeyWait = { type: of.type, first: 3, last: asked.last, take: popSome(of, asked) };
     takeOrWait(request, reply, db, session, { timeoutMs, keys, timedOut: noArray });
   };
 }

@@ -7,6 +7,7 @@
  * `inside/` has those that run in the process of the test, `apart/` those with processes of their own.
  */
 import { setTimeout as pause } from 'node:timers/promises';
+import { TYPE_NAMES } from '../keyspace/entry.js';
 import type { Reply as RawReply } from '../resp/reply-reader.js';
 import { fill } from './data.js';
 import { TestError } from './error.js';
@@ -36,7 +37,7 @@ export interface Life {
   end(): void;
 }
 
-const KEY_TYPES: readonly KeyType[] = ['string', 'list', 'set', 'zset', 'hash', 'stream'];
+const KEY_TYPES: readonly KeyType[] = Object.values(TYPE_NAMES);
 const SCANNED_AT_ONCE = 10_000;
 const TRIES = 5;
 const TRIED_AGAIN_MS = 50;

@@ -48,18 +48,74 @@ export const ZSET_PACK = 8;
 export const ZSET_TREE = 9;
 export const STREAM = 10;
 
-/** Types as commands know them, and the type of each kind. */
+/** Value types, numbered as Redis numbers them (OBJ_STRING and so on): DEBUG DIGEST hashes the number. */
 export const TYPE_STRING = 0;
 export const TYPE_LIST = 1;
 export const TYPE_SET = 2;
 export const TYPE_ZSET = 3;
 export const TYPE_HASH = 4;
 export const TYPE_STREAM = 6;
-export const TYPE_OF_KIND = Uint8Array.of(0, 0, 0, 1, 2, 2, 4, 4, 3, 3, 6, 15, 15, 15, 15, 15);
-export const TYPE_NAMES = ['string', 'list', 'set', 'zset', 'hash', 'module', 'stream'] as const;
 
-/** Bytes of the record of each kind; 0 for strings, whose value is bytes. */
-export const RECORD_BYTES = Uint8Array.of(0, 0, 0, 16, 16, 16, 16, 16, 24, 24, 96, 0, 0, 0, 0, 0);
+/** The reply of TYPE. */
+export const TYPE_NAMES = {
+  [TYPE_STRING]: 'string',
+  [TYPE_LIST]: 'list',
+  [TYPE_SET]: 'set',
+  [TYPE_ZSET]: 'zset',
+  [TYPE_HASH]: 'hash',
+  [TYPE_STREAM]: 'stream',
+} as const;
+
+export type ValueType = keyof typeof TYPE_NAMES;
+
+interface KindInfo {
+  readonly type: ValueType;
+  /** The reply of OBJECT ENCODING. For strings, `encodingOf` refines it from the bytes. */
+  readonly encoding: string;
+  /** Size of the record. 0 for strings, whose bytes are stored in the entry. */
+  readonly recordBytes: number;
+  /** True if the record starts with a hash table in which each member is an entry of its own. */
+  readonly hasMembers: boolean;
+}
+
+/**
+ * Every kind of value. Each layer that treats kinds differently has a `Record<Kind, …>` or `Record<ValueType, …>`, so
+ * after adding a row here the compiler names the tables that lack it.
+ */
+// biome-ignore format: a table
+export const KINDS = {
+  [STRING]:        { type: TYPE_STRING, encoding: 'raw',       recordBytes: 0,  hasMembers: false },
+  [STRING_RAW]:    { type: TYPE_STRING, encoding: 'raw',       recordBytes: 0,  hasMembers: false },
+  [STRING_EMBSTR]: { type: TYPE_STRING, encoding: 'embstr',    recordBytes: 0,  hasMembers: false },
+  [LIST]:          { type: TYPE_LIST,   encoding: 'quicklist', recordBytes: 16, hasMembers: false },
+  [SET_INTSET]:    { type: TYPE_SET,    encoding: 'intset',    recordBytes: 16, hasMembers: false },
+  [SET_TABLE]:     { type: TYPE_SET,    encoding: 'hashtable', recordBytes: 16, hasMembers: true },
+  [HASH_PACK]:     { type: TYPE_HASH,   encoding: 'listpack',  recordBytes: 16, hasMembers: false },
+  [HASH_TABLE]:    { type: TYPE_HASH,   encoding: 'hashtable', recordBytes: 16, hasMembers: true },
+  [ZSET_PACK]:     { type: TYPE_ZSET,   encoding: 'listpack',  recordBytes: 24, hasMembers: false },
+  [ZSET_TREE]:     { type: TYPE_ZSET,   encoding: 'skiplist',  recordBytes: 24, hasMembers: true },
+  [STREAM]:        { type: TYPE_STREAM, encoding: 'stream',    recordBytes: 96, hasMembers: false },
+} as const satisfies Record<number, KindInfo>;
+
+export type Kind = keyof typeof KINDS;
+
+/** Copies one column of KINDS into a typed array for the hot path. */
+function column(read: (info: KindInfo) => number): Uint8Array {
+  const values = new Uint8Array(KIND_MASK + 1);
+  for (const [kind, info] of Object.entries(KINDS)) {
+    if (Number(kind) > KIND_MASK) throw new Error(`kind ${kind} does not fit into the header of an entry`);
+    values[Number(kind)] = read(info);
+  }
+  return values;
+}
+
+export const TYPE_OF_KIND = column((info) => info.type) as ArrayLike<ValueType>;
+export const RECORD_BYTES = column((info) => info.recordBytes);
+const HAS_MEMBERS = column((info) => Number(info.hasMembers));
+
+export function hasMembers(kind: Kind): boolean {
+  return HAS_MEMBERS[kind] === 1;
+}
 
 /** The first key length, and the first value length, that need the long words. */
 export const LONG_KEY = 255;

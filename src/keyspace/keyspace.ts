@@ -28,6 +28,7 @@ import {
   EXTRA,
   HEADER_BYTES,
   IMMORTAL,
+  type Kind,
   KIND_MASK,
   KIND_SHIFT,
   LENS,
@@ -44,6 +45,7 @@ import {
   STRING_EMBSTR,
   STRING_RAW,
   TYPE_OF_KIND,
+  type ValueType,
   WRONG,
 } from './entry.js';
 import { EVENT } from './events.js';
@@ -192,12 +194,12 @@ export class Database {
     return this.engine.amongDead(() => this.peek(request, i));
   }
 
-  lookupOf(request: Request, i: number, type: number, reply: ReplyWriter): number {
+  lookupOf(request: Request, i: number, type: ValueType, reply: ReplyWriter): number {
     const e = this.lookup(request, i);
     return e === NONE || TYPE_OF_KIND[this.kind(e)] === type ? e : refuse(reply);
   }
 
-  findOf(request: Request, i: number, type: number, reply: ReplyWriter): number {
+  findOf(request: Request, i: number, type: ValueType, reply: ReplyWriter): number {
     const e = this.find(request, i);
     return e === NONE || TYPE_OF_KIND[this.kind(e)] === type ? e : refuse(reply);
   }
@@ -208,11 +210,11 @@ export class Database {
    * A new key, after `find` said there is none, with room for a string of n bytes. For collections the record is
    * zeroed and n is ignored. Counts as used now.
    */
-  create(request: Request, k: number, kind: number, n: number): number {
+  create(request: Request, k: number, kind: Kind, n: number): number {
     return this.createMortal(request, k, kind, n, IMMORTAL);
   }
 
-  private createMortal(request: Request, k: number, kind: number, n: number, at: number): number {
+  private createMortal(request: Request, k: number, kind: Kind, n: number, at: number): number {
     if (this.lastArg !== k) this.peek(request, k);
     const e = this.newEntry(request.buf, request.view, request.off[k], request.len[k], kind, at, n);
     this.link(e);
@@ -253,7 +255,7 @@ export class Database {
   }
 
   /** Sets the string under the key of argument k to any bytes; e is the result of `find`. The time of expiry stays. */
-  setBytes(e: number, request: Request, k: number, kind: number, bytes: Uint8Array): number {
+  setBytes(e: number, request: Request, k: number, kind: Kind, bytes: Uint8Array): number {
     const to = e === NONE ? this.create(request, k, kind, bytes.length) : this.resize(e, bytes.length);
     this.setKind(to, kind);
     this.bytes(to).set(bytes, this.valueOffset(to));
@@ -455,15 +457,15 @@ export class Database {
     return this.arena.i32[e >>> SEG_SHIFT][((e & SEG_MASK) << 1) + META];
   }
 
-  kind(e: number): number {
-    return (this.meta(e) >>> KIND_SHIFT) & KIND_MASK;
+  kind(e: number): Kind {
+    return ((this.meta(e) >>> KIND_SHIFT) & KIND_MASK) as Kind;
   }
 
-  type(e: number): number {
+  type(e: number): ValueType {
     return TYPE_OF_KIND[this.kind(e)];
   }
 
-  setKind(e: number, kind: number): void {
+  setKind(e: number, kind: Kind): void {
     const w = this.arena.i32[e >>> SEG_SHIFT];
     const at = ((e & SEG_MASK) << 1) + META;
     w[at] = (w[at] & ~(KIND_MASK << KIND_SHIFT)) | (kind << KIND_SHIFT);
@@ -740,7 +742,7 @@ export class Database {
     view: DataView,
     off: number,
     keyLength: number,
-    kind: number,
+    kind: Kind,
     at: number,
     room: number,
   ): number {
@@ -771,7 +773,7 @@ export class Database {
   }
 
   /** Puts an entry of the same key in the place of e: one of another size, or with room for a time of death. */
-  private move(e: number, kind: number, at: number, n: number): number {
+  private move(e: number, kind: Kind, at: number, n: number): number {
     const t = this.tableOf(e);
     const fresh = this.newEntry(this.bytes(e), this.view(e), this.keyOffset(e), this.keyLength(e), kind, at, n);
     this.inherit(fresh, e, INHERITED);
@@ -780,7 +782,7 @@ export class Database {
   }
 
   /** A draft that `fill` fills. Where memory ends before that is done, it is given back. */
-  drafted(kind: number, fill: (draft: number) => void): number {
+  drafted(kind: Kind, fill: (draft: number) => void): number {
     const draft = this.draft(kind);
     try {
       fill(draft);
@@ -799,7 +801,7 @@ export class Database {
   }
 
   /** An empty collection that is in no table, to be filled with a result. Pass it to `adopt` or to `release`. */
-  draft(kind: number): number {
+  draft(kind: Kind): number {
     return this.newEntry(NO_BYTES, NO_VIEW, 0, 0, kind, IMMORTAL, 0);
   }
 

@@ -20,7 +20,7 @@ import { SLOT_COUNT } from '../slots/slot-set.js';
 import { cursorBehind, halfOf } from './types/structures/buckets.js';
 import { NO_SNAPSHOT, type Database } from './keyspace.js';
 import type { Engine } from './engine.js';
-import { EMITTED, META, NEXT, NONE, SEG_MASK, SEG_SHIFT } from './entry.js';
+import { EMITTED, type Kind, META, NEXT, NONE, SEG_MASK, SEG_SHIFT } from './entry.js';
 import { nextSlot } from './scan.js';
 
 /** Places of a table's cursor that are taken in one step, each with one or two buckets. */
@@ -48,7 +48,7 @@ export interface SnapshotGuard {
   /** Called when the record of a collection has moved. */
   recordMoved(from: number, to: number): void;
   /** Asked before an entry that is in no table is freed. True where the guard still needs it, and frees it later. */
-  keeps(e: number, kind: number, record: number): boolean;
+  keeps(e: number, kind: Kind, record: number): boolean;
 }
 
 /**

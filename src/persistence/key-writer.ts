@@ -6,6 +6,7 @@
  * A huge value may be written in pieces. Then nothing else may come between them; what must be written meanwhile goes
  * to another writer, and from there over here by `append`. HOT. `e` is the entry of a key.
  */
+import type { Kind } from '../keyspace/entry.js';
 import type { Database } from '../keyspace/keyspace.js';
 import type { TypeValues } from '../keyspace/types/values.js';
 import type { StreamForm } from './streams/stream-form.js';
@@ -47,7 +48,7 @@ export interface KeyWriter {
   /** Begins a big set, hash or sorted set, whose members are written one by one, in any order, each once. */
   startMembers(db: Database, e: number): void;
   /** A member of a collection of this kind. */
-  member(values: TypeValues, kind: number, m: number): void;
+  member(values: TypeValues, kind: Kind, m: number): void;
   /** Begins a huge stream, whose parts are written one by one. */
   startStream(db: Database, e: number): StreamForm;
   /** Adds whole keys that another writer wrote. */

@@ -13,7 +13,7 @@
  * Each has a writer of its own: several values may be open, but only one at a time is sent.
  */
 import type { Engine } from '../keyspace/engine.js';
-import { HASH, NONE, SEG_MASK, SEG_SHIFT } from '../keyspace/entry.js';
+import { HASH, type Kind, NONE, SEG_MASK, SEG_SHIFT } from '../keyspace/entry.js';
 import type { Database } from '../keyspace/keyspace.js';
 import { reverse } from '../keyspace/types/structures/buckets.js';
 import { kindOf } from '../keyspace/types/record.js';
@@ -38,7 +38,7 @@ export class OpenMembers {
   /** The entry, if no key has it any more: it is freed when all is written. */
   orphan = NONE;
   isDone = false;
-  private readonly kind: number;
+  private readonly kind: Kind;
   private place = 0;
   private readonly early = new Set<number>();
 

@@ -17,6 +17,7 @@ import {
   HASH_PACK,
   HASH_TABLE,
   IMMORTAL,
+  type Kind,
   LIST,
   NONE,
   SET_INTSET,
@@ -148,7 +149,7 @@ export class ValueBuilder {
     return input.retreat(input.p);
   }
 
-  private make(kind: number, room: number): number {
+  private make(kind: Kind, room: number): number {
     const { key } = this;
     return (this.entry = this.entries.newEntry(key.u8, key.view, key.off, key.len, kind, this.at, room));
   }
@@ -255,7 +256,7 @@ export class ValueBuilder {
   }
 
   /** The kind in which a collection begins: a big one at once if so many elements do not fit into a small one. */
-  private kindFor(count: number): number {
+  private kindFor(count: number): Kind {
     const { type } = this;
     const { limits } = this.engine.values;
     if (type === TYPE.SET) return count > limits.setMaxIntsetEntries ? SET_TABLE : SET_INTSET;

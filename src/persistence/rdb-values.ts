@@ -13,11 +13,14 @@ import { Slice } from '../base/slice.js';
 import {
   HASH_PACK,
   HASH_TABLE,
+  type Kind,
   LIST,
   SET_INTSET,
   SET_TABLE,
   STREAM,
+  STRING,
   STRING_EMBSTR,
+  STRING_RAW,
   ZSET_PACK,
   ZSET_TREE,
 } from '../keyspace/entry.js';
@@ -40,38 +43,89 @@ const MANY_MEMBERS = 64;
 /** Bytes of a long string that are written in one go. */
 const PIECE = 1 << 18;
 
-/** The type number of each kind (keyspace/entry.ts). */
-const TYPE_NUMBERS: readonly number[] = typeNumbers();
-
-function typeNumbers(): number[] {
-  const types: number[] = new Array<number>(16).fill(TYPE.STRING);
-  types[LIST] = TYPE.LIST_QUICKLIST_2;
-  types[SET_INTSET] = TYPE.SET_INTSET;
-  types[SET_TABLE] = TYPE.SET;
-  types[HASH_PACK] = TYPE.HASH_LISTPACK;
-  types[HASH_TABLE] = TYPE.HASH;
-  types[ZSET_PACK] = TYPE.ZSET_LISTPACK;
-  types[ZSET_TREE] = TYPE.ZSET_2;
-  types[STREAM] = TYPE.STREAM_LISTPACKS_2;
-  return types;
+/** How one kind of value is written. */
+interface RdbFormat {
+  readonly type: number;
+  /** True if the value is large enough to be written in pieces. */
+  isHuge(db: Database, e: number): boolean;
+  start(writer: ValueWriter, db: Database, e: number): boolean;
+  /** Writes the next element or piece; true when the value is complete. Null if `start` writes everything. */
+  readonly step: ((writer: ValueWriter) => boolean) | null;
 }
 
-export function typeNumber(kind: number): number {
-  return TYPE_NUMBERS[kind];
+function hasMoreParts(limit: number): RdbFormat['isHuge'] {
+  return (db, e) => db.engine.values.freeEffort(db.kind(e), db.record(e)) > limit;
 }
 
-/** Whether a value is worth being written in pieces. */
+const never = (): boolean => false;
+
+const STRING_FORMAT: RdbFormat = {
+  type: TYPE.STRING,
+  isHuge: (db, e) => db.valueLength(e) >= LONG_STRING,
+  start: (writer, db, e) => writer.startString(db, e),
+  step: (writer) => writer.stepString(),
+};
+
+function listpackFormat(type: number): RdbFormat {
+  return { type, isHuge: never, start: (writer, db, e) => writer.writeListpack(db, e), step: null };
+}
+
+function tableFormat(type: number): RdbFormat {
+  return {
+    type,
+    isHuge: hasMoreParts(MANY_MEMBERS),
+    start: (writer, db, e) => writer.startTable(db, e),
+    step: (writer) => writer.stepTable(),
+  };
+}
+
+const FORMATS: Record<Kind, RdbFormat> = {
+  [STRING]: STRING_FORMAT,
+  [STRING_RAW]: STRING_FORMAT,
+  [STRING_EMBSTR]: STRING_FORMAT,
+  [LIST]: {
+    type: TYPE.LIST_QUICKLIST_2,
+    isHuge: hasMoreParts(MANY_NODES),
+    start: (writer, db, e) => writer.startList(db, e),
+    step: (writer) => writer.stepList(),
+  },
+  [SET_INTSET]: {
+    type: TYPE.SET_INTSET,
+    isHuge: never,
+    start: (writer, db, e) => writer.writeIntset(db, e),
+    step: null,
+  },
+  [SET_TABLE]: tableFormat(TYPE.SET),
+  [HASH_PACK]: listpackFormat(TYPE.HASH_LISTPACK),
+  [HASH_TABLE]: tableFormat(TYPE.HASH),
+  [ZSET_PACK]: listpackFormat(TYPE.ZSET_LISTPACK),
+  [ZSET_TREE]: {
+    type: TYPE.ZSET_2,
+    isHuge: hasMoreParts(MANY_MEMBERS),
+    start: (writer, db, e) => writer.startTree(db, e),
+    step: (writer) => writer.stepTree(),
+  },
+  [STREAM]: {
+    type: TYPE.STREAM_LISTPACKS_2,
+    isHuge: hasMoreParts(MANY_MEMBERS),
+    start: (writer, db, e) => writer.writeStream(db, e),
+    step: null,
+  },
+};
+
+export function typeNumber(kind: Kind): number {
+  return FORMATS[kind].type;
+}
+
+/** True if a value is large enough to be written in pieces. */
 export function isHuge(db: Database, e: number): boolean {
-  const kind = db.kind(e);
-  if (kind <= STRING_EMBSTR) return db.valueLength(e) >= LONG_STRING;
-  if (kind === SET_INTSET || kind === HASH_PACK || kind === ZSET_PACK) return false;
-  return db.engine.values.freeEffort(kind, db.record(e)) > (kind === LIST ? MANY_NODES : MANY_MEMBERS);
+  return FORMATS[db.kind(e)].isHuge(db, e);
 }
 
 export class ValueWriter {
-  private kind = 0;
+  private kind: Kind = STRING;
   private r = 0;
-  private values: TypeValues | null = null;
+  private values!: TypeValues;
   private readonly table = new TableCursor();
   private readonly tree = new TreeCursor();
   private stream: WholeStream | null = null;
@@ -83,42 +137,73 @@ export class ValueWriter {
 
   constructor(private readonly out: RdbOutput) {}
 
-  /** Writes the part in front of the elements, or all of a small value; true if nothing is left for `step`. */
+  /** Writes the header of a value, or all of a small value. Returns true if nothing is left for `step`. */
   start(db: Database, e: number): boolean {
-    const { out, one } = this;
-    const kind = (this.kind = db.kind(e));
-    if (kind <= STRING_EMBSTR) return this.startString(db, e);
-    const r = (this.r = db.record(e));
-    const values = (this.values = db.engine.values);
-    if (kind === LIST) {
-      const { nodes } = values.lists.lists;
-      out.length(nodes.nodeCount(r));
-      this.next = nodes.end(r, LEFT);
-      return false;
-    }
-    if (kind === SET_INTSET) {
-      values.intsets.integers(r, one);
-      out.intset(one, values.intsets.width(r));
-      return true;
-    }
-    if (kind === HASH_PACK || kind === ZSET_PACK) {
-      values.packs.entries(r, one);
-      out.listpack(one, values.packs.count(r));
-      return true;
-    }
-    if (kind === STREAM) {
-      this.stream ??= new WholeStream(values.streams, new RdbStream(out, values.streams));
-      this.stream.write(e);
-      return true;
-    }
-    const count = values.members.count(r);
-    out.length(count);
-    if (kind === ZSET_TREE) this.next = values.tree.seek(r, count - 1, this.tree);
-    else values.members.start(this.table);
+    this.kind = db.kind(e);
+    this.values = db.engine.values;
+    return FORMATS[this.kind].start(this, db, e);
+  }
+
+  /** Writes about `bytes` more bytes. Returns true when the value is complete. */
+  step(bytes: number): boolean {
+    const { out } = this;
+    const { step } = FORMATS[this.kind];
+    if (step === null) return true;
+    const enough = out.pendingBytes + bytes;
+    while (out.pendingBytes < enough) if (step(this)) return true;
     return false;
   }
 
-  private startString(db: Database, e: number): boolean {
+  // ── called through FORMATS ────────────────────────────────────────────────
+
+  writeIntset(db: Database, e: number): boolean {
+    const { intsets } = this.values;
+    const r = db.record(e);
+    intsets.integers(r, this.one);
+    this.out.intset(this.one, intsets.width(r));
+    return true;
+  }
+
+  writeListpack(db: Database, e: number): boolean {
+    const { packs } = this.values;
+    const r = db.record(e);
+    packs.entries(r, this.one);
+    this.out.listpack(this.one, packs.count(r));
+    return true;
+  }
+
+  writeStream(db: Database, e: number): boolean {
+    const { streams } = db.engine.values;
+    this.stream ??= new WholeStream(streams, new RdbStream(this.out, streams));
+    this.stream.write(e);
+    return true;
+  }
+
+  startList(db: Database, e: number): boolean {
+    const { nodes } = this.values.lists.lists;
+    const r = db.record(e);
+    this.out.length(nodes.nodeCount(r));
+    this.next = nodes.end(r, LEFT);
+    return false;
+  }
+
+  startTable(db: Database, e: number): boolean {
+    const { members } = this.values;
+    this.r = db.record(e);
+    this.out.length(members.count(this.r));
+    members.start(this.table);
+    return false;
+  }
+
+  startTree(db: Database, e: number): boolean {
+    const r = db.record(e);
+    const count = this.values.members.count(r);
+    this.out.length(count);
+    this.next = this.values.tree.seek(r, count - 1, this.tree);
+    return false;
+  }
+
+  startString(db: Database, e: number): boolean {
     const { out } = this;
     const n = db.valueLength(e);
     const off = db.valueOffset(e);
@@ -133,23 +218,7 @@ export class ValueWriter {
     return false;
   }
 
-  /** Writes about so many bytes more; true once the value is complete. */
-  step(bytes: number): boolean {
-    const { kind, out, values } = this;
-    const enough = out.pendingBytes + bytes;
-    while (out.pendingBytes < enough) {
-      if (kind <= STRING_EMBSTR || values === null) {
-        if (this.stepString()) return true;
-      } else if (kind === LIST) {
-        if (this.stepList(values)) return true;
-      } else if (kind === ZSET_TREE) {
-        if (this.stepTree(values)) return true;
-      } else if (this.stepTable(values)) return true;
-    }
-    return false;
-  }
-
-  private stepString(): boolean {
+  stepString(): boolean {
     const { one } = this;
     const n = Math.min(PIECE, this.stop - this.next);
     this.out.raw(one.u8, one.view, this.next, n);
@@ -157,8 +226,8 @@ export class ValueWriter {
     return this.next === this.stop;
   }
 
-  private stepList(values: TypeValues): boolean {
-    const { out, one, two, next } = this;
+  stepList(): boolean {
+    const { out, one, two, next, values } = this;
     if (next === 0) return true;
     const { lists } = values.lists;
     const count = lists.nodes.count(next);
@@ -177,7 +246,8 @@ export class ValueWriter {
     return false;
   }
 
-  private stepTable(values: TypeValues): boolean {
+  stepTable(): boolean {
+    const { values } = this;
     const m = values.members.next(this.r, this.table);
     if (m === 0) return true;
     this.member(values, this.kind, m);
@@ -185,7 +255,7 @@ export class ValueWriter {
   }
 
   /** Writes a member, with its value or score if it has one. */
-  member(values: TypeValues, kind: number, m: number): void {
+  member(values: TypeValues, kind: Kind, m: number): void {
     const { out, one, two } = this;
     values.members.key(m, one);
     out.slice(one);
@@ -195,8 +265,8 @@ export class ValueWriter {
     } else if (kind === ZSET_TREE) out.double(values.tree.score(m));
   }
 
-  private stepTree(values: TypeValues): boolean {
-    const { next } = this;
+  stepTree(): boolean {
+    const { next, values } = this;
     if (next === 0) return true;
     this.member(values, ZSET_TREE, next);
     this.next = values.tree.previous(this.tree);

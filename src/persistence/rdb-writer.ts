@@ -5,7 +5,7 @@
  * HOT. `e` is the entry of a key.
  */
 import { viewOf } from '../base/bytes.js';
-import { EXTRA, KIND_MASK, KIND_SHIFT } from '../keyspace/entry.js';
+import { EXTRA, type Kind, KIND_MASK, KIND_SHIFT } from '../keyspace/entry.js';
 import type { Database } from '../keyspace/keyspace.js';
 import type { TypeValues } from '../keyspace/types/values.js';
 import { writeLibrary } from './functions/library-form.js';
@@ -125,7 +125,7 @@ export class RdbWriter implements KeyWriter {
     this.out.length(db.engine.values.members.count(db.record(e)));
   }
 
-  member(values: TypeValues, kind: number, m: number): void {
+  member(values: TypeValues, kind: Kind, m: number): void {
     this.values.member(values, kind, m);
   }
 

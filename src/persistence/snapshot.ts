@@ -20,9 +20,8 @@
 import Denque from 'denque';
 import type { Database } from '../keyspace/keyspace.js';
 import type { Engine } from '../keyspace/engine.js';
-import { NONE, STREAM } from '../keyspace/entry.js';
+import { hasMembers, type Kind, NONE, STREAM } from '../keyspace/entry.js';
 import type { MarkWalk, SnapshotGuard, SnapshotProgress } from '../keyspace/marks.js';
-import { hasMembers } from '../keyspace/types/values.js';
 import { bucketsFor, OpenMembers, type OpenValue, OpenValues } from './open-value.js';
 import { OpenStream } from './streams/open-stream.js';
 import type { EntryPieces, KeyWriter } from './key-writer.js';
@@ -263,7 +262,7 @@ export class Snapshot implements SnapshotGuard {
     this.letIn();
   }
 
-  keeps(e: number, kind: number, record: number): boolean {
+  keeps(e: number, kind: Kind, record: number): boolean {
     return (hasMembers(kind) || kind === STREAM) && this.open.keeps(e, record);
   }
 

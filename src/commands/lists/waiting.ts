@@ -8,7 +8,7 @@ import { type End, LEFT, RIGHT } from '../../keyspace/types/door.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import type { Handler, Session } from '../handler.js';
-import { noArray, popFirstOrWait, popOrWait, readTimeout } from '../waiting.js';
+import { type KeyWait, noArray, popFirstOrWait, popOrWait, readTimeout } from '../waiting.js';
 import { LISTS, move, readEnd } from './ends.js';
 
 export const blpop = popOrWait(LISTS, LEFT);
@@ -44,7 +44,7 @@ export const brpoplpush: Handler = (request, reply, db, session) => {
   if (Number.isNaN(timeoutMs)) return;
   if (!mayMove(request, reply, db, session)) return;
   if (db.peek(request, 1) !== NONE) return popAndPush(request, 1, reply, db);
-  const keys = { type: TYPE_LIST, first: 1, last: 1, take: popAndPush };
+  const keys: KeyWait = { type: TYPE_LIST, first: 1, last: 1, take: popAndPush };
   session.block(request, { timeoutMs, keys, timedOut: noArray });
 };
 

@@ -12,7 +12,7 @@
  */
 import { Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
-import { HASH_PACK, HASH_TABLE, SEG_MASK, SEG_SHIFT } from '../entry.js';
+import { HASH_PACK, HASH_TABLE, type Kind, SEG_MASK, SEG_SHIFT } from '../entry.js';
 import type { TypeLimits } from './limits.js';
 import { readEntry } from './structures/listpack.js';
 import { type Members, TableCursor } from './structures/members.js';
@@ -140,7 +140,7 @@ export class HashType {
     this.startAt(kindOf(this.arena, e), recordOf(this.arena, e), cursor);
   }
 
-  private startAt(kind: number, r: number, cursor: HashCursor): void {
+  private startAt(kind: Kind, r: number, cursor: HashCursor): void {
     cursor.r = r;
     cursor.big = kind === HASH_TABLE;
     cursor.p = 0;
@@ -207,16 +207,16 @@ export class HashType {
 
   // ---- by record: for the keyspace, which copies and measures ---------
 
-  countOf(kind: number, r: number): number {
+  countOf(kind: Kind, r: number): number {
     return kind === HASH_PACK ? this.packs.count(r) / 2 : this.members.count(r);
   }
 
-  copy(kind: number, from: number, to: number): void {
+  copy(kind: Kind, from: number, to: number): void {
     if (kind === HASH_PACK) this.packs.copy(from, to);
     else this.members.copy(from, to, this.walk.table);
   }
 
-  memory(kind: number, r: number, samples = Number.POSITIVE_INFINITY): number {
+  memory(kind: Kind, r: number, samples = Number.POSITIVE_INFINITY): number {
     return kind === HASH_PACK ? this.packs.memory(r) : this.members.memory(r, this.walk.table, samples);
   }
 }

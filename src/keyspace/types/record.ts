@@ -10,7 +10,18 @@
  * HOT. `e` is an entry, the result a record: addresses, good until the entry moves. bench: HSET
  */
 import type { Arena } from '../arena.js';
-import { EXTRA, HEADER_BYTES, KIND_MASK, KIND_SHIFT, LENS, LONG, META, SEG_MASK, SEG_SHIFT } from '../entry.js';
+import {
+  EXTRA,
+  HEADER_BYTES,
+  type Kind,
+  KIND_MASK,
+  KIND_SHIFT,
+  LENS,
+  LONG,
+  META,
+  SEG_MASK,
+  SEG_SHIFT,
+} from '../entry.js';
 
 /** Bytes from the start of a member, or of an entry without a long key, to its key: by its meta word. */
 export function keyStart(meta: number): number {
@@ -25,11 +36,11 @@ export function recordOf(arena: Arena, e: number): number {
   return e + ((m & LONG) !== 0 ? start >>> 3 : (start + (w[i + LENS] & 255) + 7) >>> 3);
 }
 
-export function kindOf(arena: Arena, e: number): number {
-  return (arena.i32[e >>> SEG_SHIFT][((e & SEG_MASK) << 1) + META] >>> KIND_SHIFT) & KIND_MASK;
+export function kindOf(arena: Arena, e: number): Kind {
+  return ((arena.i32[e >>> SEG_SHIFT][((e & SEG_MASK) << 1) + META] >>> KIND_SHIFT) & KIND_MASK) as Kind;
 }
 
-export function setKind(arena: Arena, e: number, kind: number): void {
+export function setKind(arena: Arena, e: number, kind: Kind): void {
   const w = arena.i32[e >>> SEG_SHIFT];
   const i = ((e & SEG_MASK) << 1) + META;
   w[i] = (w[i] & ~(KIND_MASK << KIND_SHIFT)) | (kind << KIND_SHIFT);

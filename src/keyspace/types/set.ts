@@ -12,7 +12,7 @@
  */
 import { Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
-import { SEG_MASK, SEG_SHIFT, SET_INTSET, SET_TABLE } from '../entry.js';
+import { type Kind, SEG_MASK, SEG_SHIFT, SET_INTSET, SET_TABLE } from '../entry.js';
 import type { Intsets } from './structures/intset.js';
 import type { Sink } from './door.js';
 import type { TypeLimits } from './limits.js';
@@ -191,16 +191,16 @@ export class SetType {
 
   // ---- by record: for the keyspace, which copies and measures ---------
 
-  countOf(kind: number, r: number): number {
+  countOf(kind: Kind, r: number): number {
     return kind === SET_INTSET ? this.intsets.count(r) : this.members.count(r);
   }
 
-  copy(kind: number, from: number, to: number): void {
+  copy(kind: Kind, from: number, to: number): void {
     if (kind === SET_INTSET) this.intsets.copy(from, to);
     else this.members.copy(from, to, this.walk.table);
   }
 
-  memory(kind: number, r: number, samples = Number.POSITIVE_INFINITY): number {
+  memory(kind: Kind, r: number, samples = Number.POSITIVE_INFINITY): number {
     return kind === SET_INTSET ? this.intsets.memory(r) : this.members.memory(r, this.walk.table, samples);
   }
 }

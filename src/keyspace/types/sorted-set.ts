@@ -15,7 +15,7 @@ import { compareBytes } from '../../base/bytes.js';
 import { formatScore, parseDouble } from '../../base/numbers.js';
 import { Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
-import { SEG_MASK, SEG_SHIFT, ZSET_PACK, ZSET_TREE } from '../entry.js';
+import { type Kind, SEG_MASK, SEG_SHIFT, ZSET_PACK, ZSET_TREE } from '../entry.js';
 import { type End, LEFT, RIGHT } from './door.js';
 import type { TypeLimits } from './limits.js';
 import { kindOf, recordOf, setKind } from './record.js';
@@ -376,11 +376,11 @@ export class SortedSetType {
 
   // ---- by record: for the keyspace, which copies and measures ---------
 
-  countOf(kind: number, r: number): number {
+  countOf(kind: Kind, r: number): number {
     return kind === ZSET_PACK ? this.packs.count(r) / 2 : this.members.count(r);
   }
 
-  copy(kind: number, from: number, to: number): void {
+  copy(kind: Kind, from: number, to: number): void {
     if (kind === ZSET_PACK) return this.packs.copy(from, to);
     this.members.copy(from, to, this.table);
     this.members.start(this.table);
@@ -389,7 +389,7 @@ export class SortedSetType {
     }
   }
 
-  memory(kind: number, r: number, samples = Number.POSITIVE_INFINITY): number {
+  memory(kind: Kind, r: number, samples = Number.POSITIVE_INFINITY): number {
     if (kind === ZSET_PACK) return this.packs.memory(r);
     return this.members.memory(r, this.table, samples) + this.tree.memory(r, samples);
   }

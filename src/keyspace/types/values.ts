@@ -1,24 +1,20 @@
 /**
- * All types together: what the keyspace asks of values whatever they are, and where handlers find the doors.
+ * The value types of one server, and the operations that the keyspace needs from every kind of value.
  *
- *   lists · hashes · sets · sortedSets · streams      one object a server each; they hold no data, the arena does
- *
- * `free`, `copy`, `count` and `memory` go by kind and record (record.ts), as entries name them.
+ * The type objects (`lists`, `hashes`, …) hold no data; the arena does. `r` is the address of a record (record.ts).
  */
 import type { Arena } from '../arena.js';
 import {
   HASH_PACK,
   HASH_TABLE,
+  type Kind,
   LIST,
   SET_INTSET,
   SET_TABLE,
   STREAM,
-  TYPE_HASH,
-  TYPE_LIST,
-  TYPE_OF_KIND,
-  TYPE_SET,
-  TYPE_STREAM,
-  TYPE_ZSET,
+  STRING,
+  STRING_EMBSTR,
+  STRING_RAW,
   ZSET_PACK,
   ZSET_TREE,
 } from '../entry.js';
@@ -35,21 +31,72 @@ import { Members } from './structures/members.js';
 import { Packs } from './structures/pack.js';
 import { ScoreTree } from './structures/score-tree.js';
 
-/** OBJECT ENCODING of the kinds of collections. */
-const ENCODINGS = new Map([
-  [LIST, 'quicklist'],
-  [SET_INTSET, 'intset'],
-  [SET_TABLE, 'hashtable'],
-  [HASH_PACK, 'listpack'],
-  [HASH_TABLE, 'hashtable'],
-  [ZSET_PACK, 'listpack'],
-  [ZSET_TREE, 'skiplist'],
-  [STREAM, 'stream'],
-]);
+/** The methods of TypeValues with the same names describe these operations. */
+interface ValueOps {
+  freeEffort(r: number): number;
+  freeSome(r: number, budget: number): boolean;
+  copy(from: number, to: number): void;
+  count(r: number): number;
+  memory(r: number, samples: number): number;
+}
 
-/** Big sets, hashes and sorted sets: each member is an entry in a table. */
-export function hasMembers(kind: number): boolean {
-  return kind === SET_TABLE || kind === HASH_TABLE || kind === ZSET_TREE;
+/** The part of a value type that handles all of its encodings. */
+interface EncodedType {
+  copy(kind: Kind, from: number, to: number): void;
+  countOf(kind: Kind, r: number): number;
+  memory(kind: Kind, r: number, samples: number): number;
+}
+
+/** A string is stored inside its entry and owns no other memory. */
+const INLINE: ValueOps = { freeEffort: () => 1, freeSome: () => true, copy: () => {}, count: () => 1, memory: () => 0 };
+
+function opsOfKinds(values: TypeValues): Record<Kind, ValueOps> {
+  const { lists, sets, hashes, sortedSets, streams, packs, intsets, members, tree } = values;
+  const encoded = (type: EncodedType, kind: Kind): Omit<ValueOps, 'freeEffort' | 'freeSome'> => ({
+    copy: (from, to) => type.copy(kind, from, to),
+    count: (r) => type.countOf(kind, r),
+    memory: (r, samples) => type.memory(kind, r, samples),
+  });
+  const oneBlock = (store: { clear(r: number): void }): Pick<ValueOps, 'freeEffort' | 'freeSome'> => ({
+    freeEffort: () => 1,
+    freeSome: (r) => {
+      store.clear(r);
+      return true;
+    },
+  });
+  const table: Pick<ValueOps, 'freeEffort' | 'freeSome'> = {
+    freeEffort: (r) => members.count(r),
+    freeSome: (r, budget) => members.tables.clearSome(r, budget),
+  };
+  return {
+    [STRING]: INLINE,
+    [STRING_RAW]: INLINE,
+    [STRING_EMBSTR]: INLINE,
+    [LIST]: {
+      freeEffort: (r) => lists.lists.nodes.nodeCount(r),
+      freeSome: (r, budget) => lists.lists.nodes.clear(r, budget),
+      copy: (from, to) => lists.copy(from, to),
+      count: (r) => lists.lists.length(r),
+      memory: (r, samples) => lists.memory(r, samples),
+    },
+    [SET_INTSET]: { ...oneBlock(intsets), ...encoded(sets, SET_INTSET) },
+    [SET_TABLE]: { ...table, ...encoded(sets, SET_TABLE) },
+    [HASH_PACK]: { ...oneBlock(packs), ...encoded(hashes, HASH_PACK) },
+    [HASH_TABLE]: { ...table, ...encoded(hashes, HASH_TABLE) },
+    [ZSET_PACK]: { ...oneBlock(packs), ...encoded(sortedSets, ZSET_PACK) },
+    [ZSET_TREE]: {
+      freeEffort: table.freeEffort,
+      freeSome: (r, budget) => tree.clearSome(r, budget) && table.freeSome(r, budget),
+      ...encoded(sortedSets, ZSET_TREE),
+    },
+    [STREAM]: {
+      freeEffort: (r) => streams.freeEffort(r),
+      freeSome: (r, budget) => streams.freeSome(r, budget),
+      copy: (from, to) => streams.copy(from, to),
+      count: (r) => streams.nodes.length(r),
+      memory: (r, samples) => streams.memory(r, samples),
+    },
+  };
 }
 
 export class TypeValues {
@@ -63,6 +110,7 @@ export class TypeValues {
   readonly sets: SetType;
   readonly sortedSets: SortedSetType;
   readonly streams: StreamType;
+  private readonly ops: Record<Kind, ValueOps>;
 
   constructor(arena: Arena, tables: TableOps, hasher: KeyHasher) {
     this.packs = new Packs(arena);
@@ -74,61 +122,36 @@ export class TypeValues {
     this.sets = new SetType(arena, this.intsets, this.members, this.limits);
     this.sortedSets = new SortedSetType(arena, this.packs, this.members, this.tree, this.limits);
     this.streams = new StreamType(arena, this.members, this.tree, this.limits);
+    this.ops = opsOfKinds(this);
   }
 
-  /** Frees what a record points to. */
-  free(kind: number, r: number): void {
+  /** Frees everything that a record points to. */
+  free(kind: Kind, r: number): void {
     this.freeSome(kind, r, Number.MAX_SAFE_INTEGER);
   }
 
-  /** About how many blocks `free` would have to give back: what is worth to be done little by little. */
-  freeEffort(kind: number, r: number): number {
-    if (kind === LIST) return this.lists.lists.nodes.nodeCount(r);
-    if (kind === STREAM) return this.streams.freeEffort(r);
-    return hasMembers(kind) ? this.members.count(r) : 1;
+  /** Estimates the number of blocks that `free` releases, to decide on lazy freeing (`lazyfreeGetFreeEffort`). */
+  freeEffort(kind: Kind, r: number): number {
+    return this.ops[kind].freeEffort(r);
   }
 
-  /** Frees about `budget` blocks of a collection that no key holds any more; true once nothing is left. */
-  freeSome(kind: number, r: number, budget: number): boolean {
-    if (kind === LIST) return this.lists.lists.nodes.clear(r, budget);
-    if (kind === STREAM) return this.streams.freeSome(r, budget);
-    if (kind === HASH_PACK || kind === ZSET_PACK) this.packs.clear(r);
-    else if (kind === SET_INTSET) this.intsets.clear(r);
-    else if (kind === ZSET_TREE) return this.tree.clearSome(r, budget) && this.members.tables.clearSome(r, budget);
-    else if (kind === SET_TABLE || kind === HASH_TABLE) return this.members.tables.clearSome(r, budget);
-    return true;
+  /** Frees about `budget` blocks of a collection that no key refers to. Returns true when nothing is left. */
+  freeSome(kind: Kind, r: number, budget: number): boolean {
+    return this.ops[kind].freeSome(r, budget);
   }
 
-  /** Fills a record of zeros with a copy of what another one of the same kind holds. */
-  copy(kind: number, from: number, to: number): void {
-    const type = TYPE_OF_KIND[kind];
-    if (type === TYPE_LIST) this.lists.copy(from, to);
-    else if (type === TYPE_HASH) this.hashes.copy(kind, from, to);
-    else if (type === TYPE_SET) this.sets.copy(kind, from, to);
-    else if (type === TYPE_ZSET) this.sortedSets.copy(kind, from, to);
-    else if (type === TYPE_STREAM) this.streams.copy(from, to);
+  /** Fills the zeroed record `to` with a deep copy of the record `from`. */
+  copy(kind: Kind, from: number, to: number): void {
+    this.ops[kind].copy(from, to);
   }
 
-  /** Elements, fields or members of a collection. */
-  count(kind: number, r: number): number {
-    const type = TYPE_OF_KIND[kind];
-    if (type === TYPE_LIST) return this.lists.lists.length(r);
-    if (type === TYPE_HASH) return this.hashes.countOf(kind, r);
-    if (type === TYPE_STREAM) return this.streams.nodes.length(r);
-    return type === TYPE_SET ? this.sets.countOf(kind, r) : this.sortedSets.countOf(kind, r);
+  /** The number of elements, fields or members of a collection. */
+  count(kind: Kind, r: number): number {
+    return this.ops[kind].count(r);
   }
 
-  /** Bytes of the arena that a collection takes beside the entry of its key, reckoned from so many of its parts. */
-  memory(kind: number, r: number, samples = Number.POSITIVE_INFINITY): number {
-    const type = TYPE_OF_KIND[kind];
-    if (type === TYPE_LIST) return this.lists.memory(r, samples);
-    if (type === TYPE_HASH) return this.hashes.memory(kind, r, samples);
-    if (type === TYPE_STREAM) return this.streams.memory(r, samples);
-    return type === TYPE_SET ? this.sets.memory(kind, r, samples) : this.sortedSets.memory(kind, r, samples);
-  }
-
-  /** OBJECT ENCODING of a collection. */
-  encoding(kind: number): string {
-    return ENCODINGS.get(kind) ?? 'raw';
+  /** The arena bytes that a collection uses in addition to its entry, estimated from `samples` elements. */
+  memory(kind: Kind, r: number, samples = Number.POSITIVE_INFINITY): number {
+    return this.ops[kind].memory(r, samples);
   }
 }

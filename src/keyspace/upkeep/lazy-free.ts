@@ -14,7 +14,7 @@
  */
 import Denque from 'denque';
 import type { Engine } from '../engine.js';
-import { STREAM, STRING_EMBSTR } from '../entry.js';
+import { type Kind, STREAM, STRING_EMBSTR } from '../entry.js';
 import type { Database } from '../keyspace.js';
 import { Retired } from './retired.js';
 
@@ -55,7 +55,7 @@ export class LazyFree {
   }
 
   /** Takes over an entry that hangs in no table. Frees it at once where that is cheap. */
-  take(e: number, kind: number, record: number): void {
+  take(e: number, kind: Kind, record: number): void {
     const { engine } = this;
     if (kind <= STRING_EMBSTR || engine.values.freeEffort(kind, record) <= WORTH_IT) {
       if (kind > STRING_EMBSTR) engine.values.free(kind, record);
@@ -67,7 +67,7 @@ export class LazyFree {
   }
 
   /** Takes over an entry that hangs in no table, if it is huge: it counts as freed. */
-  takesHuge(e: number, kind: number, record: number): boolean {
+  takesHuge(e: number, kind: Kind, record: number): boolean {
     const { arena, values } = this.engine;
     if (kind <= STRING_EMBSTR || arena.isShort || values.freeEffort(kind, record) < HUGE) return false;
     this.owe(e);

@@ -41,7 +41,7 @@ export class KeyDescriber {
   known(found: FoundKey, db: Database, e: number): RdbKey {
     const kind = db.kind(e);
     return withValue(found, {
-      type: TYPE_NAMES[db.type(e)] ?? '',
+      type: TYPE_NAMES[db.type(e)],
       encoding: encodingOf(db, e),
       length: kind <= STRING_EMBSTR ? db.valueLength(e) : db.engine.values.count(kind, db.record(e)),
       memory: bytesOf(db, e),

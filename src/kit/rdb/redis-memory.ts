@@ -13,11 +13,24 @@
  */
 import { encodingOf } from '../../commands/keys/object.js';
 import { Slice } from '../../base/slice.js';
-import { HASH_TABLE, LIST, SET_INTSET, STREAM, STRING_EMBSTR, ZSET_TREE } from '../../keyspace/entry.js';
+import {
+  HASH_PACK,
+  HASH_TABLE,
+  type Kind,
+  LIST,
+  SET_INTSET,
+  SET_TABLE,
+  STREAM,
+  STRING,
+  STRING_EMBSTR,
+  STRING_RAW,
+  ZSET_PACK,
+  ZSET_TREE,
+} from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/keyspace.js';
 import { LISTPACK_FRAME } from '../../keyspace/types/structures/listpack.js';
 import { TableCursor } from '../../keyspace/types/structures/members.js';
-import { hasMembers, type TypeValues } from '../../keyspace/types/values.js';
+import type { TypeValues } from '../../keyspace/types/values.js';
 import type { Content } from '../../persistence/inspect/foreign-value.js';
 import { RIGHT } from '../../keyspace/types/door.js';
 import { blockBytes } from './jemalloc.js';
@@ -61,25 +74,27 @@ export class RedisMemory {
   private readonly one = new Slice();
   private readonly table = new TableCursor();
   private readonly streams = new StreamMemory();
+  private readonly valueBytes: Record<Kind, (db: Database, e: number) => number> = {
+    [STRING]: stringBytes,
+    [STRING_RAW]: stringBytes,
+    [STRING_EMBSTR]: stringBytes,
+    [LIST]: (db, e) => this.listBytes(db.engine.values, db.record(e)),
+    [SET_INTSET]: (db, e) => blockBytes(db.engine.values.intsets.size(db.record(e))),
+    [SET_TABLE]: (db, e) => this.memberBytes(db.engine.values, SET_TABLE, db.record(e)),
+    [HASH_PACK]: listpackBytes,
+    [HASH_TABLE]: (db, e) => this.memberBytes(db.engine.values, HASH_TABLE, db.record(e)),
+    [ZSET_PACK]: listpackBytes,
+    [ZSET_TREE]: (db, e) => this.memberBytes(db.engine.values, ZSET_TREE, db.record(e)),
+    [STREAM]: (db, e) => this.streams.of(db.engine.values.streams, e),
+  };
 
   of(db: Database, e: number): number {
-    return TABLE_ENTRY + textBytes(db.keyLength(e)) + OBJECT + this.valueBytes(db, e);
+    return TABLE_ENTRY + textBytes(db.keyLength(e)) + OBJECT + this.valueBytes[db.kind(e)](db, e);
   }
 
   /** Estimates a key whose value is not built here: its content, and what Redis adds to each part of it. */
   estimate(keyLength: number, { bytes, texts }: Readonly<Content>): number {
     return TABLE_ENTRY + textBytes(keyLength) + OBJECT + bytes + AROUND_TEXT * texts;
-  }
-
-  private valueBytes(db: Database, e: number): number {
-    const kind = db.kind(e);
-    if (kind <= STRING_EMBSTR) return stringBytes(encodingOf(db, e), db.valueLength(e));
-    const { values } = db.engine;
-    const r = db.record(e);
-    if (kind === LIST) return this.listBytes(values, r);
-    if (kind === STREAM) return this.streams.of(values.streams, e);
-    if (kind === SET_INTSET) return blockBytes(values.intsets.size(r));
-    return hasMembers(kind) ? this.memberBytes(values, kind, r) : blockBytes(values.packs.size(r));
   }
 
   private listBytes({ lists }: TypeValues, r: number): number {
@@ -90,7 +105,7 @@ export class RedisMemory {
     return sum;
   }
 
-  private memberBytes({ members }: TypeValues, kind: number, r: number): number {
+  private memberBytes({ members }: TypeValues, kind: Kind, r: number): number {
     const { one, table } = this;
     const count = members.count(r);
     let sum = tableBytes(count) + count * TABLE_ENTRY;
@@ -108,7 +123,13 @@ export class RedisMemory {
 }
 
 /** Memory of a string beside its object: a short one in the same block, an integer in the object itself. */
-function stringBytes(encoding: string, length: number): number {
+function stringBytes(db: Database, e: number): number {
+  const encoding = encodingOf(db, e);
+  const length = db.valueLength(e);
   if (encoding === 'int') return 0;
   return encoding === 'embstr' ? blockBytes(OBJECT + length + 4) - OBJECT : textBytes(length);
+}
+
+function listpackBytes(db: Database, e: number): number {
+  return blockBytes(db.engine.values.packs.size(db.record(e)));
 }

@@ -10,7 +10,7 @@
  * HOT. `e` is the entry of a key, `m` a member.
  */
 import { Slice } from '../../base/slice.js';
-import { HASH_TABLE, TYPE_OF_KIND, ZSET_TREE } from '../../keyspace/entry.js';
+import { HASH_TABLE, type Kind, TYPE_OF_KIND, ZSET_TREE } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/keyspace.js';
 import type { TypeValues } from '../../keyspace/types/values.js';
 import { ReplyWriter } from '../../resp/writer.js';
@@ -106,7 +106,7 @@ export class AofWriter implements KeyWriter {
     this.members.start(TYPE_OF_KIND[kind], key, db.engine.values.members.count(db.record(e)), db.expireAt(e));
   }
 
-  member(values: TypeValues, kind: number, m: number): void {
+  member(values: TypeValues, kind: Kind, m: number): void {
     const { members, one, two } = this;
     if (members === null) throw new Error('no collection was begun');
     values.members.key(m, one);

@@ -18,6 +18,7 @@ import {
   TYPE_STREAM,
   TYPE_STRING,
   TYPE_ZSET,
+  type ValueType,
 } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/keyspace.js';
 import { RIGHT } from '../../keyspace/types/door.js';
@@ -35,17 +36,58 @@ const ELEMENTS_PER_COMMAND = 64;
 /** Strings longer than this are written in pieces of this size. */
 const PIECE = 1 << 18;
 
-/** The command that makes a collection of each type, and the number of arguments that an element takes. */
-const MAKERS: readonly (readonly [name: string, width: number])[] = makers();
-
-function makers(): (readonly [string, number])[] {
-  const all: (readonly [string, number])[] = [];
-  all[TYPE_LIST] = ['RPUSH', 1];
-  all[TYPE_SET] = ['SADD', 1];
-  all[TYPE_HASH] = ['HMSET', 2];
-  all[TYPE_ZSET] = ['ZADD', 2];
-  return all;
+/** How AOF rewriting recreates one type of value (`rewriteObject` and its siblings in Redis). */
+interface AofFormat {
+  /** The command that adds elements, and its arguments per element. Null if the type writes its own commands. */
+  readonly add: readonly [name: string, width: number] | null;
+  start(writer: EntryCommands, db: Database, e: number): void;
+  /** Writes an element or a piece. Returns false when the value is complete. */
+  next(writer: EntryCommands): boolean;
 }
+
+const FORMATS: Record<ValueType, AofFormat> = {
+  [TYPE_STRING]: {
+    add: null,
+    start: (writer, db, e) => writer.startString(db, e),
+    next: (writer) => writer.nextPiece(),
+  },
+  [TYPE_LIST]: {
+    add: ['RPUSH', 1],
+    start: (writer, db, e) => db.engine.values.lists.seek(e, 0, writer.list),
+    next: ({ values, list, text, members }) => {
+      values.lists.read(list, text);
+      members.element(text);
+      return values.lists.step(list, RIGHT);
+    },
+  },
+  [TYPE_SET]: {
+    add: ['SADD', 1],
+    start: (writer, db, e) => db.engine.values.sets.start(e, writer.set),
+    next: ({ values, set, members }) => {
+      if (!values.sets.next(set)) return false;
+      members.element(set.member);
+      return true;
+    },
+  },
+  [TYPE_ZSET]: {
+    add: ['ZADD', 2],
+    start: (writer, db, e) => db.engine.values.sortedSets.seek(e, 0, writer.scores),
+    next: ({ values, scores, members }) => {
+      members.scored(scores.member, scores.score);
+      return values.sortedSets.step(scores, RIGHT);
+    },
+  },
+  [TYPE_HASH]: {
+    add: ['HMSET', 2],
+    start: (writer, db, e) => db.engine.values.hashes.start(e, writer.hash),
+    next: ({ values, hash, members }) => {
+      if (!values.hashes.next(hash)) return false;
+      members.field(hash.field, hash.value);
+      return true;
+    },
+  },
+  [TYPE_STREAM]: { add: null, start: (writer, db, e) => writer.writeStream(db.engine.values, e), next: () => false },
+};
 
 const SET = '*3\r\n$3\r\nSET\r\n';
 const PEXPIREAT = '*3\r\n$9\r\nPEXPIREAT\r\n';
@@ -73,8 +115,11 @@ export class MemberCommands {
   constructor(private readonly out: ReplyWriter) {}
 
   /** The key must stay where it is until all of its `count` elements are written. */
-  start(type: number, key: Slice, count: number, expireAt: number): void {
-    [this.name, this.width] = MAKERS[type];
+  start(type: ValueType, key: Slice, count: number, expireAt: number): void {
+    const { add } = FORMATS[type];
+    if (add === null) throw new Error(`values of type ${type} are not written element by element`);
+    this.name = add[0];
+    this.width = add[1];
     this.key = key;
     this.left = count;
     this.inCommand = 0;
@@ -117,16 +162,16 @@ export class MemberCommands {
 
 /** A whole key, at once or in pieces. */
 export class EntryCommands {
-  private readonly members: MemberCommands;
+  readonly members: MemberCommands;
   private readonly key = new Slice();
-  private readonly text = new Slice();
-  private readonly list = new ListCursor();
-  private readonly set = new SetCursor();
-  private readonly hash = new HashCursor();
-  private readonly scores = new ScoreCursor();
-  private values: TypeValues | null = null;
+  readonly text = new Slice();
+  readonly list = new ListCursor();
+  readonly set = new SetCursor();
+  readonly hash = new HashCursor();
+  readonly scores = new ScoreCursor();
+  values!: TypeValues;
   private stream: WholeStream | null = null;
-  private type = 0;
+  private format = FORMATS[TYPE_STRING];
   private expireAt = IMMORTAL;
   /** Bytes of a string that are written. */
   private written = 0;
@@ -139,27 +184,23 @@ export class EntryCommands {
     const { key, members } = this;
     const { values } = db.engine;
     const kind = db.kind(e);
-    this.type = TYPE_OF_KIND[kind];
+    const type = TYPE_OF_KIND[kind];
+    const format = (this.format = FORMATS[type]);
+    this.values = values;
     this.expireAt = db.expireAt(e);
     key.set(db.bytes(e), db.view(e), db.keyOffset(e), db.keyLength(e));
-    if (this.type === TYPE_STRING) return this.startString(db, e);
-    this.values = values;
-    if (this.type === TYPE_STREAM) return this.writeStream(values, e);
-    members.start(this.type, key, values.count(kind, db.record(e)), this.expireAt);
-    if (this.type === TYPE_LIST) values.lists.seek(e, 0, this.list);
-    else if (this.type === TYPE_ZSET) values.sortedSets.seek(e, 0, this.scores);
-    else if (this.type === TYPE_HASH) values.hashes.start(e, this.hash);
-    else values.sets.start(e, this.set);
+    if (format.add !== null) members.start(type, key, values.count(kind, db.record(e)), this.expireAt);
+    format.start(this, db, e);
   }
 
   /** Writes a stream at once: who writes a huge one in pieces does not come here (streams/open-stream.ts). */
-  private writeStream({ streams }: TypeValues, e: number): void {
+  writeStream({ streams }: TypeValues, e: number): void {
     const end = (): void => writeDeath(this.out, this.key, this.expireAt);
     this.stream ??= new WholeStream(streams, new StreamCommands(this.out, streams, this.key, end));
     this.stream.write(e);
   }
 
-  private startString(db: Database, e: number): void {
+  startString(db: Database, e: number): void {
     const { out, text } = this;
     out.raw(SET);
     bulk(out, this.key);
@@ -177,36 +218,12 @@ export class EntryCommands {
   step(bytes: number): boolean {
     const { out } = this;
     const enough = out.mark() + bytes;
-    while (out.mark() < enough) if (!this.next()) return true;
+    while (out.mark() < enough) if (!this.format.next(this)) return true;
     return false;
   }
 
-  /** Writes an element or a piece; false if it was the last one. */
-  private next(): boolean {
-    const { type, values, members } = this;
-    if (type === TYPE_STREAM) return false;
-    if (type === TYPE_STRING || values === null) return this.nextPiece();
-    if (type === TYPE_LIST) {
-      values.lists.read(this.list, this.text);
-      members.element(this.text);
-      return values.lists.step(this.list, RIGHT);
-    }
-    if (type === TYPE_ZSET) {
-      members.scored(this.scores.member, this.scores.score);
-      return values.sortedSets.step(this.scores, RIGHT);
-    }
-    if (type === TYPE_HASH) {
-      if (!values.hashes.next(this.hash)) return false;
-      members.field(this.hash.field, this.hash.value);
-    } else {
-      if (!values.sets.next(this.set)) return false;
-      members.element(this.set.member);
-    }
-    return true;
-  }
-
   /** Writes a string as a whole, or a piece of a long one. */
-  private nextPiece(): boolean {
+  nextPiece(): boolean {
     const { out, text, written } = this;
     if (text.len <= PIECE) bulk(out, text);
     else {

@@ -1,7 +1,7 @@
 /** All types behind one door: what goes by kind and record. */
 import { expect, test } from 'vitest';
 import { Arena } from '../../../src/keyspace/arena.js';
-import { HASH_PACK, LIST, SET_INTSET, ZSET_PACK } from '../../../src/keyspace/entry.js';
+import { HASH_PACK, type Kind, KINDS, LIST, SET_INTSET, ZSET_PACK } from '../../../src/keyspace/entry.js';
 import { KeyHasher } from '../../../src/keyspace/hash.js';
 import { TableOps } from '../../../src/keyspace/slot-table.js';
 import { RIGHT } from '../../../src/keyspace/types/door.js';
@@ -12,7 +12,7 @@ import { newEntry, slice } from './helpers.js';
 type Fill = (values: TypeValues, e: number, n: number) => void;
 
 // biome-ignore format: a table
-test.each<[string, number, string, string, Fill]>([
+test.each<[string, Kind, string, string, Fill]>([
   ['list',       LIST,       'quicklist', 'quicklist', (v, e, n) => v.lists.push(e, RIGHT, slice(`element ${n}`))],
   ['hash',       HASH_PACK,  'listpack',  'hashtable', (v, e, n) => v.hashes.set(e, slice(`f${n}`), slice(`v${n}`))],
   ['set',        SET_INTSET, 'intset',    'hashtable', (v, e, n) => v.sets.add(e, slice(String(n)))],
@@ -28,7 +28,7 @@ test.each<[string, number, string, string, Fill]>([
     const now = kindOf(arena, e);
     const r = recordOf(arena, e);
     expect(values.count(now, r)).toBe(n);
-    expect(values.encoding(now)).toBe(n === 5 ? small : big);
+    expect(KINDS[now].encoding).toBe(n === 5 ? small : big);
     expect(values.memory(now, r)).toBe(arena.used - before);
     const other = newEntry(arena, now);
     values.copy(now, r, recordOf(arena, other));

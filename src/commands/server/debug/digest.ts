@@ -9,7 +9,16 @@
 import { formatScore } from '../../../base/numbers.js';
 import { sha1 } from '../../../base/sha1.js';
 import { Slice } from '../../../base/slice.js';
-import { NONE, TYPE_HASH, TYPE_LIST, TYPE_SET, TYPE_STREAM, TYPE_STRING, TYPE_ZSET } from '../../../keyspace/entry.js';
+import {
+  NONE,
+  TYPE_HASH,
+  TYPE_LIST,
+  TYPE_SET,
+  TYPE_STREAM,
+  TYPE_STRING,
+  TYPE_ZSET,
+  type ValueType,
+} from '../../../keyspace/entry.js';
 import type { Database } from '../../../keyspace/keyspace.js';
 import { eachKey } from '../../../keyspace/scan.js';
 import { RIGHT } from '../../../keyspace/types/door.js';
@@ -53,15 +62,19 @@ function chained(...parts: readonly Uint8Array[]): Buffer {
   return digest.bytes;
 }
 
+const ADD_VALUE: Record<ValueType, (digest: Digest, db: Database, e: number) => void> = {
+  [TYPE_STRING]: (digest, db, e) => digest.chain(stringOf(db, e)),
+  [TYPE_LIST]: addList,
+  [TYPE_SET]: addSet,
+  [TYPE_ZSET]: addSortedSet,
+  [TYPE_HASH]: addHash,
+  [TYPE_STREAM]: addStream,
+};
+
 function addValue(digest: Digest, db: Database, e: number): void {
   const type = db.type(e);
   digest.number(type);
-  if (type === TYPE_STRING) digest.chain(stringOf(db, e));
-  else if (type === TYPE_LIST) addList(digest, db, e);
-  else if (type === TYPE_SET) addSet(digest, db, e);
-  else if (type === TYPE_ZSET) addSortedSet(digest, db, e);
-  else if (type === TYPE_HASH) addHash(digest, db, e);
-  else if (type === TYPE_STREAM) addStream(digest, db, e);
+  ADD_VALUE[type](digest, db, e);
   if (db.expireAt(e) !== Number.POSITIVE_INFINITY) digest.blend(MORTAL);
 }
 

@@ -4,7 +4,7 @@
  * `serializedlength` is what the value takes in an RDB file.
  */
 import { ERRORS } from '../../../base/errors.js';
-import { HASH_TABLE, LIST, NONE, SET_TABLE, ZSET_TREE } from '../../../keyspace/entry.js';
+import { hasMembers, LIST, NONE } from '../../../keyspace/entry.js';
 import { SLOT_COUNT } from '../../../slots/slot-set.js';
 import type { Database } from '../../../keyspace/keyspace.js';
 import { RIGHT, LEFT } from '../../../keyspace/types/door.js';
@@ -71,7 +71,6 @@ export const debugHtstats: Handler = (request, reply, db) => {
 export const debugHtstatsKey: Handler = (request, reply, db) => {
   const e = db.peek(request, 2);
   if (e === NONE) return reply.error(ERRORS.NO_KEY);
-  const kind = db.kind(e);
-  if (kind !== SET_TABLE && kind !== HASH_TABLE && kind !== ZSET_TREE) return reply.error(ERRORS.NO_HASH_TABLE);
+  if (!hasMembers(db.kind(e))) return reply.error(ERRORS.NO_HASH_TABLE);
   reply.verbatim(describeChains(chainsOf(db.engine.tables, [db.record(e)], () => true)));
 };

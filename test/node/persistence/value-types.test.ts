@@ -1,0 +1,151 @@
+/** Takes every kind of value through each operation that dispatches on its type or encoding. */
+import { describe, expect, test } from 'vitest';
+import {
+  HASH_PACK,
+  HASH_TABLE,
+  type Kind,
+  KINDS,
+  LIST,
+  SET_INTSET,
+  SET_TABLE,
+  STREAM,
+  STRING,
+  STRING_EMBSTR,
+  STRING_RAW,
+  TYPE_NAMES,
+  ZSET_PACK,
+  ZSET_TREE,
+} from '../../../src/keyspace/entry.js';
+import { eachKey } from '../../../src/keyspace/scan.js';
+import { encodeRequest } from '../../../src/resp/reply-reader.js';
+import { serverWithLog } from './aof/server-with-log.js';
+
+interface Sample {
+  /** Commands that create the key `k` with this kind. */
+  readonly create: readonly string[];
+  /** A command that returns the whole value of `k` in a fixed order. */
+  readonly read: string;
+  /** A command that changes the content of `k`. */
+  readonly change: string;
+}
+
+const repeat = (item: (i: number) => string) => Array.from({ length: 600 }, (_, i) => item(i)).join(' ');
+const fieldNames = repeat((i) => `f${i}`);
+const asString = { read: 'GET k', change: 'APPEND k 0' };
+const asSet = { read: 'SORT k ALPHA', change: 'SADD k 0' };
+const asSortedSet = { read: 'ZRANGE k 0 -1 WITHSCORES', change: 'ZINCRBY k 1 m1' };
+
+const SAMPLES: Record<Kind, Sample> = {
+  [STRING]: { create: ['SET k value'], ...asString },
+  [STRING_RAW]: { create: ['SET k val', 'APPEND k ue'], ...asString },
+  [STRING_EMBSTR]: { create: ['INCRBYFLOAT k 1.5'], ...asString },
+  [LIST]: { create: [`RPUSH k ${repeat((i) => `element-number-${i}`)}`], read: 'LRANGE k 0 -1', change: 'LSET k 9 x' },
+  [SET_INTSET]: { create: ['SADD k 1 -70000 5000000000'], ...asSet },
+  [SET_TABLE]: { create: [`SADD k ${fieldNames}`], ...asSet },
+  [HASH_PACK]: { create: ['HSET k f1 v f2 7'], read: 'HGETALL k', change: 'HSET k f1 x' },
+  [HASH_TABLE]: {
+    create: [`HSET k ${repeat((i) => `f${i} v${i}`)}`],
+    read: `HMGET k ${fieldNames}`,
+    change: 'HSET k f1 x',
+  },
+  [ZSET_PACK]: { create: ['ZADD k 0.1 m1 -inf m2'], ...asSortedSet },
+  [ZSET_TREE]: { create: [`ZADD k ${repeat((i) => `${i / 3} m${i}`)}`], ...asSortedSet },
+  [STREAM]: {
+    create: ['XADD k 1-1 a b', 'XADD k 2-1 c d', 'XGROUP CREATE k g 0', 'XREADGROUP GROUP g c COUNT 1 STREAMS k >'],
+    read: 'XINFO STREAM k FULL',
+    change: 'XADD k 3-1 e f',
+  },
+};
+
+const EXPIRE_AT = 4_000_000_000_000;
+const OK = '+OK\r\n';
+
+const kinds = (Object.keys(KINDS).map(Number) as Kind[]).map((kind) => ({
+  kind,
+  type: TYPE_NAMES[KINDS[kind].type],
+  encoding: KINDS[kind].encoding,
+}));
+
+describe.each(kinds)('kind $kind: $type as $encoding', ({ kind, type }) => {
+  const { create, read, change } = SAMPLES[kind];
+  type Server = ReturnType<typeof serverWithLog>;
+
+  function serverWithKey(...config: string[]): Server {
+    const server = serverWithLog(['enable-debug-command yes', ...config]);
+    for (const command of [...create, `PEXPIREAT k ${EXPIRE_AT}`]) expect(server.say(command)).not.toMatch(/^-/);
+    return server;
+  }
+
+  function stateOf(server: Server, key = 'k'): string[] {
+    const commands = ['TYPE k', 'PEXPIRETIME k', 'DEBUG DIGEST-VALUE k', read];
+    return commands.map((command) => server.say(command.replace(/ k\b/, ` ${key}`)));
+  }
+
+  test('the sample has this kind', () => {
+    const server = serverWithKey();
+    const db = server.node.engine.database(0);
+    const found: Kind[] = [];
+    eachKey(db, (e) => void found.push(db.kind(e)));
+    expect(found).toEqual([kind]);
+    expect(stateOf(server).slice(0, 2)).toEqual([`+${type}\r\n`, `:${EXPIRE_AT}\r\n`]);
+    expect(server.say(read)).not.toMatch(/^-/);
+  });
+
+  test('DUMP and RESTORE keep the value', () => {
+    const server = serverWithKey();
+    const reply = server.say('DUMP k');
+    const payload = Buffer.from(reply.slice(reply.indexOf('\n') + 1, -2), 'latin1');
+    const client = server.connect();
+    client.send(encodeRequest(['RESTORE', 'restored', String(EXPIRE_AT), payload, 'ABSTTL']));
+    expect(client.take()).toBe(OK);
+    expect(stateOf(server, 'restored')).toEqual(stateOf(server));
+  });
+
+  test('DEBUG RELOAD keeps the value', () => {
+    const server = serverWithKey();
+    const before = stateOf(server);
+    expect(server.say('DEBUG RELOAD')).toBe(OK);
+    expect(stateOf(server)).toEqual(before);
+  });
+
+  test.each(['yes', 'no'])('an AOF rewrite with aof-use-rdb-preamble %s keeps the value', (preamble) => {
+    const server = serverWithKey(`aof-use-rdb-preamble ${preamble}`);
+    const before = stateOf(server);
+    server.say('BGREWRITEAOF');
+    server.pass(200);
+    expect(server.say('INFO persistence')).toMatch(/aof_rewrite_in_progress:0.*aof_rewrites:1/s);
+    const restarted = serverWithLog(['enable-debug-command yes'], server.disk);
+    // The restarted server has its own virtual clock, to which XCLAIM clamps the delivery times in a stream.
+    const stable = (state: string[]) => state.map((text) => text.replace(/:170000000000\d/g, ':now'));
+    expect(stable(stateOf(restarted))).toEqual(stable(before));
+  });
+
+  test('COPY creates an equal value that shares no memory with the source', () => {
+    const server = serverWithKey();
+    const before = stateOf(server);
+    expect(server.say('COPY k copy')).toBe(':1\r\n');
+    server.say(change);
+    expect(stateOf(server, 'copy')).toEqual(before);
+  });
+
+  test('DEBUG DIGEST depends on the content', () => {
+    const server = serverWithKey();
+    const before = server.say('DEBUG DIGEST');
+    server.say(change);
+    expect(server.say('DEBUG DIGEST')).not.toBe(before);
+  });
+
+  test('UNLINK frees all memory of the value', () => {
+    const server = serverWithKey();
+    const { arena } = server.node.engine;
+    const usedAfterUnlink = () => {
+      expect(server.say('UNLINK k')).toBe(':1\r\n');
+      server.pass(200);
+      return arena.used;
+    };
+    const empty = usedAfterUnlink();
+    for (const command of create) server.say(command);
+    expect(arena.used).toBeGreaterThan(empty);
+    expect(usedAfterUnlink()).toBe(empty);
+  });
+});
