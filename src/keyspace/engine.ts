@@ -17,6 +17,7 @@ import { KeyHasher } from './hash.js';
 import { MarkWalk, type SnapshotGuard } from './marks.js';
 import { ReadAhead } from './read-ahead.js';
 import { LazyFree } from './upkeep/lazy-free.js';
+import { NumberList } from './scratch.js';
 import { TableOps } from './slot-table.js';
 import { TypeValues } from './types/values.js';
 import { Usage, type UsageKind } from './upkeep/usage.js';
@@ -198,7 +199,7 @@ export class Engine {
     for (const db of this.databases) {
       const t = db.slotTable(slot);
       if (t === 0) continue;
-      const found: number[] = [];
+      const found = new NumberList();
       this.tables.each(t, (e) => found.push(e));
       for (const e of found) {
         this.observer?.keyChanged(db.index, db.bytes(e), db.keyOffset(e), db.keyLength(e), EVENT.none);

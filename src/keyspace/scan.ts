@@ -12,6 +12,7 @@
 import { GROUP_SHIFT, type Database } from './keyspace.js';
 import { SLOT_COUNT } from '../slots/slot-set.js';
 import { NONE } from './entry.js';
+import { NumberList } from './scratch.js';
 
 const GROUP_SLOTS = 1 << GROUP_SHIFT;
 /** Draws after which RANDOMKEY gives up looking for a live key, where expired ones may not be removed. */
@@ -20,7 +21,7 @@ const RANDOM_TRIES = 100;
 /** A walk of SCAN, for any database. Made once, used again and again. */
 export class KeyScan {
   /** Entries found by the last step, dead ones among them (`buryDead`). Good until the next write. */
-  readonly found: number[] = [];
+  readonly found = new NumberList();
   private readonly gather = (e: number): void => {
     this.found.push(e);
   };
@@ -76,8 +77,8 @@ export function eachKey(db: Database, visit: (e: number) => void): void {
 }
 
 /** Up to `most` keys of a slot, expired ones included: they have to leave it as well. */
-export function keysOfSlot(db: Database, slot: number, most: number): number[] {
-  const found: number[] = [];
+export function keysOfSlot(db: Database, slot: number, most: number): NumberList {
+  const found = new NumberList();
   const wanted = Math.min(most, db.keysInSlot(slot));
   const gather = (e: number): void => {
     if (found.length < wanted) found.push(e);

@@ -144,7 +144,7 @@ describe('keys of a slot', () => {
     const slot = keySlot(Buffer.from('{tag}'), 0, 5);
     expect(keysOfSlot(db, slot, 1000)).toHaveLength(50);
     expect(keysOfSlot(db, slot, 7)).toHaveLength(7);
-    expect(keysOfSlot(db, (slot + 1) % 16384, 7)).toEqual([]);
+    expect(keysOfSlot(db, (slot + 1) % 16384, 7)).toHaveLength(0);
   });
 });
 

@@ -7,7 +7,7 @@
  * members has to compare and swap in the same order: the method is that of Bentley and McIlroy, "Engineering a Sort
  * Function" (1993), which passes over the parts that lie behind the count.
  */
-export type Compare<T> = (a: T, b: T) => number;
+import { type Compare, insertionSort } from '../../keyspace/scratch.js';
 
 /** Below this many, elements are inserted one by one. */
 const FEW = 7;
@@ -15,11 +15,11 @@ const FEW = 7;
 const MANY = 40;
 
 /** Puts the first `count` elements in order; those behind them are left as they fall. */
-export function sortFirst<T>(items: T[], count: number, compare: Compare<T>): void {
+export function sortFirst(items: Uint32Array, count: number, compare: Compare): void {
   sortPart(items, 0, items.length, count, compare);
 }
 
-function sortPart<T>(items: T[], first: number, length: number, count: number, compare: Compare<T>): void {
+function sortPart(items: Uint32Array, first: number, length: number, count: number, compare: Compare): void {
   let from = first;
   let n = length;
   while (n >= FEW) {
@@ -31,11 +31,10 @@ function sortPart<T>(items: T[], first: number, length: number, count: number, c
     n = more;
     if (n <= 1 || from >= count) return;
   }
-  for (let i = from + 1; i < from + n; i++)
-    for (let k = i; k > from && compare(items[k - 1], items[k]) > 0; k--) swap(items, k, k - 1);
+  insertionSort(items, from, from + n, compare);
 }
 
-function pivotOf<T>(items: T[], from: number, n: number, compare: Compare<T>): number {
+function pivotOf(items: Uint32Array, from: number, n: number, compare: Compare): number {
   const median = (a: number, b: number, c: number): number => medianOf(items, a, b, c, compare);
   const middle = from + (n >> 1);
   const last = from + n - 1;
@@ -49,14 +48,14 @@ function pivotOf<T>(items: T[], from: number, n: number, compare: Compare<T>): n
   );
 }
 
-function medianOf<T>(items: T[], a: number, b: number, c: number, compare: Compare<T>): number {
+function medianOf(items: Uint32Array, a: number, b: number, c: number, compare: Compare): number {
   const [x, y, z] = [items[a], items[b], items[c]];
   if (compare(x, y) < 0) return compare(y, z) < 0 ? b : compare(x, z) < 0 ? c : a;
   return compare(y, z) > 0 ? b : compare(x, z) < 0 ? a : c;
 }
 
 /** Parts the elements by the first one; returns how many are less, at the start, and more, at the end. */
-function part<T>(items: T[], from: number, end: number, compare: Compare<T>): { less: number; more: number } {
+function part(items: Uint32Array, from: number, end: number, compare: Compare): { less: number; more: number } {
   const pivot = items[from];
   let equalLow = from + 1;
   let low = from + 1;
@@ -78,11 +77,11 @@ function part<T>(items: T[], from: number, end: number, compare: Compare<T>): { 
 }
 
 /** Swaps n elements from `from` on with the n in front of `end`. */
-function swapRows<T>(items: T[], from: number, end: number, n: number): void {
+function swapRows(items: Uint32Array, from: number, end: number, n: number): void {
   for (let i = 0; i < n; i++) swap(items, from + i, end - n + i);
 }
 
-function swap<T>(items: T[], i: number, k: number): void {
+function swap(items: Uint32Array, i: number, k: number): void {
   const item = items[i];
   items[i] = items[k];
   items[k] = item;

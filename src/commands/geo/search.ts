@@ -9,6 +9,7 @@ import { Slice } from '../../base/slice.js';
 import { NONE, TYPE_ZSET, WRONG, ZSET_PACK, ZSET_TREE } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/keyspace.js';
+import { indexes, NumberList, stableSort } from '../../keyspace/scratch.js';
 import { RIGHT } from '../../keyspace/types/door.js';
 import { FROM } from '../../keyspace/types/sorted-set.js';
 import type { Request } from '../../resp/request.js';
@@ -55,17 +56,11 @@ export function geosearchstore(request: Request, reply: ReplyWriter, db: Databas
   search(request, reply, db, FORMS.geosearchstore);
 }
 
-/** A member that was found, and how far from the centre it is, in metres. */
-interface Found {
-  /** The place among the copies. */
-  readonly member: number;
-  readonly score: number;
-  readonly distance: number;
-}
-
+/** The members that were found. One index addresses a member, its score, and its distance from the centre in metres. */
 interface Finds {
-  readonly found: Found[];
   readonly members: Copies;
+  readonly scores: NumberList;
+  readonly distances: NumberList;
 }
 
 const USUAL_COUNT = 128;
@@ -75,18 +70,18 @@ function search(request: Request, reply: ReplyWriter, db: Database, form: Form):
   if (e === WRONG) return;
   const query = readQuery(request, reply, db, e, form);
   if (query === null) return;
-  const finds: Finds = { found: [], members: new Copies(USUAL_COUNT) };
+  const finds: Finds = { members: new Copies(USUAL_COUNT), scores: new NumberList(), distances: new NumberList() };
   if (e !== NONE) findAll(db, e, query, finds);
-  choose(finds.found, query);
-  if (query.store > 0) store(finds, query, form, request, reply, db);
-  else answer(finds, query, reply);
+  const found = choose(finds, query);
+  if (query.store > 0) store(finds, found, query, form, request, reply, db);
+  else answer(finds, found, query, reply);
 }
 
 function findAll(db: Database, e: number, { area, isAny, count }: Query, finds: Finds): void {
   const limit = isAny ? count : Number.POSITIVE_INFINITY;
   for (const span of spansOf(area)) {
     findWithin(db, e, span, area, limit, finds);
-    if (finds.found.length >= limit) return;
+    if (finds.members.count >= limit) return;
   }
 }
 
@@ -100,7 +95,7 @@ function placeOf(score: number): Position {
 
 /** Adds the members of a span that lie within the area, up to a limit. */
 function findWithin(db: Database, e: number, { min, end }: Span, area: Area, limit: number, finds: Finds): void {
-  const { found, members } = finds;
+  const { members, scores, distances } = finds;
   const { sortedSets } = db.engine.values;
   const { cursor } = sortedSets;
   const first = sortedSets.countScores(e, min, FROM);
@@ -109,36 +104,36 @@ function findWithin(db: Database, e: number, { min, end }: Span, area: Area, lim
     if (score >= end) return;
     const distance = distanceWithin(area, placeOf(score));
     if (distance < 0) continue;
-    found.push({ member: members.count, score, distance });
+    scores.push(score);
+    distances.push(distance);
     members.add(cursor.member);
-    if (found.length >= limit) return;
+    if (members.count >= limit) return;
   }
 }
 
-/** Puts what was found in order, and keeps as many as are asked for: the nearest, if nothing else is said. */
-function choose(found: Found[], { order, count, isAny }: Query): void {
+/** Returns the indexes of the members to keep, in order. COUNT without an order keeps the nearest. */
+function choose({ distances }: Finds, { order, count, isAny }: Query): Uint32Array {
+  const found = indexes(distances.length);
   const isCut = count > 0 && count < found.length;
   if (order !== 'none' || (count > 0 && !isAny)) {
-    const compare = order === 'farthest' ? farthestFirst : nearestFirst;
+    const sign = order === 'farthest' ? -1 : 1;
+    const compare = (a: number, b: number): number => sign * (distances.at(a) - distances.at(b));
     if (isCut) sortFirst(found, count, compare);
-    else found.sort(compare);
+    else stableSort(found, compare);
   }
-  if (isCut) found.length = count;
+  return isCut ? found.subarray(0, count) : found;
 }
 
-const nearestFirst = (a: Found, b: Found): number => a.distance - b.distance;
-const farthestFirst = (a: Found, b: Found): number => b.distance - a.distance;
-
-function answer({ found, members }: Finds, query: Query, reply: ReplyWriter): void {
+function answer({ members, scores, distances }: Finds, found: Uint32Array, query: Query, reply: ReplyWriter): void {
   const { withDistance, withHash, withPosition, area } = query;
   const parts = 1 + Number(withDistance) + Number(withHash) + Number(withPosition);
   reply.arrayHeader(found.length);
-  for (const each of found) {
+  for (const i of found) {
     if (parts > 1) reply.arrayHeader(parts);
-    members.write(each.member, reply);
-    if (withDistance) writeDistance(reply, each.distance / area.unit);
-    if (withHash) writeHash(reply, each.score);
-    if (withPosition) writePosition(reply, placeOf(each.score));
+    members.write(i, reply);
+    if (withDistance) writeDistance(reply, distances.at(i) / area.unit);
+    if (withHash) writeHash(reply, scores.at(i));
+    if (withPosition) writePosition(reply, placeOf(scores.at(i)));
   }
 }
 
@@ -149,7 +144,8 @@ function writeHash(reply: ReplyWriter, score: number): void {
 }
 
 function store(
-  { found, members }: Finds,
+  { members, scores }: Finds,
+  found: Uint32Array,
   { store: key, storesDistance, area }: Query,
   form: Form,
   request: Request,
@@ -159,9 +155,9 @@ function store(
   const { sortedSets, limits } = db.engine.values;
   const member = new Slice();
   const draft = db.drafted(found.length > limits.zsetMaxListpackEntries ? ZSET_TREE : ZSET_PACK, (to) => {
-    for (const each of found) {
-      members.read(each.member, member);
-      const score = storesDistance ? exactDistance(area.centre, placeOf(each.score)) / area.unit : each.score;
+    for (const i of found) {
+      members.read(i, member);
+      const score = storesDistance ? exactDistance(area.centre, placeOf(scores.at(i))) / area.unit : scores.at(i);
       sortedSets.put(to, member, score);
     }
   });

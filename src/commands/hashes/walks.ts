@@ -7,6 +7,7 @@ import { ERRORS } from '../../base/errors.js';
 import type { Slice } from '../../base/slice.js';
 import { NONE, TYPE_HASH, WRONG } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/keyspace.js';
+import { Copies } from '../../keyspace/types/copies.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { fitsTwice, readSignedCount } from '../arguments.js';
@@ -59,15 +60,16 @@ export function hscan(request: Request, reply: ReplyWriter, db: Database): void 
   if (options === null) return;
   const { glob } = options;
   reply.arrayHeader(2);
-  const found: Buffer[] = [];
+  const found = new Copies();
   const sink = {
     pair(field: Slice, value: Slice): void {
-      if (glob === null || glob.matches(field.u8, field.off, field.len)) found.push(field.copy(), value.copy());
+      if (glob !== null && !glob.matches(field.u8, field.off, field.len)) return;
+      found.add(field);
+      found.add(value);
     },
   };
   reply.bulkInteger(db.engine.values.hashes.scan(e, cursor, options.count, sink));
-  reply.arrayHeader(found.length);
-  for (const bytes of found) reply.bulkBytes(bytes);
+  found.writeAll(reply);
 }
 
 /** HRANDFIELD key [count [WITHVALUES]] */

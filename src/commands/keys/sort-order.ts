@@ -10,6 +10,7 @@
  *
  * HOT. `p` is a place. bench: SORT_1000
  */
+import { allocate, indexes, stableSort } from '../../keyspace/scratch.js';
 
 export interface OrderOptions {
   readonly isAlpha: boolean;
@@ -29,7 +30,7 @@ export interface Weights {
 const HEAPS = 256;
 
 /** Places of elements, in their new order. */
-export type Places = number[] | Uint32Array;
+export type Places = Uint32Array;
 
 /** Sorts elements by their weights. Null where one is no number and there is no ALPHA. */
 export function order(elements: Weights, weights: Weights, { isAlpha, isDescending }: OrderOptions): Places | null {
@@ -39,20 +40,18 @@ export function order(elements: Weights, weights: Weights, { isAlpha, isDescendi
 }
 
 /** The places as they are. */
-export function placesOf({ count }: Weights): number[] {
-  const places: number[] = [];
-  for (let i = 0; i < count; i++) places.push(i); // Array.from calls V8's runtime for each
-  return places;
+export function placesOf({ count }: Weights): Places {
+  return indexes(count);
 }
 
 /** Equal ones stay in their order, also when all is turned round. */
-function placesByBytes(weights: Weights, isTurned: boolean): number[] {
-  return placesOf(weights).sort((i, k) => weights.compare(i, k) || (isTurned ? k - i : i - k));
+function placesByBytes(weights: Weights, isTurned: boolean): Places {
+  return stableSort(placesOf(weights), (i, k) => weights.compare(i, k) || (isTurned ? k - i : i - k));
 }
 
 function placesByNumbers(elements: Weights, weights: Weights): Places | null {
   const { count } = weights;
-  const numbers = new Float64Array(count);
+  const numbers = allocate(Float64Array, count);
   let isWhole = true;
   let low = Number.MAX_SAFE_INTEGER;
   let high = Number.MIN_SAFE_INTEGER;
@@ -68,8 +67,8 @@ function placesByNumbers(elements: Weights, weights: Weights): Places | null {
   return sortEqual(elements, numbers, placesOfWhole(numbers, low, high));
 }
 
-function placesOfAny(elements: Weights, numbers: Float64Array): number[] {
-  return placesOf(elements).sort((i, k) => {
+function placesOfAny(elements: Weights, numbers: Float64Array): Places {
+  return stableSort(placesOf(elements), (i, k) => {
     const [a, b] = [numbers[i]!, numbers[k]!];
     return a === b ? elements.compare(i, k) : a < b ? -1 : 1;
   });
@@ -78,9 +77,8 @@ function placesOfAny(elements: Weights, numbers: Float64Array): number[] {
 function placesOfWhole(numbers: Float64Array, low: number, high: number): Uint32Array {
   const count = numbers.length;
   const heaps = new Uint32Array(HEAPS);
-  let places = new Uint32Array(count);
-  let dealt = new Uint32Array(count);
-  for (let i = 0; i < count; i++) places[i] = i;
+  let places = indexes(count);
+  let dealt: Uint32Array = allocate(Uint32Array, count);
   for (let unit = 1; (high - low) * unit >= 1; unit /= HEAPS) {
     heaps.fill(0);
     for (let i = 0; i < count; i++) heaps[((numbers[i]! - low) * unit) & (HEAPS - 1)]!++;
@@ -102,7 +100,7 @@ function placesOfWhole(numbers: Float64Array, low: number, high: number): Uint32
 function sortEqual(elements: Weights, numbers: Float64Array, places: Uint32Array): Uint32Array {
   for (let from = 0, i = 1; i <= places.length; i++) {
     if (i < places.length && numbers[places[i]!] === numbers[places[from]!]) continue;
-    if (i > from + 1) places.subarray(from, i).sort((a, b) => elements.compare(a, b));
+    if (i > from + 1) stableSort(places.subarray(from, i), (a, b) => elements.compare(a, b));
     from = i;
   }
   return places;

@@ -109,7 +109,7 @@ function asTheyStand(elements: Copies, isTurned: boolean): Places {
 
 function limited(places: Places, { from, count }: Options): Places {
   const first = Math.max(0, from);
-  return places.slice(first, count < 0 ? undefined : first + count);
+  return places.subarray(first, count < 0 ? undefined : first + count);
 }
 
 // ── result ──────────────────────────────────────────────────────────────────

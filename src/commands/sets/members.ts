@@ -3,10 +3,11 @@
  *
  * HOT. bench: SADD
  */
-import { copyOf } from '../../base/bytes.js';
+import { Slice } from '../../base/slice.js';
 import { NONE, SET_INTSET, TYPE_SET, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/keyspace.js';
+import { Copies } from '../../keyspace/types/copies.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { readCursor, readScanOptions, writeEmptyScan } from '../cursor.js';
@@ -102,11 +103,11 @@ export function sscan(request: Request, reply: ReplyWriter, db: Database): void 
   if (options === null) return;
   reply.arrayHeader(2);
   const { glob } = options;
-  const found: Buffer[] = [];
-  const bulk = (u8: Uint8Array, _view: DataView, off: number, len: number): void => {
-    if (glob === null || glob.matches(u8, off, len)) found.push(copyOf(u8, off, len));
+  const found = new Copies();
+  const member = new Slice();
+  const bulk = (u8: Uint8Array, view: DataView, off: number, len: number): void => {
+    if (glob === null || glob.matches(u8, off, len)) found.add(member.set(u8, view, off, len));
   };
   reply.bulkInteger(db.engine.values.sets.scan(e, cursor, options.count, { bulk }));
-  reply.arrayHeader(found.length);
-  for (const bytes of found) reply.bulkBytes(bytes);
+  found.writeAll(reply);
 }

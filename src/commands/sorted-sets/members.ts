@@ -8,6 +8,8 @@ import type { Slice } from '../../base/slice.js';
 import { NONE, TYPE_ZSET, WRONG, ZSET_PACK } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/keyspace.js';
+import { NumberList } from '../../keyspace/scratch.js';
+import { Copies } from '../../keyspace/types/copies.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { readCursor, readScanOptions, writeEmptyScan } from '../cursor.js';
@@ -87,14 +89,19 @@ export function zscan(request: Request, reply: ReplyWriter, db: Database): void 
   reply.arrayHeader(2);
   const { glob } = options;
   const isPacked = db.kind(e) === ZSET_PACK;
-  const found: Buffer[] = [];
+  const found = new Copies();
+  const scores = new NumberList();
   const scored = (member: Slice, score: number): void => {
     if (glob !== null && !glob.matches(member.u8, member.off, member.len)) return;
-    found.push(member.copy(), Buffer.from(isPacked ? packedText(score) : formatScore(score)));
+    found.add(member);
+    scores.push(score);
   };
   reply.bulkInteger(db.engine.values.sortedSets.scan(e, cursor, options.count, { scored }));
-  reply.arrayHeader(found.length);
-  for (const bytes of found) reply.bulkBytes(bytes);
+  reply.arrayHeader(found.count * 2);
+  for (let i = 0; i < found.count; i++) {
+    found.write(i, reply);
+    reply.bulkText(isPacked ? packedText(scores.at(i)) : formatScore(scores.at(i)));
+  }
 }
 
 function packedText(score: number): string {

@@ -122,6 +122,11 @@ export class KeyNumbers {
     return this.table === NONE ? NONE : this.members.random(this.table, this.random);
   }
 
+  /** One step of a scan, as in SSCAN: visits about `count` entries and returns the next cursor, 0 at the end. */
+  scan(cursor: number, count: number, visit: (e: number) => void): number {
+    return this.count === 0 ? 0 : this.members.scan(this.table, cursor, count, visit);
+  }
+
   each(visit: (e: number) => void): void {
     if (this.table === NONE) return;
     const cursor = new TableCursor();

@@ -1,5 +1,5 @@
 /**
- * Elements that are copied out of the keyspace, to be put in another order: by SORT, and by searches of geo.
+ * Elements that are copied out of the keyspace, to be reordered (SORT, GEOSEARCH) or written later (HSCAN).
  *
  *   bytes   │ first │ second │ third │ room │       in one buffer: to make one for each would take longer than to sort
  *   begins  0       5        11      16
@@ -12,10 +12,12 @@ import { copyBytes, tryBuffer, viewOf } from '../../base/bytes.js';
 import { parseWeight } from '../../base/numbers.js';
 import type { Slice } from '../../base/slice.js';
 import { NO_MEMORY, NoRoom } from '../memory/supply.js';
+import { allocate } from '../scratch.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 
 /** Bytes that an element takes, and all of them together, as far as is known before they are read. */
 const USUAL_BYTES = 12;
+const USUAL_COUNT = 7;
 const FIRST_BYTES = 1 << 20;
 
 /** Memory of its own for what a command has found; without it the command is refused. */
@@ -31,10 +33,10 @@ export class Copies {
   private view: DataView;
   private begins: Float64Array;
 
-  constructor(expected: number) {
+  constructor(expected = USUAL_COUNT) {
     this.bytes = Buffer.allocUnsafe(Math.min(expected * USUAL_BYTES, FIRST_BYTES));
     this.view = viewOf(this.bytes);
-    this.begins = new Float64Array(expected + 1);
+    this.begins = allocate(Float64Array, expected + 1);
   }
 
   add({ u8, view, off, len }: Slice): void {
@@ -66,6 +68,12 @@ export class Copies {
   write(i: number, reply: ReplyWriter): void {
     const at = this.begins[i];
     reply.bulk(this.bytes, this.view, at, this.begins[i + 1] - at);
+  }
+
+  /** Writes all copies as an array. */
+  writeAll(reply: ReplyWriter): void {
+    reply.arrayHeader(this.count);
+    for (let i = 0; i < this.count; i++) this.write(i, reply);
   }
 
   number(i: number): number {

@@ -16,6 +16,7 @@ import { formatScore, parseDouble } from '../../base/numbers.js';
 import { Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
 import { type Kind, SEG_MASK, SEG_SHIFT, ZSET_PACK, ZSET_TREE } from '../entry.js';
+import { IntegerSet } from '../scratch.js';
 import { type End, LEFT, RIGHT } from './door.js';
 import type { TypeLimits } from './limits.js';
 import { kindOf, recordOf, setKind } from './record.js';
@@ -364,11 +365,10 @@ export class SortedSetType {
   private draw(e: number, n: number, chance: () => number, sink: ScoreSink): void {
     const { walk } = this;
     const count = this.count(e);
-    const drawn = new Set<number>();
+    const drawn = new IntegerSet(n);
     while (drawn.size < n) {
       const rank = Math.floor(chance() * count);
-      if (drawn.has(rank)) continue;
-      drawn.add(rank);
+      if (!drawn.add(rank)) continue;
       this.seek(e, rank, walk);
       sink.scored(walk.member, walk.score);
     }

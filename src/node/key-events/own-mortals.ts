@@ -2,7 +2,7 @@
  * A replica that takes writes: the keys to which its own clients gave an expiry time.
  *
  *   client: SET k v PX 50 ──▶ remembered ──▶ a few are looked at per tick ──▶ dead: removed
- *                                                                       └──▶ alive: back to the end of the queue
+ *                                                                       └──▶ alive: stays
  *
  * All other keys of a replica wait for the DEL of its primary; for these none will ever come. It does not matter what a
  * remembered key has become since: it is removed if it has expired, and forgotten if it has no expiry time.
@@ -10,8 +10,9 @@
 import type { Engine } from '../../keyspace/engine.js';
 import { EXTRA, NONE } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
+import { KeyNumbers } from '../../keyspace/tracking/key-numbers.js';
 
-/** Living keys in a row after which the rest may wait for the next tick: as in Redis. */
+/** Living keys after which the rest may wait for the next tick: as in Redis. */
 const LIVING_AT_MOST = 3;
 
 /** Events after which a key may have an expiry time. */
@@ -24,47 +25,52 @@ const GIVES_TIME: ReadonlySet<number> = new Set([
 ]);
 
 export class OwnMortals {
-  /** By database: keys in latin1, in the order in which they will be looked at. */
-  private readonly keys: Set<string>[];
+  /** The keys by database, outside the JavaScript heap. */
+  private readonly keys = new Map<number, KeyNumbers>();
+  /** Where the scan of each database continues. */
+  private readonly cursors = new Map<number, number>();
 
-  constructor(private readonly engine: Engine) {
-    this.keys = Array.from({ length: engine.databaseCount }, () => new Set<string>());
-  }
+  constructor(private readonly engine: Engine) {}
 
   /** INFO slave_expires_tracked_keys. */
   get size(): number {
-    return this.keys.reduce((sum, { size }) => sum + size, 0);
+    return [...this.keys.values()].reduce((sum, { count }) => sum + count, 0);
   }
 
   happened(database: number, bytes: Uint8Array, offset: number, length: number, event: number): void {
     if (!GIVES_TIME.has(event) || this.engine.sparesDead) return;
-    this.keys[database]?.add(Buffer.from(bytes.buffer, bytes.byteOffset + offset, length).toString('latin1'));
+    let keys = this.keys.get(database);
+    if (keys === undefined) this.keys.set(database, (keys = new KeyNumbers(this.engine.random)));
+    // Without memory the key is not remembered. It still reads as expired.
+    if (keys.lookAtBytes(bytes, offset, length) === NONE && keys.hasRoomFor(0)) keys.put(0);
   }
 
   /** Forgets the keys of a database that is emptied: new keys of these names may be the primary's. */
   forget(database: number): void {
-    this.keys[database]?.clear();
+    this.keys.delete(database);
   }
 
   /** Removes some of the keys that have expired. */
   expire(): void {
     for (const [database, keys] of this.keys.entries()) {
+      let cursor = this.cursors.get(database) ?? 0;
       let living = 0;
-      for (const key of keys) {
-        if (living > LIVING_AT_MOST) break;
-        keys.delete(key);
-        if (this.expireOne(database, key)) continue;
-        keys.add(key);
-        living++;
-      }
+      do {
+        const found: Buffer[] = [];
+        cursor = keys.scan(cursor, 1, (e) => found.push(keys.keyOf(e)));
+        for (const key of found) {
+          if (this.expireOne(database, key)) keys.remove(keys.lookAtBytes(key, 0, key.length));
+          else living++;
+        }
+      } while (cursor !== 0 && living <= LIVING_AT_MOST);
+      this.cursors.set(database, cursor);
     }
     this.engine.changes?.settle();
   }
 
   /** True if the key is gone, or has no expiry time. */
-  private expireOne(database: number, key: string): boolean {
+  private expireOne(database: number, bytes: Buffer): boolean {
     const db = this.engine.database(database);
-    const bytes = Buffer.from(key, 'latin1');
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     const e = this.engine.amongDead(() => db.peekBytes(bytes, view, 0, bytes.length));
     if (e === NONE || (db.meta(e) & EXTRA) === 0) return true;

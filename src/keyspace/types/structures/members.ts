@@ -15,6 +15,7 @@ import { ofAll } from '../../../base/numbers.js';
 import type { Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';
 import { EXTRA, HEADER_BYTES, LENS, LONG, LONG_KEY, LONG_VALUE, META, SEG_MASK, SEG_SHIFT } from '../../entry.js';
+import { IntegerSet } from '../../scratch.js';
 import type { KeyHasher } from '../../hash.js';
 import type { TableOps } from '../../slot-table.js';
 import { keyStart } from '../record.js';
@@ -213,12 +214,10 @@ export class Members {
   /** Visits n different members, for few of many: draws until so many are found. A draw looks at some ten places of the
    *  table until it meets a member; eight draws side by side are no quicker. */
   draw(t: number, n: number, chance: () => number, visit: (m: number) => void): void {
-    const drawn = new Set<number>();
+    const drawn = new IntegerSet(n);
     while (drawn.size < n) {
       const m = this.random(t, chance);
-      if (drawn.has(m)) continue;
-      drawn.add(m);
-      visit(m);
+      if (drawn.add(m)) visit(m);
     }
   }
 

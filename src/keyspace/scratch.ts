@@ -1,0 +1,102 @@
+/**
+ * Working memory for commands whose need grows with the data: a list, a set and a sort over typed arrays.
+ *
+ * V8 aborts the process when its heap is full. Typed arrays lie outside that heap, and a failed allocation here throws
+ * `NoRoom`, which the dispatcher turns into an OOM error. `Array`, `Set` and even `TypedArray.prototype.sort` with a
+ * comparator use the heap.
+ */
+import { NO_MEMORY, NoRoom } from './memory/supply.js';
+
+const INITIAL_CAPACITY = 8;
+/** Runs up to this length are sorted by insertion. */
+const SHORT_RUN = 8;
+
+/** Allocates a zeroed typed array. */
+export function allocate<T>(Type: new (length: number) => T, length: number): T {
+  try {
+    return new Type(length);
+  } catch {
+    throw new NoRoom(NO_MEMORY);
+  }
+}
+
+/** The numbers from 0 to `count` − 1. */
+export function indexes(count: number): Uint32Array {
+  const all = allocate(Uint32Array, count);
+  for (let i = 0; i < count; i++) all[i] = i;
+  return all;
+}
+
+export class NumberList {
+  length = 0;
+  private items = new Float64Array(INITIAL_CAPACITY);
+
+  push(value: number): void {
+    if (this.length === this.items.length) {
+      const longer = allocate(Float64Array, this.length * 2);
+      longer.set(this.items);
+      this.items = longer;
+    }
+    this.items[this.length++] = value;
+  }
+
+  at(i: number): number {
+    return this.items[i];
+  }
+
+  *[Symbol.iterator](): Iterator<number> {
+    for (let i = 0; i < this.length; i++) yield this.items[i];
+  }
+}
+
+/** A set of at most `capacity` 32-bit integers, with linear probing. */
+export class IntegerSet {
+  size = 0;
+  /** Each value as an unsigned integer plus 1; 0 marks a free slot. */
+  private readonly slots: Float64Array;
+
+  constructor(capacity: number) {
+    this.slots = allocate(Float64Array, capacity * 2 + 1);
+  }
+
+  /** Returns false if the value was already present. */
+  add(value: number): boolean {
+    const { slots } = this;
+    const stored = (value >>> 0) + 1;
+    let i = Math.floor(((Math.imul(value, 0x9e3779b1) >>> 0) / 2 ** 32) * slots.length); // Fibonacci hashing
+    for (; slots[i] !== 0; i = (i + 1) % slots.length) if (slots[i] === stored) return false;
+    slots[i] = stored;
+    this.size++;
+    return true;
+  }
+}
+
+export type Compare = (a: number, b: number) => number;
+
+/** Sorts in place, keeping equal items in their order (merge sort). */
+export function stableSort(items: Uint32Array, compare: Compare): Uint32Array {
+  if (items.length <= SHORT_RUN) insertionSort(items, 0, items.length, compare);
+  else mergeSort(items, allocate(Uint32Array, items.length >>> 1), 0, items.length, compare);
+  return items;
+}
+
+function mergeSort(items: Uint32Array, spare: Uint32Array, from: number, end: number, compare: Compare): void {
+  if (end - from <= SHORT_RUN) return insertionSort(items, from, end, compare);
+  const half = (end - from) >>> 1;
+  let right = from + half;
+  mergeSort(items, spare, from, right, compare);
+  mergeSort(items, spare, right, end, compare);
+  if (compare(items[right - 1], items[right]) <= 0) return;
+  for (let i = 0; i < half; i++) spare[i] = items[from + i];
+  for (let left = 0, to = from; left < half; to++)
+    items[to] = right < end && compare(spare[left], items[right]) > 0 ? items[right++] : spare[left++];
+}
+
+export function insertionSort(items: Uint32Array, from: number, end: number, compare: Compare): void {
+  for (let i = from + 1; i < end; i++) {
+    const item = items[i];
+    let k = i;
+    for (; k > from && compare(items[k - 1], item) > 0; k--) items[k] = items[k - 1];
+    items[k] = item;
+  }
+}

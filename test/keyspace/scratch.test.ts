@@ -1,0 +1,34 @@
+/** The off-heap list, set and sort, compared with Array and Set. */
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { NoRoom } from '../../src/keyspace/memory/supply.js';
+import { allocate, IntegerSet, indexes, NumberList, stableSort } from '../../src/keyspace/scratch.js';
+
+test('NumberList keeps its numbers while it grows', () => {
+  const numbers = Array.from({ length: 100 }, (_, i) => i / 3 - 5);
+  const list = new NumberList();
+  for (const number of numbers) list.push(number);
+  expect([...list]).toEqual(numbers);
+});
+
+test('IntegerSet finds the same duplicates as Set', () => {
+  fc.assert(
+    fc.property(fc.array(fc.oneof(fc.integer(), fc.integer({ min: -9, max: 9 })), { size: 'medium' }), (values) => {
+      const set = new IntegerSet(values.length);
+      expect(values.filter((value) => set.add(value))).toEqual([...new Set(values)]);
+    }),
+  );
+});
+
+test('stableSort gives the order of Array.prototype.sort', () => {
+  fc.assert(
+    fc.property(fc.array(fc.nat(20), { size: 'medium' }), (weights) => {
+      const compare = (a: number, b: number): number => weights[a]! - weights[b]!;
+      expect([...stableSort(indexes(weights.length), compare)]).toEqual([...weights.keys()].sort(compare));
+    }),
+  );
+});
+
+test('a failed allocation throws NoRoom', () => {
+  expect(() => allocate(Float64Array, 2 ** 53)).toThrow(NoRoom);
+});
