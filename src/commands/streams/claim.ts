@@ -10,6 +10,7 @@
  */
 import { ERRORS, unknownClaimOption } from '../../base/errors.js';
 import { NONE, TYPE_STREAM } from '../../keyspace/entry.js';
+import { Copies } from '../../keyspace/types/copies.js';
 import { RIGHT } from '../../keyspace/types/door.js';
 import type { StreamId } from '../../keyspace/types/stream-id.js';
 import type { Request } from '../../resp/request.js';
@@ -20,6 +21,7 @@ import { writeEntry } from './entries.js';
 import { readId, readStart, writeId } from './ids.js';
 import { NamedGroup } from './named-group.js';
 import { findOrRefuse, isThere } from './pending.js';
+import { advanceTo } from './progress.js';
 
 const CONSUMER = 3;
 const MIN_IDLE = 4;
@@ -97,7 +99,7 @@ export const xclaim: Handler = (request, reply, db) => {
   if (!readClaimOptions(claim, request, end, last)) return;
   db.willChange(group.e);
   let goesOn = last.compare(groups.lastDelivered(group.g, id)) > 0;
-  if (goesOn) groups.setLastDelivered(group.g, last);
+  if (goesOn) advanceTo(db.engine.values.streams, group.e, group.g, last);
   const mark = reply.mark();
   let count = 0;
   const { dirty } = db.engine;
@@ -204,14 +206,14 @@ export const xautoclaim: Handler = (request, reply, db) => {
 function claimFrom(id: StreamId, claim: Claim, count: number): void {
   const { group, reply } = claim;
   const { groups, pendingCursor: place } = group.db.engine.values.streams;
-  const gone: string[] = [];
+  const gone = new Copies();
   const mark = reply.mark();
   let taken = 0;
   let p = groups.seekPending(group.g, id, place);
-  for (let tries = count * TRIES; p !== NONE && tries > 0 && taken + gone.length < count; tries--) {
+  for (let tries = count * TRIES; p !== NONE && tries > 0 && taken + gone.count < count; tries--) {
     const became = claim.take(groups.pendingId(p, id), p, 0);
     if (became === 'taken') taken++;
-    else if (became === 'gone') gone.push(id.toString());
+    else if (became === 'gone') gone.add(id.text(group.db.engine.slices[3]));
     // Where an entry was taken off the list the walk begins anew: its place is that of the next one.
     p = became === 'gone' ? groups.seekPending(group.g, id, place) : groups.nextPending(place);
   }
@@ -219,8 +221,7 @@ function claimFrom(id: StreamId, claim: Claim, count: number): void {
   const claimed = reply.takeFrom(mark); // only now it is known where to go on, and that stands first
   writeId(reply, group.db, p === NONE ? id.min() : groups.pendingId(p, id));
   reply.rawBytes(claimed);
-  reply.arrayHeader(gone.length);
-  for (const text of gone) reply.bulkText(text);
+  gone.writeAll(reply);
 }
 
 interface AutoOptions {

@@ -5,9 +5,11 @@
  *   still there        2-1  3-1       5-1        XDEL has left a gap at 4-1, the highest deleted id
  *                           ▲ last delivered     read 3, lag 2 if the count is known
  *
- * An id says its count only where no gap lies around it: at the end of the stream, at its first entry, and before that.
- * Elsewhere a group counts on from what it knows, until it meets a gap: then its count is unknown, and so is its lag.
+ * The count follows from an id alone at the end of the stream, and, if there is no gap, at or before its first entry.
+ * Elsewhere a group increments its own counter. The counter is invalid once an entry that the group has not read is
+ * deleted or trimmed. Redis 7.0 keeps using it and reports a wrong lag; here the lag is exact or unknown.
  */
+import { RIGHT } from '../../keyspace/types/door.js';
 import type { StreamId } from '../../keyspace/types/stream-id.js';
 import type { StreamType } from '../../keyspace/types/stream.js';
 
@@ -30,30 +32,52 @@ export function entriesUpTo(streams: StreamType, e: number, id: StreamId): numbe
   return added - length + (beyondFirst === 0 ? 1 : 0);
 }
 
-/** Whether entries were deleted from an id on, and some before them are still there. */
-function hasGapFrom(streams: StreamType, e: number, id: StreamId): boolean {
-  if (streams.length(e) === 0) return false;
-  const deleted = streams.maxDeletedId(e, streams.ids[5]);
-  return !deleted.isZero && id.compare(deleted) <= 0 && streams.firstId(e, streams.ids[4]).compare(deleted) <= 0;
+/** Whether XDEL or trimming may have removed an entry after an id. The stream must not be empty. */
+function mayLackEntriesAfter(streams: StreamType, e: number, id: StreamId): boolean {
+  const other = streams.ids[4];
+  return id.compare(streams.firstId(e, other)) < 0 || id.compare(streams.maxDeletedId(e, other)) < 0;
 }
 
-/** Moves a group on to an entry behind its last one. */
+/** Advances a group to the entry that follows its last delivered one. */
 export function readOn(streams: StreamType, e: number, g: number, id: StreamId): void {
   const { groups } = streams;
   const read = groups.entriesRead(g);
-  if (read !== UNKNOWN && !hasGapFrom(streams, e, id)) groups.setEntriesRead(g, read + 1);
+  const isValid = read !== UNKNOWN && !mayLackEntriesAfter(streams, e, groups.lastDelivered(g, streams.ids[3]));
+  if (isValid) groups.setEntriesRead(g, read + 1);
   else if (streams.entriesAdded(e) > 0) groups.setEntriesRead(g, entriesUpTo(streams, e, id));
   groups.setLastDelivered(g, id);
 }
 
 /**
- * Entries that the group has not been given yet; NaN where that cannot be told. Below 0 where a client has miscounted.
+ * Advances a group to any higher id, for XCLAIM LASTID. XREADGROUP is propagated as one such XCLAIM per entry, so this
+ * is how a replica and the AOF loader arrive at the counter of the primary.
  */
+export function advanceTo(streams: StreamType, e: number, g: number, id: StreamId): void {
+  const { cursor, groups, ids } = streams;
+  const order = seekAfter(streams, e, groups.lastDelivered(g, ids[2])) ? id.compare(cursor.id) : 1;
+  if (order === 0) return readOn(streams, e, g, id);
+  const skipsNothing = order < 0 && !mayLackEntriesAfter(streams, e, groups.lastDelivered(g, ids[2]));
+  if (!skipsNothing) groups.setEntriesRead(g, streams.entriesAdded(e) > 0 ? entriesUpTo(streams, e, id) : UNKNOWN);
+  groups.setLastDelivered(g, id);
+}
+
+/** Sets the cursor of `streams` on the first entry after an id. Returns false if there is none. */
+export function seekAfter(streams: StreamType, e: number, id: StreamId): boolean {
+  const { cursor, ids } = streams;
+  const from = ids[2].same(id);
+  if (!from.increment()) return false;
+  streams.seek(e, from, ids[3].max(), RIGHT, cursor);
+  return streams.next(cursor);
+}
+
+/** The number of entries not yet delivered to the group, or NaN if unknown. Negative after a wrong ENTRIESREAD. */
 export function lagOf(streams: StreamType, e: number, g: number): number {
   const added = streams.entriesAdded(e);
-  if (added === 0) return 0;
+  if (added === 0 || streams.length(e) === 0) return 0;
   const last = streams.groups.lastDelivered(g, streams.ids[3]);
+  // Every Redis version also distrusts the counter when the last delivered entry itself was deleted.
+  const isLastDeleted = last.compare(streams.maxDeletedId(e, streams.ids[4])) === 0;
   let read = streams.groups.entriesRead(g);
-  if (read === UNKNOWN || hasGapFrom(streams, e, last)) read = entriesUpTo(streams, e, last);
+  if (read === UNKNOWN || isLastDeleted || mayLackEntriesAfter(streams, e, last)) read = entriesUpTo(streams, e, last);
   return read === UNKNOWN ? Number.NaN : added - read;
 }

@@ -20,7 +20,7 @@ import { type KeyWait, noArray } from '../waiting.js';
 import { writeEntry } from './entries.js';
 import { readId, writeId } from './ids.js';
 import { NamedGroup } from './named-group.js';
-import { readOn } from './progress.js';
+import { readOn, seekAfter } from './progress.js';
 import { beginStream, COUNT_AFTER_WAIT, endStreams, type Reading, readReading } from './reading.js';
 
 /** XREADGROUP GROUP group consumer [COUNT n] [BLOCK ms] [NOACK] STREAMS key … id|> … */
@@ -67,28 +67,19 @@ function serve(group: NamedGroup, reading: Reading, reply: ReplyWriter): boolean
   const id = db.engine.values.streams.ids[0];
   const at = reading.idOf(group.key);
   const isNew = request.is(at, '>') || (readId(request, at, id, reply) && id.isMax);
-  if (isNew && !(isBehind(group) && seekNews(group))) return false;
+  if (isNew && !seekUndelivered(group)) return false;
   beginStream(group.request, group.key, reply);
   if (isNew) deliver(group, reading, reply);
   else recall(group, reading, reply);
   return true;
 }
 
-/** Whether the stream has gone on since the group read it last, as far as ids tell: its new entries may be deleted. */
-function isBehind({ db, e, g }: NamedGroup): boolean {
+/** Sets the cursor on the first entry that was not delivered to the group. Returns false if there is none. */
+function seekUndelivered({ db, e, g }: NamedGroup): boolean {
   const { streams } = db.engine.values;
   const { groups, ids } = streams;
-  return streams.lastId(e, ids[1]).compare(groups.lastDelivered(g, ids[2])) > 0;
-}
-
-/** Sets the cursor on the first entry that nobody of the group has had; false if there is none. */
-function seekNews({ db, e, g }: NamedGroup): boolean {
-  const { streams } = db.engine.values;
-  const { cursor, groups, ids } = streams;
-  const from = groups.lastDelivered(g, ids[1]);
-  if (!from.increment()) return false;
-  streams.seek(e, from, ids[2].max(), RIGHT, cursor);
-  return streams.next(cursor);
+  const last = groups.lastDelivered(g, ids[2]);
+  return streams.lastId(e, ids[1]).compare(last) > 0 && seekAfter(streams, e, last);
 }
 
 /** The consumer that reads. Replicas hear of a new one by its first pending entry, or else by itself. */
@@ -172,15 +163,15 @@ function waitFor(reading: Reading): KeyWait {
     /** A client whose group is gone is to hear that. */
     hasFor: (request, key, db, e) => {
       const group = groupIn(request, key, db, e);
-      return group.g === NONE || isBehind(group);
+      return group.g === NONE || seekUndelivered(group);
     },
     take: (request, key, reply, db, e) => {
       const group = groupIn(request, key, db, e);
       if (group.g === NONE) return reply.error(ERRORS.GROUP_GONE);
       const mark = reply.mark();
       beginStream(group.request, group.key, reply);
-      if (seekNews(group)) deliver(group, reading, reply);
-      else reply.arrayHeader(0);
+      seekUndelivered(group);
+      deliver(group, reading, reply);
       endStreams(reply, mark, 1);
     },
     lost: (reply) => reply.error(ERRORS.STREAM_GONE),

@@ -18,6 +18,7 @@ import type { Handler } from '../handler.js';
 import { type KeyWait, noArray } from '../waiting.js';
 import { writeEntries } from './entries.js';
 import { isMark, readId } from './ids.js';
+import { seekAfter } from './progress.js';
 import { beginStream, COUNT_AFTER_WAIT, endStreams, type Reading, readReading } from './reading.js';
 
 const DOLLAR = 36;
@@ -87,7 +88,9 @@ function waitFor(request: Request, reading: Reading, db: Database): KeyWait {
     last,
     hasFor(_request, key, { engine }, e) {
       const { streams } = engine.values;
-      return streams.lastId(e, streams.ids[0]).compare(ids[key - first]) > 0;
+      const id = ids[key - first];
+      // The last id alone is not enough: the new entries may already be trimmed or deleted.
+      return streams.lastId(e, streams.ids[0]).compare(id) > 0 && seekAfter(streams, e, id);
     },
     take(later, key, answer, database, e) {
       const mark = answer.mark();
