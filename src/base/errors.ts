@@ -68,6 +68,7 @@ export const ERRORS = {
   OUT_OF_MEMORY:        "OOM command not allowed when used memory > 'maxmemory'.",
   STUMBLED:             'ERR Insufficient memory, or a mistake of the server: its log says more',
   LCS_NO_MEMORY:        'ERR Insufficient memory, failed allocating transient memory for LCS',
+  HEAP_FULL:            'OOM command not allowed because the JavaScript heap has no room for it. Send fewer arguments, remove unused scripts or ACL users, or raise --max-old-space-size.',
   TEXT_TOO_LONG:        'ERR a name or an option is longer than 16 MiB',
   LCS_NOT_STRINGS:      'ERR The specified keys must contain string values',
   LCS_LEN_AND_IDX:      'ERR If you want both the length and indexes, please just use IDX.',

@@ -235,6 +235,15 @@ export interface OomScores {
   write(pid: number, score: number): void;
 }
 
+/** The JavaScript heap. Both methods may run a full garbage collection. */
+export interface Heap {
+  readonly limitBytes: number;
+  /** Whether the heap is nearly full. Cheap enough to call after every read. */
+  isShort(): boolean;
+  /** Whether the heap would still not be nearly full after allocating this many bytes. */
+  hasRoomFor(bytes: number): boolean;
+}
+
 /** Facts about the process, for INFO and MEMORY. A simulated world makes the figures up. */
 export interface ProcessFacts {
   readonly pid: number;
@@ -244,8 +253,8 @@ export interface ProcessFacts {
   readonly archBits: number;
   readonly runId: string;
   rssBytes(): number;
-  /** Whether hardly anything more fits onto the JavaScript heap; absent where nobody knows. */
-  readonly heapIsShort?: () => boolean;
+  /** The JavaScript heap; absent where its size is unknown. */
+  readonly heap?: Heap;
   /** Whether the system would give so many bytes more; absent where it sets no limit. */
   readonly mayTake?: ((bytes: number) => boolean) | undefined;
   /** Bytes of all memory of the machine, and of what nobody uses. */

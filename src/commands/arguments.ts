@@ -151,10 +151,15 @@ export function takenBy(request: Request): number {
   return sizeOf(request) + request.argc * ELEMENT_BYTES;
 }
 
+/** The index after the last argument that a command may turn into a JavaScript string. */
+export function textArgumentsEnd(request: Request, name: string, flags: number): number {
+  if ((flags & (FLAG.WRITE | FLAG.READONLY)) !== 0 && (flags & FLAG.BLOCKING) === 0) return 0;
+  return Math.min(request.argc, BYTES_FROM.get(name) ?? request.argc);
+}
+
 /** Whether an argument would have to become a JavaScript string, and is too long for one. */
 export function isTooLong(request: Request, name: string, flags: number): boolean {
-  if ((flags & (FLAG.WRITE | FLAG.READONLY)) !== 0 && (flags & FLAG.BLOCKING) === 0) return false;
-  const end = Math.min(request.argc, BYTES_FROM.get(name) ?? request.argc);
+  const end = textArgumentsEnd(request, name, flags);
   for (let i = 1; i < end; i++) if (request.len[i] > LONGEST_TEXT) return true;
   return false;
 }

@@ -22,12 +22,15 @@ import { isHarmless, isHttp, isTooLong, sizeOf, takenBy, unknownTo } from './arg
 import { CommandStats } from './statistics/command-stats.js';
 import { ALERT, type Gate } from './gate.js';
 import type { Handler, NodeDoor, Session } from './handler.js';
+import { CACHES_SCRIPT, heapBytesOf, KEEPS_OBJECTS } from './heap-use.js';
 import { Propagation } from './propagation.js';
 import { FLAG } from './row.js';
 import { type CommandTable, UNKNOWN_COMMAND } from './table.js';
 
 /** The longest command, and the longest reply, that count as quick. The row must also say FAST, or be that of SET. */
 const QUICK_BYTES = 64 * 1024;
+/** A request with at most this many arguments and QUICK_BYTES fits into the reserve of the heap. */
+const FEW_ARGUMENTS = 1024;
 /** Flags of the commands that neither a replica nor a monitor may run: to Redis a monitor is a replica. */
 const TOUCHES_KEYS = FLAG.WRITE | FLAG.READONLY | FLAG.MAY_REPLICATE;
 /** Commands that run other commands: those write the replies, and their changes are one unit. */
@@ -62,6 +65,8 @@ export class Dispatcher<S extends Session> {
   private readonly execId: number;
   /** 1 for EXEC and the commands that run scripts. */
   private readonly runsOthers: Uint8Array;
+  /** 1 for each of KEEPS_OBJECTS. */
+  private readonly keepsObjects: Uint8Array;
   /** Quick commands since the clock was last read. */
   private readonly untimed = new Int16Array(BATCH);
   private untimedCount = 0;
@@ -87,6 +92,7 @@ export class Dispatcher<S extends Session> {
     );
     this.whileSubscribed = table.marking(({ name }) => WHILE_SUBSCRIBED.has(name));
     this.runsOthers = table.marking(({ name }) => RUNS_OTHERS.has(name));
+    this.keepsObjects = table.marking(({ name }) => KEEPS_OBJECTS.has(name));
     this.execId = table.byName(Buffer.from('exec'))?.id ?? UNKNOWN_COMMAND;
   }
 
@@ -170,6 +176,10 @@ export class Dispatcher<S extends Session> {
       this.reject(request, session, ERRORS.OUT_OF_MEMORY, id);
       return false;
     }
+    if ((gate.alert & ALERT.heap) !== 0 && CACHES_SCRIPT.has(this.table.commands[id].name) && !gate.haveHeap(0)) {
+      this.reject(request, session, ERRORS.HEAP_FULL, id);
+      return false;
+    }
     if ((gate.alert & ALERT.tracked) !== 0) gate.limitTracking(session);
     if ((gate.alert & ALERT.refusesSome) !== 0) {
       const refusal = gate.roleRefusal(request, id, session);
@@ -217,6 +227,18 @@ export class Dispatcher<S extends Session> {
     return gate.haveMemory(bytes, session) || !this.takesMemory(request, id, session);
   }
 
+  /**
+   * Checked when a command runs, so that it also covers commands in EXEC and in scripts. EXEC and scripts themselves are
+   * exempt, because they are called again after a suspension. Commands from our primary are never refused.
+   */
+  private hasHeapFor(request: Request, id: number, session: S): boolean {
+    const keeps = this.keepsObjects[id] === 1;
+    if (!keeps && request.argc <= FEW_ARGUMENTS && sizeOf(request) <= QUICK_BYTES) return true;
+    if (session.fromPrimary || this.runsOthers[id] === 1) return true;
+    const bytes = heapBytesOf(request, this.table.commands[id]);
+    return (!keeps && bytes <= QUICK_BYTES) || this.gate.haveHeap(bytes);
+  }
+
   /** Whether a command may need memory. Anything that MULTI queues counts as if it did. */
   private takesMemory(request: Request, id: number, session: S): boolean {
     if (session.transaction !== null && !LEAVES_MULTI.has(this.table.commands[id].name)) return true;
@@ -247,7 +269,8 @@ export class Dispatcher<S extends Session> {
     const wasHeard = session.replies === 'on' || (id === this.execId && session.inExec);
     propagation.inCommand = true;
     try {
-      this.handlers[id](request, out, engine.database(session.database), session);
+      if (alone && !this.hasHeapFor(request, id, session)) out.error(ERRORS.HEAP_FULL);
+      else this.handlers[id](request, out, engine.database(session.database), session);
     } catch (error) {
       this.refuseLate(error, id, session, mark, engine.dirty > dirty);
     }

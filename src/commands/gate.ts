@@ -17,6 +17,7 @@ export const ALERT = {
   replicas: 64, // some connections are replicas of ours
   ready: 128, // a key was made that a client waits for, or a client is to hear what its command has changed
   tracked: 256, // a client keeps copies of keys
+  heap: 4096, // the JavaScript heap is nearly full
 } as const;
 
 /** The node's part of the checks. Each gives an error text, or null where the command may run. */
@@ -31,6 +32,8 @@ export interface Gate<S extends Session> {
    * `maxmemory` alone, as in Redis.
    */
   haveMemory(bytes: number, session: S): boolean;
+  /** Whether this many more bytes fit on the JavaScript heap. */
+  haveHeap(bytes: number): boolean;
   /** Whether a command has one of these flags: also by what its script declares, or by what EXEC has queued. */
   wouldRun(flags: number, request: Request, session: S): boolean;
   /** Ends the node: there is no memory for a command of its primary. */

@@ -9,9 +9,10 @@
  * not cost others their data.
  *
  * What clients have queued, watch and listen to lies on the JavaScript heap, which has an end of its own. Shortly
- * before that, the client that holds the most of it is closed, with or without a limit.
+ * before that, the clients that hold the most of it are closed, with or without a limit. The slow log and the ACL log
+ * compete with them, and are cleared if they are among the largest.
  */
-import type { LogLevel } from '../base/host.js';
+import type { Heap, LogLevel } from '../base/host.js';
 import type { Client } from './client.js';
 import type { Clients } from './clients.js';
 import type { Config } from './config.js';
@@ -21,8 +22,19 @@ const LEAST_LIMIT = 128 * 1024;
 
 /** Bytes that are read between two looks at the heap. */
 const LOOK_EVERY_BYTES = 64 * 1024;
-/** Memory on the heap below which a client is not closed: it is not the one that fills the heap. */
-const LEAST_HEAP_BYTES = 1024 * 1024;
+/** Clients that are too small to be closed hold at most this share of the heap together. */
+const SPARED_SHARE = 0.1;
+/** A client or log that holds more than this is never too small. */
+const SPARED_BYTES = 1024 * 1024;
+/** The share of the heap to free when it is nearly full: more than it may grow until that is next reported. */
+const RELIEF_SHARE = 0.15;
+
+/** A log on the heap whose length limit a client can raise. */
+export interface HeapLog {
+  readonly name: string;
+  readonly heapBytes: number;
+  clear(): void;
+}
 
 /** The node, as far as the eviction of clients needs it. */
 export interface EvictionSurroundings {
@@ -30,8 +42,9 @@ export interface EvictionSurroundings {
   /** A client's line in CLIENT LIST. */
   describe(client: Client): string;
   drop(client: Client): void;
-  /** Tells whether the JavaScript heap is nearly full; absent if that is unknown. */
-  readonly heapIsShort: (() => boolean) | undefined;
+  readonly heap: Heap | undefined;
+  logs(): readonly HeapLog[];
+  onHeapShort(): void;
   endOfTurn(run: () => void): void;
   log(level: LogLevel, text: string): void;
 }
@@ -78,21 +91,33 @@ export class ClientEviction {
   noteRead(client: Client, bytes: number): void {
     if (!client.gone) this.update(client);
     this.readSinceLook += bytes;
-    if (this.readSinceLook < LOOK_EVERY_BYTES || this.around.heapIsShort === undefined) return;
+    const { heap } = this.around;
+    if (this.readSinceLook < LOOK_EVERY_BYTES || heap === undefined) return;
     this.readSinceLook = 0;
-    if (this.around.heapIsShort()) this.relieveHeap();
+    if (heap.isShort()) this.relieveHeap(heap);
   }
 
-  private relieveHeap(): void {
-    let most = LEAST_HEAP_BYTES;
-    let biggest: Client | null = null;
-    for (const client of this.clients.all.values()) {
-      const bytes = client.heapBytes;
-      if (bytes <= most) continue;
-      most = bytes;
-      biggest = client;
+  private relieveHeap({ limitBytes }: Heap): void {
+    this.around.onHeapShort();
+    const holders = [
+      ...Array.from(this.clients.all.values(), (client) => ({
+        bytes: client.heapBytes,
+        free: () => this.evict(client),
+      })),
+      ...this.around.logs().map((log) => ({ bytes: log.heapBytes, free: () => this.clearLog(log) })),
+    ].sort((a, b) => b.bytes - a.bytes);
+    const spared = Math.min(SPARED_BYTES, (limitBytes * SPARED_SHARE) / holders.length);
+    let wanted = limitBytes * RELIEF_SHARE;
+    for (const { bytes, free } of holders) {
+      if (wanted <= 0 || bytes <= spared) return;
+      free();
+      wanted -= bytes;
     }
-    if (biggest !== null) this.evict(biggest);
+  }
+
+  private clearLog(log: HeapLog): void {
+    this.around.log('warning', `Clearing the ${log.name}: the JavaScript heap is nearly full.`);
+    log.clear();
   }
 
   private count(client: Client): void {

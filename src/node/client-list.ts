@@ -22,11 +22,9 @@ export class ClientList implements ConnectionsDoor {
     return this.describe(session as Client, request);
   }
 
-  lines(filter: ClientFilter, session: Session, request: Request): string {
-    let text = '';
+  *lines(filter: ClientFilter, session: Session, request: Request): Iterable<string> {
     for (const client of this.node.clients.all.values())
-      if (this.isMeant(filter, client)) text += `${this.describe(client, client === session ? request : null)}\n`;
-    return text;
+      if (this.isMeant(filter, client)) yield `${this.describe(client, client === session ? request : null)}\n`;
   }
 
   isMeant(filter: ClientFilter, session: Session): boolean {

@@ -202,11 +202,12 @@ export class Client implements Session, Addressee {
     return (this.parser?.capacity ?? 0) + asked + waits + watched + listens;
   }
 
-  /** About how much of the JavaScript heap its commands, watches and subscriptions take. */
+  /** Estimates how much of the JavaScript heap its commands, watches, subscriptions and names take. Not constant time. */
   get heapBytes(): number {
-    const asked = (this.transaction ?? this.running)?.queued.length ?? 0;
-    const names = this.node.watchedKeys.countOf(this) * WATCH_BYTES + this.node.pubsub.bytesOf(this);
-    return asked * QUEUED_BYTES + names + this.prefixBytes;
+    const { blocking, pubsub, watchedKeys } = this.node;
+    const queued = ((this.transaction ?? this.running)?.queued.length ?? 0) * QUEUED_BYTES;
+    const keys = watchedKeys.heapBytesOf(this) + blocking.heapBytesOf(this) + pubsub.bytesOf(this) + this.prefixBytes;
+    return queued + keys + this.name.length + this.libraryName.length + this.libraryVersion.length;
   }
 
   /** Bytes written or pushed for the client, and not sent yet. */

@@ -71,6 +71,12 @@ export class NodeGate implements Gate<Client> {
     return memory.hasRoomFor(bytes) || client.fromPrimary;
   }
 
+  haveHeap(bytes: number): boolean {
+    const hasRoom = this.node.host.process.heap?.hasRoomFor(bytes) ?? true;
+    if (hasRoom) this.set('heap', false);
+    return hasRoom;
+  }
+
   cannotObey(command: string, why: string): void {
     this.node.fatal(`No memory for the command '${command}' of our primary: ${why}`);
   }

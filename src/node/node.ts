@@ -118,7 +118,9 @@ export class Node implements ClientOwner, Consequences {
       bytesOf: (client) => this.memory.bytesOf(client),
       describe: (client) => this.clientsDoor.describe(client, null),
       drop: (client) => this.drop(client),
-      heapIsShort: host.process.heapIsShort,
+      heap: host.process.heap,
+      logs: () => [this.diagnosis.slowlog, this.access.denials],
+      onHeapShort: () => this.gate.set('heap', true),
       endOfTurn: (run) => host.endOfTurn(run),
       log: (level, text) => this.log(level, text),
     });

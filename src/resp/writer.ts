@@ -266,6 +266,14 @@ export class ReplyWriter {
     this.headerAt(mark, this.resp === 3 ? 126 : 42, n);
   }
 
+  /** Makes a verbatim string, or a bulk string in RESP2, of the raw text since `mark`. In RESP3 it starts with `txt:`. */
+  endVerbatim(mark: number): void {
+    if (mark > this.mark()) return;
+    const length = this.mark() - mark;
+    this.raw('\r\n');
+    this.headerAt(mark, this.resp === 3 ? 61 : 36, length);
+  }
+
   private headerAt(mark: number, type: number, n: number): void {
     if (mark > this.mark()) return; // the elements exceeded the client's limit and were dropped
     const size = 3 + decimalLength(n);

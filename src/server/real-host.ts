@@ -100,7 +100,7 @@ function factsOf(configFile: string): ProcessFacts {
     runId: randomBytes(20).toString('hex'),
     rssBytes: () => process.memoryUsage.rss(),
     mayTake: addressRoom(),
-    heapIsShort: heapWatch(),
+    heap: heapWatch(),
     totalMemoryBytes: totalmem,
     freeMemoryBytes: freemem,
     cpu() {

@@ -52,7 +52,11 @@ export class TestHost implements Host {
     archBits: 64,
     runId: '0123456789abcdef0123456789abcdef01234567',
     rssBytes: () => 50_000_000,
-    heapIsShort: () => this.heapIsShort,
+    heap: {
+      limitBytes: 128 * 2 ** 20,
+      isShort: () => this.heapIsShort,
+      hasRoomFor: () => !this.heapIsShort,
+    },
     totalMemoryBytes: () => 8_000_000_000,
     freeMemoryBytes: () => this.freeMemoryBytes,
     cpu: () => ({ user: 1.5, system: 0.25, childrenUser: 0, childrenSystem: 0 }),

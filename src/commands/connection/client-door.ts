@@ -24,7 +24,7 @@ export interface ConnectionsDoor {
   /** The line that CLIENT LIST has for the connection that asks, with its current request counted. */
   lineOf(session: Session, request: Request): string;
   /** The lines for all connections that are meant, in the order in which they came, each with a line feed. */
-  lines(filter: ClientFilter, session: Session, request: Request): string;
+  lines(filter: ClientFilter, session: Session, request: Request): Iterable<string>;
   /** Closes the connections that are meant, except that of `session`, and returns how many. */
   closeOthers(filter: ClientFilter, session: Session): number;
   isMeant(filter: ClientFilter, session: Session): boolean;

@@ -7,7 +7,7 @@ import { brokenClientFact, ERRORS, unknownClientFact, unknownClientType } from '
 import type { Request } from '../../resp/request.js';
 import { integerAt } from '../arguments.js';
 import type { Handler } from '../handler.js';
-import { ANYBODY, type ClientKind } from './client-door.js';
+import { ANYBODY, type ClientFilter, type ClientKind } from './client-door.js';
 import { isPrintable, setName } from './login.js';
 
 export const clientId: Handler = (_request, reply, _db, session) => {
@@ -37,26 +37,33 @@ export const clientInfo: Handler = (request, reply, _db, session) => {
   reply.verbatim(`${session.node.clientsDoor.lineOf(session, request)}\n`);
 };
 
-/** CLIENT LIST [TYPE type | ID id …]. */
+/** CLIENT LIST [TYPE type | ID id …]. The lines are not joined: with long client names they may not fit on the heap. */
 export const clientList: Handler = (request, reply, _db, session) => {
-  const { clientsDoor: connections } = session.node;
+  const filters = readListFilters(request);
+  if (typeof filters === 'string') return reply.error(filters);
+  const mark = reply.mark();
+  if (reply.resp === 3) reply.raw('txt:');
+  for (const filter of filters)
+    for (const line of session.node.clientsDoor.lines(filter, session, request)) if (!reply.isTooMuch) reply.raw(line);
+  reply.endVerbatim(mark);
+};
+
+/** Returns the filters of CLIENT LIST, or an error text. */
+function readListFilters(request: Request): ClientFilter[] | string {
+  if (request.argc === 2) return [ANYBODY];
   if (request.argc === 4 && request.is(2, 'type')) {
     const kind = kindAt(request, 3);
-    if (kind === null) return reply.error(unknownClientType(request.text(3)));
-    return reply.verbatim(connections.lines({ ...ANYBODY, kind }, session, request));
+    return kind === null ? unknownClientType(request.text(3)) : [{ ...ANYBODY, kind }];
   }
-  if (request.argc > 3 && request.is(2, 'id')) {
-    let lines = '';
-    for (let i = 3; i < request.argc; i++) {
-      const id = integerAt(request, i);
-      if (Number.isNaN(id)) return reply.error(ERRORS.CLIENT_ID);
-      lines += connections.lines({ ...ANYBODY, id }, session, request);
-    }
-    return reply.verbatim(lines);
+  if (request.argc === 3 || !request.is(2, 'id')) return ERRORS.SYNTAX;
+  const filters: ClientFilter[] = [];
+  for (let i = 3; i < request.argc; i++) {
+    const id = integerAt(request, i);
+    if (Number.isNaN(id)) return ERRORS.CLIENT_ID;
+    filters.push({ ...ANYBODY, id });
   }
-  if (request.argc !== 2) return reply.error(ERRORS.SYNTAX);
-  reply.verbatim(connections.lines(ANYBODY, session, request));
-};
+  return filters;
+}
 
 export function kindAt(request: Request, i: number): ClientKind | null {
   if (request.is(i, 'normal')) return 'normal';

@@ -6,6 +6,9 @@
 import { Histogram } from './histogram.js';
 
 const LONGEST_CODE = 30;
+/** Scripts can invent error codes. Those beyond this many share one counter, as in Valkey. */
+const MAX_CODES = 128;
+const OVERFLOW_CODE = 'ERRORSTATS_OVERFLOW';
 
 export class CommandStats {
   readonly calls: Float64Array;
@@ -42,7 +45,9 @@ export class CommandStats {
   erred(text: string): void {
     let end = 0;
     while (end <= LONGEST_CODE && end < text.length && !' \r\n'.includes(text[end]!)) end++; // a reply has one line
-    const code = end === text.length || end > LONGEST_CODE ? 'ERR' : text.slice(0, end);
+    let code = end === text.length || end > LONGEST_CODE ? 'ERR' : text.slice(0, end);
+    // A new code is copied, because a slice would keep the whole error text alive.
+    if (!this.errors.has(code)) code = this.errors.size < MAX_CODES ? [...code].join('') : OVERFLOW_CODE;
     this.errors.set(code, (this.errors.get(code) ?? 0) + 1);
   }
 

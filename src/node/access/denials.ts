@@ -18,12 +18,17 @@ function beginningOf(text: string): string {
 }
 
 export class Denials {
+  readonly name = 'ACL log';
   private entries: Denial[] = [];
 
   constructor(private readonly config: Config) {}
 
   get all(): readonly Denial[] {
     return this.entries;
+  }
+
+  get heapBytes(): number {
+    return this.entries.reduce((sum, { object, user, client }) => sum + object.length + user.length + client.length, 0);
   }
 
   note(denial: Omit<Denial, 'count'>): void {

@@ -31,6 +31,8 @@ import { type AwaitedKey, NO_TYPE } from './awaited-keys.js';
 
 /** The longest time that a timer of the system takes. */
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
+/** Heap bytes of an awaited key without its name: an `AwaitedKey`, a `Set` and a `Map` entry. */
+const KEY_HEAP_BYTES = 300;
 
 interface Waiter {
   readonly client: Client;
@@ -69,6 +71,12 @@ export class Blocking {
   /** Size of the request that the client waits with. */
   bytesOf(client: Client): number {
     return this.waiters.get(client)?.request.buf.length ?? 0;
+  }
+
+  /** Estimates the heap bytes of the keys that the client waits for. */
+  heapBytesOf(client: Client): number {
+    const request = this.waiters.get(client)?.request;
+    return request === undefined ? 0 : request.buf.length + request.argc * KEY_HEAP_BYTES;
   }
 
   block(client: Client, request: Request, wait: Wait): void {

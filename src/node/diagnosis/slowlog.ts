@@ -17,8 +17,11 @@ import { hiddenArguments, type IsSecret, REDACTED } from './redaction.js';
 
 const MAX_ARGUMENTS = 32;
 const MAX_BYTES = 128;
+/** Heap bytes of an entry, and of the Buffer object of each argument. */
+const OBJECT_BYTES = 120;
 
 export class SlowLog implements SlowLogDoor {
+  readonly name = 'slow log';
   /** slowlog-log-slower-than in µs; below 0 nothing is slow. */
   slowerThan = -1;
   private maxLength = 0;
@@ -53,6 +56,11 @@ export class SlowLog implements SlowLogDoor {
 
   get length(): number {
     return this.entries.length;
+  }
+
+  get heapBytes(): number {
+    const all = this.entries.toArray();
+    return all.reduce((sum, { args, clientName }) => sum + (1 + args.length) * OBJECT_BYTES + clientName.length, 0);
   }
 
   latest(count: number): readonly SlowEntry[] {

@@ -15,6 +15,9 @@ interface Watch {
   readonly key: string; // latin1
 }
 
+/** Heap bytes of a watch without its key: a `Watch`, a `Set` and a `Map` entry. */
+const WATCH_HEAP_BYTES = 300;
+
 export class WatchedKeys<W extends Watcher> {
   private readonly byDatabase = new Map<number, Map<string, Set<W>>>();
   private readonly byWatcher = new Map<W, Watch[]>();
@@ -28,6 +31,10 @@ export class WatchedKeys<W extends Watcher> {
   /** Number of keys that this client watches. */
   countOf(watcher: W): number {
     return this.byWatcher.get(watcher)?.length ?? 0;
+  }
+
+  heapBytesOf(watcher: W): number {
+    return (this.byWatcher.get(watcher) ?? []).reduce((sum, { key }) => sum + WATCH_HEAP_BYTES + key.length, 0);
   }
 
   watch(watcher: W, database: number, key: string): void {

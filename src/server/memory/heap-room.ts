@@ -1,31 +1,61 @@
 /**
- * Whether V8's heap is about to be full: V8 ends the process then, without a warning.
+ * Watches V8's heap, because V8 aborts the process without a warning when the heap is full.
  *
- *   │ in use after the last collection │ a tenth │ … │ limit │          much of it may be garbage: that is collected
- *                                                ▲ looks again         before the answer is yes
+ *   │ live objects │ garbage │ free │ reserve │        The reserve takes what is allocated between two checks.
+ *                                   ▲ FULL    ▲ limit
+ *
+ * V8's figure includes garbage, so the heap is reported as full only after a collection.
  */
 import { getHeapStatistics } from 'node:v8';
+import type { Heap } from '../../base/host.js';
 import { collect } from './reclaim.js';
 
-/** V8 adds the room for what is young to the limit that it is given; what stays cannot lie there. */
-const YOUNG_BYTES = 48 * 1024 * 1024;
-/** Share of the limit from which on the heap counts as full. The rest is for what comes before the next look. */
+const MIB = 1024 * 1024;
+/** `heap_size_limit` includes the young generation, which cannot hold long-lived objects. This is its size in Node 20. */
+const YOUNG_BYTES = 48 * MIB;
+/** The share of the limit at which the heap counts as full. */
 const FULL = 0.7;
-/** Growth of that share after which a collection is worth its time again. */
+/** The growth, as a share of the limit, after which another collection is worth its time. */
 const WORTH = 0.1;
+/** After a collection that did not make room, the next one waits this many times its duration. */
+const BACKOFF = 4;
 
-export function heapWatch(): () => boolean {
-  let before = 0;
-  return () => {
-    const used = shareInUse();
-    if (used < FULL || used < before + WORTH) return false;
-    collect();
-    before = shareInUse();
-    return before >= FULL;
+export function heapWatch(): Heap {
+  const limitBytes = oldGenerationLimit();
+  const fullBytes = FULL * limitBytes;
+  let liveBytes = 0;
+  let collectAt = 0;
+  return {
+    limitBytes,
+    isShort() {
+      const used = usedBytes();
+      liveBytes = Math.min(liveBytes, used, fullBytes);
+      if (used < fullBytes || used < liveBytes + WORTH * limitBytes) return false;
+      collect();
+      liveBytes = usedBytes();
+      return liveBytes >= fullBytes;
+    },
+    hasRoomFor(bytes) {
+      if (usedBytes() + bytes <= fullBytes) return true;
+      const beganAt = performance.now();
+      if (bytes > fullBytes || beganAt < collectAt) return false;
+      collect();
+      if (usedBytes() + bytes <= fullBytes) return true;
+      const now = performance.now();
+      collectAt = now + (now - beganAt) * BACKOFF;
+      return false;
+    },
   };
 }
 
-function shareInUse(): number {
-  const { used_heap_size: used, heap_size_limit: limit } = getHeapStatistics();
-  return used / (limit - YOUNG_BYTES);
+function usedBytes(): number {
+  return getHeapStatistics().used_heap_size;
+}
+
+/** Newer versions of Node have a larger young generation, so an explicit `--max-old-space-size` is the better figure. */
+function oldGenerationLimit(): number {
+  const { heap_size_limit: total } = getHeapStatistics();
+  const flags = [process.env.NODE_OPTIONS ?? '', ...process.execArgv].join(' ');
+  const configured = Number([...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1]) * MIB;
+  return configured > 0 && configured < total ? configured : Math.max(total - YOUNG_BYTES, total / 2);
 }

@@ -1,0 +1,176 @@
+/**
+ * Checks that clients cannot exhaust the JavaScript heap of a server that has a small one.
+ *
+ *   node test/conformance/limits/heap.mjs [--only GEO] [--heap 128] [--size 1500000]
+ *
+ * Each case starts a server with `--heap` MiB of heap. Commands over a collection of `--size` elements must succeed.
+ * Requests with that many arguments, and state that clients accumulate, may also end in an OOM error or a closed
+ * connection. In every case the server must answer PING afterwards. `--heap 32 --size 400000` is a quicker run.
+ */
+import { parseArgs } from 'node:util';
+import { SEXTET_SERVER, startServer } from '../../support/launcher.mjs';
+
+const { values: options } = parseArgs({
+  options: {
+    only: { type: 'string', default: '' },
+    heap: { type: 'string', default: '128' },
+    size: { type: 'string', default: '1500000' },
+  },
+});
+const SIZE = Number(options.size);
+const HEAP_BYTES = Number(options.heap) * 2 ** 20;
+const BATCH = 1000;
+
+// In these tables `[…]` is repeated, `#` is a counter, `@` is the size, and `_` is a space inside an argument.
+
+/** A command that builds a collection, and commands that must succeed on it. */
+const COLLECTIONS = [
+  [
+    'GEOADD g [1.# 2.# m#]',
+    'GEOSEARCH g FROMLONLAT 1 2 BYRADIUS 999 km COUNT 3',
+    'GEOSEARCHSTORE d g FROMLONLAT 1 2 BYRADIUS 999 km DESC',
+    'ZSCAN g 0 COUNT @',
+    `ZRANDMEMBER g ${Math.floor(SIZE * 0.3)}`,
+    'ZUNIONSTORE d 2 g d',
+    'ZPOPMIN g @',
+  ],
+  ['RPUSH l [#.5]', 'SORT l LIMIT 0 3', 'SORT l ALPHA STORE d', 'SORT l BY w* GET o*', 'LRANGE l 0 -1', 'LPOP l @'],
+  ['SADD s [m#]', 'SSCAN s 0 COUNT @', `SRANDMEMBER s ${Math.floor(SIZE * 0.3)}`, 'SRANDMEMBER s -@', 'SUNION s s'],
+  ['HSET h [f# v]', 'HSCAN h 0 COUNT @', 'HRANDFIELD h -@ WITHVALUES', 'HGETALL h', 'COPY h c', 'DUMP h'],
+  ['MSET [k# v]', 'SCAN 0 COUNT @', 'KEYS *', 'DEBUG DIGEST', 'DEBUG RELOAD'],
+  [
+    'XADD x #-1 f v',
+    'XGROUP CREATE x g 0',
+    'XREADGROUP GROUP g c STREAMS x >',
+    'XINFO STREAM x FULL COUNT 0',
+    'XTRIM x MAXLEN 0',
+    'XAUTOCLAIM x g d 0 0 COUNT @',
+  ],
+];
+
+/** Single requests with very many arguments. */
+const WIDE = [
+  'WATCH [k#]; BLPOP [k#] 0.01; XREAD BLOCK 1 STREAMS [k#] [$]; SUBSCRIBE [c#]; PSUBSCRIBE [c#*]',
+  'SORT l [GET k#*]; ZUNION @ [z#]; SINTER [s#]; BITFIELD b [GET u8 #]; BITOP OR d [s#]; MIGRATE h 1 k 0 1 [AUTH p]',
+  'ACL SETUSER u [~k#]; CONFIG GET [c#]; INFO [s#]; COMMAND DOCS [c#]; CLIENT TRACKING ON BCAST [PREFIX k#:]',
+  'MGET [k#]; PFCOUNT [k#]; PFMERGE [k#]; GEOPOS g [m#]; ZMSCORE z [m#]; HELLO 2 [SETNAME n#]; EVAL return_1 0 [a#]',
+];
+
+/** A first command, and one that is repeated to accumulate state. */
+const REPEATED = [
+  ['MULTI', 'SET k# v'],
+  ['PING', 'WATCH k#'],
+  ['PING', 'PSUBSCRIBE c#*'],
+  ['PING', 'ACL SETUSER u#'],
+  ['PING', 'SCRIPT LOAD return_#'],
+  ['PING', 'EVAL return_# 0'],
+  ['PING', 'EVAL return_{err=ARGV[1]} 0 CODE-OF-AN-ERROR-#_text'],
+  ['CONFIG SET slowlog-log-slower-than 0 slowlog-max-len 100000000', 'EXISTS a b c k#'],
+];
+
+/** Requests of which each of many clients sends one. `%` is a different text of 1/200 of the heap. */
+const CROWDS = ['WATCH %', 'BLPOP % 0', 'SUBSCRIBE %', 'CLIENT SETNAME %'];
+
+/** Encodes a request, with `count` repetitions numbered from `first`. */
+function encode(line, first = 1, count = SIZE) {
+  const repeat = (_, part) => Array.from({ length: count }, (_, i) => part.replaceAll('#', first + i)).join(' ');
+  const expanded = line.replaceAll('@', SIZE).replace(/(?<= )\[(.*?)\]/g, repeat);
+  const words = expanded.replaceAll('#', first).split(' ');
+  return `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word.replaceAll('_', ' ')}\r\n`).join('')}`;
+}
+
+/** Sends a request SIZE times, or in SIZE / BATCH parts if it has a repeated part. Returns the first error reply. */
+async function sendAll(client, line) {
+  const hasPart = line.includes(' [');
+  for (let first = 1; first <= SIZE; first += BATCH) {
+    const count = hasPart ? 1 : BATCH;
+    client.write(Array.from({ length: count }, (_, i) => encode(line, first + i, BATCH)).join(''));
+    for (let i = 0; i < count; i++) {
+      const reply = (await client.readFrame()).toString();
+      if (reply.startsWith('-OOM')) return reply;
+    }
+  }
+  return null;
+}
+
+async function useCollection(server, [fill, ...commands]) {
+  const client = await server.connect();
+  const refusal = await sendAll(client, fill);
+  if (refusal !== null) throw new Error(refusal);
+  for (const command of commands) {
+    const reply = await client.exchange(encode(command)).catch((error) => Buffer.from(`-${error.message}`));
+    if (reply.toString('latin1', 0, 1) === '-') throw new Error(`${command}: ${reply}`);
+  }
+  return 'served';
+}
+
+async function sendWide(server, row) {
+  const outcomes = [];
+  for (const line of row.split('; ')) {
+    const client = await server.connect();
+    const outcome = (reply) => (reply.toString('latin1', 0, 4) === '-OOM' ? 'refused' : 'served');
+    outcomes.push(await client.exchange(encode(line)).then(outcome, () => 'closed'));
+    client.close();
+    await ping(server, line);
+  }
+  return outcomes.join(' ');
+}
+
+async function accumulate(server, [first, line]) {
+  const client = await server.connect();
+  await client.exchange(encode(first));
+  return sendAll(client, line).then(
+    (refusal) => (refusal === null ? 'served' : 'refused'),
+    () => 'closed',
+  );
+}
+
+async function gatherCrowd(server, line) {
+  const text = 'x'.repeat(HEAP_BYTES / 200);
+  for (let i = 0; i < 400; i++) {
+    const client = await server.connect();
+    client.write(encode(line.replace('%', `${text}${i}`)));
+    await ping(server, line);
+  }
+  const client = await server.connect();
+  await client.callRaw('CLIENT', 'LIST');
+  return /evicted_clients:\d+/.exec(await client.call('INFO', 'stats'))[0];
+}
+
+async function ping(server, after) {
+  try {
+    const client = await server.connect();
+    await client.call('PING');
+    client.close();
+  } catch (error) {
+    throw new Error(`no reply after ${after}: ${error.message}`);
+  }
+}
+
+const CASES = [
+  ...COLLECTIONS.map((row) => [row.join('; '), (server) => useCollection(server, row)]),
+  ...WIDE.map((row) => [row, (server) => sendWide(server, row)]),
+  ...REPEATED.map((row) => [`repeated: ${row.join('; ')}`, (server) => accumulate(server, row)]),
+  ...CROWDS.map((line) => [`crowd: ${line}`, (server) => gatherCrowd(server, line)]),
+];
+
+const counts = { passed: 0, failed: 0 };
+for (const [title, run] of CASES.filter(([title]) => new RegExp(options.only).test(title))) {
+  const server = await startServer({
+    command: [process.execPath, `--max-old-space-size=${options.heap}`, SEXTET_SERVER, '{conf}'],
+    config: { maxmemory: '1gb', 'enable-debug-command': 'yes' },
+  });
+  try {
+    const outcome = await run(server);
+    await ping(server, 'the case');
+    console.log(`ok     ${title.slice(0, 70)}: ${outcome}`);
+    counts.passed++;
+  } catch (error) {
+    console.log(`failed ${title.slice(0, 70)}: ${error.message} (server: ${server.exitReason ?? 'running'})`);
+    counts.failed++;
+  } finally {
+    await server.stop('SIGKILL');
+  }
+}
+console.log(`${counts.passed} passed, ${counts.failed} failed`);
+process.exit(counts.failed === 0 && counts.passed > 0 ? 0 : 1);
