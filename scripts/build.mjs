@@ -13,6 +13,8 @@
  *
  * `npm ci --omit=dev` comes here as well, without the tools: then what is in `dist/` stays, and nothing has failed.
  *
+ * A failed warm-up costs only the code cache: a sandbox may forbid listening on a port during installation.
+ *
  * A bundle is put in place by renaming, its old cache is removed before and the new one written after, so that a build
  * that was interrupted leaves no cache of another text. Two builds of the same text at once do not touch each other's
  * files before they are whole.
@@ -113,9 +115,15 @@ async function buildProgram(esbuild, name, entry, program, warmUp) {
     writeFileSync(draft, code);
     removeCaches(name);
     renameSync(draft, path);
-    await warmUp([join(ROOT, program)], cacheDraft);
-    if (isRefused(path, code, readFileSync(cacheDraft))) throw new Error(`V8 refuses ${cachePath}`);
-    renameSync(cacheDraft, cachePath);
+    try {
+      await warmUp([join(ROOT, program)], cacheDraft);
+      if (isRefused(path, code, readFileSync(cacheDraft))) throw new Error(`V8 refuses ${cachePath}`);
+      renameSync(cacheDraft, cachePath);
+    } catch (error) {
+      say(
+        `dist/${name}.cjs has no code cache and will start more slowly, because its warm-up failed: ${error.message}`,
+      );
+    }
     const [size, ms] = [Math.round(code.length / 1024), Math.round(performance.now() - startedAt)];
     console.log(`build: dist/${name}.cjs ${size} KB, ${ms} ms`);
     return inputs;

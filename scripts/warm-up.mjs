@@ -92,7 +92,10 @@ async function startServer(program, cachePath, folder) {
     stdio: 'ignore',
   });
   const limit = setTimeout(() => child.kill('SIGKILL'), LIMIT_MS);
-  const ended = new Promise((end) => child.once('exit', (code, signal) => end(code ?? signal)));
+  const ended = new Promise((end) => {
+    child.once('exit', (code, signal) => end(code ?? signal));
+    child.once('error', (error) => end(error.code));
+  });
   void ended.then(() => clearTimeout(limit));
   const log = join(folder, 'log');
   const said = () => (existsSync(log) ? readFileSync(log, 'utf8') : '');
@@ -155,7 +158,10 @@ async function saveStream(port) {
 
 async function useServer(server, peer) {
   const { port } = server;
-  const target = createServer((socket) => socket.on('data', () => socket.write('+OK\r\n')));
+  const target = createServer((socket) => {
+    socket.on('data', () => socket.write('+OK\r\n'));
+    socket.on('error', () => {}); // Windows resets the connections of a process that exits
+  }).unref(); // a failed warm-up must not keep the build running
   const targetPort = await listen(target);
   const lines = LINES.map((line) => line.replace(TARGET, targetPort));
   await visit(port, asRequest('CLUSTER ADDSLOTSRANGE 0 16383'), 'ready');
@@ -173,9 +179,11 @@ export async function warmUpServer(program, cachePath) {
   let said = '';
   for (let start = 0; start < STARTS; start++) {
     const folder = mkdtempSync(join(tmpdir(), 'sextet-build-'));
-    const server = await startServer(program, cachePath, join(folder, 'node'));
-    const peer = await startServer(program, '', join(folder, 'peer'));
+    let server;
+    let peer;
     try {
+      server = await startServer(program, cachePath, join(folder, 'node'));
+      peer = await startServer(program, '', join(folder, 'peer'));
       if ((await server.listens()) && (await peer.listens())) {
         await useServer(server, peer);
         const code = await server.ended;
@@ -184,8 +192,8 @@ export async function warmUpServer(program, cachePath) {
       }
       said = server.said() + peer.said();
     } finally {
-      await Promise.all([server.stop(), peer.stop()]);
-      rmSync(folder, { recursive: true, force: true });
+      await Promise.all([server?.stop(), peer?.stop()]);
+      rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
     }
   }
   throw new Error(`the server ended at its start, ${STARTS} times:\n${said}`);
