@@ -78,7 +78,7 @@ export function startNode(folder: ClusterFolder, member: Member, command: Server
     cwd: home,
     env: { ...FRUGAL, ...process.env, [NODE_VARIABLE]: home },
     stdio: ['pipe', output, output],
-    detached: process.platform !== 'win32', // there it would open a window
+    detached: true, // on Windows, libuv kills every other child when its parent exits
     windowsHide: true,
   });
   closeSync(output);

@@ -110,6 +110,7 @@ export class ProcessLife implements Life {
   }
 
   resume(): void {
+    if (process.platform === 'win32') return; // Windows has no SIGCONT, and pause() throws there
     this.dismissGuard();
     sendSignal(this.node.pid, 'SIGCONT');
     this.isPaused = false;

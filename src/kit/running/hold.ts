@@ -53,10 +53,13 @@ export function knock(name: string): Promise<Socket | null> {
   });
 }
 
+/** Node 20 pads an abstract socket name to this length and later versions do not. A padded name is the same in all. */
+const SUN_PATH_BYTES = 108;
+
 /** Address for a name, as a hash, because systems allow about a hundred letters and a folder's name has more. */
 function addressOf(name: string): string {
   const short = `sextet-${createHash('sha256').update(name).digest('hex').slice(0, 32)}`;
-  if (process.platform === 'linux') return `\0${short}`;
+  if (process.platform === 'linux') return `\0${short}`.padEnd(SUN_PATH_BYTES, '\0');
   return process.platform === 'win32' ? `\\\\.\\pipe\\${short}` : `/tmp/${short}-${process.getuid?.()}`;
 }
 
