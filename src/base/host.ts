@@ -7,6 +7,8 @@
  *
  * Nothing here is asynchronous in the sense of a promise: a link reports by callbacks, a file is written when the
  * call returns. That keeps the order of a node's effects in the node's own hands.
+ *
+ * Paths, host names and log messages are byte strings (`text.ts`). The Host decodes them.
  */
 
 export interface Host {

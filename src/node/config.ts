@@ -9,10 +9,11 @@
  * outside. `change` is all or nothing: the new values are put in place, then the node's hooks act on them; whatever is
  * refused, the old values come back.
  */
+import { byteString, decodeText } from '../base/text.js';
 import { ERRORS } from '../base/errors.js';
 import { Glob } from '../base/glob.js';
 import { makeDirectives } from './config/directives.js';
-import { byteString, cText, type Directive, pathOf, type Reading, type Taken } from './config/setting.js';
+import { cText, type Directive, type Reading, type Taken } from './config/setting.js';
 import type { ConfigWorld } from './config/world.js';
 import type { Act } from './config-table.js';
 import type { ConfigFields } from './config/fields.js';
@@ -55,7 +56,7 @@ export class Config extends Fields {
     super();
     this.directives = makeDirectives({
       folder: () => byteString(world.folder()),
-      enter: (folder) => world.enter(pathOf(folder)),
+      enter: (folder) => world.enter(decodeText(folder)),
     });
     const fields: PropertyDescriptorMap = {};
     for (const { field, setting } of this.directives.values())

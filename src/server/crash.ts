@@ -3,6 +3,7 @@
  *
  * A half-applied, unreplicated write is worse than a failover, which a cluster is built for. SIGABRT asks for one.
  */
+import { byteString } from '../base/text.js';
 import type { Log } from './logger.js';
 
 /** `lastDeed` saves what can still be saved. */
@@ -10,13 +11,13 @@ export function reportCrashes(log: Log, lastDeed: () => void): (error: unknown) 
   const die = (error: unknown): never => {
     const stack = error instanceof Error ? (error.stack ?? error.message) : String(error);
     log.log('warning', '=== REDIS BUG REPORT START: Cut & paste starting from here ===');
-    for (const line of stack.split('\n')) log.log('warning', line.trimEnd());
+    for (const line of stack.split('\n')) log.log('warning', byteString(line.trimEnd()));
     log.log('warning', `node ${process.version}, ${process.platform}, up for ${Math.floor(process.uptime())} s`);
     log.log('warning', '=== REDIS BUG REPORT END. Please keep it with what led to it. ===');
     try {
       lastDeed();
     } catch (further) {
-      log.log('warning', `At the end: ${String(further)}`);
+      log.log('warning', `At the end: ${byteString(String(further))}`);
     }
     process.exit(1);
   };

@@ -6,6 +6,7 @@
  */
 import { spawn } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
+import { decodeText } from '../base/text.js';
 import type { Config } from '../node/config.js';
 import type { Log } from './logger.js';
 
@@ -20,6 +21,7 @@ export function wentToBackground(config: Config): boolean {
     cwd: START_FOLDER,
     detached: true,
     stdio: 'ignore',
+    windowsHide: true,
     env: { ...process.env, [MARK]: '1' },
   });
   child.unref();
@@ -54,5 +56,5 @@ export function removePidFile(config: Config, log: Log): void {
 }
 
 function pidFileOf(config: Config): string {
-  return config.pidfile || (isInBackground() ? DEFAULT_PID_FILE : '');
+  return decodeText(config.pidfile) || (isInBackground() ? DEFAULT_PID_FILE : '');
 }

@@ -29,11 +29,11 @@ const NEW_FILE = constants.O_WRONLY | constants.O_CREAT | constants.O_TRUNC | (c
  */
 const FORKS_BELOW = 100 * 1024 * 1024;
 
-/** Null where there is no `cat`. */
+/** Null where there is no `cat`. Windows always uses threads: it may have Git's `cat`, but no SIGUSR1 to stop it. */
 export function startWriter(
   { nameOf, syncsAlong }: WriterOrder,
   ended: (end: WriterEnd) => void,
-  forks = process.memoryUsage.rss() < FORKS_BELOW,
+  forks = process.platform !== 'win32' && process.memoryUsage.rss() < FORKS_BELOW,
 ): FileWriter | null {
   const draft = nameOf(process.pid);
   let file: number;

@@ -24,7 +24,8 @@ import type { FileError, Files, LogFile } from '../base/host.js';
 import { asFileError, attempt, codeOf, isUnknownToFolders } from './file-error.js';
 import { overwriteInPlace } from './in-place.js';
 import { takeLock } from './lock/file-lock.js';
-import { RealLogFile } from './log-file.js';
+import { RealLogFile, WindowsLogFile } from './log-file.js';
+import { systemPath } from './system-path.js';
 
 /** Symbolic links are not followed when a file is made: no one may lead us to write elsewhere. */
 const CREATE = constants.O_WRONLY | constants.O_CREAT | constants.O_TRUNC | (constants.O_NOFOLLOW ?? 0);
@@ -41,11 +42,14 @@ export class RealFiles implements Files {
   private saidOfFolders = false;
 
   /** `note` is told what this machine's files cannot do. */
-  constructor(private readonly note: (text: string) => void = () => {}) {}
+  constructor(
+    private readonly note: (text: string) => void = () => {},
+    private readonly isWindows = process.platform === 'win32',
+  ) {}
 
   read(path: string): Uint8Array | null {
     try {
-      return readFileSync(path);
+      return readFileSync(systemPath(path));
     } catch (error) {
       if (codeOf(error) === 'ENOENT') return null;
       throw asFileError(error);
@@ -69,7 +73,7 @@ export class RealFiles implements Files {
 
   size(path: string): number | null {
     try {
-      return statSync(path).size;
+      return statSync(systemPath(path)).size;
     } catch (error) {
       if (codeOf(error) === 'ENOENT') return null;
       throw asFileError(error);
@@ -83,12 +87,12 @@ export class RealFiles implements Files {
   }
 
   overwrite(path: string, bytes: Uint8Array): LogFile {
-    return overwriteInPlace(path, bytes);
+    return overwriteInPlace(systemPath(path), bytes);
   }
 
   changedMs(path: string): number | null {
     try {
-      return statSync(path).mtimeMs;
+      return statSync(systemPath(path)).mtimeMs;
     } catch (error) {
       if (codeOf(error) === 'ENOENT') return null;
       throw asFileError(error);
@@ -100,11 +104,11 @@ export class RealFiles implements Files {
   }
 
   rename(from: string, to: string): void {
-    letGo(to, () => renameSync(from, to));
+    this.unlinking(systemPath(to), (target) => renameSync(systemPath(from), target));
   }
 
   syncFolder(path: string): void {
-    if (process.platform === 'win32') return; // folders cannot be opened there; a rename is durable by itself
+    if (this.isWindows) return; // folders cannot be opened there; a rename is durable by itself
     try {
       this.withFile(path, constants.O_RDONLY, fsyncSync);
     } catch (error) {
@@ -121,8 +125,8 @@ export class RealFiles implements Files {
   }
 
   syncFolderBeside(path: string, done: (error: FileError | null) => void): void {
-    if (process.platform === 'win32') return void setImmediate(done, null);
-    open(path, constants.O_RDONLY, (refusal, folder) => {
+    if (this.isWindows) return void setImmediate(done, null);
+    open(systemPath(path), constants.O_RDONLY, (refusal, folder) => {
       if (refusal !== null) return done(asFileError(refusal));
       fsync(folder, (error) => {
         close(folder, () => {});
@@ -135,7 +139,7 @@ export class RealFiles implements Files {
   }
 
   remove(path: string): void {
-    letGo(path, () => rmSync(path, { force: true }));
+    this.unlinking(systemPath(path), (target) => rmSync(target, { force: true }));
   }
 
   truncate(path: string, length: number): void {
@@ -144,7 +148,9 @@ export class RealFiles implements Files {
 
   openLog(path: string, how: 'new' | 'append'): LogFile {
     try {
-      return new RealLogFile(openSync(path, how === 'new' ? NEW_LOG : APPEND, 0o644));
+      const flags = how === 'new' ? NEW_LOG : APPEND;
+      if (this.isWindows) return new WindowsLogFile(openSync(systemPath(path), flags & ~constants.O_APPEND, 0o644));
+      return new RealLogFile(openSync(systemPath(path), flags, 0o644));
     } catch (error) {
       throw asFileError(error);
     }
@@ -152,21 +158,27 @@ export class RealFiles implements Files {
 
   hasFolder(path: string): boolean {
     let isFolder = false;
-    attempt(() => (isFolder = statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false));
+    attempt(() => (isFolder = statSync(systemPath(path), { throwIfNoEntry: false })?.isDirectory() ?? false));
     return isFolder;
   }
 
   makeFolder(path: string): void {
-    attempt(() => mkdirSync(path, 0o755));
+    attempt(() => mkdirSync(systemPath(path), 0o755));
   }
 
   lock(path: string): boolean {
-    return takeLock(path);
+    return takeLock(systemPath(path));
+  }
+
+  /** Runs an action that removes or replaces the file at `path`. */
+  private unlinking(path: string, action: (path: string) => void): void {
+    if (this.isWindows) retryWhileOpen(() => action(path));
+    else letGo(path, () => action(path));
   }
 
   private withFile(path: string, flags: number, use: (file: number) => void): void {
     attempt(() => {
-      const file = openSync(path, flags, 0o644);
+      const file = openSync(systemPath(path), flags, 0o644);
       try {
         use(file);
       } finally {
@@ -178,12 +190,12 @@ export class RealFiles implements Files {
 
 /**
  * Runs `action`, by which a file loses its name. A thread frees its space, which took 600 ms for 200 MB: as long as the
- * file is open here, losing the name is quick. (Windows replaces no file that is open.)
+ * file is open here, losing the name is quick.
  */
 function letGo(path: string, action: () => void): void {
   let file: number | null = null;
   try {
-    if (process.platform !== 'win32') file = openSync(path, KEEP);
+    file = openSync(path, KEEP);
   } catch {
     // nothing to wait for
   }
@@ -191,5 +203,21 @@ function letGo(path: string, action: () => void): void {
     attempt(action);
   } finally {
     if (file !== null) close(file, () => {});
+  }
+}
+
+const OPEN_ELSEWHERE = new Set(['EPERM', 'EACCES', 'EBUSY']);
+const RETRIES = 20;
+const RETRY_MS = 25;
+
+/** Windows cannot replace an open file, and virus scanners and indexers open every new file for a moment. */
+function retryWhileOpen(action: () => void): void {
+  for (let retries = 0; ; retries++) {
+    try {
+      return action();
+    } catch (error) {
+      if (retries === RETRIES || !OPEN_ELSEWHERE.has(codeOf(error))) throw asFileError(error);
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, RETRY_MS);
+    }
   }
 }

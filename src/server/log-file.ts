@@ -8,7 +8,7 @@
  * An error of writing back is told once, and what was to be written may be gone: the first one is kept, and is the
  * answer to every later sync.
  */
-import { close, fdatasync, fdatasyncSync, ftruncateSync, writeSync } from 'node:fs';
+import { close, closeSync, fdatasync, fdatasyncSync, fstatSync, ftruncateSync, writeSync } from 'node:fs';
 import type { FileError, LogFile } from '../base/host.js';
 import { asFileError, attempt } from './file-error.js';
 
@@ -21,7 +21,7 @@ export class RealLogFile implements LogFile {
   private isClosed = false;
   private failure: FileError | null = null;
 
-  constructor(private readonly file: number) {}
+  constructor(protected readonly file: number) {}
 
   /** Writes the bytes. A short write is continued: often the next call tells why. */
   append(bytes: Uint8Array): number {
@@ -29,7 +29,7 @@ export class RealLogFile implements LogFile {
     try {
       while (written < bytes.length) {
         const count = Math.min(bytes.length - written, MOST_AT_ONCE);
-        written += writeSync(this.file, bytes, written, count);
+        written += writeSync(this.file, bytes, written, count, this.endPosition());
       }
     } catch (error) {
       if (written === 0) throw asFileError(error);
@@ -67,6 +67,34 @@ export class RealLogFile implements LogFile {
   }
 
   private closeIfDone(): void {
-    if (this.atWork === 0) close(this.file, () => {});
+    if (this.atWork === 0) this.closeDescriptor();
+  }
+
+  /** The position for the next write. Null: the descriptor has O_APPEND. */
+  protected endPosition(): number | null {
+    return null;
+  }
+
+  protected closeDescriptor(): void {
+    close(this.file, () => {});
+  }
+}
+
+/**
+ * A log file whose descriptor has no O_APPEND. On Windows that flag removes the right to write existing data, and
+ * `ftruncate` then fails with EPERM.
+ */
+export class WindowsLogFile extends RealLogFile {
+  protected override endPosition(): number {
+    return fstatSync(this.file).size;
+  }
+
+  /** Closes at once: the caller may replace the file next, which fails while it is open. */
+  protected override closeDescriptor(): void {
+    try {
+      closeSync(this.file);
+    } catch {
+      // A caller that relies on the file has synced it.
+    }
   }
 }

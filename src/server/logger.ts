@@ -7,6 +7,7 @@
  * what is logged and makes the JSON; for the line it hands over the text, and the line is made here.
  */
 import pino from 'pino';
+import { displayText } from '../base/text.js';
 import type { LogLevel, LogSink } from '../base/host.js';
 import { Destination } from './log/destination.js';
 
@@ -53,9 +54,12 @@ export class Log implements LogSink {
     return pino({ ...options, timestamp: false }, new RedisLines(this.destination, role));
   }
 
-  log(level: LogLevel, text: string): void {
+  /** `message` is a byte string, and may contain whatever a client or a peer has sent. */
+  log(level: LogLevel, message: string): void {
+    if (!this.logger.isLevelEnabled(level)) return;
+    const text = displayText(message);
     this.logger[level](text);
-    if (this.copy !== null && this.logger.isLevelEnabled(level)) this.copy.write(level, text);
+    for (const line of text.split('\n')) this.copy?.write(level, line);
   }
 
   /** From now on every line goes there as well. */
@@ -90,7 +94,9 @@ class RedisLines {
 
   write(): void {
     const mark = MARKS[this.lastLevel] ?? '*';
-    this.destination.write(`${process.pid}:${this.role()} ${this.stamp()} ${mark} ${this.lastMsg}\n`);
+    const prefix = `${process.pid}:${this.role()} ${this.stamp()} ${mark} `;
+    // Every line gets the prefix, so a message cannot imitate a line of another process, time or level.
+    this.destination.write(`${prefix}${this.lastMsg.replaceAll('\n', `\n${prefix}`)}\n`);
   }
 
   private stamp(): string {

@@ -42,8 +42,13 @@ export function followSignals(): (receive: (signal: ShutdownSignal) => void) => 
   let receive: (signal: ShutdownSignal) => void = () => process.exit(0);
   forgetLostTerminals();
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => receive(signal));
-  for (const signal of ['SIGHUP', 'SIGALRM'] as const) process.on(signal, () => {});
-  process.on('SIGUSR1', () => process.exit(ENDED_BY_SIGUSR1));
+  if (process.platform === 'win32') {
+    // Windows has no SIGTERM. It sends SIGHUP when the console closes and kills the process a few seconds later.
+    for (const signal of ['SIGHUP', 'SIGBREAK'] as const) process.on(signal, () => receive('SIGTERM'));
+  } else {
+    for (const signal of ['SIGHUP', 'SIGALRM'] as const) process.on(signal, () => {});
+    process.on('SIGUSR1', () => process.exit(ENDED_BY_SIGUSR1));
+  }
   return (receiver) => {
     receive = receiver;
   };

@@ -5,6 +5,7 @@
  */
 import { rmSync } from 'node:fs';
 import type { Server } from 'node:net';
+import { decodeText, displayText } from '../base/text.js';
 import type { LogLevel } from '../base/host.js';
 import { isCommandName } from '../node/access/command-names.js';
 import { Node } from '../node/node.js';
@@ -17,7 +18,6 @@ import { Syslog } from './log/syslog.js';
 import type { Config } from '../node/config.js';
 import { parseCommandLine } from '../node/config/command-line.js';
 import { procTitle } from '../node/config/proc-title.js';
-import { pathOf } from '../node/config/setting.js';
 import { startRefusal, unservedWarnings } from '../node/config/unserved.js';
 import { openBusPort, openClientPorts } from './net/doors.js';
 import { realConfigWorld } from './config-world.js';
@@ -45,12 +45,12 @@ async function start(handSignalsTo: ReturnType<typeof followSignals>): Promise<v
   if (supervisor.kind === 'no' && wentToBackground(config)) return;
   let role = (): string => 'C'; // as Redis marks what is not a server yet
   const log = new Log({
-    path: pathOf(config.logfile),
+    path: decodeText(config.logfile),
     level: config.loglevel,
     format: config.logFormat,
     role: () => role(),
   });
-  if (config.syslogEnabled) log.copyTo(new Syslog(config.syslogIdent, config.syslogFacility));
+  if (config.syslogEnabled) log.copyTo(new Syslog(decodeText(config.syslogIdent), config.syslogFacility));
   for (const note of notes) log.log('warning', note);
   supervisor.meet(log);
   let lastDeed = (): void => {};
@@ -58,7 +58,7 @@ async function start(handSignalsTo: ReturnType<typeof followSignals>): Promise<v
   sayHello(process.argv.length - 2, log);
   const host = new RealHost(log, config.file ?? '');
   const node = new Node(host, config);
-  node.fatal = (reason) => die(new Error(reason));
+  node.fatal = (reason) => die(new Error(decodeText(reason)));
   lastDeed = () => node.storage.aof.finish();
   const doors: Server[] = [];
   node.machine = realMachine(die, () => tidy(config, log, doors));
@@ -119,12 +119,12 @@ function tidy(config: Config, log: Log, doors: readonly Server[]): void {
   for (const door of doors) door.close();
   if (config.unixsocket === '') return;
   log.log('notice', 'Removing the unix socket file.');
-  rmSync(config.unixsocket, { force: true });
+  rmSync(decodeText(config.unixsocket), { force: true });
 }
 
 /** Sets the title that `ps` shows, which follows the port, the address and its own directives. */
 function showTitle(config: Config): void {
-  if (config.setProcTitle) process.title = procTitle(config, TITLE);
+  if (config.setProcTitle) process.title = displayText(procTitle(config, TITLE));
 }
 
 function join(node: Node, log: Log): boolean {

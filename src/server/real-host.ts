@@ -7,6 +7,7 @@ import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { arch, freemem, release, totalmem, type } from 'node:os';
 import { performance } from 'node:perf_hooks'; // the global one is a getter, and costs a third more
+import { byteString, decodeText } from '../base/text.js';
 import type { Files, Host, LinkEvents, LogSink, OomScores, ProcessFacts, StreamAddress, Timer } from '../base/host.js';
 import type { WasmModule } from '../base/host.js';
 import { asFileError, attempt } from './file-error.js';
@@ -78,7 +79,9 @@ export class RealHost implements Host {
   connect(address: StreamAddress, events: LinkEvents, tls: Tls | null = this.tls): SocketLink {
     const isSecure = address.isSecure === true && tls !== null;
     const open = isSecure ? (place: Place) => tls.connect(place) : openPlainly;
-    return openLink(address, events, open, (from, reason) => this.connectsWithout(from, reason));
+    return openLink({ ...address, host: decodeText(address.host) }, events, open, (from, reason) =>
+      this.connectsWithout(from, reason),
+    );
   }
 
   /** Logs once for each address that links cannot come from it: they are opened again and again. */
@@ -93,7 +96,7 @@ export class RealHost implements Host {
 function factsOf(configFile: string): ProcessFacts {
   return {
     pid: process.pid,
-    executable: process.argv[1] ?? process.execPath,
+    executable: byteString(process.argv[1] ?? process.execPath),
     configFile,
     os: `${type()} ${release()} ${arch() === 'x64' ? 'x86_64' : arch()}`,
     archBits: 64,

@@ -9,6 +9,7 @@
  */
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
+import { byteString } from '../base/text.js';
 import type { Supervisor } from '../node/machine.js';
 import type { Log } from './logger.js';
 
@@ -66,7 +67,7 @@ export class RealSupervisor implements Supervisor {
     child.on('error', (error) => (complaint = error.message));
     child.on('close', (code) => {
       if (code === 0 || complaint.includes(AFTERWARDS)) return;
-      this.log?.log('warning', `systemd supervision error: ${complaint.trim()}`);
+      this.log?.log('warning', `systemd supervision error: ${byteString(complaint.trim())}`);
     });
   }
 }
@@ -78,6 +79,8 @@ function detected(): Kind {
 
 function troubleWith(kind: Kind): string {
   const { UPSTART_JOB: job, NOTIFY_SOCKET: socket } = process.env;
+  if (kind === 'upstart' && process.platform === 'win32')
+    return 'upstart supervision needs SIGSTOP, which Windows lacks';
   if (kind === 'upstart' && job === undefined) return 'upstart supervision requested, but UPSTART_JOB not found!';
   if (kind !== 'systemd') return '';
   if (socket === undefined) return 'systemd supervision error: NOTIFY_SOCKET not found!';

@@ -4,7 +4,7 @@
 import { describe, expect, test } from 'vitest';
 import { parseCommandLine } from '../../src/node/config/command-line.js';
 import { rewriteConfig } from '../../src/node/config/rewrite.js';
-import { byteString } from '../../src/node/config/setting.js';
+import { byteString } from '../../src/base/text.js';
 import { type ConfigWorld, pagesWorld } from '../../src/node/config/world.js';
 import { Config } from '../../src/node/config.js';
 import { CommandBook } from '../../src/acl/command-book.js';

@@ -1,6 +1,7 @@
 /** TLS as clients meet it: who is let in, what changes while they are there, and what a wrong file is answered with. */
+import { createPrivateKey, generateKeyPairSync } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer as createPlainServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -47,6 +48,10 @@ beforeAll(() => {
   writeFileSync(file('ca.crt'), ours.certificate);
   writeFileSync(file('half.crt'), ours.certificate + others.certificate.slice(0, 300)); // the first is whole
   writeFileSync(file('short.pem'), SHORT_PARAMETERS);
+  writeFileSync(
+    file('ed25519.key'),
+    generateKeyPairSync('ed25519').privateKey.export({ type: 'pkcs8', format: 'pem' }),
+  );
 });
 
 afterEach(async () => {
@@ -178,6 +183,13 @@ test.each([
   ['tls-key-file', 'new.key', 'key values mismatch'],
   ['tls-ca-cert-file', 'node.key', 'Failed to configure CA certificate(s) file/directory: no certificate or crl found'],
   ['tls-ca-cert-file', 'half.crt', 'Failed to configure CA certificate(s) file/directory: bad end line'],
+  ['tls-key-file', 'ed25519.key', 'ed25519.key: key values mismatch'],
+  ['tls-ca-cert-file', 'gone.crt', 'gone.crt)'],
+  ['tls-ciphers', 'TLS_AES_128_GCM_SHA256', 'Failed to configure ciphers: TLS_AES_128_GCM_SHA256'],
+  ['tls-ciphers', 'DEFAULT:@SECLEVEL=5', 'node.crt: ee key too small'],
+  ['tls-ciphersuites', 'TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256', 'Failed to configure ciphersuites'],
+  ['tls-ciphersuites', 'HIGH', 'Failed to configure ciphersuites: HIGH'],
+  ['tls-protocols', 'TLSv1', 'OpenSSL 3 needs @SECLEVEL=0'],
   ['tls-ciphers', 'NONE', 'Failed to configure ciphers: NONE'],
   ['tls-ciphersuites', 'TLS_NONE', 'Failed to configure ciphersuites: TLS_NONE'],
   ['tls-protocols', 'SSLv3', 'Invalid tls-protocols specified'],
@@ -194,11 +206,53 @@ test.each([
 
 test('an authority that is laid into tls-ca-cert-dir counts once the directive is set again', async () => {
   const authorities = file('authorities');
-  const { server, port } = await start({ 'tls-ca-cert-file': '', 'tls-ca-cert-dir': authorities });
   mkdirSync(authorities);
+  writeFileSync(join(authorities, '00000000.0'), others.certificate);
+  const { server, port } = await start({ 'tls-ca-cert-file': '', 'tls-ca-cert-dir': authorities });
   writeFileSync(join(authorities, '0a1b2c3d.0'), ours.certificate);
   expect(await say(port, 'PING\r\n', papersOf(known))).toBe('');
   expect(await server.command('CONFIG', 'SET', 'tls-ca-cert-dir', authorities)).toBe('OK');
+  expect(await say(port, 'PING\r\n', papersOf(known))).toBe('+PONG\r\n');
+});
+
+test.skipIf(process.platform === 'win32')('a dangling link in tls-ca-cert-dir is logged and skipped', async () => {
+  const authorities = file('with-link');
+  mkdirSync(authorities);
+  symlinkSync('removed.crt', join(authorities, '00000000.0'));
+  const config = { 'tls-ca-cert-file': '', 'tls-ca-cert-dir': authorities };
+  await expect(start(config)).rejects.toThrow(`run "openssl rehash" on the directory (${authorities})`);
+  writeFileSync(join(authorities, '0a1b2c3d.0'), ours.certificate);
+  const { server, port } = await start(config);
+  expect(await say(port, 'PING\r\n', papersOf(known))).toBe('+PONG\r\n');
+  expect(server.log.join('\n')).toContain('00000000.0 of tls-ca-cert-dir: No such file or directory');
+});
+
+test.each(['TLSv1.2', 'TLSv1.3'] as const)('an IANA name in tls-ciphers does not break %s', async (maxVersion) => {
+  const ciphers = 'TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256:ECDHE-ECDSA-AES256-GCM-SHA384';
+  const { port } = await start({ 'tls-ciphers': ciphers });
+  expect(await say(port, 'PING\r\n', { ...papersOf(known), maxVersion })).toBe('+PONG\r\n');
+});
+
+test('TLSv1.2 needs a cipher for the key type of the certificate', async () => {
+  const config = { 'tls-protocols': 'TLSv1.2', 'tls-ciphers': 'ECDHE-RSA-AES256-GCM-SHA384' };
+  await expect(start(config)).rejects.toThrow(/node\.crt .* no cipher for its EC key/);
+  const { port } = await start({ ...config, 'tls-ciphers': 'ECDHE-ECDSA-AES256-GCM-SHA384' });
+  expect(await say(port, 'PING\r\n', papersOf(known))).toBe('+PONG\r\n');
+});
+
+test('TLSv1.1 works at security level 0', async () => {
+  const ciphers = 'DEFAULT:@SECLEVEL=0';
+  const { port } = await start({ 'tls-protocols': 'TLSv1.1', 'tls-ciphers': ciphers });
+  expect(await say(port, 'PING\r\n', { ...papersOf(known), ciphers, minVersion: 'TLSv1.1' })).toBe('+PONG\r\n');
+});
+
+test('the name and the passphrase of a key may be non-ASCII', async () => {
+  const key = createPrivateKey(readFileSync(file('node.key')));
+  writeFileSync(
+    file('clé.key'),
+    key.export({ type: 'pkcs8', format: 'pem', cipher: 'aes-128-cbc', passphrase: 'clé' }),
+  );
+  const { port } = await start({ 'tls-key-file': file('clé.key'), 'tls-key-file-pass': 'clé' });
   expect(await say(port, 'PING\r\n', papersOf(known))).toBe('+PONG\r\n');
 });
 

@@ -88,6 +88,7 @@ export const EXEMPT: readonly Exemption[] = [
     reason: 'one table of literals, made on demand',
   },
   { rule: 'noTextEngines', path: /^src\/commands\/(row|docs-syntax)\.ts$/, reason: 'reads our own tables when loaded' },
+  { rule: 'noTextEngines', path: /^src\/base\/text\.ts$/, reason: 'converts settings and log lines, never commands' },
   { rule: 'namedExports', path: /^src\/resp\/redis-parser\.d\.ts$/, reason: 'says what the package exports' },
   { rule: 'shortLines', path: /^src\/node\/config-table\.ts$/, reason: ROWS },
   { rule: 'shortLines', path: /^test\/(sim\/mutations|proof\/fault-rows)\.mjs$/, reason: ROWS },

@@ -15,6 +15,7 @@ import type {
   StreamAddress,
   Timer,
 } from '../../base/host.js';
+import { displayText } from '../../base/text.js';
 import type { RealHost } from '../../server/real-host.js';
 import type { Tls } from '../../server/tls/tls.js';
 import type { Time } from './time.js';
@@ -65,7 +66,7 @@ export class EmbeddedHost implements Host {
     this.log = {
       log: (level, text) => {
         if (LEVELS.indexOf(level) < LEVELS.indexOf(this.loglevel)) return;
-        lines.push(`${level}: ${text}`);
+        lines.push(`${level}: ${displayText(text)}`);
         if (lines.length > KEPT_LINES * 2) lines.splice(0, KEPT_LINES);
       },
     };

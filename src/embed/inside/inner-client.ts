@@ -41,7 +41,7 @@ export class InnerClient implements Connection {
     this.local = `127.0.0.1:${port}`;
     this.client = node.accept(this);
     // Where that fails, each command says so.
-    if (requirepass !== '') this.say(['AUTH', requirepass]).catch(() => {});
+    if (requirepass !== '') this.say(['AUTH', Buffer.from(requirepass, 'latin1')]).catch(() => {});
   }
 
   /** True if it was turned away, or thrown out. */

@@ -4,6 +4,7 @@
  *   configuration ▸ node ▸ cluster ▸ doors ▸ data from its files ▸ ready ▸ … ▸ end
  */
 import type { Server as Door, Socket } from 'node:net';
+import { displayText } from '../../base/text.js';
 import { parseCommandLine } from '../../node/config/command-line.js';
 import type { Config } from '../../node/config.js';
 import { startRefusal } from '../../node/config/unserved.js';
@@ -159,5 +160,5 @@ function configOf(conf: string): Config {
     pagesWorld((path) => (path === CONFIG_PATH ? file : null)),
   );
   if (line.ok && line.run) return line.config;
-  throw new TestError(line.ok ? line.print : (line.stderr || line.log).trim());
+  throw new TestError(line.ok ? line.print : displayText(line.stderr || line.log).trim());
 }

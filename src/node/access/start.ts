@@ -16,7 +16,7 @@ import { GROUPS } from '../../commands/groups.js';
 import { commandsOf } from '../../commands/table.js';
 import type { Config } from '../config.js';
 import { linesOf } from '../config/file/text.js';
-import { cText, pathOf } from '../config/setting.js';
+import { cText } from '../config/setting.js';
 
 type Line = readonly [level: LogLevel, text: string];
 
@@ -100,7 +100,7 @@ function refused(origin: Origin, ...refusal: string[]): Opening {
 export function readUsers({ aclfile }: Config, files: Pick<Files, 'read'>, origin: Origin): Users | string {
   const wrong = (why: string): string => `Error loading ACLs, opening file '${aclfile}': ${why}`;
   try {
-    const bytes = files.read(pathOf(aclfile));
+    const bytes = files.read(aclfile);
     return bytes === null ? wrong('No such file or directory') : readAclFile(linesOf(bytes), aclfile, origin);
   } catch (error) {
     return wrong(messageOf(error));

@@ -12,7 +12,6 @@ import type { AclDoor, Denial, Lack, UserFacts } from '../../commands/acl/door.j
 import type { Session } from '../../commands/handler.js';
 import type { Request } from '../../resp/request.js';
 import type { Client } from '../client.js';
-import { pathOf } from '../config/setting.js';
 import type { Node } from '../node.js';
 import { heedRequirePass, readUsers } from './start.js';
 
@@ -89,7 +88,7 @@ export class UserList implements AclDoor {
   save(): string | null {
     const { access, config, host } = this.node;
     if (config.aclfile === '') return NO_FILE;
-    const path = pathOf(config.aclfile);
+    const path = config.aclfile;
     const text = Buffer.from(access.users.text(), 'latin1');
     const wrong = replaceFile(host.files, path, `${path}.tmp-${host.process.pid}`, text);
     if (wrong === null) return null;

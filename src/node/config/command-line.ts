@@ -7,9 +7,10 @@
  * An option is a word that begins with --, unless the option before it still waits for its first value: so `--port
  * --bind` gives port the value "--bind", and fails. Only `--save` may go without one, which means no snapshots.
  */
+import { byteString } from '../../base/text.js';
 import { Config } from '../config.js';
 import { ConfigLoader, type LoadFailure } from './load.js';
-import { byteString, quote, splitArguments } from './setting.js';
+import { quote, splitArguments } from './setting.js';
 import { trim } from '../../base/quoting.js';
 import type { ConfigWorld } from './world.js';
 
@@ -52,10 +53,11 @@ export function parseCommandLine(typed: readonly string[], world: ConfigWorld): 
     return { ok: false, stderr: `sextet-server has no ${missing} mode.\n`, log: '', notes: [] };
   const loader = new ConfigLoader(config, world);
   if (first === undefined) return { ok: true, run: true, config, notes: [] };
-  if (!first.startsWith('-')) config.file = absolutePath(first, world.folder());
+  const file = first.startsWith('-') ? null : absolutePath(first, world.folder());
+  config.file = file === null ? null : byteString(file);
   const lines = new OptionLines();
-  lines.addAll(argv.slice(config.file === null ? 0 : 1), config.file === null);
-  const failure = loader.load(config.file, lines.standardInput, lines.text);
+  lines.addAll(argv.slice(file === null ? 0 : 1), file === null);
+  const failure = loader.load(file, lines.standardInput, lines.text);
   const { notes } = loader;
   return failure === null ? { ok: true, run: true, config, notes } : { ...failure, notes };
 }
@@ -101,7 +103,7 @@ class OptionLines {
 /** Resolves a path as Redis does: blanks around it go, and only `../` at the beginning is worked out. */
 export function absolutePath(path: string, folder: string): string {
   let relative = trim(path);
-  if (relative.startsWith('/') || relative[1] === ':') return relative; // C:\\redis.conf on Windows
+  if (/^(\/|\\\\|.:)/.test(relative)) return relative; // on Windows also \\server\share and C:\redis.conf
   let base = folder.endsWith('/') ? folder : `${folder}/`;
   while (relative.startsWith('../')) {
     relative = relative.slice(3);

@@ -10,12 +10,13 @@
  * too. The first error ends the reading; its block is that of Redis, with one line of ours below where we can guess the
  * cause.
  */
+import { byteString, decodeText } from '../../base/text.js';
 import { trim } from '../../base/quoting.js';
 import { Declarations } from '../access/start.js';
 import type { Config } from '../config.js';
 import { hintFor, isVariable } from './file/hints.js';
 import { asMeant, beforeValue, isUtf8, type LookAlike, lookAlikes } from './file/look-alikes.js';
-import { cText, pathOf, splitArguments } from './setting.js';
+import { cText, splitArguments } from './setting.js';
 import { textOf } from './file/text.js';
 import type { ConfigWorld } from './world.js';
 
@@ -78,7 +79,11 @@ export class ConfigLoader {
     for (const found of isPattern ? this.world.matching(path) : [path]) {
       const read = this.world.read(found);
       if (!read.ok)
-        return { ok: false, stderr: '', log: `Fatal error, can't open config file '${found}': ${read.error}` };
+        return {
+          ok: false,
+          stderr: '',
+          log: byteString(`Fatal error, can't open config file '${found}': ${read.error}`),
+        };
       text += textOf(read.bytes);
     }
     return text;
@@ -145,7 +150,7 @@ export class ConfigLoader {
 
   private checkWhole(): string | null {
     const { logfile } = this.config;
-    const closed = logfile === '' ? null : this.world.tryAppend(pathOf(logfile));
+    const closed = logfile === '' ? null : this.world.tryAppend(decodeText(logfile));
     if (closed !== null) return `Can't open the log file: ${closed}`;
     const isBoth = this.config.clusterEnabled && this.config.replicaof !== null;
     return isBoth ? 'replicaof directive not allowed in cluster mode' : null;
@@ -171,7 +176,7 @@ export class ConfigLoader {
 
   private loadOther(name: string, args: readonly string[]): Wrong {
     if (DEPRECATED.includes(name) && args.length === 1) return null;
-    if (name === 'include' && args.length === 1) return this.include(pathOf(cText(args[0]!)));
+    if (name === 'include' && args.length === 1) return this.include(decodeText(cText(args[0]!)));
     if (name === 'rename-command' && args.length === 2) return this.renameCommand(args[0]!, args[1]!);
     if (name === 'user' && args.length >= 1) return this.declarations.wrongIn(args) ?? keep(this.config.users, args);
     if (name === 'loadmodule' && args.length >= 1) return keep(this.config.modules, args);

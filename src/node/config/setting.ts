@@ -2,7 +2,7 @@
  * The abilities of every directive, whatever its kind: take a value, show it, and say how CONFIG REWRITE writes it.
  *
  * Text in the configuration is a byte string: one character per byte, as in the file, so that a password may hold any
- * byte. `pathOf` makes a path of it.
+ * byte. `decodeText` makes JavaScript text of it.
  *
  *   arguments ── take() ──▶ value ──┬── text()   what CONFIG GET answers
  *                                   ├── lines()  what CONFIG REWRITE writes
@@ -58,16 +58,6 @@ export interface Directive {
 
 export const taken = (changed: boolean): Taken => ({ ok: true, changed });
 export const refused = (error: string): Taken => ({ ok: false, error });
-
-/** A path, a host name or a user name as JavaScript has it: the bytes are UTF-8. */
-export function pathOf(bytes: string): string {
-  return Buffer.from(bytes, 'latin1').toString('utf8');
-}
-
-/** The bytes of text that came from the outside as JavaScript text: an argument, a folder. */
-export function byteString(text: string): string {
-  return Buffer.from(text, 'utf8').toString('latin1');
-}
 
 /** Text as C keeps it: it ends at the first zero byte. */
 export function cText(bytes: string): string {

@@ -19,6 +19,7 @@
  *
  * In EXEC the same is done, and the EXEC waits there until it is over: held-exec.ts.
  */
+import { byteString } from '../../base/text.js';
 import type { Timer } from '../../base/host.js';
 import type { MigrateOrder, MigrationDoor, Outcome } from '../../commands/migration/door.js';
 import type { Session } from '../../commands/handler.js';
@@ -242,7 +243,8 @@ class Transfer implements TargetUser {
   reply(reply: Reply): void {
     const { target } = this;
     if (target === null) return;
-    const refusal = reply instanceof ReplyError ? `ERR Target instance replied with error: ${reply.text}` : null;
+    const refusal =
+      reply instanceof ReplyError ? `ERR Target instance replied with error: ${byteString(reply.text)}` : null;
     this.error ??= refusal;
     if (this.preludes > 0) this.preludeDone(target);
     else this.restored(this.answered++, refusal);

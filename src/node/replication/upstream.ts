@@ -5,6 +5,7 @@
  *
  * One chunk may hold the end of one and the beginning of the next.
  */
+import { byteString } from '../../base/text.js';
 import type { ByteLink, LinkEvents } from '../../base/host.js';
 import { type Reply, ReplyError, ReplyReader, encodeRequest } from '../../resp/reply-reader.js';
 import { type FollowEffect, type FollowEvent, Follower } from '../../replication/replica.js';
@@ -76,7 +77,11 @@ export class Upstream {
       case 'Close':
         return this.close();
       case 'Send':
-        this.link?.write(Buffer.concat(effect.requests.map(encodeRequest)));
+        this.link?.write(
+          Buffer.concat(
+            effect.requests.map((words) => encodeRequest(words.map((word) => Buffer.from(word, 'latin1')))),
+          ),
+        );
         return;
       case 'Log':
         return this.node.log(effect.level, effect.text);
@@ -272,6 +277,6 @@ export class Upstream {
 
 /** A reply of the handshake as the line that it was. */
 function lineOf(reply: Reply): string {
-  if (reply instanceof ReplyError) return `-${reply.text}`;
+  if (reply instanceof ReplyError) return `-${byteString(reply.text)}`;
   return Buffer.isBuffer(reply) ? `+${reply.toString('latin1')}` : `:${String(reply)}`;
 }

@@ -5,6 +5,7 @@
  *    macOS, BSD   open() takes it
  *    Linux        the program `flock` takes it for us: a lock belongs to the open file, which it inherits, and stays as
  *                 long as we have that open; no other child gets it
+ *    Windows      a file beside it is opened without sharing, and is deleted when it is closed
  *    elsewhere    a file beside it names its owner (owner-file.ts)
  */
 import { spawnSync } from 'node:child_process';
@@ -24,9 +25,25 @@ const FLOCK_LIMIT_MS = 10_000;
 const NO_PROGRAM = new Set(['ENOENT', 'EACCES', 'EPERM', 'ENOEXEC']);
 
 export function takeLock(path: string): boolean {
+  if (process.platform === 'win32') return lockOnWindows(path);
   const outcome = LOCKED_BY_OPEN.has(process.platform) ? lockByOpening(path) : lockByChild(path, FLOCK_LIMIT_MS);
   if (outcome === 'unknown here') return takeOwnerFile(path);
   return outcome === 'taken' && !hasLivingOwner(path); // one that could not take this lock, or an earlier release
+}
+
+/** libuv's UV_FS_O_EXLOCK and UV_FS_O_TEMPORARY on Windows; Node has no names for them. */
+const UNSHARED_TEMPORARY = 0x1000_0000 | 0x40;
+
+/** An owner file would not do here: Windows reuses pids quickly, so a killed node could not start again. */
+function lockOnWindows(path: string): boolean {
+  closeSync(open(path));
+  try {
+    openSync(`${path}.lock`, constants.O_RDWR | constants.O_CREAT | UNSHARED_TEMPORARY, 0o644);
+    return true;
+  } catch (error) {
+    if (codeOf(error) === 'EBUSY') return false;
+    throw asFileError(error);
+  }
 }
 
 function lockByOpening(path: string): Outcome {

@@ -10,6 +10,7 @@ import * as net from 'node:net';
 import { isIP, type Server } from 'node:net';
 import { dirname } from 'node:path';
 import { getSystemErrorName } from 'node:util';
+import { byteString, decodeText } from '../../base/text.js';
 import type { Config } from '../../node/config.js';
 
 export type Listening = { ok: true; servers: Server[] } | { ok: false; line: string };
@@ -29,7 +30,7 @@ const ALL_ADDRESSES = new Map([
 function placeOf(written: string): Place {
   const optional = written.startsWith('-');
   const address = optional ? written.slice(1) : written;
-  return { host: ALL_ADDRESSES.get(address) ?? address, optional };
+  return { host: ALL_ADDRESSES.get(address) ?? decodeText(address), optional };
 }
 
 /** Opens one server per address, all made by `make`; an address that cannot be opened is noted with its reason. */
@@ -123,7 +124,10 @@ const LOOKUP = "require('dns').lookup(process.argv[1], 4, (_, address = '') => p
 
 /** The address of a name, or ''. Node looks names up in its own time, so a child process does. */
 function lookUpAtOnce(name: string): string {
-  return spawnSync(process.execPath, ['-e', LOOKUP, '--', name], { timeout: 5000, encoding: 'utf8' }).stdout ?? '';
+  return (
+    spawnSync(process.execPath, ['-e', LOOKUP, '--', name], { timeout: 5000, encoding: 'utf8', windowsHide: true })
+      .stdout ?? ''
+  );
 }
 
 async function listenAt(
@@ -144,7 +148,8 @@ async function listenAt(
  * path that is too long would be cut off, and the socket be somewhere else.
  */
 export async function listenOnPath(config: Config, server: Server, note: (line: string) => void): Promise<Listening> {
-  const { unixsocket: path, unixsocketperm: rights, tcpBacklog: backlog } = config;
+  const { unixsocketperm: rights, tcpBacklog: backlog } = config;
+  const path = decodeText(config.unixsocket);
   const length = Buffer.byteLength(path);
   const most = process.platform === 'linux' ? 108 : 104;
   if (length >= most && process.platform !== 'win32') {
@@ -210,7 +215,7 @@ function wordsOf(error: ListenError): string {
 
 /** In the words of the system, as far as they come up when one listens. */
 function strerror(error: ListenError): string {
-  return SAYINGS[error.code ?? ''] ?? error.message;
+  return SAYINGS[error.code ?? ''] ?? byteString(error.message);
 }
 
 const SAYINGS: Readonly<Record<string, string>> = {

@@ -7,6 +7,7 @@
  */
 import { fstatSync, rmSync } from 'node:fs';
 import { Socket } from 'node:net';
+import { dirname } from 'node:path';
 import { DETACHED, LENT, NODE_VARIABLE } from './terms.js';
 
 /** Time to save. A node that cannot save in it ends as well, since no one would know that it still runs. */
@@ -34,6 +35,10 @@ export function followLauncher(log: (line: string) => void, shutDown: () => void
 }
 
 function leave(home: string): void {
-  rmSync(home, { recursive: true, force: true });
-  process.exit();
+  try {
+    process.chdir(dirname(home)); // Windows cannot remove the working directory of a process
+    rmSync(home, { recursive: true, force: true });
+  } finally {
+    process.exit();
+  }
 }

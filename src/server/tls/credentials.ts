@@ -6,12 +6,12 @@
  *
  * An authority counts only if it was named: those that Node brings along would open a node to half the world.
  */
-import { constants, X509Certificate } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { constants, createPrivateKey, X509Certificate } from 'node:crypto';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { SecureContextOptions } from 'node:tls';
+import { decodeText } from '../../base/text.js';
 import type { Config } from '../../node/config.js';
-import { pathOf } from '../../node/config/setting.js';
 import { asFileError } from '../file-error.js';
 
 export interface Credentials {
@@ -25,6 +25,13 @@ export interface Credentials {
 export class TlsRefusal extends Error {}
 
 type MakeContext = (options: SecureContextOptions) => unknown;
+type Warn = (line: string) => void;
+
+interface Identity {
+  readonly cert: Buffer;
+  readonly key: Buffer;
+  readonly passphrase: string;
+}
 
 const NO_AUTHORITY =
   'Either tls-ca-cert-file or tls-ca-cert-dir must be specified when tls-cluster, tls-replication or tls-auth-clients ' +
@@ -40,70 +47,119 @@ const PROTOCOLS = [
   ['TLSv1.3', constants.SSL_OP_NO_TLSv1_3],
 ] as const;
 const ALLOWED_BY_DEFAULT = 'TLSv1.2 TLSv1.3';
+/** The standard names of older ciphers also begin with `TLS_`, but contain `_WITH_`. */
+const TLS_1_3_SUITE = /^TLS_(?!.*_WITH_)/;
 const CERTIFICATE = /-----BEGIN (?:X509 |TRUSTED )?CERTIFICATE-----[^-]*(?:-----END [A-Z0-9 ]+-----)?/g;
 const DH_PARAMETERS = /-----BEGIN DH PARAMETERS-----([^-]+)-----END DH PARAMETERS-----/;
 /** Names under which OpenSSL looks for an authority in a folder: the hash of its own name, and a number. */
 const AUTHORITY_FILE = /^[0-9a-f]{8}\.\d+$/;
 
-/** Throws a `TlsRefusal` where something is missing or wrong. */
-export function readCredentials(config: Config, makeContext: MakeContext): Credentials {
+/** Throws a `TlsRefusal` if a setting is missing or wrong, or if no handshake could succeed. */
+export function readCredentials(config: Config, makeContext: MakeContext, warn: Warn): Credentials {
   if (config.tlsCertFile === '') throw new TlsRefusal('No tls-cert-file configured!');
   if (config.tlsKeyFile === '') throw new TlsRefusal('No tls-key-file configured!');
   const wantsAuthority = config.tlsAuthClients !== 'no' || config.tlsCluster || config.tlsReplication;
   if (wantsAuthority && config.tlsCaCertFile === '' && config.tlsCaCertDir === '') throw new TlsRefusal(NO_AUTHORITY);
-  const common = commonOf(config, makeContext);
+  const common = {
+    ca: authoritiesOf(config, warn),
+    ...ciphersOf(config, makeContext),
+    ...protocolsOf(config.tlsProtocols),
+  };
+  // The cipher list sets the security level, which decides whether a key is long enough.
+  const withCommon: MakeContext = (options) => makeContext({ ...common, ...options });
   const { tlsCertFile, tlsKeyFile, tlsKeyFilePass, tlsClientCertFile, tlsClientKeyFile } = config;
-  const own = identityOf(tlsCertFile, tlsKeyFile, tlsKeyFilePass, makeContext);
+  const own = identityOf(tlsCertFile, tlsKeyFile, tlsKeyFilePass, withCommon);
   const hasOther = tlsClientCertFile !== '' && tlsClientKeyFile !== '';
   const other = hasOther
-    ? identityOf(tlsClientCertFile, tlsClientKeyFile, config.tlsClientKeyFilePass, makeContext)
+    ? identityOf(tlsClientCertFile, tlsClientKeyFile, config.tlsClientKeyFilePass, withCommon)
     : own;
-  const server = { ...common, ...own, ...forServer(config, makeContext) };
+  const server = { ...common, ...own, ...forServer(config, withCommon) };
+  if (server.maxVersion !== 'TLSv1.3') checkCipherFits(config, { ...server, ...own }, makeContext);
   if (!config.tlsSessionCaching) server.secureOptions = (server.secureOptions ?? 0) | constants.SSL_OP_NO_TICKET;
   return { server, client: { ...common, ...other } };
 }
 
 /** A certificate with its key. */
-function identityOf(certFile: string, keyFile: string, pass: string, makeContext: MakeContext): SecureContextOptions {
-  const cert = tried(
+function identityOf(certFile: string, keyFile: string, pass: string, makeContext: MakeContext): Identity {
+  const { cert } = tried(
     (reason) => `Failed to load certificate: ${certFile}: ${reason}`,
     makeContext,
     () => ({ cert: read(certFile) }),
   );
-  return tried(
+  return orRefuse(
     (reason) => `Failed to load private key: ${keyFile}: ${reason}`,
-    makeContext,
-    () => ({ ...cert, key: read(keyFile), passphrase: pass }), // also '': without one, Node would say less
+    () => {
+      const identity = { cert, key: read(keyFile), passphrase: decodeText(pass) }; // also '': Node's error is better
+      makeContext(identity);
+      // OpenSSL keeps a certificate and a key for each algorithm, so it accepts an RSA key beside an EC certificate.
+      if (!new X509Certificate(cert).checkPrivateKey(createPrivateKey(identity)))
+        throw new Error('key values mismatch');
+      return identity;
+    },
   );
 }
 
-function commonOf(config: Config, makeContext: MakeContext): SecureContextOptions {
-  const { tlsCiphers, tlsCiphersuites, tlsProtocols } = config;
-  const authorities = tried(
-    (reason) => `Failed to configure CA certificate(s) file/directory: ${reason}`,
-    makeContext,
-    () => ({ ca: authoritiesOf(config) }),
-  );
-  const ciphers = tlsCiphers || 'DEFAULT';
-  const list = tried(
+/**
+ * Node has one list for both directives, and takes every name that begins with `TLS_` for a TLS 1.3 suite. A name in
+ * the wrong directive is ignored, as OpenSSL ignores unknown names; otherwise it would replace the real suites.
+ */
+function ciphersOf({ tlsCiphers, tlsCiphersuites }: Config, makeContext: MakeContext): SecureContextOptions {
+  const select = (list: string, keep: (name: string) => boolean): string => {
+    const names = list.split(':').filter(keep).join(':');
+    if (names === '') throw new Error('no cipher match');
+    return names;
+  };
+  const { ciphers } = tried(
     () => `Failed to configure ciphers: ${tlsCiphers}`,
+    makeContext,
+    () => ({ ciphers: select(tlsCiphers || 'DEFAULT', (name) => !/^!?TLS_/.test(name)) }),
+  );
+  if (tlsCiphersuites === '') return { ciphers };
+  return tried(
+    () => `Failed to configure ciphersuites: ${tlsCiphersuites}`,
+    makeContext,
+    () => ({ ciphers: `${select(tlsCiphersuites, (name) => TLS_1_3_SUITE.test(name))}:${ciphers}` }),
+  );
+}
+
+/** Before TLS 1.3 a cipher names the type of the server's key. OpenSSL refuses a list from which all are removed. */
+function checkCipherFits(config: Config, server: Identity & SecureContextOptions, makeContext: MakeContext): void {
+  const type = new X509Certificate(server.cert).publicKey.asymmetricKeyType ?? '';
+  const otherKeys = type.startsWith('rsa') ? '!aECDSA:!aDSS' : type === 'dsa' ? '!aRSA:!aECDSA' : '!aRSA:!aDSS';
+  const isLegacy = server.maxVersion !== 'TLSv1.2';
+  const ciphers = `${server.ciphers}:${otherKeys}:!PSK:!SRP${isLegacy ? ':!TLSv1.2' : ''}`;
+  const failure = `No TLS handshake can succeed with ${config.tlsCertFile} and tls-protocols "${config.tlsProtocols}"`;
+  tried(
+    () => `${failure}: tls-ciphers has no cipher for its ${type.toUpperCase()} key`,
     makeContext,
     () => ({ ciphers }),
   );
-  const all = tried(
-    () => `Failed to configure ciphersuites: ${tlsCiphersuites}`,
-    makeContext,
-    () => (tlsCiphersuites === '' ? list : { ciphers: `${tlsCiphersuites}:${ciphers}` }),
-  );
-  return { ...authorities, ...all, ...protocolsOf(tlsProtocols) };
+  if (isLegacy && !ciphers.includes('@SECLEVEL=0'))
+    throw new TlsRefusal(`${failure}: OpenSSL 3 needs @SECLEVEL=0 in tls-ciphers for versions before TLSv1.2`);
 }
 
-function authoritiesOf({ tlsCaCertFile, tlsCaCertDir }: Config): Buffer[] {
-  const named = tlsCaCertFile === '' ? [] : [readAuthorities(tlsCaCertFile)];
-  const folder = pathOf(tlsCaCertDir);
-  if (tlsCaCertDir === '' || !existsSync(folder)) return named;
-  const names = readdirSync(folder).filter((name) => AUTHORITY_FILE.test(name));
-  return [...named, ...names.map((name) => readFileSync(join(folder, name)))];
+function authoritiesOf(config: Config, warn: Warn): Buffer[] {
+  const { tlsCaCertFile: file, tlsCaCertDir: directory } = config;
+  const failure = (path: string) => (reason: string) =>
+    `Failed to configure CA certificate(s) file/directory: ${reason} (${path})`;
+  const found = file === '' ? [] : [orRefuse(failure(file), () => readAuthorities(file))];
+  if (directory === '') return found;
+  // A directory that `openssl rehash` has filled often keeps links to certificates that were removed since.
+  const skipping = <T>(path: string, run: () => T[]): T[] => {
+    try {
+      return run();
+    } catch (error) {
+      warn(`Ignoring ${path} of tls-ca-cert-dir: ${reasonOf(error)}`);
+      return [];
+    }
+  };
+  for (const name of skipping(directory, () => readdirSync(decodeText(directory)))) {
+    const path = join(directory, name);
+    if (AUTHORITY_FILE.test(name)) found.push(...skipping(path, () => [readAuthorities(path)]));
+  }
+  if (found.length === 0 && (config.tlsAuthClients === 'yes' || config.tlsCluster))
+    throw new TlsRefusal(failure(directory)('no certificate has a hashed name; run "openssl rehash" on the directory'));
+  return found;
 }
 
 /** Node takes what it can read, and does without the rest. */
@@ -167,15 +223,15 @@ function isShort(parameters: Buffer): boolean {
 }
 
 function read(file: string): Buffer {
-  return readFileSync(pathOf(file));
+  return readFileSync(decodeText(file));
 }
 
 /** Lets OpenSSL take a part of the settings, to learn which one it refuses. */
-function tried(
+function tried<T extends SecureContextOptions>(
   describe: (reason: string) => string,
   makeContext: MakeContext,
-  make: () => SecureContextOptions,
-): SecureContextOptions {
+  make: () => T,
+): T {
   return orRefuse(describe, () => {
     const options = make();
     makeContext(options);

@@ -53,7 +53,7 @@ export class Tls {
   private configure(): boolean {
     const { createSecureContext } = nodeTls();
     try {
-      const found = readCredentials(this.config, createSecureContext);
+      const found = readCredentials(this.config, createSecureContext, this.note);
       this.clientContext = createSecureContext(found.client);
       this.found = found;
       return true;

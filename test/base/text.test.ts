@@ -1,0 +1,28 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { byteString, decodeText, displayText, escapeControls } from '../../src/base/text.js';
+
+const ANY_TEXT = fc.string({ unit: 'binary' });
+
+test('decodeText reverses byteString', () => {
+  fc.assert(fc.property(ANY_TEXT, (text) => decodeText(byteString(text)) === text));
+});
+
+test('decodeText reads bytes that are not UTF-8 as Latin-1', () => {
+  expect(decodeText('cl\xe9 cl\xc3\xa9')).toBe('clé clé');
+});
+
+test.each([
+  ['UTF-8', byteString('clé 鍵 🔑'), 'clé 鍵 🔑'],
+  ['tab and line feed', 'a\tb\nc', 'a\tb\nc'],
+  ['C0 controls', '\x1b[2J\r\0', '\\x1b[2J\\x0d\\x00'],
+  ['C1 and bidirectional controls', byteString('\x9b\u202e'), '\\u009b\\u202e'],
+  ['an overlong, a surrogate and a cut sequence', '\xc0\x9b\xed\xa0\x80\xc3', '\\xc0\\x9b\\xed\\xa0\\x80\\xc3'],
+])('displayText of %s', (_, bytes, shown) => {
+  expect(displayText(bytes)).toBe(shown);
+});
+
+test('escapeControls keeps the value of a JSON document', () => {
+  const text = fc.string({ unit: fc.constantFrom(...'a\\"\x1b\x7f\x9b\u2028\u202e') });
+  fc.assert(fc.property(text, (value) => JSON.parse(escapeControls(JSON.stringify(value))) === value));
+});
