@@ -21,6 +21,7 @@ import { pause } from '../kit/wait.js';
 import { type Told, UsageError } from './arguments.js';
 import { deskOf, typed } from './cluster/typed.js';
 import { doorsOf } from './doors.js';
+import { printable } from './key-text.js';
 import type { Terminal } from './terminal.js';
 
 /** Long enough for gossip to tell all nodes what has just changed: what is gone then was no illness. */
@@ -99,8 +100,11 @@ const MARKS = { wrong: ['red', '✗'], hint: ['yellow', '!'] } as const;
 function asText(findings: readonly Finding[], patients: readonly Patient[], terminal: Terminal): string {
   const lines = findings.flatMap(({ rank, at, what, remedy }) => {
     const [colour, mark] = MARKS[rank];
-    const subject = at.length === 0 ? '' : `${terminal.paint('bold', listOf(at))} `;
-    return [`\n  ${terminal.paint(colour, mark)} ${subject}${what}`, `    ${terminal.paint('dim', `do: ${remedy}`)}`];
+    const subject = at.length === 0 ? '' : `${terminal.paint('bold', printable(listOf(at)))} `;
+    return [
+      `\n  ${terminal.paint(colour, mark)} ${subject}${printable(what)}`,
+      `    ${terminal.paint('dim', `do: ${printable(remedy)}`)}`,
+    ];
   });
   const wrong = findings.filter(({ rank }) => rank === 'wrong').length;
   const hints = findings.length - wrong;

@@ -1,7 +1,10 @@
 /**
  * Output for people: answers on stdout, progress on stderr. Colour and motion only where a terminal shows them, so that
  * a log file or a pipe gets plain lines.
+ *
+ * Output quotes servers, clients and files, so control characters are escaped in everything that is written.
  */
+import { escapeControls } from '../base/text.js';
 import type { Progress } from '../kit/manager.js';
 import { padTo, widthOf } from './text-width.js';
 
@@ -18,6 +21,8 @@ const STYLES = {
 } as const;
 
 type Style = keyof typeof STYLES;
+
+const STYLE_CODE = new RegExp(`(\x1b\\[(?:${Object.values(STYLES).flat().join('|')})m)`);
 
 /** The part of a process' streams that is used. */
 export interface Stream {
@@ -50,12 +55,12 @@ export class Terminal {
 
   /** Writes an answer. */
   say(text = ''): void {
-    this.out.write(`${text}\n`);
+    this.out.write(`${this.escape(text)}\n`);
   }
 
   /** Writes something beside the answer: a warning, an error. */
   note(text: string): void {
-    this.err.write(`${text}\n`);
+    this.err.write(`${this.escape(text)}\n`);
   }
 
   /** True if output can be drawn over. */
@@ -69,7 +74,7 @@ export class Terminal {
   }
 
   redraw(text: string): void {
-    this.out.write(`\x1b[H\x1b[2J${text}`);
+    this.out.write(`\x1b[H\x1b[2J${this.escape(text)}`);
   }
 
   /** Brings back the screen that `openScreen` has covered. */
@@ -94,6 +99,15 @@ export class Terminal {
   /** Shows progress. End it by `done`, whatever happens in between. */
   progress(): ShownProgress {
     return this.err.isTTY ? new Spinner(this.err) : new PlainProgress(this.err);
+  }
+
+  /** Escapes control characters, except for the style codes of `paint`. */
+  private escape(text: string): string {
+    if (!this.colourful) return escapeControls(text);
+    return text
+      .split(STYLE_CODE)
+      .map((part, i) => (i % 2 === 0 ? escapeControls(part) : part))
+      .join('');
   }
 
   private paintCell(cell: Cell, padded: string): string {
@@ -145,7 +159,7 @@ class Spinner implements ShownProgress {
   }
 
   note(text: string): void {
-    this.err.write(`${CLEAR_LINE}${text}\n`);
+    this.err.write(`${CLEAR_LINE}${escapeControls(text)}\n`);
     this.draw();
   }
 
@@ -157,7 +171,7 @@ class Spinner implements ShownProgress {
   private draw(): void {
     if (this.text === '') return;
     this.frame = (this.frame + 1) % FRAMES.length;
-    this.err.write(`${CLEAR_LINE}${FRAMES[this.frame]} ${this.text}`);
+    this.err.write(`${CLEAR_LINE}${FRAMES[this.frame]} ${escapeControls(this.text)}`);
   }
 }
 
@@ -175,7 +189,7 @@ class PlainProgress implements ShownProgress {
   }
 
   note(text: string): void {
-    this.err.write(`${text}\n`);
+    this.err.write(`${escapeControls(text)}\n`);
   }
 
   done(): void {}

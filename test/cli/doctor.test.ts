@@ -55,3 +55,13 @@ test('a password is not shown by a server that has another name for AUTH', async
   expect(paper.text).not.toContain('secret');
   closeServers();
 });
+
+test('escape sequences from a server are shown as text, and keep their value in JSON', async () => {
+  const { port } = await serve(() => '-ERR \x1b[2J\x1b[31m\xc2\x9b\r\n');
+  const [text, json] = [new Paper(true), new Paper(true)];
+  await Promise.all([doctorOn(text, {}, `127.0.0.1:${port}`), doctorOn(json, {}, '--json', `127.0.0.1:${port}`)]);
+  closeServers();
+  expect(text.text).toContain('ERR \\x1b[2J\\x1b[31m\\x9b');
+  expect(json.text).toContain('ERR \\u001b[2J\\u001b[31m\\u009b');
+  expect(JSON.parse(json.text)[0].what).toContain('ERR \x1b[2J\x1b[31m\x9b');
+});

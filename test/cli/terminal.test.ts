@@ -71,3 +71,18 @@ test('progress on a terminal: one line that is gone at the end, notes stay', () 
   const CLEAR = '\r\x1b[2K';
   expect(err.text).toBe(`${CLEAR}⠙ starting${CLEAR}Port 7000 is taken.\n${CLEAR}⠹ starting${CLEAR}`);
 });
+
+test.each([false, true])('control characters are escaped in every output (colour: %s)', (isTTY) => {
+  const paper = new Paper(isTTY);
+  const terminal = new Terminal(paper, paper, {});
+  const text = 'é\x1b]0;title\x07\r\x9b';
+  const progress = terminal.progress();
+  progress.step(text);
+  progress.done();
+  terminal.say(terminal.paint('red', text));
+  terminal.note(text);
+  terminal.redraw(text);
+  const shown = 'é\\x1b]0;title\\x07\\x0d\\u009b';
+  expect(paper.text.split(shown)).toHaveLength(5);
+  expect(paper.text).toContain(isTTY ? `\x1b[31m${shown}\x1b[39m\n` : `${shown}\n`);
+});
