@@ -31,7 +31,7 @@ test('an empty folder goes when nothing runs any more', () => {
   expect(existsSync(folder.path)).toBe(false);
 });
 
-test('a place where no folder can be is told in one sentence', () => {
+test.skipIf(process.platform === 'win32')('a place where no folder can be is told in one sentence', () => {
   const file = join(above, 'file');
   writeFileSync(file, '');
   expect(() => new ClusterFolder(file).make()).toThrow(/File exists$/);

@@ -68,5 +68,7 @@ describe.each<[string, boolean]>([
 test('where the file cannot be made, the error has the words of C', () => {
   writeFileSync(join(folder, 'file'), '');
   const order = { nameOf: () => join(folder, 'file', 'below'), syncsAlong: false };
-  expect(() => startWriter(order, () => {}, false)).toThrow('Not a directory');
+  expect(() => startWriter(order, () => {}, false)).toThrow(
+    process.platform === 'win32' ? 'No such file or directory' : 'Not a directory',
+  );
 });

@@ -12,7 +12,8 @@ import { RealFiles } from '../../src/server/files.js';
 const TOO_LONG = 'x'.repeat(300);
 const NOTHING = new Uint8Array(0);
 
-test.each<[string, (files: Files) => unknown]>([
+// Windows reports a name that is too long as a missing file.
+test.skipIf(process.platform === 'win32').each<[string, (files: Files) => unknown]>([
   ['read', (files) => files.read(TOO_LONG)],
   ['readPart', (files) => files.readPart(TOO_LONG, 0, 1)],
   ['size', (files) => files.size(TOO_LONG)],
@@ -46,7 +47,7 @@ test.skipIf(process.platform !== 'linux')('a folder that no file system could sy
   expect(notes).toEqual([expect.stringContaining('folder /proc cannot sync folders (Invalid argument)')]);
 });
 
-test('a log takes more at once than the runtime writes in one piece', () => {
+test.skipIf(process.platform === 'win32')('a log takes more at once than the runtime writes in one piece', () => {
   const log = new RealFiles().openLog('/dev/null', 'append');
   expect(log.append(new Uint8Array(2 ** 31))).toBe(2 ** 31);
   log.close();

@@ -25,7 +25,7 @@ test.each([
   expect(readFileSync(`${path} too`, 'latin1')).toBe(after);
 });
 
-test('a symbolic link stays one, and what it names is written', () => {
+test.skipIf(process.platform === 'win32')('a symbolic link stays one, and what it names is written', () => {
   const link = join(folder, 'link');
   symlinkSync('volume.conf', link);
   files.overwrite(link, Buffer.from('one\n')).close();

@@ -10,7 +10,7 @@ import { lockByChild } from '../../src/server/lock/file-lock.js';
 import { hasLivingOwner, takeOwnerFile } from '../../src/server/lock/owner-file.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'sextet-lock-'));
-const hasFlock = spawnSync('flock', ['--version']).status === 0;
+const hasFlock = process.platform === 'linux' && spawnSync('flock', ['--version']).status === 0;
 const isFree = (path: string): boolean => spawnSync('flock', ['-n', path, 'true']).status === 0;
 
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -54,7 +54,7 @@ test('where there is no flock a file names the owner, and a dead one counts no m
   expect(existsSync(`${path}.lock`)).toBe(true);
   writeFileSync(`${path}.lock`, `${process.ppid}\n`);
   expect(takeOwnerFile(path)).toBe(false);
-  expect(new RealFiles().lock(path), 'nor by who has flock').toBe(false);
+  if (process.platform !== 'win32') expect(new RealFiles().lock(path), 'nor by who has flock').toBe(false);
 });
 
 test('a path where no file can be is told', () => {

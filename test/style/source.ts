@@ -4,7 +4,8 @@
  * Walking the tree instead of matching text is what keeps a word in a comment or an error text from being a finding.
  */
 import { readdirSync, readFileSync } from 'node:fs';
-import { join, posix } from 'node:path';
+import { posix } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { parseAst } from 'vitest/node';
 
 /** Any node of the tree; only what a rule looks at is named. */
@@ -60,7 +61,7 @@ export function readFolder(folder: string, ...endings: string[]): SourceFile[] {
 }
 
 function rootLength(): number {
-  return join(decodeURIComponent(ROOT.pathname)).length;
+  return fileURLToPath(ROOT).length;
 }
 
 export function lineOf(file: SourceFile, offset: number): number {

@@ -24,6 +24,7 @@ beforeAll(() => {
   for (const file of ['package/bin/sextet.js', 'package/package.json', 'project/package.json']) {
     writeFileSync(join(disk, file), '');
   }
+  if (process.platform === 'win32') return; // a symbolic link needs a privilege there
   for (const folder of ['project/node_modules/.bin', 'programs']) {
     symlinkSync(join(disk, 'package/bin/sextet.js'), join(disk, folder, 'sextet'));
   }

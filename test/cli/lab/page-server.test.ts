@@ -19,7 +19,7 @@ beforeAll(async () => {
   writeFileSync(join(folder, 'index.html'), '<!doctype html>');
   writeFileSync(join(folder, 'assets', 'a b.js'), 'export {};');
   writeFileSync(join(folder, 'assets', 'lua.wasm'), '\0asm');
-  symlinkSync(join(above, 'secret.txt'), join(folder, 'link.txt'));
+  if (process.platform !== 'win32') symlinkSync(join(above, 'secret.txt'), join(folder, 'link.txt'));
   server = new PageServer(folder, null);
   address = new URL(await server.listen(0));
 });

@@ -44,7 +44,7 @@ test('of ranges that overlap one is taken, with its bus, and the other as a whol
 test('who comes second to a folder, by whatever name, is served by the first one', async () => {
   const folder = join(above, 'not', 'there yet');
   const claim = await claimFolder(folder);
-  symlinkSync(above, join(above, 'link'));
+  symlinkSync(above, join(above, 'link'), 'junction');
   const sameFolder = join(above, 'link', 'not', 'there yet');
   expect(await claimFolder(sameFolder)).toBeNull();
 

@@ -1,0 +1,160 @@
+/**
+ * A short tour of everything that depends on the operating system or on the Node version, with the programs in `dist/`.
+ *
+ *   node test/platforms/checks.mjs [OTHER_NODE]
+ *
+ * It needs only Node, so `smoke.mjs` can run it under Wine. OTHER_NODE is another version of Node for the same system.
+ */
+import assert from 'node:assert/strict';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import sextet from '../../lib/sextet.cjs';
+import { warmUpServer } from '../../scripts/warm-up.mjs';
+import { callOnce } from '../support/client.mjs';
+import { freePort, isPortFree, PROJECT, SEXTET_SERVER, startServer, stopAll } from '../support/launcher.mjs';
+import { until } from '../support/until.mjs';
+
+const CLI = join(PROJECT, 'bin', 'sextet.js');
+const ONE_NODE = ['--nodes', '1', '--replicas', '0'];
+const [otherNode] = process.argv.slice(2);
+
+function cli(args, node = process.execPath) {
+  const { status, stdout, stderr } = spawnSync(node, [CLI, ...args], { encoding: 'utf8', timeout: 120_000 });
+  return { status, stdout, output: `${stdout}${stderr}` };
+}
+
+function cliOk(...args) {
+  const { status, stdout, output } = cli(args);
+  assert.equal(status, 0, output);
+  return stdout;
+}
+
+function untilInfo(server, line) {
+  return until(async () => (await callOnce(server.port, 'INFO')).includes(line), { describe: () => server.log() });
+}
+
+/** Runs `sextet up` in the foreground until `run` has ended. */
+async function withLauncher(node, dir, run) {
+  const port = await freePort();
+  const launcher = spawn(node, [CLI, 'up', ...ONE_NODE, '--dir', dir, '--port', String(port)]);
+  const exited = once(launcher, 'exit');
+  let output = '';
+  for (const stream of [launcher.stdout, launcher.stderr]) stream.on('data', (bytes) => (output += bytes));
+  try {
+    await until(() => output.includes('stops all nodes'), { describe: () => output });
+    await run(launcher, port);
+  } finally {
+    launcher.kill('SIGKILL');
+    await exited;
+  }
+  await until(() => isPortFree(port));
+}
+
+const CHECKS = {
+  async 'the warm-up of the build writes a code cache'(dir) {
+    await warmUpServer([SEXTET_SERVER], join(dir, 'cache'));
+    assert.ok(existsSync(join(dir, 'cache')));
+  },
+
+  async 'an embedded cluster runs a script and fails over'() {
+    const cluster = await sextet.startCluster({ primaries: 3, replicas: 1 });
+    try {
+      const primary = cluster.primaryOf('k');
+      await primary.command('EVAL', 'return redis.call("SET", KEYS[1], 1)', 1, 'k');
+      await cluster.settle();
+      await cluster.failover(cluster.replicasOf(primary)[0]);
+      assert.notEqual(cluster.primaryOf('k'), primary);
+      assert.equal(await cluster.primaryOf('k').command('GET', 'k'), '1');
+    } finally {
+      await cluster.close();
+    }
+  },
+
+  async 'a server with isolation "process" restarts'() {
+    const server = await sextet.startServer({ isolation: 'process', config: { appendonly: 'yes' } });
+    try {
+      await server.command('SET', 'k', 'v');
+      server.kill();
+      await server.restart();
+      assert.equal(await server.command('GET', 'k'), 'v');
+    } finally {
+      await server.close();
+    }
+  },
+
+  async 'saves can be cancelled and repeated, and the AOF survives a kill'(dir) {
+    const options = { dir, config: { appendonly: 'yes', dbfilename: 'clé.rdb' } };
+    const server = await startServer(options);
+    const client = await server.connect();
+    for (const command of ['BGSAVE', 'FLUSHALL', 'INCR k', 'SAVE', 'SAVE', 'CONFIG REWRITE', 'BGREWRITEAOF', 'INCR k'])
+      await client.call(...command.split(' '));
+    await untilInfo(server, 'aof_rewrite_in_progress:0');
+    await untilInfo(server, 'aof_last_bgrewrite_status:ok');
+    await server.stop('SIGKILL');
+    assert.equal(await callOnce((await startServer(options)).port, 'GET', 'k'), '2');
+    cliOk('check-rdb', join(dir, 'clé.rdb'));
+  },
+
+  async 'a replica syncs through files'() {
+    const primary = await startServer({ config: { 'repl-diskless-sync': 'no' } });
+    await callOnce(primary.port, 'SET', 'k', 'v');
+    const replica = await startServer({ config: { replicaof: `127.0.0.1 ${primary.port}`, save: '3600 1' } });
+    await untilInfo(replica, 'master_link_status:up');
+    assert.equal(await callOnce(replica.port, 'GET', 'k'), 'v');
+  },
+
+  async 'nodes.conf is locked until its owner is killed'(dir) {
+    const options = { dir, config: { 'cluster-enabled': 'yes' } };
+    const owner = await startServer(options);
+    const id = await callOnce(owner.port, 'CLUSTER', 'MYID');
+    await assert.rejects(startServer(options), /already used by a different/);
+    await owner.stop('SIGKILL');
+    assert.equal(await callOnce((await startServer(options)).port, 'CLUSTER', 'MYID'), id);
+  },
+
+  async 'sextet up --detach leaves a TLS cluster running, and down stops it'(dir) {
+    try {
+      cliOk('up', '--detach', '--tls', '--nodes', '3', '--replicas', '0', '--port', '0', '--dir', dir);
+      assert.equal(JSON.parse(cliOk('status', '--json', '--dir', dir)).state, 'ok');
+    } finally {
+      cli(['down', '--dir', dir]);
+    }
+    assert.match(readFileSync(join(dir, 'node-1', 'node.log'), 'utf8'), /ready to exit/);
+  },
+
+  async 'nodes end when their launcher is killed'(dir) {
+    await withLauncher(process.execPath, dir, async (_, port) => assert.equal(await callOnce(port, 'PING'), 'PONG'));
+  },
+};
+
+if (otherNode !== undefined) {
+  CHECKS['sextet up sees the locks of another Node version'] = async (dir) => {
+    const nodes = [process.execPath, otherNode];
+    for (const [i, [first, second]] of [nodes, nodes.toReversed()].entries()) {
+      await withLauncher(first, join(dir, `first-${i}`), (launcher, port) => {
+        const { output } = cli(['up', ...ONE_NODE, '--dir', join(dir, 'second'), '--port', String(port)], second);
+        assert.ok(output.includes(`another "sextet up" (pid ${launcher.pid})`), output);
+      });
+    }
+  };
+}
+
+console.log(`Node ${process.version} on ${process.platform}`);
+let failed = 0;
+for (const [name, check] of Object.entries(CHECKS)) {
+  const dir = mkdtempSync(join(tmpdir(), 'sextet smoke é-'));
+  try {
+    await check(dir);
+    console.log(`ok      ${name}`);
+  } catch (error) {
+    failed++;
+    console.log(`FAILED  ${name}\n${error.stack}`);
+  }
+  await stopAll();
+  rmSync(dir, { recursive: true, force: true, maxRetries: 10 });
+}
+console.log(`${Object.keys(CHECKS).length - failed} passed, ${failed} failed`);
+process.exit(failed === 0 ? 0 : 1);
