@@ -4,6 +4,8 @@
  * The line is taken out of the text, its end is not: lines keep their numbers. A text without it runs as it did before
  * Redis 7.0, when nothing was declared: it may write, and may use any slot that this node serves.
  */
+import { splitArguments } from '../base/quoting.js';
+import { cString } from './to-reply.js';
 
 /** Flags that a script can declare. */
 export const SCRIPT_FLAG = {
@@ -32,8 +34,11 @@ const FLAGS = 'flags=';
 export function readShebang(code: Uint8Array): Heading | string {
   if (code[0] !== MARK.charCodeAt(0) || code[1] !== MARK.charCodeAt(1)) return { flags: UNDECLARED, from: 0 };
   const end = code.indexOf(LF);
-  if (end < 0) return 'Invalid script shebang';
-  const [engine, ...options] = wordsOf(Buffer.from(code.subarray(0, end)).toString('latin1'));
+  if (end < 0 || code.subarray(0, end).includes(0)) return 'Invalid script shebang';
+  // The line is split like a line of redis.conf: at any white space, and with quotes.
+  const words = splitArguments(code.subarray(0, end));
+  if (words === null) return 'Invalid engine in script shebang';
+  const [engine, ...options] = words.map((word) => cString(word.toString('latin1')));
   if (engine !== ENGINE) return `Unexpected engine in script shebang: ${engine}`;
   let flags = 0;
   for (const option of options) {
@@ -46,8 +51,4 @@ export function readShebang(code: Uint8Array): Heading | string {
     }
   }
   return { flags, from: end };
-}
-
-function wordsOf(line: string): string[] {
-  return line.split(' ').filter((word) => word !== '');
 }
