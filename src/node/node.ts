@@ -203,9 +203,12 @@ export class Node implements ClientOwner, Consequences {
     this.tracking.keepLimit();
   }
 
-  /** Sets the wall time in which the next commands run: that of this monotonic moment. */
+  /**
+   * Sets the wall time in which the next commands run: that of this monotonic moment. The time that keys expire by
+   * stands still during a script or a transaction, including while it is suspended.
+   */
   noteTime(now: number, inExec = false): void {
-    this.engine.setClock(Math.floor(this.clock.at(now)), inExec);
+    this.engine.setClock(Math.floor(this.clock.at(now)), inExec || this.migration.isAmidExec);
   }
 
   // ── clients ───────────────────────────────────────────────────────────────
@@ -233,7 +236,7 @@ export class Node implements ClientOwner, Consequences {
   /** Begins the turn of a client: time is read, and the next replies are in its protocol. */
   turnOf(client: Client): void {
     const now = this.host.monotonicMs();
-    this.noteTime(now);
+    this.noteTime(now, client.inExec);
     this.membership?.wakeIfLate(now);
     this.dispatcher.begin(now);
     client.usedAt = now;

@@ -40,6 +40,7 @@ export interface ScriptError {
 
 const OVER: Pass = { kind: 'over' };
 const STOPPED: Pass = { kind: 'stopped' };
+const OUT_OF_MEMORY: ScriptError = { text: 'ERR not enough memory', place: '', isCounted: false };
 
 const YIELD = 1;
 /** Events at which a hook is called: when a function returns, and when its work is done (lua-loops.ts). */
@@ -76,7 +77,10 @@ export class Interpreter {
   /** The place of the globals of scripts on the main thread's stack. */
   private readonly globals: number;
   private readonly hide: number;
-  private readonly limit: number;
+  private readonly offer: number;
+  /** Lua's references to the metatable of `env`, and to the globals that its `__index` normally points to. */
+  private readonly envMetatable: number;
+  private readonly allNames: number;
   /** Lua's reference to the names that a library of functions may use while it is loaded; 0 in the Lua of scripts. */
   private offered = 0;
   private startedAt = 0;
@@ -111,12 +115,15 @@ export class Interpreter {
     pushLibraries(state);
     for (const native of this.natives()) lua.pushNative(state, native);
     api.lua_pushboolean(state, hasOldNames ? 1 : 0);
-    if (api.lua_pcall(state, 2 + this.natives().length, 4, 0) !== 0) throw new Error(lua.text(state, -1));
-    this.limit = api.luaL_ref(state, REGISTRY);
+    if (api.lua_pcall(state, 2 + this.natives().length, 5, 0) !== 0) throw new Error(lua.text(state, -1));
+    this.envMetatable = api.luaL_ref(state, REGISTRY);
+    this.offer = api.luaL_ref(state, REGISTRY);
     this.hide = api.luaL_ref(state, REGISTRY);
     api.lua_insert(state, -2);
     this.env = api.luaL_ref(state, REGISTRY);
     this.globals = api.lua_gettop(state);
+    api.lua_pushvalue(state, this.globals);
+    this.allNames = api.luaL_ref(state, REGISTRY);
   }
 
   /** Functions that the sandbox is given, in its order. */
@@ -146,11 +153,15 @@ export class Interpreter {
     const { lua } = this;
     const { api, state } = lua;
     if (code[0] === 27) return `${name.slice(1)}:1: bytecode is not loaded`;
-    const wrong = lua.load(code, name);
-    if (wrong !== null) return wrong;
-    api.lua_rawgeti(state, REGISTRY, this.env);
-    api.lua_setfenv(state, -2);
-    return api.luaL_ref(state, REGISTRY);
+    let result: Chunk | string = 0;
+    const failure = lua.protect(() => {
+      result = lua.load(code, name) ?? 0;
+      if (typeof result === 'string') return;
+      api.lua_rawgeti(state, REGISTRY, this.env);
+      api.lua_setfenv(state, -2);
+      result = api.luaL_ref(state, REGISTRY);
+    });
+    return failure ?? result;
   }
 
   forget(chunk: Chunk): void {
@@ -159,17 +170,23 @@ export class Interpreter {
 
   /** Sets the table `redis` that libraries of functions see while they are loaded: `push` pushes it. */
   offerWhileLoading(push: (state: number) => void): void {
-    push(this.lua.state);
-    this.offered = this.lua.api.luaL_ref(this.lua.state, REGISTRY);
+    const { api, state } = this.lua;
+    api.lua_rawgeti(state, REGISTRY, this.offer);
+    push(state);
+    api.lua_call(state, 1, 1);
+    this.offered = api.luaL_ref(state, REGISTRY);
   }
 
-  /** Limits the names that programs see to those for a library that is being loaded, or lifts the limit. */
+  /**
+   * Limits the names that programs see to those for a library that is being loaded, or lifts the limit. It overwrites
+   * an existing field, so it does not allocate.
+   */
   limitNames(isLoading: boolean): void {
     const { api, state } = this.lua;
-    api.lua_rawgeti(state, REGISTRY, this.limit);
-    if (isLoading) api.lua_rawgeti(state, REGISTRY, this.offered);
-    else api.lua_pushnil(state);
-    api.lua_call(state, 1, 0);
+    api.lua_rawgeti(state, REGISTRY, this.envMetatable);
+    api.lua_rawgeti(state, REGISTRY, isLoading ? this.offered : this.allNames);
+    api.lua_setfield(state, -2, this.lua.name('__index'));
+    api.lua_settop(state, -2);
   }
 
   // ── runs ──────────────────────────────────────────────────────────────────
@@ -180,25 +197,33 @@ export class Interpreter {
     api.lua_setfield(state, this.globals, this.lua.name(name));
   }
 
-  /** Prepares the thread of the next run. The caller then pushes the arguments of the function there. */
-  begin(chunk: Chunk, nowMs: number): number {
-    if (this.thread === 0) this.makeThread();
-    this.values.clear(this.thread);
-    this.lua.api.lua_rawgeti(this.thread, REGISTRY, chunk);
+  /**
+   * Prepares the next run. `prepare` pushes the function's arguments on the thread, or sets globals. Returns null, or
+   * the error if there is no memory for that.
+   */
+  begin(chunk: Chunk, nowMs: number, prepare: (thread: number) => void): string | null {
     this.startedAt = nowMs;
     this.isFresh = true;
     this.wasStuck = false;
-    return this.thread;
+    const failure = this.lua.protect(() => {
+      if (this.thread === 0) this.makeThread();
+      this.values.clear(this.thread);
+      this.lua.api.lua_rawgeti(this.thread, REGISTRY, chunk);
+      prepare(this.thread);
+    });
+    if (failure !== null) this.drop();
+    return failure;
   }
 
   private makeThread(): void {
     const { api, state } = this.lua;
-    this.thread = api.lua_newthread(state);
-    this.hookAt(this.thread, ON_COUNT, ROUNDS);
+    const thread = api.lua_newthread(state);
+    this.hookAt(thread, ON_COUNT, ROUNDS);
     api.lua_rawgeti(state, REGISTRY, this.hide);
     api.lua_pushvalue(state, -2);
     api.lua_call(state, 1, 0);
     this.threadRef = api.luaL_ref(state, REGISTRY);
+    this.thread = thread;
   }
 
   /**
@@ -216,7 +241,10 @@ export class Interpreter {
       return OVER;
     }
     if (code === YIELD && api.lua_gettop(thread) === 0) return STOPPED;
-    const error = code === YIELD ? this.yielded(thread) : this.errorOf(thread);
+    let error = OUT_OF_MEMORY;
+    this.lua.protect(() => {
+      error = code === YIELD ? this.yielded(thread) : this.errorOf(thread);
+    });
     this.drop();
     return { kind: 'failed', error };
   }

@@ -11,6 +11,9 @@
  * An error of Lua travels through our frames as a thrown number, so nothing here may catch one. Anything else that is
  * thrown (the stack of the process is used up by C code that calls itself) leaves this Lua half-way: `isBroken` is set,
  * and the caller makes a new Lua.
+ *
+ * Outside of a running script, Lua has no handler for errors. Every API call there that may allocate must run inside
+ * `protect`.
  */
 import { copyBytes, viewOf } from '../base/bytes.js';
 import type { WasmModule } from '../base/host.js';
@@ -51,7 +54,14 @@ const SCRATCH_BYTES = 64 * 1024;
 const SHORT_BYTES = 128;
 /** Memory grows by a quarter at least: each step needs a new view, and a smaller one would soon need the next. */
 const GROWTH = 1.25;
+/** Room for the C strings of `name`. They are constants of this program, about 3 KiB in all. */
+const STATIC_BYTES = 16 * 1024;
+const GC_COLLECT = 2;
 const GC_COUNT = 3;
+/** The registry index at which luaL_ref keeps its free list. */
+const FREE_LIST = 0;
+/** Memory in use must grow by this much, and by a quarter, before `collectGarbage` runs a full collection. */
+const GARBAGE_BYTES = 32 * 1024 * 1024;
 /** Rounds of loops in C between two looks: a fraction of a millisecond. */
 const ROUNDS = 100_000;
 
@@ -59,12 +69,19 @@ const ROUNDS = 100_000;
 const TAKES_STATE = [1, 127, 1, 127];
 const TAKES_STATE_AND_RECORD = [2, 127, 127, 0];
 
+/** Thrown by the panic function: Lua raised an error outside of a script, in practice "not enough memory". */
+class LuaPanic extends Error {}
+
 export class Lua {
   readonly api: LuaApi;
   readonly state: Address;
   u8: Buffer = Buffer.alloc(0);
   view: DataView = viewOf(this.u8);
   isBroken = false;
+  /** True if an allocation has failed since the last full collection. */
+  hasRunOutOfMemory = false;
+  /** Frees the buffers that libraries keep between calls. */
+  releaseBuffers: () => void = () => {};
   /** Called now and then while C code is in a long loop. An exception ends it, and this Lua is broken then. */
   looked: () => void = () => {};
   private readonly emscripten: Emscripten;
@@ -75,6 +92,14 @@ export class Lua {
   /** The address to which Lua writes the length of a string that it is asked for. */
   private readonly lengthAt: Address;
   private readonly names = new Map<string, Address>();
+  private staticAt: Address;
+  private readonly staticEnd: Address;
+  /** The C stack pointer when no call is in progress. */
+  private readonly stackBase: number;
+  /** Memory in use after the last full collection. */
+  private liveBytes = 0;
+  /** True if a failed allocation caused the last full collection. */
+  private wasFull = false;
   private readonly kept = new Map<string, number>();
 
   /** `maxBytes`: all the memory that this Lua may take. Beyond it a script gets the error "not enough memory". */
@@ -89,9 +114,16 @@ export class Lua {
     this.emscripten.emscripten_stack_init();
     this.emscripten.__wasm_call_ctors();
     this.scratch = this.api.malloc(SCRATCH_BYTES);
-    this.lengthAt = this.api.malloc(8);
+    this.stackBase = this.emscripten.stackSave();
+    this.staticAt = this.api.malloc(STATIC_BYTES);
+    this.staticEnd = this.staticAt + STATIC_BYTES;
+    this.lengthAt = this.allocateStatic(8);
     this.enter = this.put(wasmFunction((state: Address) => this.run(state), TAKES_STATE));
     this.state = this.api.luaL_newstate();
+    this.api.lua_atpanic(this.state, this.put(wasmFunction((state: Address) => this.panic(state), TAKES_STATE)));
+    // With this entry always present, luaL_unref never allocates and needs no protection.
+    this.api.lua_pushnumber(this.state, 0);
+    this.api.lua_rawseti(this.state, REGISTRY, FREE_LIST);
     for (const library of ['base', 'table', 'string', 'math']) {
       this.api.lua_pushcclosure(this.state, this.put(exports[`luaopen_${library}`]), 0);
       this.api.lua_call(this.state, 0, 0);
@@ -110,7 +142,11 @@ export class Lua {
           throw Number.POSITIVE_INFINITY;
         },
         emscripten_memcpy_js: (to: number, from: number, n: number) => this.u8.copyWithin(to, from, from + n),
-        emscripten_resize_heap: (wanted: number) => this.grow(wanted >>> 0),
+        emscripten_resize_heap: (wanted: number) => {
+          const hasGrown = this.grow(wanted >>> 0);
+          if (hasGrown === 0) this.hasRunOutOfMemory = true;
+          return hasGrown;
+        },
         [LOOKED]: () => this.lookAtLoop(),
       },
     });
@@ -133,6 +169,31 @@ export class Lua {
       this.emscripten.stackRestore(stack);
       this.emscripten.setThrew(1, 0);
     }
+  }
+
+  /**
+   * Runs API calls outside of a script, and returns null or the error that Lua raised. After an error, the stack of the
+   * thread that raised it is empty, and that thread cannot be resumed.
+   *
+   * This relies on the panic function because lua_cpcall allocates a closure per call and protects one thread only.
+   */
+  protect(work: () => void): string | null {
+    try {
+      work();
+      return null;
+    } catch (thrown) {
+      if (!(thrown instanceof LuaPanic)) throw thrown;
+      this.emscripten.stackRestore(this.stackBase);
+      return thrown.message;
+    }
+  }
+
+  /** Lua has unwound the thread before it calls this function, and would call exit() if it returned. */
+  private panic(state: Address): never {
+    const message = this.text(state, -1);
+    this.api.lua_settop(state, 0);
+    this.hasRunOutOfMemory = true;
+    throw new LuaPanic(message);
   }
 
   private lookAtLoop(): number {
@@ -243,11 +304,19 @@ export class Lua {
 
   // ── strings ───────────────────────────────────────────────────────────────
 
+  /** Allocates memory that is never freed. It is reserved in advance, so this works when Lua's memory is full. */
+  allocateStatic(bytes: number): Address {
+    const at = this.staticAt;
+    this.staticAt += (bytes + 3) & ~3;
+    if (this.staticAt > this.staticEnd) throw new Error('STATIC_BYTES is too small');
+    return at;
+  }
+
   /** The address of a name that Lua's C API wants as a C string; made once. */
   name(text: string): Address {
     let at = this.names.get(text);
     if (at === undefined) {
-      at = this.api.malloc(text.length + 1);
+      at = this.allocateStatic(text.length + 1);
       this.u8.write(`${text}\0`, at, 'latin1');
       this.names.set(text, at);
     }
@@ -331,6 +400,30 @@ export class Lua {
     const error = this.text(state, -1);
     api.lua_settop(state, -2);
     return error;
+  }
+
+  /**
+   * Runs a full collection if the last script may have left a lot of garbage. Lua 5.1 does not collect when an
+   * allocation fails, so that garbage would make later scripts fail.
+   */
+  collectGarbage(): void {
+    if (!this.hasRunOutOfMemory) {
+      const threshold = this.liveBytes * GROWTH + GARBAGE_BYTES;
+      if (this.heldBytes < threshold || this.usedBytes < threshold) return;
+    }
+    this.wasFull = this.hasRunOutOfMemory;
+    this.releaseBuffers();
+    // Each collection only halves the buffer that Lua concatenates strings in.
+    do {
+      this.liveBytes = this.usedBytes;
+      this.protect(() => this.api.lua_gc(this.state, GC_COLLECT, 0));
+    } while (this.liveBytes - this.usedBytes > SCRATCH_BYTES);
+    this.hasRunOutOfMemory = false;
+  }
+
+  /** Notes that long-lived data was released. If it may have filled the memory, `collectGarbage` will free it. */
+  expectGarbage(): void {
+    this.hasRunOutOfMemory ||= this.wasFull;
   }
 
   /** Memory that Lua itself uses: INFO used_memory_lua. */

@@ -27,7 +27,7 @@ const NOT_NAMED =
 const ABOVE_ITEM = -2;
 
 export class Registration {
-  private found: Registered[] = [];
+  private readonly found = new Map<string, Registered>();
   /** A library is loaded; a function that kept `register` of it may not use it later. */
   isOpen = false;
 
@@ -35,8 +35,8 @@ export class Registration {
 
   /** Returns the functions registered since the last call. */
   take(): Registered[] {
-    const { found } = this;
-    this.found = [];
+    const found = [...this.found.values()];
+    this.found.clear();
     return found;
   }
 
@@ -61,10 +61,9 @@ export class Registration {
   private keep(state: number, facts: Omit<Registered, 'chunk'>, callback: number): void {
     const { api } = this.lua;
     if (!isName(facts.name)) return this.fail(state, BAD_NAME);
-    if (this.found.some(({ name }) => name === facts.name))
-      return this.fail(state, 'Function already exists in the library');
+    if (this.found.has(facts.name)) return this.fail(state, 'Function already exists in the library');
     api.lua_pushvalue(state, callback);
-    this.found.push({ ...facts, chunk: api.luaL_ref(state, REGISTRY) });
+    this.found.set(facts.name, { ...facts, chunk: api.luaL_ref(state, REGISTRY) });
   }
 
   /**

@@ -178,12 +178,11 @@ real[env], real[sealed] = globals, {}
 globals._G = env
 
 -- While a library of functions is loaded it finds this table of redis, and nothing else.
-local function limit(redis)
-  if not redis then look.__index = globals return end
+local function offer(redis)
   setmetatable(redis, { __index = miss })
   local shown = setmetatable({}, { __index = redis, __newindex = refuse, __metatable = false })
-  look.__index = setmetatable({ redis = shown }, { __index = miss })
+  return setmetatable({ redis = shown }, { __index = miss })
 end
 
-return env, globals, function(thread) hidden[thread] = false end, limit
+return env, globals, function(thread) hidden[thread] = false end, offer, look
 `;

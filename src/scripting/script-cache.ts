@@ -8,7 +8,10 @@
  */
 import { viewOf } from '../base/bytes.js';
 import { sha1 } from '../base/sha1.js';
-import type { Chunk, Interpreter } from './interpreter.js';
+import type { Chunk } from './interpreter.js';
+
+/** The chunk of a script whose Lua was discarded. The script is compiled again when it is next called. */
+export const NOT_COMPILED: Chunk = 0;
 
 /** A program that can be run: a script, or a function of a library. */
 export interface Program {
@@ -16,9 +19,8 @@ export interface Program {
   readonly name: string;
   /** Bits of SCRIPT_FLAG. */
   readonly flags: number;
-  /** Lua's reference to its function, and the interpreter that keeps it. */
+  /** Lua's reference to its function. */
   chunk: Chunk;
-  madeBy: Interpreter;
 }
 
 export interface Script extends Program {
@@ -68,6 +70,11 @@ export class ScriptCache {
     put(this.byDigest, headOf(digest, 0), { script, digest });
     this.count++;
     this.bytes += script.code.length + SCRIPT_BYTES;
+  }
+
+  /** Called when the Lua that compiled the scripts is discarded. */
+  forgetChunks(): void {
+    for (const scripts of this.byText.values()) for (const script of scripts) script.chunk = NOT_COMPILED;
   }
 
   clear(): void {

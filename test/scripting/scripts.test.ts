@@ -7,6 +7,7 @@ playOnNode('scripts');
 playOnNode('functions');
 playOnNode('cjson');
 playOnNode('script-libraries');
+playOnNode('script-integers');
 
 describe('a script in a transaction', () => {
   test('runs with it, and an error of its own ends nothing else', () => {

@@ -37,6 +37,8 @@ export interface FunctionFacts extends Program {
 export interface FunctionsDoor {
   readonly count: number;
   find(name: string): Program | null;
+  /** Runs the libraries that were stored while Lua was unavailable. Returns null, or the reason why that failed. */
+  loadPending(): string | null;
   /** The functions of a library, in the order in which it registered them. */
   of(library: Library): readonly FunctionFacts[];
 }

@@ -32,6 +32,8 @@ export const functionList: Handler = (request, reply, _db, { node }) => {
       pattern = globOf(request, i) ?? 'all';
     } else return reply.error(`ERR Unknown argument ${quotedLast(request.text(i))}`);
   }
+  const failure = node.scripting.functions.loadPending();
+  if (failure !== null) return refuse(failure, reply);
   const found = [...node.server.libraries.all].filter(({ name }) => isMeant(name, pattern));
   reply.arrayHeader(found.length);
   for (const library of found) tell(library, node.scripting.functions.of(library), withCode, reply);
@@ -73,14 +75,14 @@ function tellFunction({ name, description, flags }: FunctionFacts, reply: ReplyW
   for (const [word] of words) reply.simple(word);
 }
 
-export const functionLoad: Handler = (request, reply, db, { node }) => {
+export const functionLoad: Handler = (request, reply, db, { node, fromPrimary }) => {
   const last = request.argc - 1;
   let policy: 'append' | 'replace' = 'append';
   for (let i = 2; i < last; i++) {
     if (!request.is(i, 'replace')) return reply.error(`ERR Unknown option given: ${quotedLast(request.text(i))}`);
     policy = 'replace';
   }
-  const loaded = node.server.libraries.load(request.bytes(last), policy);
+  const loaded = node.server.libraries.load(request.bytes(last), policy, fromPrimary ? 'trusted' : 'function-load');
   if (!loaded.ok) return refuse(loaded.why, reply);
   db.engine.dirty++;
   reply.bulkText(loaded.name);
@@ -102,7 +104,7 @@ export const functionFlush: Handler = (request, reply, db, { node }) => {
   reply.ok();
 };
 
-export const functionRestore: Handler = (request, reply, db, { node }) => {
+export const functionRestore: Handler = (request, reply, db, { node, fromPrimary }) => {
   if (request.argc > 4) return reply.error(wrongSubcommand('FUNCTION', request.text(1)));
   const policy = policyOf(request);
   if (policy === null) return reply.error(ERRORS.FUNCTION_POLICY);
@@ -111,11 +113,9 @@ export const functionRestore: Handler = (request, reply, db, { node }) => {
   const restored = node.dumps.librariesOf(payload);
   if (typeof restored === 'string') return refuse(restored, reply);
   const { libraries } = node.server;
-  if (policy === 'flush') libraries.adopt(restored);
-  else {
-    const wrong = libraries.join(restored, policy);
-    if (wrong !== null) return refuse(wrong, reply);
-  }
+  const source = fromPrimary ? 'trusted' : 'function-restore';
+  const wrong = policy === 'flush' ? libraries.adopt(restored, source) : libraries.join(restored, policy, source);
+  if (wrong !== null) return refuse(wrong, reply);
   db.engine.dirty++;
   reply.ok();
 };
@@ -171,6 +171,8 @@ function call(readsOnly: boolean): Handler {
   return (request, reply, _db, session) => {
     const { scripting } = session.node;
     scripting.announce(request, session);
+    const failure = scripting.functions.loadPending();
+    if (failure !== null) return refuse(failure, reply);
     const program = scripting.functions.find(request.text(1));
     if (program === null) return reply.error('ERR Function not found');
     const keys = parseInteger(request.buf, request.off[2], request.len[2]);

@@ -55,7 +55,10 @@ export class HeldExec {
     client.waiting = false;
     intake.served = client;
     dispatcher.call(this.request, client);
-    if (client.stopped === null && (gate.alert & ALERT.ready) !== 0) gate.commandOver(this.request.command, client);
+    if (client.stopped === null) {
+      node.noteTime(dispatcher.startedMs); // the time that keys expire by has stood still until now
+      gate.commandOver(this.request.command, client);
+    }
     intake.served = null;
     if (client.gone) intake.dropReplies();
     else outbox.flush(client);

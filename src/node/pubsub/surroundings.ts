@@ -4,12 +4,25 @@
  * The client that is being served gets messages between its own replies, where they belong, also within the reply to an
  * EXEC, as from redis 7.0. All others get them at the end of the turn, behind their replies. A client that does not
  * read is closed as soon as too much waits for it (client-output-buffer-limit), not only when the turn has ended.
+ *
+ * While a client's script runs, the output buffer holds the replies that Lua is about to read. Messages for that client
+ * wait in the outbox, and `writeQueuedPushes` puts them before the script's reply.
  */
 import type { Client } from '../client.js';
 import { UNLIMITED_BYTES } from '../clients.js';
 import type { Node } from '../node.js';
 import type { Reach, Surroundings } from './pubsub.js';
 import type { ShardView } from './shard-slots.js';
+
+/** Moves the messages that wait for the client being served into its replies. */
+export function writeQueuedPushes({ outbox }: Node, client: Client): void {
+  if (client.pushed !== null && getsReplies(client)) outbox.pushFirst(client);
+}
+
+/** False if CLIENT REPLY discards the output of the current command. Push messages must not be discarded with it. */
+function getsReplies({ replies }: Client): boolean {
+  return replies === 'on' || replies === 'skip-next';
+}
 
 export class NodeSurroundings implements Surroundings {
   constructor(private readonly node: Node) {}
@@ -21,10 +34,10 @@ export class NodeSurroundings implements Surroundings {
   }
 
   deliver(client: Client, message: Buffer): void {
-    const { clientEviction, doorman, intake, out, outbox } = this.node;
+    const { clientEviction, doorman, intake, out, outbox, scripting } = this.node;
     if (client.closing || client.gone) return;
-    const isHeard = client.replies === 'on' || client.replies === 'skip-next';
-    if (intake.served === client && isHeard && client.pushed === null) return out.rawBytes(message);
+    const isInline = intake.served === client && scripting.caller !== client && client.pushed === null;
+    if (isInline && getsReplies(client)) return out.rawBytes(message);
     outbox.push(client, message);
     if (client.pushedBytes > UNLIMITED_BYTES && !doorman.mayHold(client, client.waitingBytes)) return;
     clientEviction.update(client);

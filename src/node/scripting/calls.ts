@@ -32,6 +32,9 @@ const STALE = 'ERR Can not execute the command on a stale replica';
 const READS_ONLY = 'ERR Write commands are not allowed from read-only scripts.';
 const OUT_OF_MEMORY = "OOM command not allowed when used memory > 'maxmemory'.";
 const OTHER_SLOT = 'ERR Script attempted to access keys that do not hash to the same slot';
+const NO_MEMORY_FOR_REPLY = 'ERR not enough memory for the reply of the command';
+
+const NO_LIMIT = (): boolean => true;
 
 export class Calls {
   readonly client: Client;
@@ -64,13 +67,29 @@ export class Calls {
     if ((table.flags[request.command]! & FLAG.WRITE) !== 0) permit.hasWritten = true;
     this.mark = out.mark();
     out.resp = client.resp;
-    this.isRunning = true;
-    dispatcher.call(request, client);
-    this.isRunning = false;
+    if (!this.call(request)) return NO_MEMORY_FOR_REPLY;
     if (out.spilledBytes > 0) this.taken = out.takeFrom(this.mark);
     this.answer.buf = this.taken ?? out.buf;
     this.answer.at = this.taken === null ? out.from + this.mark : 0;
     return this.answer;
+  }
+
+  /**
+   * Calls the command; false if there was no memory for its reply. The reply is for Lua, so the caller's output buffer
+   * limit does not apply to it.
+   */
+  private call(request: Request): boolean {
+    const { out, dispatcher } = this.node;
+    const { maySpill, isTooMuch } = out;
+    out.maySpill = NO_LIMIT;
+    out.isTooMuch = false;
+    this.isRunning = true;
+    dispatcher.call(request, this.client);
+    this.isRunning = false;
+    const isComplete = !out.isTooMuch;
+    out.maySpill = maySpill;
+    out.isTooMuch ||= isTooMuch;
+    return isComplete;
   }
 
   /** Forgets the answer once it was read: it belongs to one call alone. */

@@ -26,7 +26,24 @@ export interface Engine {
   readonly toReply: ToReply;
 }
 
-export function makeEngine(node: Node, door: ScriptDoor, whose: 'scripts' | 'functions'): Engine {
+/** Creates an engine, with the parts that `extend` adds to it. Returns the error text if the system cannot provide one. */
+export function makeEngine<Parts>(
+  node: Node,
+  door: ScriptDoor,
+  whose: 'scripts' | 'functions',
+  extend: (engine: Engine) => Parts,
+): (Engine & Parts) | string {
+  try {
+    const engine = assemble(node, door, whose);
+    return { ...engine, ...extend(engine) };
+  } catch (error) {
+    // V8 reserves about 10 GiB of address space for a WebAssembly memory, and has no WebAssembly with --jitless.
+    const reason = error instanceof Error ? error.message : String(error);
+    return `Cannot create the Lua interpreter: ${reason}. Check the server's memory limits (ulimit -v).`;
+  }
+}
+
+function assemble(node: Node, door: ScriptDoor, whose: 'scripts' | 'functions'): Engine {
   const lua = new Lua(node.host.luaModule(), LUA_BYTES);
   const library = new RedisLibrary(lua, door, () => interpreter.timeIs(node.dispatcher.startedMs));
   const now = (): number => node.host.monotonicMs();

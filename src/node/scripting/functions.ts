@@ -5,18 +5,31 @@
  *
  * Libraries come together or not at all: where one is no program, or has a function that another one has, the texts
  * stay as they were. While a text is loaded it finds `redis.register_function` and the log, and no commands.
+ *
+ * Libraries keep state in their local variables, so this Lua is replaced only if it is broken or has no library left.
+ * If Lua cannot be created, libraries from a file or a primary stay pending: they are saved and replicated as usual, and
+ * are run when a command needs their functions.
  */
-import type { Library, LibraryMaker } from '../../persistence/functions/library.js';
+import type { Library, LibraryMaker, LibrarySource } from '../../persistence/functions/library.js';
 import type { Pass } from '../../scripting/interpreter.js';
 import { Registration, type Registered } from '../../scripting/registration.js';
 import type { Program } from '../../scripting/script-cache.js';
 import type { Node } from '../node.js';
 import type { Calls, Permit } from './calls.js';
-import { causeOfBreak, type Engine, isWorthReplacing, makeEngine } from './engine.js';
+import { causeOfBreak, type Engine, makeEngine } from './engine.js';
 import { Talk } from './talk.js';
 
 const CHUNK_NAME = '@user_function';
-const LOAD_LIMIT_MS = 500;
+/**
+ * The time that the text of one library may run. A library in a file or from the primary was accepted before, and must
+ * not be lost because this machine is slower. The same goes for FUNCTION RESTORE, but a client must not be able to hang
+ * the server with it.
+ */
+const LOAD_LIMIT_MS: Readonly<Record<LibrarySource, number>> = {
+  'function-load': 500,
+  'function-restore': 10_000,
+  trusted: Number.POSITIVE_INFINITY,
+};
 const LF = 10;
 
 export interface NamedFunction extends Program, Omit<Registered, 'chunk'> {
@@ -31,6 +44,9 @@ export class Functions implements LibraryMaker {
   private engineOrNone: FunctionEngine | null = null;
   /** Functions by their names in lower case. */
   private readonly byName = new Map<string, NamedFunction>();
+  private readonly byLibrary = new Map<Library, readonly NamedFunction[]>();
+  /** Libraries that the server has, but that have not run in the current Lua. */
+  private readonly pending = new Set<Library>();
 
   constructor(
     private readonly node: Node,
@@ -47,64 +63,109 @@ export class Functions implements LibraryMaker {
   }
 
   /** Functions of a library, in the order in which they were registered. */
-  of(library: Library): NamedFunction[] {
-    return [...this.byName.values()].filter((each) => each.library === library);
+  of(library: Library): readonly NamedFunction[] {
+    return this.byLibrary.get(library) ?? [];
+  }
+
+  /** Runs the pending libraries. Returns null, or the reason why some are still pending. */
+  loadPending(): string | null {
+    if (this.pending.size === 0) return null;
+    const engine = this.engine();
+    if (typeof engine === 'string') return engine;
+    const wrong = this.loadAll(engine, [...this.pending], new Set(), 'trusted');
+    if (wrong === null) this.pending.clear();
+    return wrong;
   }
 
   // ── LibraryMaker ──────────────────────────────────────────────────────────
 
-  make(added: readonly Library[], staying: readonly Library[]): string | null {
-    const made: NamedFunction[] = [];
-    const wrong = this.makeAll(added, new Set(staying), made);
-    if (wrong === null) for (const each of made) this.byName.set(each.name.toLowerCase(), each);
-    else for (const { chunk, madeBy } of made) madeBy.forget(chunk);
-    if (this.engineOrNone?.lua.isBroken === true) this.replaceEngine();
+  make(added: readonly Library[], replaced: ReadonlySet<Library>, source: LibrarySource): string | null {
+    if (added.length === 0) return null;
+    // The functions of pending libraries must be known before a name can be checked against them.
+    const engine = this.loadPending() ?? this.engine();
+    if (typeof engine !== 'string') {
+      const wrong = this.loadAll(engine, added, replaced, source);
+      this.loadPending(); // a library that broke Lua has made the others pending
+      return wrong;
+    }
+    if (source !== 'trusted') return engine;
+    this.node.log('warning', `Function libraries were stored, but cannot be called yet. ${engine}`);
+    for (const library of added) this.pending.add(library);
+    return null;
+  }
+
+  /** Loads all of the libraries and returns null, or loads none and returns the error. */
+  private loadAll(
+    engine: FunctionEngine,
+    added: readonly Library[],
+    replaced: ReadonlySet<Library>,
+    source: LibrarySource,
+  ): string | null {
+    const loaded = new Map<Library, NamedFunction[]>();
+    const names = new Set<string>();
+    let wrong: string | null = null;
+    for (const library of added) {
+      const found = this.run(engine, library, LOAD_LIMIT_MS[source]);
+      if (typeof found !== 'string') loaded.set(library, found);
+      wrong = typeof found === 'string' ? found : this.claimNames(found, names, replaced);
+      if (wrong !== null) break;
+    }
+    for (const [library, functions] of loaded) {
+      if (wrong === null) this.add(library, functions);
+      else for (const { chunk } of functions) engine.interpreter.forget(chunk);
+    }
+    if (engine.lua.isBroken) this.discardEngine();
+    else engine.lua.collectGarbage();
     return wrong;
   }
 
-  private makeAll(added: readonly Library[], staying: ReadonlySet<Library>, made: NamedFunction[]): string | null {
-    for (const library of added) {
-      const found = this.run(library);
-      if (typeof found === 'string') return found;
-      for (const each of found) {
-        const other = this.find(each.name);
-        const isTaken =
-          (other !== null && staying.has(other.library)) || made.some(({ name }) => isSame(name, each.name));
-        made.push(each);
-        if (isTaken) return `Function ${each.name} already exists`;
-      }
+  /** Adds the names of functions to `names`. Returns an error if one is there already, or in a library that stays. */
+  private claimNames(
+    functions: readonly NamedFunction[],
+    names: Set<string>,
+    replaced: ReadonlySet<Library>,
+  ): string | null {
+    for (const { name } of functions) {
+      const other = this.find(name);
+      if (names.has(name.toLowerCase()) || (other !== null && !replaced.has(other.library)))
+        return `Function ${name} already exists`;
+      names.add(name.toLowerCase());
     }
     return null;
   }
 
+  private add(library: Library, functions: readonly NamedFunction[]): void {
+    this.byLibrary.set(library, functions);
+    for (const each of functions) this.byName.set(each.name.toLowerCase(), each);
+  }
+
   drop(library: Library): void {
     for (const each of this.of(library)) {
-      this.byName.delete(each.name.toLowerCase());
-      each.madeBy.forget(each.chunk);
+      // The library that replaces this one may have taken over the name.
+      if (this.find(each.name) === each) this.byName.delete(each.name.toLowerCase());
+      this.engineOrNone?.interpreter.forget(each.chunk);
     }
+    this.byLibrary.delete(library);
+    this.pending.delete(library);
+    this.engineOrNone?.lua.expectGarbage();
   }
 
   /** Runs the text of a library once, and returns its functions, or the error. */
-  private run(library: Library): NamedFunction[] | string {
-    const engine = this.engine();
+  private run(engine: FunctionEngine, library: Library, limitMs: number): NamedFunction[] | string {
     const { interpreter, registration } = engine;
     const { code } = library;
     const chunk = interpreter.compile(code.subarray(code.indexOf(LF)), CHUNK_NAME);
     if (typeof chunk === 'string') return `Error compiling function: ${chunk}`;
-    interpreter.begin(chunk, this.node.host.monotonicMs());
-    interpreter.limitNames(true);
+    const failure = interpreter.begin(chunk, this.node.host.monotonicMs(), () => interpreter.limitNames(true));
+    interpreter.forget(chunk); // the thread's stack refers to it now
+    if (failure !== null) return `Error registering functions: ERR ${failure}`;
     registration.isOpen = true;
-    const pass = this.goSafely(engine);
+    const pass = this.goSafely(engine, limitMs);
     registration.isOpen = false;
-    if (typeof pass === 'string') {
-      registration.take();
-      return `Error registering functions: ${pass}`;
-    }
-    interpreter.limitNames(false);
-    interpreter.forget(chunk);
     const found = registration.take();
-    if (pass.kind === 'over' && found.length > 0)
-      return found.map((each) => ({ ...each, library, madeBy: interpreter }));
+    if (typeof pass === 'string') return `Error registering functions: ${pass}`;
+    interpreter.limitNames(false);
+    if (pass.kind === 'over' && found.length > 0) return found.map((each) => ({ ...each, library }));
     for (const each of found) interpreter.forget(each.chunk);
     if (pass.kind === 'over') return 'No functions registered';
     if (pass.kind === 'stopped') interpreter.drop();
@@ -112,9 +173,9 @@ export class Functions implements LibraryMaker {
   }
 
   /** Runs Lua; returns the error of a text that has broken it. */
-  private goSafely(engine: Engine): Pass | string {
+  private goSafely(engine: Engine, limitMs: number): Pass | string {
     try {
-      return engine.interpreter.go(LOAD_LIMIT_MS, 0);
+      return engine.interpreter.go(limitMs, 0);
     } catch (thrown) {
       const cause = causeOfBreak(engine, thrown);
       if (cause === null) throw thrown;
@@ -124,38 +185,42 @@ export class Functions implements LibraryMaker {
 
   // ── the engine ────────────────────────────────────────────────────────────
 
-  engine(): Engine & { readonly registration: Registration } {
-    return (this.engineOrNone ??= this.makeEngine());
-  }
-
-  private makeEngine(): FunctionEngine {
-    const engine = makeEngine(this.node, new Talk(this.node, this.calls, this.permit), 'functions');
-    const registration = new Registration(engine.lua);
-    engine.interpreter.offerWhileLoading((state) => {
-      engine.library.pushForLoading(state, (thread) => registration.register(thread));
+  /** Returns the engine for functions, or the reason why it cannot be created. */
+  engine(): FunctionEngine | string {
+    this.engineOrNone?.lua.collectGarbage(); // of libraries that were dropped
+    if (this.engineOrNone !== null) return this.engineOrNone;
+    const api = new Talk(this.node, this.calls, this.permit);
+    const engine = makeEngine(this.node, api, 'functions', ({ lua, interpreter, library }) => {
+      const registration = new Registration(lua);
+      interpreter.offerWhileLoading((state) =>
+        library.pushForLoading(state, (thread) => registration.register(thread)),
+      );
+      return { registration };
     });
-    return { ...engine, registration };
+    if (typeof engine !== 'string') this.engineOrNone = engine;
+    return engine;
   }
 
-  /** Replaces a Lua that is of no use any more: the new one gets all libraries again. */
+  /** Replaces a broken Lua. The libraries run again, so their local variables start afresh. */
   replaceEngine(): void {
-    this.engineOrNone = null;
-    const libraries = [...new Set([...this.byName.values()].map(({ library }) => library))];
+    this.discardEngine();
+    this.loadPending();
+  }
+
+  private discardEngine(): void {
+    if (this.byLibrary.size > 0)
+      this.node.log('warning', 'The Lua interpreter for functions was reset. All libraries will be loaded again.');
+    for (const library of this.byLibrary.keys()) this.pending.add(library);
+    this.byLibrary.clear();
     this.byName.clear();
-    const wrong = this.make(libraries, []);
-    if (wrong !== null) throw new Error(`libraries that were loaded are no programs any more: ${wrong}`);
+    this.engineOrNone = null;
   }
 
   tick(): void {
-    if (this.engineOrNone !== null && isWorthReplacing(this.engineOrNone)) this.replaceEngine();
+    if (this.engineOrNone !== null && this.byLibrary.size === 0) this.engineOrNone = null;
   }
 
   get usedBytes(): number {
     return this.engineOrNone?.lua.usedBytes ?? 0;
   }
-}
-
-/** Compares names of functions, whose case does not matter. */
-function isSame(a: string, b: string): boolean {
-  return a.toLowerCase() === b.toLowerCase();
 }

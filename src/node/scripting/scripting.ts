@@ -17,13 +17,14 @@ import type { KillCommand, RunningProgram, ScriptCall, ScriptingDoor } from '../
 import type { Session } from '../../commands/handler.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
-import type { Interpreter, Pass } from '../../scripting/interpreter.js';
+import type { Chunk, Pass } from '../../scripting/interpreter.js';
 import { cString } from '../../scripting/to-reply.js';
 import { Chance } from '../../scripting/chance.js';
-import { digestOf, type Program, type Script, ScriptCache } from '../../scripting/script-cache.js';
+import { digestOf, NOT_COMPILED, type Program, type Script, ScriptCache } from '../../scripting/script-cache.js';
 import { readShebang, SCRIPT_FLAG, UNDECLARED } from '../../scripting/shebang.js';
 import type { Client } from '../client.js';
 import type { Node } from '../node.js';
+import { writeQueuedPushes } from '../pubsub/surroundings.js';
 import { pushArguments, ScriptArguments } from './arguments.js';
 import { Calls, type Permit } from './calls.js';
 import { causeOfBreak, type Engine, isWorthReplacing, makeEngine } from './engine.js';
@@ -95,12 +96,20 @@ export class Scripting implements ScriptingDoor {
     const code = request.bytes(i);
     const heading = readShebang(code);
     if (typeof heading === 'string') return heading;
-    const { interpreter } = this.start();
-    const chunk = interpreter.compile(code.subarray(heading.from), CHUNK_NAME);
-    if (typeof chunk === 'string') return `Error compiling script (new function): ${chunk}`;
-    const script = { name: digestOf(code), code, flags: heading.flags, chunk, madeBy: interpreter };
+    const engine = this.start();
+    if (typeof engine === 'string') return engine;
+    const chunk = this.compile(engine, code.subarray(heading.from));
+    if (typeof chunk === 'string') return chunk;
+    const script = { name: digestOf(code), code, flags: heading.flags, chunk };
     this.cache.add(script, hash);
     return script;
+  }
+
+  private compile(engine: Engine, source: Buffer): Chunk | string {
+    const chunk = engine.interpreter.compile(source, CHUNK_NAME);
+    if (typeof chunk !== 'string') return chunk;
+    if (engine.lua.hasRunOutOfMemory) this.discardEngine();
+    return `Error compiling script (new function): ${chunk}`;
   }
 
   knownScript(request: Request, i: number): Script | null {
@@ -150,32 +159,41 @@ export class Scripting implements ScriptingDoor {
     if (refusal !== null) return reply.error(refusal);
     const isFunction = 'library' in call.program;
     const engine = isFunction ? this.functions.engine() : this.start();
+    if (typeof engine === 'string') return reply.error(`ERR ${engine}`);
+    const failure = isFunction ? this.beginFunction(engine, call) : this.beginScript(engine as ScriptEngine, call);
+    if (failure !== null) {
+      this.reclaim(engine);
+      return reply.error(`ERR ${failure}`);
+    }
     this.running = { call, client, permit, engine, hasStopped: false, isBusy: false, isKilled: false };
     this.calls.client.database = client.database;
     this.calls.client.fromPrimary = client.fromPrimary;
     this.calls.client.user = client.user;
     this.calls.client.mayDoAll = client.mayDoAll;
     this.calls.client.resp = 2;
-    if (isFunction) this.beginFunction(engine, call);
-    else this.beginScript(this.start(), call);
     this.pass(this.running, isFunction ? 2 : 0, reply);
   }
 
-  private beginScript(engine: ScriptEngine, call: ScriptCall): void {
-    const { interpreter } = engine;
-    const script = call.program as Script;
-    if (script.madeBy !== interpreter) this.makeAgain(script, interpreter);
-    const { request, keys } = call;
-    engine.keys.set(request, FIRST_KEY, FIRST_KEY + keys);
-    engine.others.set(request, FIRST_KEY + keys, request.argc);
-    interpreter.begin(script.chunk, this.node.dispatcher.startedMs);
+  /** Prepares a script and its KEYS and ARGV. Returns null, or the error. */
+  private beginScript(engine: ScriptEngine, { program, request, keys }: ScriptCall): string | null {
+    const script = program as Script;
+    if (script.chunk === NOT_COMPILED) {
+      const heading = readShebang(script.code);
+      const chunk = typeof heading === 'string' ? heading : this.compile(engine, script.code.subarray(heading.from));
+      if (typeof chunk === 'string') return chunk;
+      script.chunk = chunk;
+    }
+    return engine.interpreter.begin(script.chunk, this.node.dispatcher.startedMs, () => {
+      engine.keys.set(request, FIRST_KEY, FIRST_KEY + keys);
+      engine.others.set(request, FIRST_KEY + keys, request.argc);
+    });
   }
 
-  private beginFunction({ interpreter, lua }: Engine, call: ScriptCall): void {
-    const thread = interpreter.begin(call.program.chunk, this.node.dispatcher.startedMs);
-    const { request, keys } = call;
-    pushArguments(lua, thread, request, FIRST_KEY, FIRST_KEY + keys);
-    pushArguments(lua, thread, request, FIRST_KEY + keys, request.argc);
+  private beginFunction({ interpreter, lua }: Engine, { program, request, keys }: ScriptCall): string | null {
+    return interpreter.begin(program.chunk, this.node.dispatcher.startedMs, (thread) => {
+      pushArguments(lua, thread, request, FIRST_KEY, FIRST_KEY + keys);
+      pushArguments(lua, thread, request, FIRST_KEY + keys, request.argc);
+    });
   }
 
   private permitOf({ program, readsOnly, request }: ScriptCall, caller: Client): Permit {
@@ -193,15 +211,6 @@ export class Scripting implements ScriptingDoor {
     };
   }
 
-  private makeAgain(script: Script, interpreter: Interpreter): void {
-    const heading = readShebang(script.code);
-    const from = typeof heading === 'string' ? 0 : heading.from;
-    const chunk = interpreter.compile(script.code.subarray(from), CHUNK_NAME);
-    if (typeof chunk === 'string') throw new Error(`a script that was compiled is no program any more: ${chunk}`);
-    script.chunk = chunk;
-    script.madeBy = interpreter;
-  }
-
   /** Continues a script that was stopped, when its command is called again. If it is not part of an EXEC, the replies
    *  that it wrote before have waited with its client. */
   private goOn(running: Running, reply: ReplyWriter): void {
@@ -217,6 +226,7 @@ export class Scripting implements ScriptingDoor {
     interpreter.drop();
     this.end(running);
     reply.error(`${why} script: ${running.call.program.name}${place}`);
+    this.reclaim(running.engine);
   }
 
   private mustEnd(client: Client): boolean {
@@ -245,6 +255,7 @@ export class Scripting implements ScriptingDoor {
       if (isCounted) reply.errorAgain(whole);
       else reply.error(whole);
     }
+    this.reclaim(engine);
   }
 
   /** Writes a script's value. Each error of a command in it is a failed call, and all others together are one. */
@@ -272,13 +283,14 @@ export class Scripting implements ScriptingDoor {
 
   private replaceBroken(running: Running, cause: string, reply: ReplyWriter): void {
     this.end(running);
-    if (running.engine === this.engine) this.engine = null;
-    else this.functions.replaceEngine();
+    if ('library' in running.call.program) this.functions.replaceEngine();
+    else this.discardEngine();
     reply.error(cause);
   }
 
   private end(running: Running): void {
     this.running = null;
+    writeQueuedPushes(this.node, running.client);
     this.node.dispatcher.propagation.tellOnly(AUDIENCE.ALL);
     if (running.isBusy) this.node.writeGuard.review();
   }
@@ -294,7 +306,9 @@ export class Scripting implements ScriptingDoor {
     const limit = node.config.busyReplyThreshold;
     if (!running.isBusy && limit > 0 && ranMs >= limit) this.becomeBusy(running, ranMs);
     client.waiting = true;
-    if (!client.inExec) client.stopped = { next: 0, answered: Buffer.alloc(0) };
+    if (client.inExec)
+      writeQueuedPushes(node, client); // they must not overtake the EXEC's earlier messages
+    else client.stopped = { next: 0, answered: Buffer.alloc(0) };
     node.pause('migrate', 'all', Number.POSITIVE_INFINITY);
     node.migration.goOnSoon();
   }
@@ -324,6 +338,11 @@ export class Scripting implements ScriptingDoor {
     return null;
   }
 
+  /** The client whose script is running or suspended. */
+  get caller(): Client | null {
+    return this.running?.client ?? null;
+  }
+
   get present(): RunningProgram | null {
     if (this.running === null) return null;
     const { call, engine } = this.running;
@@ -332,24 +351,39 @@ export class Scripting implements ScriptingDoor {
 
   // ── the engine ────────────────────────────────────────────────────────────
 
-  private start(): ScriptEngine {
-    return (this.engine ??= this.makeEngine());
+  /** Returns the engine for scripts, or the reason why it cannot be created. */
+  private start(): ScriptEngine | string {
+    if (this.engine !== null) return this.engine;
+    const engine = makeEngine(
+      this.node,
+      new Talk(this.node, this.calls, this.permit),
+      'scripts',
+      ({ interpreter }) => ({
+        keys: new ScriptArguments(interpreter, 'KEYS'),
+        others: new ScriptArguments(interpreter, 'ARGV'),
+      }),
+    );
+    if (typeof engine !== 'string') this.engine = engine;
+    return engine;
   }
 
-  private makeEngine(): ScriptEngine {
-    const engine = makeEngine(this.node, new Talk(this.node, this.calls, this.permit), 'scripts');
-    const { interpreter } = engine;
-    return {
-      ...engine,
-      keys: new ScriptArguments(interpreter, 'KEYS'),
-      others: new ScriptArguments(interpreter, 'ARGV'),
-    };
+  /** Scripts keep no state in Lua, so their engine can be discarded. A suspended script keeps its own reference. */
+  private discardEngine(): void {
+    this.engine = null;
+    this.cache.forgetChunks();
+  }
+
+  /** Frees the memory that a script or a function has left behind, so that the next one does not run out of it. */
+  private reclaim(engine: Engine): void {
+    const { lua } = engine;
+    if (engine === this.engine && lua.hasRunOutOfMemory) this.discardEngine();
+    else lua.collectGarbage();
   }
 
   /** Ten times a second. */
   tick(): void {
     if (this.running !== null) return;
-    if (this.engine !== null && isWorthReplacing(this.engine)) this.engine = null;
+    if (this.engine !== null && isWorthReplacing(this.engine)) this.discardEngine();
     this.functions.tick();
   }
 

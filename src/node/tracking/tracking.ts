@@ -115,27 +115,35 @@ export class Tracking implements TrackingDoor {
 
   // ── what was read ─────────────────────────────────────────────────────────
 
-  /** Remembers the keys of a command that only reads. If a script gives it, these are all keys that the script got. */
+  /**
+   * Remembers the keys of a read-only command. For a command in a script, the caller tracks both the keys that the
+   * command reads (as in Valkey) and the keys that the script declares (as in Redis 7.0).
+   */
   hasRun(request: Request, client: Client): void {
-    const { intake, scripting, table } = this.node;
+    const { scripting, table } = this.node;
     const { flags = 0, categories = 0 } = table.commands[request.command] ?? {};
     if ((flags & FLAG.READONLY) === 0 || (categories & CATEGORY.SCRIPTING) !== 0) return;
-    const isScript = client.id < 0;
-    const reader = isScript ? intake.served : client;
-    const said = isScript ? scripting.present?.request : request;
+    const reader = client.isScript ? scripting.caller : client;
     const state = reader?.tracking ?? null;
-    if (reader === null || state === null || said === undefined || state.hearsAll) return;
+    if (reader === null || state === null || state.hearsAll) return;
     if ((state.optsIn && !state.hasChosen) || (state.optsOut && state.hasChosen)) return;
-    const command = table.commands[said.command];
-    const count = command === undefined ? 0 : findKeys(command, said, this.places);
+    const script = client.isScript ? scripting.present : null;
+    if (script !== null) this.rememberKeys(script.request, reader);
+    this.rememberKeys(request, reader);
+  }
+
+  private rememberKeys(request: Request, reader: Client): void {
+    const command = this.node.table.commands[request.command];
+    const count = command === undefined ? 0 : findKeys(command, request, this.places);
     for (let k = 0; k < count; k++) {
       const i = this.places.at[k] ?? 0;
-      if (!this.readKeys.remember(said, i, reader.id)) this.tellReader(reader, said.bytes(i));
+      if (!this.readKeys.remember(request, i, reader.id)) this.tellReader(reader, request.bytes(i));
     }
   }
 
   /** Called when a client's command is over or refused, before others are served. */
   commandOver(id: number, client: Client): void {
+    if (client.stopped !== null) return; // a suspended script or EXEC has not replied yet
     if (this.later.length > 0) this.tellNow(client);
     const { tracking } = client;
     if (tracking === null || !tracking.hasChosen || client.transaction !== null) return;
@@ -145,7 +153,7 @@ export class Tracking implements TrackingDoor {
   // ── what has changed ──────────────────────────────────────────────────────
 
   changed(bytes: Uint8Array, offset: number, length: number): void {
-    const isScript = this.node.scripting.present !== null; // as in Redis, its changes are not those of its caller
+    const isScript = this.node.scripting.caller !== null; // as in Redis, its changes are not those of its caller
     this.broadcasts.note(bytes, offset, length, isScript ? 0 : (this.speaker?.id ?? 0));
     this.readChanged(bytes, offset, length);
   }

@@ -6,7 +6,7 @@
  * Those of a node are run by its `LibraryMaker`; those of a file or a payload are texts until a node takes them. A
  * failure is a text in Redis' words, and then nothing has changed.
  */
-import { type Library, type LibraryMaker, readLibrary } from './library.js';
+import { type Library, type LibraryMaker, type LibrarySource, readLibrary } from './library.js';
 
 export class Libraries {
   private byName = new Map<string, Library>();
@@ -24,36 +24,39 @@ export class Libraries {
   }
 
   /** FUNCTION LOAD: the name of the library, or why it was refused. `code` is kept as it is. */
-  load(code: Uint8Array, policy: 'append' | 'replace'): { ok: true; name: string } | { ok: false; why: string } {
+  load(
+    code: Uint8Array,
+    policy: 'append' | 'replace',
+    source: LibrarySource = 'trusted',
+  ): { ok: true; name: string } | { ok: false; why: string } {
     const read = readLibrary(code);
     if (!read.ok) return read;
     const { name } = read.library;
     if (policy === 'append' && this.byName.has(name)) return { ok: false, why: `Library '${name}' already exists` };
-    const wrong = this.take([read.library]);
+    const wrong = this.take([read.library], source);
     return wrong === null ? { ok: true, name } : { ok: false, why: wrong };
   }
 
   /** Adds the libraries of others: all, or none if one exists already and may not be replaced. Null, or why not. */
-  join(others: Libraries, policy: 'append' | 'replace'): string | null {
+  join(others: Libraries, policy: 'append' | 'replace', source: LibrarySource = 'trusted'): string | null {
     if (policy === 'append')
       for (const { name } of others.all) if (this.byName.has(name)) return `Library ${name} already exists`;
-    return this.take([...others.all]);
+    return this.take([...others.all], source);
   }
 
   /** Replaces all libraries by those of others. Null, or what is wrong with them: then nothing has changed. */
-  adopt(others: Libraries): string | null {
+  adopt(others: Libraries, source: LibrarySource = 'trusted'): string | null {
     const added = [...others.all];
-    const wrong = this.maker?.make(added, []) ?? null;
+    const wrong = this.maker?.make(added, new Set(this.all), source) ?? null;
     if (wrong !== null) return wrong;
     this.clear();
     for (const library of added) this.put(library);
     return null;
   }
 
-  private take(added: readonly Library[]): string | null {
-    const names = new Set(added.map(({ name }) => name));
-    const staying = [...this.all].filter(({ name }) => !names.has(name));
-    const wrong = this.maker?.make(added, staying) ?? null;
+  private take(added: readonly Library[], source: LibrarySource): string | null {
+    const replaced = new Set(added.flatMap(({ name }) => this.byName.get(name) ?? []));
+    const wrong = this.maker?.make(added, replaced, source) ?? null;
     if (wrong === null) for (const library of added) this.put(library);
     return wrong;
   }

@@ -15,10 +15,13 @@ export interface Library {
   readonly code: Uint8Array;
 }
 
+/** Where a library comes from: a command of a client, or a trusted source (an RDB file, the AOF, the primary). */
+export type LibrarySource = 'function-load' | 'function-restore' | 'trusted';
+
 /** Makes functions of the texts; where there is none, they are only kept. */
 export interface LibraryMaker {
-  /** Takes these libraries beside those that stay: all of them and null, or none and what is wrong. */
-  make(added: readonly Library[], staying: readonly Library[]): string | null;
+  /** Loads all of `added` and returns null, or none and returns the error. On success, the caller drops `replaced`. */
+  make(added: readonly Library[], replaced: ReadonlySet<Library>, source: LibrarySource): string | null;
   drop(library: Library): void;
 }
 

@@ -90,7 +90,7 @@ export class SettingFunctions {
     let list = this.names.get(names);
     if (list === undefined) {
       const texts = names.map((name) => this.lua.name(name));
-      list = this.lua.api.malloc((names.length + 1) * 4);
+      list = this.lua.allocateStatic((names.length + 1) * 4);
       for (const [i, at] of [...texts, 0].entries()) this.lua.view.setUint32(list + i * 4, at, true);
       this.names.set(names, list);
     }

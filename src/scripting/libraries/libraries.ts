@@ -11,10 +11,13 @@ import { Cmsgpack } from './cmsgpack.js';
 import { Output } from './output.js';
 import { replaceFormat, replaceRep } from './string-format.js';
 import { Struct } from './struct.js';
+import { replaceToNumber } from './to-number.js';
 
 /** Pushes a table of them by name, and mends what Lua brings itself. */
 export function pushLibraries(lua: Lua, state: number): void {
   const output = new Output(lua);
+  lua.releaseBuffers = () => output.release();
+  replaceToNumber(lua, state);
   replaceRep(lua, state, output);
   replaceFormat(lua, state);
   const libraries = {

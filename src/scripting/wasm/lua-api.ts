@@ -10,6 +10,7 @@ export type Address = number;
 export interface LuaApi {
   malloc(bytes: number): Address;
   free(at: Address): void;
+  lua_atpanic(state: Address, fn: number): number;
   lua_newthread(state: Address): Address;
   lua_resume(state: Address, args: number): number;
   lua_yield(state: Address, results: number): number;
@@ -67,6 +68,7 @@ export interface LuaApi {
   luaL_unref(state: Address, table: number, ref: number): void;
   luaL_where(state: Address, level: number): void;
   luaL_argerror(state: Address, i: number, text: Address): never;
+  luaL_optinteger(state: Address, i: number, otherwise: number): number;
   luaL_checknumber(state: Address, i: number): number;
   luaL_checklstring(state: Address, i: number, length: Address): Address;
   luaL_checkoption(state: Address, i: number, otherwise: Address, names: Address): number;

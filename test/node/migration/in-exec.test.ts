@@ -83,6 +83,15 @@ describe('what is heard, and where the keys are then', () => {
     expect(pair.a.take()).toBe('*3\r\n$4\r\nhere\r\n+OK\r\n$-1\r\n:0\r\n$4\r\nmore\r\n');
   });
 
+  test('no key expires while the transaction waits for the target', () => {
+    const pair = new Pair();
+    pair.network.silent.add('10.0.0.9');
+    pair.a.say('SET a here');
+    exec(pair.a, 'SET k 5 PX 30', 'MIGRATE 10.0.0.9 1 a 0 200', 'INCR k');
+    pair.pass(500);
+    expect(heard(pair.a)).toBe(`*3 +OK ${CONNECTING} :6`);
+  });
+
   test('CLIENT REPLY OFF holds for all of it', () => {
     const pair = new Pair();
     pair.a.say('SET a here');

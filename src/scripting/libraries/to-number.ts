@@ -1,0 +1,52 @@
+/**
+ * `tonumber(text, base)` with a 64-bit result, as on the machines that Redis runs on. For a base other than 10, Lua calls
+ * strtoul, and an `unsigned long` has 32 bits in this build.
+ *
+ * The C function still validates the arguments and decides whether the text is a number. Only the value is recomputed.
+ */
+import { GLOBALS, type Lua, TYPE } from '../lua.js';
+import { LuaValues } from '../lua-values.js';
+
+const ULONG_MAX = 2n ** 64n - 1n;
+const SPACE = 32;
+const PLUS = 43;
+const MINUS = 45;
+const ZERO = 48;
+const LETTER_A = 97;
+const LETTER_X = 120;
+const LOWER_CASE = 32;
+
+export function replaceToNumber(lua: Lua, state: number): void {
+  const { api } = lua;
+  const values = new LuaValues(lua);
+  api.lua_getfield(state, GLOBALS, lua.name('tonumber'));
+  const original = lua.nativeAt(state, -1);
+  api.lua_settop(state, -2);
+  lua.pushNative(state, (thread) => {
+    const base = values.count(thread) < 2 ? 10 : api.luaL_optinteger(thread, 2, 10);
+    original(thread);
+    if (base !== 10 && api.lua_type(thread, -1) === TYPE.NUMBER) {
+      const at = lua.stringAt(thread, 1);
+      api.lua_pushnumber(thread, Number(strtoul(lua.u8, at, base)));
+    }
+    return 1;
+  });
+  api.lua_setfield(state, GLOBALS, lua.name('tonumber'));
+}
+
+/** Parses a valid number as C does: an overflow gives the largest value, and a negative number wraps around. */
+function strtoul(bytes: Uint8Array, from: number, base: number): bigint {
+  let at = from;
+  while (bytes[at] !== 0 && bytes[at] <= SPACE) at++;
+  const isNegative = bytes[at] === MINUS;
+  if (isNegative || bytes[at] === PLUS) at++;
+  if (base === 16 && bytes[at] === ZERO && (bytes[at + 1] | LOWER_CASE) === LETTER_X) at += 2;
+  while (bytes[at] === ZERO) at++;
+  let value = 0n;
+  for (; bytes[at] > SPACE; at++) {
+    const char = bytes[at] | LOWER_CASE;
+    value = value * BigInt(base) + BigInt(char < LETTER_A ? char - ZERO : char - LETTER_A + 10);
+    if (value > ULONG_MAX) return ULONG_MAX;
+  }
+  return isNegative ? BigInt.asUintN(64, -value) : value;
+}

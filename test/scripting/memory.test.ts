@@ -1,0 +1,138 @@
+/** The server survives when Lua runs out of memory or cannot be created, and libraries keep their state. */
+import { afterEach, describe, expect, test, vi } from 'vitest';
+import { LoneNode } from '../support/lone-node.js';
+
+const MB = 1024 * 1024;
+const ARGUMENT = 'a'.repeat(300_000);
+/** Fills Lua's memory to the last few bytes, in a list that starts at `keep[1]`. */
+const FILL = `
+  local n = 0
+  local function fill(size) while true do n = n + 1 keep[1] = {keep[1], size > 0 and ('x'):rep(size) .. n} end end
+  for _, size in ipairs{1e5, 1e3, 10, 0} do pcall(fill, size) end
+  fill(0)`;
+const LIBRARY = `#!lua name=lib
+  local calls, kept = 0, {false}
+  redis.register_function('count', function() calls = calls + 1 return calls end)
+  redis.register_function('length', function(_, args) return #args[1] end)
+  redis.register_function('waste', function() local keep = {false} ${FILL} end)
+  redis.register_function('hoard', function() local keep = kept ${FILL} end)
+  redis.register_function('big', function(_, args) return #('x'):rep(args[1]) end)`;
+
+afterEach(() => void vi.restoreAllMocks());
+
+/** Makes the system refuse memory long before Lua's own limit of 1 GiB, which would take seconds to reach. */
+function limitLuaMemory(bytes: number): void {
+  const { prototype } = Reflect.get(WebAssembly, 'Memory') as { prototype: WebAssembly.Memory };
+  const { grow } = prototype;
+  vi.spyOn(prototype, 'grow').mockImplementation(function (this: WebAssembly.Memory, pages) {
+    if (this.buffer.byteLength + pages * 65_536 > bytes) throw new RangeError('Maximum memory size exceeded');
+    return grow.call(this, pages);
+  });
+}
+
+describe('when Lua runs out of memory', () => {
+  function start() {
+    limitLuaMemory(24 * MB);
+    const client = new LoneNode().connect();
+    client.run('FUNCTION', 'LOAD', LIBRARY);
+    return client;
+  }
+
+  test.each([
+    ['local variables', `local keep = {false} ${FILL}`],
+    ['ARGV', `local keep = ARGV ${FILL}`],
+    ['ARGV, and catches the error', `local keep = ARGV pcall(function() ${FILL} end) return 'not enough memory'`],
+  ])('the next script runs after one that fills %s', (_, script) => {
+    const client = start();
+    const sha = client.run('SCRIPT', 'LOAD', 'return #ARGV[1]').split('\r\n')[1] ?? '';
+    expect(client.run('EVAL', script, '0', 'x')).toContain('not enough memory');
+    expect(client.run('EVALSHA', sha, '0', ARGUMENT)).toBe(':300000\r\n');
+  });
+
+  test.each([
+    ['EVAL', 'return #ARGV[1]'],
+    ['FCALL', 'length'],
+  ])('%s refuses arguments that do not fit', (command, program) => {
+    const client = start();
+    for (const size of [30 * MB, 12 * MB]) {
+      expect(client.run(command, program, '0', Buffer.alloc(size))).toBe('-ERR not enough memory\r\n');
+      expect(client.run(command, program, '0', ARGUMENT)).toBe(':300000\r\n');
+    }
+  });
+
+  test('a script that is too large to compile is refused', () => {
+    const client = start();
+    expect(client.run('EVAL', `return '${'x'.repeat(10 * MB)}'`, '0')).toContain('not enough memory');
+    expect(client.run('EVAL', 'return #ARGV[1]', '0', ARGUMENT)).toBe(':300000\r\n');
+  });
+
+  test('the garbage of a function is collected, and libraries keep their local variables', () => {
+    const client = start();
+    expect(client.say('FCALL count 0')).toBe(':1\r\n');
+    expect(client.say('FCALL waste 0')).toContain('not enough memory');
+    expect(client.run('FCALL', 'length', '0', ARGUMENT)).toBe(':300000\r\n');
+    expect(client.say('FCALL count 0')).toBe(':2\r\n');
+  });
+
+  test('while a library holds all memory, commands fail until it is deleted', () => {
+    const client = start();
+    const other = `#!lua name=other\nlocal text = '${ARGUMENT}' redis.register_function('f', function() return #text end)`;
+    expect(client.say('FCALL hoard 0')).toContain('not enough memory');
+    expect(client.run('FCALL', 'length', '0', ARGUMENT)).toContain('not enough memory');
+    expect(client.run('FUNCTION', 'LOAD', other)).toContain('not enough memory');
+    expect(client.say('FUNCTION DELETE lib')).toBe('+OK\r\n');
+    expect(client.run('FUNCTION', 'LOAD', other)).toBe('$5\r\nother\r\n');
+    expect(client.say('FCALL f 0')).toBe(':300000\r\n');
+  });
+});
+
+test('a function that briefly uses 40 MB does not reset the local variables of libraries', () => {
+  const server = new LoneNode();
+  const client = server.connect();
+  client.run('FUNCTION', 'LOAD', LIBRARY);
+  expect(client.say('FCALL count 0')).toBe(':1\r\n');
+  expect(client.say('FCALL big 0 40000000')).toBe(':40000000\r\n');
+  server.pass(1000);
+  expect(client.say('FCALL count 0')).toBe(':2\r\n');
+  expect(server.node.scripting.functions.usedBytes).toBeLessThan(MB);
+});
+
+describe('when Lua cannot be created', () => {
+  const CANNOT_CREATE = /^-ERR Cannot create the Lua interpreter: Out of memory/;
+
+  function breakLua(server: LoneNode): void {
+    vi.spyOn(server.host, 'luaModule').mockImplementation(() => {
+      throw new RangeError('Out of memory');
+    });
+  }
+
+  test.each([
+    ['EVAL', 'return 1', '0'],
+    ['SCRIPT', 'LOAD', 'return 1'],
+    ['FUNCTION', 'LOAD', LIBRARY],
+  ])('%s %s returns an error, and works once Lua is available', (...command) => {
+    const server = new LoneNode('maxmemory 1gb');
+    const client = server.connect();
+    breakLua(server);
+    expect(client.run(...command)).toMatch(CANNOT_CREATE);
+    vi.restoreAllMocks();
+    expect(client.run(...command)).toMatch(/^[:$]/);
+  });
+
+  test('libraries from an RDB file are kept, and can be called once Lua is available', () => {
+    const server = new LoneNode('enable-debug-command yes');
+    const client = server.connect();
+    client.run('FUNCTION', 'LOAD', LIBRARY);
+    const dump = client.say('FUNCTION DUMP');
+    client.say('SAVE');
+    client.say('FUNCTION FLUSH');
+    server.pass(200);
+    breakLua(server);
+    expect(client.say('DEBUG RELOAD NOSAVE')).toBe('+OK\r\n');
+    expect(client.say('FUNCTION DUMP')).toBe(dump);
+    expect(client.say('FCALL count 0')).toMatch(CANNOT_CREATE);
+    expect(client.say('FUNCTION LIST')).toMatch(CANNOT_CREATE);
+    vi.restoreAllMocks();
+    expect(client.say('FCALL count 0')).toBe(':1\r\n');
+  });
+});
