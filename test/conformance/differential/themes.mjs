@@ -27,7 +27,7 @@ const WORDS = {
   end:     ['MIN', 'MAX'],
   count:   ['1', '2', '3', '0', '-1', '10'],
   prefix:  ['s', 's1', 'l', 'z', ''],
-  say:     ["return redis.call('get', 's1')", "return redis.call('set', KEYS[1], 1)", "redis.call('incr', 's2') return redis.call('type', KEYS[2])"],
+  say:     ["return redis.call('get', KEYS[1])", "return redis.call('set', KEYS[1], 1)", "redis.call('incr', 's2') return redis.call('type', KEYS[2])"],
   look:    ["return redis.call('exists', KEYS[1])", 'return 1'],
   index:   ['0', '1', '2', '-1', '-2', '5'],
   id:      ['1-1', '2-1', '3-1', '4-1', '5-1', '6-1', '7-1', '8-1', '9-1', '0', '3', 'x'],
