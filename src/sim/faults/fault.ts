@@ -24,6 +24,16 @@ export type Fault = { readonly atMs: number } & (
   | { readonly kind: 'reset'; readonly a: string; readonly b: string }
   | { readonly kind: 'kill'; readonly machine: string; readonly downMs: number }
   | { readonly kind: 'power'; readonly machine: string; readonly downMs: number }
+  | { readonly kind: 'move'; readonly machine: string; readonly downMs: number; readonly address: string }
+  | {
+      readonly kind: 'swap';
+      readonly machine: string;
+      readonly downMs: number;
+      readonly other: string;
+      readonly otherDownMs: number;
+      /** True if `other` loses its power, so that its connections are not closed. */
+      readonly power: boolean;
+    }
   | { readonly kind: 'crash'; readonly machine: string; readonly steps: number; readonly power: boolean }
   | { readonly kind: 'pause'; readonly forMs: number; readonly machine: string }
   | { readonly kind: 'clock'; readonly machine: string; readonly byMs: number }
@@ -53,6 +63,13 @@ export function describeFault(fault: Fault): string {
       return `${fault.machine} is killed, for ${seconds(fault.downMs)}`;
     case 'power':
       return `${fault.machine} loses its power, for ${seconds(fault.downMs)}`;
+    case 'move':
+      return `${fault.machine} is killed, for ${seconds(fault.downMs)}, and gets the address ${fault.address}`;
+    case 'swap':
+      return (
+        `${fault.machine} and ${fault.other} swap addresses, ` +
+        `and are down for ${seconds(fault.downMs)} and ${seconds(fault.otherDownMs)}`
+      );
     case 'crash':
       return `${fault.machine} crashes at I/O step ${fault.steps} from now${fault.power ? ', without power' : ''}`;
     case 'pause':

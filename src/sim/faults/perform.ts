@@ -102,6 +102,11 @@ export class Performer implements Watcher {
       case 'power':
         this.downMs.set(machine, fault.downMs);
         return machine.losePower();
+      case 'move':
+        this.kill(machine, fault.downMs);
+        return machine.moveTo({ address: fault.address, port: machine.port });
+      case 'swap':
+        return this.swap(machine, this.world.machine(fault.other), fault);
       case 'crash':
         machine.disk.crashIn = fault.steps;
         machine.crashTakesPower = fault.power;
@@ -138,6 +143,17 @@ export class Performer implements Watcher {
   private kill(machine: Machine, downMs: number): void {
     this.downMs.set(machine, downMs);
     machine.kill('kill -9');
+  }
+
+  /** Ports are swapped too: each simulated machine has its own, where all pods of a real cluster have the same one. */
+  private swap(machine: Machine, other: Machine, fault: Extract<Fault, { kind: 'swap' }>): void {
+    this.kill(machine, fault.downMs);
+    this.downMs.set(other, fault.otherDownMs);
+    if (fault.power) other.losePower();
+    else other.kill('kill -9');
+    const { address, port } = machine;
+    machine.moveTo(other);
+    other.moveTo({ address, port });
   }
 
   private cut(from: readonly string[], to: readonly string[], forMs: number): void {

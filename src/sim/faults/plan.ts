@@ -48,6 +48,9 @@ const KINDS: readonly (readonly [Drawn, number, number])[] = [
   ['late-heir', 0.10, 1],
   ['old-data',  0.15, 1],
   ['blink',     0.20, 2],
+  // New kinds go last, so that a seed keeps the faults it had. Some nodes must keep their address for others to find.
+  ['move',      0.15, 1],
+  ['swap',      0.20, 1],
 ];
 
 const LIKELY = 0.8;
@@ -99,6 +102,12 @@ function drawOne(kind: Drawn, dice: Random, ground: Ground): Fault[] {
     case 'kill':
     case 'power':
       return [{ kind, atMs, machine, downMs: span(dice.chance(0.5) ? 1500 : nodeTimeoutMs * 6) }];
+    case 'move':
+      return [{ kind, atMs, machine, downMs: span(nodeTimeoutMs * 3), address: `10.0.7.${1 + dice.below(254)}` }];
+    case 'swap': {
+      const [downMs, otherDownMs] = [span(nodeTimeoutMs), span(nodeTimeoutMs * 8)];
+      return [{ kind, atMs, machine: a, downMs, other: b, otherDownMs, power: dice.chance(0.4) }];
+    }
     case 'crash':
       return [{ kind, atMs, machine, steps: 1 + dice.below(9), power: dice.chance(0.4) }];
     case 'pause':

@@ -5,6 +5,7 @@
 import type { Ledger } from '../clients/ledger.js';
 import type { Mover } from '../clients/mover.js';
 import type { World } from '../world/world.js';
+import { SyncsFromItsPrimary } from './addresses.js';
 import { emptinessIsNotCopied, FreshestGoesFirst } from './candidates.js';
 import { CoreWatch, type StepRule } from './core-step.js';
 import { DataWatch } from './data.js';
@@ -51,5 +52,6 @@ export function watchRules(world: World, ledger: Ledger, mover: Mover, terms: Te
   world.watchers.push(new FilesKeep(world, ledger)); // before `data` excuses what a restart has lost
   world.watchers.push(new CoreWatch(world, stepRules, terms.nodeTimeoutMs), new KeptBeforeSaid(world), serving, data);
   world.watchers.push(new KeepsItsName(world), new KeysGoWithSlots(world), new StreamsGoOn(world));
+  world.watchers.push(new SyncsFromItsPrimary(world));
   return data;
 }

@@ -11,6 +11,7 @@ import type { Node } from '../../node/node.js';
 import type { Ledger } from '../clients/ledger.js';
 import type { Machine } from '../world/machine.js';
 import type { Watcher, World } from '../world/world.js';
+import { staleAddress } from './addresses.js';
 import { readDirectly } from './found.js';
 
 /** A primary whose machine lost its power is only missed after the replication timeout of 4 s; then 38 grants 5.5 s. */
@@ -32,6 +33,7 @@ function problemsOf(world: World, ledger: Ledger): (readonly [rule: string, what
   const found: [string, string | null][] = [
     ['8: each owner of slots has its own epoch', sameEpoch(clusters)],
     ['13: replicas follow primaries', followsReplica(clusters)],
+    ['37: all know the current addresses', staleAddress(world)],
     ['39: an orphaned primary gets a replica', orphanLeftAlone(clusters)],
   ];
   for (const { machine, node } of nodes) {

@@ -45,10 +45,10 @@ export class Machine implements Site {
   constructor(
     readonly world: World,
     readonly index: number,
-    readonly port: number,
+    public port: number,
     private readonly conf: readonly string[],
     /** The machine's address; another machine may have had it before. */
-    readonly address: string,
+    public address: string,
   ) {
     this.name = String(port);
     const dice = new Random(world.seed, 500 + index);
@@ -76,6 +76,15 @@ export class Machine implements Site {
     const life = new Life(this, ++this.lives);
     this.life = life;
     this.give(life, () => this.start(life));
+  }
+
+  /** Gives a machine that is down another address and port. It keeps its name and its disk. */
+  moveTo({ address, port }: Pick<Machine, 'address' | 'port'>): void {
+    if (this.life !== null) throw new Error(`${this.name} cannot move while it runs`);
+    this.world.network.removeSite(this.address, this);
+    this.address = address;
+    this.port = port;
+    this.world.network.addSite(address, this);
   }
 
   private start(life: Life): void {

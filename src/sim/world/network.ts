@@ -96,6 +96,11 @@ export class Network {
     this.sites.set(address, site);
   }
 
+  /** Frees an address, unless another site has taken it already. */
+  removeSite(address: string, site: Site): void {
+    if (this.sites.get(address) === site) this.sites.delete(address);
+  }
+
   nameAt(address: string): string {
     return this.sites.get(address)?.name ?? address;
   }

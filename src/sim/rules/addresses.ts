@@ -1,0 +1,32 @@
+/** Rules about addresses that change or are reused: parts of rules 16 and 37 of the promises. */
+import type { End } from '../world/end.js';
+import { Life } from '../world/life.js';
+import type { Machine } from '../world/machine.js';
+import type { Watcher, World } from '../world/world.js';
+
+const PSYNC = Buffer.from('\r\nPSYNC\r\n');
+
+/** 16. A replica sends PSYNC only to the node whose ID is that of its primary. */
+export class SyncsFromItsPrimary implements Watcher {
+  constructor(private readonly world: World) {}
+
+  sent(machine: Machine, to: string, bytes: Uint8Array, end: End): void {
+    const wanted = machine.node?.membership?.cluster.facts.following?.id;
+    if (wanted === undefined || !PSYNC.equals(bytes.subarray(6, 6 + PSYNC.length))) return; // after `*3\r\n$5`
+    const peer = end.peer?.party;
+    const found = peer instanceof Life ? peer.node?.membership?.cluster.myId : undefined;
+    if (found !== undefined && found !== wanted)
+      this.world.violate('16: a replica syncs only from its primary', `${machine.name} asks ${to}, not ${wanted}`);
+  }
+}
+
+/** 37. In a quiet cluster, each node advertises the current address of every running node, including its own. */
+export function staleAddress(world: World): string | null {
+  for (const observer of world.running)
+    for (const { id, address } of observer.node?.membership?.cluster.facts.table.all() ?? []) {
+      const machine = world.machineOf(id);
+      if (machine !== null && (address.ip !== machine.address || address.port !== machine.port))
+        return `${observer.name} has ${address.ip}:${address.port} for ${machine.name}`;
+    }
+  return null;
+}
