@@ -1,9 +1,10 @@
 /**
- * An ACL file: a user a line, and nothing else. It is taken as a whole or not at all.
+ * An ACL file: one user per line. It is taken as a whole or not at all.
  *
  *   user alice on #2bd806c9… ~app:* resetchannels -@all +@read
  *
- * Comments are errors, since the next ACL SAVE would drop them.
+ * A line that starts with `#` is a comment, as in Redis 8.8, and ACL SAVE drops it. After a rule, `#` starts a password
+ * hash instead.
  */
 import { trim } from '../base/quoting.js';
 import { hasBlank, RULE_ERRORS } from './rule-error.js';
@@ -16,8 +17,10 @@ const NOTHING_CHANGED = 'WARNING: ACL errors detected, no change to the previous
 export function readAclFile(lines: readonly string[], path: string, origin: Origin): Users | string {
   const users = new Map<string, User>();
   const errors: string[] = [];
-  for (const [i, line] of lines.entries())
-    if (line !== '') for (const error of readLine(line, { path, number: i + 1 }, users, origin)) errors.push(error);
+  for (const [i, line] of lines.entries()) {
+    if (line === '' || line.startsWith('#')) continue;
+    errors.push(...readLine(line, { path, number: i + 1 }, users, origin));
+  }
   if (errors.length > 0) return `${errors.join('')}${NOTHING_CHANGED}`;
   return new Users(origin, [...users.values()]);
 }

@@ -10,7 +10,7 @@ import { LoneNode } from '../support/lone-node.js';
 const OPEN = 'user default on nopass ~* &* +@all\n';
 
 /** A server with this ACL file. */
-function withFile(text: string, ...lines: string[]): LoneNode {
+function withFile(text: string | Buffer, ...lines: string[]): LoneNode {
   const server = new LoneNode();
   server.host.pages.set('/u.acl', Buffer.from(text));
   const conf = Buffer.from(['aclfile /u.acl', ...lines].join('\n'));
@@ -37,6 +37,29 @@ test('what is saved is loaded again', () => {
   expect(admin.say('ACL LIST')).toBe(users);
   admin.say('ACL SAVE');
   expect(textOf(server)).toBe(saved);
+});
+
+const COMMENTED = `# Users of the caché\n  #user zoe on nopass\n#\nuser joe on >a#b +ping\n\n# no line end`;
+
+test.each([
+  ['LF', Buffer.from(COMMENTED)],
+  ['CRLF', Buffer.from(COMMENTED.replaceAll('\n', '\r\n'))],
+  ['CR', Buffer.from(COMMENTED.replaceAll('\n', '\r'))],
+  ['a BOM', Buffer.from(`\ufeff${COMMENTED}`)],
+  ['UTF-16', Buffer.from(`\ufeff${COMMENTED}`, 'utf16le')],
+  ['Latin-1', Buffer.from(COMMENTED, 'latin1')],
+])('comment lines are skipped at the start and by ACL LOAD: %s', (_, bytes) => {
+  const server = withFile(bytes);
+  const admin = server.connect();
+  expect(admin.say('ACL USERS')).toBe('*2\r\n$7\r\ndefault\r\n$3\r\njoe\r\n');
+  expect(admin.say('ACL LOAD')).toBe('+OK\r\n');
+  expect(server.connect().say('AUTH joe a#b')).toBe('+OK\r\n');
+});
+
+test('a comment after a rule is an error, and comment lines count in its line number', () => {
+  const server = withFile(OPEN);
+  server.host.pages.set('/u.acl', Buffer.from('# users\nuser joe on # admin\n'));
+  expect(server.connect().say('ACL LOAD')).toContain('-ERR /u.acl:2: The password hash must be exactly 64');
 });
 
 test('a file with an error changes nothing', () => {

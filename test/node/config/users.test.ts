@@ -157,7 +157,6 @@ describe('aclfile', () => {
   // biome-ignore format: a table
   test.each<[string, string | null, string]>([
     ['missing',             null,                             "Error loading ACLs, opening file '/u.acl': No such file or directory"],
-    ['a comment',           '# x\n',                          `/u.acl:1 should start with user keyword followed by the username.${END}`],
     ['errors add up',       'user a bogus\nuser b +@x\n\nuser a\nuser\n', `/u.acl:1: Syntax error. /u.acl:2: Error in applying operation '+@x': Unknown command or category name in ACL. WARNING: Duplicate user 'a' found on line 4. /u.acl:5 should start with user keyword followed by the username.${END}`],
     ['two blanks',          'user  default on\n',             `/u.acl:1: Syntax error.${END}`],
     ['a tab in a name',     'user a\ton\n',                   `'/u.acl:1: username 'a\ton' contains invalid characters.${END}`],
