@@ -165,6 +165,8 @@ export const PROTOCOL_VERSION = 1;
 export const HEADER_SIZE = sizeOf(HEADER); //                   2,256
 /** The bytes with signature and length: enough to know how many must come. */
 export const PREFIX_SIZE = 8;
+/** Size of the `ip` fields (NET_IP_STR_LEN). Redis needs the last byte for a NUL. */
+export const IP_FIELD_SIZE = GOSSIP_ENTRY[3][2];
 export const GOSSIP_ENTRY_SIZE = sizeOf(GOSSIP_ENTRY); //         104
 export const EXTENSION_HEAD_SIZE = sizeOf(EXTENSION_HEAD); //       8
 export const FAIL_BODY_SIZE = sizeOf(FAIL_BODY); //                40

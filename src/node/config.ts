@@ -12,6 +12,7 @@
 import { byteString, decodeText } from '../base/text.js';
 import { ERRORS } from '../base/errors.js';
 import { Glob } from '../base/glob.js';
+import { checkAnnounced } from './config/announced.js';
 import { makeDirectives } from './config/directives.js';
 import { cText, type Directive, type Reading, type Taken } from './config/setting.js';
 import type { ConfigWorld } from './config/world.js';
@@ -138,6 +139,12 @@ export class Config extends Fields {
       if (!taken.changed) continue;
       changed.push(directive.row[0]);
       if (directive.act !== '' && !acts.has(directive.act)) acts.set(directive.act, directive);
+    }
+    for (const name of changed) {
+      const wrong = checkAnnounced(name, this);
+      if (wrong === null) continue;
+      this.putBack(pairs, before);
+      return failed(name, wrong, log);
     }
     const refusal = this.act(acts, log);
     if (refusal === null) {

@@ -57,9 +57,12 @@ function outcomeOf(name: string, value: string): string {
 const isOfTheBuild = ({ outcome }: { outcome: string }): boolean =>
   outcome.startsWith('!Active defragmentation cannot');
 
+/** Addresses that 7.0.15 accepts although they corrupt nodes.conf. See config/destinations.test.ts. */
+const isRefusedSince8 = (name: string, value: string): boolean => name === 'cluster-announce-ip' && /[ "]/.test(value);
+
 describe('CONFIG SET of one directive', () => {
   test.each([...recordedSets()])('%s', (name, recorded) => {
-    const cases = recorded.filter((one) => !isOfTheBuild(one));
+    const cases = recorded.filter((one) => !isOfTheBuild(one) && !isRefusedSince8(name, one.value));
     const ours = cases.map(({ value }) => ({ value, outcome: outcomeOf(name, value) }));
     expect(ours).toEqual(cases);
   });

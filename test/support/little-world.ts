@@ -11,7 +11,7 @@
  */
 import type { ByteLink, LinkEvents, StreamAddress } from '../../src/base/host.js';
 import type { Connection } from '../../src/node/client.js';
-import { busPortOf } from '../../src/node/cluster/membership.js';
+import { busPortOf } from '../../src/node/config/announced.js';
 import type { Node } from '../../src/node/node.js';
 import { seeded } from '../golden/chance.mjs';
 import { nodeOn, TestConnection, TestHost } from './lone-node.js';

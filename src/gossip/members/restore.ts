@@ -9,6 +9,7 @@ import { announcedAddress, type ClusterOptions, ClusterState } from '../cluster-
 import { highestEpoch } from '../epochs.js';
 import type { Millis, NodeId, SavedCluster, SavedNode } from '../node-table.js';
 import { newNode } from '../node-table.js';
+import { IP_FIELD_SIZE } from '../packet-layout.js';
 
 export function restore(saved: SavedCluster, options: ClusterOptions, random: () => number, now: Millis): ClusterState {
   const myself = saved.nodes.find((node) => node.myself);
@@ -29,10 +30,12 @@ export function restore(saved: SavedCluster, options: ClusterOptions, random: ()
 
 function restoreNode(state: ClusterState, saved: SavedNode, now: Millis): void {
   const node = know(state, saved.id, now);
-  node.address = saved.myself ? announcedAddress(state.options, saved.address.ip) : { ...saved.address };
+  // Earlier releases saved a cluster-announce-ip of any length. One that no packet can hold has to be learned again.
+  const ip = saved.address.ip.length > IP_FIELD_SIZE ? '' : saved.address.ip;
+  node.address = saved.myself ? announcedAddress(state.options, ip) : { ...saved.address, ip };
   node.hostname = saved.myself ? state.options.hostname : saved.hostname;
   node.noFailover = saved.myself ? state.options.noFailover : saved.noFailover;
-  node.noAddress = saved.noAddress;
+  node.noAddress = saved.noAddress || (!saved.myself && ip !== saved.address.ip);
   node.health = saved.health;
   if (saved.health === 'failed') node.failedAt = now;
   node.configEpoch = saved.role === 'replica' && saved.primaryId !== null ? 0 : saved.configEpoch;

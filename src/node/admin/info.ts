@@ -50,8 +50,13 @@ export function infoText(node: Node, asked: readonly string[]): string {
   return meant.map((section) => `# ${section.title}\r\n${printed(section.fields(node))}`).join('\r\n');
 }
 
+/** A path, a host name or an address that a replica announced may contain a line break, which would start a field. */
+function oneLine(value: string): string {
+  return value.replace(/[\r\n]/g, ' ');
+}
+
 function printed(fields: readonly Field[]): string {
   let text = '';
-  for (const [name, value] of fields) text += `${name}:${value}\r\n`;
+  for (const [name, value] of fields) text += `${name}:${oneLine(String(value))}\r\n`;
   return text;
 }

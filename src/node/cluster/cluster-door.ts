@@ -15,6 +15,9 @@ import { type Client, transportOf } from '../client.js';
 import type { Config } from '../config.js';
 import type { Membership } from './membership.js';
 
+/** Directives without the prefix `cluster-` that the core uses. */
+const ALSO_USED = ['port', 'tls-port', 'tls-cluster', 'repl-ping-replica-period'];
+
 /** Tells the core of changes of the directives that concern it. */
 export function followClusterConfig(config: Config, membership: Membership): void {
   for (const act of ['cluster-flags', 'cluster-hostname', 'cluster-ip', 'cluster-ports'] as const)
@@ -23,7 +26,7 @@ export function followClusterConfig(config: Config, membership: Membership): voi
       return null;
     });
   config.onChange((names) => {
-    if (names.some((name) => name.startsWith('cluster-'))) membership.reconfigure();
+    if (names.some((name) => name.startsWith('cluster-') || ALSO_USED.includes(name))) membership.reconfigure();
   });
 }
 

@@ -17,11 +17,10 @@ import { decodePacket, LastHeader, typeNumberOf } from '../../gossip/packet-code
 import { describeBroken, PacketSplitter } from '../../gossip/packet-splitter.js';
 import type { Clocks, Effect, Event, Replicated } from '../../gossip/turn.js';
 import type { Config } from '../config.js';
+import { busPortOf, checkAnnounceIp, isAnnounceable, mainPortOf } from '../config/announced.js';
 import { NodesFile } from './nodes-file.js';
 import { type Consequences, Performer } from './performer.js';
 
-/** Distance of the bus port from the client port. */
-const BUS_PORT_STEP = 10_000;
 /** Memory of a link with nothing in it: as much as that of a client. */
 const LINK_BYTES = 2048;
 
@@ -62,6 +61,8 @@ class PeerLink implements LinkEvents {
 
 export class Membership {
   private readonly links = new Map<LinkId, PeerLink>();
+  /** The port on which the bus listens. It stays when CONFIG SET changes the client port. */
+  readonly busPort: number;
   private readonly performer: Performer;
   private readonly lastHeader = new LastHeader();
   private accepted = 0;
@@ -81,6 +82,7 @@ export class Membership {
     file: NodesFile,
     consequences: Consequences,
   ) {
+    this.busPort = busPortOf(config);
     this.performer = new Performer(host, file, consequences, {
       connect: (id, ip, busPort) => this.connect(id, ip, busPort),
       close: (id) => this.close(id),
@@ -102,8 +104,10 @@ export class Membership {
       return refuse('Unrecoverable error: corrupted cluster config file.', where);
     }
     const clocks = { nowMs: host.monotonicMs(), wallMs: host.wallMs() };
-    const cluster = new Cluster(optionsOf(config), read?.saved ?? null, () => host.random(), clocks);
+    const cluster = new Cluster(optionsOf(config, busPortOf(config)), read?.saved ?? null, () => host.random(), clocks);
     for (const line of read?.warnings ?? []) host.log.log('warning', line);
+    if (!isAnnounceable(config.clusterAnnounceIp))
+      host.log.log('warning', `WARNING: cluster-announce-ip is ignored. ${checkAnnounceIp(config.clusterAnnounceIp)}.`);
     const membership = new Membership(cluster, host, config, file, consequences);
     membership.step({ kind: 'Start' });
     return { ok: true, membership };
@@ -176,7 +180,7 @@ export class Membership {
   }
 
   reconfigure(): void {
-    this.step({ kind: 'Configured', options: optionsOf(this.config) });
+    this.step({ kind: 'Configured', options: optionsOf(this.config, this.busPort) });
   }
 
   /** Saves what is not saved yet: at the end of the process. */
@@ -286,28 +290,19 @@ function alreadyUsed(path: string): string {
   );
 }
 
-/** The port for clients that the cluster knows first: with TLS on the bus, that with TLS. */
-function mainPortOf({ tlsCluster, tlsPort, port }: Config): number {
-  return tlsCluster ? tlsPort : port;
-}
-
-export function busPortOf(config: Config): number {
-  return config.clusterPort || mainPortOf(config) + BUS_PORT_STEP;
-}
-
 /** The ports that others are told, which are those of a proxy or a container where they were given. */
-function announcedPorts(config: Config): Pick<ClusterOptions, 'port' | 'plainPort' | 'busPort'> {
+function announcedPorts(config: Config, ownBusPort: number): Pick<ClusterOptions, 'port' | 'plainPort' | 'busPort'> {
   const { tlsCluster, clusterAnnouncePort, clusterAnnounceTlsPort } = config;
-  const busPort = config.clusterAnnounceBusPort || busPortOf(config);
+  const busPort = config.clusterAnnounceBusPort || ownBusPort;
   if (tlsCluster && clusterAnnounceTlsPort !== 0)
     return { port: clusterAnnounceTlsPort, plainPort: clusterAnnouncePort, busPort };
   return { port: clusterAnnouncePort || mainPortOf(config), plainPort: tlsCluster ? config.port : 0, busPort };
 }
 
-function optionsOf(config: Config): ClusterOptions {
+function optionsOf(config: Config, ownBusPort: number): ClusterOptions {
   return {
-    ...announcedPorts(config),
-    announceIp: config.clusterAnnounceIp,
+    ...announcedPorts(config, ownBusPort),
+    announceIp: isAnnounceable(config.clusterAnnounceIp) ? config.clusterAnnounceIp : '',
     hostname: config.clusterAnnounceHostname,
     nodeTimeoutMs: config.clusterNodeTimeout,
     requireFullCoverage: config.clusterRequireFullCoverage,

@@ -108,8 +108,7 @@ export function shortDecimal(value: number): string {
 
 /** A size as CONFIG REWRITE writes it: with the largest unit that divides it. */
 export function roundMemory(bytes: bigint): string {
-  const signed = BigInt.asIntN(64, bytes);
-  if (signed === 0n) return '0';
-  for (const [unit, name] of ROUND_UNITS) if (signed % unit === 0n) return `${signed / unit}${name}`;
-  return `${signed}`;
+  if (bytes === 0n) return '0';
+  for (const [unit, name] of ROUND_UNITS) if (bytes % unit === 0n) return `${bytes / unit}${name}`;
+  return `${bytes}`;
 }

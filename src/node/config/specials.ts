@@ -9,6 +9,7 @@ import type { DirectiveRow } from '../config-table.js';
 import type { ClientClass, OutputLimit, SavePoint, SpecialFields } from './fields.js';
 import { decimal, looseNumber, memory, roundMemory, shortDecimal } from './numbers.js';
 import { cText, type Line, quote, type Reading, refused, type Setting, type Taken, taken } from './setting.js';
+import { word, words } from './words.js';
 
 const WRONG_COUNT = 'wrong number of arguments';
 
@@ -58,7 +59,8 @@ export class Save extends Special<readonly SavePoint[]> {
 
   lines(name: string): readonly Line[] {
     if (this.value.length === 0) return [{ text: `${name} ""`, needed: true }];
-    return this.value.map((point) => ({ text: `${name} ${point.seconds} ${point.changes}`, needed: true }));
+    // A count wraps to a signed 32-bit number, as in Redis, but a negative one cannot be loaded.
+    return this.value.map((point) => ({ text: `${name} ${point.seconds} ${point.changes >>> 0}`, needed: true }));
   }
 
   override field(): SpecialFields['save'] {
@@ -273,7 +275,9 @@ export class Bind extends Special<readonly string[]> {
   /** The default is never written, not even where the file names it. */
   lines(name: string): readonly Line[] {
     if (this.text() === this.initial) return [];
-    return [{ text: `${name} ${this.value.length === 0 ? '""' : this.text()}`, needed: true }];
+    const text = words(this.value);
+    // The loader splits a single argument once more, so its quotes need quotes.
+    return [{ text: `${name} ${this.value.length > 1 ? text : word(text)}`, needed: true }];
   }
 }
 
@@ -296,7 +300,7 @@ export class ReplicaOf extends Special<SpecialFields['replicaof']> {
   }
 
   lines(name: string): readonly Line[] {
-    return this.value === null ? [] : [{ text: `${name} ${this.text()}`, needed: true }];
+    return this.value === null ? [] : [{ text: `${name} ${word(this.value.host)} ${this.value.port}`, needed: true }];
   }
 }
 

@@ -6,7 +6,8 @@
  */
 import type { Server, Socket } from 'node:net';
 import type { LogLevel } from '../../base/host.js';
-import { busPortOf, type Membership } from '../../node/cluster/membership.js';
+import type { Membership } from '../../node/cluster/membership.js';
+import { busPortOf } from '../../node/config/announced.js';
 import type { Node } from '../../node/node.js';
 import { Arrivals } from './arrivals.js';
 import { acceptBare } from './bare-sockets.js';

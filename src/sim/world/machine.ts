@@ -9,7 +9,6 @@
  * kill leaves the page cache, losePower does not. A pause (SIGSTOP) keeps everything; the kernel goes on accepting.
  */
 import { Random } from '../random.js';
-import { busPortOf } from '../../node/cluster/membership.js';
 import { parseCommandLine } from '../../node/config/command-line.js';
 import { pagesWorld } from '../../node/config/world.js';
 import { Node } from '../../node/node.js';
@@ -222,7 +221,7 @@ export class Machine implements Site {
     const node = this.node;
     if (node === null) return null;
     const { membership } = node;
-    if (port === busPortOf(node.config)) return membership === null ? null : (end) => membership.accept(end);
+    if (port === membership?.busPort) return (end) => membership.accept(end);
     return port === node.config.port ? (end: End) => Guest.enter(end, this, node) : null;
   }
 

@@ -1,0 +1,43 @@
+/**
+ * The address and ports that a cluster node announces. They must fit into bus packets and nodes.conf.
+ *
+ * CONFIG SET refuses a value that does not fit. A configuration file may still have a bad `cluster-announce-ip`,
+ * because earlier releases started with one: the node logs a warning and announces no address.
+ */
+import { IP_FIELD_SIZE } from '../../gossip/packet-layout.js';
+import { isAddressText } from '../../gossip/wire/malformed.js';
+import type { ConfigFields } from './fields.js';
+
+/** Distance of the bus port from the client port. */
+const BUS_PORT_STEP = 10_000;
+const PORT_MAX = 65_535;
+
+/** The port for clients that the cluster knows first: with TLS on the bus, that with TLS. */
+export function mainPortOf({ tlsCluster, tlsPort, port }: ConfigFields): number {
+  return tlsCluster ? tlsPort : port;
+}
+
+/** The port on which the bus listens after a start with this configuration. */
+export function busPortOf(config: ConfigFields): number {
+  return config.clusterPort || mainPortOf(config) + BUS_PORT_STEP;
+}
+
+/** Whether an address can be written to a packet and to nodes.conf, and read from them again. */
+export function isAnnounceable(ip: string): boolean {
+  return ip.length <= IP_FIELD_SIZE && isAddressText(ip);
+}
+
+/** Checks a directive that CONFIG SET has changed: null, or why the change is refused. */
+export function checkAnnounced(name: string, config: ConfigFields): string | null {
+  if (name === 'cluster-announce-ip') return checkAnnounceIp(config.clusterAnnounceIp);
+  const setsBusPort = config.clusterEnabled && ['port', 'tls-port', 'tls-cluster'].includes(name);
+  if (!setsBusPort || busPortOf(config) <= PORT_MAX) return null;
+  return `the port must be ${PORT_MAX - BUS_PORT_STEP} or less in cluster mode, unless cluster-port is set`;
+}
+
+/** The messages are those of Redis 8.8, which also refuses `_` and IPv6 zones. Both have always worked here. */
+export function checkAnnounceIp(ip: string): string | null {
+  if (ip.length >= IP_FIELD_SIZE)
+    return `Hostnames for cluster-announce-ip must be less than ${IP_FIELD_SIZE} characters`;
+  return isAddressText(ip) ? null : 'Hostnames may only contain alphanumeric characters, hyphens or dots';
+}
