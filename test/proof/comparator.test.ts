@@ -1,0 +1,141 @@
+/** The comparator of the command fuzzer accepts what two correct servers can reply, and rejects everything else. */
+import { describe, expect, test } from 'vitest';
+import { Comparator, probeFor, type Reply } from '../conformance/differential/comparator.mjs';
+
+const SKEW_MS = 50;
+const array = (...elements: Reply[]): Reply => ['*', ...elements];
+const bulks = (text: string, type = '*'): Reply => [type, ...(text.match(/\S+/g) ?? []).map((word) => `$${word}`)];
+const page = (cursor: number, text: string): Reply => array(`$${cursor}`, bulks(text));
+
+/** Stands in for RESTORE: a payload is a type byte and one character per element, and `!` is corrupt. */
+async function restore(payload: string): Promise<Reply | undefined> {
+  return payload.includes('!') ? undefined : bulks([...payload.slice(1)].sort().join(' '));
+}
+
+const newComparator = () => new Comparator({ skewMs: SKEW_MS, restore });
+
+async function accepts(line: string, theirs: Reply, ours: Reply, probed?: Reply): Promise<boolean> {
+  const comparator = newComparator();
+  const args = line.split(' ');
+  if (probed !== undefined) await comparator.accepts(probeFor(args) ?? [], probed, probed);
+  return comparator.accepts(args, theirs, ours);
+}
+
+const hello = (type: string, proto: number, id: number): Reply => [type, '$proto', `:${proto}`, '$id', `:${id}`];
+const pending = (idle: number, count = 1): Reply => array(array('$1-1', '$anna', `:${idle}`, `:${count}`));
+const consumer = (count: number, idle: number): Reply => array(array('$pending', `:${count}`, '$idle', `:${idle}`));
+const SET = bulks('a b c');
+const HASH = bulks('f 1 g 2');
+const ZSET3 = array(array('$a', ',1'), array('$b', ',2'));
+const KEYS = page(0, 'a b c');
+
+type Row = [command: string, why: string, theirs: Reply, ours: Reply, probed?: Reply];
+
+// biome-ignore format: a table
+const ACCEPTED: Row[] = [
+  ['HELLO 3', 'another client ID', hello('%', 3, 5), hello('%', 3, 9)],
+  ['SMEMBERS k', 'another hash table order', SET, bulks('c a b'), '$hashtable'],
+  ['HGETALL k', 'another hash table order', HASH, bulks('g 2 f 1'), '$hashtable'],
+  ['SRANDMEMBER k', 'another member', '$a', '$c', SET],
+  ['SRANDMEMBER k -2', 'a repeated member', bulks('a b'), bulks('c c'), SET],
+  ['HRANDFIELD k 1 WITHVALUES', 'another field', bulks('f 1'), bulks('g 2'), HASH],
+  ['ZRANDMEMBER k 1 WITHSCORES', 'another RESP3 pair', array(array('$a', ',1')), array(array('$b', ',2')), ZSET3],
+  ['RANDOMKEY', 'another key', '$a', '$b', KEYS],
+  ['SCAN 0 COUNT 1', 'another part of the keys', page(4, 'a'), page(7, 'b c'), KEYS],
+  ['ZSCAN k 0 COUNT 1', 'another part of the members', page(4, 'a 1'), page(7, 'b 2'), ZSET3],
+  ['TTL k', 'a rounding difference', ':5', ':4'],
+  ['PTTL k', 'the clock skew', ':5000', ':4950'],
+  ['PEXPIRETIME k', 'the clock skew', ':1700000000000', ':1700000000050'],
+  ['XPENDING k g - + 9', 'the clock skew', pending(0), pending(50)],
+  ['XINFO CONSUMERS k g', 'the clock skew', consumer(1, 0), consumer(1, 50)],
+  ['DUMP k', 'another hash table order', '$\x02ab', '$\x02ba'],
+];
+
+// biome-ignore format: a table
+const REJECTED: Row[] = [
+  ['GET k', 'another value', '$a', '$b'],
+  ['GET k', 'another null', 'nil', '*-1'],
+  ['LRANGE k 0 -1', 'another order', bulks('a b'), bulks('b a')],
+  ['HELLO 4', 'success instead of an error', '-NOPROTO unsupported protocol version', '+OK'],
+  ['HELLO 3', 'an array instead of a map', hello('%', 3, 5), hello('*', 3, 5)],
+  ['HELLO 3', 'another protocol', hello('%', 3, 5), hello('%', 2, 5)],
+  ['SMEMBERS k', 'another member', SET, bulks('a b x'), '$hashtable'],
+  ['SMEMBERS k', 'an array instead of a set', bulks('a b', '~'), bulks('a b'), '$hashtable'],
+  ['SMEMBERS k', 'an unsorted intset', bulks('1 2'), bulks('2 1'), '$intset'],
+  ['HGETALL k', 'swapped values', HASH, bulks('f 2 g 1'), '$hashtable'],
+  ['HKEYS k', 'another listpack order', bulks('f g'), bulks('g f'), '$listpack'],
+  ['SRANDMEMBER k', 'a member that was never added', '$a', '$x', SET],
+  ['SRANDMEMBER k', 'null', '$a', 'nil', SET],
+  ['SRANDMEMBER k', 'a member that no probe confirms', '$a', '$b'],
+  ['SRANDMEMBER k 2', 'a repeated member', bulks('a b'), bulks('c c'), SET],
+  ['SRANDMEMBER k 2', 'too few members', bulks('a b'), bulks('c'), SET],
+  ['HRANDFIELD k', 'a value instead of a field', '$f', '$1', HASH],
+  ['HRANDFIELD k 1 WITHVALUES', 'a wrong value', bulks('f 1'), bulks('g 1'), HASH],
+  ['ZRANDMEMBER k 1 WITHSCORES', 'a wrong score', array(array('$a', ',1')), array(array('$b', ',1')), ZSET3],
+  ['ZRANDMEMBER k 1 WITHSCORES', 'a string score', array(array('$a', ',1')), array(array('$a', '$1')), ZSET3],
+  ['RANDOMKEY', 'a missing key', '$a', '$x', KEYS],
+  ['RANDOMKEY', 'null', '$a', 'nil', KEYS],
+  ['SCAN 0 COUNT 1', 'a missing key', page(4, 'a'), page(4, 'x'), KEYS],
+  ['SCAN 0 COUNT 1', 'an iteration that ends early', page(4, 'a'), page(0, 'a'), KEYS],
+  ['SCAN 0', 'no key instead of one', page(0, 'a'), page(0, ''), page(0, 'a')],
+  ['SCAN 0 MATCH a', 'a key that does not match', page(0, 'a'), page(3, 'b'), KEYS],
+  ['SCAN 0 COUNT 100000', 'an iteration that ignores COUNT', KEYS, page(3, 'a'), KEYS],
+  ['SCAN x', 'success instead of an error', '-ERR invalid cursor', KEYS, KEYS],
+  ['HSCAN k 0', 'a wrong value', page(4, 'f 1'), page(4, 'f 2'), HASH],
+  ['TTL k', 'no TTL', ':5', ':-1'],
+  ['TTL k', 'no TTL instead of 0', ':0', ':-1'],
+  ['TTL k', 'a missing key instead of no TTL', ':-1', ':-2'],
+  ['TTL k', 'more than the clock skew', ':5', ':7'],
+  ['PTTL k', 'more than the clock skew', ':5000', ':4949'],
+  ['PEXPIRETIME k', 'more than the clock skew', ':1700000000000', ':1700000009000'],
+  ['XPENDING k g - + 9', 'more than the clock skew', pending(0), pending(51)],
+  ['XPENDING k g - + 9', 'another delivery count', pending(0, 1), pending(0, 2)],
+  ['XINFO CONSUMERS k g', 'more than the clock skew', consumer(1, 0), consumer(1, 51)],
+  ['XINFO CONSUMERS k g', 'another pending count', consumer(1, 0), consumer(2, 0)],
+  ['DUMP k', 'another member', '$\x02ab', '$\x02ac'],
+  ['DUMP k', 'another list', '$\x12ab', '$\x12abc'],
+  ['DUMP k', 'another stream of the same length', '$\x13ab', '$\x13ac'],
+  ['DUMP k', 'another type', '$\x02ab', '$\x04ab'],
+  ['DUMP k', 'a payload that RESTORE refuses', '$\x02ab', '$\x02a!'],
+  ['DUMP k', 'other bytes for a string', '$\x00ab', '$\x00ba'],
+];
+
+test.each(ACCEPTED)('%s: accepts %s', async (line, _, theirs, ours, probed?) => {
+  expect(await accepts(line, theirs, ours, probed)).toBe(true);
+});
+
+test.each(REJECTED)('%s: rejects %s', async (line, _, theirs, ours, probed?) => {
+  expect(await accepts(line, theirs, ours, probed)).toBe(false);
+});
+
+describe('earlier requests', () => {
+  test.each(['PEXPIREAT k 33177117420000', 'EXPIREAT k 33177117420', 'SET k v EXAT 33177117420'])(
+    'the expiry time must be exact after %s',
+    async (line) => {
+      const comparator = newComparator();
+      await comparator.accepts(line.split(' '), '+OK', '+OK');
+      expect(await comparator.accepts(['PEXPIRETIME', 'k'], ':33177117420000', ':33177117420001')).toBe(false);
+      expect(await comparator.accepts(['EXPIRETIME', 'k'], ':33177117420', ':33177117421')).toBe(false);
+    },
+  );
+
+  test.each([
+    ['$b', true],
+    ['$x', false],
+  ])('EXEC is compared by the rules of the queued commands: %s', async (member, isAccepted) => {
+    const comparator = newComparator();
+    await comparator.accepts(['MULTI'], '+OK', '+OK');
+    for (const name of ['SMEMBERS', 'SRANDMEMBER']) await comparator.accepts([name, 'k'], '+QUEUED', '+QUEUED');
+    expect(await comparator.accepts(['EXEC'], array(SET, '$a'), array(SET, member))).toBe(isAccepted);
+  });
+
+  test('INFO must show the same statistics and the same number of new changes', async () => {
+    const info = (changes: number, hits: number) =>
+      `$\r\nrdb_changes_since_last_save:${changes}\r\nkeyspace_hits:${hits}`;
+    const comparator = newComparator();
+    expect(await comparator.accepts(['INFO'], info(10, 0), info(20, 0))).toBe(true);
+    expect(await comparator.accepts(['INFO'], info(11, 1), info(21, 1))).toBe(true);
+    expect(await comparator.accepts(['INFO'], info(11, 1), info(22, 1))).toBe(false);
+    expect(await comparator.accepts(['INFO'], info(11, 1), info(21, 2))).toBe(false);
+  });
+});
