@@ -150,8 +150,9 @@ describe('the cluster', () => {
 });
 
 describe('not there yet', () => {
-  test('DEBUG REPLYBUFFER is an unknown sub-command', () => {
+  test('DEBUG REPLYBUFFER accepts only RESIZING', () => {
     const client = new LoneNode('enable-debug-command yes').connect();
+    expect(client.say('DEBUG REPLYBUFFER RESIZING 0')).toBe('+OK\r\n');
     expect(client.say('DEBUG REPLYBUFFER PEAK-RESET-TIME 1')).toMatch(
       /^-ERR unknown subcommand or wrong number of arguments for 'REPLYBUFFER'/,
     );

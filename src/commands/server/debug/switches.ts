@@ -2,7 +2,7 @@
  * DEBUG SLEEP, SET-ACTIVE-EXPIRE, PAUSE-CRON, QUICKLIST-PACKED-THRESHOLD, LOG, REPLICATE, CONFIG-REWRITE-FORCE-ALL,
  * POPULATE, STRINGMATCH-TEST, and the crashes: what tests need to bring a server into a state.
  */
-import { ERRORS } from '../../../base/errors.js';
+import { ERRORS, wrongSubcommand } from '../../../base/errors.js';
 import { Glob } from '../../../base/glob.js';
 import { EVENT } from '../../../keyspace/events.js';
 import { NONE, STRING } from '../../../keyspace/entry.js';
@@ -162,4 +162,10 @@ export const debugSegfault: Handler = (_request, _reply, _db, session) => {
 
 export const debugAssert: Handler = (_request, _reply, _db, session) => {
   session.node.server.debug.crash('=== ASSERTION FAILED CLIENT CONTEXT === 1 == 2');
+};
+
+/** Tests turn resizing off to keep the memory of clients constant. It always is: they share one reply buffer. */
+export const debugReplyBuffer: Handler = (request, reply) => {
+  if (request.is(2, 'resizing')) reply.ok();
+  else reply.error(wrongSubcommand('DEBUG', request.text(1)));
 };
