@@ -1,17 +1,36 @@
 /**
- * What a command leaves on the JavaScript heap: nothing, or it is told. Counts, so a busy machine does not matter.
+ * Checks that commands allocate nothing on the JavaScript heap, except for the amounts listed here.
  *
- *   node --expose-gc --max-semi-space-size=256 --min-semi-space-size=256 --import tsx bench/allocations.mjs
+ *   node bench/allocations.mjs [--until 'SET EX']
  *
- * A whole node in this process is given 100,000 commands, sixteen at a time, and the heap is looked at before and
- * behind; it is so large that nothing is collected meanwhile. What a read costs (a reply that leaves, the end of a
- * turn) is counted with PING, and taken off. Ends with `N passed, N failed`.
+ * A node in this process executes each command many times, in pipelines of sixteen, and the heap size is read before
+ * and after. The cost of a read, measured with PING, is subtracted. Later rows use the keys and the compiled code of
+ * earlier ones, so `--until` stops after a row instead of selecting it. The last line is `N passed, N failed`.
  */
+import { spawnSync } from 'node:child_process';
+import { parseArgs } from 'node:util';
 import v8 from 'node:v8';
-import { encodeRequest } from '../src/resp/reply-reader.js';
-import { LoneNode } from '../test/support/lone-node.js';
 
-const COMMANDS = 100_000;
+const NODE_FLAGS = [
+  '--expose-gc',
+  // No garbage collection runs during a measurement.
+  '--max-semi-space-size=256',
+  '--min-semi-space-size=256',
+  // V8 boxes a double that crosses a call it did not inline. With background compilation, what it inlines depends on
+  // thread timing, and the results would vary with the load of the machine.
+  '--no-concurrent-recompilation',
+  '--import=tsx',
+];
+if (!NODE_FLAGS.every((flag) => process.execArgv.includes(flag)))
+  process.exit(
+    spawnSync(process.execPath, [...NODE_FLAGS, ...process.argv.slice(1)], { stdio: 'inherit' }).status ?? 1,
+  );
+
+const { encodeRequest } = await import('../src/resp/reply-reader.js');
+const { LoneNode } = await import('../test/support/lone-node.js');
+const { values: options } = parseArgs({ options: { until: { type: 'string' } } });
+
+const COMMANDS = 32_000;
 const AT_ONCE = 16;
 const WARM_UP = 3;
 /** Less than any object has. */
@@ -93,13 +112,16 @@ function bytesOf(make) {
 }
 
 const ofARead = bytesOf(() => ['PING']);
+let passed = 0;
 let failed = 0;
 for (const [name, known, make] of ROWS) {
   if (name === FOR_REPLICAS) node.replication.openBacklog();
   const bytes = bytesOf(make) - ofARead;
   const isFine = bytes < known + NOTHING;
-  if (!isFine) failed++;
+  if (isFine) passed++;
+  else failed++;
   console.log(`${isFine ? '     ' : 'FAIL '}${name.padEnd(18)}${bytes.toFixed(1).padStart(7)} bytes`);
+  if (name === options.until) break;
 }
-console.log(`${ROWS.length - failed} passed, ${failed} failed`);
+console.log(`${passed} passed, ${failed} failed`);
 process.exitCode = failed === 0 ? 0 : 1;
