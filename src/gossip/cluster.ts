@@ -227,7 +227,9 @@ export class Cluster {
     const body = { kind: 'publish', channel, message } as const;
     if (!sharded) return sendTo(state, table.members(), packetFrom(state, 'PUBLISH', body), turn);
     const shard = [table.shardPrimary(), ...table.replicasOf(table.shardPrimary())];
-    const others = shard.filter((node) => node !== state.me && !node.inHandshake);
+    // A primary without slots may have joined this shard by CLUSTER REPLICATE since its last heartbeat.
+    const mayHaveJoined = (node: Node) => node.role === 'primary' && state.slotCount(node) === 0;
+    const others = table.members().filter((node) => shard.includes(node) || mayHaveJoined(node));
     sendTo(state, others, packetFrom(state, 'PUBLISHSHARD', body), turn);
   }
 

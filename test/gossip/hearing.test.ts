@@ -231,6 +231,21 @@ test('published messages go to all, sharded ones to the shard', () => {
   expect(heard).toEqual(['7004 true']);
 });
 
+test('a sharded message reaches a replica whose primary has not yet seen it change its role', () => {
+  const world = sixNodes(1);
+  world.addNode(7007);
+  world.meet(7001, 7007);
+  world.run(5000);
+  const received: number[] = [];
+  world.onStep = (port, effects) => {
+    if (effects.some(({ kind }) => kind === 'Published')) received.push(port);
+  };
+  expect(world.order(7007, { name: 'REPLICATE', nodeId: world.view(7001).myId, holdsKeys: false }).ok).toBe(true);
+  world.tell(7001, { kind: 'Publish', channel: new Uint8Array([99]), message: new Uint8Array([109]), sharded: true });
+  world.run(100);
+  expect(received.sort()).toEqual([7004, 7007]);
+});
+
 test('packets are counted by type, in the names of CLUSTER INFO', () => {
   const world = sixNodes(1);
   const { sent, received } = world.view(7001);
