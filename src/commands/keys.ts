@@ -174,14 +174,29 @@ function applySpec(spec: KeySpec, request: Request, from: number, keys: KeyPlace
   }
   const end = request.argc;
   let last: number;
+  let isMalformed = false;
   if (spec.find === 'keynum') {
     if (first >= end) return false;
     last = first + leadingCount(request, first) * spec.step;
+    isMalformed = !isPlainCount(request, first);
     first++;
   } else last = lastOfRange(spec, first, end);
   if (last < first || last >= end) return false;
-  for (let at = first; at <= last; at += spec.step) keys.push(at, spec.flags);
+  // Redis falls back to genericGetKeys for a malformed count, which sets no flags and lists the destination last. The
+  // handler rejects such a request.
+  const destination = isMalformed && keys.count > 0 ? keys.at[--keys.count] : -1;
+  for (let at = first; at <= last; at += spec.step) keys.push(at, isMalformed ? 0 : spec.flags);
+  if (destination >= 0) keys.push(destination, 0);
   return true;
+}
+
+/** Whether the argument consists of digits only and has no leading zero. */
+function isPlainCount(request: Request, i: number): boolean {
+  const { buf } = request;
+  const start = request.off[i];
+  const end = start + request.len[i];
+  for (let at = start; at < end; at++) if (buf[at] < 48 || buf[at] > 57) return false;
+  return buf[start] !== 48;
 }
 
 function lastOfRange(spec: KeySpec, first: number, end: number): number {
