@@ -97,7 +97,7 @@ describe('refused', () => {
     [
       'one that two consumers own',
       stream([TWO], FACTS, group('g', [1], consumer('c', 1), consumer('d', 1))),
-      'Duplicated consumer PEL entry loading a stream consumer group',
+      'Stream consumer PEL entry already has a consumer assigned',
     ],
   ])('%s', (_, file, reason) => {
     expect(load(file)).toContain(reason);
