@@ -1,6 +1,7 @@
 /** The comparator of the command fuzzer accepts what two correct servers can reply, and rejects everything else. */
 import { describe, expect, test } from 'vitest';
 import { Comparator, probeFor, type Reply } from '../conformance/differential/comparator.mjs';
+import { withoutLag, wokeWithoutEntries } from '../conformance/differential/departures.mjs';
 
 const SKEW_MS = 50;
 const array = (...elements: Reply[]): Reply => ['*', ...elements];
@@ -129,6 +130,18 @@ describe('earlier requests', () => {
     expect(await comparator.accepts(['EXEC'], array(SET, '$a'), array(SET, member))).toBe(isAccepted);
   });
 
+  test.each([
+    ['XADD k 1-1 f v', false],
+    ['XDEL k 1-1', true],
+    ['XADD k MAXLEN 1 1-1 f v', true],
+  ])('the lag of a group may differ after %s: %s', async (line, isAccepted) => {
+    const group = (count: number, lag: Reply) => array(array('$pending', `:${count}`, '$lag', lag));
+    const comparator = newComparator();
+    await comparator.accepts(line.split(' '), ':1', ':1');
+    expect(await comparator.accepts(['XINFO', 'GROUPS', 'k'], group(0, ':1'), group(0, 'nil'))).toBe(isAccepted);
+    expect(await comparator.accepts(['XINFO', 'GROUPS', 'k'], group(0, ':1'), group(1, ':1'))).toBe(false);
+  });
+
   test('INFO must show the same statistics and the same number of new changes', async () => {
     const info = (changes: number, hits: number) =>
       `$\r\nrdb_changes_since_last_save:${changes}\r\nkeyspace_hits:${hits}`;
@@ -137,5 +150,27 @@ describe('earlier requests', () => {
     expect(await comparator.accepts(['INFO'], info(11, 1), info(21, 1))).toBe(true);
     expect(await comparator.accepts(['INFO'], info(11, 1), info(22, 1))).toBe(false);
     expect(await comparator.accepts(['INFO'], info(11, 1), info(21, 2))).toBe(false);
+  });
+});
+
+describe('deliberate differences in stories of several clients', () => {
+  test('only the counter of a propagated XGROUP SETID is masked', () => {
+    const masked = (id: string, read: number) => withoutLag(bulks(`XGROUP SETID k g ${id} ENTRIESREAD ${read}`));
+    expect(masked('1-1', 1)).toEqual(masked('1-1', 2));
+    expect(masked('1-1', 1)).not.toEqual(masked('1-2', 1));
+  });
+
+  const EMPTY = array(array('$k', array()));
+  const BLOCKS = 'XREAD BLOCK 0 STREAMS k $ XDEL k 1';
+  // biome-ignore format: a table
+  test.each<[string, string, Reply[], Reply[], boolean]>([
+    ['an empty reply in RESP2',  BLOCKS,                      ['+OK', EMPTY],                    ['+OK'], true],
+    ['an empty reply in RESP3',  BLOCKS,                      [['%', '$k', array()]],            [],      true],
+    ['a reply with an entry',    BLOCKS,                      [array(array('$k', bulks('1-1')))], [],     false],
+    ['an earlier difference',    BLOCKS,                      ['+OK', EMPTY],                    [':1'],  false],
+    ['the same reply from both', BLOCKS,                      [EMPTY],                           [EMPTY], false],
+    ['no entry was deleted',     'XREAD BLOCK 0 STREAMS k $', [EMPTY],                           [],      false],
+  ])('a reader may stay blocked: %s', (_, text, theirs, ours, isAllowed) => {
+    expect(wokeWithoutEntries(text, theirs, ours)).toBe(isAllowed);
   });
 });

@@ -8,17 +8,22 @@
  *    SCAN cursors       each element must exist; a complete iteration must return all of them
  *    clocks             may differ by `skewMs`; an expiry time that the client gave as a timestamp may not
  *    DUMP payloads      must restore to the same value
+ *    stream lag         `lag` and `entries-read` may differ after the commands in which Redis miscounts them
  *    HELLO              the client ID may differ
  *
  * The first three need the contents or the encoding of a key. The caller therefore sends `probeFor(args)` directly
  * before each such request. Requests are arrays of latin1 strings; replies have the form described in replies.mjs.
  */
 import { isDeepStrictEqual as isEqual } from 'node:util';
+import { affectsLag, withoutLag } from './departures.mjs';
 import { figuresIn } from './replies.mjs';
 
-/** RDB types whose payload can vary: set and hash (table order), list (node boundaries), stream (timestamps). */
+const RDB_SET = 2;
+const RDB_HASH = 4;
 const RDB_LIST = 18;
-const VARIABLE_RDB_TYPES = new Set([2, 4, RDB_LIST, 19]);
+const RDB_STREAM = 19;
+/** RDB types whose payload can vary: set and hash (table order), list (node boundaries), stream (timestamps). */
+const VARIABLE_RDB_TYPES = new Set([RDB_SET, RDB_HASH, RDB_LIST, RDB_STREAM]);
 const ORDERED_ENCODINGS = new Set(['$listpack', '$intset']);
 
 const members = ([, key]) => ['SMEMBERS', key];
@@ -70,6 +75,7 @@ export class Comparator {
   #queued = [];
   #previous;
   #changes;
+  #mayDifferInLag = false;
   /** The expiry times, in ms, that requests gave as timestamps. */
   #absoluteExpiries = new Set();
 
@@ -93,6 +99,7 @@ export class Comparator {
     if (name === 'INFO') return this.#acceptsInfo(theirs, ours);
 
     for (const at of absoluteExpiriesIn(name, args)) this.#absoluteExpiries.add(at);
+    this.#mayDifferInLag ||= !isError(theirs) && affectsLag(args.join(' '));
     const previous = this.#previous;
     this.#previous = { args, reply: theirs };
     if (isEqual(theirs, ours)) return true;
@@ -106,6 +113,7 @@ export class Comparator {
       skewMs: this.#skewMs,
       restore: this.#restore,
       absoluteExpiries: this.#absoluteExpiries,
+      mayDifferInLag: this.#mayDifferInLag,
     });
   }
 
@@ -202,8 +210,9 @@ function samePending({ args, theirs, ours, skewMs }) {
 }
 
 /** Also compares the descriptions of restored values, which include XINFO STREAM FULL. */
-function sameStreamInfo({ theirs, ours, skewMs }) {
-  return isEqualBut(theirs, ours, (parent, i, a, b) => {
+function sameStreamInfo({ theirs, ours, skewMs, mayDifferInLag }) {
+  const mask = mayDifferInLag ? withoutLag : (reply) => reply;
+  return isEqualBut(mask(theirs), mask(ours), (parent, i, a, b) => {
     // A pending entry is [id, (consumer,) delivery time, delivery count].
     const isDeliveryTime = /^\$\d+-\d+$/.test(parent[1]) && i === parent.length - 2;
     const isTime = isDeliveryTime || parent[i - 1] === '$idle' || parent[i - 1] === '$seen-time';
@@ -215,14 +224,15 @@ function sameHello({ theirs, ours }) {
   return isEqualBut(theirs, ours, (parent, i, _, id) => parent[i - 1] === '$id' && integerOf(id) > 0);
 }
 
-async function sameDump({ theirs, ours, skewMs, restore }) {
+async function sameDump({ theirs, ours, skewMs, mayDifferInLag, restore }) {
   if (theirs[0] !== '$' || ours[0] !== '$') return false;
   const type = theirs.charCodeAt(1);
   if (!VARIABLE_RDB_TYPES.has(type) || ours.charCodeAt(1) !== type) return false;
-  if (type !== RDB_LIST && ours.length !== theirs.length) return false;
+  const mayDifferInLength = type === RDB_LIST || (type === RDB_STREAM && mayDifferInLag);
+  if (!mayDifferInLength && ours.length !== theirs.length) return false;
   const expected = await restore(theirs.slice(1));
   const actual = await restore(ours.slice(1));
-  return expected !== undefined && sameStreamInfo({ theirs: expected, ours: actual, skewMs });
+  return expected !== undefined && sameStreamInfo({ theirs: expected, ours: actual, skewMs, mayDifferInLag });
 }
 
 /** Deep equality, except for the elements for which `mayDiffer(parent, index, theirs, ours)` is true. */

@@ -8,6 +8,7 @@
  * requests, and where a request has a script, by its lines.
  */
 import { besideRedis, CONFIG, LIMITS } from './beside.mjs';
+import { affectsLag, withoutLag, wokeWithoutEntries } from './departures.mjs';
 import { Side } from './side.mjs';
 
 const SHOWN = 12;
@@ -70,13 +71,21 @@ function timed(story) {
 
 /** Where two tales part, or null. */
 function parting(story, a, b) {
-  for (let at = 0; at < story.steps.length; at++)
+  const text = story.steps.flatMap(({ requests }) => requests.flat().map((arg) => arg.toString('latin1'))).join(' ');
+  const mask = affectsLag(text) ? withoutLag : (reply) => reply;
+  for (let at = 0; at < story.steps.length; at++) {
+    const [theirStep, ourStep] = [mask(a.heard[at]), mask(b.heard[at])];
+    if (theirStep.slice(0, story.clients).some((theirs, who) => wokeWithoutEntries(text, theirs, ourStep[who])))
+      return null;
     for (let who = 0; who < story.clients + 2; who++) {
-      const [theirs, ours] = [a.heard[at][who], b.heard[at][who]];
+      const [theirs, ours] = [theirStep[who], ourStep[who]];
       if (story.isExact ? !isEqual(theirs, ours) : !same(theirs, ours) && !sameApart(theirs, ours))
         return { at, what: ['listener', 'monitor'][who - story.clients] ?? `client ${who}`, theirs, ours };
     }
-  const what = ['after', 'stream', 'aof', 'digest', 'figures', 'changes'].find((name) => !same(a[name], b[name]));
+  }
+  const what = ['after', 'stream', 'aof', 'digest', 'figures', 'changes'].find(
+    (name) => !same(mask(a[name]), mask(b[name])),
+  );
   return what === undefined ? null : { at: story.steps.length, what, theirs: a[what], ours: b[what] };
 }
 
