@@ -115,8 +115,8 @@ export class Administration implements ServerDoor {
     const { dispatcher, host, intake, outbox, replication } = this.node;
     const now = host.monotonicMs();
     this.rates.commands.sample(dispatcher.processed, now);
-    this.rates.input.sample(intake.receivedBytes, now);
-    this.rates.output.sample(outbox.sentBytes, now);
+    this.rates.input.sample(intake.receivedBytes + replication.traffic.received, now);
+    this.rates.output.sample(outbox.sentBytes + replication.traffic.sent, now);
     this.rates.replicationInput.sample(replication.traffic.received, now);
     this.rates.replicationOutput.sample(replication.traffic.sent, now);
     if (now - this.lookedAt >= SECOND_MS) {
