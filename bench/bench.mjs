@@ -16,6 +16,7 @@
  */
 import { parseArgs } from 'node:util';
 import { Missing, needPrograms } from '../scripts/apt.mjs';
+import { startServer, stopAll } from '../test/support/launcher.mjs';
 import { Verdicts } from './bars.mjs';
 import { measureCluster } from './cluster.mjs';
 import { measureEmbedded } from './embedded/embedded.mjs';
@@ -25,7 +26,6 @@ import { measureStalls } from './latency/stalls.mjs';
 import { measureConnections, measureKeys, measureStart } from './memory.mjs';
 import { measureSaving } from './saving.mjs';
 import { SCRIPT_PLAN } from './scripts.mjs';
-import { startServer, stopAll } from './servers.mjs';
 import { measureThroughput, TESTS } from './throughput.mjs';
 import { STREAMS, TYPES } from './types.mjs';
 
@@ -49,8 +49,8 @@ const size = options.quick
   : { rounds: 5, scale: 1, keys: 4_000_000, connections: 10_000, starts: 5, idleMs: 20_000 };
 const rounds = Number(options.rounds ?? size.rounds);
 
-function start(kind, config, folder) {
-  return startServer({ kind, config, folder, command: kind === 'ours' ? options.command?.split(' ') : undefined });
+function start(kind, config, dir) {
+  return startServer({ kind, config, dir, command: kind === 'ours' ? options.command?.split(' ') : undefined });
 }
 
 async function throughput(verdicts) {

@@ -6,11 +6,14 @@
  */
 import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { callOnce } from '../test/support/client.mjs';
+import { isPortFree, PROJECT } from '../test/support/launcher.mjs';
+import { cpuTicks, residentKiB } from '../test/support/process-stats.mjs';
+import { until } from '../test/support/until.mjs';
 import { fixed } from './numbers.mjs';
-import { ask, cpuTicks, PROJECT, pause, residentKiB } from './servers.mjs';
 
 const NODES = 6;
 /** Where a row of ports is looked for; the bus is as far above as Redis has it. */
@@ -41,7 +44,7 @@ export async function measureCluster({ idleMs }, verdicts) {
     await Promise.all(ports.map((port) => untilOk(port, () => Buffer.concat(said).toString())));
     const upMs = performance.now() - begunAt;
     pids.push(...(await Promise.all(ports.map(processOf))));
-    await pause(SETTLE_MS);
+    await sleep(SETTLE_MS);
     const idle = await idleShare(pids, idleMs);
     const memory = pids.map((pid) => residentKiB(pid) / 1024);
     const own = pids.map((pid) => residentKiB(pid, 'RssAnon') / 1024);
@@ -80,39 +83,20 @@ function isAlive(pid) {
 async function freeRange() {
   for (let first = FIRST_PORT; first < LAST_PORT; first += NODES) {
     const ports = Array.from({ length: NODES }, (_, i) => [first + i, first + i + BUS_STEP]).flat();
-    const free = await Promise.all(ports.map(canListen));
+    const free = await Promise.all(ports.map(isPortFree));
     if (free.every(Boolean)) return first;
   }
   throw new Error('no six free neighbouring ports');
 }
 
-function canListen(port) {
-  return new Promise((resolve) => {
-    const server = createServer();
-    server.once('error', () => resolve(false));
-    server.listen(port, '127.0.0.1', () => server.close(() => resolve(true)));
-  });
-}
-
-async function untilOk(port, said) {
-  const limit = performance.now() + UP_LIMIT_MS;
-  while (performance.now() < limit) {
-    const answer = await ask(port, 'CLUSTER INFO\r\n', isWholeBulk).catch(() => '');
-    if (answer.includes('cluster_state:ok')) return;
-    await pause(10);
-  }
-  throw new Error(`port ${port}: no cluster_state:ok in ${UP_LIMIT_MS / 1000} s. npm start said:\n${said()}`);
-}
-
-/** An error line, or as many bytes as the bulk header says. */
-function isWholeBulk(answer) {
-  const header = /^\$(\d+)\r\n/.exec(answer);
-  if (!header) return answer.startsWith('-') && answer.endsWith('\r\n');
-  return answer.length >= header[0].length + Number(header[1]) + 2;
+function untilOk(port, output) {
+  const isOk = async () => (await callOnce(port, 'CLUSTER', 'INFO').catch(() => '')).includes('cluster_state:ok');
+  const describe = () => `port ${port} has no cluster_state:ok. Output of npm start:\n${output()}`;
+  return until(isOk, { timeoutMs: UP_LIMIT_MS, intervalMs: 10, describe });
 }
 
 async function processOf(port) {
-  const answer = await ask(port, 'INFO server\r\n', isWholeBulk);
+  const answer = await callOnce(port, 'INFO', 'server');
   const pid = Number(/process_id:(\d+)/.exec(answer)?.[1]);
   if (!(pid > 0)) throw new Error(`INFO of port ${port} names no process_id`);
   return pid;
@@ -122,7 +106,7 @@ async function processOf(port) {
 async function idleShare(pids, idleMs) {
   const before = pids.map(cpuTicks);
   const begunAt = performance.now();
-  await pause(idleMs);
+  await sleep(idleMs);
   const elapsed = performance.now() - begunAt;
   return pids.map((pid, i) => ((cpuTicks(pid) - before[i]) * 10 * 100) / elapsed);
 }

@@ -5,8 +5,11 @@
  *   node bench/growth.mjs nodes 100 500              simulated nodes gossip; a packet tells of a tenth of all nodes
  */
 import { tsImport } from 'tsx/esm/api';
+import { callOnce } from '../test/support/client.mjs';
+import { startServer, stopAll } from '../test/support/launcher.mjs';
+import { residentKiB } from '../test/support/process-stats.mjs';
+import { until } from '../test/support/until.mjs';
 import { fixed, thousands } from './numbers.mjs';
-import { ask, pause, residentKiB, startServer, stopAll } from './servers.mjs';
 import { runBenchmark } from './throughput.mjs';
 
 const READS = 2_000_000;
@@ -27,12 +30,14 @@ async function keys(count) {
   const before = residentKiB(server.pid);
   const load = (requests, range, test) => runBenchmark(server, requests, ['-P', 64, '-d', 32, '-r', range, '-t', test]);
   const written = await load(count, 2e9, 'set');
-  const size = Number((await ask(server.port, 'DBSIZE\r\n')).slice(1));
+  const size = await callOnce(server.port, 'DBSIZE');
   const bytes = ((residentKiB(server.pid) - before) * 1024) / size;
   const read = await load(READS, 2e9, 'get');
   const saved = await microsOf(async () => {
-    await ask(server.port, 'BGSAVE\r\n');
-    while ((await ask(server.port, 'INFO persistence\r\n')).includes('rdb_bgsave_in_progress:1')) await pause(200);
+    await callOnce(server.port, 'BGSAVE');
+    const isSaved = async () =>
+      (await callOnce(server.port, 'INFO', 'persistence')).includes('rdb_bgsave_in_progress:0');
+    await until(isSaved, { intervalMs: 200, timeoutMs: 3_600_000 });
   });
   await server.stop();
   const times = `SET ${fixed(written.cpuUs / count)}, GET ${fixed(read.cpuUs / READS)}, BGSAVE ${fixed(saved / size)}`;

@@ -4,9 +4,10 @@
  * Keys have 16 bytes and values 32, set one by one in a pipeline as a client would; nothing is taken from a server's
  * own accounting. A connection counts after it has sent one PING, so that whatever is made on first use is there.
  */
-import net from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { callOnce, Client } from '../test/support/client.mjs';
+import { residentKiB } from '../test/support/process-stats.mjs';
 import { fixed, median, thousands } from './numbers.mjs';
-import { ask, pause, residentKiB } from './servers.mjs';
 
 const BATCH = 20_000;
 const VALUE = 'v'.repeat(32);
@@ -42,11 +43,11 @@ async function measureShape([what, share, bar, requestOf], setting, verdicts) {
   const resident = {};
   for (const kind of ['ours', 'real']) {
     const server = await setting.start(kind);
-    await ask(server.port, 'PING\r\n');
-    await pause(SETTLE_MS);
+    await callOnce(server.port, 'PING');
+    await sleep(SETTLE_MS);
     const before = residentKiB(server.pid);
     await fill(server.port, keys, requestOf);
-    await pause(SETTLE_MS);
+    await sleep(SETTLE_MS);
     resident[kind] = residentKiB(server.pid);
     bytes[kind] = ((resident[kind] - before) * 1024) / keys;
     await server.stop();
@@ -64,11 +65,13 @@ async function measureShape([what, share, bar, requestOf], setting, verdicts) {
 
 /** One connection for all: a batch goes out when the ECHO behind the last one has come back. */
 export async function fill(port, keys, requestOf = setKey) {
+  const client = await Client.connect(port);
   for (let from = 0; from < keys; from += BATCH) {
     const parts = [];
     for (let i = from; i < Math.min(from + BATCH, keys); i++) parts.push(requestOf(i));
-    await ask(port, `${parts.join('')}*2\r\n$4\r\nECHO\r\n$4\r\n~end\r\n`, (answer) => answer.endsWith('~end\r\n'));
+    await client.exchange(parts.join(''));
   }
+  client.close();
 }
 
 /** KiB for each of `count` connections that have said PING once and are silent now. */
@@ -76,16 +79,16 @@ export async function measureConnections({ count, start }, verdicts) {
   const kib = {};
   for (const kind of ['ours', 'real']) {
     const server = await start(kind, { maxclients: String(count + 100) });
-    await pause(SETTLE_MS);
+    await sleep(SETTLE_MS);
     const before = residentKiB(server.pid);
-    const sockets = [];
-    while (sockets.length < count) {
-      const some = Array.from({ length: Math.min(CONNECT_AT_ONCE, count - sockets.length) }, () => greet(server.port));
-      sockets.push(...(await Promise.all(some)));
+    const clients = [];
+    while (clients.length < count) {
+      const some = Array.from({ length: Math.min(CONNECT_AT_ONCE, count - clients.length) }, () => greet(server.port));
+      clients.push(...(await Promise.all(some)));
     }
-    await pause(SETTLE_MS);
+    await sleep(SETTLE_MS);
     kib[kind] = (residentKiB(server.pid) - before) / count;
-    for (const socket of sockets) socket.destroy();
+    for (const client of clients) client.close();
     await server.stop();
   }
   const verdict = verdicts.judge('idle connection', `${thousands(count)} of them`, kib.ours);
@@ -95,13 +98,10 @@ export async function measureConnections({ count, start }, verdicts) {
   return { count, kib };
 }
 
-function greet(port) {
-  return new Promise((resolve, reject) => {
-    const socket = net.connect(port, '127.0.0.1', () => socket.write('PING\r\n'));
-    socket.once('data', () => resolve(socket.on('error', () => {})));
-    socket.once('error', reject);
-    socket.setTimeout(30_000, () => reject(new Error('a connection got no PONG in 30 s')));
-  });
+async function greet(port) {
+  const client = new Client(port);
+  await client.call('PING');
+  return client;
 }
 
 /** Milliseconds from calling the program to its first PONG: the median of `rounds` starts. */

@@ -10,10 +10,11 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import net from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { callOnce } from '../test/support/client.mjs';
 import { KINDS } from './latency/pairs.mjs';
 import { fill } from './memory.mjs';
 import { fixed, median, thousands } from './numbers.mjs';
-import { ask, pause } from './servers.mjs';
 
 const CLIENTS = 50;
 const NORMAL_MS = 3_000;
@@ -139,46 +140,45 @@ function lineOf({ before, during, saveMs, rewriteMs, baseKiB, peakKiB }) {
 
 async function measureSave(server, keys) {
   const load = new Load(server.port, keys);
-  await pause(SETTLE_MS);
+  await sleep(SETTLE_MS);
   load.begin();
-  await pause(NORMAL_MS);
+  await sleep(NORMAL_MS);
   const before = load.figures();
   const baseKiB = sharedKiB(server.pid);
   load.begin();
   const begunAt = performance.now();
-  await ask(server.port, 'BGSAVE\r\n');
+  await callOnce(server.port, 'BGSAVE');
   let peakKiB = baseKiB;
   while (await isSaving(server.port)) {
     peakKiB = Math.max(peakKiB, sharedKiB(server.pid));
-    await pause(LOOK_MS);
+    await sleep(LOOK_MS);
   }
   const saveMs = performance.now() - begunAt;
   const during = load.figures();
   const rewriteMs = await timeRewrite(server.port);
   load.stop();
-  await pause(LOOK_MS);
+  await sleep(LOOK_MS);
   return { before, during, saveMs, rewriteMs, baseKiB, peakKiB };
 }
 
 async function timeRewrite(port) {
   const begunAt = performance.now();
-  await ask(port, 'BGREWRITEAOF\r\n');
-  while (await isSaving(port)) await pause(LOOK_MS);
+  await callOnce(port, 'BGREWRITEAOF');
+  while (await isSaving(port)) await sleep(LOOK_MS);
   return performance.now() - begunAt;
 }
 
 /** From the start of the process until all keys are there. */
 async function measureLoad(start, keys) {
   const server = await start();
-  const answeredAt = performance.now();
-  while (!(await ask(server.port, 'DBSIZE\r\n')).startsWith(`:${keys}`)) await pause(5);
-  const loadMs = server.startedMs + performance.now() - answeredAt;
+  const loaded = await callOnce(server.port, 'DBSIZE');
+  if (loaded !== keys) throw new Error(`${server.kind} loaded ${loaded} of ${keys} keys`);
   await server.stop();
-  return loadMs;
+  return server.startedMs;
 }
 
 async function isSaving(port) {
-  const info = await ask(port, 'INFO persistence\r\n', (answer) => answer.includes('aof_rewrite_scheduled'));
+  const info = await callOnce(port, 'INFO', 'persistence');
   return /(rdb_bgsave|aof_rewrite)_in_progress:1/.test(info);
 }
 

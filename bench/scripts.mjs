@@ -6,7 +6,7 @@
  *   loop       ten commands
  */
 import { createHash } from 'node:crypto';
-import { request } from './servers.mjs';
+import { encode } from '../test/support/resp.mjs';
 
 /** [name, text, arguments behind the key] */
 const SCRIPTS = [
@@ -47,7 +47,7 @@ const SCRIPTS = [
 
 /** What is called for each: by the digest, which is the same everywhere. */
 export const SCRIPT_PLAN = {
-  prepare: SCRIPTS.map(([, text]) => request('SCRIPT', 'LOAD', text)),
+  prepare: SCRIPTS.map(([, text]) => encode('SCRIPT', 'LOAD', text)),
   calls: Object.fromEntries(
     SCRIPTS.map(([name, text, args]) => [
       name,

@@ -7,8 +7,9 @@
  */
 import { execFile } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
+import { Client } from '../test/support/client.mjs';
+import { cpuTicks } from '../test/support/process-stats.mjs';
 import { fixed, geoMean, median, sum, thousands } from './numbers.mjs';
-import { ask, cpuTicks } from './servers.mjs';
 
 /** The order is redis-benchmark's own: what pushes comes before what pops. */
 export const TESTS = (
@@ -26,10 +27,10 @@ const CLIENTS = 50;
 const RUN_LIMIT_MS = 300_000;
 
 /**
- * @typedef {{ words: string[], share?: number, before?: string[] }} Call a command in place of redis-benchmark's own
+ * @typedef {{ words: string[], share?: number, before?: Buffer[] }} Call a command in place of redis-benchmark's own
  *   test: `share` of the usual requests are enough, `before` are requests that come before each run
  * @param {{ ours: object, real: object, depths: number[], tests: string[], rounds: number, scale: number,
- *   calls?: Record<string, Call>, prepare?: string[], bars?: string }} plan `prepare` are requests that fill the keys,
+ *   calls?: Record<string, Call>, prepare?: Buffer[], bars?: string }} plan `prepare` are requests that fill the keys,
  *   `bars` is how the names of the bars begin
  * @param {import('./bars.mjs').Verdicts} verdicts
  */
@@ -107,10 +108,13 @@ export async function runBenchmark(server, requests, call) {
 
 /** Gives a server requests one by one. An error ends the run: nothing would be measured. */
 async function tell({ port }, requests = []) {
+  const client = await Client.connect(port);
   for (const request of requests) {
-    const reply = await ask(port, request);
-    if (reply.startsWith('-')) throw new Error(`${request.slice(0, 100)}: ${reply}`);
+    client.write(request);
+    const reply = await client.read();
+    if (reply instanceof Error) throw new Error(`${request.slice(0, 100)}: ${reply.message}`);
   }
+  client.close();
 }
 
 /** CPU microseconds of all threads: exact where the kernel keeps it, else in ticks of 10 ms. */

@@ -5,25 +5,25 @@
  * many of the usual requests are enough. A group is read from its beginning in each run: there are more entries than
  * requests. `__rand_int__` is redis-benchmark's own, twelve digits.
  */
-import { request } from './servers.mjs';
+import { encode } from '../test/support/resp.mjs';
 
 const RANDOM = '__rand_int__';
 
 /** Does something so often inside of the server. @returns a request */
-const often = (times, ...call) => request('EVAL', `for i = 1, ${times} do redis.call(${call.join(', ')}) end`, '0');
+const often = (times, ...call) => encode('EVAL', `for i = 1, ${times} do redis.call(${call.join(', ')}) end`, '0');
 
 export const STREAMS = {
   prepare: [
     often(200_000, "'XADD'", "'log'", "i .. '-0'", "'sensor'", 'i', "'place'", "'hall'", "'value'", 'i * 0.5'),
-    request('XGROUP', 'CREATE', 'log', 'done', '0'),
-    request('EVAL', "redis.call('XREADGROUP', 'GROUP', 'done', 'one', 'COUNT', 200000, 'STREAMS', 'log', '>')", '0'),
+    encode('XGROUP', 'CREATE', 'log', 'done', '0'),
+    encode('EVAL', "redis.call('XREADGROUP', 'GROUP', 'done', 'one', 'COUNT', 200000, 'STREAMS', 'log', '>')", '0'),
   ],
   calls: {
     XADD: { words: ['XADD', 'new', '*', 'sensor', RANDOM, 'place', 'hall', 'value', '12.5'] },
     XREAD: { words: ['XREAD', 'COUNT', '10', 'STREAMS', 'log', '100000-0'], share: 0.3 },
     XREADGROUP: {
       words: ['XREADGROUP', 'GROUP', 'workers', 'one', 'COUNT', '1', 'STREAMS', 'log', '>'],
-      before: [request('XGROUP', 'DESTROY', 'log', 'workers'), request('XGROUP', 'CREATE', 'log', 'workers', '0')],
+      before: [encode('XGROUP', 'DESTROY', 'log', 'workers'), encode('XGROUP', 'CREATE', 'log', 'workers', '0')],
       share: 0.4,
     },
     XACK: { words: ['XACK', 'log', 'done', `${RANDOM}-0`] },
@@ -35,8 +35,8 @@ const MIB = 1 << 20;
 
 export const TYPES = {
   prepare: [
-    request('EVAL', `redis.call('SET', 'bits', string.rep('sextet', ${Math.ceil(MIB / 6)}))`, '0'),
-    request('COPY', 'bits', 'more'),
+    encode('EVAL', `redis.call('SET', 'bits', string.rep('sextet', ${Math.ceil(MIB / 6)}))`, '0'),
+    encode('COPY', 'bits', 'more'),
     often(1000, "'RPUSH'", "'list'", '(i * 7919) % 1000'),
     often(
       20_000,

@@ -6,8 +6,8 @@
  */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
+import { PROJECT } from '../../test/support/launcher.mjs';
 import { fixed, median } from '../numbers.mjs';
-import { PROJECT } from '../servers.mjs';
 import { compareWithOthers } from './others.mjs';
 
 /** Runs in a process of its own, as nothing is compiled yet in that of a test. */

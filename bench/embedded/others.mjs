@@ -6,8 +6,8 @@ import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { Missing, pathOf } from '../../scripts/apt.mjs';
 import { fetchPackages, NPM_CALL } from '../../scripts/fetch-packages.mjs';
+import { PROJECT } from '../../test/support/launcher.mjs';
 import { fixed, median } from '../numbers.mjs';
-import { PROJECT } from '../servers.mjs';
 
 const SHELF = join(PROJECT, 'build/packages/imitations');
 const NAMES = ['sextet', 'redis-memory-server', 'ioredis-mock'];

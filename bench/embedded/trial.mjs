@@ -6,7 +6,7 @@
  */
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { PROJECT } from '../servers.mjs';
+import { PROJECT } from '../../test/support/launcher.mjs';
 
 const [, , name, shelf] = process.argv;
 const take = createRequire(join(shelf, 'package.json'));

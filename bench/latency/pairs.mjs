@@ -8,8 +8,8 @@
  *   tls      requests and visits through TLS
  */
 import { makeCredentials } from '../../test/conformance/tls.mjs';
+import { freePort } from '../../test/support/launcher.mjs';
 import { fixed, median, thousands } from '../numbers.mjs';
-import { freePort } from '../servers.mjs';
 import { runBenchmark } from '../throughput.mjs';
 
 export const KINDS = ['ours', 'real'];

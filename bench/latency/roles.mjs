@@ -6,27 +6,25 @@
  *
  * CPU is that of the node that is asked.
  */
-import { ask, pause } from '../servers.mjs';
+import { callOnce } from '../../test/support/client.mjs';
+import { until } from '../../test/support/until.mjs';
 import { whenWarm, withPair } from './pairs.mjs';
 
 const LONG_SETS = [4000, '-d', 100_000, '-r', 1000, '-t', 'set'];
-const LOOKS = 300;
 
-async function untilSaid({ port }, request, text) {
-  for (let look = 0; !(await ask(port, `${request}\r\n`)).includes(text); look++) {
-    if (look === LOOKS) throw new Error(`${request} does not say ${text}`);
-    await pause(100);
-  }
+function untilSaid({ port }, request, text) {
+  const reply = () => callOnce(port, ...request.split(' ')).catch(String);
+  return until(async () => (await reply()).includes(text), { describe: reply });
 }
 
 async function startPrimary(start, kind) {
   const nodes = [];
   while (nodes.length < 3) nodes.push(await start(kind, { 'cluster-enabled': 'yes', 'repl-diskless-sync-delay': 0 }));
   const [primary, replica, third] = nodes;
-  await untilSaid(primary, 'CLUSTER ADDSLOTSRANGE 0 16383', '+OK');
-  for (const node of [replica, third]) await untilSaid(primary, `CLUSTER MEET 127.0.0.1 ${node.port}`, '+OK');
-  const [, id] = (await ask(primary.port, 'CLUSTER MYID\r\n')).split('\r\n');
-  await untilSaid(replica, `CLUSTER REPLICATE ${id}`, '+OK');
+  await untilSaid(primary, 'CLUSTER ADDSLOTSRANGE 0 16383', 'OK');
+  for (const node of [replica, third]) await untilSaid(primary, `CLUSTER MEET 127.0.0.1 ${node.port}`, 'OK');
+  const id = await callOnce(primary.port, 'CLUSTER', 'MYID');
+  await untilSaid(replica, `CLUSTER REPLICATE ${id}`, 'OK');
   await untilSaid(replica, 'INFO replication', 'master_link_status:up');
   for (const node of nodes) await untilSaid(node, 'CLUSTER INFO', 'cluster_state:ok');
   return { ...primary, stop: () => Promise.all(nodes.map((node) => node.stop())) };

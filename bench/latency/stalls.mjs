@@ -9,8 +9,9 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { callOnce } from '../../test/support/client.mjs';
+import { SEXTET_SERVER, startServer } from '../../test/support/launcher.mjs';
 import { fixed } from '../numbers.mjs';
-import { ask, COMMANDS, startServer } from '../servers.mjs';
 import { runBenchmark } from '../throughput.mjs';
 
 const SET = `SET key:__rand_int__ ${'v'.repeat(32)}`;
@@ -54,16 +55,17 @@ export async function measureStalls({ scale }) {
 
 async function runPhases(folder, requests) {
   const profiled = ['--cpu-prof', `--cpu-prof-dir=${folder}`, '--cpu-prof-name=profile.json'];
-  const command = COMMANDS.ours.toSpliced(1, 0, ...profiled, '--require', join(import.meta.dirname, 'stall-probe.cjs'));
-  const server = await startServer({ kind: 'ours', command, folder });
+  const probe = join(import.meta.dirname, 'stall-probe.cjs');
+  const command = [process.execPath, ...profiled, '--require', probe, SEXTET_SERVER, '{conf}'];
+  const server = await startServer({ kind: 'ours', command, dir: folder });
   const phases = [];
   for (const [name, first, load] of PHASES) {
     const from = nowUs();
-    await ask(server.port, `${first}\r\n`);
+    await callOnce(server.port, ...first.split(' '));
     await runBenchmark(server, requests, ['-c', 4, '-P', 16, ...load.split(' ')]);
     phases.push({ name, from, to: nowUs() });
   }
-  await ask(server.port, 'CONFIG SET appendonly no\r\n'); // a server does not end amid its first rewrite
+  await callOnce(server.port, 'CONFIG', 'SET', 'appendonly', 'no'); // a server does not end amid its first rewrite
   await server.stop();
   return phases;
 }

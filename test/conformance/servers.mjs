@@ -7,6 +7,7 @@ import assert from 'node:assert/strict';
 import { withServer } from '../support/launcher.mjs';
 import { REFERENCE_SERVERS } from '../support/programs.mjs';
 import { Checks } from './cluster/checks.mjs';
+import { printTotals } from './slice.mjs';
 
 const ALL_BYTES = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));
 
@@ -26,5 +27,4 @@ async function checkServer({ kind }, client) {
 const checks = new Checks();
 for (const kind of ['ours', ...Object.keys(REFERENCE_SERVERS)])
   await checks.check(`${kind} starts and replies`, () => withServer({ kind }, checkServer));
-console.log(`${checks.passed} passed, ${checks.failed} failed`);
-process.exitCode = checks.failed === 0 ? 0 : 1;
+printTotals(checks);

@@ -6,14 +6,12 @@
  * Streams are made of whole requests, broken ones and single letters, so that most of them go wrong somewhere. What is
  * known to differ (docs/DIFFERENCES.md, connections) is not among the parts. Ends with `N passed, N failed`.
  */
-import net from 'node:net';
 import { parseArgs } from 'node:util';
-import { startServer, stopAll } from '../../bench/servers.mjs';
 import { seeded } from '../golden/chance.mjs';
+import { startServer, stopAll } from '../support/launcher.mjs';
+import { until } from '../support/until.mjs';
+import { printTotals } from './slice.mjs';
 
-const AT_ONCE = 40;
-/** A connection that has said nothing for so long has said all. */
-const SILENCE_MS = 150;
 const SHOWN = 10;
 
 // biome-ignore format: a list
@@ -38,36 +36,31 @@ function makeStream() {
   return Buffer.from(parts.join(''), 'latin1');
 }
 
-/** All that comes back, and `open` or `closed`. */
-function converse(port, bytes) {
-  return new Promise((resolve) => {
-    const socket = net.connect(port, '127.0.0.1');
-    const heard = [];
-    let timer;
-    const end = (how) => {
-      clearTimeout(timer);
-      socket.destroy();
-      resolve(`${Buffer.concat(heard).toString('latin1')} ${how}`);
-    };
-    const listen = (ms) => {
-      clearTimeout(timer);
-      timer = setTimeout(end, ms, 'open');
-    };
-    listen(10_000);
-    socket.on('data', (chunk) => {
-      heard.push(chunk);
-      listen(SILENCE_MS);
-    });
-    socket.on('close', () => end('closed'));
-    socket.on('error', () => {}); // 'close' follows
-    socket.write(bytes, () => listen(SILENCE_MS));
-  });
+/** All that the server replies, and whether it leaves the connection open. */
+async function converse({ server, control }, bytes) {
+  // The server's input counter also includes the control connection.
+  const bytesFromOthers = async () =>
+    Number(/total_net_input_bytes:(\d+)/.exec(await control.call('INFO', 'stats'))[1]) - control.socket.bytesWritten;
+  const before = await bytesFromOthers();
+  const client = await server.connect();
+  const address = ` addr=127.0.0.1:${client.socket.localPort} `;
+  client.write(bytes);
+  await until(async () => (await bytesFromOthers()) === before + bytes.length, { intervalMs: 1 });
+  const entry = (await control.call('CLIENT', 'LIST')).split('\n').find((line) => line.includes(address));
+  const isOpen = entry !== undefined && !/ flags=\w*[cA]/.test(entry);
+  if (isOpen) client.socket.end();
+  return `${(await client.readToEnd()).toString('latin1')} ${isOpen ? 'open' : 'closed'}`;
+}
+
+async function start(kind) {
+  const server = await startServer({ kind });
+  return { server, control: await server.connect() };
 }
 
 let failed = 0;
 
 async function compare(real, ours, stream) {
-  const [expected, given] = await Promise.all([converse(real.port, stream), converse(ours.port, stream)]);
+  const [expected, given] = await Promise.all([converse(real, stream), converse(ours, stream)]);
   if (expected === given) return;
   failed++;
   if (failed > SHOWN) return;
@@ -76,12 +69,10 @@ async function compare(real, ours, stream) {
 }
 
 try {
-  const [real, ours] = await Promise.all([startServer({ kind: 'real' }), startServer({ kind: 'ours' })]);
+  const [real, ours] = await Promise.all(['real', 'ours'].map(start));
   const streams = Array.from({ length: Number(options.count) }, makeStream);
-  for (let i = 0; i < streams.length; i += AT_ONCE)
-    await Promise.all(streams.slice(i, i + AT_ONCE).map((stream) => compare(real, ours, stream)));
-  console.log(`${streams.length - failed} passed, ${failed} failed`);
+  for (const stream of streams) await compare(real, ours, stream);
+  printTotals({ passed: streams.length - failed, failed });
 } finally {
   await stopAll();
 }
-process.exitCode = failed === 0 ? 0 : 1;

@@ -9,7 +9,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { tsImport } from 'tsx/esm/api';
-import { everyServerHas, freePort } from '../../bench/servers.mjs';
+import { addSharedConfig, freePort } from '../support/launcher.mjs';
 
 /** Options by which redis-cli speaks TLS, once `encryptAll` was called. */
 export const clientOptions = [];
@@ -37,7 +37,7 @@ export async function encryptAll() {
   const { directives, options } = await makeCredentials();
   clientOptions.push(...options);
   const secondPorts = new Map(); // who comes back is found where it was
-  everyServerHas(async (port) => {
+  addSharedConfig(async (port) => {
     if (!secondPorts.has(port)) secondPorts.set(port, await freePort());
     return {
       ...directives,

@@ -7,12 +7,12 @@
  * Prints what differs and the number of the command; then a row of a golden file is due. A time that is told twice may
  * differ by the one unit that passed in between. Known to differ: OBJECT REFCOUNT of a copied small integer.
  */
-import { encodeRequest } from '../../src/resp/reply-reader.js';
+import { Client } from '../support/client.mjs';
+import { withServer } from '../support/launcher.mjs';
 import { seeded } from './chance.mjs';
 import { Commander } from '../support/commander.js';
 import { printed } from '../support/play-golden.js';
 import { MAKERS, Random } from './random.js';
-import { Asker, withRealServer } from './real-server.mjs';
 
 const [groups = 'strings,keys', seed = '1', steps = '10000'] = process.argv.slice(2);
 const MOST_FINDINGS = 20;
@@ -41,11 +41,12 @@ function shortened(value) {
   return JSON.stringify(value).slice(0, 300);
 }
 
-await withRealServer(async (port) => {
-  const [asker, listener] = [await Asker.open(port), await Asker.open(port)];
-  await asker.ask('CONFIG SET notify-keyspace-events KEAnm');
-  await asker.ask('DEBUG SET-ACTIVE-EXPIRE 0');
-  await listener.ask('PSUBSCRIBE __keyevent@*');
+const options = { kind: 'real', config: { 'enable-debug-command': 'yes' } };
+await withServer(options, async ({ port }, client) => {
+  const listener = await Client.connect(port);
+  await client.inline('CONFIG SET notify-keyspace-events KEAnm');
+  await client.inline('DEBUG SET-ACTIVE-EXPIRE 0');
+  await listener.call('PSUBSCRIBE', '__keyevent@*');
   const random = new Random(seeded(Number(seed)));
   const makers = groups.split(',').flatMap((group) => MAKERS.get(group) ?? []);
   const ours = new Commander();
@@ -53,8 +54,9 @@ await withRealServer(async (port) => {
   for (let step = 0; step < Number(steps) && findings < MOST_FINDINGS; step++) {
     const args = random.pick(makers)(random);
     ours.now = Date.now();
-    const theirs = await asker.askBytes(encodeRequest(args));
-    const theirEvents = eventsIn(await listener.askBytes(Buffer.alloc(0)));
+    const theirs = await client.callRaw(...args);
+    listener.send('PING', 'end of events');
+    const theirEvents = eventsIn(await listener.readUntil('end of events\r\n'));
     const reply = ours.runBytes(args);
     const compare = bagOf(args);
     const pairs = [[printed(theirs, compare), printed(reply, compare)]];
@@ -67,6 +69,7 @@ await withRealServer(async (port) => {
     }
   }
   console.log(`${findings} differences`);
-  asker.close();
+  process.exitCode = findings === 0 ? 0 : 1;
+  client.close();
   listener.close();
 });

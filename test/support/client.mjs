@@ -139,6 +139,14 @@ export class Client {
   }
 
   /**
+   * Sends a line of text as an inline command in UTF-8, and returns all bytes that it causes, as `exchange` does.
+   * @param {string} line
+   */
+  inline(line) {
+    return this.exchange(Buffer.from(`${line}\r\n`));
+  }
+
+  /**
    * Sends a command without reading its reply. Large arguments are not copied.
    * @param {Argument[]} args
    */
@@ -218,6 +226,7 @@ export class Client {
   }
 
   close() {
+    this.isClosed = true;
     this.socket.destroy();
   }
 

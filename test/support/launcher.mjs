@@ -181,6 +181,7 @@ async function isReady(server, waitForLoad) {
   const client = await server.connect().catch(() => null);
   if (client === null) return false;
   const reply = await client.callRaw('PING').catch(() => null);
-  client.close();
+  client.socket.end();
+  await client.readToEnd(); // the probe must not count as a client afterwards
   return reply !== null && !(waitForLoad && reply.includes('-LOADING'));
 }

@@ -11,11 +11,14 @@ import { createServer } from 'node:net';
 
 export const BUS_PORT_OFFSET = 10_000;
 
-/** These ports and their bus ports avoid the ephemeral range (32768 and up) and the ranges of `src/kit/ports.ts`. */
+/**
+ * The bus ports are 22700 to 23999: above the range of `src/kit/ports.ts`, and below the ports of the official suite
+ * (24000 and up) and the ephemeral range.
+ */
 const FIRST_PORT = 12_700;
-const PORT_COUNT = 4_300;
+const PORT_COUNT = 1_300;
 /** Each reservation costs a file descriptor. An older port is either in use by its server or no longer needed. */
-const MAX_RESERVATIONS = 200;
+const MAX_RESERVATIONS = 100;
 
 /** @type {import('node:dgram').Socket[]} */
 const reservations = [];

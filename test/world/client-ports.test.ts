@@ -2,23 +2,21 @@
  * CONFIG SET port and bind on a server that runs: it moves, or says that it cannot and stays.
  */
 import { once } from 'node:events';
-import { connect, createServer } from 'node:net';
+import { createServer } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { freePort, type OneServer, startServer } from './one-server.js';
+import { Client } from '../support/client.mjs';
+import { freePort, type Server, startServer } from '../support/launcher.mjs';
 
 /** What comes back, without the last line end, or why there is no connection. */
-function ask(port: number, line: string): Promise<string> {
-  return new Promise((resolve) => {
-    const socket = connect(port, '127.0.0.1', () => socket.write(`${line}\r\n`));
-    socket.once('data', (bytes) => {
-      resolve(bytes.toString().slice(0, -2));
-      socket.destroy();
-    });
-    socket.once('error', (error) => resolve(error.message));
-  });
+async function ask(port: number, line: string): Promise<string> {
+  const client = new Client(port);
+  void client.write(`${line}\r\n`);
+  const reply = await client.readFrame().then((frame) => String(frame).slice(0, -2), String);
+  client.close();
+  return reply;
 }
 
-let server: OneServer;
+let server: Server;
 let port = 0;
 
 beforeAll(async () => {

@@ -8,7 +8,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { freePort } from './one-server.js';
+import { freePort } from '../support/launcher.mjs';
 
 const BIN = join(import.meta.dirname, '../../bin/sextet-server.js');
 const READY = 'Ready to accept connections';

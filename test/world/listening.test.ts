@@ -9,7 +9,7 @@ import { afterAll, afterEach, describe, expect, test } from 'vitest';
 import type { Config } from '../../src/node/config.js';
 import { type Listening, listenOn, listenOnPath } from '../../src/server/net/listeners.js';
 import { stubOf } from '../support/commander.js';
-import { freePort } from './one-server.js';
+import { freePort } from '../support/launcher.mjs';
 
 const BACKLOG = 511;
 /** Kept for documentation: no machine has it (RFC 5737). */

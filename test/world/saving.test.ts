@@ -1,12 +1,14 @@
 /**
  * Files of a real process: saved, killed, started again; the writer beside it; and redis-server with the same file.
  */
-import { spawn, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { freePort, type OneServer, RawClient, startServer } from './one-server.js';
+import { Client } from '../support/client.mjs';
+import { type Server, startServer } from '../support/launcher.mjs';
+import { until } from '../support/until.mjs';
 
 const REDIS = 'redis-server';
 const hasRedis = spawnSync(REDIS, ['--version']).status === 0;
@@ -14,30 +16,29 @@ const CHILDREN = (pid: number): string => `/proc/${pid}/task/${pid}/children`;
 const isLinux = process.platform === 'linux';
 
 const folder = mkdtempSync(join(tmpdir(), 'sextet-saving-'));
-let server: OneServer | null = null;
+let server: Server | null = null;
 
 /** A server in the one folder of this file. */
-async function begin(...options: string[]): Promise<OneServer> {
-  server = await startServer('--dir', folder, '--enable-debug-command', 'yes', ...options);
+async function begin(kind: 'ours' | 'real' = 'ours'): Promise<Server> {
+  server = await startServer({
+    kind,
+    config: { 'enable-debug-command': 'yes', loglevel: 'notice' },
+    args: ['--dir', folder],
+  });
   return server;
 }
 
-async function killed(one: OneServer): Promise<void> {
-  await one.stop();
+async function killed(one: Server): Promise<void> {
+  await one.stop('SIGKILL');
   server = null;
 }
 
 /** The reply to one command, as a line. */
 async function say(port: number, line: string): Promise<string> {
-  const client = new RawClient({ port });
-  await client.send(`${line}\r\nQUIT\r\n`);
-  const all = (await client.take(1 << 20)).toString();
-  client.socket.destroy();
-  return all.slice(0, all.lastIndexOf('+OK\r\n')).trim();
-}
-
-async function until(holds: () => boolean | Promise<boolean>): Promise<void> {
-  while (!(await holds())) await new Promise((resolve) => setTimeout(resolve, 5));
+  const client = new Client(port);
+  const reply = await client.inline(line);
+  client.close();
+  return String(reply).trim();
 }
 
 async function fill(port: number): Promise<string> {
@@ -101,13 +102,13 @@ test.runIf(isLinux)('the child ends with a server that is killed', async () => {
 test.skipIf(process.platform === 'win32')(
   'a second SIGINT is heard when a SAVE is over, which is whole then',
   async () => {
-    const one = await startServer('--rdb-key-save-delay', '300000');
+    const one = await startServer({ config: { 'rdb-key-save-delay': 300_000, loglevel: 'notice' } });
     try {
       for (const key of ['a', 'b', 'c']) await say(one.port, `SET ${key} 1`);
       const ended = new Promise((resolve) => one.process.once('exit', resolve));
-      const client = new RawClient(one);
-      await client.send('SAVE\r\n');
-      await until(() => readdirSync(one.folder).some((name) => name.startsWith('temp-')));
+      const client = new Client(one.port);
+      await client.write('SAVE\r\n');
+      await until(() => readdirSync(one.dir).some((name) => name.startsWith('temp-')));
       for (let i = 0; i < 2; i++) {
         one.process.kill('SIGINT');
         await new Promise((resolve) => setTimeout(resolve, 50)); // two at the same time are one
@@ -117,7 +118,7 @@ test.skipIf(process.platform === 'win32')(
       expect(one.log()).toMatch(
         /DB saved on disk\n.*Received SIGINT scheduling.*\n.*You insist\.\.\. exiting now\.\n$/,
       );
-      expect(readdirSync(one.folder)).toEqual(['dump.rdb']);
+      expect(readdirSync(one.dir).sort()).toEqual(['dump.rdb', 'redis.conf']);
       client.close();
     } finally {
       await one.stop();
@@ -142,28 +143,13 @@ test.runIf(hasRedis)('redis-server loads our file, and we load what it saved', a
   await until(async () => (await say(ours.port, 'INFO persistence')).includes('rdb_bgsave_in_progress:0'));
   const digest = await say(ours.port, 'DEBUG DIGEST');
   await killed(ours);
-  const port = await freePort();
-  const words = [
-    '--port',
-    String(port),
-    '--bind',
-    '127.0.0.1',
-    '--dir',
-    folder,
-    '--save',
-    '',
-    '--enable-debug-command',
-    'yes',
-  ];
-  const theirs = spawn(REDIS, words, { stdio: 'ignore' });
-  await until(async () => (await say(port, 'PING').catch(() => '')) === '+PONG');
+  const theirs = await begin('real');
+  const { port } = theirs;
   expect(await say(port, 'DEBUG DIGEST')).toBe(digest);
   await say(port, 'SET theirs 1');
   await say(port, 'SAVE');
   const changed = await say(port, 'DEBUG DIGEST');
-  const ended = new Promise((resolve) => theirs.once('exit', resolve));
-  theirs.kill('SIGKILL');
-  await ended;
+  await killed(theirs);
   const again = await begin();
   expect(await say(again.port, 'DEBUG DIGEST')).toBe(changed);
 });

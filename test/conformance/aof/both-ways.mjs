@@ -13,11 +13,11 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ask as askOnce, pause, startServer, stopAll } from '../../../bench/servers.mjs';
-import { encodeRequest } from '../../../src/resp/reply-reader.js';
-import { Asker } from '../../golden/real-server.mjs';
 import { seeded } from '../../golden/chance.mjs';
+import { startServer, stopAll } from '../../support/launcher.mjs';
+import { until } from '../../support/until.mjs';
 import { randomCommands } from '../rdb/real.js';
+import { printTotals } from '../slice.mjs';
 
 const rounds = Number(process.argv[2] ?? 4);
 const firstSeed = Number(process.argv[3] ?? 1);
@@ -27,36 +27,32 @@ const KEYS = 150;
 async function open(kind, folder, config) {
   const server = await startServer({
     kind,
-    folder,
+    dir: folder,
     config: { appendonly: 'yes', 'enable-debug-command': 'yes', ...config },
   });
-  while (!(await askOnce(server.port, 'PING\r\n')).startsWith('+')) await pause(10); // it loads
-  const asker = await Asker.open(server.port);
-  const ask = async (...words) => String(await asker.askBytes(encodeRequest(words))).trim();
-  return { server, asker, ask };
+  return { server, client: await server.connect() };
 }
 
-async function fill({ asker, ask }, chance) {
+async function fill(client, chance) {
   const commands = randomCommands(chance, KEYS, Date.now());
   const middle = Math.floor(commands.length / 2);
   for (let i = 0; i < commands.length; i += AT_ONCE) {
-    if (i <= middle && middle < i + AT_ONCE) await ask('BGREWRITEAOF');
-    await asker.askBytes(Buffer.concat(commands.slice(i, i + AT_ONCE).map(encodeRequest)));
+    if (i <= middle && middle < i + AT_ONCE) await client.call('BGREWRITEAOF');
+    await client.pipeline(commands.slice(i, i + AT_ONCE));
   }
-  while (/aof_rewrite_(in_progress|scheduled):1/.test(await ask('INFO', 'persistence'))) await pause(20);
-  // in one go, since what comes behind would be queued
-  const unit = [['MULTI'], ['INCR', 'in:transaction'], ['RPUSH', 'in:list', 'a', 'b'], ['EXEC']];
-  await asker.askBytes(Buffer.concat(unit.map(encodeRequest)));
-  await ask('DEL', 'in:list');
-  while (!/aof_buffer_length:0\r/.test(await ask('INFO', 'persistence'))) await pause(20); // a kill would take it along
+  const info = () => client.call('INFO', 'persistence');
+  await until(async () => !/aof_rewrite_(in_progress|scheduled):1/.test(await info()));
+  await client.pipeline([['MULTI'], ['INCR', 'in:transaction'], ['RPUSH', 'in:list', 'a', 'b'], ['EXEC']]);
+  await client.call('DEL', 'in:list');
+  await until(async () => /aof_buffer_length:0\r/.test(await info())); // a kill would lose the buffer
 }
 
-async function end({ server, asker, ask }, how) {
-  if (how === 'kill') process.kill(server.pid, 'SIGKILL');
-  else void ask('SHUTDOWN', 'NOSAVE').catch(() => {});
-  await pause(50);
-  asker.close();
-  await server.stop();
+async function end({ server, client }, how) {
+  if (how === 'shutdown') {
+    client.send('SHUTDOWN', 'NOSAVE');
+    await until(() => server.hasExited());
+  }
+  await server.stop('SIGKILL');
 }
 
 /** What is wrong, or ''. */
@@ -72,21 +68,21 @@ async function oneWay(from, to, seed) {
       appendfsync: chance() < 0.5 ? 'always' : 'everysec',
     };
     const writer = await open(from, folder, config);
-    await writer.ask('DEBUG', 'SET-ACTIVE-EXPIRE', '0');
-    await fill(writer, chance);
+    await writer.client.call('DEBUG', 'SET-ACTIVE-EXPIRE', '0');
+    await fill(writer.client, chance);
     // A sorted set that redis-server wrote as commands is not always what it was: its word for it is what it loads.
-    if (from === 'real') await writer.ask('DEBUG', 'LOADAOF');
-    const written = await writer.ask('DEBUG', 'DIGEST');
+    if (from === 'real') await writer.client.call('DEBUG', 'LOADAOF');
+    const written = await writer.client.call('DEBUG', 'DIGEST');
     await end(writer, chance() < 0.5 ? 'kill' : 'shutdown');
     const manifest = join(folder, 'appendonlydir', 'appendonly.aof.manifest');
     const check = spawnSync('redis-check-aof', [manifest], { encoding: 'utf8' });
     if (check.status !== 0) return `redis-check-aof: ${check.stdout}${check.stderr}`;
     cpSync(join(folder, 'appendonlydir'), join(other, 'appendonlydir'), { recursive: true });
     const reader = await open(to, other, {});
-    const read = await reader.ask('DEBUG', 'DIGEST');
-    const keys = await reader.ask('DBSIZE');
+    const read = await reader.client.call('DEBUG', 'DIGEST');
+    const keys = await reader.client.call('DBSIZE');
     await end(reader, 'shutdown');
-    return read === written && keys !== ':0' ? '' : `${keys} keys, ${written} became ${read}`;
+    return read === written && keys > 0 ? '' : `${keys} keys, ${written} became ${read}`;
   } finally {
     for (const each of [folder, other]) rmSync(each, { recursive: true, force: true });
   }
@@ -111,5 +107,4 @@ try {
 } finally {
   await stopAll();
 }
-console.log(`${passed} passed, ${failed} failed`);
-process.exitCode = failed === 0 ? 0 : 1;
+printTotals({ passed, failed });

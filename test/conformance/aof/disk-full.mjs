@@ -10,11 +10,15 @@ import { spawnSync } from 'node:child_process';
 import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ask, pause, startServer } from '../../../bench/servers.mjs';
+import { callOnce, Client } from '../../support/client.mjs';
+import { startServer } from '../../support/launcher.mjs';
+import { until } from '../../support/until.mjs';
 import { expect } from '../cluster/checks.mjs';
 import { runProofs } from '../proofs.mjs';
 
 const NO_ROOM = 'No space left on device';
+const CLOSED = '(connection closed)';
+const REWRITE_DONE = ['aof_rewrite_in_progress:0', 'aof_rewrite_scheduled:0', 'aof_last_bgrewrite_status:ok'];
 const BIG = 'y'.repeat(20_000);
 
 await runProofs('disk-full', ['mount', 'umount'], {
@@ -34,8 +38,15 @@ async function onSmallDisk(checks, kind, config, prove) {
     await prove(checks, {
       disk,
       says: async (line, reply) => {
-        const answer = await ask(server.port, `${line}\r\n`).catch((failure) => String(failure));
+        const client = new Client(server.port);
+        const answer = String(await client.callRaw(...line.split(' ')).catch(() => CLOSED));
+        client.close();
         expect(answer.includes(reply), `${line.slice(0, 40)} was answered ${answer.slice(0, 200)}`);
+      },
+      untilInfo: async (...fields) => {
+        const info = () => callOnce(server.port, 'INFO', 'persistence');
+        const hasFields = (text) => fields.every((field) => text.includes(`\n${field}\r`));
+        await until(async () => hasFields(await info()), { describe: info });
       },
       fill: () => fill(filler),
       makeRoom: () => rmSync(filler, { force: true }),
@@ -67,7 +78,7 @@ function filesOf(disk) {
   return new Map(files.map(({ parentPath, name }) => [name, readFileSync(join(parentPath, name), 'latin1')]));
 }
 
-async function proveRdb(checks, { disk, says, fill: fillUp, makeRoom, again }) {
+async function proveRdb(checks, { disk, says, untilInfo, fill: fillUp, makeRoom, again }) {
   await says('SET a 1', '+OK');
   await says('SAVE', '+OK');
   const before = filesOf(disk).get('dump.rdb');
@@ -80,14 +91,14 @@ async function proveRdb(checks, { disk, says, fill: fillUp, makeRoom, again }) {
   });
   await checks.check('BGSAVE fails, and clients are told MISCONF', async () => {
     await says('BGSAVE', '+Background saving started');
-    await pause(500);
+    await untilInfo('rdb_bgsave_in_progress:0', 'rdb_last_bgsave_status:err');
     await says('SET x 1', '-MISCONF Redis is configured to save RDB snapshots');
     expect(filesOf(disk).get('dump.rdb') === before, 'dump.rdb is another one');
   });
   makeRoom();
   await checks.check('with room again it works, and a restart has all of it', async () => {
     await says('BGSAVE', '+Background saving started');
-    await pause(500);
+    await untilInfo('rdb_bgsave_in_progress:0', 'rdb_last_bgsave_status:ok');
     await says('SET x 1', '+OK');
     await says('SAVE', '+OK');
     await again();
@@ -96,15 +107,15 @@ async function proveRdb(checks, { disk, says, fill: fillUp, makeRoom, again }) {
   });
 }
 
-async function proveEverysec(checks, { disk, says, fill: fillUp, makeRoom, again }) {
+async function proveEverysec(checks, { disk, says, untilInfo, fill: fillUp, makeRoom, again }) {
   await says('SET a 1', '+OK');
   await says('BGREWRITEAOF', '+Background');
-  await pause(500);
+  await untilInfo(...REWRITE_DONE);
   const manifest = filesOf(disk).get('appendonly.aof.manifest');
   fillUp();
   await checks.check('what cannot be written keeps clients from writing more', async () => {
     await says(`SET big ${BIG}`, '+OK');
-    await pause(1200);
+    await untilInfo('aof_last_write_status:err');
     await says('SET x 1', `-MISCONF Errors writing to the AOF file: ${NO_ROOM}`);
     await says('GET a', '1');
   });
@@ -114,12 +125,12 @@ async function proveEverysec(checks, { disk, says, fill: fillUp, makeRoom, again
   });
   makeRoom();
   await checks.check('with room again all is written, and a restart has it', async () => {
-    await pause(2500);
+    await untilInfo('aof_last_write_status:ok', 'aof_buffer_length:0');
     await says('SET x 2', '+OK');
     await says('BGREWRITEAOF', '+Background');
-    await pause(500);
+    await untilInfo(...REWRITE_DONE);
     await says('SET x 3', '+OK');
-    await pause(1500);
+    await untilInfo('aof_buffer_length:0');
     await again();
     await says('GET x', '3');
     await says('STRLEN big', ':20000');
@@ -130,7 +141,7 @@ async function proveAlways(checks, { says, fill: fillUp, makeRoom, again }) {
   await says('SET a 1', '+OK');
   fillUp();
   await checks.check('nothing is acknowledged that is not on disk: the server ends', async () => {
-    await says(`SET big ${BIG}`, 'Error: closed after: ');
+    await says(`SET big ${BIG}`, CLOSED);
   });
   makeRoom();
   await checks.check('it starts again, with what it had acknowledged', async () => {

@@ -1,7 +1,7 @@
 /**
  * A server under writers is killed again and again: what was acknowledged is there when it comes back.
  *
- *    node test/conformance/aof/kills.mjs [--rounds 20] [--fsync always|everysec] [--server ours|real]
+ *    node test/conformance/aof/kills.mjs [--rounds 20] [--seed 1] [--fsync always|everysec] [--server ours|real]
  *
  *    writers ── RPUSH list n, a few at a time ──▶ server, BGREWRITEAOF now and then ── kill -9 ──▶ start ──▶ each list
  *
@@ -12,20 +12,24 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { pause, startServer, stopAll } from '../../../bench/servers.mjs';
-import { Line } from '../line.mjs';
+import { seeded } from '../../golden/chance.mjs';
+import { Client } from '../../support/client.mjs';
+import { startServer, stopAll } from '../../support/launcher.mjs';
+import { until } from '../../support/until.mjs';
+import { printTotals, wholeNumber } from '../slice.mjs';
 
 const WRITERS = 8;
 const IN_FLIGHT = 4;
 const LEAST_MS = 50;
 const MOST_MS = 1500;
 const ALLOWED_LOSS_MS = 2000;
-const READY_LIMIT_MS = 30_000;
 
 const { values: options } = parseArgs({
   options: {
     rounds: { type: 'string', default: '20' },
+    seed: { type: 'string', default: '1' },
     fsync: { type: 'string', default: 'always' },
     server: { type: 'string', default: 'ours' },
   },
@@ -34,7 +38,7 @@ const { values: options } = parseArgs({
 /** Counts upwards until its line ends; remembers when each number was acknowledged. */
 class Writer {
   constructor(port, name) {
-    this.line = new Line(port);
+    this.line = new Client(port);
     this.name = name;
     this.acknowledgedAt = [];
     this.next = 1;
@@ -44,7 +48,7 @@ class Writer {
   async run() {
     for (;;) {
       const number = this.next++;
-      const reply = await this.line.say('RPUSH', this.name, number).catch(() => null);
+      const reply = await this.line.tryCall('RPUSH', this.name, number).catch(() => null);
       if (reply !== number) return;
       this.acknowledgedAt[number] = performance.now();
     }
@@ -63,55 +67,51 @@ const config = {
   'auto-aof-rewrite-min-size': '200kb',
   loglevel: 'notice',
 };
-const start = () => startServer({ kind: options.server, folder, config });
-
-async function untilLoaded(line) {
-  for (const limit = performance.now() + READY_LIMIT_MS; performance.now() < limit; await pause(10))
-    if ((await line.say('DBSIZE')) >= 0) return;
-  throw new Error('it does not come to the end of loading');
-}
+const start = () => startServer({ kind: options.server, dir: folder, config });
+const random = seeded(wholeNumber(options.seed));
 
 /** One life of the server; how long ago, when it was killed, the oldest write that is missing was acknowledged. */
 async function round(number) {
   const server = await start();
-  const operator = new Line(server.port);
-  await untilLoaded(operator);
-  await operator.say('FLUSHALL');
+  const operator = new Client(server.port);
+  await operator.tryCall('FLUSHALL');
   const writers = Array.from({ length: WRITERS }, (_, i) => new Writer(server.port, `list:${i}`));
-  const life = LEAST_MS + Math.random() * (MOST_MS - LEAST_MS);
-  if (number % 2 === 0) setTimeout(() => operator.say('BGREWRITEAOF').catch(() => {}), Math.random() * life);
-  await pause(life);
+  await until(() => writers.every((writer) => writer.acknowledged > 0));
+  const life = LEAST_MS + random() * (MOST_MS - LEAST_MS);
+  if (number % 2 === 0) setTimeout(() => operator.tryCall('BGREWRITEAOF').catch(() => {}), random() * life);
+  await sleep(life); // the seed picks the time of the kill
   const killedAt = performance.now();
   process.kill(server.pid, 'SIGKILL');
   await Promise.all(writers.map((writer) => writer.ended));
-  operator.end();
+  operator.close();
   await server.stop();
   return check(writers, killedAt);
 }
 
 async function check(writers, killedAt) {
   const server = await start();
-  const line = new Line(server.port);
-  await untilLoaded(line);
+  const line = new Client(server.port);
   const outcome = { acknowledged: 0, missing: 0, lossMs: 0, gaps: 0 };
   for (const { name, acknowledged, acknowledgedAt } of writers) {
-    const found = await line.say('LRANGE', name, '0', '-1');
+    const found = await line.tryCall('LRANGE', name, '0', '-1');
     if (found.some((each, i) => Number(each) !== i + 1)) outcome.gaps++;
     outcome.acknowledged += acknowledged;
     if (found.length >= acknowledged) continue;
     outcome.missing += acknowledged - found.length;
     outcome.lossMs = Math.max(outcome.lossMs, killedAt - acknowledgedAt[found.length + 1]);
   }
-  line.end();
-  process.kill(server.pid, 'SIGKILL'); // what it had loaded is there again as well
-  await server.stop();
+  line.close();
+  await server.stop('SIGKILL'); // what it had loaded is there again as well
   return outcome;
 }
 
+const counts = { passed: 0, failed: 0 };
 const total = { acknowledged: 0, missing: 0, lossMs: 0, gaps: 0 };
 try {
   for (let number = 1; number <= Number(options.rounds); number++) {
     const { acknowledged, missing, lossMs, gaps } = await round(number);
+    const isKept = gaps === 0 && (options.fsync === 'always' ? missing === 0 : lossMs <= ALLOWED_LOSS_MS);
+    counts[isKept ? 'passed' : 'failed']++;
     total.acknowledged += acknowledged;
     total.missing += missing;
     total.gaps += gaps;
@@ -123,9 +123,8 @@ try {
   rmSync(folder, { recursive: true, force: true });
 }
 const { acknowledged, missing, lossMs, gaps } = total;
-const isKept = gaps === 0 && (options.fsync === 'always' ? missing === 0 : lossMs <= ALLOWED_LOSS_MS);
 console.log(
   `${options.server}, ${options.fsync}: ${options.rounds} kills, ${acknowledged} writes acknowledged, ${missing} missing, ` +
     `the oldest ${(lossMs / 1000).toFixed(3)} s before the kill, ${gaps} lists with gaps`,
 );
-process.exitCode = isKept ? 0 : 1;
+printTotals(counts);

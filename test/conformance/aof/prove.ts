@@ -9,7 +9,6 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { checkAof } from '../../../src/cli/aof/check-aof.js';
 import { parseArguments } from '../../../src/cli/arguments.js';
 import { printable } from '../../../src/cli/key-text.js';
@@ -31,8 +30,10 @@ import { readAof } from '../../persistence/aof/files.js';
 import { writtenBy } from '../../persistence/files.js';
 import { seeded } from '../../golden/chance.mjs';
 import { Commander } from '../../support/commander.js';
+import { until } from '../../support/until.mjs';
 import { randomCommands, type RealServer, withRealServer } from '../rdb/real.js';
 import { Paper } from '../../cli/paper.js';
+import { printTotals } from '../slice.mjs';
 
 type Chance = () => number;
 type Command = (string | Buffer)[];
@@ -70,7 +71,7 @@ function emptyServer(): Commander {
 
 async function rewrite(server: RealServer): Promise<void> {
   await server.ask('BGREWRITEAOF');
-  while (String(await server.ask('INFO', 'persistence')).includes('aof_rewrite_in_progress:1')) await sleep(20);
+  await until(async () => (await server.ask('INFO', 'persistence')).includes('aof_rewrite_in_progress:0'));
 }
 
 /** Runs the files of a manifest, fed in random pieces. */
@@ -252,5 +253,4 @@ for (let seed = firstSeed; seed < firstSeed + rounds; seed++) {
   console.log(`seed ${seed}: digest ${digestOf(loaded)}`);
 }
 for (let seed = 0; seed < DAMAGED_FILES * rounds; seed++) await proveDamaged(firstSeed * 1000 + seed);
-console.log(`${passed} passed, ${failed} failed`);
-process.exitCode = failed === 0 ? 0 : 1;
+printTotals({ passed, failed });

@@ -9,8 +9,9 @@
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { COMMANDS, freePort } from '../../../bench/servers.mjs';
-import { expect, expectMatch, expectSame, until } from './checks.mjs';
+import { freePort, serverCommand } from '../../support/launcher.mjs';
+import { until } from '../../support/until.mjs';
+import { expect, expectMatch, expectSame } from './checks.mjs';
 import { cli, clusterInfo, clusterNodes, inFolder, run, typeInto } from './nodes.mjs';
 
 const NODE_TIMEOUT_MS = 3_000;
@@ -59,14 +60,13 @@ class HandNode {
   }
 
   async start() {
-    const [program, ...args] = COMMANDS[this.kind].map((word) => word.replace('{conf}', this.conf));
-    const { code, all } = await run(program === 'node' ? process.execPath : program, args, { cwd: this.folder });
+    const [program, ...args] = [...(await serverCommand(this.kind)), this.conf];
+    const { code, all } = await run(program, args, { cwd: this.folder });
     expectSame(code, 0, `${this.conf}\n${all}`);
-    await until(
-      WAIT_MS,
-      async () => (await cli(this.port, 'ping')) === 'PONG',
-      () => this.log(),
-    );
+    await until(async () => (await cli(this.port, 'ping')) === 'PONG', {
+      timeoutMs: WAIT_MS,
+      describe: () => this.log(),
+    });
   }
 
   log() {
@@ -83,7 +83,7 @@ class HandNode {
     const { pid } = this;
     if (!isAlive(pid)) return;
     process.kill(pid, signal);
-    const gone = () => until(WAIT_MS, () => !isAlive(pid));
+    const gone = () => until(() => !isAlive(pid), { timeoutMs: WAIT_MS });
     await gone().catch(() => process.kill(pid, 'SIGKILL'));
   }
 }
@@ -145,12 +145,11 @@ async function meet(checks, nodes) {
   });
   await checks.check('all six know all six as primaries, each in its own epoch; the dead one is gone', () =>
     until(
-      WAIT_MS,
       async () => {
         const views = await Promise.all(nodes.map(({ port }) => clusterNodes(port)));
         return views.every(isFullMesh);
       },
-      () => cli(first.port, 'cluster', 'nodes'),
+      { timeoutMs: WAIT_MS, describe: () => cli(first.port, 'cluster', 'nodes') },
     ),
   );
   await checks.check('a MEET without a port, and one with a strange one, are refused', async () => {
@@ -186,7 +185,6 @@ async function assignSlots(checks, nodes) {
     });
   await checks.check('cluster info: ok, 16384 assigned, 16384 ok, everywhere', () =>
     until(
-      WAIT_MS,
       async () => {
         const infos = await Promise.all(nodes.map(({ port }) => clusterInfo(port)));
         return infos.every(
@@ -194,7 +192,7 @@ async function assignSlots(checks, nodes) {
             info.cluster_state === 'ok' && info.cluster_slots_assigned === '16384' && info.cluster_slots_ok === '16384',
         );
       },
-      () => cli(nodes[0].port, 'cluster', 'info'),
+      { timeoutMs: WAIT_MS, describe: () => cli(nodes[0].port, 'cluster', 'info') },
     ),
   );
   await checks.check('the slots are shown behind their owners', async () => {
@@ -212,7 +210,6 @@ async function makeReplicas(checks, nodes) {
     for (let i = 0; i < 3; i++)
       expectSame(await cli(nodes[i + 3].port, 'cluster', 'replicate', nodes[i].id), 'OK', `at ${nodes[i + 3].port}`);
     await until(
-      WAIT_MS,
       async () => {
         const views = await Promise.all(nodes.map(({ port }) => clusterNodes(port)));
         return views.every((rows) =>
@@ -222,7 +219,7 @@ async function makeReplicas(checks, nodes) {
           }),
         );
       },
-      () => cli(nodes[0].port, 'cluster', 'nodes'),
+      { timeoutMs: WAIT_MS, describe: () => cli(nodes[0].port, 'cluster', 'nodes') },
     );
   });
   await checks.check('a primary with slots is no replica', async () => {
@@ -273,11 +270,10 @@ async function loseOne(checks, nodes) {
   await checks.check('a primary is killed: the logs say who failed, and that somebody said so', async () => {
     const marked = `Marking node ${lost.id} as failing (quorum reached).`;
     const heard = new RegExp(`^\\d+:[MS] .* \\* FAIL message received from [0-9a-f]{40} about ${lost.id}$`, 'm');
-    await until(
-      WAIT_MS,
-      () => others.every((node) => node.log().includes(marked) || heard.test(node.log())),
-      () => others.map((node) => node.log().slice(-300)).join('\n'),
-    );
+    await until(() => others.every((node) => node.log().includes(marked) || heard.test(node.log())), {
+      timeoutMs: WAIT_MS,
+      describe: () => others.map((node) => node.log().slice(-300)).join('\n'),
+    });
     expect(
       others.some((node) => heard.test(node.log())),
       'nobody logged a FAIL message',

@@ -1,11 +1,11 @@
 /**
- * What a proof is made of: named checks that print `ok` or `failed`, and waits that end.
+ * What a proof is made of: named checks that print `ok` or `failed`.
  *
  * A check that fails does not stop the proof, so that one run tells all that is wrong. A step without which nothing
  * after it makes sense (a server does not start) throws, and the proof ends there with one failed check.
  */
+import { TimeoutError } from '../../support/until.mjs';
 
-const WAIT_EVERY_MS = 50;
 /** Of a longer line only so much is shown: a rebalance draws a `#` for each slot. */
 const LINE_MAX = 300;
 
@@ -36,7 +36,8 @@ export class Checks {
       return true;
     } catch (failure) {
       this.failed++;
-      const text = failure instanceof Unexpected ? failure.message : (failure.stack ?? String(failure));
+      const isExpected = failure instanceof Unexpected || failure instanceof TimeoutError;
+      const text = isExpected ? failure.message : (failure.stack ?? String(failure));
       this.say(`  failed  ${name}\n${indented(text)}`);
       return false;
     }
@@ -55,17 +56,6 @@ export function expectSame(found, expected, what) {
 
 export function expectMatch(text, pattern, what) {
   if (!pattern.test(text)) throw new Unexpected(`${what}: ${pattern} does not match\n${text}`);
-}
-
-/** Looks until `look` gives something true, and returns it. `describe` says what there was at the end. */
-export async function until(limitMs, look, describe = () => '') {
-  const deadline = performance.now() + limitMs;
-  for (;;) {
-    const found = await look();
-    if (found) return found;
-    if (performance.now() > deadline) throw new Unexpected(`not within ${limitMs / 1000} s. ${await describe()}`);
-    await new Promise((resolve) => setTimeout(resolve, WAIT_EVERY_MS));
-  }
 }
 
 function indented(text) {

@@ -4,8 +4,9 @@
  * Three primaries and three replicas; then `--cluster check`, `info` and `call` asked of each node, and a thousand keys
  * through redis-cli -c and as many through python3-redis.
  */
+import { until } from '../../support/until.mjs';
 import { cli, clusterNodes, clusterSlots, inFolder, run, startNodes, untilOk } from './nodes.mjs';
-import { expect, expectMatch, expectSame, until } from './checks.mjs';
+import { expect, expectMatch, expectSame } from './checks.mjs';
 import { keysOf, needPython, readByCli, throughPython, writeByCli } from './keys.mjs';
 
 const NODE_TIMEOUT_MS = 5_000;
@@ -43,13 +44,12 @@ async function create(nodes) {
 /** Roles are told in heartbeats: the last replica may be known as one a second after the slots are served. */
 function agree(nodes) {
   return until(
-    AGREE_LIMIT_MS,
     async () => {
       const maps = await Promise.all(nodes.map(({ port }) => clusterSlots(port)));
       const views = await Promise.all(nodes.map(({ port }) => clusterNodes(port)));
       return maps.every((map) => map.join() === maps[0].join()) && views.every(hasThreePairs);
     },
-    () => cli(nodes[0].port, 'cluster', 'nodes'),
+    { timeoutMs: AGREE_LIMIT_MS, describe: () => cli(nodes[0].port, 'cluster', 'nodes') },
   );
 }
 

@@ -2,53 +2,38 @@
  * Connections that listen to channels, and what is proven with them in a cluster of both kinds: messages cross the bus
  * both ways, shard channels keep to their shard, and who listens is sent away when a slot goes to the other kind.
  */
-import { once } from 'node:events';
-import { connect } from 'node:net';
-import { expectSame, until } from './checks.mjs';
+import { Client } from '../../support/client.mjs';
+import { decode } from '../../support/resp.mjs';
+import { expectSame } from './checks.mjs';
 import { cli } from './nodes.mjs';
 
-const LIMIT_MS = 5_000;
+class Subscriber {
+  #messages = [];
 
-class Listener {
-  #text = '';
+  constructor(client) {
+    this.client = client;
+  }
 
   static async at({ port }, ...subscribe) {
-    const listener = new Listener();
-    listener.socket = connect(port, '127.0.0.1').on('data', (bytes) => {
-      listener.#text += bytes.toString('latin1');
-    });
-    await once(listener.socket, 'connect');
-    listener.socket.write(`${subscribe.join(' ')}\r\n`);
-    await until(LIMIT_MS, () => listener.#text.endsWith(':1\r\n'));
-    listener.#text = '';
-    return listener;
+    const client = await Client.connect(port);
+    await client.call(...subscribe);
+    return new Subscriber(client);
   }
 
-  /** Messages, their parts parted by blanks. */
-  get heard() {
-    const messages = this.#text.split(/\*(?=\d\r\n\$)/).slice(1);
-    return messages.map((message) => {
-      const lines = message.split('\r\n').slice(1, -1);
-      return lines.filter((line) => !line.startsWith('$')).join(' ');
-    });
-  }
-
+  /** Compares all messages so far, in any order. */
   async hears(expected) {
-    await until(
-      LIMIT_MS,
-      () => this.heard.length >= expected.length,
-      () => this.heard.join('; '),
-    );
-    expectSame(this.heard.sort(), [...expected].sort(), 'what was heard');
+    while (this.#messages.length < expected.length) this.#messages.push((await this.client.read()).join(' '));
+    this.#messages.push(...this.client.takeFrames().map((frame) => decode(frame).join(' ')));
+    expectSame(this.#messages.toSorted(), expected.toSorted(), 'messages');
   }
 
   leave() {
-    this.socket.destroy();
+    this.client.close();
   }
 }
 
 export async function hearEachOther(checks, nodes) {
-  const listeners = await Promise.all(nodes.map((node) => Listener.at(node, 'SUBSCRIBE', 'news')));
+  const listeners = await Promise.all(nodes.map((node) => Subscriber.at(node, 'SUBSCRIBE', 'news')));
   for (const [i, { name, port }] of nodes.entries())
     await checks.check(`what is published at ${name} is heard at all six`, async () => {
       expectSame(await cli(port, 'publish', 'news', `${i}`), '1', 'who heard it there');
@@ -61,11 +46,11 @@ export async function hearEachOther(checks, nodes) {
 /** `giveSlot` gives the slot of a channel from one node to the other. */
 export async function losesItsListeners(checks, from, to, channel, giveSlot) {
   await checks.check(`who listens to a shard channel at ${from.name} is sent away when its slot goes`, async () => {
-    const listener = await Listener.at(from, 'SSUBSCRIBE', channel);
+    const listener = await Subscriber.at(from, 'SSUBSCRIBE', channel);
     expectSame(await cli(from.port, 'spublish', channel, 'm'), '1', 'who heard it');
     await giveSlot();
-    await listener.hears([`smessage ${channel} m`, `sunsubscribe ${channel} :0`]);
-    const next = await Listener.at(to, 'SSUBSCRIBE', channel);
+    await listener.hears([`smessage ${channel} m`, `sunsubscribe ${channel} 0`]);
+    const next = await Subscriber.at(to, 'SSUBSCRIBE', channel);
     expectSame(await cli(to.port, 'spublish', channel, 'n'), '1', 'who heard it at the other node');
     await next.hears([`smessage ${channel} n`]);
     for (const one of [listener, next]) one.leave();

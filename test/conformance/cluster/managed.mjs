@@ -2,7 +2,8 @@
  * `redis-cli --cluster …` as a person uses it, and what a cluster is looked at for after it: slots, keys, agreement.
  */
 import { spawn } from 'node:child_process';
-import { expect, expectMatch, expectSame, until } from './checks.mjs';
+import { until } from '../../support/until.mjs';
+import { expect, expectMatch, expectSame } from './checks.mjs';
 import { clientOptions } from '../tls.mjs';
 import { cli, clusterNodes, clusterSlots, run, typeInto } from './nodes.mjs';
 
@@ -71,12 +72,11 @@ export async function expectClean(nodes) {
 export async function untilAgreed(nodes) {
   let maps = [];
   await until(
-    AGREE_LIMIT_MS,
     async () => {
       maps = await Promise.all(nodes.map(async ({ port }) => JSON.stringify(await clusterSlots(port))));
       return maps.every((map) => map === maps[0]);
     },
-    () => maps.join('\n'),
+    { timeoutMs: AGREE_LIMIT_MS, describe: () => maps.join('\n') },
   );
 }
 

@@ -5,7 +5,7 @@
  *   only one of them says so                                               fix closes the slot, or finishes the move
  *   nobody serves a slot, with and without keys in it                      fix gives it to whoever has the keys
  */
-import { startServer } from '../../../bench/servers.mjs';
+import { startServer } from '../../support/launcher.mjs';
 import { expect, expectMatch, expectSame } from './checks.mjs';
 import { converse, countKeys, expectClean, manage, manageWell, place, Stock } from './managed.mjs';
 import { cli, inFolder, run, startNodes, untilOk } from './nodes.mjs';

@@ -6,7 +6,8 @@
  *
  * Then one of each kind is killed: the others see it fail, and see it come back.
  */
-import { expect, expectSame, until } from './checks.mjs';
+import { until } from '../../support/until.mjs';
+import { expect, expectSame } from './checks.mjs';
 import { manageWell, place, Stock, untilAgreed } from './managed.mjs';
 import { keysOf, readByCli, writeByCli } from './keys.mjs';
 import { hearEachOther, losesItsListeners } from './listeners.mjs';
@@ -58,12 +59,11 @@ async function form(checks, nodes) {
 
 function untilAllLinked(nodes) {
   return until(
-    AGREE_LIMIT_MS,
     async () => {
       const views = await Promise.all(nodes.map(({ port }) => clusterNodes(port)));
       return views.every((rows) => rows.length === nodes.length && rows.every(({ link }) => link === 'connected'));
     },
-    () => cli(nodes[0].port, 'cluster', 'nodes'),
+    { timeoutMs: AGREE_LIMIT_MS, describe: () => cli(nodes[0].port, 'cluster', 'nodes') },
   );
 }
 
@@ -71,13 +71,12 @@ async function untilEpochsAgree(nodes) {
   let views = [];
   const epochsOf = (rows) => rows.map(({ id, epoch }) => `${id} ${epoch}`).sort();
   await until(
-    AGREE_LIMIT_MS,
     async () => {
       views = await Promise.all(nodes.map(async ({ port }) => epochsOf(await clusterNodes(port))));
       const epochs = new Set(views[0].map((line) => line.split(' ')[1]));
       return epochs.size === nodes.length && views.every((view) => view.join() === views[0].join());
     },
-    () => views.map((view) => view.join(' ')).join('\n'),
+    { timeoutMs: AGREE_LIMIT_MS, describe: () => views.map((view) => view.join(' ')).join('\n') },
   );
 }
 
@@ -96,20 +95,22 @@ async function loseAndRegain(checks, nodes, victim) {
     const witnesses = others.filter(({ kind }) => kind === kindOfWitness);
     await checks.check(`${kindOfWitness} nodes see ${victim.name} fail when it is killed`, () =>
       until(
-        FAIL_LIMIT_MS,
         async () => {
           const views = await Promise.all(witnesses.map(({ port }) => clusterNodes(port)));
           return views.every((rows) => rows.find(({ id }) => id === victim.id)?.flags.includes('fail'));
         },
-        () => cli(witnesses[0].port, 'cluster', 'nodes'),
+        { timeoutMs: FAIL_LIMIT_MS, describe: () => cli(witnesses[0].port, 'cluster', 'nodes') },
       ),
     );
   }
   await checks.check('without its slots the state is fail, everywhere', () =>
-    until(FAIL_LIMIT_MS, async () => {
-      const states = await Promise.all(others.map(async ({ port }) => (await clusterInfo(port)).cluster_state));
-      return states.every((state) => state === 'fail');
-    }),
+    until(
+      async () => {
+        const states = await Promise.all(others.map(async ({ port }) => (await clusterInfo(port)).cluster_state));
+        return states.every((state) => state === 'fail');
+      },
+      { timeoutMs: FAIL_LIMIT_MS },
+    ),
   );
   await checks.check('somebody had seen a majority: "Marking node … as failing (quorum reached)."', () => {
     const line = `Marking node ${victim.id} as failing (quorum reached).`;

@@ -7,7 +7,8 @@
  */
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, expectMatch, expectSame, until } from './checks.mjs';
+import { until } from '../../support/until.mjs';
+import { expect, expectMatch, expectSame } from './checks.mjs';
 import {
   converse,
   countKeys,
@@ -159,7 +160,7 @@ async function withReplica({ checks, trio, fourth, spare: [fifth, sixth], stock 
     const all = await manageWell(['add-node', ...options, place(fifth), place(trio[1])]);
     expectMatch(all, /\[OK\] New node added correctly\./, 'its last words');
     await untilOk(five, OK_LIMIT_MS);
-    await until(OK_LIMIT_MS, async () => (await primaryOf(fifth, trio[1])) === trio[0].id);
+    await until(async () => (await primaryOf(fifth, trio[1])) === trio[0].id, { timeoutMs: OK_LIMIT_MS });
   });
   await checks.check('it is in sync, and has the keys of its primary', () => inSync(fifth, trio[0]));
   await checks.check('del-node takes the replica away: it has no part in the cluster any more', async () => {
@@ -172,7 +173,7 @@ async function withReplica({ checks, trio, fourth, spare: [fifth, sixth], stock 
     const all = await manageWell(['add-node', place(sixth), place(fourth), '--cluster-slave']);
     expectMatch(all, /Automatically selected master 127\.0\.0\.1:\d+/, 'its choice');
     await untilOk([...trio, fourth, sixth], OK_LIMIT_MS); // the one that left is banned for a minute
-    await until(OK_LIMIT_MS, async () => /^[0-9a-f]{40}$/.test(await primaryOf(sixth, trio[1])));
+    await until(async () => /^[0-9a-f]{40}$/.test(await primaryOf(sixth, trio[1])), { timeoutMs: OK_LIMIT_MS });
     const id = await primaryOf(sixth, trio[1]);
     await inSync(
       sixth,
@@ -201,12 +202,11 @@ async function primaryOf(node, witness) {
 
 async function inSync(replica, primary) {
   await until(
-    OK_LIMIT_MS,
     async () => {
       const [a, b] = await Promise.all([replica, primary].map(({ port }) => cli(port, 'debug', 'digest')));
       return a === b && /master_link_status:up/.test(await cli(replica.port, 'info', 'replication'));
     },
-    () => cli(replica.port, 'info', 'replication'),
+    { timeoutMs: OK_LIMIT_MS, describe: () => cli(replica.port, 'info', 'replication') },
   );
   return `${await cli(replica.port, 'dbsize')} keys, equal digests`;
 }

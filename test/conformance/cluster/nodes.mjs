@@ -8,9 +8,9 @@ import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePort, startServer } from '../../../bench/servers.mjs';
+import { freePort, startServer } from '../../support/launcher.mjs';
+import { until } from '../../support/until.mjs';
 import { operatorOptions } from '../users.mjs';
-import { until } from './checks.mjs';
 
 const CLI_LIMIT_MS = 60_000;
 
@@ -45,7 +45,7 @@ export class ClusterNode {
     this.server = await startServer({
       kind: this.kind,
       port: this.port,
-      folder: this.folder,
+      dir: this.folder,
       config: {
         'cluster-enabled': 'yes',
         'cluster-config-file': 'nodes.conf',
@@ -60,8 +60,7 @@ export class ClusterNode {
 
   /** Without a word to anybody, as when a machine dies. */
   async kill() {
-    process.kill(this.server.pid, 'SIGKILL');
-    await this.server.stop();
+    await this.server.stop('SIGKILL');
   }
 
   log() {
@@ -144,12 +143,11 @@ export async function untilOk(nodes, limitMs) {
   await Promise.all(
     nodes.map(({ port }) =>
       until(
-        limitMs,
         async () => {
           const { cluster_state: state, cluster_known_nodes: known } = await clusterInfo(port);
           return state === 'ok' && Number(known) === nodes.length;
         },
-        () => cli(port, 'cluster', 'nodes'),
+        { timeoutMs: limitMs, describe: () => cli(port, 'cluster', 'nodes') },
       ),
     ),
   );

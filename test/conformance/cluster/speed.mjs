@@ -5,13 +5,16 @@
  *   meanwhile, PING after PING:   A, the source                      what a client feels of it
  *
  * `--keys 20` puts so many keys into each of those slots; `--nodes 20` makes bigger clusters on one disk; `--rounds`
- * says how often it goes there and back. The last line has the ratios: ours to theirs, of medians. On a busy machine
- * the nodes' CPU time says more than the clock.
+ * says how often it goes there and back; `--seed` picks the key names. The ratios are ours to theirs, of medians. On a
+ * busy machine the nodes' CPU time says more than the clock. A move passes if all keys arrive; times never fail it.
  */
-import net from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { median } from '../../../bench/numbers.mjs';
-import { cpuTicks, stopAll } from '../../../bench/servers.mjs';
+import { callOnce, Client } from '../../support/client.mjs';
+import { stopAll } from '../../support/launcher.mjs';
+import { cpuTicks } from '../../support/process-stats.mjs';
+import { printTotals, wholeNumber } from '../slice.mjs';
 import { manageWell, place } from './managed.mjs';
 import { inFolder, startNodes, untilOk } from './nodes.mjs';
 
@@ -21,6 +24,7 @@ const { values: options } = parseArgs({
     nodes: { type: 'string', default: '3' },
     keys: { type: 'string', default: '0' },
     rounds: { type: 'string', default: '3' },
+    seed: { type: 'string', default: '1' },
     only: { type: 'string', default: 'real,ours' },
   },
 });
@@ -36,23 +40,22 @@ class Pinger {
   isRunning = true;
 
   constructor({ port }) {
-    this.socket = net.connect({ port, host: '127.0.0.1', noDelay: true });
-    this.socket.on('error', () => {});
-    this.socket.on('data', () => {
-      this.times.push(performance.now() - this.sentAt);
-      if (this.isRunning) setTimeout(() => this.ping(), PING_EVERY_MS);
-    });
-    this.ping();
+    this.done = this.#run(new Client(port));
   }
 
-  ping() {
-    this.sentAt = performance.now();
-    this.socket.write('PING\r\n');
+  async #run(client) {
+    while (this.isRunning) {
+      const sentAt = performance.now();
+      await client.call('PING');
+      this.times.push(performance.now() - sentAt);
+      await sleep(PING_EVERY_MS);
+    }
+    client.close();
   }
 
-  end() {
+  async end() {
     this.isRunning = false;
-    this.socket.destroy();
+    await this.done;
     const sorted = this.times.sort((a, b) => a - b);
     return { p99: sorted[Math.floor(sorted.length * 0.99)], longest: sorted.at(-1) };
   }
@@ -68,13 +71,13 @@ async function move(nodes, from, to) {
   const words = ['--cluster-from', from.id, '--cluster-to', to.id, '--cluster-slots', options.slots, '--cluster-yes'];
   await manageWell(['reshard', place(to), ...words]);
   const seconds = (performance.now() - begunAt) / 1000;
-  return { seconds, cpu: (cpuMs() - cpuBefore) / Number(options.slots), ...pinger.end() };
+  return { seconds, cpu: (cpuMs() - cpuBefore) / Number(options.slots), ...(await pinger.end()) };
 }
 
 /** A name for each of the first slots: those are what redis-cli moves. */
 function tagsOf(slotCount) {
   const tags = new Map();
-  for (let i = 0; tags.size < slotCount; i++) {
+  for (let i = wholeNumber(options.seed) * 1_000_000; tags.size < slotCount; i++) {
     const slot = slotOf(String(i));
     if (slot < slotCount && !tags.has(slot)) tags.set(slot, i);
   }
@@ -96,24 +99,19 @@ async function fill({ port }) {
   const names = tagsOf(Number(options.slots)).flatMap((tag) =>
     Array.from({ length: count }, (_, i) => `{${tag}}:${i}`),
   );
-  for (let at = 0; at < names.length; at += KEYS_AT_ONCE) {
-    const part = names.slice(at, at + KEYS_AT_ONCE);
-    await answered(port, part.map((name) => `SET ${name} ${'x'.repeat(100)}\r\n`).join(''), part.length);
-  }
+  const client = await Client.connect(port);
+  for (let at = 0; at < names.length; at += KEYS_AT_ONCE)
+    await Promise.all(names.slice(at, at + KEYS_AT_ONCE).map((name) => client.call('SET', name, 'x'.repeat(100))));
+  client.close();
 }
 
-function answered(port, requests, count) {
-  return new Promise((resolve, reject) => {
-    const socket = net.connect(port, '127.0.0.1');
-    let left = count;
-    socket.on('error', reject);
-    socket.on('data', (bytes) => {
-      if (bytes.includes('-')) reject(new Error(bytes.toString().slice(0, 200)));
-      left -= bytes.toString('latin1').split('+OK').length - 1;
-      if (left <= 0) resolve(socket.destroy());
-    });
-    socket.write(requests);
-  });
+/** Whether all keys have left the source and arrived at the target. */
+async function hasMovedAll(from, to) {
+  const [left, arrived] = await Promise.all([from, to].map(({ port }) => callOnce(port, 'DBSIZE')));
+  const expected = Number(options.slots) * Number(options.keys);
+  if (left === 0 && arrived === expected) return true;
+  console.log(`failed: ${arrived} of ${expected} keys arrived at ${to.name}, and ${left} are left at ${from.name}`);
+  return false;
 }
 
 async function begin(kind, folder) {
@@ -135,6 +133,7 @@ function middle(results) {
   return { seconds: of('seconds'), cpu: of('cpu'), p99: of('p99'), longest: of('longest') };
 }
 
+const counts = { passed: 0, failed: 0 };
 try {
   await inFolder(async (folder) => {
     const clusters = [];
@@ -145,6 +144,7 @@ try {
         const [from, to] = round % 2 === 0 ? nodes : [nodes[1], nodes[0]];
         results.push(await move(nodes, from, to));
         tell(kind, results.at(-1));
+        counts[(await hasMovedAll(from, to)) ? 'passed' : 'failed']++;
       }
     const [real, ours] = clusters.map(({ results }) => middle(results));
     if (ours === undefined) return;
@@ -157,3 +157,4 @@ try {
 } finally {
   await stopAll();
 }
+printTotals(counts);

@@ -8,12 +8,14 @@
  * Each writer owns its keys (writers.mjs): it alone knows what was acknowledged, and what it reads back must be that,
  * or what was sent behind it and never answered. With `--kills` only what a replica has acknowledged counts, by WAIT,
  * since a failover may lose what the dead primary alone had. A dead primary comes back, empty, when its replica has
- * taken over, and nobody is killed before it is in sync. `--server real` puts redis-server in our place. The last line
- * is `lost N, errors N`.
+ * taken over, and nobody is killed before it is in sync. `--server real` puts redis-server in our place. `--seed` picks
+ * the first victim. Each writer counts as a case.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { stopAll } from '../../../bench/servers.mjs';
-import { until } from './checks.mjs';
+import { stopAll } from '../../support/launcher.mjs';
+import { until } from '../../support/until.mjs';
+import { printTotals, wholeNumber } from '../slice.mjs';
 import { converse, expectClean, manage, manageWell, place, slotCounts } from './managed.mjs';
 import { cli, inFolder, startNodes, untilOk } from './nodes.mjs';
 import { Counter, WaitingWriter } from './writers.mjs';
@@ -23,6 +25,7 @@ const { values: options } = parseArgs({
     slots: { type: 'string', default: '2000' },
     writers: { type: 'string', default: '4' },
     keys: { type: 'string', default: '2000' },
+    seed: { type: 'string', default: '1' },
     server: { type: 'string', default: 'ours' },
     kills: { type: 'boolean', default: false },
     timeout: { type: 'string', default: '2000' },
@@ -35,7 +38,6 @@ const KILL_EVERY_MS = 5_000;
 const FIX = Array(4).fill(["(type 'yes' to accept): ", 'yes']);
 /** A replica takes over after the node timeout and a second or two; on a busy machine it may take longer. */
 const DEAD_LIMIT_MS = 30_000;
-const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** From one to the other, by redis-cli; the seconds that it took. */
 async function moveAll(from, to) {
@@ -63,18 +65,17 @@ async function moveOn(nodes) {
     ]);
     moved += Math.max(0, (all.match(/^Moving slot \d+ from/gm)?.length ?? 0) - (code === 0 ? 0 : 1));
     if (code === 0) continue;
-    await sleep(KILL_EVERY_MS / 2);
+    await until(async () => (await rolesOf(nodes)).areInSync, { timeoutMs: OK_LIMIT_MS }); // the victim is back
     await converse(['fix', place(await anyUp(nodes))], FIX);
   }
   return (performance.now() - begunAt) / 1000;
 }
 
-async function anyUp(nodes) {
-  for (let i = 0; ; i++) {
-    const node = nodes[i % nodes.length];
-    if ((await cli(node.port, 'ping')) === 'PONG') return node;
-    await sleep(100);
-  }
+function anyUp(nodes) {
+  return until(async () => {
+    for (const node of nodes) if ((await cli(node.port, 'ping')) === 'PONG') return node;
+    return null;
+  });
 }
 
 /**
@@ -88,13 +89,16 @@ async function killPrimaries(nodes, goesOn) {
     await adopt(nodes);
     const { pairs } = await rolesOf(nodes);
     if (pairs.length === 0) continue;
-    const [victim, heir] = pairs[kills++ % pairs.length];
+    const [victim, heir] = pairs[(wholeNumber(options.seed) + kills++) % pairs.length];
     const story = () => storyOf(nodes, `${victim.name} was killed`, heir);
     await victim.kill();
-    await until(DEAD_LIMIT_MS, async () => ((await slotCounts(heir)).get(heir.id) ?? 0) > 0, story);
+    await until(async () => ((await slotCounts(heir)).get(heir.id) ?? 0) > 0, {
+      timeoutMs: DEAD_LIMIT_MS,
+      describe: story,
+    });
     await victim.start();
     await cli(victim.port, 'config', 'set', 'repl-diskless-sync-delay', '0');
-    await until(DEAD_LIMIT_MS, async () => (await rolesOf(nodes)).areInSync, story);
+    await until(async () => (await rolesOf(nodes)).areInSync, { timeoutMs: DEAD_LIMIT_MS, describe: story });
   }
   return kills;
 }
@@ -133,12 +137,19 @@ function percentile(values, share) {
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))];
 }
 
+/** Waits until each writer has gone through its keys once more. */
+function untilEachHasWritten(writers) {
+  const targets = writers.map(({ writes }) => writes + Number(options.keys));
+  return until(() => writers.every(({ writes }, i) => writes >= targets[i]));
+}
+
 async function prove(nodes) {
   const replicas = options.kills ? ['--cluster-replicas', '1'] : [];
   await manageWell(['create', ...nodes.map(place), ...replicas, '--cluster-yes']);
   await untilOk(nodes, OK_LIMIT_MS);
   for (const { port } of nodes) await cli(port, 'config', 'set', 'repl-diskless-sync-delay', '0');
-  if (options.kills) await until(OK_LIMIT_MS, async () => (await rolesOf(nodes)).pairs.length === nodes.length / 2);
+  if (options.kills)
+    await until(async () => (await rolesOf(nodes)).pairs.length === nodes.length / 2, { timeoutMs: OK_LIMIT_MS });
   const [a, b] = nodes;
   const ports = nodes.map(({ port }) => port);
   const writers = Array.from({ length: Number(options.writers) }, (_, i) =>
@@ -147,17 +158,18 @@ async function prove(nodes) {
   const running = writers.map((writer) => writer.run(Number(options.keys)));
   let isMoving = true;
   const killing = options.kills ? killPrimaries(nodes, () => isMoving) : Promise.resolve(0);
-  await sleep(1000);
+  await untilEachHasWritten(writers);
   const move = (from, to) => (options.kills ? moveOn(nodes) : moveAll(from, to));
   const seconds = [await move(a, b), await move(b, a)];
   isMoving = false;
   const kills = await killing;
-  await sleep(500);
+  await untilEachHasWritten(writers);
   for (const writer of writers) writer.isRunning = false;
   await Promise.all(running);
   await untilOk(nodes, OK_LIMIT_MS);
   if (!options.kills) await expectClean(nodes);
-  const lost = (await Promise.all(writers.map((writer) => writer.lost()))).flat();
+  const lostByWriter = await Promise.all(writers.map((writer) => writer.lost()));
+  const lost = lostByWriter.flat();
   const errors = writers.flatMap((writer) => writer.errors);
   for (const line of [...lost, ...errors].slice(0, 20)) console.log(`  ${line}`);
   const latencies = writers.flatMap((writer) => writer.latencies);
@@ -169,15 +181,15 @@ async function prove(nodes) {
   console.log(`${writes} writes, median ${median} ms, p99 ${p99} ms, longest ${most} ms`);
   console.log(`lost ${lost.length}, errors ${errors.length}`);
   for (const writer of writers) writer.end();
-  return lost.length + errors.length === 0;
+  const failed = writers.filter((writer, i) => writer.errors.length + lostByWriter[i].length > 0).length;
+  return { passed: writers.length - failed, failed };
 }
 
-let isProven = false;
 try {
   await inFolder(async (folder) => {
     const nodes = await startNodes(Array(options.kills ? 6 : 3).fill(options.server), folder, Number(options.timeout));
     try {
-      isProven = await prove(nodes);
+      printTotals(await prove(nodes));
     } finally {
       await Promise.all(nodes.map((node) => node.server.stop()));
     }
@@ -185,4 +197,3 @@ try {
 } finally {
   await stopAll();
 }
-process.exitCode = isProven ? 0 : 1;

@@ -4,6 +4,7 @@
  *   Counter         ioredis' cluster client, INCR: a write that is lost or done twice shows in the next answer
  *   WaitingWriter   follows redirections itself, SET and WAIT on one connection: what a replica has is not lost
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster, Redis } from 'ioredis';
 
 /** Of a command: somebody else may answer better, a little later. */
@@ -11,8 +12,6 @@ const LATER_MS = 50;
 /** Longer than any failover that is meant to be. */
 const GIVE_UP_MS = 60_000;
 const WAIT_MS = 1_000;
-
-const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 export class Counter {
   acknowledged = new Map();

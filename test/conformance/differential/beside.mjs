@@ -2,7 +2,8 @@
  * A redis-server and ours, side by side, for tools that count what is alike: started with the same configuration, ended
  * whatever happens. The last line is `N passed, N failed`, and the exit code is 1 if anything failed.
  */
-import { startServer, stopAll } from '../../../bench/servers.mjs';
+import { startServer, stopAll } from '../../support/launcher.mjs';
+import { printTotals } from '../slice.mjs';
 
 /** Directives that decide when a small collection becomes a big one, and the values that are worth a try. */
 // biome-ignore format: a table
@@ -24,18 +25,15 @@ export const CONFIG = { rdbcompression: 'no', 'enable-debug-command': 'yes' };
 /** `compare` is given the two servers, redis-server first, and tells how many cases `passed` and `failed`. */
 export async function besideRedis(config, compare) {
   for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => stopAll().finally(() => process.exit(130)));
-  let failed = 1;
   let servers = [];
   try {
     servers = await Promise.all(['real', 'ours'].map((kind) => startServer({ kind, config })));
-    const counts = await compare(servers);
-    console.log(`${counts.passed} passed, ${counts.failed} failed`);
-    failed = counts.failed;
+    printTotals(await compare(servers));
   } catch (error) {
-    for (const { kind, lastWords } of servers) console.log(`${kind} said last:\n${lastWords()}`);
+    for (const server of servers) console.log(`Log of ${server.kind}:\n${server.logTail()}`);
     throw error;
   } finally {
     await stopAll();
   }
-  process.exit(failed === 0 ? 0 : 1);
+  process.exit();
 }

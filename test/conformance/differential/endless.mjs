@@ -1,7 +1,7 @@
 /**
  * Scripts without an end, in a redis-server and in ours: what do others hear meanwhile, and how does it end?
  *
- *   node test/conformance/differential/endless.mjs [--only sort]
+ *   node test/conformance/differential/endless.mjs [--only sort] [--cases 13] [--seed 1]
  *
  *   killed    others hear BUSY, and SCRIPT KILL (FUNCTION KILL) ends it
  *   shutdown  the same, but it has written: only SHUTDOWN NOSAVE ends it, and the server
@@ -11,12 +11,13 @@
  * Each kind gets servers of its own. Ends with `N passed, N failed`, where a row fails if it is not as the table says.
  */
 import { parseArgs } from 'node:util';
-import { pause, startServer, stopAll } from '../../../bench/servers.mjs';
-import { Client } from './side.mjs';
+import { startServer, stopAll } from '../../support/launcher.mjs';
+import { until } from '../../support/until.mjs';
+import { printTotals, SLICE_OPTIONS, sliceOf } from '../slice.mjs';
 
 const CONFIG = { 'busy-reply-threshold': '100' };
+/** A server that is expected to hang must stay silent this long. All other waits end with a reply. */
 const SILENCE_MS = 2500;
-const PATIENCE_MS = 16_000;
 const LETTERS = "local s = ('a'):rep(200000) ";
 
 // biome-ignore format: a table
@@ -38,54 +39,49 @@ const KINDS = [
 ];
 const LIBRARY = "#!lua name=lib\nredis.register_function('f', function() while true do end end)";
 
-const { values: options } = parseArgs({ options: { only: { type: 'string', default: '' } } });
+const { values: options } = parseArgs({ options: { ...SLICE_OPTIONS, only: { type: 'string', default: '' } } });
 
-/** The first reply within so long, or null. */
-async function within(limitMs, client) {
-  for (const end = performance.now() + limitMs; performance.now() < end; await pause(10)) {
-    const [reply] = client.take();
-    if (reply !== undefined) return String(reply);
-  }
-  return null;
-}
-
-async function outcome(kind, script) {
+async function outcome(kind, script, expected) {
   const server = await startServer({ kind, config: CONFIG });
-  const [runner, other] = await Promise.all([Client.open(server.port), Client.open(server.port)]);
-  if (script === null) await runner.ask('FUNCTION', 'LOAD', LIBRARY);
-  runner.send(...(script === null ? ['FCALL', 'f', '0'] : ['EVAL', script, '0']));
-  await pause(300);
-  other.send('GET', 'k');
-  const heard = await within(SILENCE_MS, other);
-  const how = heard === null ? await untilEnded(server, runner) : await end(heard, server, runner, other);
-  await server.stop();
+  const runner = await server.connect();
+  const other = await server.connect(expected === 'hangs' ? { timeoutMs: SILENCE_MS } : {});
+  if (script === null) await runner.call('FUNCTION', 'LOAD', LIBRARY);
+  let result = null;
+  const finished = runner.tryCall(...(script === null ? ['FCALL', 'f', 0] : ['EVAL', script, 0])).then(
+    (reply) => (result = String(reply)),
+    () => (result = 'disconnected'),
+  );
+  // PING succeeds before the script starts and after it ends.
+  let reply;
+  await until(async () => {
+    reply = await other.tryCall('PING').catch(() => null);
+    return reply !== 'PONG' || result !== null;
+  });
+  let how = 'hangs';
+  if (reply === 'PONG') how = /C function for too long/.test(result) ? 'ended' : result;
+  else if (reply !== null) how = await interrupt(reply.message, server, other, finished);
+  else if (server.hasExited()) how = 'crashed';
+  await server.stop('SIGKILL');
   return how;
 }
 
-async function untilEnded(server, runner) {
-  const reply = server.kind === 'real' ? null : await within(PATIENCE_MS, runner);
-  if (reply === null) process.kill(server.pid, 'SIGKILL');
-  return reply === null ? 'hangs' : /C function for too long/.test(reply) ? 'ended' : reply;
-}
-
-async function end(heard, server, runner, other) {
-  if (!heard.startsWith('-BUSY')) return `others hear ${heard}`;
-  const killer = /only call (\w+ KILL)/.exec(heard)[1].split(' ');
-  const reply = await other.ask(...killer);
-  if (reply === '+OK')
-    return /^-ERR .*killed by user with SCRIPT KILL\.{3}/.test(await within(SILENCE_MS, runner))
-      ? 'killed'
-      : 'no error';
-  if (!reply.startsWith('-UNKILLABLE')) return reply;
+async function interrupt(error, server, other, finished) {
+  if (!error.startsWith('BUSY')) return `others get ${error}`;
+  const reply = await other.tryCall(.../only call (\w+ KILL)/.exec(error)[1].split(' '));
+  if (reply === 'OK') return /ERR .*killed by user with SCRIPT KILL\.{3}/.test(await finished) ? 'killed' : 'no error';
+  if (!reply.message.startsWith('UNKILLABLE')) return reply.message;
   other.send('SHUTDOWN', 'NOSAVE');
-  await within(SILENCE_MS, other);
-  return server.hasEnded() ? 'shutdown' : 'goes on';
+  return until(() => server.hasExited()).then(
+    () => 'shutdown',
+    () => 'goes on',
+  );
 }
 
+const kinds = KINDS.filter(([name]) => name.includes(options.only));
 const counts = { passed: 0, failed: 0 };
 try {
-  for (const [name, ...row] of KINDS.filter(([name]) => name.includes(options.only))) {
-    const [theirs, ours] = await Promise.all(['real', 'ours'].map((kind) => outcome(kind, row[2])));
+  for (const [name, ...row] of sliceOf(kinds, options)) {
+    const [theirs, ours] = await Promise.all(['real', 'ours'].map((kind, i) => outcome(kind, row[2], row[i])));
     const isRight = theirs === row[0] && ours === row[1];
     counts[isRight ? 'passed' : 'failed']++;
     console.log(`${isRight ? 'ok    ' : 'FAILED'} ${name.padEnd(30)} redis ${theirs.padEnd(10)} ours ${ours}`);
@@ -93,5 +89,4 @@ try {
 } finally {
   await stopAll();
 }
-console.log(`${counts.passed} passed, ${counts.failed} failed`);
-process.exit(counts.failed === 0 ? 0 : 1);
+printTotals(counts);

@@ -8,8 +8,6 @@
  * where a table is a key its address decides.
  */
 import { parseArgs } from 'node:util';
-import { Asker } from '../../golden/real-server.mjs';
-import { encode } from '../replication/servers.mjs';
 import { besideRedis, CONFIG } from './beside.mjs';
 import { Random } from './grammar.mjs';
 
@@ -200,14 +198,15 @@ function setting(random) {
 // ── the comparison ───────────────────────────────────────────────────────────
 
 await besideRedis(CONFIG, async (servers) => {
-  const askers = await Promise.all(servers.map(({ port }) => Asker.open(port)));
+  const clients = await Promise.all(servers.map((server) => server.connect()));
   const random = new Random(Number(options.seed));
   const counts = { passed: 0, failed: 0 };
   for (let i = 0; i < Number(options.cases); i++) {
     const [script, makeArguments] = random.pick(SCRIPTS);
     const args = makeArguments(random).map((text) => Buffer.from(text, 'latin1'));
-    const request = encode('EVAL', SHOW + script, '0', ...args);
-    const [theirs, ours] = await Promise.all(askers.map((asker) => asker.askBytes(request)));
+    const [theirs, ours] = await Promise.all(
+      clients.map((client) => client.callRaw('EVAL', SHOW + script, 0, ...args)),
+    );
     counts[theirs.equals(ours) ? 'passed' : 'failed']++;
     if (theirs.equals(ours) || counts.failed > SHOWN) continue;
     console.log(`case ${i}: ${script}\n  ${args.map((arg) => JSON.stringify(arg.toString('latin1'))).join(' ')}`);
@@ -215,6 +214,6 @@ await besideRedis(CONFIG, async (servers) => {
       console.log(`  ${name.padEnd(5)} ${JSON.stringify(reply.toString('latin1')).slice(0, 600)}`);
     }
   }
-  for (const asker of askers) asker.close();
+  for (const client of clients) client.close();
   return counts;
 });

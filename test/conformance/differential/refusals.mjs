@@ -1,7 +1,7 @@
 /**
  * Each kind of script in each kind of trouble, at a redis-server and at ours: the same refusal, or the same result?
  *
- *   node test/conformance/differential/refusals.mjs [--only stale]
+ *   node test/conformance/differential/refusals.mjs [--only stale] [--cases 12] [--seed 1]
  *
  *   state of the server × flags of the script × what it does × EVAL, FCALL and their _RO × alone or in MULTI
  *
@@ -10,8 +10,10 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { freePort, pause, startServer, stopAll } from '../../../bench/servers.mjs';
-import { Client } from './side.mjs';
+import { freePort, startServer, stopAll } from '../../support/launcher.mjs';
+import { decodeTagged } from '../../support/resp.mjs';
+import { until } from '../../support/until.mjs';
+import { printTotals, SLICE_OPTIONS, sliceOf } from '../slice.mjs';
 
 const ORPHAN = `REPLICAOF 127.0.0.1 ${await freePort()}`;
 const FULL = 'CONFIG SET maxmemory 1';
@@ -59,30 +61,29 @@ const CALLS = [
   .flatMap(([name, program]) => [name, `${name}_RO`].map((form) => [form, program]))
   .flatMap((call) => [['0'], ['1', 'b']].map((keys) => [...call, ...keys]));
 
-const { values: options } = parseArgs({ options: { only: { type: 'string', default: '' } } });
+const { values: options } = parseArgs({ options: { ...SLICE_OPTIONS, only: { type: 'string', default: '' } } });
 
 async function repliesOf(kind, state) {
   const config = { save: '9999 1', 'cluster-enabled': state.startsWith('cluster') ? 'yes' : 'no' };
   const server = await startServer({ kind, config });
-  mkdirSync(join(server.folder, 'dump.rdb')); // no save succeeds
-  const client = await Client.open(server.port);
-  await client.ask('FUNCTION', 'LOAD', ['#!lua name=all', ...LIBRARY].join('\n'));
+  mkdirSync(join(server.dir, 'dump.rdb')); // no save succeeds
+  const client = await server.connect();
+  await client.call('FUNCTION', 'LOAD', ['#!lua name=all', ...LIBRARY].join('\n'));
   for (const [line, awaited = ''] of STATES[state].map((step) => step.split(' -> ')))
-    while (!String(await client.ask(...line.split(' '))).includes(awaited)) await pause(100);
+    await until(async () => (await client.call(...line.split(' '))).includes(awaited));
   const replies = [];
   for (const call of CALLS) {
-    const heard = [];
-    for (const request of [call, ['MULTI'], call, ['EXEC']]) heard.push(await client.ask(...request));
-    replies.push(heard.join(' | '));
+    const frames = await client.pipeline([call, ['MULTI'], call, ['EXEC']]);
+    replies.push(frames.map(decodeTagged).join(' | '));
   }
-  process.kill(server.pid, 'SIGKILL');
-  await server.stop();
+  await server.stop('SIGKILL');
   return replies;
 }
 
+const states = Object.keys(STATES).filter((name) => name.includes(options.only));
 const counts = { passed: 0, failed: 0 };
 try {
-  for (const state of Object.keys(STATES).filter((name) => name.includes(options.only))) {
+  for (const state of sliceOf(states, options)) {
     const [theirs, ours] = await Promise.all(['real', 'ours'].map((kind) => repliesOf(kind, state)));
     const wrong = [...CALLS.keys()].filter((i) => theirs[i] !== ours[i]);
     counts[wrong.length === 0 ? 'passed' : 'failed']++;
@@ -96,5 +97,4 @@ try {
 } finally {
   await stopAll();
 }
-console.log(`${counts.passed} passed, ${counts.failed} failed`);
-process.exit(counts.failed === 0 ? 0 : 1);
+printTotals(counts);

@@ -2,78 +2,41 @@
  * One of the two servers that hear a story, and all who listen there: what each client is answered, keyspace events, a
  * monitor, the stream of replicas, the append-only file, the figures of INFO, and a digest of what is left.
  */
-import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
-import net from 'node:net';
 import { join } from 'node:path';
-import { pause } from '../../../bench/servers.mjs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Listener } from '../../golden/propagation/listener.mjs';
-import { encode } from '../replication/servers.mjs';
-import { figuresIn, Replies } from './replies.mjs';
+import { decodeTagged, encode, splitFrames } from '../../support/resp.mjs';
+import { until } from '../../support/until.mjs';
+import { figuresIn } from './replies.mjs';
 
-const MORE_FIGURES =
-  /^(total_error_replies|blocked_clients|pubsub_|tracking_|unexpected_error|total_commands_processed)/;
-/** What the stories' own machinery says is not told of. */
-const OURS = /\] "(ECHO" "settle"|INFO|DEBUG" "DIGEST")/;
+const MORE_FIGURES = /^(total_error_replies|blocked_clients|pubsub_|tracking_|unexpected_error)/;
+/** An INFO section that does not exist. It identifies a line of MONITOR. */
+const MARKER = 'settle-marker';
+const POLLING = { intervalMs: 1 };
+/** MONITOR lines of the runner's own commands. */
+const OWN_COMMANDS = /\] "(INFO|DEBUG" "DIGEST"|PING" "flush")/;
 /** Words behind which the number of a client stands. */
 const TELLS_ID = new Set(['$id', '$redirect', '$tracking-redir-broken']);
-/** After so many round trips of another client a request was served, and its answer is here. */
-const ROUNDS = 3;
-
-/** A connection, and all that it has heard. */
-export class Client {
-  heard = [];
-  #wake = () => {};
-
-  static async open(port) {
-    const client = new Client();
-    const replies = new Replies();
-    client.socket = net.connect(port, '127.0.0.1').setNoDelay(true);
-    client.socket.on('data', (chunk) => {
-      replies.feed(chunk);
-      for (let reply = replies.next(); reply !== null; reply = replies.next()) client.heard.push(reply);
-      client.#wake();
-    });
-    client.socket.on('error', () => {});
-    client.socket.on('close', () => {
-      client.heard.push('(closed)');
-      client.#wake();
-    });
-    await once(client.socket, 'connect');
-    client.address = `127.0.0.1:${client.socket.localPort}`;
-    return client;
-  }
-
-  send(...args) {
-    this.socket.write(encode(...args));
-  }
-
-  async ask(...args) {
-    if (this.socket.destroyed) throw new Error(`nobody is left to answer ${args[0]}`);
-    this.send(...args);
-    while (this.heard.length === 0)
-      await new Promise((done) => {
-        this.#wake = done;
-      });
-    return this.heard.shift();
-  }
-
-  take() {
-    return this.heard.splice(0);
-  }
-}
 
 export class Side {
   #aofAt = 0;
+  #clients = [];
+  #monitorLines = [];
+  #events = [];
+  /** The byte counts of our sockets at the last CONFIG RESETSTAT. */
+  #base = { written: 0, read: 0 };
+  /** The number of commands that `#settle` has sent since then. */
+  #probes = 0;
 
   static async of(server) {
     const side = new Side();
     side.server = server;
-    [side.control, side.listener, side.monitor] = await Promise.all([1, 2, 3].map(() => Client.open(server.port)));
+    [side.control, side.listener, side.monitor] = await Promise.all([1, 2, 3].map(() => server.connect()));
     side.stream = await Listener.attach(server.port);
-    await side.listener.ask('PSUBSCRIBE', '__key*');
-    await side.monitor.ask('MONITOR');
-    await side.control.ask('DEBUG', 'SET-ACTIVE-EXPIRE', '0');
+    await side.listener.call('PSUBSCRIBE', '__key*');
+    await side.monitor.call('MONITOR');
+    await side.control.call('DEBUG', 'SET-ACTIVE-EXPIRE', '0');
     return side;
   }
 
@@ -81,9 +44,9 @@ export class Side {
   async dumps() {
     const made = [];
     for (const make of ['RPUSH d p q', 'ZADD d 1 p 2 q', 'SET d v']) {
-      await this.control.ask(...make.split(' '));
-      made.push((await this.control.ask('DUMP', 'd')).slice(1));
-      await this.control.ask('DEL', 'd');
+      await this.control.call(...make.split(' '));
+      made.push(await this.control.call('DUMP', 'd'));
+      await this.control.call('DEL', 'd');
     }
     return made;
   }
@@ -91,40 +54,116 @@ export class Side {
   /** All that was heard while a story was told: step by step, and at its end. */
   async tell(story) {
     const { control } = this;
-    await control.ask('FLUSHALL');
-    for (const [name, value] of story.config) await control.ask('CONFIG', 'SET', name, value);
-    const clients = [];
-    while (clients.length < story.clients) clients.push(await Client.open(this.server.port));
-    this.names = new Map(
-      [control, ...clients].map(({ address }, i) => [address, i === 0 ? 'control' : `client ${i - 1}`]),
-    );
-    this.ids = [];
-    for (const client of clients) this.ids.push((await client.ask('CLIENT', 'ID')).slice(1));
-    await this.#streamed();
-    this.#appended();
-    await control.ask('CONFIG', 'RESETSTAT');
-    const before = changesIn(await control.ask('INFO', 'persistence'));
-    await this.#settle();
-    this.#overheard();
+    const clients = await this.#begin(story);
+    const before = changesIn(await control.call('INFO', 'persistence'));
     const heard = [];
     for (const { client, requests, napMs } of story.steps) {
-      clients[client].socket.write(Buffer.concat(requests.map((args) => encode(...this.#filled(args)))));
-      if (napMs > 0) await pause(napMs);
+      clients[client].write(Buffer.concat(requests.map((args) => encode(...this.#filled(args)))));
       await this.#settle();
-      heard.push([...clients.map((one) => this.#nameless(one.take())), ...this.#overheard()]);
+      if (napMs > 0) {
+        await sleep(napMs); // the TTLs of this step pass
+        await this.#settle();
+      }
+      heard.push([...clients.map((one) => this.#nameless(one.takeFrames().map(decodeTagged))), ...this.#overheard()]);
     }
-    const info = await control.ask('INFO', 'everything');
-    const figures = [...figuresIn(info), ...info.split('\r\n').filter((line) => MORE_FIGURES.test(line))];
-    const digest = await control.ask('DEBUG', 'DIGEST');
-    for (const { socket } of clients) socket.destroy();
-    await this.#settle();
+    const info = await control.call('INFO', 'everything');
+    const figures = [
+      ...figuresIn(info).filter((line) => !line.startsWith('cmdstat_client|list')),
+      ...info.split('\r\n').filter((line) => MORE_FIGURES.test(line)),
+      `total_commands_processed:${fieldIn(info, 'total_commands_processed') - this.#probes}`,
+    ];
+    const digest = await control.call('DEBUG', 'DIGEST');
+    for (const client of clients) client.close();
+    await until(async () => !(await this.#clientList()).some(({ id }) => this.ids.includes(id)), POLLING);
+    await this.#flushObservers();
     const end = { after: this.#overheard(), stream: await this.#streamed(), aof: this.#appended(), digest, figures };
     return { heard, ...end, changes: story.waits ? 0 : changesIn(info) - before };
   }
 
+  /** Empties the server, connects the clients of the story, and resets the counters while nothing is in flight. */
+  async #begin(story) {
+    const { control } = this;
+    await control.call('FLUSHALL');
+    for (const [name, value] of story.config) await control.call('CONFIG', 'SET', name, value);
+    const clients = [];
+    while (clients.length < story.clients) clients.push(await this.server.connect());
+    this.#clients = clients;
+    this.names = new Map(
+      [control, ...clients].map(({ socket }, i) => [
+        `127.0.0.1:${socket.localPort}`,
+        i === 0 ? 'control' : `client ${i - 1}`,
+      ]),
+    );
+    this.ids = [];
+    for (const client of clients) this.ids.push(String(await client.call('CLIENT', 'ID')));
+    await this.#streamed();
+    this.#appended();
+    await this.#flushObservers();
+    this.#overheard();
+    this.#base.read = this.#sum('bytesRead');
+    await control.call('CONFIG', 'RESETSTAT');
+    this.#base.written = this.#sum('bytesWritten');
+    this.#probes = 0;
+    return clients;
+  }
+
+  /**
+   * Waits until every request has been served and every message has arrived. A marker command cannot show that, because
+   * a client may be blocked, in MULTI or in CLIENT REPLY OFF. The server's counters can:
+   *
+   *    1. the server has read as many bytes as we have written,
+   *    2. then no client has a command that could run, or output that is not written,
+   *    3. then we have read as many bytes as the server has written.
+   */
   async #settle() {
-    for (let i = 0; i < ROUNDS; i++) await this.control.ask('ECHO', 'settle');
-    for (let i = 0; i < 2; i++) await new Promise((done) => setImmediate(done));
+    const hasReadAll = async () =>
+      fieldIn(await this.#probe('INFO', 'stats'), 'total_net_input_bytes') ===
+      this.#sum('bytesWritten') - this.#base.written;
+    await until(hasReadAll, POLLING);
+    await until(async () => (await this.#clientList()).every(isIdle), POLLING);
+    await until(() => this.#hasReceivedAll(), POLLING);
+  }
+
+  async #hasReceivedAll() {
+    const readBefore = this.control.socket.bytesRead;
+    const info = await this.#probe('INFO', 'stats', MARKER);
+    // The server counts neither this reply nor the MONITOR line of this INFO, since it writes them afterwards.
+    const uncounted = this.control.socket.bytesRead - readBefore + (await this.#readMonitorUntil(MARKER));
+    const sent = fieldIn(info, 'total_net_output_bytes') - fieldIn(info, 'total_net_repl_output_bytes');
+    return this.#sum('bytesRead') - this.#base.read === sent + uncounted;
+  }
+
+  /** Waits for everything that the subscriber and the monitor have been sent so far. */
+  async #flushObservers() {
+    this.listener.send('PING', 'flush');
+    for (let event; (event = decodeTagged(await this.listener.readFrame()))[1] !== '$pong'; ) this.#events.push(event);
+    await this.#readMonitorUntil('"PING" "flush"');
+  }
+
+  /** @returns the length of the line that contains the text */
+  async #readMonitorUntil(text) {
+    for (;;) {
+      const frame = await this.monitor.readFrame();
+      if (frame.includes(text)) return frame.length;
+      this.#monitorLines.push(decodeTagged(frame));
+    }
+  }
+
+  #probe(...args) {
+    this.#probes++;
+    return this.control.call(...args);
+  }
+
+  /** The other clients. The control client is busy with this command, and the replica has its own marker. */
+  async #clientList() {
+    const lines = (await this.#probe('CLIENT', 'LIST')).trim().split('\n');
+    const clients = lines.map((line) => Object.fromEntries(line.split(' ').map((field) => field.split('='))));
+    return clients.filter(({ addr, cmd }) => this.names.get(addr) !== 'control' && cmd !== 'sync');
+  }
+
+  #sum(counter) {
+    const all = [this.control, this.listener, this.monitor, ...this.#clients];
+    return all.reduce((sum, { socket }) => sum + socket[counter], 0);
   }
 
   #filled(args) {
@@ -135,8 +174,9 @@ export class Side {
   }
 
   #overheard() {
-    const lines = this.monitor.take().map((line) => this.#lineOf(String(line)));
-    return [this.listener.take(), lines.filter((line) => !OURS.test(line))];
+    const lines = this.#monitorLines.splice(0).map((line) => this.#lineOf(line));
+    const events = [...this.#events.splice(0), ...this.listener.takeFrames().map(decodeTagged)];
+    return [events, lines.filter((line) => !OWN_COMMANDS.test(line))];
   }
 
   #lineOf(line) {
@@ -159,13 +199,13 @@ export class Side {
   /** What replicas were told since the last look. */
   async #streamed() {
     const mark = ['SET', `mark-${Math.random()}`, 'x'];
-    await this.control.ask(...mark);
-    await this.control.ask('DEL', mark[1]);
+    await this.control.call(...mark);
+    await this.control.call('DEL', mark[1]);
     return commandsIn(await this.stream.take(encode(...mark)));
   }
 
   #appended() {
-    const folder = join(this.server.folder, 'appendonlydir');
+    const folder = join(this.server.dir, 'appendonlydir');
     const all = readFileSync(
       join(
         folder,
@@ -178,12 +218,15 @@ export class Side {
   }
 }
 
-const changesIn = (info) => Number(/rdb_changes_since_last_save:(\d+)/.exec(info)[1]);
+const fieldIn = (info, name) => Number(new RegExp(`^${name}:(\\d+)`, 'm').exec(info)[1]);
+const changesIn = (info) => fieldIn(info, 'rdb_changes_since_last_save');
+
+/** A blocked client may have commands in its query buffer. They cannot run yet. */
+function isIdle({ flags, qbuf, obl, oll }) {
+  return obl === '0' && oll === '0' && !flags.includes('u') && (qbuf === '0' || flags.includes('b'));
+}
 
 function commandsIn(bytes) {
-  const replies = new Replies();
-  replies.feed(bytes);
-  const commands = [];
-  for (let words = replies.next(); words !== null; words = replies.next()) commands.push(words);
+  const commands = splitFrames(bytes).frames.map(decodeTagged);
   return commands.filter(([, name, key]) => !String(key).startsWith('$mark-') && name !== '$REPLCONF');
 }

@@ -2,17 +2,18 @@
  * Each part of a request that may be repeated, 150,000 times: more than a function of JavaScript takes as arguments,
  * and enough for work that grows with the square to take minutes.
  *
- *   node test/conformance/limits/many.mjs [--only XACK] [--times 150000]
+ *   node test/conformance/limits/many.mjs [--only XACK] [--times 150000] [--cases 27] [--seed 1]
  *
  * A row is a few requests to a fresh server that writes an append-only file. `[…]` is repeated, with its number in
  * place of `#`. A row passes if all is answered without an error; rows with CLUSTER are said to a cluster of one node.
  */
-import net from 'node:net';
 import { parseArgs } from 'node:util';
-import { ask, pause, startServer, stopAll } from '../../../bench/servers.mjs';
+import { callOnce, Client } from '../../support/client.mjs';
+import { startServer, stopAll } from '../../support/launcher.mjs';
+import { until } from '../../support/until.mjs';
+import { printTotals, SLICE_OPTIONS, sliceOf } from '../slice.mjs';
 
 const PATIENCE_MS = 40_000;
-const END = 'the-end';
 const STREAM = "EVAL for/i=1,table.getn(ARGV)/do/redis.call('XADD','x',i,'f',i)/end 0 [a]; XGROUP CREATE x g 0";
 const PENDING = `${STREAM}; XREADGROUP GROUP g c STREAMS x >`;
 
@@ -51,7 +52,7 @@ const ROWS = `
   .split(/\n */);
 
 const { values: options } = parseArgs({
-  options: { only: { type: 'string', default: '' }, times: { type: 'string', default: '150000' } },
+  options: { ...SLICE_OPTIONS, only: { type: 'string', default: '' }, times: { type: 'string', default: '150000' } },
 });
 
 /** The bytes of a request; `@` by itself is the number of repetitions. */
@@ -63,32 +64,30 @@ function bytesOf(line) {
 }
 
 /** Resolves with what went wrong, or null. */
-function troubleWith(row, port) {
-  const socket = net.connect(port, '127.0.0.1');
-  let tail = '\n';
-  return new Promise((resolve) => {
-    socket.setTimeout(PATIENCE_MS, () => resolve('no answer'));
-    socket.on('error', () => {}).on('close', () => resolve('the connection ended'));
-    socket.on('data', (chunk) => {
-      tail = tail.slice(-END.length) + chunk.toString('latin1');
-      const error = /\n(-[A-Z].*)/.exec(tail);
-      if (error !== null || tail.includes(END)) resolve(error?.[1] ?? null);
-    });
-    for (const line of [...row.split('; '), `ECHO ${END}`]) socket.write(bytesOf(line));
-  }).finally(() => socket.destroy());
+async function troubleWith(row, port) {
+  const client = new Client({ port, timeoutMs: PATIENCE_MS });
+  try {
+    const replies = await client.exchange(row.split('; ').map(bytesOf).join(''));
+    return /^-[A-Z].*/m.exec(replies.toString('latin1'))?.[0] ?? null;
+  } catch (error) {
+    return error.message;
+  } finally {
+    client.close();
+  }
 }
 
 async function start(isCluster) {
   const config = { appendonly: 'yes', 'notify-keyspace-events': 'KA', 'cluster-enabled': isCluster ? 'yes' : 'no' };
   const server = await startServer({ kind: 'ours', config });
-  if (isCluster) await ask(server.port, 'CLUSTER ADDSLOTSRANGE 0 16383\r\n');
-  while (isCluster && !(await ask(server.port, 'CLUSTER INFO\r\n')).includes('state:ok')) await pause(100);
+  if (isCluster) await callOnce(server.port, 'CLUSTER', 'ADDSLOTSRANGE', 0, 16383);
+  if (isCluster) await until(async () => (await callOnce(server.port, 'CLUSTER', 'INFO')).includes('state:ok'));
   return server;
 }
 
+const rows = ROWS.filter((row) => row.includes(options.only));
 const counts = { passed: 0, failed: 0 };
 try {
-  for (const row of ROWS.filter((row) => row.includes(options.only))) {
+  for (const row of sliceOf(rows, options)) {
     const server = await start(row.includes('CLUSTER'));
     const begunAt = performance.now();
     const trouble = await troubleWith(row, server.port);
@@ -100,5 +99,4 @@ try {
 } finally {
   await stopAll();
 }
-console.log(`${counts.passed} passed, ${counts.failed} failed`);
-process.exit(counts.failed === 0 ? 0 : 1);
+printTotals(counts);

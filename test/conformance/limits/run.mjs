@@ -9,10 +9,13 @@
  * has to be answered by the same process. What is left is looked at: each key can be read, or its type named.
  */
 import { parseArgs } from 'node:util';
-import { residentKiB, startServer, stopAll } from '../../../bench/servers.mjs';
+import { Client } from '../../support/client.mjs';
+import { SEXTET_SERVER, startServer, stopAll } from '../../support/launcher.mjs';
+import { residentKiB } from '../../support/process-stats.mjs';
+import { commandParts } from '../../support/resp.mjs';
 import { makeRequest, parseLine, Random } from '../differential/grammar.mjs';
+import { printTotals } from '../slice.mjs';
 import { HUGE_LINES, POOLS } from './pools.mjs';
-import { Talker } from './talker.mjs';
 
 const { values } = parseArgs({
   options: {
@@ -27,12 +30,21 @@ const { values } = parseArgs({
 const PATIENCE_MS = 30_000;
 /** So many requests go out before the answers are waited for. */
 const AT_ONCE = 8;
+const WRITERS = ['writer 1', 'writer 2', 'writer 3'];
 const TREES = HUGE_LINES.map(parseLine);
 
 function commandOf({ heap, room }) {
   const limits = process.platform === 'linux' ? `ulimit -v ${room * 1024}; ` : '';
-  const program = new URL('../../../bin/sextet-server.js', import.meta.url).pathname;
-  return ['sh', '-c', `${limits}exec "$@"`, 'sh', process.execPath, `--max-old-space-size=${heap}`, program, '{conf}'];
+  return [
+    'sh',
+    '-c',
+    `${limits}exec "$@"`,
+    'sh',
+    process.execPath,
+    `--max-old-space-size=${heap}`,
+    SEXTET_SERVER,
+    '{conf}',
+  ];
 }
 
 async function round(seed, { requests, heap, room }) {
@@ -40,37 +52,49 @@ async function round(seed, { requests, heap, room }) {
   const random = new Random(seed);
   const config = { 'enable-debug-command': 'yes', 'client-output-buffer-limit': '"normal 64mb 0 0"' };
   const server = await startServer({ kind: 'ours', command: commandOf({ heap, room }), config });
-  const talkers = [1, 2, 3].map(() => new Talker(server.port));
-  const monitor = new Talker(server.port);
-  const listener = new Talker(server.port);
-  const deaf = new Talker(server.port);
-  deaf.isDeaf = true;
+  const clients = new Map();
+  /** The connection with this role. One that the server has closed is replaced. */
+  const clientFor = (role) => {
+    if (clients.get(role)?.isClosed === false) return clients.get(role);
+    const client = new Client({ port: server.port, timeoutMs: WRITERS.includes(role) ? PATIENCE_MS : 0 });
+    if (role === 'stalled') client.socket.pause();
+    else if (!WRITERS.includes(role)) discardAll(client);
+    clients.set(role, client);
+    return client;
+  };
   const last = [];
-  for (let sent = 0; sent < requests && !server.hasEnded(); ) {
+  for (let sent = 0; sent < requests && !server.hasExited(); ) {
     if (sent % 400 === 0) {
-      monitor.send([Buffer.from('MONITOR')]);
-      listener.send([Buffer.from('PSUBSCRIBE'), Buffer.from('*')]);
+      clientFor('monitor').send('MONITOR');
+      clientFor('subscriber').send('PSUBSCRIBE', '*');
     }
-    const talker = random.below(20) === 0 ? deaf : random.pick(talkers);
+    const role = random.below(20) === 0 ? 'stalled' : random.pick(WRITERS);
+    const client = clientFor(role);
+    const replies = [];
     for (let n = 1 + random.below(AT_ONCE); n > 0; n--, sent++) {
       const request = makeRequest(random.pick(TREES), random, POOLS);
       last.push(describe(request));
       if (last.length > 30) last.shift();
-      talker.send(request);
+      for (const part of commandParts(request)) client.socket.write(part);
+      if (role !== 'stalled') replies.push(client.skipFrame());
     }
-    if (!talker.isDeaf && !(await talker.settled(PATIENCE_MS)))
-      console.log(`slow: ${last.slice(-AT_ONCE).join(' ; ')}`);
+    await Promise.all(replies).catch(({ message }) => {
+      if (message.startsWith('No reply')) console.log(`slow: ${last.slice(-AT_ONCE).join(' ; ')}`);
+    });
   }
-  const memory = server.hasEnded() ? 0 : residentKiB(server.pid) >> 10;
-  const probe = new Talker(server.port);
-  probe.send([Buffer.from('PING')]);
-  await probe.settled(PATIENCE_MS);
-  const lives = !server.hasEnded() && probe.answers === 1;
-  for (const talker of [...talkers, monitor, listener, deaf, probe]) talker.close();
-  if (!lives) console.log(`seed ${seed}: the server ended\n${server.lastWords()}\nafter\n  ${last.join('\n  ')}`);
+  const memory = server.hasExited() ? 0 : residentKiB(server.pid) >> 10;
+  const probe = new Client({ port: server.port, timeoutMs: PATIENCE_MS });
+  const lives = (await probe.callRaw('PING').catch(() => null)) !== null && !server.hasExited();
+  for (const client of [...clients.values(), probe]) client.close();
+  if (!lives) console.log(`seed ${seed}: the server ended\n${server.logTail()}\nafter\n  ${last.join('\n  ')}`);
   else console.log(`seed ${seed}: ${Math.round((performance.now() - begunAt) / 1000)} s, ${memory} MiB`);
   await server.stop();
   return lives;
+}
+
+/** Messages may amount to gigabytes, so none is kept. */
+async function discardAll(client) {
+  while (!client.isClosed) await client.skipFrame().catch(() => {});
 }
 
 function describe(request) {
@@ -91,5 +115,4 @@ try {
 } finally {
   await stopAll();
 }
-console.log(`${Number(values.rounds) - failed} passed, ${failed} failed`);
-process.exit(failed === 0 ? 0 : 1);
+printTotals({ passed: Number(values.rounds) - failed, failed });

@@ -1,7 +1,8 @@
 /**
  * Bee-Queue: short jobs, whose results come by messages.
  */
-import { expectSame, until } from '../cluster/checks.mjs';
+import { until } from '../../support/until.mjs';
+import { expectSame } from '../cluster/checks.mjs';
 import { loseWorker, lostQueue, ports, prove, workForEver } from './job.mjs';
 import { take } from './shelf.mjs';
 
@@ -32,7 +33,7 @@ async function inTheirOrder() {
   const jobs = [1000, 500, 0].map((delay) => queue.createJob({ delay }).delayUntil(now + delay));
   await queue.saveAll(jobs);
   queue.process(async ({ data }) => done.push(data.delay));
-  await until(WAIT_MS, () => done.length === 3);
+  await until(() => done.length === 3, { timeoutMs: WAIT_MS });
   expectSame(done, [0, 500, 1000], 'order');
 }
 

@@ -1,7 +1,8 @@
 /**
  * Bull, which BullMQ came from and which many still run: other scripts, and workers that wait in BRPOPLPUSH.
  */
-import { expectSame, until } from '../cluster/checks.mjs';
+import { until } from '../../support/until.mjs';
+import { expectSame } from '../cluster/checks.mjs';
 import { loseWorker, lostQueue, ports, prove, workForEver } from './job.mjs';
 import { take } from './shelf.mjs';
 
@@ -28,7 +29,7 @@ async function inTheirOrder() {
   const done = [];
   await queue.addBulk([600, 300, 0].map((delay) => ({ data: { delay }, opts: { delay } })));
   queue.process(async ({ data }) => done.push(data.delay));
-  await until(WAIT_MS, () => done.length === 3);
+  await until(() => done.length === 3, { timeoutMs: WAIT_MS });
   expectSame(done, [0, 300, 600], 'order');
 }
 
@@ -37,7 +38,7 @@ async function repeated() {
   let ticks = 0;
   queue.process(async () => ++ticks);
   await queue.add({}, { repeat: { every: 100, limit: 3 } });
-  await until(WAIT_MS, async () => (await queue.getCompletedCount()) === 3);
+  await until(async () => (await queue.getCompletedCount()) === 3, { timeoutMs: WAIT_MS });
   expectSame([ticks, await queue.count()], [3, 0], 'what was done, and what is left');
 }
 

@@ -1,7 +1,8 @@
 /**
  * BullMQ: nearly all that it does is a script over several keys, and its workers wait in BZPOPMIN.
  */
-import { expect, expectSame, until } from '../cluster/checks.mjs';
+import { until } from '../../support/until.mjs';
+import { expect, expectSame } from '../cluster/checks.mjs';
 import { connect, failOver, isCluster, loseWorker, lostQueue, prove, workForEver } from './job.mjs';
 import { take } from './shelf.mjs';
 
@@ -45,7 +46,7 @@ async function inTheirOrder() {
   await queue.addBulk(jobs);
   const done = [];
   work('later', async ({ name }) => done.push(name));
-  await until(WAIT_MS, () => done.length === 3);
+  await until(() => done.length === 3, { timeoutMs: WAIT_MS });
   expectSame(done, ['after 0', 'after 300', 'after 600'], 'order');
 }
 
@@ -54,7 +55,9 @@ async function repeated() {
   let ticks = 0;
   work('clock', async () => ++ticks);
   await queue.upsertJobScheduler('tick', { every: 100, limit: 3 });
-  await until(WAIT_MS, async () => ticks === 3 && (await queue.getJobCounts('completed')).completed === 3);
+  await until(async () => ticks === 3 && (await queue.getJobCounts('completed')).completed === 3, {
+    timeoutMs: WAIT_MS,
+  });
   const { active, delayed, waiting } = await queue.getJobCounts();
   expectSame({ active, delayed, waiting }, { active: 0, delayed: 0, waiting: 0 }, 'what is left');
 }
@@ -93,7 +96,7 @@ async function eachOnce() {
   await queue.addBulk(jobs.slice(MANY / 2));
   if (isCluster) await failOver('{bullmq}');
   await queue.addBulk(jobs.slice(0, MANY / 2));
-  await until(WAIT_MS, async () => (await queue.getJobCounts('completed')).completed === MANY);
+  await until(async () => (await queue.getJobCounts('completed')).completed === MANY, { timeoutMs: WAIT_MS });
   expectSame(done.length, MANY, 'jobs done');
   expect(new Set(done).size === MANY, 'a job was done twice');
 }

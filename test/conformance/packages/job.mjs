@@ -10,7 +10,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { parseArgs } from 'node:util';
-import { Checks, expectSame, until } from '../cluster/checks.mjs';
+import { until } from '../../support/until.mjs';
+import { Checks, expectSame } from '../cluster/checks.mjs';
 import { take } from './shelf.mjs';
 
 const { Redis } = take('ioredis');
@@ -72,16 +73,19 @@ export function workForEver() {
 export async function failOver(key) {
   const node = new Redis(ports[0], HOST);
   const slot = await node.cluster('KEYSLOT', key);
-  const [, port] = await until(CHECK_LIMIT_MS, async () => {
-    const ranges = await node.cluster('SLOTS');
-    const [, , , replica] = ranges.find(([from, to]) => from <= slot && slot <= to);
-    return replica;
-  });
+  const [, port] = await until(
+    async () => {
+      const ranges = await node.cluster('SLOTS');
+      const [, , , replica] = ranges.find(([from, to]) => from <= slot && slot <= to);
+      return replica;
+    },
+    { timeoutMs: CHECK_LIMIT_MS },
+  );
   const heir = new Redis(port, HOST);
   const hasTakenOver = async () => (await heir.role())[0] === 'master';
   while (!(await hasTakenOver())) {
     await heir.cluster('FAILOVER');
-    await until(FAILOVER_LIMIT_MS, hasTakenOver).catch(() => {});
+    await until(hasTakenOver, { timeoutMs: FAILOVER_LIMIT_MS }).catch(() => {});
   }
   for (const client of [node, heir]) client.disconnect();
 }

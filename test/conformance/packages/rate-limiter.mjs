@@ -1,7 +1,8 @@
 /**
  * rate-limiter-flexible: counts in one script, so that no writer gets more than there is.
  */
-import { expect, expectSame, until } from '../cluster/checks.mjs';
+import { until } from '../../support/until.mjs';
+import { expect, expectSame } from '../cluster/checks.mjs';
 import { connect, failOver, isCluster, prove } from './job.mjs';
 import { take } from './shelf.mjs';
 
@@ -48,8 +49,8 @@ async function exactSum() {
 
 async function newWindow() {
   const limit = limiter({ keyPrefix: 'short', points: 1, duration: 1 });
-  await until(WAIT_MS, async () => !(await consume(limit, 'me')));
-  await until(WAIT_MS, () => consume(limit, 'me'));
+  await until(async () => !(await consume(limit, 'me')), { timeoutMs: WAIT_MS });
+  await until(() => consume(limit, 'me'), { timeoutMs: WAIT_MS });
 }
 
 async function blocked() {

@@ -8,7 +8,7 @@
  * `--only redlock,cluster` leaves out the others; `--server real` gives them redis-server: what fails then is wrong in
  * the check. The first run fetches the packages from npm and PyPI (`shelf.mjs`). The last line is `N passed, N failed`.
  */
-import { startServer, stopAll } from '../../../bench/servers.mjs';
+import { startServer, stopAll } from '../../support/launcher.mjs';
 import { manageWell, place } from '../cluster/managed.mjs';
 import { inFolder, startNodes, untilOk } from '../cluster/nodes.mjs';
 import { endRuns, runGroup } from '../harness.mjs';

@@ -6,9 +6,9 @@
  */
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { PROJECT } from '../../../bench/servers.mjs';
 import { needPrograms } from '../../../scripts/apt.mjs';
 import { fetchPackages, NPM_CALL } from '../../../scripts/fetch-packages.mjs';
+import { PROJECT } from '../../support/launcher.mjs';
 
 const NODE_SHELF = join(PROJECT, 'build/packages/node');
 

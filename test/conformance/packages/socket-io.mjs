@@ -4,7 +4,8 @@
  */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
-import { expectSame, until } from '../cluster/checks.mjs';
+import { until } from '../../support/until.mjs';
+import { expectSame } from '../cluster/checks.mjs';
 import { connect, isCluster, ports, prove } from './job.mjs';
 import { take } from './shelf.mjs';
 
@@ -42,10 +43,13 @@ async function open(adapter) {
 
 /** Says it until it is heard: who has just subscribed may miss the first. */
 async function heardAcross(from, to) {
-  await until(WAIT_MS, () => {
-    from.server.to('all').emit('news', 'hello');
-    return to.heard.includes('hello');
-  });
+  await until(
+    () => {
+      from.server.to('all').emit('news', 'hello');
+      return to.heard.includes('hello');
+    },
+    { timeoutMs: WAIT_MS },
+  );
 }
 
 async function rooms(adapter) {
@@ -65,7 +69,7 @@ async function missed() {
   await gone;
   there.server.to('all').emit('news', 'while you were away');
   here.client.connect();
-  await until(WAIT_MS, () => here.heard.includes('while you were away'));
+  await until(() => here.heard.includes('while you were away'), { timeoutMs: WAIT_MS });
   expectSame(here.client.recovered, true, 'the same session');
 }
 

@@ -13,6 +13,7 @@ import { encodeRequest } from '../../../src/resp/reply-reader.js';
 import { seeded } from '../../golden/chance.mjs';
 import { pick, tamper } from '../../persistence/fuzz/mutations.js';
 import { payloads, sealed, smallServer } from '../../persistence/fuzz/payloads.js';
+import { printTotals } from '../slice.mjs';
 import { dropFolder, type RealServer, scratchFolder, withRealServer } from './real.js';
 
 const [count = '20000', first = '1'] = process.argv.slice(2);
@@ -160,5 +161,4 @@ console.table(Object.fromEntries(table));
 for (const [reason, times] of stricter)
   console.log(`${times} only redis: ${reason} (${STRICTER.get(reason) ?? 'not known'})`);
 for (const line of differing.slice(0, SHOWN)) console.log(line);
-if (differing.length > 0) console.log(`${differing.length} of ${count} differ`);
-process.exitCode = differing.length > 0 ? 1 : 0;
+printTotals({ passed: Number(count) - differing.length, failed: differing.length });

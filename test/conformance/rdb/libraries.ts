@@ -2,7 +2,7 @@
  * Proves with the real thing that libraries of functions are kept: what redis-server says of first lines we say, and
  * what it loads, dumps and lists comes back to it from our files as it was.
  *
- *   npx tsx test/conformance/rdb/libraries.ts
+ *   npx tsx test/conformance/rdb/libraries.ts [first lines] [seed]
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,6 +11,7 @@ import { readLibrary } from '../../../src/persistence/functions/library.js';
 import { ServerOn } from '../../node/persistence/server-on.js';
 import { FIRST_LINES } from '../../persistence/functions/samples.js';
 import { feedAll, handMade, startLoading } from '../../persistence/files.js';
+import { printTotals, sliceOf } from '../slice.mjs';
 import { checkRdb, dropFolder, type RealServer, scratchFolder, withRealServer } from './real.js';
 
 const golden = (name: string): Buffer => readFileSync(new URL(`../../golden/rdb/${name}`, import.meta.url));
@@ -20,11 +21,12 @@ const COMMANDS = golden('libraries.txt')
   .filter((line) => line !== '' && !line.startsWith('#'))
   .map((line) => splitArguments(Buffer.from(line, 'latin1')) ?? []);
 
-let failures = 0;
+const [cases, seed = '1'] = process.argv.slice(2);
+const counts = { passed: 0, failed: 0 };
 
 function compare(what: string, ours: string, theirs: string): void {
   const isSame = ours === theirs;
-  if (!isSame) failures++;
+  counts[isSame ? 'passed' : 'failed']++;
   console.log(isSame ? `same: ${what}` : `DIFFERS: ${what}\n  ours   ${ours}\n  theirs ${theirs}`);
 }
 
@@ -41,7 +43,7 @@ const listed = async (server: RealServer): Promise<string> => {
 };
 
 async function firstLines(server: RealServer): Promise<void> {
-  for (const [code, expected] of FIRST_LINES) {
+  for (const [code, expected] of sliceOf(FIRST_LINES, { cases, seed })) {
     const bytes = Buffer.from(code, 'latin1');
     await server.ask('FUNCTION', 'FLUSH');
     const theirs = said(await server.ask('FUNCTION', 'LOAD', bytes));
@@ -113,5 +115,4 @@ await withRealServer(folder, firstLines);
 await oldForm(folder);
 await files(folder);
 dropFolder(folder);
-console.log(failures === 0 ? 'all the same' : `${failures} differ`);
-process.exitCode = failures === 0 ? 0 : 1;
+printTotals(counts);

@@ -11,6 +11,7 @@ import { join } from 'node:path';
 import { allInRedis, Tally } from '../../../src/cli/rdb/rdb-tally.js';
 import { RdbFile, type RdbKey } from '../../../src/kit/rdb/rdb-file.js';
 import { seeded } from '../../golden/chance.mjs';
+import { printTotals } from '../slice.mjs';
 import { dropFolder, randomCommands, scratchFolder, withRealServer } from './real.js';
 
 const [count = '1500', seed = '1'] = process.argv.slice(2);
@@ -83,7 +84,8 @@ const reckoned = allInRedis(tally);
 process.stdout.write(
   `all but streams: ${allMemory}, reckoned ${reckoned}, off by ${share(Math.abs(reckoned / allMemory - 1))}\n`,
 );
-process.exitCode = [...rows.values()].some((row) => Math.abs(row.reckoned / row.redis - 1) > MOST) ? 1 : 0;
+const failed = [...rows.values()].filter((row) => Math.abs(row.reckoned / row.redis - 1) > MOST).length;
+printTotals({ passed: rows.size - failed, failed });
 
 /** With a group, some of whose entries are not confirmed. */
 function stream(key: string, entries: number, chance: () => number): string[][] {

@@ -11,6 +11,7 @@ import { RdbWriter } from '../../../src/persistence/rdb-writer.js';
 import { eachKey } from '../../../src/keyspace/scan.js';
 import { seeded } from '../../golden/chance.mjs';
 import { Commander } from '../../support/commander.js';
+import { printTotals } from '../slice.mjs';
 import { checkRdb, dropFolder, randomCommands, scratchFolder, withRealServer } from './real.js';
 
 const rounds = Number(process.argv[2] ?? 5);
@@ -61,9 +62,11 @@ function writeFile(server: Commander, compress: boolean, inPieces: boolean): Uin
 
 const text = (reply: Buffer): string => reply.toString('latin1').trim();
 
+const counts = { passed: 0, failed: 0 };
+
 function compare(what: string, seed: number, ours: string, theirs: string): void {
-  if (ours === theirs) return;
-  throw new Error(`seed ${seed}: ${what}: ${ours} here, ${theirs} there`);
+  counts[ours === theirs ? 'passed' : 'failed']++;
+  if (ours !== theirs) console.log(`seed ${seed}: ${what}: ${ours} here, ${theirs} there`);
 }
 
 for (let seed = firstSeed; seed < firstSeed + rounds; seed++) {
@@ -102,3 +105,4 @@ for (let seed = firstSeed; seed < firstSeed + rounds; seed++) {
   }
   dropFolder(folder);
 }
+printTotals(counts);

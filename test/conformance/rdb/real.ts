@@ -4,17 +4,13 @@
  *   random ─▶ commands ─┬─▶ redis-server ─▶ dump.rdb, DEBUG DIGEST
  *                       └─▶ our keyspace  ─▶ dump.rdb, DEBUG DIGEST
  */
-import { spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
+import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { encodeRequest } from '../../../src/resp/reply-reader.js';
-import { Asker, freePort } from '../../golden/real-server.mjs';
+import { withServer } from '../../support/launcher.mjs';
 
 export interface RealServer {
-  readonly folder: string;
-  readonly port: number;
   ask(...args: (string | Uint8Array)[]): Promise<Buffer>;
   /** Any number of requests at once; all that is replied. */
   askBytes(requests: Uint8Array): Promise<Buffer>;
@@ -27,36 +23,16 @@ export async function withRealServer<T>(
   run: (server: RealServer) => Promise<T>,
   ...options: string[]
 ): Promise<T> {
-  const port = await freePort();
-  const fixed = ['--bind', '127.0.0.1', '--save', '', '--enable-debug-command', 'yes', '--dir', folder];
-  const args = ['--port', String(port), ...fixed, ...options];
-  const child = spawn('redis-server', args, { stdio: ['ignore', 'pipe', 'inherit'] });
-  let said = '';
-  try {
-    for await (const text of child.stdout) {
-      said += text;
-      if (said.includes('Ready to accept connections')) break;
-    }
-    if (child.exitCode !== null || !said.includes('Ready')) throw new Error(`redis-server did not start:\n${said}`);
-    const asker = await Asker.open(port);
-    const server: RealServer = {
-      folder,
-      port,
-      ask: (...command) => asker.askBytes(encodeRequest(command)),
-      askBytes: (requests) => asker.askBytes(Buffer.from(requests)),
+  const config = { 'enable-debug-command': 'yes' };
+  return withServer({ kind: 'real', dir: folder, config, args: options }, (_, client) =>
+    run({
+      ask: (...command) => client.callRaw(...command),
+      askBytes: (requests) => client.exchange(requests),
       async askAll(commands) {
-        for (let i = 0; i < commands.length; i += 500)
-          await asker.askBytes(Buffer.concat(commands.slice(i, i + 500).map(encodeRequest)));
+        for (let i = 0; i < commands.length; i += 500) await client.pipeline(commands.slice(i, i + 500));
       },
-    };
-    const result = await run(server);
-    asker.close();
-    return result;
-  } finally {
-    const gone = once(child, 'exit');
-    child.kill();
-    if (child.exitCode === null) await gone;
-  }
+    }),
+  );
 }
 
 export function scratchFolder(): string {

@@ -2,31 +2,32 @@
  * Three in a row: who copies a replica gets the stream of the first one, byte for byte, whoever made it.
  */
 import { expectSame } from '../cluster/checks.mjs';
+import { sliceOf } from '../slice.mjs';
 import { Peer, same } from './servers.mjs';
-import { commands, dice, writeOn } from './traffic.mjs';
+import { commands, dice, seedOf, writeOn } from './traffic.mjs';
 
 // biome-ignore format: top, middle and bottom
 const CHAINS = [['real', 'ours', 'real'], ['ours', 'real', 'ours'], ['real', 'ours', 'ours'], ['ours', 'ours', 'real']];
 
-export async function proveChains(checks) {
-  for (const kinds of CHAINS) {
+export async function proveChains(checks, _kind, slice) {
+  for (const kinds of sliceOf(CHAINS, slice)) {
     checks.heading(`a chain: ${kinds.join(' ◀ ')}`);
     const [top, middle, bottom] = await Promise.all(kinds.map((kind) => Peer.start(kind)));
     try {
-      await proveChain(checks, top, middle, bottom);
+      await proveChain(checks, slice, top, middle, bottom);
     } finally {
       await Promise.all([top, middle, bottom].map((peer) => peer.stop()));
     }
   }
 }
 
-async function proveChain(checks, top, middle, bottom) {
+async function proveChain(checks, slice, top, middle, bottom) {
   await checks.check('both hold what the first one holds', async () => {
-    await top.send(commands(dice(11), 5_000));
+    await top.send(commands(dice(seedOf(slice, 11)), 5_000));
     await top.ask('SELECT', '0');
     await middle.follow(top);
     await middle.untilUp();
-    const traffic = writeOn(top, 12);
+    const traffic = writeOn(top, seedOf(slice, 12));
     await bottom.follow(middle);
     await bottom.untilUp();
     await traffic.stop();
@@ -35,7 +36,7 @@ async function proveChain(checks, top, middle, bottom) {
   });
   await checks.check('the link above breaks: the one below is not disturbed', async () => {
     const full = await middle.field('sync_full');
-    const traffic = writeOn(top, 13);
+    const traffic = writeOn(top, seedOf(slice, 13));
     await middle.ask('CLIENT', 'KILL', 'TYPE', 'master');
     await middle.untilUp();
     await traffic.stop();
@@ -48,7 +49,7 @@ async function proveChain(checks, top, middle, bottom) {
     await same(top, middle);
     const full = await middle.field('sync_full');
     await middle.ask('REPLICAOF', 'NO', 'ONE');
-    await middle.send(commands(dice(14), 2_000));
+    await middle.send(commands(dice(seedOf(slice, 14)), 2_000));
     await middle.ask('SELECT', '0');
     await top.follow(middle);
     await same(middle, bottom);

@@ -3,21 +3,22 @@
  */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
-import { expectMatch, expectSame, until } from '../cluster/checks.mjs';
+import { until } from '../../support/until.mjs';
+import { expectMatch, expectSame } from '../cluster/checks.mjs';
+import { sliceOf } from '../slice.mjs';
 import { Peer, same } from './servers.mjs';
-import { commands, dice } from './traffic.mjs';
+import { commands, dice, seedOf } from './traffic.mjs';
 
 const LIMIT_MS = 15_000;
+// biome-ignore format: primary and replica
+const PAIRS = [['ours', 'real'], ['real', 'ours']];
 
-export async function proveErrands(checks) {
-  for (const [a, b] of [
-    ['ours', 'real'],
-    ['real', 'ours'],
-  ]) {
+export async function proveErrands(checks, _kind, slice) {
+  for (const [a, b] of sliceOf(PAIRS, slice)) {
     checks.heading(`errands: ${b} copies ${a}`);
     const [primary, replica] = await Promise.all([Peer.start(a), Peer.start(b)]);
     try {
-      await primary.send(commands(dice(21), 5_000));
+      await primary.send(commands(dice(seedOf(slice, 21)), 5_000));
       await primary.ask('SELECT', '0');
       await replica.follow(primary);
       await same(primary, replica);
@@ -35,7 +36,7 @@ async function proveOne(checks, primary, replica) {
     expectSame(await primary.ask('WAIT', '2', '100'), '1', 'WAIT 2 100');
   });
   await checks.check('redis-cli --rdb makes a file that redis-check-rdb likes', async () => {
-    const file = join(primary.server.folder, 'copy.rdb');
+    const file = join(primary.server.dir, 'copy.rdb');
     execFileSync('redis-cli', ['-p', String(primary.port), '--rdb', file], { stdio: 'ignore' });
     expectMatch(execFileSync('redis-check-rdb', [file], { encoding: 'latin1' }), /RDB looks OK/, 'redis-check-rdb');
   });
@@ -45,8 +46,8 @@ async function proveOne(checks, primary, replica) {
       'OK',
       'FAILOVER',
     );
-    await until(LIMIT_MS, async () => (await replica.field('role')) === 'master');
-    await until(LIMIT_MS, async () => (await primary.field('master_link_status')) === 'up');
+    await until(async () => (await replica.field('role')) === 'master', { timeoutMs: LIMIT_MS });
+    await until(async () => (await primary.field('master_link_status')) === 'up', { timeoutMs: LIMIT_MS });
     return same(replica, primary);
   });
   await checks.check('a wrong password is said, the right one serves', async () => {
@@ -54,9 +55,11 @@ async function proveOne(checks, primary, replica) {
     await replica.ask('AUTH', 'secret');
     await primary.ask('CONFIG', 'SET', 'masterauth', 'wrong');
     await primary.ask('CLIENT', 'KILL', 'TYPE', 'master');
-    await until(LIMIT_MS, async () => (await primary.field('master_link_status')) === 'down');
+    await until(async () => (await primary.field('master_link_status')) === 'down', { timeoutMs: LIMIT_MS });
     if (primary.kind === 'ours')
-      await until(LIMIT_MS, async () => (await primary.field('master_link_error')).startsWith('WRONGPASS'));
+      await until(async () => (await primary.field('master_link_error')).startsWith('WRONGPASS'), {
+        timeoutMs: LIMIT_MS,
+      });
     await primary.ask('CONFIG', 'SET', 'masterauth', 'secret');
     return same(replica, primary);
   });

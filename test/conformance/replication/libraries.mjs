@@ -6,8 +6,11 @@
  */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
-import { expectMatch, expectSame, until } from '../cluster/checks.mjs';
-import { encode, Peer, same } from './servers.mjs';
+import { encode } from '../../support/resp.mjs';
+import { until } from '../../support/until.mjs';
+import { expectMatch, expectSame } from '../cluster/checks.mjs';
+import { sliceOf } from '../slice.mjs';
+import { Peer, same } from './servers.mjs';
 
 const LIMIT_MS = 15_000;
 const SLOTS = ['CLUSTER', 'ADDSLOTSRANGE', '0', '16383'];
@@ -17,12 +20,13 @@ function library(name, answer = name) {
   return `#!lua name=${name}\nredis.register_function{${facts}}`;
 }
 
-export async function proveLibraries(checks) {
-  for (const [how, first, config] of [
+export async function proveLibraries(checks, _kind, slice) {
+  const ways = [
     ['without a disk', {}, {}],
     ['by way of files', { 'repl-diskless-sync': 'no' }, { 'repl-diskless-sync': 'no' }],
     ['into spare databases', {}, { 'repl-diskless-load': 'swapdb', appendonly: 'yes', 'aof-use-rdb-preamble': 'no' }],
-  ]) {
+  ];
+  for (const [how, first, config] of sliceOf(ways, slice)) {
     checks.heading(`libraries of functions: real, ours, real; ${how}`);
     const all = await Promise.all([Peer.start('real', first), Peer.start('ours', config), Peer.start('real')]);
     try {
@@ -61,7 +65,7 @@ async function proveChain(checks, primary, ours, last) {
     return alike(primary, ours, last);
   });
   await checks.check('redis-cli --functions-rdb fetches them from us', async () => {
-    const file = join(ours.server.folder, 'functions.rdb');
+    const file = join(ours.server.dir, 'functions.rdb');
     execFileSync('redis-cli', ['-p', String(ours.port), '--functions-rdb', file], { stdio: 'ignore' });
     expectMatch(execFileSync('redis-check-rdb', [file], { encoding: 'latin1' }), /RDB looks OK/, 'redis-check-rdb');
   });
@@ -90,7 +94,7 @@ async function proveAdding(checks, a, b) {
     const payload = bulk(await giver.send(encode('FUNCTION', 'DUMP')));
     await old.ask('FUNCTION', 'RESTORE', payload);
     await old.ask(...SLOTS);
-    await until(LIMIT_MS, async () => (await old.ask('CLUSTER', 'INFO')).includes('cluster_state:ok'));
+    await until(async () => (await old.ask('CLUSTER', 'INFO')).includes('cluster_state:ok'), { timeoutMs: LIMIT_MS });
     await checks.check('redis-cli --cluster add-node copies them', async () => {
       const args = ['--cluster', 'add-node', `127.0.0.1:${fresh.port}`, `127.0.0.1:${old.port}`];
       expectMatch(execFileSync('redis-cli', args, { encoding: 'latin1' }), /New node added correctly/, 'add-node');

@@ -5,8 +5,9 @@
  *
  * A client asks the primary for keys, one at a time, before and during the sync, and the replica while it loads.
  */
+import { stopAll } from '../../support/launcher.mjs';
+import { until } from '../../support/until.mjs';
 import { Peer } from './servers.mjs';
-import { stopAll } from '../../../bench/servers.mjs';
 import { dice } from './traffic.mjs';
 
 const KEYS = Number(process.argv[2] ?? 2_000_000);
@@ -79,12 +80,11 @@ function at(times, share) {
   return times[Math.min(times.length - 1, Math.floor(times.length * share))] ?? 0;
 }
 
-async function watch(replica, keys) {
-  for (;;) {
-    await new Promise((done) => setTimeout(done, 20));
-    const size = await replica.ask('DBSIZE');
-    if (size === String(keys) && (await replica.field('master_link_status', 'replication')) === 'up') return;
-  }
+function watch(replica, keys) {
+  const isLoaded = async () =>
+    (await replica.ask('DBSIZE')) === String(keys) &&
+    (await replica.field('master_link_status', 'replication')) === 'up';
+  return until(isLoaded, { timeoutMs: 600_000 });
 }
 
 try {

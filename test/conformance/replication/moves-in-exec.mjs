@@ -10,8 +10,11 @@ import { readFileSync } from 'node:fs';
 import net from 'node:net';
 import { join } from 'node:path';
 import { Listener, SETTINGS } from '../../golden/propagation/listener.mjs';
+import { encode } from '../../support/resp.mjs';
+import { until } from '../../support/until.mjs';
 import { expectSame } from '../cluster/checks.mjs';
-import { encode, Peer } from './servers.mjs';
+import { sliceOf } from '../slice.mjs';
+import { Peer } from './servers.mjs';
 
 const CONFIG = {
   ...Object.fromEntries(SETTINGS.map((line) => line.split(' '))),
@@ -53,9 +56,9 @@ const STORIES = [
   ['all goes, and more comes',         'MSET a 1 b 2',            '{move ""} KEYS a b, FLUSHALL, SET c 1'],
 ];
 
-export async function proveMovesInExec(checks) {
+export async function proveMovesInExec(checks, _kind, slice) {
   const expected = await tellAll('real', 'real');
-  for (const [from, to] of PAIRS) {
+  for (const [from, to] of sliceOf(PAIRS, slice)) {
     checks.heading(`MIGRATE in EXEC: from ${from} to ${to}`);
     const found = await tellAll(from, to);
     for (const [name, told] of expected)
@@ -85,12 +88,13 @@ async function tellAll(from, to) {
 async function listenDeafly() {
   const sockets = [];
   const server = net.createServer((socket) => {
-    socket.on('error', () => {});
+    socket.on('error', () => {}).resume();
     sockets.push(socket);
   });
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
-  return { server, sockets, port: server.address().port };
+  const bytesRead = () => sockets.reduce((sum, socket) => sum + socket.bytesRead, 0);
+  return { server, sockets, bytesRead, port: server.address().port };
 }
 
 function wordsOf(text, { here, there, deaf }) {
@@ -116,37 +120,33 @@ async function tell(stage, before, queued) {
   const [mine = '', other = ''] = before.split('|');
   await here.send(Buffer.concat(requests(stage, mine, ';')));
   await there.send(Buffer.concat(requests(stage, other, ';')));
-  const waiters = await waitFor(here, ['p', 'q']);
+  const waiters = await blockOn(here, ['p', 'q']);
   await streamOf(stage);
   const parts = [encode('MULTI'), ...requests(stage, queued, ','), encode('EXEC'), encode('ECHO', 'behind')];
   const heard = await here.send(Buffer.concat(parts));
   const stream = await streamOf(stage);
-  const waited = waiters.map((waiter) => waiter.leave());
+  const waited = await Promise.all(waiters.map((waiter) => unblock(here, waiter)));
   return neat(stage, [heard, stream, ...waited, await keysOf(here), await keysOf(there)].join(' — '));
 }
 
-/** Clients that wait for these lists. */
-async function waitFor(peer, keys) {
+/** Clients that block on these lists. */
+async function blockOn(peer, keys) {
   const waiters = [];
   for (const key of keys) {
-    const socket = net.connect(peer.port, '127.0.0.1');
-    let heard = '';
-    socket.on('data', (bytes) => (heard += bytes.toString('latin1')));
-    await once(socket, 'connect');
-    socket.write(encode('BLPOP', key, '0'));
-    waiters.push({
-      leave() {
-        socket.destroy();
-        return heard;
-      },
-    });
+    const client = await peer.server.connect();
+    waiters.push({ client, id: await client.call('CLIENT', 'ID') });
+    client.send('BLPOP', key, 0);
   }
-  while (Number(await peer.field('blocked_clients', 'clients')) < keys.length) await pass(5);
+  await until(async () => Number(await peer.field('blocked_clients', 'clients')) === keys.length);
   return waiters;
 }
 
-function pass(ms) {
-  return new Promise((resolve) => setTimeout(resolve, ms));
+/** The reply to BLPOP: an element, or nil if the client was still blocked. */
+async function unblock(peer, { client, id }) {
+  await peer.client.call('CLIENT', 'UNBLOCK', id);
+  const reply = await client.readFrame();
+  client.close();
+  return reply.toString('latin1');
 }
 
 /** What replicas were told since the last look. */
@@ -182,8 +182,9 @@ async function tellOthers(stage) {
   await streamOf(stage);
   const order = [];
   const move = requests(stage, `MULTI, SET a new, INCR n, MIGRATE 127.0.0.1 ${deaf.port} a 0 300, INCR n, EXEC`, ',');
+  const readBefore = deaf.bytesRead();
   const moved = here.send(Buffer.concat(move)).then((text) => order.push('moved') && text);
-  await pass(100);
+  await until(() => deaf.bytesRead() > readBefore, { intervalMs: 1 }); // MIGRATE now waits for its reply
   const heard = await Promise.all([
     moved,
     reader.send(Buffer.concat([encode('GET', 'n'), encode('GET', 'a')])).then((text) => order.push('seen') && text),
@@ -204,11 +205,12 @@ async function tellLeaving(stage) {
   await streamOf(stage);
   const client = await Peer.join(here);
   const queued = `MULTI, INCR n, SUBSCRIBE x, MIGRATE 127.0.0.1 ${deaf.port} a 0 300, INCR n, SUBSCRIBE y, EXEC`;
-  void client.send(Buffer.concat(requests(stage, queued, ',')));
-  await pass(100);
+  const readBefore = deaf.bytesRead();
+  await client.client.write(Buffer.concat(requests(stage, queued, ',')));
+  await until(() => deaf.bytesRead() > readBefore, { intervalMs: 1 }); // MIGRATE now waits for its reply
   client.close();
   const seen = await here.send(encode('GET', 'n'));
-  await pass(50);
+  await until(async () => (await here.field('connected_clients', 'clients')) === '1');
   const left = await here.send(encode('PUBSUB', 'CHANNELS'));
   return neat(stage, [seen, left, await streamOf(stage)].join(' — '));
 }
@@ -238,9 +240,9 @@ async function tellFile(stage) {
   const { here } = stage;
   await tell(stage, 'MSET a 1 b 2', 'INCR n, {move a}, INCR n');
   const name = /file (\S+\.incr\.aof) /.exec(
-    readFileSync(join(here.server.folder, 'appendonlydir/appendonly.aof.manifest'), 'latin1'),
+    readFileSync(join(here.server.dir, 'appendonlydir/appendonly.aof.manifest'), 'latin1'),
   )?.[1];
-  const file = readFileSync(join(here.server.folder, 'appendonlydir', name), 'latin1').replaceAll('\r\n', ' ');
+  const file = readFileSync(join(here.server.dir, 'appendonlydir', name), 'latin1').replaceAll('\r\n', ' ');
   const before = await here.ask('DEBUG', 'DIGEST');
   await here.ask('DEBUG', 'LOADAOF');
   const isSame = before === (await here.ask('DEBUG', 'DIGEST'));

@@ -1,20 +1,21 @@
 /**
  * Two servers, in every pairing of ours and the real one, through what happens to a primary and its replica.
  */
-import { expect, expectSame, until } from '../cluster/checks.mjs';
+import { until } from '../../support/until.mjs';
+import { expect, expectSame } from '../cluster/checks.mjs';
+import { sliceOf } from '../slice.mjs';
 import { Peer, same } from './servers.mjs';
-import { commands, dice, writeOn } from './traffic.mjs';
+import { commands, dice, seedOf, writeOn } from './traffic.mjs';
 
 // biome-ignore format: primary and replica
 const PAIRS = [['real', 'ours'], ['ours', 'real'], ['ours', 'ours']];
 
-const sleep = (ms) => new Promise((done) => setTimeout(done, ms));
-
-export async function provePairs(checks) {
-  for (const [a, b] of PAIRS) {
+export async function provePairs(checks, _kind, slice) {
+  for (const [a, b] of sliceOf(PAIRS, slice)) {
     checks.heading(`${b} copies ${a}`);
-    await provePair(checks, a, b);
-    for (const [name, config] of Object.entries(WAYS)) await proveWay(checks, a, b, name, config);
+    await provePair(checks, slice, a, b);
+    for (const [name, config] of sliceOf(Object.entries(WAYS), slice))
+      await proveWay(checks, slice, a, b, name, config);
   }
 }
 
@@ -26,41 +27,43 @@ const WAYS = {
   'without checksums and compression': { rdbchecksum: 'no', rdbcompression: 'no' },
 };
 
-async function provePair(checks, a, b) {
+async function provePair(checks, slice, a, b) {
   const [primary, replica] = await Promise.all([Peer.start(a), Peer.start(b)]);
   try {
-    await primary.send(commands(dice(1), 20_000));
+    await primary.send(commands(dice(seedOf(slice, 1)), 20_000));
     await primary.ask('SELECT', '0');
     await checks.check('a full sync while it writes', async () => {
-      const traffic = writeOn(primary, 2);
+      const traffic = writeOn(primary, seedOf(slice, 2));
       await replica.follow(primary);
       await replica.untilUp();
-      await sleep(500);
+      await traffic.untilWritten(5_000);
       const count = await traffic.stop();
       return `${count} writes meanwhile, ${await same(primary, replica)}`;
     });
     await checks.check('the stream', async () => {
-      await primary.send(commands(dice(3), 20_000));
+      await primary.send(commands(dice(seedOf(slice, 3)), 20_000));
       await primary.ask('SELECT', '0');
       return same(primary, replica);
     });
     await checks.check('links that break while it writes: nothing but partial syncs', () =>
-      breakLinks(primary, replica),
+      breakLinks(primary, replica, slice),
     );
-    await checks.check('the replica is promoted, the old primary goes on with it', () => promote(replica, primary));
-    await checks.check('and back again', () => promote(primary, replica));
+    await checks.check('the replica is promoted, the old primary goes on with it', () =>
+      promote(replica, primary, slice),
+    );
+    await checks.check('and back again', () => promote(primary, replica, slice));
     await checks.check('a huge key of each kind', () => hugeKeys(primary, replica));
   } finally {
     await Promise.all([primary.stop(), replica.stop()]);
   }
 }
 
-async function breakLinks(primary, replica) {
+async function breakLinks(primary, replica, slice) {
   const full = await primary.field('sync_full');
   const before = Number(await primary.field('sync_partial_ok'));
-  const traffic = writeOn(primary, 4);
+  const traffic = writeOn(primary, seedOf(slice, 4));
   for (let i = 0; i < 5; i++) {
-    await sleep(300);
+    await traffic.untilWritten(2_000);
     await replica.ask('CLIENT', 'KILL', 'TYPE', 'master');
     await replica.untilUp();
   }
@@ -73,12 +76,12 @@ async function breakLinks(primary, replica) {
 }
 
 /** Keys that die at the old primary meanwhile would be a history of its own. */
-async function promote(fresh, old) {
+async function promote(fresh, old, slice) {
   await Promise.all([fresh, old].map((peer) => peer.ask('DEBUG', 'SET-ACTIVE-EXPIRE', '0')));
   await same(old, fresh);
   const full = await fresh.field('sync_full');
   expectSame(await fresh.ask('REPLICAOF', 'NO', 'ONE'), 'OK', 'REPLICAOF NO ONE');
-  await fresh.send(commands(dice(5), 2_000));
+  await fresh.send(commands(dice(seedOf(slice, 5)), 2_000));
   await fresh.ask('SELECT', '0');
   await old.follow(fresh);
   const told = await same(fresh, old);
@@ -106,15 +109,15 @@ async function hugeKeys(primary, replica) {
   return same(primary, replica);
 }
 
-async function proveWay(checks, a, b, name, config) {
+async function proveWay(checks, slice, a, b, name, config) {
   const [primary, replica] = await Promise.all([Peer.start(a, config), Peer.start(b, config)]);
   try {
     await checks.check(`${name}, twice`, async () => {
-      await primary.send(commands(dice(6), 10_000));
+      await primary.send(commands(dice(seedOf(slice, 6)), 10_000));
       await primary.ask('SELECT', '0');
       let told = '';
       for (let round = 0; round < 2; round++) {
-        const traffic = writeOn(primary, 7 + round);
+        const traffic = writeOn(primary, seedOf(slice, 7 + round));
         await replica.follow(primary);
         await replica.untilUp();
         await traffic.stop();
@@ -123,7 +126,7 @@ async function proveWay(checks, a, b, name, config) {
         await replica.ask('SET', 'mine', 'x');
         if (round === 0) await replica.ask('FLUSHALL');
       }
-      await until(1000, async () => (await primary.field('connected_slaves')) === '0');
+      await until(async () => (await primary.field('connected_slaves')) === '0');
       return told;
     });
   } finally {

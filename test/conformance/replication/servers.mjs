@@ -3,21 +3,17 @@
  *
  * A server is asked over one connection that stays open; `same` waits until two of them hold the same.
  */
-import { connect } from 'node:net';
-import { once } from 'node:events';
-import { startServer } from '../../../bench/servers.mjs';
-import { until } from '../cluster/checks.mjs';
+import { startServer } from '../../support/launcher.mjs';
+import { encode } from '../../support/resp.mjs';
+import { until } from '../../support/until.mjs';
 
 const SYNC_LIMIT_MS = 30_000;
 
 /** One server with a connection to it. */
 export class Peer {
-  #socket = null;
-  #heard = Buffer.alloc(0);
-  #wanted = null;
-
-  constructor(server) {
+  constructor(server, client) {
     this.server = server;
+    this.client = client;
     this.kind = server.kind;
     this.port = server.port;
   }
@@ -34,44 +30,17 @@ export class Peer {
         ...config,
       },
     });
-    const peer = new Peer(server);
-    await peer.#open();
-    return peer;
+    return new Peer(server, await server.connect());
   }
 
   /** Another connection to the same server. */
-  static async join(other) {
-    const peer = new Peer(other.server);
-    await peer.#open();
-    return peer;
-  }
-
-  async #open() {
-    this.#socket = connect(this.port, '127.0.0.1');
-    this.#socket.setNoDelay(true);
-    this.#socket.on('data', (bytes) => this.#hear(bytes));
-    this.#socket.on('error', () => {});
-    await once(this.#socket, 'connect');
-  }
-
-  #hear(bytes) {
-    this.#heard = this.#heard.length === 0 ? bytes : Buffer.concat([this.#heard, bytes]);
-    if (this.#wanted === null || !this.#heard.subarray(-this.#wanted.mark.length).equals(this.#wanted.mark)) return;
-    const { mark, done } = this.#wanted;
-    this.#wanted = null;
-    const reply = this.#heard.subarray(0, -mark.length);
-    this.#heard = Buffer.alloc(0);
-    done(reply.toString('latin1'));
+  static async join({ server }) {
+    return new Peer(server, await server.connect());
   }
 
   /** All replies to these requests, as they came. */
-  send(bytes) {
-    const word = `mark-${Math.random()}`;
-    const mark = Buffer.from(`$${word.length}\r\n${word}\r\n`);
-    return new Promise((done) => {
-      this.#wanted = { mark, done };
-      this.#socket.write(Buffer.concat([bytes, encode('ECHO', word)]));
-    });
+  async send(bytes) {
+    return (await this.client.exchange(bytes)).toString('latin1');
   }
 
   /** The reply to one request, without the frame of a simple one. */
@@ -91,29 +60,20 @@ export class Peer {
   }
 
   async untilUp() {
-    await until(
-      SYNC_LIMIT_MS,
-      async () => (await this.field('master_link_status')) === 'up',
-      () => this.server.lastWords(),
-    );
+    await until(async () => (await this.field('master_link_status')) === 'up', {
+      timeoutMs: SYNC_LIMIT_MS,
+      describe: () => this.server.logTail(),
+    });
   }
 
   close() {
-    this.#socket.destroy();
+    this.client.close();
   }
 
   async stop() {
     this.close();
     await this.server.stop();
   }
-}
-
-export function encode(...args) {
-  const parts = args.flatMap((arg) => {
-    const bytes = Buffer.from(arg, 'latin1');
-    return [Buffer.from(`$${bytes.length}\r\n`), bytes, Buffer.from('\r\n')];
-  });
-  return Buffer.concat([Buffer.from(`*${args.length}\r\n`), ...parts]);
 }
 
 /**
@@ -124,12 +84,11 @@ export async function same(primary, replica) {
   await replica.untilUp();
   let seen = null;
   await until(
-    SYNC_LIMIT_MS,
     async () => {
       seen = await atOneOffset(primary, replica);
       return seen !== null;
     },
-    async () => `offsets ${(await offsetsOf(primary, replica)).join(' and ')}`,
+    { timeoutMs: SYNC_LIMIT_MS, describe: async () => `offsets ${(await offsetsOf(primary, replica)).join(' and ')}` },
   );
   const [a, b] = seen;
   if (a === b) return `${await replica.ask('DBSIZE')} keys, digest ${a.slice(0, 12)}…`;
@@ -154,7 +113,7 @@ async function differences(a, b) {
   const found = [];
   for (const database of ['0', '1', '2', '3']) {
     await Promise.all([a.ask('SELECT', database), b.ask('SELECT', database)]);
-    const names = new Set([...(await keysOf(a)), ...(await keysOf(b))]);
+    const names = new Set([...(await a.client.call('KEYS', '*')), ...(await b.client.call('KEYS', '*'))]);
     for (const key of names) {
       const [x, y] = await Promise.all([describe(a, key), describe(b, key)]);
       if (x !== y) found.push(`${database}/${key}: ${x} and ${y}`);
@@ -162,10 +121,6 @@ async function differences(a, b) {
   }
   await Promise.all([a.ask('SELECT', '0'), b.ask('SELECT', '0')]);
   return `${found.length} keys differ: ${found.slice(0, 5).join('; ') || 'none'}`;
-}
-
-async function keysOf(peer) {
-  return (await peer.ask('KEYS', '*')).split('\r\n').filter((line) => line !== '' && !/^[*$\d]/.test(line));
 }
 
 async function describe(peer, key) {

@@ -11,8 +11,9 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { stopAll } from '../../../bench/servers.mjs';
-import { until } from '../cluster/checks.mjs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { stopAll } from '../../support/launcher.mjs';
+import { until } from '../../support/until.mjs';
 import { Peer } from './servers.mjs';
 
 const KEYS = process.argv[2] ?? '500000';
@@ -31,7 +32,6 @@ const WAYS = [
   ['no',                 'disabled'],
 ];
 
-const sleep = (ms) => new Promise((done) => setTimeout(done, ms));
 const folder = mkdtempSync(join(tmpdir(), 'stalls-'));
 
 async function start(name, config) {
@@ -46,14 +46,17 @@ async function look({ file, pid }) {
   rmSync(file, { force: true });
   process.kill(pid, 'SIGUSR2');
   let text = '';
-  await until(LIMIT_MS, async () => {
-    try {
-      text = readFileSync(file, 'utf8');
-    } catch {
-      text = '';
-    }
-    return text !== '';
-  });
+  await until(
+    async () => {
+      try {
+        text = readFileSync(file, 'utf8');
+      } catch {
+        text = '';
+      }
+      return text !== '';
+    },
+    { timeoutMs: LIMIT_MS },
+  );
   return text
     .split(' ')
     .map((figure) => figure.padStart(7))
@@ -73,7 +76,7 @@ async function measure(sending, loading) {
     const idle = await Promise.all([look(primary), look(replica)]);
     await replica.peer.follow(primary.peer);
     const isUp = async () => (await replica.peer.field('master_link_status', 'replication')) === 'up';
-    await until(LIMIT_MS, isUp);
+    await until(isUp, { timeoutMs: LIMIT_MS });
     await sleep(AFTER_MS);
     const busy = await Promise.all([look(primary), look(replica)]);
     console.log(`${sending.padEnd(8)} ${loading.padEnd(12)} ${busy.join('   ')}     ${idle.join('   ')}`);

@@ -9,13 +9,16 @@
  * differ as not; with deaths between groups, none.) Moments in the stream may differ by what a busy machine lets pass.
  * Ends with `N passed, N failed`, where N counts cases; what was too slow to tell counts for neither.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { stopAll } from '../../../bench/servers.mjs';
+import { stopAll } from '../../support/launcher.mjs';
+import { decode, encode, splitFrames } from '../../support/resp.mjs';
+import { until } from '../../support/until.mjs';
 import { LINES, POOLS } from '../differential/commands.mjs';
 import { makeRequest, parseLine, Random } from '../differential/grammar.mjs';
 import { Listener } from '../../golden/propagation/listener.mjs';
-import { until } from '../cluster/checks.mjs';
-import { encode, Peer } from './servers.mjs';
+import { printTotals } from '../slice.mjs';
+import { Peer } from './servers.mjs';
 
 const CONFIG = { 'repl-diskless-sync': 'no', 'repl-timeout': '3600' };
 const CLOCKS_MS = 3000;
@@ -57,34 +60,6 @@ const trees = [...STEADY_LINES, ...(options.mortal ? [...MORTAL_LINES, ...MORTAL
 );
 const pools = { ...POOLS, ...MORTAL_POOLS };
 
-function inTime(promise, what) {
-  let timer;
-  const late = new Promise((_, reject) => {
-    timer = setTimeout(() => reject(new Error(what)), PATIENCE_MS);
-  });
-  return Promise.race([promise, late]).finally(() => clearTimeout(timer));
-}
-
-function commandsIn(bytes) {
-  const commands = [];
-  for (let at = 0; at < bytes.length; ) {
-    const number = () => {
-      const end = bytes.indexOf('\r\n', at);
-      const n = Number(bytes.toString('latin1', at + 1, end));
-      at = end + 2;
-      return n;
-    };
-    const words = [];
-    for (let count = number(); count > 0; count--) {
-      const length = number();
-      words.push(bytes.toString('latin1', at, at + length));
-      at += length + 2;
-    }
-    commands.push(words);
-  }
-  return commands;
-}
-
 function areAlike(a, b) {
   return a?.length === b?.length && a.every((word, i) => word === b[i] || areNear(word, b[i]));
 }
@@ -100,7 +75,7 @@ class Side {
   static async of(peer) {
     const side = new Side();
     side.peer = peer;
-    side.listener = await inTime(Listener.attach(peer.port), 'no snapshot');
+    side.listener = await Listener.attach(peer.port);
     return side;
   }
 
@@ -112,14 +87,14 @@ class Side {
       const since = performance.now();
       await this.peer.send(Buffer.concat([...requests.slice(at, at + size), ...CLEAN]));
       slowestMs = Math.max(slowestMs, performance.now() - since);
-      if (options.mortal) await new Promise((done) => setTimeout(done, LIFE_MS + CLOCK_TICK_MS));
+      if (options.mortal) await sleep(LIFE_MS + CLOCK_TICK_MS); // the keys of this group expire
     }
     await this.peer.ask('RESET');
     await this.peer.ask('SELECT', '15');
     await this.peer.ask(...mark);
-    const stream = await inTime(this.listener.take(encode(...mark)), `no ${mark[1]} in the stream`);
+    const stream = await this.listener.take(encode(...mark));
     await this.peer.ask('SELECT', '0');
-    return { commands: commandsIn(stream), slowestMs };
+    return { commands: splitFrames(stream).frames.map(decode), slowestMs };
   }
 }
 
@@ -155,11 +130,9 @@ try {
   for (const peer of peers) await peer.ask('DEBUG', 'SET-ACTIVE-EXPIRE', '0');
   const sides = await Promise.all(peers.map(Side.of));
   for (const peer of peers)
-    await until(PATIENCE_MS, async () => (await peer.field('slave0', 'replication')).includes('online'));
+    await until(async () => (await peer.field('slave0', 'replication')).includes('online'), { timeoutMs: PATIENCE_MS });
   for (let i = 0; i < Number(options.cases); i++) await runCase(sides, Number(options.seed) + i);
-  console.log(`${passed} passed, ${failed} failed`);
+  printTotals({ passed, failed });
 } finally {
   await stopAll();
 }
-process.exitCode = failed === 0 ? 0 : 1;
-process.exit();

@@ -4,7 +4,9 @@
  * Whatever a command gives by chance (SPOP) or by the clock (EXPIRE) is among them: that is what has to be rewritten.
  */
 import { seeded } from '../../golden/chance.mjs';
-import { encode } from './servers.mjs';
+import { encode } from '../../support/resp.mjs';
+import { until } from '../../support/until.mjs';
+import { wholeNumber } from '../slice.mjs';
 
 const KEYS = 150;
 
@@ -57,6 +59,11 @@ function words(r, count) {
   return Array.from({ length: count }, () => `w${r(30)}`);
 }
 
+/** Each step of a proof has its own traffic for each seed of the run. */
+export function seedOf(slice, step) {
+  return (wholeNumber(slice.seed) - 1) * 100 + step;
+}
+
 /** So many commands in one buffer; some in transactions, some in another database. */
 export function commands(r, count) {
   const parts = [];
@@ -89,6 +96,11 @@ export function writeOn(peer, seed) {
     return count;
   })();
   return {
+    /** Waits until so many more commands have been acknowledged. */
+    untilWritten(more) {
+      const target = count + more;
+      return Promise.race([done, until(() => count >= target)]);
+    },
     stop() {
       goesOn = false;
       return done;

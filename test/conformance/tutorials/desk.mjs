@@ -8,10 +8,11 @@
  */
 import { spawn } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { delimiter, dirname, join } from 'node:path';
-import { COMMANDS, isFree } from '../../../bench/servers.mjs';
+import { delimiter, dirname, isAbsolute, join } from 'node:path';
 import { pathOf } from '../../../scripts/apt.mjs';
-import { expectMatch, expectSame, until } from '../cluster/checks.mjs';
+import { isPortFree, serverCommand } from '../../support/launcher.mjs';
+import { until } from '../../support/until.mjs';
+import { expectMatch, expectSame } from '../cluster/checks.mjs';
 import { converse } from '../cluster/managed.mjs';
 import { cli, clusterNodes, inFolder, run } from '../cluster/nodes.mjs';
 
@@ -28,7 +29,7 @@ export async function clearDesks() {
 /** A desk for a text that speaks of these ports; all servers that were started at it are ended afterwards. */
 export function atDesk(kind, ports, work) {
   return inFolder(async (folder) => {
-    const desk = new Desk(kind, folder, await distanceFor(ports));
+    const desk = new Desk(kind, folder, await distanceFor(ports), await serverCommand(kind));
     desks.add(desk);
     try {
       await work(desk);
@@ -45,7 +46,7 @@ async function distanceFor(ports) {
     const wanted = ports.flatMap((port) => [port + distance, port + distance + 10_000]);
     if (wanted.some((port) => taken.has(port))) continue;
     for (const port of wanted) taken.add(port);
-    if ((await Promise.all(wanted.map((port) => isFree(port)))).every(Boolean)) return distance;
+    if ((await Promise.all(wanted.map((port) => isPortFree(port)))).every(Boolean)) return distance;
     for (const port of wanted) taken.delete(port);
   }
   throw new Error(`the ports ${ports} are not free anywhere`);
@@ -55,14 +56,13 @@ class Desk {
   password = '';
   started = new Map(); // port → process id
 
-  constructor(kind, folder, distance) {
+  constructor(kind, folder, distance, [program, ...args]) {
     this.kind = kind;
     this.folder = folder;
     this.distance = distance;
     const programs = join(folder, '.programs');
     mkdirSync(programs);
-    const [program, ...args] = COMMANDS[kind].filter((word) => word !== '{conf}');
-    const call = [program === 'node' ? process.execPath : pathOf(program), ...args].map((word) => `'${word}'`);
+    const call = [isAbsolute(program) ? program : pathOf(program), ...args].map((word) => `'${word}'`);
     this.server = join(programs, 'redis-server');
     writeFileSync(this.server, `#!/bin/sh\nexec ${call.join(' ')} "$@"\n`);
     chmodSync(this.server, 0o755);
@@ -127,7 +127,7 @@ class Desk {
 
   /** The server at that port answers; its process is remembered, so that it is ended with the desk. */
   async answers(number) {
-    await until(WAIT_MS, async () => (await this.ask(number, 'ping')) === 'PONG');
+    await until(async () => (await this.ask(number, 'ping')) === 'PONG', { timeoutMs: WAIT_MS });
     const pid = /process_id:(\d+)/.exec(await this.ask(number, 'info', 'server'))?.[1];
     this.started.set(number, Number(pid));
   }
@@ -139,20 +139,19 @@ class Desk {
   /** Until these fields of CLUSTER INFO are so, at all of them. */
   async info(numbers, pattern) {
     for (const number of numbers)
-      await until(
-        WAIT_MS,
-        async () => pattern.test(await this.ask(number, 'cluster', 'info')),
-        async () => `${await this.ask(number, 'cluster', 'info')}\n${await this.ask(number, 'cluster', 'nodes')}`,
-      );
+      await until(async () => pattern.test(await this.ask(number, 'cluster', 'info')), {
+        timeoutMs: WAIT_MS,
+        describe: async () =>
+          `${await this.ask(number, 'cluster', 'info')}\n${await this.ask(number, 'cluster', 'nodes')}`,
+      });
   }
 
   /** Until the views of all of them satisfy. */
   views(numbers, holds) {
-    return until(
-      WAIT_MS,
-      async () => (await Promise.all(numbers.map((number) => this.nodes(number)))).every(holds),
-      () => this.ask(numbers[0], 'cluster', 'nodes'),
-    );
+    return until(async () => (await Promise.all(numbers.map((number) => this.nodes(number)))).every(holds), {
+      timeoutMs: WAIT_MS,
+      describe: () => this.ask(numbers[0], 'cluster', 'nodes'),
+    });
   }
 
   /** Ends one, as Ctrl-C in its terminal or `kill` does, and waits until it is gone. */
@@ -161,7 +160,7 @@ class Desk {
     this.started.delete(number);
     if (pid === undefined || !isAlive(pid)) return;
     process.kill(pid, signal);
-    await until(WAIT_MS, () => !isAlive(pid)).catch(() => process.kill(pid, 'SIGKILL'));
+    await until(() => !isAlive(pid), { timeoutMs: WAIT_MS }).catch(() => process.kill(pid, 'SIGKILL'));
   }
 
   async clear() {

@@ -5,7 +5,8 @@
  * Two of its steps fail on Redis, too, and are followed to see that they fail in the same words, with a hint: the
  * configuration as it stands (one line), and six servers that all call their file nodes.conf in one folder.
  */
-import { expect, expectMatch, expectSame, until } from '../cluster/checks.mjs';
+import { until } from '../../support/until.mjs';
+import { expect, expectMatch, expectSame } from '../cluster/checks.mjs';
 import { needPython, throughPython } from '../cluster/keys.mjs';
 import { converse } from '../cluster/managed.mjs';
 import { atDesk, createCluster, isReplicaOf, typed } from './desk.mjs';
@@ -116,7 +117,9 @@ async function reshard(desk) {
 
 async function failover(desk) {
   const [master, replica] = [(await desk.node(7003, 7003)).primary, await desk.id(7003)];
-  await until(WAIT_MS, async () => /master_link_status:up/.test(await desk.ask(7003, 'info', 'replication')));
+  await until(async () => /master_link_status:up/.test(await desk.ask(7003, 'info', 'replication')), {
+    timeoutMs: WAIT_MS,
+  });
   expectSame((await typed(desk, 'redis-cli -h 127.0.0.1 -p 7003', ['CLUSTER FAILOVER'])).text, ['OK'], 'its answer');
   await desk.views(SIX, (rows) => isReplicaOf(replica)(rows.find(({ id }) => id === master)));
   expect((await desk.node(7000, 7003)).flags.includes('master'), 'no master at 7003');
@@ -139,7 +142,9 @@ async function questions(checks, desk) {
   await checks.check('How do I back it up? SAVE and BGSAVE write a dump that redis-check-rdb finds sound', async () => {
     for (const port of [7001, 7002]) expectSame(await desk.ask(port, 'save'), 'OK', `SAVE at ${port}`);
     expectSame(await desk.ask(7002, 'bgsave'), 'Background saving started', 'BGSAVE');
-    await until(WAIT_MS, async () => /rdb_bgsave_in_progress:0/.test(await desk.ask(7002, 'info', 'persistence')));
+    await until(async () => /rdb_bgsave_in_progress:0/.test(await desk.ask(7002, 'info', 'persistence')), {
+      timeoutMs: WAIT_MS,
+    });
     expectMatch(await desk.ask(7002, 'info', 'persistence'), /rdb_last_bgsave_status:ok/, 'INFO');
     const { code, all } = await desk.type('redis-check-rdb redis-cluster/master/3/dump.rdb');
     expectSame(code, 0, all);

@@ -4,7 +4,8 @@
  *
  * Steps carry the numbers of the text. In 8 it stops behind `--cluster-master-id`: the id that belongs there is put in.
  */
-import { expect, expectMatch, expectSame, until } from '../cluster/checks.mjs';
+import { until } from '../../support/until.mjs';
+import { expect, expectMatch, expectSame } from '../cluster/checks.mjs';
 import { atDesk, createCluster, isReplicaOf, typed } from './desk.mjs';
 
 const SIX = [7000, 7001, 7002, 7003, 7004, 7005];
@@ -63,7 +64,9 @@ async function linked(desk, ports) {
   for (const port of ports) {
     const row = () => desk.node(port, port);
     if ((await row()).flags.includes('master')) continue;
-    await until(WAIT_MS, async () => /master_link_status:up/.test(await desk.ask(port, 'info', 'replication')));
+    await until(async () => /master_link_status:up/.test(await desk.ask(port, 'info', 'replication')), {
+      timeoutMs: WAIT_MS,
+    });
   }
 }
 
@@ -93,7 +96,7 @@ async function highAvailability(checks, desk) {
   const rest = SIX.filter((one) => one !== 7000);
   await checks.check('7 master 7000 is shut down: its slave becomes a master', async () => {
     await desk.end(7000);
-    await until(WAIT_MS, async () => (await desk.node(port, port)).flags.includes('master'));
+    await until(async () => (await desk.node(port, port)).flags.includes('master'), { timeoutMs: WAIT_MS });
     await desk.info(rest, /cluster_state:ok/);
     return `it was ${port}`;
   });

@@ -7,8 +7,9 @@
  * here, too, loud in the log, named in INFO and by `sextet doctor`, whose cure is then tried.
  */
 import { join } from 'node:path';
-import { PROJECT } from '../../../bench/servers.mjs';
-import { expect, expectMatch, expectSame, until } from '../cluster/checks.mjs';
+import { PROJECT } from '../../support/launcher.mjs';
+import { until } from '../../support/until.mjs';
+import { expect, expectMatch, expectSame } from '../cluster/checks.mjs';
 import { converse } from '../cluster/managed.mjs';
 import { run } from '../cluster/nodes.mjs';
 import { atDesk, createCluster, typed } from './desk.mjs';
@@ -65,13 +66,14 @@ async function trap(checks, desk, kind) {
   const replicas = [7003, 7004, 7005];
   const link = async (port) => /master_link_status:(\w+)/.exec(await desk.ask(port, 'info', 'replication'))?.[1];
   await checks.check('the trap, no masterauth: replicas never sync, and the log says why', async () => {
-    await until(WAIT_MS, async () => (await Promise.all(replicas.map(link))).every((state) => state === 'down'));
+    await until(async () => (await Promise.all(replicas.map(link))).every((state) => state === 'down'), {
+      timeoutMs: WAIT_MS,
+    });
     for (const port of replicas)
-      await until(
-        WAIT_MS,
-        () => /NOAUTH Authentication required/.test(desk.read(`${port}/log.txt`)),
-        () => desk.read(`${port}/log.txt`).slice(-800),
-      );
+      await until(() => /NOAUTH Authentication required/.test(desk.read(`${port}/log.txt`)), {
+        timeoutMs: WAIT_MS,
+        describe: () => desk.read(`${port}/log.txt`).slice(-800),
+      });
   });
   if (kind === 'ours') {
     await checks.check('the trap is named in INFO', async () => {
@@ -93,8 +95,10 @@ async function trap(checks, desk, kind) {
         expectSame(await desk.ask(port, 'config', 'rewrite'), 'OK', `CONFIG REWRITE at ${port}`);
         expectMatch(desk.read(`${port}/redis.conf`), /^masterauth "?strongpass"?$/m, 'redis.conf');
       }
-      await until(WAIT_MS, async () => (await Promise.all(replicas.map(link))).every((state) => state === 'up'));
-      await until(WAIT_MS, async () => (await doctor(desk)).code === 0);
+      await until(async () => (await Promise.all(replicas.map(link))).every((state) => state === 'up'), {
+        timeoutMs: WAIT_MS,
+      });
+      await until(async () => (await doctor(desk)).code === 0, { timeoutMs: WAIT_MS });
     },
   );
 }

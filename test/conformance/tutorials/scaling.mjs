@@ -5,7 +5,8 @@
  * Its list of meetings names 6381 twice, 6382 where nobody listens yet, and 6479 and 6481 not at all: typed as it
  * stands, and then what it must have meant. In between it shows all six as masters.
  */
-import { expect, expectMatch, expectSame, until } from '../cluster/checks.mjs';
+import { until } from '../../support/until.mjs';
+import { expect, expectMatch, expectSame } from '../cluster/checks.mjs';
 import { converse } from '../cluster/managed.mjs';
 import { atDesk, isReplicaOf, typed } from './desk.mjs';
 
@@ -120,7 +121,7 @@ async function commands(checks, desk) {
     expectSame(text, [sent(5798, 6380), 'OK', sent(14943, 6381), 'apple'], 'what it printed');
   });
   await checks.check('1.5 a slave answers KEYS *, and redirects get name to its master', async () => {
-    await until(WAIT_MS, async () => (await desk.ask(6480, 'keys', '*')) === 'name');
+    await until(async () => (await desk.ask(6480, 'keys', '*')) === 'name', { timeoutMs: WAIT_MS });
     const { text } = await typed(desk, 'redis-cli -p 6480 -c', ['KEYS *', 'get name']);
     expectSame(text, ['name', sent(5798, 6380), 'huey'], 'what it printed');
   });
@@ -130,7 +131,7 @@ async function failover(checks, desk) {
   await checks.check('1.6 a master goes down: its slave takes over, and the log tells it', async () => {
     await desk.end(6379, 'SIGKILL');
     const rest = SIX.filter((port) => port !== 6379);
-    await until(WAIT_MS, async () => (await desk.node(6479, 6479))?.flags.includes('master'));
+    await until(async () => (await desk.node(6479, 6479))?.flags.includes('master'), { timeoutMs: WAIT_MS });
     await desk.info(rest, /cluster_state:ok/);
     const log = desk.read('redis-server-6479.log');
     const stamp = String.raw`^\d+:[SM] \d\d \w{3} \d{4} \d\d:\d\d:\d\d\.\d{3}`;

@@ -4,7 +4,8 @@
  * The text's `--cluster create` has lost its addresses, and says so of itself ("the list of addresses of the
  * instances"): typed as it stands first, then with them.
  */
-import { expectMatch, expectSame, until } from '../cluster/checks.mjs';
+import { until } from '../../support/until.mjs';
+import { expectMatch, expectSame } from '../cluster/checks.mjs';
 import { atDesk, createCluster, isReplicaOf, typed } from './desk.mjs';
 
 const SIX = [6001, 6002, 6003, 6004, 6005, 6006];
@@ -86,5 +87,7 @@ async function again(desk, terminals) {
   await desk.allAnswer(SIX);
   expectSame(await Promise.all(SIX.map((port) => desk.id(port))), ids, 'ids');
   await desk.info(SIX, /cluster_state:ok/);
-  await until(WAIT_MS, async () => (await desk.type('redis-cli -c -p 6001 get foo')).out.trim() === 'bar');
+  await until(async () => (await desk.type('redis-cli -c -p 6001 get foo')).out.trim() === 'bar', {
+    timeoutMs: WAIT_MS,
+  });
 }

@@ -1,6 +1,7 @@
 /** A primary dies while it has calls to answer. They have run, and its replica knows; their callers do not. */
 import { expect, test } from 'vitest';
-import { aCluster, ioredisCluster, nodeRedisCluster, until } from './stage.js';
+import { until } from '../../support/until.mjs';
+import { aCluster, ioredisCluster, nodeRedisCluster } from './stage.js';
 
 const CALLS = Array.from({ length: 10 });
 

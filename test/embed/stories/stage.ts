@@ -58,8 +58,3 @@ export function anotherPrimary({ nodes }: Cluster, than: ClusterNode): ClusterNo
   if (other === undefined) throw new Error('there is one primary only');
   return other;
 }
-
-/** Waits for what another one does: clients live in real time. */
-export async function until(isSo: () => boolean | Promise<boolean>): Promise<void> {
-  while (!(await isSo())) await new Promise((resolve) => setTimeout(resolve, 1));
-}

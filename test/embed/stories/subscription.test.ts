@@ -1,7 +1,8 @@
 /** The node dies at which a client listens. Any node would do, as each hears what is published at the others. */
 import { expect, test } from 'vitest';
 import type { Cluster } from '../../../src/embed/public.js';
-import { aCluster, ioredisCluster, nodeRedisCluster, until } from './stage.js';
+import { until } from '../../support/until.mjs';
+import { aCluster, ioredisCluster, nodeRedisCluster } from './stage.js';
 
 /** The nodes at which somebody listens to a channel. */
 async function listenersOf({ nodes }: Cluster, channel: string) {

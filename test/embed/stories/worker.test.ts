@@ -1,6 +1,7 @@
 /** A worker waits for a job, and the node at which it waits dies. */
 import { expect, test } from 'vitest';
-import { aCluster, ioredisCluster, nodeRedisCluster, until } from './stage.js';
+import { until } from '../../support/until.mjs';
+import { aCluster, ioredisCluster, nodeRedisCluster } from './stage.js';
 
 test('ioredis waits at the next primary, node-redis wakes its caller with an error', async () => {
   const cluster = await aCluster();

@@ -4,15 +4,15 @@
  *   npx tsx test/golden/commands/record.ts
  */
 import { writeFileSync } from 'node:fs';
+import { withServer } from '../../support/launcher.mjs';
 import { docsLine, infoLine, SORTED } from './described.js';
 import { type RawReply, readRawReply } from '../../commands/raw-reply.js';
-import { Asker, withRealServer } from '../real-server.mjs';
 
 const HERE = new URL('./', import.meta.url);
 
-await withRealServer(async (port: number) => {
-  const asker = await Asker.open(port);
-  const ask = async (line: string): Promise<RawReply> => readRawReply(await asker.ask(line));
+const options = { kind: 'real', config: { 'enable-debug-command': 'yes' } } as const;
+await withServer(options, async (_, client) => {
+  const ask = async (line: string): Promise<RawReply> => readRawReply(await client.inline(line));
   for (const resp of [2, 3]) {
     await ask(`HELLO ${resp}`);
     const info: string[] = [];
@@ -24,5 +24,5 @@ await withRealServer(async (port: number) => {
     writeFileSync(new URL(`info.resp${resp}.txt`, HERE), `${info.join('\n')}\n`);
     writeFileSync(new URL(`docs.resp${resp}.txt`, HERE), `${docs.join('\n')}\n`);
   }
-  asker.close();
+  client.close();
 });

@@ -13,12 +13,15 @@
  */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer, createConnection, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Config } from '../../../src/node/config.js';
 import { pagesWorld } from '../../../src/node/config/world.js';
+import { Client } from '../../support/client.mjs';
+import { freePort } from '../../support/launcher.mjs';
+import { decodeTagged } from '../../support/resp.mjs';
+import { until } from '../../support/until.mjs';
 import { CHANGES, mayAsk, REWRITES, ROWS, STANDARD_INPUT, STARTS, type StartCase, valuesFor } from './cases.js';
 import { WATCHED } from './recorded.js';
 
@@ -26,74 +29,10 @@ const HERE = dirname(fileURLToPath(import.meta.url));
 const SERVER = 'redis-server';
 const RIGHTS = { isLocal: true, isLoading: false };
 
-async function freePort(): Promise<number> {
-  return new Promise((resolve) => {
-    const probe = createServer();
-    probe.listen(0, '127.0.0.1', () => {
-      const address = probe.address();
-      probe.close(() => resolve(typeof address === 'object' && address !== null ? address.port : 0));
-    });
-  });
-}
-
-/** One connection; replies are strings, errors begin with '-'. */
-class Client {
-  private received = '';
-  private waiting: (() => void) | null = null;
-
-  private constructor(private readonly socket: Socket) {
-    socket.setEncoding('latin1');
-    socket.on('data', (text: string) => {
-      this.received += text;
-      this.waiting?.();
-    });
-  }
-
-  static async connect(port: number): Promise<Client> {
-    for (let tries = 0; ; tries++) {
-      const socket = createConnection({ port, host: '127.0.0.1' });
-      const up = await new Promise<boolean>((resolve) => {
-        socket.once('connect', () => resolve(true));
-        socket.once('error', () => resolve(false));
-      });
-      if (up) return new Client(socket);
-      if (tries > 100) throw new Error(`no server on ${port}`);
-      await new Promise((resolve) => setTimeout(resolve, 30));
-    }
-  }
-
-  async ask(...words: readonly string[]): Promise<string[]> {
-    const bulk = (word: string): string => `$${word.length}\r\n${word}\r\n`;
-    this.socket.write(Buffer.from(`*${words.length}\r\n${words.map(bulk).join('')}`, 'latin1'));
-    const head = await this.line();
-    if (head[0] !== '*') return [head];
-    const found: string[] = [];
-    for (let i = 0; i < Number(head.slice(1)); i++) {
-      const length = Number((await this.line()).slice(1));
-      while (this.received.length < length + 2) await this.more();
-      found.push(this.received.slice(0, length));
-      this.received = this.received.slice(length + 2);
-    }
-    return found;
-  }
-
-  private async line(): Promise<string> {
-    while (!this.received.includes('\r\n')) await this.more();
-    const end = this.received.indexOf('\r\n');
-    const line = this.received.slice(0, end);
-    this.received = this.received.slice(end + 2);
-    return line;
-  }
-
-  private more(): Promise<void> {
-    return new Promise((resolve) => {
-      this.waiting = resolve;
-    });
-  }
-
-  end(): void {
-    this.socket.destroy();
-  }
+/** A status or error reply as its line, or the elements of an array. */
+async function ask(client: Client, ...args: string[]): Promise<string[]> {
+  const reply = decodeTagged(await client.callRaw(...args));
+  return typeof reply === 'string' ? [reply] : reply.slice(1).map((bulk) => String(bulk).slice(1));
 }
 
 interface Running {
@@ -107,9 +46,9 @@ async function start(file: string, argv: readonly string[], folder: string, port
   writeFileSync(join(folder, 'r.conf'), Buffer.from(file, 'utf8'));
   const child: ChildProcess = spawn(SERVER, ['r.conf', ...argv], { cwd: folder, stdio: ['pipe', 'ignore', 'ignore'] });
   child.stdin?.end(STANDARD_INPUT);
-  const client = await Client.connect(port);
+  const client = await until(() => Client.connect(port).catch(() => null));
   const stop = async (): Promise<void> => {
-    client.end();
+    client.close();
     child.kill('SIGKILL');
     await new Promise((resolve) => child.once('exit', resolve));
     rmSync(folder, { recursive: true });
@@ -127,7 +66,7 @@ function save(name: string, lines: readonly string[]): void {
 async function recordDefaults(): Promise<void> {
   const port = await freePort();
   const server = await start(`port ${port}\n`, [], newFolder(), port);
-  const all = await server.client.ask('CONFIG', 'GET', '*');
+  const all = await ask(server.client, 'CONFIG', 'GET', '*');
   const lines: string[] = [];
   for (let i = 0; i < all.length; i += 2) lines.push(`${all[i]}\t${hide(all[i + 1]!, server)}`);
   save('defaults.tsv', lines.sort());
@@ -151,14 +90,14 @@ async function recordSets(): Promise<void> {
   for (const row of ROWS) {
     const [name] = row;
     lines.push(name);
-    const before = (await client.ask('CONFIG', 'GET', name))[1]!;
+    const before = (await ask(client, 'CONFIG', 'GET', name))[1]!;
     for (const value of valuesFor(row)) {
       if (!mayAsk(name, wouldTake(name, value))) continue;
-      const [reply] = await client.ask('CONFIG', 'SET', name, value);
+      const [reply] = await ask(client, 'CONFIG', 'SET', name, value);
       const isTaken = reply === '+OK';
-      const now = isTaken ? `=${(await client.ask('CONFIG', 'GET', name))[1]!}` : `!${reasonIn(reply!, name)}`;
+      const now = isTaken ? `=${(await ask(client, 'CONFIG', 'GET', name))[1]!}` : `!${reasonIn(reply!, name)}`;
       lines.push(`\t${cells([value, now])}`);
-      if (isTaken) await client.ask('CONFIG', 'SET', name, before);
+      if (isTaken) await ask(client, 'CONFIG', 'SET', name, before);
     }
   }
   save('set.tsv', lines);
@@ -176,9 +115,9 @@ async function recordChanges(): Promise<void> {
   const server = await start(`port ${port}\n`, [], newFolder(), port);
   const lines: string[] = [];
   for (const pairs of CHANGES) {
-    const [reply] = await server.client.ask('CONFIG', 'SET', ...pairs);
+    const [reply] = await ask(server.client, 'CONFIG', 'SET', ...pairs);
     const values: string[] = [];
-    for (const name of WATCHED) values.push((await server.client.ask('CONFIG', 'GET', name))[1]!);
+    for (const name of WATCHED) values.push((await ask(server.client, 'CONFIG', 'GET', name))[1]!);
     lines.push(`${cells(pairs)}\n\t${JSON.stringify(reply)}\n\t${cells(values)}`);
   }
   save('changes.tsv', lines);
@@ -191,14 +130,15 @@ async function recordRewrites(): Promise<void> {
     const port = await freePort();
     const server = await start(file.replaceAll('PORT', String(port)), [], newFolder(), port);
     for (const set of sets) {
-      const [reply] = await server.client.ask(
+      const [reply] = await ask(
+        server.client,
         'CONFIG',
         'SET',
         ...set.map((text) => Buffer.from(text).toString('latin1')),
       );
       if (reply !== '+OK') throw new Error(`${name}: ${set.join(' ')}: ${reply}`);
     }
-    await server.client.ask('CONFIG', 'REWRITE');
+    await ask(server.client, 'CONFIG', 'REWRITE');
     const text = readFileSync(join(server.folder, 'r.conf'), 'latin1');
     writeFileSync(join(HERE, 'rewrite', `${name}.conf`), Buffer.from(hide(text, server), 'latin1'));
     await server.stop();
@@ -218,7 +158,7 @@ async function recordStart(of: StartCase): Promise<object> {
   }
   const server = await start(fill(of.file), of.argv, folder, port);
   const values: [string, string][] = [];
-  for (const name of of.ask) values.push([name, (await server.client.ask('CONFIG', 'GET', name))[1]!]);
+  for (const name of of.ask) values.push([name, (await ask(server.client, 'CONFIG', 'GET', name))[1]!]);
   await server.stop();
   return { name: of.name, values };
 }

@@ -10,7 +10,7 @@ import { once } from 'node:events';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Asker, withRealServer } from '../real-server.mjs';
+import { withServer } from '../../support/launcher.mjs';
 
 const FOLDER = new URL('./', import.meta.url);
 const QUIET_MS = 60;
@@ -97,28 +97,28 @@ function printed(name, text) {
   );
 }
 
-async function startCase(clients, asker, changed) {
+async function startCase(clients, client, changed) {
   await clients.end();
-  for (const [name, value] of changed) await asker.ask(`CONFIG SET ${name} "${value}"`);
+  for (const [name, value] of changed) await client.inline(`CONFIG SET ${name} "${value}"`);
   changed.clear();
-  await asker.ask('FLUSHALL');
-  await asker.ask('CONFIG RESETSTAT');
+  await client.inline('FLUSHALL');
+  await client.inline('CONFIG RESETSTAT');
 }
 
-async function setConfig(asker, changed, name, value) {
-  if (!changed.has(name)) changed.set(name, (await asker.ask(`CONFIG GET ${name}`)).toString().split('\r\n')[4]);
-  const reply = await asker.ask(`CONFIG SET ${name} ${value}`);
+async function setConfig(client, changed, name, value) {
+  if (!changed.has(name)) changed.set(name, (await client.inline(`CONFIG GET ${name}`)).toString().split('\r\n')[4]);
+  const reply = await client.inline(`CONFIG SET ${name} ${value}`);
   if (!reply.equals(Buffer.from('+OK\r\n'))) throw new Error(`${name} ${value}: ${reply}`);
 }
 
 /** What one line of the old file becomes in the new one. */
-async function record(clients, asker, changed, line) {
-  if (line.startsWith('## ')) await startCase(clients, asker, changed);
+async function record(clients, client, changed, line) {
+  if (line.startsWith('## ')) await startCase(clients, client, changed);
   if (line === '' || line.startsWith('#')) return [line];
   await clients.identify(line);
   const [first, second, third] = line.split(' ');
   if (first === '@wait') await sleep(Number(second));
-  else if (first === '@config') await setConfig(asker, changed, second, third);
+  else if (first === '@config') await setConfig(client, changed, second, third);
   else if (first === '@leave') await clients.leave(second);
   else if (first === '@resp') {
     await clients.say(second, `HELLO ${third}`);
@@ -127,22 +127,22 @@ async function record(clients, asker, changed, line) {
   return [line, ...(await clients.listen())];
 }
 
-async function recordFile(port, asker, group) {
+async function recordFile(port, client, group) {
   const path = new URL(`${group}.txt`, FOLDER);
   const lines = readFileSync(path, 'utf8').split('\n');
   const clients = new Clients(port);
   const changed = new Map();
   const filled = [];
-  for (const line of lines) if (!line.startsWith('  ')) filled.push(...(await record(clients, asker, changed, line)));
-  await startCase(clients, asker, changed);
+  for (const line of lines) if (!line.startsWith('  ')) filled.push(...(await record(clients, client, changed, line)));
+  await startCase(clients, client, changed);
   writeFileSync(path, filled.join('\n'));
 }
 
 const groups = process.argv.slice(2);
 const files = readdirSync(FOLDER).filter((name) => name.endsWith('.txt'));
 if (groups.length === 0) groups.push(...files.map((name) => name.replace('.txt', '')));
-await withRealServer(async (port) => {
-  const asker = await Asker.open(port);
-  for (const group of groups) await recordFile(port, asker, group);
-  asker.close();
+const options = { kind: 'real', config: { 'enable-debug-command': 'yes' } };
+await withServer(options, async ({ port }, client) => {
+  for (const group of groups) await recordFile(port, client, group);
+  client.close();
 });

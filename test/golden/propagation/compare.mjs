@@ -9,11 +9,12 @@
  * Every tenth command is in a transaction of a few.
  */
 import { encodeRequest } from '../../../src/resp/reply-reader.js';
+import { Client } from '../../support/client.mjs';
+import { withServer } from '../../support/launcher.mjs';
 import { seeded } from '../chance.mjs';
 import { LoneNode } from '../../support/lone-node.js';
 import { linesOf } from '../../support/stream-text.js';
 import { MAKERS, Random } from '../random.js';
-import { Asker, withRealServer } from '../real-server.mjs';
 import { Listener, SETTINGS, streamSince } from './listener.mjs';
 
 const [groups = 'strings,keys,collections', seed = '1', steps = '10000'] = process.argv.slice(2);
@@ -38,23 +39,24 @@ function areNear(a, b) {
   return areMoments && Math.abs(Number(BigInt(a) - BigInt(b))) < 100;
 }
 
-await withRealServer(async (port) => {
-  const [asker, marker] = [await Asker.open(port), await Asker.open(port)];
-  for (const setting of SETTINGS) await asker.ask(`CONFIG SET ${setting}`);
-  await asker.ask('DEBUG SET-ACTIVE-EXPIRE 0');
+const options = { kind: 'real', config: { 'enable-debug-command': 'yes' } };
+await withServer(options, async ({ port }, client) => {
+  const marker = await Client.connect(port);
+  for (const setting of SETTINGS) await client.inline(`CONFIG SET ${setting}`);
+  await client.inline('DEBUG SET-ACTIVE-EXPIRE 0');
   const listener = await Listener.attach(port);
   const ours = new LoneNode('enable-debug-command yes');
-  const client = ours.connect();
+  const session = ours.connect();
   const start = ours.host.wallMs();
-  client.say('DEBUG SET-ACTIVE-EXPIRE 0');
+  session.say('DEBUG SET-ACTIVE-EXPIRE 0');
   let told = Buffer.alloc(0);
   ours.node.dispatcher.propagation.setSink('stream', {
     append: (bytes, from, to) => void (told = Buffer.concat([told, bytes.subarray(from, to)])),
   });
   const random = new Random(seeded(Number(seed)));
   const makers = groups.split(',').flatMap((group) => MAKERS.get(group) ?? []);
-  await asker.ask('FLUSHALL');
-  client.say('FLUSHALL');
+  await client.inline('FLUSHALL');
+  session.say('FLUSHALL');
   let findings = 0;
   for (let step = 0; step < Number(steps) && findings < 5; step += BATCH) {
     const said = [];
@@ -63,8 +65,8 @@ await withRealServer(async (port) => {
       const now = Date.now();
       ours.host.nowMs = now - start;
       said.push(...args);
-      await asker.askBytes(Buffer.concat(args.map(encodeRequest)));
-      for (const each of args) client.runBytes(each);
+      await client.exchange(Buffer.concat(args.map(encodeRequest)));
+      for (const each of args) session.runBytes(each);
     }
     const [now, theirs] = [Date.now(), await streamSince(marker, listener)];
     const [want, got] = [linesOf(theirs, now), linesOf(told, now)];
@@ -77,5 +79,6 @@ await withRealServer(async (port) => {
     console.log(`  ours  ${JSON.stringify(got.slice(Math.max(0, at - 2), at + 3)).slice(0, 600)}`);
   }
   console.log(`${findings} differences`);
-  for (const each of [asker, marker, listener]) each.close();
+  process.exitCode = findings === 0 ? 0 : 1;
+  for (const each of [client, marker, listener]) each.close();
 });

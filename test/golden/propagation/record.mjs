@@ -6,47 +6,22 @@
  * The form of the files is described in test/support/propagation-file.ts. Lines of the stream are dropped and written
  * anew, all others stay as they are.
  */
-import { once } from 'node:events';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { Client } from '../../support/client.mjs';
+import { withServer } from '../../support/launcher.mjs';
 import { linesOf } from '../../support/stream-text.js';
-import { Asker, withRealServer } from '../real-server.mjs';
+import { until } from '../../support/until.mjs';
 import { Listener, SETTINGS, streamSince } from './listener.mjs';
 
 const FOLDER = new URL('./', import.meta.url);
 
-/** A client whose answers do not matter: a mark behind its command, as an Asker has it, would be queued by MULTI. */
-class Speaker {
-  static async open(port) {
-    const speaker = new Speaker();
-    speaker.socket = connect(port, '127.0.0.1').on('data', (bytes) => {
-      speaker.heard = bytes;
-      speaker.answered?.();
-    });
-    await once(speaker.socket, 'connect');
-    return speaker;
-  }
-
-  async ask(line) {
-    const answer = new Promise((resolve) => {
-      this.answered = resolve;
-    });
-    this.socket.write(`${line}\r\n`);
-    await answer;
-    await sleep(2);
-    return this.heard;
-  }
-
-  /** The answer will come when it comes. */
-  async say(line) {
-    this.socket.write(`${line}\r\n`);
-    await sleep(5);
-  }
-
-  close() {
-    this.socket.destroy();
-  }
+/** Sends an inline command and reads one reply. `Client.inline` does not fit: MULTI would queue its end marker. */
+async function ask(client, line) {
+  client.write(Buffer.from(`${line}\r\n`));
+  const reply = await client.readFrame();
+  await sleep(2); // lets a TTL of 1 ms pass
+  return reply;
 }
 
 class Recorder {
@@ -62,20 +37,29 @@ class Recorder {
 
   async startCase() {
     const [first] = this.clients;
-    for (const [name, value] of this.changed) await first.ask(`CONFIG SET ${name} "${value}"`);
+    for (const [name, value] of this.changed) await ask(first, `CONFIG SET ${name} "${value}"`);
     this.changed.clear();
-    await first.ask('DEBUG SET-ACTIVE-EXPIRE 0');
-    for (const client of this.clients) await client.ask('RESET');
-    await first.ask('FLUSHALL');
+    await ask(first, 'DEBUG SET-ACTIVE-EXPIRE 0');
+    for (const client of this.clients) await ask(client, 'RESET');
+    await ask(first, 'FLUSHALL');
     await this.stream();
   }
 
   async setConfig(name, value) {
     const [first] = this.clients;
     if (!this.changed.has(name))
-      this.changed.set(name, (await first.ask(`CONFIG GET ${name}`)).toString().split('\r\n')[4]);
-    const reply = await first.ask(`CONFIG SET ${name} ${value}`);
+      this.changed.set(name, (await ask(first, `CONFIG GET ${name}`)).toString().split('\r\n')[4]);
+    const reply = await ask(first, `CONFIG SET ${name} ${value}`);
     if (!reply.equals(Buffer.from('+OK\r\n'))) throw new Error(`${name} ${value}: ${reply}`);
+  }
+
+  /** Sends a blocking command on the second client. Its reply is discarded whenever it comes. */
+  async block(line) {
+    let isServed = false;
+    this.clients[1].write(Buffer.from(`${line}\r\n`));
+    const onEnd = () => (isServed = true);
+    this.clients[1].skipFrame().then(onEnd, onEnd);
+    await until(async () => isServed || (await this.marker.call('INFO', 'clients')).includes('blocked_clients:1'));
   }
 
   /** What one line of the old file becomes in the new one. */
@@ -87,8 +71,8 @@ class Recorder {
     if (first === '@config') return [line];
     const now = Date.now();
     if (first === '@wait') await sleep(Number(second));
-    else if (first === '2&') await this.clients[1].say(line.slice('2& '.length));
-    else await this.clients[first === '2>' ? 1 : 0].ask(line.replace(/^2> /, ''));
+    else if (first === '2&') await this.block(line.slice('2& '.length));
+    else await ask(this.clients[first === '2>' ? 1 : 0], line.replace(/^2> /, ''));
     return [line, ...linesOf(await this.stream(), now).map((text) => `  ${text}`)];
   }
 }
@@ -96,9 +80,10 @@ class Recorder {
 const groups = process.argv.slice(2);
 if (groups.length === 0)
   groups.push(...readdirSync(FOLDER).flatMap((name) => (name.endsWith('.txt') ? name.slice(0, -'.txt'.length) : [])));
-await withRealServer(async (port) => {
-  const [a, b, marker] = [await Speaker.open(port), await Speaker.open(port), await Asker.open(port)];
-  for (const setting of SETTINGS) await a.ask(`CONFIG SET ${setting}`);
+const options = { kind: 'real', config: { 'enable-debug-command': 'yes' } };
+await withServer(options, async ({ port }, marker) => {
+  const [a, b] = [await Client.connect(port), await Client.connect(port)];
+  for (const setting of SETTINGS) await ask(a, `CONFIG SET ${setting}`);
   const listener = await Listener.attach(port);
   const recorder = new Recorder([a, b], marker, listener);
   for (const group of groups) {

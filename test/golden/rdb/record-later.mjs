@@ -8,23 +8,24 @@
  */
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { commandsOf, here, noteDigests, withServer } from './recorder.mjs';
+import { until } from '../../support/until.mjs';
+import { commandsOf, here, noteDigests, recordWith } from './recorder.mjs';
 
 const [program, name] = process.argv.slice(2);
 
 async function record(file, commands) {
-  const digest = await withServer(
+  const digest = await recordWith(
     program,
     ['--cluster-enabled', 'yes'],
     () => {},
-    async (asker, folder) => {
-      await asker.ask('CLUSTER ADDSLOTSRANGE 0 16383');
-      while (!String(await asker.ask('CLUSTER INFO')).includes('cluster_state:ok'));
+    async (client, folder) => {
+      await client.inline('CLUSTER ADDSLOTSRANGE 0 16383');
+      await until(async () => (await client.call('CLUSTER', 'INFO')).includes('cluster_state:ok'));
       for (const line of commandsOf(commands)) {
-        const answer = String(await asker.ask(line));
+        const answer = String(await client.inline(line));
         if (answer.startsWith('-')) throw new Error(`${line}: ${answer}`);
       }
-      await asker.ask('SAVE');
+      await client.inline('SAVE');
       copyFileSync(join(folder, 'dump.rdb'), here(file));
     },
   );

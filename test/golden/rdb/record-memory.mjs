@@ -5,20 +5,20 @@
  */
 import { copyFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { commandsOf, here, withServer } from './recorder.mjs';
+import { commandsOf, here, recordWith } from './recorder.mjs';
 
 async function record(file, commands, into) {
   const lines = new Set();
-  await withServer(
+  await recordWith(
     'redis-server',
     [],
     (folder) => copyFileSync(here(file), join(folder, 'dump.rdb')),
-    async (asker) => {
+    async (client) => {
       let database = '0';
       for (const [command, key] of commandsOf(commands).map((line) => line.split(' '))) {
-        if (command === 'SELECT') await asker.ask(`SELECT ${(database = key)}`);
+        if (command === 'SELECT') await client.inline(`SELECT ${(database = key)}`);
         else if (/^\w+$/.test(key) && !/^PEXPIRE|^XGROUP|^XREADGROUP/.test(command)) {
-          const usage = String(await asker.ask(`MEMORY USAGE ${key} SAMPLES 0`)).trim();
+          const usage = String(await client.inline(`MEMORY USAGE ${key} SAMPLES 0`)).trim();
           lines.add(`${database} ${key} ${usage.slice(1)}`);
         }
       }

@@ -7,20 +7,20 @@
  */
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { commandsOf, here, noteDigests, withServer } from './recorder.mjs';
+import { commandsOf, here, noteDigests, recordWith } from './recorder.mjs';
 
 const [program, file] = process.argv.slice(2);
 
-const digest = await withServer(
+const digest = await recordWith(
   program,
   ['--stream-node-max-entries', '4'],
   () => {},
-  async (asker, folder) => {
+  async (client, folder) => {
     for (const line of commandsOf('streams.txt')) {
-      const answer = String(await asker.ask(line));
+      const answer = String(await client.inline(line));
       if (answer.startsWith('-')) throw new Error(`${line}: ${answer}`);
     }
-    await asker.ask('SAVE');
+    await client.inline('SAVE');
     copyFileSync(join(folder, 'dump.rdb'), here(file));
   },
 );

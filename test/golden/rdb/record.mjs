@@ -7,18 +7,18 @@
 import { copyFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { OLD_FILES } from './old-forms.mjs';
-import { commandsOf, here, noteDigests, withServer } from './recorder.mjs';
+import { commandsOf, here, noteDigests, recordWith } from './recorder.mjs';
 
 const SERVER = 'redis-server';
 
 async function record(name, commands, ...options) {
-  const digest = await withServer(
+  const digest = await recordWith(
     SERVER,
     options,
     () => {},
-    async (asker, folder) => {
-      for (const line of commandsOf(commands)) await asker.ask(line);
-      await asker.ask('SAVE');
+    async (client, folder) => {
+      for (const line of commandsOf(commands)) await client.inline(line);
+      await client.inline('SAVE');
       copyFileSync(join(folder, 'dump.rdb'), here(name));
     },
   );
@@ -27,7 +27,7 @@ async function record(name, commands, ...options) {
 
 async function recordOld([name, bytes]) {
   writeFileSync(here(name), bytes);
-  const digest = await withServer(
+  const digest = await recordWith(
     SERVER,
     [],
     (folder) => copyFileSync(here(name), join(folder, 'dump.rdb')),

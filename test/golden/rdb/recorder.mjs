@@ -1,10 +1,9 @@
 /** A redis-server of some version in a folder of its own, for as long as a file is made or read. */
-import { execFileSync, spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Asker, freePort } from '../real-server.mjs';
+import { withServer } from '../../support/launcher.mjs';
 
 export const here = (name) => new URL(name, import.meta.url);
 
@@ -15,28 +14,18 @@ export function commandsOf(name) {
 }
 
 /** Returns the digest at the end. */
-export async function withServer(program, options, prepare, use) {
-  const folder = mkdtempSync(join(tmpdir(), 'golden-rdb-'));
-  prepare(folder);
-  const port = await freePort();
+export async function recordWith(program, args, prepare, use) {
+  const dir = mkdtempSync(join(tmpdir(), 'golden-rdb-'));
+  prepare(dir);
   const isOld = /v=[56]\./.test(String(execFileSync(program, ['--version'])));
-  const debug = isOld ? [] : ['--enable-debug-command', 'yes']; // it needed no leave then
-  const fixed = ['--bind', '127.0.0.1', '--save', '', ...debug, '--dir', folder];
-  const server = spawn(program, ['--port', String(port), ...fixed, ...options], {
-    stdio: ['ignore', 'pipe', 'inherit'],
-  });
+  const config = isOld ? {} : { 'enable-debug-command': 'yes' }; // DEBUG was always allowed before 7.0
   try {
-    for await (const text of server.stdout) if (String(text).includes('Ready to accept connections')) break;
-    const asker = await Asker.open(port);
-    await use(asker, folder);
-    const digest = String(await asker.ask('DEBUG DIGEST')).trim();
-    asker.close();
-    return digest.slice(1);
+    return await withServer({ command: [program, '{conf}'], dir, config, args }, async (_, client) => {
+      await use(client, dir);
+      return client.call('DEBUG', 'DIGEST');
+    });
   } finally {
-    const gone = once(server, 'exit');
-    server.kill();
-    await gone;
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(dir, { recursive: true, force: true });
   }
 }
 

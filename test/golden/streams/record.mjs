@@ -10,23 +10,12 @@
  *
  * One writes titles and streams; lines of answers are dropped and written anew.
  */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { connect, createServer } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
+import { withServer } from '../../support/launcher.mjs';
 
 const SILENCE_MS = 200;
 const FILES = { limits: [], password: ['--requirepass', 'secret'] };
-
-async function freePort() {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address();
-  server.close();
-  return port;
-}
 
 function bytesOf(text) {
   const plain = text.replace(/\{(.)\*(\d+)\}/g, (_, letter, count) => letter.repeat(Number(count)));
@@ -75,12 +64,7 @@ function talk(port, writes) {
 
 async function recordFile(name, options) {
   const path = new URL(`${name}.txt`, import.meta.url);
-  const folder = mkdtempSync(join(tmpdir(), 'streams-'));
-  const port = await freePort();
-  const args = ['--port', String(port), '--bind', '127.0.0.1', '--save', '', '--dir', folder, ...options];
-  const server = spawn('redis-server', args, { stdio: ['ignore', 'pipe', 'inherit'] });
-  try {
-    for await (const text of server.stdout) if (String(text).includes('Ready to accept connections')) break;
+  await withServer({ kind: 'real', args: options }, async ({ port }) => {
     const given = readFileSync(path, 'utf8')
       .split('\n')
       .filter((line) => /^(##? |> )/.test(line));
@@ -97,10 +81,7 @@ async function recordFile(name, options) {
     }
     await answer();
     writeFileSync(path, `${filled.join('\n')}\n`);
-  } finally {
-    server.kill();
-    rmSync(folder, { recursive: true, force: true });
-  }
+  });
 }
 
 for (const [name, options] of Object.entries(FILES)) await recordFile(name, options);

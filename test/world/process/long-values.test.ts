@@ -1,20 +1,23 @@
 /** Long values on real sockets, whose buffers are used again: no byte of one is in another. */
 import { Redis } from 'ioredis';
 import { expect, onTestFinished, test } from 'vitest';
-import { type OneServer, startServer } from '../one-server.js';
+import { type Server, startServer } from '../../support/launcher.mjs';
 
-const OPTIONS = ['--enable-debug-command', 'yes', '--repl-diskless-sync-delay', '0', '--save', ''];
+const CONFIG = { 'enable-debug-command': 'yes', 'repl-diskless-sync-delay': 0 };
 const LENGTHS = [10, 5000, 70_000, 200_000, 1_100_000];
 const SOON = { timeout: 60_000 };
 
-function clientOf({ port }: OneServer): Redis {
+function clientOf({ port }: Server): Redis {
   const client = new Redis(port);
   onTestFinished(() => client.disconnect());
   return client;
 }
 
-async function start(primary?: OneServer): Promise<OneServer> {
-  const server = await startServer(...OPTIONS, ...(primary ? ['--replicaof', '127.0.0.1', `${primary.port}`] : []));
+async function start(primary?: Server): Promise<Server> {
+  const server = await startServer({
+    config: CONFIG,
+    args: primary ? ['--replicaof', '127.0.0.1', `${primary.port}`] : [],
+  });
   onTestFinished(() => server.stop());
   const client = clientOf(server);
   if (primary) await expect.poll(() => client.info('replication'), SOON).toContain('master_link_status:up');

@@ -2,29 +2,22 @@
  * Signals to a real process that are none to end it by: what Node would do with them, and what redis does.
  */
 import { afterEach, expect, test } from 'vitest';
-import { type OneServer, RawClient, startServer } from '../one-server.js';
+import { callOnce } from '../../support/client.mjs';
+import { type Server, startServer } from '../../support/launcher.mjs';
 
 const onPosix = test.skipIf(process.platform === 'win32');
 
-let server: OneServer | null = null;
+let server: Server | null = null;
 
 afterEach(async () => {
   await server?.stop();
   server = null;
 });
 
-async function pong(port: number): Promise<string> {
-  const client = new RawClient({ port });
-  await client.send('PING\r\n');
-  const reply = (await client.take(7)).toString();
-  client.socket.destroy();
-  return reply;
-}
-
 onPosix('SIGHUP and SIGALRM end nothing', async () => {
   server = await startServer();
   for (const signal of ['SIGHUP', 'SIGALRM'] as const) server.process.kill(signal);
-  expect(await pong(server.port)).toBe('+PONG\r\n');
+  expect(await callOnce(server.port, 'PING')).toBe('PONG');
   expect(server.process.signalCode).toBeNull();
 });
 

@@ -4,14 +4,14 @@ import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { freePort, type OneServer, RawClient, startServer } from '../one-server.js';
+import { callOnce } from '../../support/client.mjs';
+import { freePort, type Server, SEXTET_SERVER, startServer } from '../../support/launcher.mjs';
 
 const onPosix = test.skipIf(process.platform === 'win32');
-const SERVER = join(import.meta.dirname, '..', '..', '..', 'bin', 'sextet-server.js');
 
 let folder: string;
 let heardPath: string;
-let server: OneServer | null = null;
+let server: Server | null = null;
 let stopped: ChildProcess | null = null;
 const before = { ...process.env };
 
@@ -34,36 +34,30 @@ afterEach(async () => {
 
 const heard = (): string[] => (existsSync(heardPath) ? readFileSync(heardPath, 'utf8').split('\n') : []);
 
-async function infoOf({ port }: OneServer): Promise<string> {
-  const client = new RawClient({ port });
-  await client.send('INFO server\r\n');
-  const text = await client.takeText();
-  client.close();
-  return text;
-}
-
 onPosix.each(['systemd', 'auto'])('supervised %s: systemd hears when it is ready, and when it ends', async (who) => {
   process.env.NOTIFY_SOCKET = '@nobody-listens-there';
-  server = await startServer('--supervised', who, '--daemonize', 'yes');
+  server = await startServer({ args: ['--supervised', who, '--daemonize', 'yes'] });
   await expect.poll(heard).toContain('READY=1');
   expect(heard()).toContain('STATUS=Ready to accept connections');
-  expect(await infoOf(server)).toContain('process_supervised:systemd');
+  expect(await callOnce(server.port, 'INFO', 'server')).toContain('process_supervised:systemd');
   server.process.kill('SIGTERM');
   await expect.poll(heard).toContain('STOPPING=1');
 });
 
 onPosix('supervised systemd, and nobody is there to hear it: it serves, and its log says so', async () => {
   delete process.env.NOTIFY_SOCKET;
-  server = await startServer('--supervised', 'systemd');
+  server = await startServer({ args: ['--supervised', 'systemd'] });
   expect(server.log()).toContain('systemd supervision error: NOTIFY_SOCKET not found!');
-  expect(await infoOf(server)).toContain('process_supervised:no');
+  expect(await callOnce(server.port, 'INFO', 'server')).toContain('process_supervised:no');
   expect(heard()).toEqual([]);
 });
 
 test.runIf(process.platform === 'linux')('supervised upstart: it stops itself, and serves when let go on', async () => {
   process.env.UPSTART_JOB = 'sextet';
   const options = ['--port', String(await freePort()), '--dir', folder, '--save', '', '--supervised', 'upstart'];
-  const child = (stopped = spawn(process.execPath, [SERVER, ...options], { stdio: ['ignore', 'pipe', 'inherit'] }));
+  const child = (stopped = spawn(process.execPath, [SEXTET_SERVER, ...options], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  }));
   let log = '';
   child.stdout.on('data', (text: Buffer) => (log += text.toString()));
   const state = (): string => readFileSync(`/proc/${child.pid}/stat`, 'latin1').split(') ')[1]?.[0] ?? '';

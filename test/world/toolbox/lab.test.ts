@@ -14,7 +14,7 @@ import { startAnywhere } from '../../../src/kit/ports.js';
 import { until } from '../../../src/kit/wait.js';
 import { marksUntil, openLive } from '../../cli/lab/little-browser.js';
 import { browserPath } from '../lab/browser.js';
-import { freePort } from '../one-server.js';
+import { freePort } from '../../support/launcher.mjs';
 import { ROOT } from '../six-processes.js';
 
 const PASSWORD = 'open-sesame';

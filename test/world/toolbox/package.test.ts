@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Connection } from '../../../src/kit/connection.js';
-import { freePort } from '../one-server.js';
+import { freePort } from '../../support/launcher.mjs';
 import { projectWithSextet, run } from './installed.js';
 import { ROOT, Running } from './toolbox.js';
 

@@ -2,7 +2,7 @@
  * Many failovers of a cluster of six processes under writers, and what became of each acknowledged write.
  *
  *    node test/conformance/cluster/failovers/rounds.mjs [--rounds 200] [--how kill|failover] [--server real]
- *                                                       [--tls] [--users]
+ *                                                       [--seed 1] [--tls] [--users]
  *
  *    kill       SIGKILL to a primary while each shard has a writer that says SET, then WAIT 1: a write that WAIT
  *               confirmed must be there afterwards. Timed: from the kill until every survivor says `ok` and has a new
@@ -11,15 +11,19 @@
  *               A voter votes once in two node timeouts for replicas of the same primary, and an order that got no
  *               votes is dropped after five seconds: so nobody is replaced again before that time is over.
  *
- * Prints the times and the losses; exit code 0 only if no write was lost that must not be.
+ * The seed picks the shard of each round. Prints the times and the losses. Each round counts as a case, and so does
+ * the final check of all writes.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { pause, stopAll } from '../../../../bench/servers.mjs';
-import { Line } from '../../line.mjs';
+import { seeded } from '../../../golden/chance.mjs';
+import { stopAll } from '../../../support/launcher.mjs';
+import { until } from '../../../support/until.mjs';
+import { printTotals, wholeNumber } from '../../slice.mjs';
 import { encryptAll } from '../../tls.mjs';
-import { limitAll } from '../../users.mjs';
+import { connectClient, limitAll } from '../../users.mjs';
 import { inFolder } from '../nodes.mjs';
-import { Shards, Way } from './shards.mjs';
+import { RETRY_MS, Shards, Way } from './shards.mjs';
 
 const NODE_TIMEOUT_MS = 2000;
 const WAIT_MS = 1000;
@@ -29,6 +33,7 @@ const CHECK_BATCH = 500;
 const { values: options } = parseArgs({
   options: {
     rounds: { type: 'string', default: '200' },
+    seed: { type: 'string', default: '1' },
     how: { type: 'string', default: 'kill' },
     server: { type: 'string', default: 'ours' },
     timeout: { type: 'string', default: String(NODE_TIMEOUT_MS) },
@@ -59,46 +64,55 @@ class Writer {
         const line = await this.way.line();
         const n = this.next++;
         const [reply, copies] = await Promise.all([
-          line.say('SET', this.key(n), n),
-          isKill ? line.say('WAIT', 1, WAIT_MS) : 0,
+          line.tryCall('SET', this.key(n), n),
+          isKill ? line.tryCall('WAIT', 1, WAIT_MS) : 0,
         ]);
         if (reply !== 'OK') {
-          line.end();
-          await pause(10);
+          line.close();
+          await sleep(RETRY_MS);
           continue;
         }
         this.acknowledged.push(n);
         if (isKill && copies >= 1) this.confirmed.add(n);
       } catch {
-        await pause(10);
+        await sleep(RETRY_MS);
       }
     }
     this.way.end();
   }
 
+  /** Waits for one more write that must survive a failover, so that a round has something to lose. */
+  untilSafeWrite() {
+    const count = () => (isKill ? this.confirmed.size : this.acknowledged.length);
+    const before = count();
+    return until(() => count() > before);
+  }
+
   /** What is missing of the writes from number `from` on: [of those that had to stay, of the others]. */
   async missing(port, from) {
-    const line = new Line(port);
+    const line = connectClient(port);
     const lost = [0, 0];
     const numbers = this.acknowledged.filter((n) => n >= from);
     for (let at = 0; at < numbers.length; at += CHECK_BATCH) {
       const batch = numbers.slice(at, at + CHECK_BATCH);
-      const values = await line.say('MGET', ...batch.map((n) => this.key(n)));
+      const values = await line.tryCall('MGET', ...batch.map((n) => this.key(n)));
       if (!Array.isArray(values)) throw new Error(`MGET: ${values}`);
       values.forEach((value, i) => {
         if (value === String(batch[i])) return;
         lost[!isKill || this.confirmed.has(batch[i]) ? 0 : 1]++;
       });
     }
-    line.end();
+    line.close();
     return lost;
   }
 }
 
 async function round(shards, writer) {
+  await writer.untilSafeWrite();
   const from = Math.max(0, writer.next - 2000);
   const change = await shards.takeOver(writer.slot, isKill);
-  await pause(isKill ? 100 : 30);
+  const acknowledged = writer.acknowledged.length;
+  await until(() => writer.acknowledged.length > acknowledged); // the writer has found the new primary
   const lost = await writer.missing(change.heirPort, from);
   await shards.comeBack(change);
   return { took: change.took, lost };
@@ -111,10 +125,13 @@ function quantile(sorted, q) {
 async function main(folder) {
   const shards = await Shards.start(options.server, folder, Number(options.timeout));
   const writers = (await shards.tags(1)).map(([tag, slot]) => new Writer(shards.nodes, tag, slot));
+  const random = seeded(wholeNumber(options.seed));
+  const counts = { passed: 0, failed: 0 };
   const times = [];
   const lost = [0, 0];
-  for (let r = 0; r < Number(options.rounds); r++) {
-    const { took, lost: here } = await round(shards, writers[r % writers.length]);
+  for (let r = 0; r < wholeNumber(options.rounds); r++) {
+    const { took, lost: here } = await round(shards, writers[Math.floor(random() * writers.length)]);
+    counts[here[0] === 0 ? 'passed' : 'failed']++;
     times.push(took);
     lost[0] += here[0];
     lost[1] += here[1];
@@ -134,14 +151,15 @@ async function main(folder) {
   console.log(`time to ok: median ${Math.round(quantile(times, 0.5))} ms, p99 ${Math.round(quantile(times, 0.99))} ms`);
   console.log(`writes acknowledged ${sum((w) => w.acknowledged.length)}, confirmed ${sum((w) => w.confirmed.size)}`);
   console.log(`lost that must not be: ${gone}; lost of the others: ${goneAnyway}`);
-  return gone === 0 ? 0 : 1;
+  counts[gone === 0 ? 'passed' : 'failed']++;
+  return counts;
 }
 
 try {
-  process.exitCode = await inFolder(main);
+  printTotals(await inFolder(main));
 } catch (failure) {
   console.error(failure);
-  process.exitCode = 1;
+  printTotals({ passed: 0, failed: 1 });
 } finally {
   await stopAll();
 }

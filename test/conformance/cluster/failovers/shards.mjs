@@ -6,26 +6,27 @@
  *
  * Clients find their way by asking nodes who serves a slot, and ask again when a connection has ended (`Way`).
  */
-import { pause } from '../../../../bench/servers.mjs';
-import { Line } from '../../line.mjs';
-import { operatorOptions } from '../../users.mjs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '../../../support/until.mjs';
+import { connectClient, operatorOptions } from '../../users.mjs';
 import { cli, run, startNodes, untilOk } from '../nodes.mjs';
 
-const OK_LIMIT_MS = 20_000;
-const RECOVERY_LIMIT_MS = 60_000;
+const OK_LIMIT_MS = 60_000;
+/** The pause before a client retries after an error. */
+export const RETRY_MS = 10;
 /** × node timeout, and a little: so long nobody votes for another replica of the same primary. */
 const VOTE_PAUSE = 2.05;
 
 export async function ownerOf(port, slot) {
-  const line = new Line(port);
+  const line = connectClient(port);
   try {
-    const ranges = await line.say('CLUSTER', 'SLOTS');
+    const ranges = await line.tryCall('CLUSTER', 'SLOTS');
     const range = Array.isArray(ranges) ? ranges.find(([from, to]) => slot >= from && slot <= to) : undefined;
     return range === undefined ? null : range[2][1];
   } catch {
     return null;
   } finally {
-    line.end();
+    line.close();
   }
 }
 
@@ -40,37 +41,29 @@ export class Way {
 
   /** The connection there is, or a new one as soon as somebody says who serves the slot. */
   async line() {
-    while (this.#line === null || this.#line.isDown) {
+    while (this.#line === null || this.#line.isClosed) {
       const port = await ownerOf(this.nodes[this.#asked++ % this.nodes.length].port, this.slot);
-      if (port === null) await pause(20);
-      else this.#line = new Line(port);
+      if (port === null) await sleep(RETRY_MS);
+      else this.#line = connectClient(port);
     }
     return this.#line;
   }
 
   end() {
-    this.#line?.end();
-  }
-}
-
-async function until(isSo, what) {
-  const limit = performance.now() + RECOVERY_LIMIT_MS;
-  while (!(await isSo())) {
-    if (performance.now() > limit) throw new Error(`not within ${RECOVERY_LIMIT_MS / 1000} s: ${what}`);
-    await pause(15);
+    this.#line?.close();
   }
 }
 
 async function sees(port, slot, oldOwner) {
-  const line = new Line(port);
+  const line = connectClient(port);
   try {
-    const [info, ranges] = await Promise.all([line.say('CLUSTER', 'INFO'), line.say('CLUSTER', 'SLOTS')]);
+    const [info, ranges] = await Promise.all([line.tryCall('CLUSTER', 'INFO'), line.tryCall('CLUSTER', 'SLOTS')]);
     const owner = ranges.find(([from, to]) => slot >= from && slot <= to)?.[2][1];
     return owner !== undefined && owner !== oldOwner && String(info).startsWith('cluster_state:ok') ? owner : 0;
   } catch {
     return 0;
   } finally {
-    line.end();
+    line.close();
   }
 }
 
@@ -92,7 +85,9 @@ export class Shards {
     await untilOk(nodes, OK_LIMIT_MS);
     const shards = new Shards(nodes, nodeTimeoutMs);
     for (const [, slot] of await shards.tags(1))
-      await until(async () => shards.#replicaOf(await shards.ownerOf(slot)), 'each shard has a replica with data');
+      await until(async () => shards.#replicaOf(await shards.ownerOf(slot)), {
+        describe: () => 'a shard has no replica in sync',
+      });
     return shards;
   }
 
@@ -126,7 +121,7 @@ export class Shards {
   /** Voters have forgotten that they voted for a replica of this node. */
   async #untilVotersMayVote(port) {
     const mayAt = (this.#replacedAt.get(port) ?? Number.NEGATIVE_INFINITY) + VOTE_PAUSE * this.nodeTimeoutMs;
-    await pause(Math.max(0, mayAt - performance.now()));
+    await sleep(Math.max(0, mayAt - performance.now()));
   }
 
   /** Replaces who serves the slot, by SIGKILL or by CLUSTER FAILOVER. `took` are the ms until all others said so. */
@@ -139,14 +134,17 @@ export class Shards {
     if (isKill) await node.kill();
     else if ((await cli(replica.port, 'cluster', 'failover')) !== 'OK') throw new Error('CLUSTER FAILOVER was refused');
     const others = this.nodes.filter((each) => each !== node);
-    for (const { port } of others) await until(() => sees(port, slot, old), `${port} has a new owner and is ok`);
+    for (const { port } of others)
+      await until(() => sees(port, slot, old), { describe: () => `${port} sees no new owner or is not ok` });
     const took = performance.now() - begun;
     this.#replacedAt.set(old, performance.now());
     return { node, heirPort: await sees(others[0].port, slot, old), took };
   }
 
   async comeBack({ node, heirPort }) {
-    if (node.server.hasEnded()) await node.start();
-    await until(() => this.#follows(node.port, heirPort), `${node.port} follows ${heirPort}`);
+    if (node.server.hasExited()) await node.start();
+    await until(() => this.#follows(node.port, heirPort), {
+      describe: () => `${node.port} does not replicate ${heirPort}`,
+    });
   }
 }

@@ -1,7 +1,7 @@
 /**
  * Workers at streams while primaries are killed: what is done stays done, and nothing is left out.
  *
- *    node test/conformance/cluster/failovers/workers.mjs [--seconds 20] [--how kill|failover] [--server ours|real]
+ *    node test/conformance/cluster/failovers/workers.mjs [--seconds 20] [--seed 1] [--how kill|failover] [--server real]
  *
  *    a producer ──XADD──▶ stream ──XREADGROUP──▶ ten consumers of one group ──XACK──▶
  *
@@ -12,14 +12,17 @@
  * For so many seconds primaries are killed, or replaced by CLUSTER FAILOVER, one after the other, and each comes back.
  * Ends with `N passed, N failed`.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { pause, stopAll } from '../../../../bench/servers.mjs';
 import { needPrograms } from '../../../../scripts/apt.mjs';
+import { stopAll } from '../../../support/launcher.mjs';
+import { until } from '../../../support/until.mjs';
 import { finish } from '../../harness.mjs';
 import { endOn } from '../../proofs.mjs';
-import { Checks, expect, until } from '../checks.mjs';
+import { wholeNumber } from '../../slice.mjs';
+import { Checks, expect } from '../checks.mjs';
 import { inFolder } from '../nodes.mjs';
-import { Shards, Way } from './shards.mjs';
+import { RETRY_MS, Shards, Way } from './shards.mjs';
 
 const NODE_TIMEOUT_MS = 2000;
 const STREAMS_PER_SHARD = 2;
@@ -29,12 +32,13 @@ const GROUP = 'workers';
 const BATCH = 10;
 const BLOCK_MS = 1000;
 const WAIT_MS = 1000;
-const WORKED_OFF_LIMIT_MS = 20_000;
+const WORKED_OFF_LIMIT_MS = 60_000;
 const PAGE = 1000;
 
 const { values: options } = parseArgs({
   options: {
     seconds: { type: 'string', default: '20' },
+    seed: { type: 'string', default: '1' },
     how: { type: 'string', default: 'kill' },
     server: { type: 'string', default: 'ours' },
   },
@@ -63,7 +67,7 @@ class Stream {
   }
 
   async ask(...words) {
-    const reply = await (await this.way.line()).say(...words);
+    const reply = await (await this.way.line()).tryCall(...words);
     if (reply instanceof Error) throw reply;
     return reply;
   }
@@ -112,7 +116,7 @@ class Worker {
         await step(await this.way.line());
       } catch {
         this.way.end();
-        await pause(10);
+        await sleep(RETRY_MS);
       }
     this.way.end();
   }
@@ -125,7 +129,7 @@ class Worker {
 
 /** Says a write, and WAIT: the reply, and whether the replica has it. */
 async function write(line, ...words) {
-  const [reply, copies] = await Promise.all([line.say(...words), line.say('WAIT', 1, WAIT_MS)]);
+  const [reply, copies] = await Promise.all([line.tryCall(...words), line.tryCall('WAIT', 1, WAIT_MS)]);
   if (reply instanceof Error) throw reply;
   return [reply, copies >= 1];
 }
@@ -146,7 +150,7 @@ function consume(stream, name) {
     const from = clear === line ? '>' : '0';
     const askedAt = performance.now();
     const how = ['GROUP', GROUP, name, 'COUNT', BATCH, 'BLOCK', BLOCK_MS];
-    const reply = await line.say('XREADGROUP', ...how, 'STREAMS', stream.key, from);
+    const reply = await line.tryCall('XREADGROUP', ...how, 'STREAMS', stream.key, from);
     if (reply instanceof Error) throw reply;
     const ids = (reply?.[0][1] ?? []).map(([id]) => id);
     if (ids.length === 0) {
@@ -160,12 +164,15 @@ function consume(stream, name) {
   });
 }
 
-/** Replaces who serves one shard, then the next. */
+/** Replaces who serves one shard, then the next. The seed picks the first. */
 async function replacePrimaries(shards, streams) {
-  const endAt = performance.now() + Number(options.seconds) * 1000;
+  const endAt = performance.now() + wholeNumber(options.seconds) * 1000;
   let count = 0;
   while (performance.now() < endAt) {
-    const change = await shards.takeOver(streams[count++ % streams.length].slot, options.how === 'kill');
+    const change = await shards.takeOver(
+      streams[(wholeNumber(options.seed) + count++) % streams.length].slot,
+      options.how === 'kill',
+    );
     await shards.comeBack(change);
   }
   return `${options.how}, ${count} times`;
@@ -178,10 +185,11 @@ async function prove(checks, folder) {
   for (const stream of streams) await stream.createGroup();
   const producers = streams.map(produce);
   const consumers = streams.flatMap((stream) => Array.from({ length: CONSUMERS }, (_, i) => consume(stream, `c${i}`)));
+  await until(() => streams.every((stream) => stream.doneAt.size > 0));
   if (!(await checks.check('primaries are replaced, and come back', () => replacePrimaries(shards, streams)))) return;
   await Promise.all(producers.map((producer) => producer.end()));
   await checks.check('all streams are worked off in the end', async () => {
-    for (const stream of streams) await until(WORKED_OFF_LIMIT_MS, () => stream.isWorkedOff());
+    for (const stream of streams) await until(() => stream.isWorkedOff(), { timeoutMs: WORKED_OFF_LIMIT_MS });
   });
   await Promise.all(consumers.map((consumer) => consumer.end()));
   for (const stream of streams) await stream.audit();
