@@ -1,0 +1,142 @@
+/** Runs parts (see `test/parts.mjs`) under time limits, counts their results and ends the processes they leave behind. */
+import { spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import { closeSync, mkdirSync, openSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { join, relative } from 'node:path';
+
+/** A limit only ends a hang. It allows for a machine three times slower whose cores are shared between the lanes. */
+const ciLimitSeconds = (usualSeconds) => 120 + 6 * usualSeconds;
+const LONG_LIMIT_SECONDS = 4 * 3600;
+const KILL_GRACE_MS = 20_000;
+
+const SUMMARY = /^\d+ passed, \d+ failed\r?$|^ +Tests +\d.*$/gm;
+const FAILURE_LINE = /^ *(FAIL|failed|left) |^seed \d+, |NOT CAUGHT/;
+const EXCERPT_LINES = 15;
+
+const running = new Set();
+let isStopping = false;
+
+/** Ends the running commands. The remaining parts are reported as failed. */
+export function stopParts() {
+  isStopping = true;
+  for (const child of running) terminate(child);
+}
+
+/** A name selects the part with that name and the parts that start with `<name>-`. No names select all. */
+export function selectParts(parts, names) {
+  const matches = (part, name) => part.name === name || part.name.startsWith(`${name}-`);
+  const unknown = names.filter((name) => !parts.some((part) => matches(part, name)));
+  if (unknown.length > 0) throw new Error(`No such part: ${unknown.join(', ')}. Use --list to see the names.`);
+  return parts.filter((part) => names.length === 0 || names.some((name) => matches(part, name)));
+}
+
+/** Reads the last summary line. A command that failed, or that ran no test, counts as at least one failure. */
+function countResults(output, problem) {
+  const summary = output.match(SUMMARY)?.at(-1) ?? '';
+  const count = (word) => Number(new RegExp(`(\\d+) ${word}`).exec(summary)?.[1] ?? 0);
+  const [passed, failed] = [count('passed'), count('failed')];
+  if (passed + failed === 0) problem ??= 'ran no test';
+  return { passed, failed: Math.max(failed, problem ? 1 : 0), problem };
+}
+
+function terminate(child) {
+  child.kill('SIGTERM');
+  setTimeout(() => child.kill('SIGKILL'), KILL_GRACE_MS).unref();
+}
+
+/**
+ * Kills the descendants of a command, which would take CPU time and ports from the next one. They are found by an
+ * inherited environment variable, because runners put servers into process groups of their own. Linux only.
+ */
+function killLeftovers(id) {
+  if (process.platform !== 'linux') return;
+  for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name))) {
+    try {
+      if (readFileSync(`/proc/${pid}/environ`).includes(`SEXTET_PART=${id}`)) process.kill(Number(pid), 'SIGKILL');
+    } catch (error) {
+      // The process has exited, or belongs to another user.
+      if (!['ENOENT', 'ESRCH', 'EACCES', 'EPERM'].includes(error.code)) throw error;
+    }
+  }
+}
+
+/** Resolves to the reason why the command failed, or to undefined. */
+async function runCommand(command, cwd, logFd, limitSeconds) {
+  if (isStopping) return 'not run';
+  const args = command.split(' ');
+  const id = randomUUID();
+  const env = { ...process.env, NO_COLOR: '1', SEXTET_PART: id };
+  while (/^\w+=/.test(args[0])) {
+    const [, name, value] = /^(\w+)=(.*)/.exec(args.shift());
+    env[name] = value;
+  }
+  // The output goes to a file: a leftover server would hold a pipe open.
+  const child = spawn(process.execPath, args, { cwd, env, stdio: ['ignore', logFd, logFd] });
+  let timedOut = false;
+  const timer = setTimeout(() => {
+    timedOut = true;
+    terminate(child);
+  }, limitSeconds * 1000);
+  running.add(child);
+  const [code, signal] = await once(child, 'exit');
+  running.delete(child);
+  clearTimeout(timer);
+  killLeftovers(id);
+  if (timedOut) return `timed out after ${limitSeconds} s`;
+  if (isStopping) return 'interrupted';
+  return code === 0 ? undefined : `exited with ${signal ?? code}`;
+}
+
+/** The lines that name failures, or else the end of the output. */
+function excerptOf(output) {
+  const lines = output.trimEnd().split('\n');
+  const failures = lines.filter((_, i) =>
+    lines.slice(Math.max(0, i - 3), i + 1).some((line) => FAILURE_LINE.test(line)),
+  );
+  const excerpt = failures.length > 0 ? failures.slice(0, EXCERPT_LINES) : lines.slice(-EXCERPT_LINES);
+  return excerpt.map((line) => `    ${line.slice(0, 200)}`).join('\n');
+}
+
+async function runPart(part, { ci, cwd, logDirectory, print, limitSeconds }) {
+  const logPath = join(logDirectory, `${part.name}.txt`);
+  const logFd = openSync(logPath, 'w');
+  const limit = limitSeconds ?? (ci ? ciLimitSeconds(part.ci.seconds) : LONG_LIMIT_SECONDS);
+  const startedAt = Date.now();
+  const result = { passed: 0, failed: 0, reports: [] };
+  if (!ci) print(`start  ${part.name.padEnd(25)} output in ${relative(cwd, logPath)}`);
+  for (const command of ci ? part.ci.commands : part.long) {
+    const offset = statSync(logPath).size;
+    const exitProblem = await runCommand(command, cwd, logFd, limit);
+    const output = readFileSync(logPath).subarray(offset).toString();
+    const { passed, failed, problem = 'reported failures' } = countResults(output, exitProblem);
+    result.passed += passed;
+    result.failed += failed;
+    if (failed > 0) result.reports.push(`${part.name}: ${problem}: ${command}\n${excerptOf(output)}`.trimEnd());
+  }
+  closeSync(logFd);
+  const seconds = Math.round((Date.now() - startedAt) / 1000);
+  const verdict = result.failed === 0 ? 'ok    ' : 'FAILED';
+  print(`${verdict} ${part.name.padEnd(25)} ${result.passed} passed, ${result.failed} failed in ${seconds} s`);
+  return result;
+}
+
+/**
+ * Prints a line per part and then the failures.
+ * @param {import('../test/parts.mjs').Part[]} parts
+ * @param {{ ci: boolean, cwd: string, logDirectory: string, print(line: string): void, limitSeconds?: number }} options
+ * @returns {Promise<{ passed: number, failed: number }>}
+ */
+export async function runParts(parts, options) {
+  mkdirSync(options.logDirectory, { recursive: true });
+  const laneOf = (part) => (options.ci ? part.ci.lane : 'all');
+  const results = [];
+  await Promise.all(
+    [...new Set(parts.map(laneOf))].map(async (lane) => {
+      for (const part of parts) if (laneOf(part) === lane) results.push(await runPart(part, options));
+    }),
+  );
+  for (const report of results.flatMap(({ reports }) => reports)) options.print(`\n${report}`);
+  const sum = (field) => results.reduce((total, result) => total + result[field], 0);
+  return { passed: sum('passed'), failed: sum('failed') };
+}

@@ -1,0 +1,149 @@
+/**
+ * Every test runner of the project, with the slice that `.ci/run` runs and the full-length form that
+ * `npm run test:long` runs. `scripts/run-parts.mjs` executes this table.
+ *
+ * A command is the arguments of `node`, optionally after `NAME=value` environment variables. It must exit with 0 on
+ * success, and end with the line `N passed, N failed` or with vitest's summary.
+ *
+ * In CI two lanes run side by side, because most parts spend their time waiting for servers. The parts of a lane run in
+ * order. Keep the lanes about equally long, and keep parts that use the same fixed ports in one lane.
+ *
+ * @typedef {object} Part
+ * @property {string} name
+ * @property {string} about
+ * @property {string[]} long the full-length commands
+ * @property {{ lane: number, seconds: number, commands: string[] }} [ci] the slice, and a rough duration for its limit
+ */
+
+/** One command per argument string. */
+const commands = (program, variants) => variants.map((args) => `${program} ${args}`.trim());
+
+/**
+ * @param {{ ci?: [lane: number, seconds: number, ...args: string[]], long?: string[] }} forms
+ * @returns {Part}
+ */
+function part(name, about, program, { ci, long = [''] } = {}) {
+  const row = { name, about, long: commands(program, long) };
+  if (ci === undefined) return row;
+  const [lane, seconds, ...variants] = ci;
+  return { ...row, ci: { lane, seconds, commands: commands(program, variants) } };
+}
+
+const VITEST = 'node_modules/vitest/vitest.mjs run';
+const js = (path) => `test/conformance/${path}`;
+const ts = (path) => `--import tsx test/conformance/${path}`;
+
+/** @type {Part[]} */
+export const PARTS = [
+  part('vitest', '`npm test` with all seeds and sizes', `SEXTET_LONG=1 ${VITEST}`),
+
+  // The official suite. `--desk` selects a working directory and a port range that the other lane does not use.
+  part('official-spawned', 'the official suite starts its own servers', js('run.mjs --spawned'), {
+    ci: [1, 450, '--beyond-external --desk 2'],
+  }),
+  part('official-cluster-mode', 'the official suite against a one-node cluster', js('run.mjs --cluster-mode'), {
+    ci: [1, 150, ''],
+  }),
+  part('official-runtest-cluster', 'the official cluster suite, on twenty nodes', js('instances.mjs'), {
+    ci: [1, 120, '--unit 02,08,18,19'],
+    long: ['', '--server alternate'],
+  }),
+  part('official-external', 'the official suite in external mode, then cluster/run.mjs', js('run.mjs'), {
+    ci: [2, 200, '--desk 10'],
+  }),
+  part('official-tls', 'the official suite over TLS (needs tcl-tls)', js('run.mjs --spawned --tls')),
+
+  part('diff-commands', 'random commands: replies and keys', js('differential/run.mjs'), {
+    ci: [2, 15, '--cases 40', '--cases 20 --cluster'],
+    long: ['--cases 2000', '--cases 1000 --cluster'],
+  }),
+  part('diff-stories', 'random sessions of several clients', js('differential/stories.mjs'), {
+    ci: [2, 15, '--cases 40'],
+  }),
+  part('diff-scripts', 'random Lua scripts', js('differential/scripts.mjs'), {
+    ci: [2, 10, '--cases 20'],
+    long: ['--cases 2000 --limit 7200'],
+  }),
+  part('diff-refusals', 'scripts on replicas, out of memory, with the cluster down', js('differential/refusals.mjs'), {
+    ci: [2, 10, '--cases 4'],
+  }),
+  part('diff-endless', 'scripts that never end', js('differential/endless.mjs'), { ci: [2, 10, '--cases 2'] }),
+  part('diff-libraries', 'random values through cjson, cmsgpack, struct and bit', js('differential/libraries.mjs'), {
+    ci: [2, 5, '--cases 500'],
+  }),
+  part('diff-protocol', 'random and malformed RESP streams', js('streams.mjs'), { ci: [2, 10, '--count 200'] }),
+
+  part('rdb-round-trip', 'RDB files to redis-server and back', ts('rdb/prove.ts'), { ci: [2, 10, '1'] }),
+  part('rdb-libraries', 'function libraries in RDB files', ts('rdb/libraries.ts'), { ci: [2, 5, ''] }),
+  part('rdb-restore', 'forged RESTORE payloads: which server accepts which', ts('rdb/differential.ts'), {
+    ci: [2, 5, '1000'],
+  }),
+  part('rdb-fuzz', 'damaged RDB files, nodes.conf files and payloads', ts('rdb/fuzz.ts'), {
+    ci: [2, 15, 'file 500', 'conf 500', 'restore 500'],
+    long: ['file 100000', 'conf 100000', 'restore 100000'],
+  }),
+  part('rdb-memory', 'the estimates of `sextet rdb` against MEMORY USAGE', ts('rdb/memory.ts'), { ci: [2, 10, ''] }),
+
+  part('aof-round-trip', 'append-only files to redis-server and back', ts('aof/prove.ts'), { ci: [2, 10, '1'] }),
+  part('aof-both-ways', 'the same between processes, with redis-check-aof', ts('aof/both-ways.mjs'), {
+    ci: [2, 10, '1'],
+  }),
+  part('aof-kills', 'SIGKILL under writers', js('aof/kills.mjs'), {
+    ci: [2, 10, '--rounds 2'],
+    long: ['', '--fsync everysec'],
+  }),
+  part('aof-disk-full', 'a full tmpfs (needs permission to mount)', js('aof/disk-full.mjs')),
+
+  part('replication-pairs', 'sextet and redis-server replicate each other', js('replication/run.mjs'), {
+    ci: [2, 60, ''],
+  }),
+  part('replication-stream', 'the replication stream of random commands', js('replication/stream-diff.mjs'), {
+    ci: [2, 10, '--cases 8', '--cases 2 --mortal'],
+    long: ['', '--mortal'],
+  }),
+
+  part('cluster-failovers', 'failovers under writers, accounting for each write', js('cluster/failovers/rounds.mjs'), {
+    ci: [2, 25, '--rounds 1'],
+    long: ['', '--how failover', '--rounds 20 --tls --users'],
+  }),
+  part('cluster-workers', 'consumer groups while primaries are killed', js('cluster/failovers/workers.mjs'), {
+    ci: [2, 20, '--seconds 3'],
+    long: ['', '--how failover'],
+  }),
+  part('cluster-resharding', 'slots move under writers', js('cluster/under-load.mjs'), {
+    ci: [2, 15, '--slots 30 --keys 200'],
+    long: ['', '--kills'],
+  }),
+  part('cluster-speed', 'the duration of `redis-cli --cluster reshard`', js('cluster/speed.mjs'), {
+    ci: [2, 15, '--slots 20 --keys 5 --rounds 1'],
+    long: ['--keys 20'],
+  }),
+
+  part('limits-memory', 'huge requests to a server with little memory', js('limits/run.mjs'), {
+    ci: [2, 10, '--rounds 1 --requests 1000 --seed 2'],
+  }),
+  part('limits-many', '150,000 repetitions of each repeatable argument', js('limits/many.mjs'), {
+    ci: [2, 10, '--cases 6'],
+  }),
+  part('limits-heap', 'commands on large values with a small JavaScript heap', js('limits/heap.mjs'), {
+    ci: [2, 20, '--heap 32 --size 400000 --only GEO|WATCH|SETUSER'],
+  }),
+
+  part('tutorials', 'public tutorials, followed with redis-cli', js('tutorials.mjs'), {
+    ci: [2, 60, '--only passwords,terminals,guide,pitfalls'],
+  }),
+  part('packages', 'BullMQ, Celery, Redlock and others (downloads them)', js('packages/run.mjs'), {
+    ci: [2, 60, '--only bullmq,redlock,rq,cluster'],
+  }),
+  part('browser', 'the lab in Chromium', `SEXTET_BROWSER=1 ${VITEST}`, {
+    ci: [2, 60, 'test/world/lab/page'],
+    long: ['test/world/lab/ test/world/toolbox/lab'],
+  }),
+
+  part('reference-servers', 'the launcher starts Valkey and Redis 8 (downloads them)', js('servers.mjs')),
+  part('mutations-unit', 'the unit tests catch each seeded fault', 'test/proof/faults.mjs'),
+  part('mutations-sim', 'the simulator catches each seeded fault', 'test/sim/mutations.mjs'),
+  part('allocations', 'commands allocate nothing on the JavaScript heap', 'bench/allocations.mjs'),
+  part('platform-wine', 'smoke test with Node for Windows under Wine', 'test/platforms/smoke.mjs wine'),
+  part('platform-newest-node', 'smoke test with the newest Node', 'test/platforms/smoke.mjs newest-node'),
+];
