@@ -1,45 +1,41 @@
 import { defineConfig } from 'vitest/config';
 
 /**
- * `unit` needs nothing but this process; `sim` too, but its 200 worlds, known bugs and crashes take minutes; `world`
- * starts servers of our own and npm clients against them. The limit of a test ends one that hangs: machines differ, and
- * do much else as well.
- *
- * Files of `unit` share workers and what these have loaded: nothing in src/ keeps state in a module, and loading it
- * anew for each file took as long as the tests did (205 s of CPU, and 118 s so).
+ * Two projects: `unit` runs in this process, mostly on virtual time; `world` builds `dist/` and starts real processes.
+ * `test/support/tries.ts` sets the sizes of randomized tests.
  */
-const LONG = ['test/sim/**/*.test.ts', 'test/node/persistence/**/crash*.test.ts'];
-const TEST_LIMIT_MS = 300_000;
-const MODULE_CACHE = { fsModuleCache: true, fsModuleCachePath: 'build/vitest-cache' };
-const DRAWS = ['test/support/tries.ts'];
 
-export default defineConfig(() => ({
+/** The limit only ends a test that hangs. It says nothing about speed, because machines differ and may be busy. */
+const TIMEOUT_MS = 300_000;
+
+const shared = {
+  testTimeout: TIMEOUT_MS,
+  hookTimeout: TIMEOUT_MS,
+  expect: { poll: { timeout: 60_000, interval: 10 } },
+  // Keeps transformed modules between runs. Transforming `src/` costs more than most test files do.
+  experimental: { fsModuleCache: true, fsModuleCachePath: 'build/vitest-cache' },
+};
+
+export default defineConfig({
   test: {
-    maxWorkers: '100%', // of two cores vitest would leave one alone
+    maxWorkers: '100%', // the default leaves one core idle, which is half of a small machine
+    reporters: ['dot'],
     projects: [
       {
         test: {
+          ...shared,
           name: 'unit',
-          setupFiles: DRAWS,
-          pool: 'threads',
-          isolate: false,
-          testTimeout: TEST_LIMIT_MS,
-          experimental: MODULE_CACHE,
           include: ['test/**/*.test.ts'],
-          exclude: ['test/world/**', 'test/conformance/**', ...LONG],
+          exclude: ['test/world/**', 'test/conformance/**'],
+          setupFiles: ['test/support/tries.ts'],
+          pool: 'threads',
+          // No module of `src/` keeps state, so files share loaded and JIT-compiled modules. This halves the CPU time.
+          isolate: false,
         },
       },
-      { test: { name: 'sim', setupFiles: DRAWS, testTimeout: TEST_LIMIT_MS, include: LONG } },
       {
-        test: {
-          name: 'world',
-          include: ['test/world/**/*.test.ts'],
-          globalSetup: ['test/world/build.ts'],
-          testTimeout: TEST_LIMIT_MS,
-          hookTimeout: TEST_LIMIT_MS,
-          fileParallelism: false,
-        },
+        test: { ...shared, name: 'world', include: ['test/world/**/*.test.ts'], globalSetup: ['test/world/build.ts'] },
       },
     ],
   },
-}));
+});

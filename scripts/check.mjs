@@ -84,7 +84,7 @@ const { filters, note } = selectTests(words, change);
 const [types, style, tests] = await Promise.all([
   run('tsc', '-b'),
   lint(lintPaths(change)),
-  filters.length > 0 ? run('vitest', 'run', '--reporter', 'dot', ...filters) : { ok: true, output: '' },
+  filters.length > 0 ? run('vitest', 'run', ...filters) : { ok: true, output: '' },
 ]);
 
 const failures = [types, style, tests].filter(({ ok }) => !ok);

@@ -12,11 +12,11 @@ import { setInteger } from '../../src/commands/strings/counters.js';
 import { keySlot } from '../../src/slots/key-slot.js';
 import { seeded } from '../golden/chance.mjs';
 import { newEngine, request, START, textOf, Twin } from './twin.js';
-import { seeds } from '../support/tries.js';
+import { LONG, seeds } from '../support/tries.js';
 
-const LONG = 'L'.repeat(LONG_KEY);
+const LONG_NAME = 'L'.repeat(LONG_KEY);
 const KEYS = [
-  ...['', 'a', 'b', '{', '{}', '\0', '\xff\xfe', 'k'.repeat(254), LONG, `${LONG}x`, 'y'.repeat(5000)],
+  ...['', 'a', 'b', '{', '{}', '\0', '\xff\xfe', 'k'.repeat(254), LONG_NAME, `${LONG_NAME}x`, 'y'.repeat(5000)],
   ...Array.from({ length: 30 }, (_, i) => `{tag}${i}`),
   ...Array.from({ length: 20 }, (_, i) => `user:${i}`),
 ];
@@ -98,7 +98,7 @@ describe('size', () => {
     for (const n of [LONG_KEY - 1, LONG_KEY, LONG_KEY + 1]) roundTrip('k'.repeat(n), 'value');
   });
 
-  test('a key and a value of 17 MiB', () => roundTrip('k'.repeat(17 << 20), 'v'.repeat(17 << 20)));
+  test.runIf(LONG)('a key and a value of 17 MiB', () => roundTrip('k'.repeat(17 << 20), 'v'.repeat(17 << 20)));
 
   test('a collection under a key of 17 MiB keeps its record when it gets a time of death', () => {
     const engine = newEngine();

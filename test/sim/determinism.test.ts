@@ -2,10 +2,11 @@
 import { expect, test } from 'vitest';
 import { run } from '../../src/sim/run.js';
 import { USUAL } from '../../src/sim/setting.js';
+import { seeds } from '../support/tries.js';
 
 const options = { ...USUAL, chaosMs: 6000, isThorough: true };
 
-test.each([1, 2])('seed %i: twice the same story, byte for byte', (seed) => {
+test.each(seeds(2))('seed %i: twice the same story, byte for byte', (seed) => {
   const once = run({ ...options, seed, isTold: true });
   const again = run({ ...options, seed, isTold: true });
   expect(again.story).toEqual(once.story);

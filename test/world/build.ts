@@ -1,11 +1,17 @@
-/** Before the tests of the world: the programs of `bin/`, built anew from the sources, once for all of them. */
+/** Builds `dist/` once before the end-to-end tests. They run in parallel, so none of them may write to it. */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
+import type { TestProject } from 'vitest/node';
 
-const SCRIPT = join(import.meta.dirname, '..', '..', 'scripts', 'build.mjs');
+const SCRIPTS = join(import.meta.dirname, '..', '..', 'scripts');
 
-/** vitest calls it by this name. */
-export function setup(): void {
-  const done = spawnSync(process.execPath, [SCRIPT], { encoding: 'utf8' });
-  if (done.status !== 0 || done.stderr !== '') throw new Error(`the build ended with ${done.status}:\n${done.stderr}`);
+function build(script: string): void {
+  const { status, stderr } = spawnSync(process.execPath, [join(SCRIPTS, script)], { encoding: 'utf8' });
+  if (status !== 0 || stderr !== '') throw new Error(`${script} exited with ${status}:\n${stderr}`);
+}
+
+/** vitest calls this function by name. */
+export function setup({ vitest }: TestProject): void {
+  build('build.mjs');
+  if (vitest.state.getPaths().some((path) => /\/world\/(lab\/|toolbox\/lab)/.test(path))) build('build-lab.mjs');
 }

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { Client } from '../support/client.mjs';
 import { type Server, SEXTET_SERVER, startServer } from '../support/launcher.mjs';
+import { LONG, tries } from '../support/tries.js';
 import { until } from '../support/until.mjs';
 
 const MIB = 1024 * 1024;
@@ -66,7 +67,7 @@ describe('pipelines keep their order', () => {
 });
 
 describe('big values', () => {
-  test('512 MiB go in and out; one byte more is refused', async () => {
+  test.runIf(LONG)('512 MiB go in and out; one byte more is refused', async () => {
     const client = connect();
     const value = Buffer.alloc(512 * MIB, 'abcdefg');
     void client.write(`*3\r\n$3\r\nSET\r\n$3\r\nbig\r\n$${value.length}\r\n`);
@@ -175,7 +176,7 @@ describe('where clients come from', () => {
 
 test('who has seen its connection end by SHUTDOWN finds nobody listening', async () => {
   const outcomes: string[] = [];
-  for (let i = 0; i < 8; i++) {
+  for (let i = 0; i < tries(8); i++) {
     const leaving = await startServer();
     const last = connect({ port: leaving.port });
     await last.call('PING');

@@ -17,9 +17,10 @@ import { LOCALHOST } from '../../src/kit/ports.js';
 import type { Topology } from '../../src/kit/topology.js';
 import { until } from '../../src/kit/wait.js';
 import { Random } from '../../src/sim/random.js';
+import { seeds } from '../support/tries.js';
 import { ROOT, type SixProcesses, startSixProcesses } from './six-processes.js';
 
-const ORDERS = [1, 2, 3];
+const ORDERS = seeds(3);
 const KEYS_AT_FIRST = 400;
 /** As many as are acknowledged before the nodes go, while more are on their way. */
 const KEYS_EACH_TIME = 100;

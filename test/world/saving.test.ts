@@ -98,33 +98,30 @@ test.runIf(isLinux)('the child ends with a server that is killed', async () => {
   for (const name of readdirSync(folder)) if (name.startsWith('temp-')) rmSync(join(folder, name));
 });
 
+const hasPendingSignal = (pid: number): boolean => !/^ShdPnd:\s+0+$/m.test(readFileSync(`/proc/${pid}/status`, 'utf8'));
+
 /** 300 ms a key, in which nobody is served. */
-test.skipIf(process.platform === 'win32')(
-  'a second SIGINT is heard when a SAVE is over, which is whole then',
-  async () => {
-    const one = await startServer({ config: { 'rdb-key-save-delay': 300_000, loglevel: 'notice' } });
-    try {
-      for (const key of ['a', 'b', 'c']) await say(one.port, `SET ${key} 1`);
-      const ended = new Promise((resolve) => one.process.once('exit', resolve));
-      const client = new Client(one.port);
-      await client.write('SAVE\r\n');
-      await until(() => readdirSync(one.dir).some((name) => name.startsWith('temp-')));
-      for (let i = 0; i < 2; i++) {
-        one.process.kill('SIGINT');
-        await new Promise((resolve) => setTimeout(resolve, 50)); // two at the same time are one
-      }
-      expect(one.log()).not.toContain('SIGINT');
-      expect(await ended).toBe(1);
-      expect(one.log()).toMatch(
-        /DB saved on disk\n.*Received SIGINT scheduling.*\n.*You insist\.\.\. exiting now\.\n$/,
-      );
-      expect(readdirSync(one.dir).sort()).toEqual(['dump.rdb', 'redis.conf']);
-      client.close();
-    } finally {
-      await one.stop();
+test.runIf(isLinux)('a second SIGINT is heard when a SAVE is over, which is whole then', async () => {
+  const one = await startServer({ config: { 'rdb-key-save-delay': 300_000, loglevel: 'notice' } });
+  try {
+    for (const key of ['a', 'b', 'c']) await say(one.port, `SET ${key} 1`);
+    const ended = new Promise((resolve) => one.process.once('exit', resolve));
+    const client = new Client(one.port);
+    await client.write('SAVE\r\n');
+    await until(() => readdirSync(one.dir).some((name) => name.startsWith('temp-')));
+    for (let i = 0; i < 2; i++) {
+      one.process.kill('SIGINT');
+      await until(() => !hasPendingSignal(one.pid)); // the kernel merges two pending signals into one
     }
-  },
-);
+    expect(one.log()).not.toContain('SIGINT');
+    expect(await ended).toBe(1);
+    expect(one.log()).toMatch(/DB saved on disk\n.*Received SIGINT scheduling.*\n.*You insist\.\.\. exiting now\.\n$/);
+    expect(readdirSync(one.dir).sort()).toEqual(['dump.rdb', 'redis.conf']);
+    client.close();
+  } finally {
+    await one.stop();
+  }
+});
 
 function isThere(pid: number): boolean {
   try {

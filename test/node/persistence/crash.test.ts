@@ -5,6 +5,7 @@
 import { describe, expect, test } from 'vitest';
 import { Random } from '../../../src/sim/random.js';
 import { Disk, DiskFiles } from '../../../src/sim/world/disk.js';
+import { tries } from '../../support/tries.js';
 import { type Pages, ServerOn } from './server-on.js';
 
 const NOTHING: Pages = new Map();
@@ -63,14 +64,14 @@ function crash(save: string, stepsUntil: number, seed: number): { old: string; f
 
 describe.each(['SAVE', 'BGSAVE'])('%s', (save) => {
   test.each([1, 2, 3, 4, 5, 6, 7])('power fails at step %i', (step) => {
-    for (let seed = 0; seed < 20; seed++) {
+    for (let seed = 0; seed < tries(20, 3); seed++) {
       const { old, fresh, found } = crash(save, step, seed);
       expect([old, fresh]).toContain(found);
     }
   });
 
   test('that was completed is there whatever happens', () => {
-    for (let seed = 0; seed < 20; seed++) {
+    for (let seed = 0; seed < tries(20, 3); seed++) {
       const { fresh, found } = crash(save, 1000, seed);
       expect(found).toBe(fresh);
     }

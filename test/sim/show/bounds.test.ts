@@ -3,6 +3,7 @@ import { expect, it, test } from 'vitest';
 import { Random } from '../../../src/sim/random.js';
 import { Show } from '../../../src/sim/show/show.js';
 import type { Deed, Plot } from '../../../src/sim/show/terms.js';
+import { seeds } from '../../support/tries.js';
 
 const PROPS = { lessons: [], lua: null };
 const PLOT: Plot = { seed: 3, primaries: 3, replicasEach: 0, loners: 0, clients: 0, conf: [], lesson: null, steps: [] };
@@ -55,7 +56,7 @@ function drawDeed(dice: Random): Deed {
   ]);
 }
 
-it.each([1, 2, 3, 4])('any deeds, seed %i: the run goes on, and is the same from a link', (seed) => {
+it.each(seeds(4))('any deeds, seed %i: the run goes on, and is the same from a link', (seed) => {
   const dice = new Random(seed, 77);
   const show = new Show({ ...PLOT, seed, clients: 2 }, PROPS);
   let plot = PLOT;

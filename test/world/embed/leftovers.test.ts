@@ -2,14 +2,17 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { tries } from '../../support/tries.js';
 
 const LIBRARY = join(import.meta.dirname, '..', '..', '..', 'lib', 'sextet.cjs');
+const SERVERS = tries(100);
+const CLUSTERS = tries(10);
 
 /** Runs in a process of its own, whose memory nobody else uses. Each server has a guest that stays to the end, a script
  *  and a late answer; all have the port of the first one, which must therefore be free again. */
 const PROGRAM = `
 const { connect } = require('node:net');
-const { setTimeout: rest } = require('node:timers/promises');
+const { setTimeout: delay } = require('node:timers/promises');
 const { startCluster, startServer } = require(process.argv[1]);
 const seen = [];
 let port = 0;
@@ -40,13 +43,16 @@ async function gather() {
 const active = () => process.getActiveResourcesInfo();
 const first = active();
 
+/** Collects garbage until nothing is left. The bound turns a leak into a failed assertion instead of a hang. */
 async function measure() {
-  for (let i = 0; i < 5; i++) {
-    await rest(10);
+  let alive;
+  for (let i = 0; i < 200 && (alive !== 0 || active().length > first.length); i++) {
+    await delay(10); // a WeakRef keeps its target until the end of the turn
     gc();
+    alive = seen.filter((each) => each.deref() !== undefined).length;
   }
+  gc(); // finishes the concurrent release of array buffers
   const { arrayBuffers, heapUsed } = process.memoryUsage();
-  const alive = seen.filter((each) => each.deref() !== undefined).length;
   return { alive, active: active(), arrayBuffers, heapUsed };
 }
 
@@ -54,17 +60,17 @@ async function measure() {
   for (let i = 0; i < 4; i++) await serve(i);
   await gather();
   const before = await measure();
-  for (let i = 0; i < 100; i++) await serve(i);
-  for (let i = 0; i < 10; i++) await gather();
+  for (let i = 0; i < ${SERVERS}; i++) await serve(i);
+  for (let i = 0; i < ${CLUSTERS}; i++) await gather();
   console.log(JSON.stringify({ first, before, after: await measure(), count: seen.length }));
 })();`;
 
 const MB = 1024 * 1024;
 
-test('a hundred servers and ten clusters leave no port, timer or memory behind', () => {
+test('closed servers and clusters leave no port, timer or memory behind', () => {
   const said = execFileSync(process.execPath, ['--expose-gc', '-e', PROGRAM, '--', LIBRARY], { encoding: 'utf8' });
   const { after, before, count, first } = JSON.parse(said);
-  expect(count).toBe(104 + 11 * 4);
+  expect(count).toBe(4 + SERVERS + (1 + CLUSTERS) * 4);
   expect([after.alive, after.active]).toEqual([0, first]);
   expect(after.arrayBuffers - before.arrayBuffers).toBeLessThan(MB);
   expect(after.heapUsed - before.heapUsed).toBeLessThan(5 * MB);

@@ -2,7 +2,6 @@
  * The lab in a real browser, served as `sextet lab` serves it. Whatever the page complains about, or asks of
  * another place, is kept: a test that ends well has none of it.
  */
-import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
@@ -11,9 +10,10 @@ import { PageServer } from '../../../src/cli/lab/page-server.js';
 const ROOT = join(import.meta.dirname, '..', '..', '..');
 const PROGRAMS = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'];
 
-export const browserPath = PROGRAMS.find((path) => existsSync(path));
-// `.ci/run` installs a browser, and marks all that it starts: there no test may be left out.
-if (browserPath === undefined && process.env.CI_RUN !== undefined) throw new Error('there is no chromium');
+/** Browser tests run only on request (`npm run test:long -- browser`), and then a missing browser is an error. */
+const isRequested = Boolean(process.env.SEXTET_BROWSER);
+export const browserPath = isRequested ? PROGRAMS.find((path) => existsSync(path)) : undefined;
+if (isRequested && browserPath === undefined) throw new Error(`No browser found. Looked for ${PROGRAMS.join(', ')}.`);
 
 /** Ends a wait that hangs; it says nothing of how fast the page is. */
 const PATIENCE_MS = 120_000;
@@ -28,8 +28,6 @@ export class LabBrowser {
   ) {}
 
   static async start(): Promise<LabBrowser> {
-    const built = spawnSync(process.execPath, [join(ROOT, 'scripts', 'build-lab.mjs')], { encoding: 'utf8' });
-    if (built.status !== 0) throw new Error(`the page does not build:\n${built.stderr}`);
     const server = new PageServer(join(ROOT, 'dist', 'lab'), null);
     const address = await server.listen(0);
     const browser = await chromium.launch({ executablePath: browserPath ?? '', args: ['--no-sandbox'] });

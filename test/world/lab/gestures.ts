@@ -13,7 +13,7 @@ import { browserPath, LabBrowser } from './browser.js';
 
 /** Tests that share a browser. Each fails if the page has complained. */
 export function inBrowser(title: string, tests: (lab: () => LabBrowser) => void): void {
-  const without = browserPath ? '' : ' (left out: there is no chromium on this machine)';
+  const without = browserPath ? '' : ' (skipped: set SEXTET_BROWSER=1)';
   describe.skipIf(browserPath === undefined)(title + without, () => {
     let lab: LabBrowser;
     beforeAll(async () => {

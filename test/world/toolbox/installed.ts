@@ -1,6 +1,6 @@
 /** The package as others get it: packed, and installed in a folder of its own without a network. */
 import { spawnSync } from 'node:child_process';
-import { mkdirSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ENVIRONMENT, isWindows, type Ran, ROOT } from './toolbox.js';
 
@@ -10,11 +10,19 @@ export function run(cwd: string, program: string, ...args: readonly string[]): R
   return { code: status, out: stdout, err: stderr };
 }
 
+/** npm 10 runs `prepare` despite `--ignore-scripts`, which would rebuild `dist/` under the other tests. */
+function copyWithoutPrepare(to: string): string {
+  const { scripts: _, ...manifest } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
+  for (const name of manifest.files) cpSync(join(ROOT, name), join(to, name), { recursive: true });
+  writeFileSync(join(to, 'package.json'), JSON.stringify(manifest));
+  return to;
+}
+
 /** Makes a project in `above`, and returns its folder. */
 export function projectWithSextet(above: string): string {
   const [app, quiet] = [join(above, 'app'), ['--ignore-scripts', '--offline', '--no-audit', '--no-fund']];
   mkdirSync(app);
-  const packed = run(ROOT, 'npm', 'pack', ...quiet, '--silent', '--pack-destination', above);
+  const packed = run(above, 'npm', 'pack', ...quiet, '--silent', copyWithoutPrepare(join(above, 'source')));
   const done = run(app, 'npm', 'install', ...quiet, join(above, packed.out.trim()));
   if (done.code !== 0) throw new Error(packed.err + done.err);
   return app;

@@ -1,5 +1,5 @@
 /** `sextet lab --port`: a cluster of processes, ours and Redis' own, as the page sees it and gives it orders. */
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -25,8 +25,6 @@ let above: string;
 
 beforeAll(() => {
   above = mkdtempSync(join(tmpdir(), 'sextet-lab-'));
-  const built = spawnSync(process.execPath, [join(ROOT, 'scripts', 'build-lab.mjs')], { encoding: 'utf8' });
-  if (built.status !== 0) throw new Error(built.stderr);
 });
 
 afterAll(() => rmSync(above, { recursive: true, force: true }));

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Connection } from '../../../src/kit/connection.js';
+import { LONG } from '../../support/tries.js';
 import { freePort } from '../../support/launcher.mjs';
 import { projectWithSextet, run } from './installed.js';
 import { ROOT, Running } from './toolbox.js';
@@ -61,7 +62,7 @@ test('its library is also found where it lay once', () => {
 });
 
 /** As npm does for a git URL: it clones, installs what the build needs, and packs. The second step is left out. */
-test('a clone of its repository builds it while it is packed', () => {
+test.runIf(LONG)('a clone of its repository builds it while it is packed', () => {
   const clone = join(above, 'clone');
   expect(run(above, 'git', 'clone', '--quiet', ROOT, clone)).toMatchObject({ code: 0 });
   symlinkSync(join(ROOT, 'node_modules'), join(clone, 'node_modules'), 'junction');

@@ -13,7 +13,12 @@ import { ENVIRONMENT, isWindows, ROOT, Running } from './toolbox.js';
 
 const above = mkdtempSync(join(tmpdir(), 'sextet-readme-'));
 const port = startAnywhere(Math.random());
-const env = { ...ENVIRONMENT, SEXTET_DIR: join(above, 'data'), SEXTET_PORT: String(port) };
+const env = {
+  ...ENVIRONMENT,
+  SEXTET_DIR: join(above, 'data'),
+  SEXTET_PORT: String(port),
+  npm_config_ignore_scripts: 'true', // npx may run `prepare`, which would rebuild dist/ under the other tests
+};
 const onPosix = test.skipIf(isWindows);
 
 /** What is run to its end, in this order: the cluster must be there before somebody looks at it. */

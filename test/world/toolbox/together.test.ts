@@ -5,12 +5,13 @@
 import { createServer } from 'node:net';
 import { expect, test } from 'vitest';
 import { startAnywhere } from '../../../src/kit/ports.js';
+import { some } from '../../support/tries.js';
 import { Toolbox } from './toolbox.js';
 
 const toolbox = new Toolbox();
 const SMALL = ['--nodes', '3', '--replicas', '0', '--detach'];
 
-test.each([2, 4])('%i at once, each in a folder of its own: as many clusters', async (count) => {
+test.each(some([2, 4]))('%i at once, each in a folder of its own: as many clusters', async (count) => {
   const port = String(startAnywhere(Math.random()));
   const dirs = Array.from({ length: count }, (_, i) => toolbox.another(`${count}-${i}`));
   const starts = dirs.map((dir) => toolbox.begin('up', '--dir', dir, '--port', port, ...SMALL));
@@ -22,7 +23,7 @@ test.each([2, 4])('%i at once, each in a folder of its own: as many clusters', a
   expect(new Set(all.map((node) => node.id)).size).toBe(3 * count);
 });
 
-test.each([2, 4])('%i at once in the same folder: one cluster, for all of them', async (count) => {
+test.each(some([2, 4]))('%i at once in the same folder: one cluster, for all of them', async (count) => {
   const dir = toolbox.another(`same-${count}`);
   const starts = Array.from({ length: count }, () => toolbox.begin('up', '--dir', dir, '--port', '0', ...SMALL));
   expect(await Promise.all(starts.map(({ ended }) => ended))).toEqual(starts.map(() => 0));

@@ -5,10 +5,11 @@
 import { describe, expect, test } from 'vitest';
 import { Random } from '../../../../src/sim/random.js';
 import { Disk } from '../../../../src/sim/world/disk.js';
+import { tries } from '../../../support/tries.js';
 import { Life, numberAt, startsOn } from './one-life.js';
 import type { LogServer } from './server-with-log.js';
 
-const SEEDS = 2;
+const SEEDS = tries(2);
 
 /** Says INCR n as often as the plan has a number, and all else as it stands. */
 const PLAN = ['3', 'BGREWRITEAOF', '2', 'pass', '2', 'BGREWRITEAOF', 'pass', '1'];
