@@ -69,8 +69,12 @@ const ROUNDS = 100_000;
 const TAKES_STATE = [1, 127, 1, 127];
 const TAKES_STATE_AND_RECORD = [2, 127, 127, 0];
 
-/** Thrown by the panic function: Lua raised an error outside of a script, in practice "not enough memory". */
-class LuaPanic extends Error {}
+/**
+ * Thrown by the panic function when Lua raises an error, in practice "not enough memory", in a thread that is not
+ * running. A script can cause this too: `coroutine.resume` grows the stack of the coroutine before it resumes it. The
+ * exception then unwinds the script's C frames, and leaves this Lua broken.
+ */
+export class LuaPanic extends Error {}
 
 export class Lua {
   readonly api: LuaApi;
@@ -296,8 +300,8 @@ export class Lua {
   pushName(state: Address, text: string): void {
     let ref = this.kept.get(text);
     if (ref === undefined) {
-      this.pushText(this.state, text);
-      this.kept.set(text, (ref = this.api.luaL_ref(this.state, REGISTRY)));
+      this.pushText(state, text);
+      this.kept.set(text, (ref = this.api.luaL_ref(state, REGISTRY)));
     }
     this.api.lua_rawgeti(state, REGISTRY, ref);
   }

@@ -60,6 +60,23 @@ describe('when Lua runs out of memory', () => {
     }
   });
 
+  test.each(['EVAL', 'FCALL'])('%s fails cleanly if the stack of a coroutine cannot grow', (command) => {
+    const client = start();
+    const script = `
+      collectgarbage('stop')
+      local keep, first, second = {false}, coroutine.create(function() end), coroutine.create(function() end)
+      local function resume(...)
+        coroutine.resume(first, ...) -- grows the caller's own stack while there is memory
+        pcall(function() ${FILL} end)
+        coroutine.resume(second, ...)
+      end
+      resume(('x'):rep(7000):byte(1, -1))`;
+    client.run('FUNCTION', 'LOAD', `#!lua name=other\nredis.register_function('f', function() ${script} end)`);
+    expect(client.run(command, command === 'EVAL' ? script : 'f', '0')).toBe('-ERR not enough memory\r\n');
+    expect(client.run('EVAL', 'return 1', '0')).toBe(':1\r\n');
+    expect(client.say('FCALL count 0')).toBe(':1\r\n');
+  });
+
   test('a script that is too large to compile is refused', () => {
     const client = start();
     expect(client.run('EVAL', `return '${'x'.repeat(10 * MB)}'`, '0')).toContain('not enough memory');

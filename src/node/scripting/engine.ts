@@ -5,7 +5,7 @@
  */
 import { EndlessLoop, Interpreter } from '../../scripting/interpreter.js';
 import { pushLibraries } from '../../scripting/libraries/libraries.js';
-import { Lua } from '../../scripting/lua.js';
+import { Lua, LuaPanic } from '../../scripting/lua.js';
 import { RedisLibrary, type ScriptDoor } from '../../scripting/redis-library.js';
 import { ToReply } from '../../scripting/to-reply.js';
 import type { Node } from '../node.js';
@@ -64,12 +64,12 @@ function assemble(node: Node, door: ScriptDoor, whose: 'scripts' | 'functions'):
 }
 
 /**
- * The error of a script that has broken its Lua, by what was thrown: C code without an end, or that calls itself too
- * deeply, of which V8 says so by a RangeError and WebAssembly by a trap. Null if it is a mistake of ours.
+ * Returns the error for a script that has broken its Lua: by an endless loop in C, a panic, or recursion in C that is
+ * too deep (a RangeError from V8, or a WebAssembly trap). Returns null if the exception is a bug in this program.
  */
 export function causeOfBreak({ lua }: Engine, thrown: unknown): string | null {
   if (!lua.isBroken) return null;
-  if (thrown instanceof EndlessLoop) return `ERR ${thrown.message}`;
+  if (thrown instanceof EndlessLoop || thrown instanceof LuaPanic) return `ERR ${thrown.message}`;
   const isExhaustion = thrown instanceof RangeError || (thrown instanceof Error && thrown.name === 'RuntimeError');
   return isExhaustion ? WORN_OUT : null;
 }
