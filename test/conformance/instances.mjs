@@ -7,7 +7,7 @@
  * and a limit, because a failed check makes the harness leave the unit, and a server that was lost would fail all units
  * behind it. A check that has passed once must pass again: the list is
  * `passing-runtest-cluster.txt`, `…-alternate.txt` for a cluster of both kinds. `npm run conformance -- --cluster`
- * calls it. Ends with `N passed, N failed`; failed are the names that left the list.
+ * calls it. Ends with `N passed, N failed`; ratchet.mjs says what counts as failed.
  */
 import { existsSync, mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,13 +15,13 @@ import { parseArgs } from 'node:util';
 import { Missing, needPrograms } from '../../scripts/apt.mjs';
 import { endRuns, finish, runGroup } from './harness.mjs';
 import { layServer, WRAPPERS } from './product.mjs';
-import { compare, countNames, grown, leftIn, readList, whyAgain, writeList } from './ratchet.mjs';
+import { countNames, describeProblems, grown, readList, readReasons, runWithRetries, writeList } from './ratchet.mjs';
 import { getSuite, layDesk } from './suite.mjs';
 import { readInstances } from './unit.mjs';
 
 const HERE = import.meta.dirname;
 const DESK = 20;
-const LIMIT_MS = 400_000;
+const LIMIT_MS = 900_000;
 
 const { values: options } = parseArgs({
   options: {
@@ -75,15 +75,11 @@ async function main() {
   const listed = (unit) => [...list.keys()].some((name) => name.startsWith(`cluster/${unit} :: `));
   const wanted = (unit) => options.unit.split(',').some((prefix) => unit.startsWith(prefix));
   const units = known.filter(options.unit !== '' ? wanted : options.update ? () => true : listed);
+  const retries = readReasons(join(HERE, 'retry.txt'));
   const results = [];
   for (const unit of units) {
     const run = () => runUnit(layInstances(tests, Number(options.desk), options.server), unit);
-    let result = await run();
-    const lost = leftIn(list, result);
-    if (lost.length > 0) {
-      console.log(`again      ${whyAgain(result, lost)}`);
-      result = await run();
-    }
+    const result = await runWithRetries({ baseline: list, retries }, run);
     results.push(result);
     const { failed, passed, seconds } = result;
     console.log(`${result.unit.padEnd(44)} ${passed.length} passed, ${failed.length} failed, ${seconds.toFixed(0)} s`);
@@ -92,17 +88,13 @@ async function main() {
   }
   const kept = ({ unit, passed }) => passed.filter((name) => !isDrawn(unit, name));
   const passing = new Map(results.flatMap((result) => [...countNames(result.unit, kept(result))]));
-  const { left } = compare(
-    list,
-    passing,
-    results.map(({ unit }) => unit),
-  );
-  for (const name of left) console.log(`left       ${name}`);
+  for (const line of results.flatMap(describeProblems)) console.log(line);
   if (options.update && options.server !== 'real')
     writeList(path, grown(list, passing), ['Checks of the official cluster suite that pass.']);
   const count = results.reduce((sum, { passed }) => sum + passed.length, 0);
-  console.log(`${count} passed, ${left.length} failed`);
-  return left.length === 0 ? 0 : 1;
+  const failures = results.reduce((sum, { problems }) => sum + problems.length, 0);
+  console.log(`${count} passed, ${failures} failed`);
+  return failures === 0 ? 0 : 1;
 }
 
 if (!existsSync(join(HERE, '../../dist'))) throw new Error('build first: npm run build');

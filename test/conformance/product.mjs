@@ -11,8 +11,8 @@
 import { execFileSync } from 'node:child_process';
 import { chmodSync, cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { PROJECT } from '../../bench/servers.mjs';
 import { pathOf } from '../../scripts/apt.mjs';
+import { PROJECT } from '../support/programs.mjs';
 
 export const WRAPPERS = ['ours', 'real', 'alternate'];
 

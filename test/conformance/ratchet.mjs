@@ -1,33 +1,45 @@
 /**
- * The ratchet: names of tests that have passed once must go on passing.
+ * Baselines for the official suite: a test that has passed must keep passing, and any other test needs a reason.
  *
- *    unit/type/string :: SET and GET an item
- *    unit/type/list-3 :: ziplist implementation: value encoding and backlink ×2
+ *    passing*.txt   the baselines: one sorted `unit :: name` per line, with `×n` if the unit has n tests of that name
+ *    real*.txt      the same for redis-server
+ *    missing.txt    tests that do not pass, or not reliably
+ *    skip*.txt      tests that are not run because they would break later tests
+ *    retry.txt      tests that depend on wall time; only their failure allows another run of the unit
  *
- * One line a name, sorted; `×n` where a unit has n tests of that name. A name that leaves fails the run, a new one is
- * shown and written by `--update`. The program never takes a name out: who does says why in the commit.
+ * `--update` adds names to a baseline and never removes one. A commit that removes a name says why.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 
-const BETWEEN = ' :: ';
-/** A test that comes as often as there is time for it. */
-const WHILE_TIME_LASTS = 'kill a replica';
-/** Parts of names that a unit draws by chance, and their form in the lists. */
-const DRAWN = [
+const SEPARATOR = ' :: ';
+const MAX_ATTEMPTS = 3;
+
+/** Parts of test names that vary between runs, and their form in the lists. */
+const VARIABLE_PARTS = [
   [/#\d to replicate from #\d$/, '#a to replicate from #b'],
   [/Set #\d as master$/, 'Set #a as master'],
   [/\(x = \d+\)$/, '(x = n)'],
-  [/kill (first|chained) replica$/, WHILE_TIME_LASTS],
+  [/--- CYCLE \d+ ---$/, '--- CYCLE n ---'],
+  [/kill (first|chained) replica$/, 'kill a replica'],
 ];
+/**
+ * Units that repeat their tests until a number of seconds has passed, so that a slow machine gets fewer passes. Their
+ * names count once. A failure in any repetition still fails the run.
+ */
+const TIME_BOUNDED_UNITS = new Set(['integration/psync2', 'integration/psync2-reg']);
 
 /** @returns {Map<string, number>} how often each `unit :: name` passed */
 export function countNames(unit, names) {
   const counts = new Map();
   for (const name of names) {
-    const key = unit + BETWEEN + steady(name);
-    counts.set(key, key.endsWith(WHILE_TIME_LASTS) ? 1 : (counts.get(key) ?? 0) + 1);
+    const key = keyOf(unit, name);
+    counts.set(key, TIME_BOUNDED_UNITS.has(unit) ? 1 : (counts.get(key) ?? 0) + 1);
   }
   return counts;
+}
+
+export function unitOf(key) {
+  return key.slice(0, key.indexOf(SEPARATOR));
 }
 
 export function readList(path) {
@@ -46,91 +58,99 @@ export function writeList(path, counts, head) {
   writeFileSync(path, `${[...head.map((line) => `# ${line}`), ...lines.sort()].join('\n')}\n`);
 }
 
-/** What left the list and what is new, looking only at `units` (the ones that were run). */
-export function compare(list, passing, units) {
-  const wasRun = (name) => units.includes(name.slice(0, name.indexOf(BETWEEN)));
-  const left = [...list].filter(([name, times]) => wasRun(name) && (passing.get(name) ?? 0) < times);
-  const fresh = [...passing].filter(([name, times]) => times > (list.get(name) ?? 0));
-  return { left: left.map(([name]) => name), fresh: fresh.map(([name]) => name) };
-}
-
-/**
- * Runs a unit, and a second time if a name left: some tests measure time, and the harness breaks off for reasons of its
- * own. A name that passed in either has not left. `again` tells why there was a second run, `unsteady` what came and
- * went.
- */
-export async function runSteadily(list, run) {
-  const first = await run();
-  const lost = leftIn(list, first);
-  if (lost.length === 0) return first;
-  const second = await run();
-  const lostThen = leftIn(list, second);
-  const [had, has] = [first, second].map(({ unit, passed }) => countNames(unit, passed));
-  const saved = lostThen.filter((name) => !lost.includes(name));
-  const copies = saved.flatMap((name) => Array.from({ length: had.get(name) - (has.get(name) ?? 0) }, () => name));
-  return {
-    ...second,
-    passed: [...second.passed, ...copies.map((name) => name.slice(second.unit.length + BETWEEN.length))],
-    seconds: first.seconds + second.seconds,
-    again: whyAgain(first, lost),
-    unsteady: [...lost.filter((name) => !lostThen.includes(name)), ...saved],
-  };
-}
-
-/** The names of the list that one run of a unit did not bring. */
-export function leftIn(list, { unit, passed }) {
-  return compare(list, countNames(unit, passed), [unit]).left;
-}
-
-export function whyAgain({ unit, ending = '' }, lost) {
-  const cause = ending === '' ? '' : `broke off (${ending.split('\n')[0].slice(0, 160)}), `;
-  return `${unit}: ${cause}${lost.length} of its names left`;
-}
-
-/** The list with the new names added; nothing is taken out. */
-export function grown(list, passing) {
-  const counts = new Map(list);
-  for (const [name, times] of passing) counts.set(name, Math.max(times, counts.get(name) ?? 0));
+/** The baseline with the new names added. */
+export function grown(baseline, passing) {
+  const counts = new Map(baseline);
+  for (const [key, times] of passing) counts.set(key, Math.max(times, counts.get(key) ?? 0));
   return counts;
 }
 
 /**
- * The skip list: tests that hang or break the tests after them until a command exists.
+ * Reads a list in which each group of tests follows a comment with its reason. A name that starts with `/` is a regular
+ * expression, as in the `--skiptest` option of the suite.
  *
- *    # BLPOP: waits for ever
+ *    # Waits forever.
  *    unit/type/list :: BLPOP: single existing list
- *
- * A name may begin with `/` and is then a pattern, as the harness has it. Each group of lines needs its reason above.
  */
-export function readSkips(path) {
-  const skips = [];
+export function readReasons(path) {
+  const entries = [];
   let reason = '';
   for (const line of readFileSync(path, 'utf8').split('\n')) {
-    if (line.startsWith('#')) reason = line.slice(1).trim();
+    if (line.startsWith('#')) reason = `${reason} ${line.slice(1).trim()}`.trim();
     else if (line === '') reason = '';
     else {
-      const at = line.indexOf(BETWEEN);
-      if (at < 0 || reason === '') throw new Error(`skip.txt: needs \`unit :: name\` under a reason: ${line}`);
-      skips.push({ unit: line.slice(0, at), name: line.slice(at + BETWEEN.length), reason });
+      if (!line.includes(SEPARATOR) || reason === '')
+        throw new Error(`${path}: expected \`unit :: name\` under a reason: ${line}`);
+      entries.push({ unit: unitOf(line), name: nameOf(line), reason });
     }
   }
-  return skips;
+  return entries;
 }
 
-/** Tests of a run that failed, are not in the list, and have no reason in `reasons` (read by `readSkips`). */
-export function unexplained({ unit, failed }, list, reasons) {
-  const hasReason = (name) => reasons.some((reason) => reason.unit === unit && isMeant(reason.name, name));
-  const names = new Set(failed.map(({ name }) => steady(name)));
-  return [...names]
-    .filter((name) => !list.has(unit + BETWEEN + name) && !hasReason(name))
-    .map((name) => unit + BETWEEN + name);
+/** The reason that `entries` gives for a `unit :: name`, or undefined. */
+export function reasonFor(entries, key) {
+  const matches = ({ name }) =>
+    name.startsWith('/') ? new RegExp(name.slice(1)).test(nameOf(key)) : name === nameOf(key);
+  return entries.find((entry) => entry.unit === unitOf(key) && matches(entry))?.reason;
 }
 
-function isMeant(pattern, name) {
-  return pattern.startsWith('/') ? new RegExp(pattern.slice(1)).test(name) : pattern === name;
+/**
+ * Everything that is wrong with one run of a unit, starting with the failures in the order in which they occurred.
+ *
+ *    failed      the test failed, and has no reason
+ *    aborted     the unit ended early; the name is the harness' message
+ *    lost        the test is on the baseline and did not run
+ *    not run     the test passes with redis-server, did not run here, and has no reason
+ */
+export function findProblems({ unit, passed, failed, ending = '' }, { baseline, reference = new Map(), reasons = [] }) {
+  const problems = new Map();
+  const add = (kind, key) => problems.has(key) || problems.set(key, { kind, key });
+  const isExplained = (key) => reasonFor(reasons, key) !== undefined;
+  for (const { name } of failed) if (!isExplained(keyOf(unit, name))) add('failed', keyOf(unit, name));
+  if (ending !== '') add('aborted', keyOf(unit, ending.split('\n')[0]));
+  const counts = countNames(unit, passed);
+  for (const [key, times] of baseline) if (unitOf(key) === unit && (counts.get(key) ?? 0) < times) add('lost', key);
+  for (const key of reference.keys())
+    if (unitOf(key) === unit && !counts.has(key) && !isExplained(key)) add('not run', key);
+  return [...problems.values()];
 }
 
-/** As it stands in the lists: without blanks at its end, which would be lost, and without what is drawn in each run. */
-function steady(name) {
-  return DRAWN.reduce((text, [drawn, instead]) => text.replace(drawn, instead), name.trim());
+/**
+ * Runs a unit, and runs it again if its first failure is on the retry list. Later failures do not prevent the retry,
+ * because a failed test often breaks the ones after it. Only the last run counts; `retried` has the problems of the
+ * others.
+ */
+export async function runWithRetries(lists, run) {
+  const retried = [];
+  let seconds = 0;
+  for (;;) {
+    const result = await run();
+    const problems = findProblems(result, lists);
+    seconds += result.seconds;
+    const mayRetry = problems.length > 0 && reasonFor(lists.retries, problems[0].key) !== undefined;
+    if (!mayRetry || retried.length + 1 === MAX_ATTEMPTS) return { ...result, seconds, problems, retried };
+    retried.push(problems);
+  }
+}
+
+/** The lines that report the retries and problems of a result of `runWithRetries`. */
+export function describeProblems({ problems, retried, failed }) {
+  const lines = retried.flatMap((run) => run.filter(({ kind }, i) => i === 0 || kind === 'failed'));
+  const detail = (key) =>
+    failed
+      .find(({ name }) => keyOf(unitOf(key), name) === key)
+      ?.why.trim()
+      .split('\n')[0];
+  return [
+    ...lines.map(({ key }) => `retried    ${key}`),
+    ...problems.map(({ kind, key }) => `failed     ${key}\n               ${detail(key)?.slice(0, 200) ?? kind}`),
+  ];
+}
+
+function nameOf(key) {
+  return key.slice(key.indexOf(SEPARATOR) + SEPARATOR.length);
+}
+
+function keyOf(unit, name) {
+  return unit + SEPARATOR + VARIABLE_PARTS.reduce((text, [part, fixed]) => text.replace(part, fixed), name.trim());
 }

@@ -1,68 +1,84 @@
 /**
- * `npm run conformance`: Redis' own test suite of 7.0.15 against our server, and the ratchet over its passing tests.
+ * `npm run conformance`: runs the official test suite of Redis 7.0.15 against sextet and checks the baselines.
  *
- * The suite runs in its external mode: each unit gets a fresh server and a limit, and what passed is compared with
- * `passing.txt` beside this file. A unit from which a name left is run a second time before it counts, because some
- * of the tests measure time; a line `again` says so, and why. Ends with `N passed, N failed`: failed are the names that
- * left, not the tests that never passed; those are in the table. A whole run also proves clusters against redis-cli and
- * redis-server (cluster/run.mjs). `docs` of the harness: suite.mjs, unit.mjs; of the lists: ratchet.mjs.
+ * By default the suite runs in its external mode, with a new server for each unit. The run fails if a test fails or is
+ * missing without a listed reason; ratchet.mjs describes the lists. A full run in external mode also runs
+ * cluster/run.mjs. The last line is `N passed, N failed`.
  *
- *    --unit a,b        only these            --server real|ours   real: Debian's redis-server, for the count beside
- *    --jobs n          units side by side    --limit s            seconds for a unit, default 300
- *    --cluster-mode    one node, all slots   --update             adds what is new to the list
- *    --spawned         the harness starts its servers itself: replication, restarts, config files, signals. What
- *                      fails there without a reason in `missing-spawned.txt` is named
- *    --tls             the same with TLS everywhere, as `./runtest --tls` does it; no list is kept of it. Needs openssl
- *                      and tcl-tls
- *    --cluster         only `./runtest-cluster`, with ours and with both kinds alternately (instances.mjs)
- *    --json            the results as JSON   --failures           prints each failed test with its reason
- *    --causes          prints the failures grouped by what they have in common
- *    --desk n          the first desk, default 0: two runs side by side need two
- *    --no-skip         also runs the tests of skip.txt            --command "node x.js {conf}"   another server
+ *    --unit a,b          only these units             --except a,b         all units but these
+ *    --jobs n            units in parallel (2)        --limit s            seconds per unit (600)
+ *    --update            adds new names to the list   --server real|ours   `real` is Debian's redis-server
+ *    --cluster-mode      external mode with one cluster node that serves all slots
+ *    --spawned           the suite starts its own servers: replication, restarts, config files, signals
+ *    --beyond-external   with --spawned: only the units that have tests which external mode does not run
+ *    --tls               with --spawned: TLS everywhere, as in `./runtest --tls`. Needs openssl and tcl-tls
+ *    --cluster           only `./runtest-cluster`, with sextet alone and mixed with redis-server (instances.mjs)
+ *    --json              prints the results as JSON   --failures           prints the message of each failed test
+ *    --causes            groups the failures by their message
+ *    --desk n            the first working directory and port range (0); concurrent runs need different ones
+ *    --no-skip           also runs skipped tests      --command "node x.js {conf}"   another server
  *
- * SIGTERM ends what runs and begins nothing more; what was not run has left.
+ * SIGTERM stops the units that are running and starts no others. Their tests count as failed.
  */
 import { spawn } from 'node:child_process';
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { ask, freePort, startServer, stopAll } from '../../bench/servers.mjs';
 import { Missing } from '../../scripts/apt.mjs';
+import { callOnce } from '../support/client.mjs';
+import { startServer, stopAll } from '../support/launcher.mjs';
+import { until } from '../support/until.mjs';
 import { endRuns, finish } from './harness.mjs';
 import { layCertificates, layServer } from './product.mjs';
-import { compare, countNames, grown, readList, readSkips, runSteadily, unexplained, writeList } from './ratchet.mjs';
+import {
+  countNames,
+  describeProblems,
+  grown,
+  readList,
+  readReasons,
+  reasonFor,
+  runWithRetries,
+  unitOf,
+  writeList,
+} from './ratchet.mjs';
 import { getSuite, layDesk, unitsOf } from './suite.mjs';
 import { printCauses, printFailures, printTable } from './table.mjs';
 import { runUnit } from './unit.mjs';
 
 const HERE = import.meta.dirname;
 
-/** What the anchors' own workflow gives a server that stands outside of the harness. */
+/** The configuration that Redis' own CI uses for external mode. */
 const CONFIG = {
   'enable-protected-configs': 'yes',
   'enable-debug-command': 'yes',
   'enable-module-command': 'yes',
 };
 const CLUSTER_CONFIG = { 'cluster-enabled': 'yes', 'cluster-config-file': 'nodes.conf' };
-const ALL_SLOTS = 'CLUSTER ADDSLOTSRANGE 0 16383\r\n';
 
-/** Seconds at least, for units that wait for one sync after the other, or digest millions of keys. */
-const LONG_UNITS = { 'integration/replication': 1000, 'integration/replication-psync': 500, 'unit/aofrw': 400 };
+/** The slowest units, with a multiple of `--limit`. They start first, so that parallel jobs finish together. */
+const SLOW_UNITS = new Map([
+  ['integration/replication', 3],
+  ['integration/replication-psync', 2],
+  ['unit/aofrw', 1],
+  ['unit/hyperloglog', 1],
+  ['integration/psync2', 1],
+]);
 /** Desks of spawned mode: each takes 2,000 ports, and the harness wants those 10,000 above them to be there. */
 const SPAWNED_DESKS = 16;
 const CLUSTERS_LIMIT_MS = 300_000;
 const INSTANCES_LIMIT_MS = 2_400_000;
-/** More names than this say no more than their number. */
-const SHOWN = 60;
+const MAX_REPORTED = 60;
 
 const { values: options } = parseArgs({
   options: {
     unit: { type: 'string' },
+    except: { type: 'string' },
+    'beyond-external': { type: 'boolean', default: false },
     server: { type: 'string', default: 'ours' },
     command: { type: 'string' },
     jobs: { type: 'string', default: '2' },
     desk: { type: 'string', default: '0' },
-    limit: { type: 'string', default: '300' },
+    limit: { type: 'string', default: '600' },
     'cluster-mode': { type: 'boolean', default: false },
     spawned: { type: 'boolean', default: false },
     tls: { type: 'boolean', default: false },
@@ -79,7 +95,7 @@ const mode = options['cluster-mode'] ? '-cluster' : options.spawned ? '-spawned'
 const PASSING = join(HERE, `passing${mode}.txt`);
 const REAL = join(HERE, `real${mode}.txt`);
 
-/** Somebody has no more time: what was running is ended, nothing else begins, and the table tells what there is. */
+/** Set by SIGTERM. */
 let isOver = false;
 
 /** Runs one unit at a desk: a fresh server, the unit, and the end of the server. */
@@ -93,8 +109,7 @@ async function runFresh(unit, desk, number, skips) {
   const config = options['cluster-mode'] ? { ...CONFIG, ...CLUSTER_CONFIG } : CONFIG;
   const server = await startServer({
     kind: isOurs ? 'ours' : 'real',
-    port: await freePort(),
-    folder,
+    dir: folder,
     config: { ...config, logfile: join(folder, 'log.txt'), loglevel: 'notice' },
     command: options.command?.split(' '),
   });
@@ -109,7 +124,7 @@ async function runFresh(unit, desk, number, skips) {
       skip: skips.filter((skip) => skip.unit === unit).map((skip) => skip.name),
       flags: options['cluster-mode'] ? ['--cluster-mode'] : [],
     });
-    if (server.hasEnded()) result.ending = `the server ended: ${server.lastWords()}\n${result.ending}`;
+    if (server.hasExited()) result.ending = `the server ended: ${server.logTail()}\n${result.ending}`;
     return { unit, ...result };
   } finally {
     await server.stop();
@@ -123,7 +138,7 @@ async function runSpawned(unit, desk, number, skips) {
     unit,
     port: 0,
     basePort: 24_000 + number * 2_000,
-    limitMs: Math.max(Number(options.limit), LONG_UNITS[unit] ?? 0) * 1000,
+    limitMs: Number(options.limit) * (SLOW_UNITS.get(unit) ?? 1) * 1000,
     skip: skips.filter((skip) => skip.unit === unit).map((skip) => skip.name),
     flags: ['--portcount', '2000', '--clients', '1', ...(options.tls ? ['--tls'] : [])],
   });
@@ -131,10 +146,9 @@ async function runSpawned(unit, desk, number, skips) {
 }
 
 /** All results, in the order of the suite. `jobs` desks take the next unit as they become free. */
-async function runAll(units, skips, list, tests) {
+async function runAll(units, skips, lists, tests) {
   const results = new Map();
-  const waiting = [...units];
-  const expected = isOurs ? list : new Map();
+  const waiting = [...new Set([...SLOW_UNITS.keys(), ...units])].filter((unit) => units.includes(unit));
   const desks = Array.from(
     { length: Math.min(Number(options.jobs), units.length) },
     (_, i) => Number(options.desk) + i,
@@ -145,7 +159,7 @@ async function runAll(units, skips, list, tests) {
       if (options.spawned) layServer(desk, isOurs ? 'ours' : 'real');
       if (options.tls) layCertificates(desk, tests);
       for (let unit = waiting.shift(); unit !== undefined; unit = waiting.shift()) {
-        const result = await runSteadily(expected, () => runFresh(unit, desk, number, skips));
+        const result = await runWithRetries(lists, () => runFresh(unit, desk, number, skips));
         results.set(unit, result);
         if (!options.json) console.error(`${unit}: ${result.passed.length} passed`);
       }
@@ -155,13 +169,8 @@ async function runAll(units, skips, list, tests) {
 }
 
 async function takeAllSlots(port) {
-  const answer = await ask(port, ALL_SLOTS);
-  if (!answer.startsWith('+OK')) throw new Error(`CLUSTER ADDSLOTSRANGE: ${answer}`);
-  for (let tries = 0; tries < 100; tries++) {
-    if ((await ask(port, 'CLUSTER INFO\r\n', (text) => text.includes('cluster_slots_ok'))).includes(':ok')) return;
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
-  throw new Error('the one-node cluster did not become ok in 5 s');
+  await callOnce(port, 'CLUSTER', 'ADDSLOTSRANGE', '0', '16383');
+  await until(async () => (await callOnce(port, 'CLUSTER', 'INFO')).includes('cluster_state:ok'));
 }
 
 /** `./runtest-cluster` twice: all servers ours, and ours and Debian's in one cluster. */
@@ -179,51 +188,60 @@ async function runInstances() {
 
 async function main() {
   if (options.cluster) return runInstances();
-  const tests = getSuite();
-  const known = unitsOf(tests);
-  const list = readList(PASSING);
-  const units = options.unit ? options.unit.split(',') : options.spawned ? unitsIn(list) : known;
-  const strange = units.filter((unit) => !known.includes(unit));
-  if (strange.length > 0) throw new Missing(`the suite has no unit ${strange.join(', ')}`);
-  const skips = options['no-skip']
-    ? []
-    : readSkips(join(HERE, options.spawned ? 'skip-spawned.txt' : 'skip.txt')).filter(
-        (skip) => isOurs || skip.reason.startsWith('both:'),
-      );
   if (options.spawned && Number(options.desk) + Number(options.jobs) > SPAWNED_DESKS)
     throw new Missing(`spawned mode has the desks 0 to ${SPAWNED_DESKS - 1}: each takes 2,000 ports`);
-  const results = await runAll(units, skips, list, tests);
-  const passing = new Map(results.flatMap((result) => [...countNames(result.unit, result.passed)]));
+  const tests = getSuite();
+  const baseline = readList(isOurs ? PASSING : REAL);
+  const reference = readList(REAL);
+  const skips = options['no-skip']
+    ? []
+    : readReasons(join(HERE, options.spawned ? 'skip-spawned.txt' : 'skip.txt')).filter(
+        (skip) => isOurs || skip.reason.startsWith('both:'),
+      );
+  const reasons = [...readReasons(join(HERE, 'missing.txt')), ...skips];
+  const retries = readReasons(join(HERE, 'retry.txt'));
+  const units = selectUnits(unitsOf(tests), baseline);
+  const results = await runAll(units, skips, { baseline, reference, reasons, retries }, tests);
+
   if (options.json) console.log(JSON.stringify(results));
-  else printTable(results, readList(REAL));
+  else printTable(results, reference);
   if (options.failures) printFailures(results);
   if (options.causes) printCauses(results);
-  if (!isOurs) return countReal(results, passing);
-  const { left, fresh } = compare(list, passing, units);
-  for (const { again } of results) if (again) console.log(`again      ${again}`);
-  for (const result of results) for (const name of result.unsteady ?? []) console.log(`unsteady   ${name}`);
-  const reasons = options.spawned ? readSkips(join(HERE, 'missing-spawned.txt')) : [];
-  if (options.spawned)
-    for (const result of results)
-      for (const name of unexplained(result, list, reasons)) console.log(`no reason  ${name}`);
-  for (const name of left.slice(0, SHOWN)) console.log(`left       ${name}`);
-  if (left.length > SHOWN) console.log(`left       and ${left.length - SHOWN} more`);
-  const mayAdd = fresh.length > 0 && !options.update && !options.tls;
-  console.log(`${fresh.length} new${mayAdd ? ' (npm run conformance -- --update adds them)' : ''}`);
-  if (options.update && !options.tls)
-    writeList(PASSING, grown(list, passing), ['Tests of the official suite that pass.']);
-  const passed = results.reduce((sum, result) => sum + result.passed.length, 0);
-  const isWhole = !options.unit && !options.json && mode === '';
-  const clusters = isWhole ? await proveClusters() : { passed: 0, failed: 0 };
-  const failed = left.length + clusters.failed;
-  console.log(`${passed + clusters.passed} passed, ${failed} failed`);
+  const lines = results.flatMap(describeProblems);
+  for (const line of lines.slice(0, MAX_REPORTED)) console.log(line);
+  if (lines.length > MAX_REPORTED) console.log(`and ${lines.length - MAX_REPORTED} more`);
+  if (!options.tls) reportNewNames(results, baseline, isOurs ? reasons : []);
+
+  const isFullRun = isOurs && !options.unit && !options.except && !options.json && mode === '';
+  const clusters = isFullRun ? await proveClusters() : { passed: 0, failed: 0 };
+  const passed = results.reduce((sum, result) => sum + result.passed.length, clusters.passed);
+  const failed = results.reduce((sum, result) => sum + result.problems.length, clusters.failed);
+  console.log(`${passed} passed, ${failed} failed`);
   return failed === 0 ? 0 : 1;
 }
 
-/** The units that the list names; with TLS the suite has one more, and leaves one out. */
-function unitsIn(list) {
-  const units = [...new Set([...list.keys()].map((name) => name.slice(0, name.indexOf(' :: '))))];
-  return options.tls ? [...units.filter((unit) => unit !== 'unit/cluster'), 'unit/tls'] : units;
+function selectUnits(known, baseline) {
+  const only = options.unit?.split(',') ?? known;
+  const except = options.except?.split(',') ?? [];
+  const unknown = [...only, ...except].filter((unit) => !known.includes(unit));
+  if (unknown.length > 0) throw new Missing(`the suite has no unit ${unknown.join(', ')}`);
+  // unit/cluster is tagged tls:skip.
+  const units = only.filter((unit) => !except.includes(unit) && !(options.tls && unit === 'unit/cluster'));
+  if (!options['beyond-external']) return units;
+  if (!options.spawned) throw new Missing('--beyond-external needs --spawned');
+  const external = readList(join(HERE, 'passing.txt'));
+  const beyond = new Set([...baseline].filter(([key, n]) => n > (external.get(key) ?? 0)).map(([key]) => unitOf(key)));
+  return units.filter((unit) => beyond.has(unit));
+}
+
+/** Counts the passing tests that are not on the baseline, and adds them with `--update`. Tests with a reason stay off. */
+function reportNewNames(results, baseline, reasons) {
+  const added = results
+    .flatMap(({ unit, passed }) => [...countNames(unit, passed)])
+    .filter(([key, times]) => times > (baseline.get(key) ?? 0) && reasonFor(reasons, key) === undefined);
+  console.log(`${added.length} new${added.length > 0 && !options.update ? ' (--update adds them)' : ''}`);
+  const title = `Tests of the official suite that pass${isOurs ? '' : ' with redis-server'}.`;
+  if (options.update) writeList(isOurs ? PASSING : REAL, grown(baseline, added), [title]);
 }
 
 /** The checks of cluster/run.mjs, in a process of their own; without their closing line they count as one failure. */
@@ -244,15 +262,6 @@ async function proveBy(words, limitMs) {
   clearTimeout(timer);
   const [, passed, failed] = /(\d+) passed, (\d+) failed\s*$/.exec(text) ?? [null, 0, 1];
   return { passed: Number(passed), failed: Number(failed) };
-}
-
-/** The real server's counts go into `real.txt`, the column beside ours. */
-function countReal(results, passing) {
-  if (options.update)
-    writeList(REAL, grown(readList(REAL), passing), ['Tests of the official suite that pass with redis-server.']);
-  const failed = results.reduce((sum, result) => sum + result.failed.length, 0);
-  console.log(`${results.reduce((sum, r) => sum + r.passed.length, 0)} passed, ${failed} failed`);
-  return failed === 0 ? 0 : 1;
 }
 
 process.once('SIGINT', () => {

@@ -10,8 +10,8 @@
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { PROJECT } from '../../bench/servers.mjs';
 import { fetchSource, Missing, needPrograms, pathOf } from '../../scripts/apt.mjs';
+import { PROJECT } from '../support/programs.mjs';
 
 const SUITE = join(PROJECT, '.suite');
 const UPSTREAM = 'redis-7.0.15';

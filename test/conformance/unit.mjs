@@ -56,7 +56,7 @@ export function readOutput(text) {
   return heard;
 }
 
-/** The same of `./runtest-cluster`: lines `12:01:02> name: OK`, where what a check prints may stand before the OK. */
+/** The same for `./runtest-cluster`: lines `12:01:02> name: OK`. Progress output (dots, W) may precede the OK. */
 export function readInstances(text) {
   const passed = [];
   const failed = [];
@@ -66,7 +66,7 @@ export function readInstances(text) {
     const began = /^\d\d:\d\d:\d\d> (.*?): ?(.*)$/.exec(line);
     if (began) open = { name: nameOf(line), why: '' };
     if (open === null && !/FAILED|Crash report|runtime error/.test(line)) continue;
-    if (/(^|: |\s)OK$/.test(line) && open !== null) {
+    if (/(^|[\s.W])OK$/.test(line) && open !== null) {
       passed.push(open.name);
       open = null;
     } else if (/FAILED|Crash report|runtime error/.test(line)) {

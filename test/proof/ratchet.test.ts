@@ -1,20 +1,17 @@
-/**
- * The proof is proved: what the harness prints is counted right, and a name that leaves is noticed.
- *
- * The text is put together by hand after what tclsh prints in external mode with `--durable`.
- */
+/** The output of the official suite is counted correctly, and the baselines catch every missing test. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import {
-  compare,
   countNames,
+  findProblems,
   grown,
+  type Run,
   readList,
-  readSkips,
-  runSteadily,
-  unexplained,
+  readReasons,
+  reasonFor,
+  runWithRetries,
   writeList,
 } from '../conformance/ratchet.mjs';
 import { readInstances, readOutput } from '../conformance/unit.mjs';
@@ -65,90 +62,105 @@ test('the cluster suite prints its names with a clock, and what a check says wit
       '14:17:50> Slots are moved: Moving: slot 5\n' +
       'FAILED: caught an error in the test ERR no\n' +
       '14:17:51> Instance #5 is: a slave: OK\n' +
+      '14:17:52> Failover during load: ...WWOK\n' +
       '14:17:55> Waits: for ever\n',
   );
-  expect(heard.passed).toEqual(['(init) Restart killed instances', 'Cluster is up', 'Instance #5 is']);
+  expect(heard.passed).toEqual([
+    '(init) Restart killed instances',
+    'Cluster is up',
+    'Instance #5 is',
+    'Failover during load',
+  ]);
   expect(heard.failed.map(({ name }) => name)).toEqual(['Slots are moved', 'Waits']);
   expect(heard.failed[0]?.why).toContain('ERR no');
 });
 
-describe('the ratchet', () => {
-  const list = new Map([
-    ['u :: a', 1],
-    ['u :: b', 2],
-    ['v :: c', 1],
-  ]);
+const reason = (name: string) => ({ unit: 'u', name, reason: 'why' });
+const run = (passed: string, failed = '', ending = '', unit = 'u'): Run => ({
+  unit,
+  passed: [...passed],
+  failed: [...failed].map((name) => ({ name, why: '' })),
+  ending,
+  seconds: 1,
+});
+const lists = {
+  baseline: new Map([...countNames('u', [...'abb']), ...countNames('v', ['c'])]),
+  reference: countNames('u', [...'abbxr']),
+  reasons: [reason('x'), reason('/^[yz]$')],
+  retries: [reason('a')],
+};
 
+describe('findProblems', () => {
   // biome-ignore format: a table
-  test.each<[string, string[], string[], string[]]>([
-    // what passes                         has left                 is new
-    ['all as before',   ['a', 'b', 'b'],   [],                      []],
-    ['one gone',        ['b', 'b'],        ['u :: a'],              []],
-    ['one of two gone', ['a', 'b'],        ['u :: b'],              []],
-    ['one more',        ['a', 'b', 'b', 'd'], [],                   ['u :: d']],
-    ['nothing',         [],                ['u :: a', 'u :: b'],    []],
-  ])('%s', (_, names, left, fresh) => expect(compare(list, countNames('u', names), ['u'])).toEqual({ left, fresh }));
+  test.each<[string, Run, string[]]>([
+    ['the baseline passes',               run('abbr'),              []],
+    ['a new test passes',                 run('abbrn'),             []],
+    ['tests with a reason fail',          run('abbr', 'xy'),        []],
+    ['a baseline test fails',             run('bbr', 'a'),          ['failed u :: a']],
+    ['a baseline test does not run',      run('bbr'),               ['lost u :: a']],
+    ['one of two equal names is missing', run('abr'),               ['lost u :: b']],
+    ['a test without a reason fails',     run('abbr', 'n'),         ['failed u :: n']],
+    ['a test of Redis does not run',      run('abb'),               ['not run u :: r']],
+    ['the unit times out',                run('abbr', '', 'late'),  ['aborted u :: late']],
+    ['a reason is for another unit',      run('c', 'x', '', 'v'),   ['failed v :: x']],
+  ])('%s', (_, result, problems) => {
+    expect(findProblems(result, lists).map(({ kind, key }) => `${kind} ${key}`)).toEqual(problems);
+  });
 
-  test('takes nothing out when it grows', () => {
-    expect(grown(list, countNames('u', ['d', 'b']))).toEqual(new Map([...list, ['u :: d', 1]]));
+  test('a loop that is bounded by time needs one pass and no failure', () => {
+    const unit = 'integration/psync2';
+    const cycles = (n: number) => Array.from({ length: n }, (_, i) => [`--- CYCLE ${i + 1} ---`, 'a']).flat();
+    const baseline = countNames(unit, cycles(5));
+    expect(findProblems({ ...run('', '', '', unit), passed: cycles(1) }, { baseline })).toEqual([]);
+    expect(findProblems({ ...run('', 'a', '', unit), passed: cycles(4) }, { baseline })).toHaveLength(1);
   });
 });
 
-describe('what never passed', () => {
-  const here = join(import.meta.dirname, '../conformance');
-  const reasons = readSkips(join(here, 'missing-spawned.txt'));
+test('a baseline only grows', () => {
+  expect(grown(lists.baseline, countNames('u', ['d', 'b']))).toEqual(new Map([...lists.baseline, ['u :: d', 1]]));
+});
 
-  test('has its reason, and no name of the list has one', () => {
-    const list = readList(join(here, 'passing-spawned.txt'));
-    const failed = [...list.keys()].map((key) => key.split(' :: ')) as [string, string][];
-    const excused = failed.filter(([unit, name]) => {
-      return unexplained({ unit, failed: [{ name }] }, new Map(), reasons).length === 0;
-    });
-    expect(reasons.length).toBeGreaterThan(0);
-    expect(excused).toEqual([]);
-  });
+describe('runWithRetries', () => {
+  const [good, listed, unlisted] = [run('abbr'), run('bbr', 'a'), run('abr', 'b')];
 
-  test('is named without one', () => {
-    const some = [
-      { unit: 'u', name: 'a', reason: 'C' },
-      { unit: 'u', name: '/^b .* c', reason: 'C' },
-    ];
-    const failed = ['a', 'b and c', 'c', 'd', 'd', 'aa'].map((name) => ({ name }));
-    expect(unexplained({ unit: 'u', failed }, new Map([['u :: c', 1]]), some)).toEqual(['u :: d', 'u :: aa']);
-    expect(unexplained({ unit: 'v', failed: [{ name: 'a' }] }, new Map(), some)).toEqual(['v :: a']);
+  // biome-ignore format: a table
+  test.each<[string, Run[], string[]]>([
+    ['does not repeat a good run',                   [good],                   []],
+    ['does not retry an unlisted test',              [unlisted],               ['u :: b']],
+    ['retries a listed test',                        [listed, good],           []],
+    ['retries when a listed test breaks later ones', [run('br', 'ab'), good],  []],
+    ['does not retry after an unlisted failure',     [run('br', 'ba')],        ['u :: b', 'u :: a']],
+    ['does not combine the passes of two runs',      [listed, unlisted],       ['u :: b']],
+    ['gives up after three runs',                    [listed, listed, listed], ['u :: a']],
+  ])('%s', async (_, runs, problems) => {
+    const remaining = [...runs];
+    const result = await runWithRetries(lists, async () => remaining.shift() ?? expect.unreachable('one run too many'));
+    expect(remaining).toEqual([]);
+    expect(result.problems.map(({ key }) => key)).toEqual(problems);
+    expect(result.retried).toHaveLength(runs.length - 1);
   });
 });
 
-describe('a second run of a unit', () => {
-  const list = new Map([
-    ['u :: a', 1],
-    ['u :: b', 2],
-  ]);
-  const broken = { passed: ['a'], ending: 'exception: invalid command name\nand more' };
-  const whole = { passed: ['a', 'b', 'b'], ending: '' };
-  const withoutA = { passed: ['b', 'b'], ending: '' };
-  const oneB = { passed: ['a', 'b'], ending: '' };
-  const oneLeft = 'u: 1 of its names left';
-  const brokeOff = 'u: broke off (exception: invalid command name), 1 of its names left';
+describe('the checked-in lists', () => {
+  const path = (name: string) => join(import.meta.dirname, '../conformance', `${name}.txt`);
+  const missing = readReasons(path('missing'));
 
-  // biome-ignore format: a table
   test.each([
-    // runs, in their order                       passed           why again, what came or went
-    ['none is needed',      [whole],              ['a', 'b', 'b'], undefined, undefined],
-    ['it broke off',        [broken, whole],      ['a', 'b', 'b'], brokeOff,  ['u :: b']],
-    ['twice',               [broken, broken],     ['a'],           brokeOff,  []],
-    ['another one failed',  [withoutA, oneB],     ['a', 'b', 'b'], oneLeft,   ['u :: a', 'u :: b']],
-    ['the same one failed', [withoutA, withoutA], ['b', 'b'],      oneLeft,   []],
-  ])('%s', async (_, runs, passed, again, unsteady) => {
-    const left = [...runs];
-    const result = await runSteadily(list, async () => {
-      const run = left.shift();
-      if (!run) throw new Error('a run too many');
-      return { unit: 'u', seconds: 1, ...run };
-    });
-    expect(left).toEqual([]);
-    expect([result.passed, result.again, result.unsteady]).toEqual([passed, again, unsteady]);
-    expect(result.seconds).toBe(runs.length);
+    ['', 'skip'],
+    ['-cluster', 'skip'],
+    ['-spawned', 'skip-spawned'],
+  ])('each name of real%s.txt is either on the baseline or has a reason', (mode, skips) => {
+    const baseline = readList(path(`passing${mode}`));
+    const reasons = [...missing, ...readReasons(path(skips))];
+    const keys = [...readList(path(`real${mode}`)).keys(), ...baseline.keys()];
+    expect(keys.length).toBeGreaterThan(3000);
+    expect(keys.filter((key) => baseline.has(key) === (reasonFor(reasons, key) !== undefined))).toEqual([]);
+  });
+
+  test('each entry of retry.txt matches a test on a baseline', () => {
+    const keys = ['passing-spawned', 'passing-runtest-cluster'].flatMap((name) => [...readList(path(name)).keys()]);
+    const entries = readReasons(path('retry')).filter(({ name }) => !name.startsWith('/^exception: '));
+    expect(entries.filter((entry) => !keys.some((key) => reasonFor([entry], key) !== undefined))).toEqual([]);
   });
 });
 
@@ -169,8 +181,8 @@ describe('the files', () => {
 
   test('a skip needs its reason', () => {
     writeFileSync(path, '# head\n\n# waits\nu :: BLPOP\n');
-    expect(readSkips(path)).toEqual([{ unit: 'u', name: 'BLPOP', reason: 'waits' }]);
+    expect(readReasons(path)).toEqual([{ unit: 'u', name: 'BLPOP', reason: 'waits' }]);
     writeFileSync(path, '# waits\nu :: BLPOP\n\nu :: BRPOP\n');
-    expect(() => readSkips(path)).toThrow('under a reason');
+    expect(() => readReasons(path)).toThrow('under a reason');
   });
 });
