@@ -26,7 +26,7 @@ export interface Engine {
   readonly toReply: ToReply;
 }
 
-/** Creates an engine, with the parts that `extend` adds to it. Returns the error text if the system cannot provide one. */
+/** Creates an engine with the parts that `extend` adds. Returns the error text if Lua cannot be created. */
 export function makeEngine<Parts>(
   node: Node,
   door: ScriptDoor,

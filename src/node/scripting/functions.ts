@@ -7,8 +7,8 @@
  * stay as they were. While a text is loaded it finds `redis.register_function` and the log, and no commands.
  *
  * Libraries keep state in their local variables, so this Lua is replaced only if it is broken or has no library left.
- * If Lua cannot be created, libraries from a file or a primary stay pending: they are saved and replicated as usual, and
- * are run when a command needs their functions.
+ * If Lua cannot be created, libraries from a file or a primary stay pending: they are saved and replicated as usual,
+ * and are run when a command needs their functions.
  */
 import type { Library, LibraryMaker, LibrarySource } from '../../persistence/functions/library.js';
 import type { Pass } from '../../scripting/interpreter.js';
