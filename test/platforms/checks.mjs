@@ -3,7 +3,7 @@
  *
  *   node test/platforms/checks.mjs [OTHER_NODE]
  *
- * It needs only Node, so `smoke.mjs` can run it under Wine. OTHER_NODE is another version of Node for the same system.
+ * It needs only Node, so `smoke.mjs` can run it under Wine. OTHER_NODE is another version of Node, on Linux.
  */
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
@@ -14,11 +14,10 @@ import { join } from 'node:path';
 import sextet from '../../lib/sextet.cjs';
 import { warmUpServer } from '../../scripts/warm-up.mjs';
 import { callOnce } from '../support/client.mjs';
-import { freePort, isPortFree, PROJECT, SEXTET_SERVER, startServer, stopAll } from '../support/launcher.mjs';
+import { isPortFree, PROJECT, SEXTET_SERVER, startServer, stopAll } from '../support/launcher.mjs';
 import { until } from '../support/until.mjs';
 
 const CLI = join(PROJECT, 'bin', 'sextet.js');
-const ONE_NODE = ['--nodes', '1', '--replicas', '0'];
 const [otherNode] = process.argv.slice(2);
 
 function cli(args, node = process.execPath) {
@@ -38,13 +37,14 @@ function untilInfo(server, line) {
 
 /** Runs `sextet up` in the foreground until `run` has ended. */
 async function withLauncher(node, dir, run) {
-  const port = await freePort();
-  const launcher = spawn(node, [CLI, 'up', ...ONE_NODE, '--dir', dir, '--port', String(port)]);
+  const launcher = spawn(node, [CLI, 'up', '--nodes', '3', '--replicas', '0', '--port', '0', '--dir', dir]);
   const exited = once(launcher, 'exit');
   let output = '';
+  let port;
   for (const stream of [launcher.stdout, launcher.stderr]) stream.on('data', (bytes) => (output += bytes));
   try {
     await until(() => output.includes('stops all nodes'), { describe: () => output });
+    port = JSON.parse(cliOk('status', '--json', '--dir', dir)).nodes[0].port;
     await run(launcher, port);
   } finally {
     launcher.kill('SIGKILL');
@@ -115,9 +115,9 @@ const CHECKS = {
     assert.equal(await callOnce((await startServer(options)).port, 'CLUSTER', 'MYID'), id);
   },
 
-  async 'sextet up --detach leaves a TLS cluster running, and down stops it'(dir) {
+  async 'sextet up --detach leaves a cluster with TLS and a password running, and down stops it'(dir) {
     try {
-      cliOk('up', '--detach', '--tls', '--nodes', '3', '--replicas', '0', '--port', '0', '--dir', dir);
+      cliOk('up', '--detach', '--tls', '--password', 'clé', '--nodes', '6', '--port', '0', '--dir', dir);
       assert.equal(JSON.parse(cliOk('status', '--json', '--dir', dir)).state, 'ok');
     } finally {
       cli(['down', '--dir', dir]);
@@ -134,9 +134,15 @@ if (otherNode !== undefined) {
   CHECKS['sextet up sees the locks of another Node version'] = async (dir) => {
     const nodes = [process.execPath, otherNode];
     for (const [i, [first, second]] of [nodes, nodes.toReversed()].entries()) {
-      await withLauncher(first, join(dir, `first-${i}`), (launcher, port) => {
-        const { output } = cli(['up', ...ONE_NODE, '--dir', join(dir, 'second'), '--port', String(port)], second);
-        assert.ok(output.includes(`another "sextet up" (pid ${launcher.pid})`), output);
+      const data = join(dir, String(i));
+      await withLauncher(first, data, async (launcher) => {
+        const firstNode = () => JSON.parse(cli(['status', '--json', '--dir', data]).stdout).nodes[0];
+        process.kill(firstNode().pid, 'SIGKILL');
+        await until(() => !firstNode().running);
+        // The second launcher finds the lock, and asks the first one to restart the node.
+        const { status, output } = cli(['up', '--detach', '--dir', data], second);
+        assert.equal(status, 0, output);
+        assert.match(readFileSync(`/proc/${firstNode().pid}/status`, 'utf8'), new RegExp(`PPid:\\s+${launcher.pid}\\n`));
       });
     }
   };

@@ -5,6 +5,7 @@
  *   after each event ──▶ portrait of that node ──▶ another one than before? ──▶ the picture changes, and maybe a mark
  *   bytes ──▶ Flights
  */
+import { displayText } from '../../../base/text.js';
 import type { LogLevel } from '../../../base/host.js';
 import type { Machine } from '../../world/machine.js';
 import type { Watcher, World } from '../../world/world.js';
@@ -65,7 +66,7 @@ export class Film implements Watcher {
   // ── Watcher ───────────────────────────────────────────────────────────────
 
   logged(machine: Machine, level: LogLevel, text: string): void {
-    if (level === 'notice' || level === 'warning') this.mark('log', machine.name, this.readable(text));
+    if (level === 'notice' || level === 'warning') this.mark('log', machine.name, this.readable(displayText(text)));
   }
 
   booted(machine: Machine): void {
