@@ -142,7 +142,10 @@ if (otherNode !== undefined) {
         // The second launcher finds the lock, and asks the first one to restart the node.
         const { status, output } = cli(['up', '--detach', '--dir', data], second);
         assert.equal(status, 0, output);
-        assert.match(readFileSync(`/proc/${firstNode().pid}/status`, 'utf8'), new RegExp(`PPid:\\s+${launcher.pid}\\n`));
+        assert.match(
+          readFileSync(`/proc/${firstNode().pid}/status`, 'utf8'),
+          new RegExp(`PPid:\\s+${launcher.pid}\\n`),
+        );
       });
     }
   };

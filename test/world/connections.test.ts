@@ -18,7 +18,7 @@ let clients: Client[] = [];
 beforeAll(async () => {
   server = await startServer({
     config: { loglevel: 'verbose', unixsocketperm: 700 },
-    args: ['--unixsocket', '{dir}/s'],
+    args: process.platform === 'win32' ? [] : ['--unixsocket', '{dir}/s'],
   });
 });
 
@@ -132,15 +132,18 @@ describe('clients that misbehave', () => {
 });
 
 describe('where clients come from', () => {
-  test('a unix socket is a connection like any other, for its owner alone', async () => {
-    const path = join(server.dir, 's');
-    expect(statSync(path).mode & 0o777).toBe(0o700);
-    const client = connect({ path });
-    expect(await client.call('PING')).toBe('PONG');
-    await client.write('CLIENT INFO\r\n');
-    expect(await client.read()).toContain(` addr=${path}:0 laddr=${path}:0 `);
-    expect(server.log()).toContain(`Accepted connection to ${path}`);
-  });
+  test.skipIf(process.platform === 'win32')(
+    'a unix socket is a connection like any other, for its owner alone',
+    async () => {
+      const path = join(server.dir, 's');
+      expect(statSync(path).mode & 0o777).toBe(0o700);
+      const client = connect({ path });
+      expect(await client.call('PING')).toBe('PONG');
+      await client.write('CLIENT INFO\r\n');
+      expect(await client.read()).toContain(` addr=${path}:0 laddr=${path}:0 `);
+      expect(server.log()).toContain(`Accepted connection to ${path}`);
+    },
+  );
 
   test.runIf(existsSync('/proc/self/limits'))('there are as many clients as files may be open', async () => {
     const limited = ['sh', '-c', 'ulimit -n 40; exec "$@"', 'sh', process.execPath, SEXTET_SERVER, '{conf}'];

@@ -80,7 +80,7 @@ describe('bind', () => {
   });
 });
 
-describe('a unix socket', () => {
+describe.skipIf(process.platform === 'win32')('a unix socket', () => {
   async function listenToPath(unixsocket: string, unixsocketperm: number): Promise<Listening> {
     const config = stubOf<Config>('the configuration', { unixsocket, unixsocketperm, tcpBacklog: BACKLOG });
     const listening = await listenOnPath(config, createServer(), () => {});

@@ -84,7 +84,7 @@ test.skipIf(process.platform !== 'linux')('ps shows as much of a title as the co
   expect(shown).toMatch(new RegExp(`^sextet-server ${port} x{1,299}$`));
 });
 
-test('SIGABRT ends it with a report', async () => {
+test.skipIf(process.platform === 'win32')('SIGABRT ends it with a report', async () => {
   const server = spawn(process.execPath, [BIN, '--port', String(await freePort()), '--save', '']);
   let log = '';
   server.stdout.on('data', (bytes: Buffer) => {

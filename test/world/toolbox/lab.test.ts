@@ -17,6 +17,8 @@ import { browserPath } from '../lab/browser.js';
 import { freePort } from '../../support/launcher.mjs';
 import { ROOT } from '../six-processes.js';
 
+/** Windows cannot deliver a signal to a child: it kills it. */
+const EXIT_CODE_AFTER_SIGINT = process.platform === 'win32' ? null : 0;
 const PASSWORD = 'open-sesame';
 const REDIS = '/usr/bin/redis-server';
 const PATIENCE = { everyMs: 50, atMostMs: 60_000 };
@@ -91,7 +93,7 @@ test('three nodes of ours: slots move with their keys, and a node ends', async (
       facts: expect.arrayContaining([{ name: 'owner', value: second }]),
     });
     leave();
-    expect(await lab.end()).toBe(0);
+    expect(await lab.end()).toBe(EXIT_CODE_AFTER_SIGINT);
     expect(lab.shown + heard.join()).not.toContain(PASSWORD);
   } finally {
     await cluster.stop();
@@ -130,7 +132,7 @@ test.skipIf(browserPath === undefined)('the page in a browser: keyspace events; 
     await page.getByRole('button', { name: 'Kill', exact: true }).click();
     await page.getByRole('button', { name: new RegExp(`^Node ${second}: .*dead`) }).waitFor();
     expect(heard).toEqual([expect.stringContaining(`End ${second} for real?`)]);
-    expect(await lab.end()).toBe(0);
+    expect(await lab.end()).toBe(EXIT_CODE_AFTER_SIGINT);
   } finally {
     await browser.close();
     await cluster.stop();
@@ -153,7 +155,7 @@ test.skipIf(!existsSync(REDIS))('a redis-server: the same, as far as it tells', 
     expect(await marksUntil(spectacle, ({ kind }) => kind === 'answer')).toContain(`answer ${port}: OK`);
     leave();
     connection?.close();
-    expect(await lab.end()).toBe(0);
+    expect(await lab.end()).toBe(EXIT_CODE_AFTER_SIGINT);
   } finally {
     await endOf(redis, 'SIGKILL');
   }
