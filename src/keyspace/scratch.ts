@@ -1,5 +1,5 @@
 /**
- * Working memory for commands whose need grows with the data: a list, a set and a sort over typed arrays.
+ * Working memory for commands and snapshots whose need grows with the data: a list, a set and a sort over typed arrays.
  *
  * V8 aborts the process when its heap is full. Typed arrays lie outside that heap, and a failed allocation here throws
  * `NoRoom`, which the dispatcher turns into an OOM error. `Array`, `Set` and even `TypedArray.prototype.sort` with a
@@ -49,25 +49,61 @@ export class NumberList {
   }
 }
 
-/** A set of at most `capacity` 32-bit integers, with linear probing. */
+/** A set of 32-bit integers, with linear probing. At most half of the slots are in use. */
 export class IntegerSet {
   size = 0;
   /** Each value as an unsigned integer plus 1; 0 marks a free slot. */
-  private readonly slots: Float64Array;
+  private slots: Float64Array;
 
-  constructor(capacity: number) {
-    this.slots = allocate(Float64Array, capacity * 2 + 1);
+  constructor(expected = INITIAL_CAPACITY / 2) {
+    this.slots = allocate(Float64Array, Math.max(1, expected) * 2);
+  }
+
+  has(value: number): boolean {
+    return this.slots[this.find((value >>> 0) + 1)] !== 0;
   }
 
   /** Returns false if the value was already present. */
   add(value: number): boolean {
-    const { slots } = this;
-    const stored = (value >>> 0) + 1;
-    let i = Math.floor(((Math.imul(value, 0x9e3779b1) >>> 0) / 2 ** 32) * slots.length); // Fibonacci hashing
-    for (; slots[i] !== 0; i = (i + 1) % slots.length) if (slots[i] === stored) return false;
-    slots[i] = stored;
+    if (this.has(value)) return false;
+    if (this.size * 2 === this.slots.length) this.grow();
+    this.place((value >>> 0) + 1);
     this.size++;
     return true;
+  }
+
+  /** Returns false if the value was not present. */
+  delete(value: number): boolean {
+    const { slots } = this;
+    let i = this.find((value >>> 0) + 1);
+    if (slots[i] === 0) return false;
+    slots[i] = 0;
+    this.size--;
+    // The values that follow may have probed past the freed slot.
+    while (slots[(i = (i + 1) % slots.length)] !== 0) {
+      const stored = slots[i];
+      slots[i] = 0;
+      this.place(stored);
+    }
+    return true;
+  }
+
+  /** The slot that holds a stored value, or the free slot where it belongs. */
+  private find(stored: number): number {
+    const { slots } = this;
+    let i = Math.floor(((Math.imul(stored, 0x9e3779b1) >>> 0) / 2 ** 32) * slots.length); // Fibonacci hashing
+    while (slots[i] !== 0 && slots[i] !== stored) i = (i + 1) % slots.length;
+    return i;
+  }
+
+  private place(stored: number): void {
+    this.slots[this.find(stored)] = stored;
+  }
+
+  private grow(): void {
+    const old = this.slots;
+    this.slots = allocate(Float64Array, old.length * 2);
+    for (const stored of old) if (stored !== 0) this.place(stored);
   }
 }
 

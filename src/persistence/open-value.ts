@@ -15,6 +15,7 @@
 import type { Engine } from '../keyspace/engine.js';
 import { HASH, type Kind, NONE, SEG_MASK, SEG_SHIFT } from '../keyspace/entry.js';
 import type { Database } from '../keyspace/keyspace.js';
+import { IntegerSet } from '../keyspace/scratch.js';
 import { reverse } from '../keyspace/types/structures/buckets.js';
 import { kindOf } from '../keyspace/types/record.js';
 import type { StreamGuard } from '../keyspace/types/stream-guard.js';
@@ -40,7 +41,7 @@ export class OpenMembers {
   isDone = false;
   private readonly kind: Kind;
   private place = 0;
-  private readonly early = new Set<number>();
+  private readonly early = new IntegerSet();
 
   constructor(
     private readonly engine: Engine,

@@ -11,11 +11,18 @@ test('NumberList keeps its numbers while it grows', () => {
   expect([...list]).toEqual(numbers);
 });
 
-test('IntegerSet finds the same duplicates as Set', () => {
+test('IntegerSet behaves like Set', () => {
+  const value = fc.oneof(fc.integer(), fc.integer({ min: -20, max: 20 }));
   fc.assert(
-    fc.property(fc.array(fc.oneof(fc.integer(), fc.integer({ min: -9, max: 9 })), { size: 'medium' }), (values) => {
-      const set = new IntegerSet(values.length);
-      expect(values.filter((value) => set.add(value))).toEqual([...new Set(values)]);
+    fc.property(fc.array(fc.tuple(fc.boolean(), value), { size: 'medium' }), (steps) => {
+      const set = new IntegerSet();
+      const model = new Set<number>();
+      for (const [adds, n] of steps) {
+        if (adds) expect(set.add(n)).toBe(model.size < model.add(n).size);
+        else expect(set.delete(n)).toBe(model.delete(n));
+      }
+      expect(set.size).toBe(model.size);
+      expect(steps.map(([, n]) => set.has(n))).toEqual(steps.map(([, n]) => model.has(n)));
     }),
   );
 });

@@ -10,6 +10,7 @@
  *
  * HOT. `g` is the group, `c` a consumer, `p` a pending entry: addresses that stay.
  */
+import { IntegerSet } from '../../keyspace/scratch.js';
 import type { StreamGroups } from '../../keyspace/types/stream-groups.js';
 import { PendingCursor } from '../../keyspace/types/stream-groups.js';
 import { StreamId } from '../../keyspace/types/stream-id.js';
@@ -32,7 +33,7 @@ export class OpenGroup {
   /** The consumers, as they were: each with the ids that it owns. */
   readonly consumers = new Map<number, HeldBytes>();
   private readonly behind: HeldBytes[] = [];
-  private readonly early = new Set<number>();
+  private readonly early = new IntegerSet();
   private readonly place = new StreamId();
   private readonly last = new StreamId();
   private readonly id = new StreamId();

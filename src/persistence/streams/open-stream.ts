@@ -16,6 +16,7 @@ import { Slice } from '../../base/slice.js';
 import type { Engine } from '../../keyspace/engine.js';
 import { NONE, STREAM } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/keyspace.js';
+import { IntegerSet } from '../../keyspace/scratch.js';
 import type { StreamType } from '../../keyspace/types/stream.js';
 import { StreamId } from '../../keyspace/types/stream-id.js';
 import type { KeyWriter } from '../key-writer.js';
@@ -49,7 +50,7 @@ export class OpenStream {
   private readonly kept: number[] = [];
   private keptFrom = 0;
   /** New nodes among the old: a stream whose last id was set back has such. */
-  private readonly newer = new Set<number>();
+  private readonly newer = new IntegerSet();
   private readonly written = new StreamId();
   private readonly last = new StreamId();
   private readonly id = new StreamId();
