@@ -74,6 +74,18 @@ test('a large slow log is cleared', () => {
   expect(server.log).toContain('warning: Clearing the slow log: the JavaScript heap is nearly full.');
 });
 
+test.each(['ON', 'ON BCAST'])('CLIENT TRACKING %s invalidates everything if the keys do not fit', (mode) => {
+  const server = new LoneNode();
+  const client = server.connect();
+  client.say('HELLO 3');
+  client.say(`CLIENT TRACKING ${mode}`);
+  client.run('MGET', ...MANY);
+  server.host.heapIsShort = true;
+  const heard = client.run('MSET', ...MANY.flatMap((key) => [key, 'v']));
+  expect(heard).toContain('invalidate\r\n_\r\n');
+  expect(heard).not.toContain('key:0\r\n');
+});
+
 test('INFO errorstats keeps 128 error codes', () => {
   const client = new LoneNode().connect();
   for (let i = 0; i < 130; i++) client.run('EVAL', 'return {err = ARGV[1]}', '0', `E${i} text`);

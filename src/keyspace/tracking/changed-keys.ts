@@ -30,6 +30,10 @@ export class ChangedKeys {
     return this.keys.count === 0;
   }
 
+  get count(): number {
+    return this.keys.count;
+  }
+
   get usedBytes(): number {
     return this.keys.usedBytes;
   }

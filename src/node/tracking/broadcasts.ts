@@ -21,8 +21,14 @@ export interface Caller {
   tell(client: Client, keys: readonly Buffer[]): void;
   /** Tells everybody that all keys may have changed. */
   tellAll(): void;
+  haveHeap(bytes: number): boolean;
   endOfTurn(run: () => void): void;
 }
+
+/** Heap bytes for one changed key while its message is built. */
+const KEY_HEAP_BYTES = 400;
+/** This many keys fit into the reserve of the heap. */
+const FEW_KEYS = 1024;
 
 export class Broadcasts {
   private readonly prefixes = new Map<string, Prefix>();
@@ -82,6 +88,11 @@ export class Broadcasts {
 
   private readonly tell = (): void => {
     this.isDue = false;
+    const { count } = this.changed;
+    if (count > FEW_KEYS && !this.caller.haveHeap(count * KEY_HEAP_BYTES)) {
+      this.changed.clear();
+      return this.caller.tellAll();
+    }
     const changed = this.changed.takeAll();
     for (const text of [...this.prefixes.keys()].sort()) {
       const prefix = this.prefixes.get(text);

@@ -25,6 +25,9 @@ import { NodeSurroundings } from '../pubsub/surroundings.js';
 import { Broadcasts } from './broadcasts.js';
 import { allKeys, brokenRedirect, invalidation } from './messages.js';
 
+/** The heap is checked after this many deferred invalidations. */
+const DEFERRED_PER_CHECK = 4096;
+
 /** Keys that are forgotten at a time when there are too many, and as many more each time that this was not enough. */
 const FORGOTTEN_AT_ONCE = 100;
 
@@ -59,6 +62,7 @@ export class Tracking implements TrackingDoor {
     this.broadcasts = new Broadcasts(engine.random, {
       tell: (client, keys) => this.tell(client, arrayOf(keys)),
       tellAll: () => this.flushed(),
+      haveHeap: (bytes) => node.gate.haveHeap(bytes),
       endOfTurn: (run) => host.endOfTurn(run),
     });
     memory.heldBy.tracking = () => this.readKeys.usedBytes + this.broadcasts.usedBytes;
@@ -185,8 +189,18 @@ export class Tracking implements TrackingDoor {
     const { speaker } = this;
     if (speaker !== null && (reader === speaker || reader.tracking?.redirect === speaker.id)) {
       this.later.push({ speaker, reader, key });
+      if (this.later.length % DEFERRED_PER_CHECK === 0 && !this.node.gate.haveHeap(0)) this.collapseDeferred();
       this.node.gate.set('ready', true);
     } else this.tell(reader, key === null ? allKeys(reader.resp) : arrayOf([key]));
+  }
+
+  /** Frees the heap: the deferred invalidations of each reader become one that invalidates all keys. */
+  private collapseDeferred(): void {
+    const collapsed: Later[] = [];
+    for (const { speaker, reader } of this.later)
+      if (!collapsed.some((each) => each.speaker === speaker && each.reader === reader))
+        collapsed.push({ speaker, reader, key: null });
+    this.later = collapsed;
   }
 
   /** All keys of a database are gone: everybody may forget all copies. */

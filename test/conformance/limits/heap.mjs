@@ -1,7 +1,7 @@
 /**
  * Checks that clients cannot exhaust the JavaScript heap of a server that has a small one.
  *
- *   node test/conformance/limits/heap.mjs [--only GEO] [--heap 128] [--size 1500000]
+ *   node test/conformance/limits/heap.mjs [--only GEO] [--heap 128] [--size 1500000] [--cases 3] [--seed 1]
  *
  * Each case starts a server with `--heap` MiB of heap. Commands over a collection of `--size` elements must succeed.
  * Requests with that many arguments, and state that clients accumulate, may also end in an OOM error or a closed
@@ -9,9 +9,11 @@
  */
 import { parseArgs } from 'node:util';
 import { SEXTET_SERVER, startServer } from '../../support/launcher.mjs';
+import { printTotals, SLICE_OPTIONS, sliceOf } from '../slice.mjs';
 
 const { values: options } = parseArgs({
   options: {
+    ...SLICE_OPTIONS,
     only: { type: 'string', default: '' },
     heap: { type: 'string', default: '128' },
     size: { type: 'string', default: '1500000' },
@@ -71,6 +73,13 @@ const REPEATED = [
 /** Requests of which each of many clients sends one. `%` is a different text of 1/200 of the heap. */
 const CROWDS = ['WATCH %', 'BLPOP % 0', 'SUBSCRIBE %', 'CLIENT SETNAME %'];
 
+/** What a listener asks for, and the command of a writer that causes a message for each key. */
+const LISTENERS = [
+  ['CLIENT TRACKING ON BCAST', 'MSET [k# v]'],
+  ['PSUBSCRIBE *', 'MSET [k# v]'],
+  ['MONITOR', "EVAL for_i=1,@_do_redis.call('GET',i)_end 0"],
+];
+
 /** Encodes a request, with `count` repetitions numbered from `first`. */
 function encode(line, first = 1, count = SIZE) {
   const repeat = (_, part) => Array.from({ length: count }, (_, i) => part.replaceAll('#', first + i)).join(' ');
@@ -108,6 +117,7 @@ async function sendWide(server, row) {
   const outcomes = [];
   for (const line of row.split('; ')) {
     const client = await server.connect();
+    await client.call('HELLO', '3');
     const outcome = (reply) => (reply.toString('latin1', 0, 4) === '-OOM' ? 'refused' : 'served');
     outcomes.push(await client.exchange(encode(line)).then(outcome, () => 'closed'));
     client.close();
@@ -118,7 +128,7 @@ async function sendWide(server, row) {
 
 async function accumulate(server, [first, line]) {
   const client = await server.connect();
-  await client.exchange(encode(first));
+  await client.call(...first.split(' '));
   return sendAll(client, line).then(
     (refusal) => (refusal === null ? 'served' : 'refused'),
     () => 'closed',
@@ -137,6 +147,16 @@ async function gatherCrowd(server, line) {
   return /evicted_clients:\d+/.exec(await client.call('INFO', 'stats'))[0];
 }
 
+async function notifyListener(server, [listen, write]) {
+  const [listener, writer] = [await server.connect(), await server.connect()];
+  await writer.call('CONFIG', 'SET', 'notify-keyspace-events', 'EA');
+  await listener.call('HELLO', '3');
+  listener.write(encode(listen));
+  await listener.readFrame();
+  await writer.exchange(encode(write));
+  return 'served';
+}
+
 async function ping(server, after) {
   try {
     const client = await server.connect();
@@ -151,11 +171,13 @@ const CASES = [
   ...COLLECTIONS.map((row) => [row.join('; '), (server) => useCollection(server, row)]),
   ...WIDE.map((row) => [row, (server) => sendWide(server, row)]),
   ...REPEATED.map((row) => [`repeated: ${row.join('; ')}`, (server) => accumulate(server, row)]),
+  ...LISTENERS.map((row) => [`listener: ${row.join('; ')}`, (server) => notifyListener(server, row)]),
   ...CROWDS.map((line) => [`crowd: ${line}`, (server) => gatherCrowd(server, line)]),
 ];
 
 const counts = { passed: 0, failed: 0 };
-for (const [title, run] of CASES.filter(([title]) => new RegExp(options.only).test(title))) {
+const chosen = CASES.filter(([title]) => new RegExp(options.only).test(title));
+for (const [title, run] of sliceOf(chosen, options)) {
   const server = await startServer({
     command: [process.execPath, `--max-old-space-size=${options.heap}`, SEXTET_SERVER, '{conf}'],
     config: { maxmemory: '1gb', 'enable-debug-command': 'yes' },
@@ -172,5 +194,4 @@ for (const [title, run] of CASES.filter(([title]) => new RegExp(options.only).te
     await server.stop('SIGKILL');
   }
 }
-console.log(`${counts.passed} passed, ${counts.failed} failed`);
-process.exit(counts.failed === 0 && counts.passed > 0 ? 0 : 1);
+printTotals(counts);
