@@ -70,7 +70,7 @@ const REPEATED = [
   ['CONFIG SET slowlog-log-slower-than 0 slowlog-max-len 100000000', 'EXISTS a b c k#'],
 ];
 
-/** Requests of which each of many clients sends one. `%` is a different text of 1/200 of the heap. */
+/** Requests of which each of many clients sends one. `%` is a different text, just too short to be refused. */
 const CROWDS = ['WATCH %', 'BLPOP % 0', 'SUBSCRIBE %', 'CLIENT SETNAME %'];
 
 /** What a listener asks for, and the command of a writer that causes a message for each key. */
@@ -136,8 +136,8 @@ async function accumulate(server, [first, line]) {
 }
 
 async function gatherCrowd(server, line) {
-  const text = 'x'.repeat(HEAP_BYTES / 200);
-  for (let i = 0; i < 400; i++) {
+  const text = 'x'.repeat(60_000);
+  for (let i = 0; i < (HEAP_BYTES * 1.2) / text.length; i++) {
     const client = await server.connect();
     client.write(encode(line.replace('%', `${text}${i}`)));
     await ping(server, line);
