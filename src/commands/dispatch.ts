@@ -228,7 +228,7 @@ export class Dispatcher<S extends Session> {
   }
 
   /**
-   * Checked when a command runs, so that it also covers commands in EXEC and in scripts. EXEC and scripts themselves are
+   * Checked when a command runs, to cover commands in EXEC and in scripts too. EXEC and scripts themselves are
    * exempt, because they are called again after a suspension. Commands from our primary are never refused.
    */
   private hasHeapFor(request: Request, id: number, session: S): boolean {

@@ -202,7 +202,7 @@ export class Client implements Session, Addressee {
     return (this.parser?.capacity ?? 0) + asked + waits + watched + listens;
   }
 
-  /** Estimates how much of the JavaScript heap its commands, watches, subscriptions and names take. Not constant time. */
+  /** Estimates the JavaScript heap bytes of its commands, watches, subscriptions and names. Not constant time. */
   get heapBytes(): number {
     const { blocking, pubsub, watchedKeys } = this.node;
     const queued = ((this.transaction ?? this.running)?.queued.length ?? 0) * QUEUED_BYTES;

@@ -266,7 +266,7 @@ export class ReplyWriter {
     this.headerAt(mark, this.resp === 3 ? 126 : 42, n);
   }
 
-  /** Makes a verbatim string, or a bulk string in RESP2, of the raw text since `mark`. In RESP3 it starts with `txt:`. */
+  /** Frames the raw text since `mark` as a bulk string, or in RESP3, where it starts with `txt:`, as verbatim. */
   endVerbatim(mark: number): void {
     if (mark > this.mark()) return;
     const length = this.mark() - mark;

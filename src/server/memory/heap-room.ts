@@ -11,7 +11,7 @@ import type { Heap } from '../../base/host.js';
 import { collect } from './reclaim.js';
 
 const MIB = 1024 * 1024;
-/** `heap_size_limit` includes the young generation, which cannot hold long-lived objects. This is its size in Node 20. */
+/** `heap_size_limit` includes the young generation, which holds no long-lived objects. Its size in Node 20. */
 const YOUNG_BYTES = 48 * MIB;
 /** The share of the limit at which the heap counts as full. */
 const FULL = 0.7;
@@ -52,7 +52,7 @@ function usedBytes(): number {
   return getHeapStatistics().used_heap_size;
 }
 
-/** Newer versions of Node have a larger young generation, so an explicit `--max-old-space-size` is the better figure. */
+/** Newer versions of Node have a larger young generation, so an explicit `--max-old-space-size` is preferred. */
 function oldGenerationLimit(): number {
   const { heap_size_limit: total } = getHeapStatistics();
   const flags = [process.env.NODE_OPTIONS ?? '', ...process.execArgv].join(' ');
