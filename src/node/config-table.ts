@@ -245,6 +245,7 @@ export const DIRECTIVES = [
   ['replica-announce-ip',                  'text or none',      '',            null,         'live',        '',            'the address a replica tells its primary'],
   ['replica-announce-port',                'signed',            0,             PORT,         'live',        '',            'the port a replica tells its primary'],
   ['replica-ignore-maxmemory',             'yes/no',            'yes',         null,         'live',        '',            'leave eviction to the primary'],
+  ['repl-stream-before-replies',           'yes/no',            'yes',         null,         'live ours',   '',            'send a write to the replicas before its reply'],
   ['replica-ignore-disk-write-errors',     'yes/no',            'no',          null,         'live',        '',            'take writes of the primary though our disk fails'],
   ['repl-diskless-sync',                   'yes/no',            'yes',         null,         'live',        '',            'send the snapshot over the socket, without a file'],
   ['repl-diskless-sync-delay',             'signed',            5,             NATURAL,      'live',        '',            'seconds to wait for more replicas before that'],

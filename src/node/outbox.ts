@@ -9,8 +9,8 @@
  * one; sent together, the first one pays, and the next turn finds many requests (measured: 4–16 % less CPU per request
  * at 50 clients without pipelining). With one client per turn the replies leave at once; every 64th read looks again.
  *
- * Changes that these replies acknowledge may have to be written down before they are sent: `before` is done ahead of
- * the first.
+ * A reply acknowledges a change, so the change leaves first: append-only file, then replicas, then replies. A process
+ * that is killed between two writes has then told no client of a change that its replicas were not sent.
  *
  * If the system did not take all of a part, the buffer itself is handed over to the link and a new one takes its
  * place; while that backlog lasts, the client gets exact copies (one big buffer per slow client).
@@ -51,6 +51,8 @@ export class Outbox {
   writes = 0;
   /** Called once, before anything is sent: it writes the turn's changes into the append-only file. */
   before: (() => void) | null = null;
+  /** Called once, after `before` and before anything is sent: it writes the turn's changes to the replicas. */
+  replicate: (() => void) | null = null;
   private readonly addressees: (Addressee | undefined)[] = [];
   private readonly ends: number[] = [];
   private readonly pushTargets: Addressee[] = [];
@@ -177,16 +179,16 @@ export class Outbox {
     else if (this.write(to, part) > 0) this.handedOver = true;
   }
 
-  /** Runs `before`. A part of the node that writes to a link by itself calls this first. */
+  /** Runs `before` and `replicate`. A part of the node that writes to a link by itself calls this first. */
   prepare(): void {
-    const { before } = this;
-    if (before === null) return;
-    this.before = null;
-    before();
+    const { before, replicate } = this;
+    this.before = this.replicate = null;
+    before?.();
+    replicate?.();
   }
 
   private write(to: Addressee, bytes: Buffer): number {
-    if (this.before !== null) this.prepare();
+    if (this.before !== null || this.replicate !== null) this.prepare();
     this.sentBytes += bytes.length;
     this.writes++;
     to.link.write(bytes);

@@ -1,7 +1,7 @@
 /**
  * Our replicas on their links: each reads the backlog at its own place, as fast as its link takes it.
  *
- *   a command was written ──▶ backlog ──▶ end of the turn: to each replica what it has not had, as it stands there
+ *   a command was written ──▶ backlog ──▶ to each replica, before the next reply or at the end of the turn
  *   a link is full        ──▶ looked at again a millisecond later; its replica lags, the others do not
  *
  * Replicas are clients that said PSYNC: `client.feed` is their state as replicas.
@@ -21,6 +21,8 @@ export class Replicas {
   readonly clients = new Set<Client>();
   /** Monotonic ms since when there has been no replica. */
   noneSince: number;
+  /** The replicas whose reply to PSYNC has been sent. Only they may get the stream ahead of the queued replies. */
+  private answered: Client[] = [];
   private isArmed = false;
   private isRetrying = false;
 
@@ -43,6 +45,7 @@ export class Replicas {
 
   forget(client: Client): void {
     if (!this.clients.delete(client)) return;
+    this.answered = this.answered.filter((other) => other !== client);
     this.node.log('warning', `Connection with replica ${this.nameOf(client)} lost.`);
     if (client.feed !== null) client.feed.stage = 'none';
     this.node.gate.set('replicas', this.clients.size > 0);
@@ -84,19 +87,27 @@ export class Replicas {
 
   // ── the stream ────────────────────────────────────────────────────────────
 
-  /** Called when the stream has new bytes: they are sent when the turn is over. */
+  /** Called when the stream has new bytes: they are sent before the next reply, or when the turn is over. */
   wake(): void {
-    if (this.isArmed || this.clients.size === 0) return;
+    if (this.clients.size === 0) return;
+    if (this.node.config.replStreamBeforeReplies) this.node.outbox.replicate = this.writeAhead;
+    if (this.isArmed) return;
     this.isArmed = true;
     this.node.host.endOfTurn(this.pump);
   }
 
+  /** Runs in the middle of the outbox's work, so it must not disconnect a replica: `pump` checks the limits. */
+  private readonly writeAhead = (): void => {
+    for (const client of this.answered) this.write(client);
+  };
+
   private readonly pump = (): void => {
     this.isArmed = false;
-    this.node.outbox.sendAll(); // what they were answered comes first
+    this.node.outbox.sendAll(); // +CONTINUE precedes the stream
     this.node.outbox.prepare();
+    if (this.answered.length !== this.clients.size) this.answered = [...this.clients];
     let isBehind = false;
-    for (const client of [...this.clients]) if (this.send(client)) isBehind = true;
+    for (const client of this.answered) if (this.send(client)) isBehind = true;
     this.trim();
     if (!isBehind || this.isRetrying) return;
     this.isRetrying = true;
@@ -110,20 +121,25 @@ export class Replicas {
   private send(client: Client): boolean {
     const { feed, link } = client;
     const backlog = this.node.replication.backlog;
-    if (feed === null || feed.place === null || backlog === null) return false;
-    if (feed.stage === 'online') {
-      const until = Math.min(backlog.end, feed.place + TURN_BYTES);
-      while (feed.place < until && link.queuedBytes() < LINK_BYTES) {
-        const part = backlog.read(feed.place);
-        this.node.replication.sent(part.length);
-        link.write(part);
-        if (link.queuedBytes() > 0) backlog.handOver(feed.place);
-        feed.place += part.length;
-      }
-    }
+    if (client.gone || feed === null || feed.place === null || backlog === null) return false;
+    this.write(client);
     const waiting = backlog.end - feed.place + link.queuedBytes();
     if (!this.node.doorman.mayHold(client, waiting)) return false;
     return feed.stage === 'online' && feed.place < backlog.end;
+  }
+
+  private write({ feed, link }: Client): void {
+    const { replication } = this.node;
+    const { backlog } = replication;
+    if (feed?.stage !== 'online' || feed.place === null || backlog === null) return;
+    const until = Math.min(backlog.end, feed.place + TURN_BYTES);
+    while (feed.place < until && link.queuedBytes() < LINK_BYTES) {
+      const part = backlog.read(feed.place);
+      replication.sent(part.length);
+      link.write(part);
+      if (link.queuedBytes() > 0) backlog.handOver(feed.place);
+      feed.place += part.length;
+    }
   }
 
   private trim(): void {

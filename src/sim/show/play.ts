@@ -39,6 +39,8 @@ const CONF: readonly string[] = [
   'appendonly no',
   // No address is reused in the lab, and the extra request would change the checksum of every v1 link.
   'cluster-verify-primary-id no',
+  // The order of a node's writes decides their latencies, so it is part of the checksum too.
+  'repl-stream-before-replies no',
 ];
 
 /** Without Lua a script is refused, and does no harm. */
