@@ -12,7 +12,7 @@ import { SlotMap } from '../slots/slot-map.js';
 import type { SlotRange } from '../slots/slot-set.js';
 import { SlotMoves } from '../slots/slot-moves.js';
 import { clearSlot } from '../slots/slot-set.js';
-import type { DataKind, Election } from './election.js';
+import type { DataKind, Election, ReplicationHalt } from './election.js';
 import type { ClusterHealth } from './members/coverage.js';
 import type { BusAddress, LinkId, Millis, Node, NodeId } from './node-table.js';
 import { NEVER, NodeTable, newNode } from './node-table.js';
@@ -139,6 +139,8 @@ export class ClusterState {
   readonly verdicts = new Map<NodeId, VoteRecord>();
   /** At a replica: the kind of its data. At a primary its own data is the measure. */
   data: DataKind = 'synced';
+  /** At a replica: the write of its primary that it could not apply. */
+  halt: ReplicationHalt | null = null;
   /** The primary with which a sync of ours was last completed. */
   syncedWith: NodeId | null = null;
   /** For data `of-shard`: the config epoch of the primary that it came from; infinite if a restart forgot it. */

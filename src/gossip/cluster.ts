@@ -193,9 +193,10 @@ export class Cluster {
     turn.log('debug', `Connecting with Node ${link.node.id} at ${ip}:${busPort}`);
   }
 
-  private onReplicated({ offset, ageMs, synced, keysHeld }: Replicated, turn: Turn): void {
+  private onReplicated({ offset, ageMs, synced, keysHeld, halt }: Replicated, turn: Turn): void {
     const { state } = this;
     state.me.replOffset = offset;
+    state.halt = halt ?? null;
     state.replicatedAt = turn.now - Math.floor(ageMs); // whole milliseconds, as all times in the core
     if (state.me.role === 'replica') {
       if (synced) state.syncedWith = state.me.primaryId;

@@ -14,6 +14,7 @@
  * Events and effects are plain data, so that a run can be recorded and replayed.
  */
 
+import type { ReplicationHalt } from './election.js';
 import type { ClusterOptions } from './cluster-state.js';
 import type { ResyncOffer, ResyncVerdict } from './failover/rescue.js';
 import type { LinkId, Millis, NodeId, SavedCluster } from './node-table.js';
@@ -58,6 +59,7 @@ export interface Replicated {
   ageMs: Millis;
   synced: boolean;
   keysHeld: number;
+  halt?: ReplicationHalt;
 }
 
 /**

@@ -17,6 +17,7 @@ import type { ClientClass } from './config/fields.js';
 import type { Request } from '../resp/request.js';
 import type { ReplyWriter } from '../resp/writer.js';
 import type { Addressee, ReplyLink } from './outbox.js';
+import type { ApplyGuard } from './replication/apply-guard.js';
 import type { Feed } from '../replication/primary.js';
 import type { PubSub } from './pubsub/pubsub.js';
 import type { Tracking } from './tracking/tracking.js';
@@ -148,6 +149,8 @@ export class Client implements Session, Addressee {
   /** Memory of the prefixes that it tracks. */
   prefixBytes = 0;
   fromPrimary = false;
+  /** Set for the replication stream and the AOF: a transaction stops at the first write that fails. */
+  applyGuard: ApplyGuard | null = null;
   inExec = false;
   isScript = false;
   transaction: Transaction | null = null;
@@ -263,6 +266,7 @@ export class Client implements Session, Addressee {
     for (let i = first; i < queued.length; i++) {
       this.node.access.runQueued(queued[i]!, this);
       if (this.waiting) return void (this.stopped = { next: i, answered: NOTHING });
+      if (this.applyGuard?.check(queued[i]!) === false) break;
     }
     this.inExec = false;
     this.running = null;

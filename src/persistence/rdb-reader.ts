@@ -332,10 +332,15 @@ export class RdbLoader {
 
   /** Queues a complete key for its place in the database: they are put there many at a time. */
   protected hang(): boolean {
+    const { mortals } = this.builder;
+    if (mayBeMortal(this.type) && mortals.count > 0)
+      return this.noPlace(`${mortals.describe()} ${this.whichKey()}`) === OK;
+    return this.store();
+  }
+
+  protected store(): boolean {
     const { builder, db } = this;
     const { entry } = builder;
-    if (mayBeMortal(this.type) && builder.mortals.count > 0)
-      return this.noPlace(`${builder.mortals.describe()} ${this.whichKey()}`) === OK;
     if (this.idleSeconds !== NOT_SAID || this.frequency !== NOT_SAID) this.stamp(entry);
     builder.entry = NONE;
     this.keysLoaded++;

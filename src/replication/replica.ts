@@ -7,7 +7,8 @@
  *                        └── connect ◀── an error, silence ────────────────────────────────────────────┘
  *
  * A try that fails before the data came is repeated with the next tick, once a second; one that fails later, at once:
- * each second counts against the backlog that the primary keeps for us.
+ * each second counts against the backlog that the primary keeps for us. Each full sync costs the primary a snapshot, so
+ * full syncs that keep failing, or keep ending in a write that cannot be applied, are retried with exponential back-off.
  *
  *   step(event, now) ─▶ effects, in their order. The bytes of snapshot and stream do not come through here.
  */
@@ -38,7 +39,8 @@ export type FollowEvent =
   | { kind: 'Synced' } // the snapshot is loaded
   | { kind: 'SyncFailed' } // the reason was logged
   | { kind: 'SyncRefused' } // our data is worth more than what is offered: asked again with the next tick
-  | { kind: 'Down'; reason: string }
+  | { kind: 'Halted'; offset: number } // a write of the stream could not be applied
+  | { kind: 'Down'; reason: string; loadedBytes?: number } // loadedBytes: of a snapshot that was loaded from the socket
   | { kind: 'Tick' }; // once a second
 
 export type FollowEffect =
@@ -53,6 +55,10 @@ export type FollowEffect =
   | { kind: 'HandedOver'; accepted: boolean };
 
 const ID_DIGITS = 40;
+/** Failures in a row that are retried at once: one or two are usually an accident, such as a restart of the primary. */
+const IMMEDIATE_RETRIES = 2;
+const FIRST_BACKOFF_MS = 1000;
+const MAX_BACKOFF_MS = 60_000;
 
 export class Follower {
   state: FollowState = 'none';
@@ -67,6 +73,14 @@ export class Follower {
   private hasBlamed = false;
   /** Monotonic ms of the last byte of the primary, or of the last try. */
   heardAt = 0;
+  /** Monotonic ms before which no new attempt starts. */
+  retryAt = 0;
+  /** Full syncs that failed since the last one that succeeded. */
+  private failedSyncs = 0;
+  /** Halts since the stream last ran for MAX_BACKOFF_MS. */
+  private halts = 0;
+  private syncedAt = 0;
+  private cutAtBytes: number | undefined;
   private isHandover = false;
   private awaited: string[] = [];
   private effects: FollowEffect[] = [];
@@ -102,8 +116,10 @@ export class Follower {
         return this.failTransfer(now);
       case 'SyncRefused':
         return this.giveUp();
+      case 'Halted':
+        return this.halt(event.offset, now);
       case 'Down':
-        return this.down(event.reason, now);
+        return this.down(event.reason, event.loadedBytes, now);
       case 'Tick':
         return this.tick(now);
       default:
@@ -128,6 +144,7 @@ export class Follower {
     this.state = 'none';
     this.trouble = '';
     this.isHandover = false;
+    this.failedSyncs = this.halts = this.retryAt = 0;
   }
 
   private connect(now: number): void {
@@ -254,6 +271,7 @@ export class Follower {
     const id = line.slice('+CONTINUE '.length).trim();
     this.endHandover(true);
     this.log('notice', 'Successful partial resynchronization with master.');
+    this.failedSyncs = 0;
     this.state = 'connected';
     this.trouble = '';
     this.heardAt = now;
@@ -272,17 +290,38 @@ export class Follower {
 
   private synced(now: number): void {
     if (this.state !== 'transfer') return;
+    this.failedSyncs = 0;
+    this.syncedAt = now;
     this.state = 'connected';
     this.trouble = '';
     this.heardAt = now;
   }
 
-  /** Tries again at once, not with the next tick: the primary may still have our snapshot at hand. */
   private failTransfer(now: number): void {
     if (this.state !== 'transfer') return;
     this.emit({ kind: 'Close' });
-    this.log('notice', `Reconnecting to MASTER ${this.host}:${this.port} after failure`);
-    this.connect(now);
+    this.retry(++this.failedSyncs, now);
+  }
+
+  private halt(offset: number, now: number): void {
+    if (this.state !== 'connected') return;
+    if (now - this.syncedAt >= MAX_BACKOFF_MS) this.halts = 0;
+    this.log('warning', `Replication stopped at offset ${offset}: ${HALTED}`);
+    this.emit({ kind: 'Close' });
+    this.emit({ kind: 'Lost' });
+    this.trouble = 'a write of the primary could not be applied';
+    this.retry(++this.halts, now);
+  }
+
+  private retry(failures: number, now: number): void {
+    if (failures <= IMMEDIATE_RETRIES) {
+      this.log('notice', `Reconnecting to MASTER ${this.host}:${this.port} after failure`);
+      return this.connect(now);
+    }
+    const delayMs = Math.min(FIRST_BACKOFF_MS * 2 ** (failures - IMMEDIATE_RETRIES - 1), MAX_BACKOFF_MS);
+    this.log('warning', `Replication failed ${failures} times in a row. Next full sync in ${delayMs / 1000} s.`);
+    this.state = 'connect';
+    this.retryAt = now + delayMs;
   }
 
   // ── what goes wrong ───────────────────────────────────────────────────────
@@ -294,7 +333,7 @@ export class Follower {
     this.hasBlamed = true;
   }
 
-  private down(reason: string, now: number): void {
+  private down(reason: string, loadedBytes: number | undefined, now: number): void {
     switch (this.state) {
       case 'none':
       case 'connect':
@@ -306,8 +345,11 @@ export class Follower {
         return;
       case 'transfer':
         this.log('warning', `I/O error trying to sync with MASTER: ${reason === '' ? 'connection lost' : reason}`);
-        this.log('notice', `Reconnecting to MASTER ${this.host}:${this.port} after failure`);
-        return this.connect(now);
+        this.blame('the connection was lost during the full sync; see the log of the primary');
+        // A diskless load that is cut at a new position each time does not repeat one failure. Redis' tests do that.
+        if (loadedBytes !== undefined && loadedBytes !== this.cutAtBytes) this.failedSyncs = 0;
+        this.cutAtBytes = loadedBytes;
+        return this.retry(++this.failedSyncs, now);
       case 'connected':
         return this.reconnect(now);
       default:
@@ -333,6 +375,7 @@ export class Follower {
 
   private tick(now: number): void {
     if (this.state === 'connect') {
+      if (now < this.retryAt) return;
       this.log('notice', `Connecting to MASTER ${this.host}:${this.port}`);
       return this.connect(now);
     }
@@ -375,6 +418,10 @@ export class Follower {
 
 /** Replies that ask for a login. Old servers have no error code for it. */
 const ASKS_FOR_LOGIN = ['-NOAUTH', '-NOPERM', '-ERR operation not permitted'];
+
+const HALTED =
+  'the command above could not be applied. This replica acknowledges nothing more and is not eligible for automatic ' +
+  'failover until a full sync succeeds.';
 
 const TRANSFER_TIMEOUT =
   'Timeout receiving bulk data from MASTER... If the problem persists try to set the ' +

@@ -11,6 +11,7 @@ const FRESH: Candidacy = {
   primary: { health: 'failed', slotCount: 5461, configEpoch: 3 },
   rescue: false,
   data: 'synced',
+  halt: null,
   betterFellow: null,
   ahead: 0,
   currentEpoch: 8,
@@ -44,6 +45,7 @@ const primary = (health: Health, slotCount: number, configEpoch = 3) => ({
 const fellow = (failedForMs: number) => ({ id: 'f', offset: 42, failedForMs });
 const JUST_NOW = { election: { ...since(1000).election, progressAt: NOW } };
 const FELLOW = 'fellow-has-data';
+const HALT = { command: 'hsetex', error: 'ERR unknown command', offset: 7 };
 const ANY_AGE = { dataAgeMs: 1e9, dataAgeLimitMs: Number.POSITIVE_INFINITY };
 const UP = primary('ok', 5461);
 const SHORT = { nodeTimeoutMs: 100 };
@@ -70,6 +72,10 @@ test.each<[string, Candidacy, string]>([
   ['asked too long ago: again',              but(since(20_001, 8, ['a'])),                      'schedule'],
   ['short node timeout, 2 s after the delay', but({ ...since(2000, 8, ['a', 'b']), ...SHORT }),     'promote'],
   ['short node timeout, 2.001 s after it',   but({ ...since(2001, 8, ['a', 'b']), ...SHORT }),      'election-expired'],
+  // a write that could not be applied
+  ['halted',                                 but({ halt: HALT }),                               'replication-halted'],
+  ['halted, and age does not matter',        but({ halt: HALT, ...ANY_AGE }),                   'replication-halted'],
+  ['halted, and the failover is forced',     but({ halt: HALT, manual: 'agreed' }),             'schedule'],
   // data that is not in step
   ['never synced',                           but({ data: 'none' }),                             'never-synced'],
   ['never synced, but age does not matter',  but({ data: 'none', ...ANY_AGE }),                 'schedule'],

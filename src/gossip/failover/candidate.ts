@@ -66,6 +66,7 @@ export function candidacy(state: Readonly<ClusterState>, now: Millis): Candidacy
     },
     rescue: state.rescue !== null,
     data: state.data,
+    halt: state.halt,
     betterFellow: state.data === 'synced' ? null : betterFellow(state, now),
     ahead: primariesAhead(state, primary),
     currentEpoch: state.currentEpoch,
@@ -207,6 +208,7 @@ function complain(state: ClusterState, because: NotPromoted, turn: Turn): void {
   state.complaint = words;
   if (words === null || primary === null) return;
   if (!isNews && turn.now - state.complainedAt < COMPLAINT_PAUSE_MS) return;
+  if (because.why === 'replication-halted' && primary.health !== 'failed' && state.rescue === null) return;
   const failedForMs = turn.now - primary.failedAt;
   if (primary.health === 'failed' && failedForMs < state.options.nodeTimeoutMs + COMPLAINT_GRACE_MS) return;
   state.complainedAt = turn.now;

@@ -31,6 +31,14 @@ export const linkDown: Rule = forEach((patient) => {
   const place = followed(patient);
   if (place === null || field(info, 'master_link_status') !== 'down') return null;
   const primary = placeOf(place);
+  const command = field(info, 'slave_halted_command');
+  if (command !== '') {
+    const where = `stopped following its primary ${primary} at offset ${field(info, 'slave_halted_offset')}`;
+    return wrong(
+      `${where} and will not fail over: it cannot apply '${command}' (${field(info, 'slave_halted_error')})`,
+      'stop using that command on the primary, or replace this replica with the server version of the primary; it retries a full sync by itself',
+    );
+  }
   if (field(info, 'master_sync_in_progress') === '1') {
     const percent = field(info, 'master_sync_perc');
     return hint(

@@ -74,6 +74,7 @@ const CANDIDACY: Readonly<Record<Reasons['candidacy'], Rule>> = {
   'primary-is-up':         ['unfitness',        ELECTION,       'An election needs a primary that is marked FAIL.'],
   'failover-switched-off': ['unfitness',        ELECTION,       'The specification says nothing of it: cluster-replica-no-failover keeps a replica out.'],
   'primary-has-no-slots':  ['unfitness',        ELECTION,       'Only a primary with slots is replaced.'],
+  'replication-halted':    ['unfitness',        ELECTION,       'Not in the specification: a replica that could not apply a write stays out.'],
   'never-synced':          ['unfitness',        ELECTION,       'The data of a candidate must be reasonably fresh.'],
   'data-too-old':          ['unfitness',        ELECTION,       'The link to the primary may have been down for a limited time only.'],
   'fellow-has-data':       ['judgeCandidacy',   'replica-rank', 'Who has more data goes first; here a replica out of step waits longer.'],

@@ -61,7 +61,9 @@ function replicaFields(node: Node, host: string, port: number, feed: FeedState):
     ['slave_repl_offset', applied],
     ...syncFields(node, now),
     ...(isUp ? [] : downFields(node, now)),
-    ['slave_priority', config.replicaPriority],
+    ...haltFields(node),
+    // Sentinel never promotes a replica whose priority is 0.
+    ['slave_priority', upstream.halt === null ? config.replicaPriority : 0],
     ['slave_read_only', config.replicaReadOnly ? 1 : 0],
     ['replica_announced', config.replicaAnnounced ? 1 : 0],
   ];
@@ -84,7 +86,20 @@ function syncFields({ replication }: Node, now: number): readonly Field[] {
 function downFields({ replication }: Node, now: number): readonly Field[] {
   const { downAt, follower } = replication.upstream;
   const since: Field = ['master_link_down_since_seconds', downAt === null ? -1 : secondsSince(downAt, now)];
-  return follower.trouble === '' ? [since] : [since, ['master_link_error', follower.trouble]];
+  const fields = [since];
+  if (follower.trouble !== '') fields.push(['master_link_error', follower.trouble]);
+  if (follower.retryAt > now) fields.push(['master_sync_retry_in_seconds', Math.ceil((follower.retryAt - now) / 1000)]);
+  return fields;
+}
+
+function haltFields({ replication }: Node): readonly Field[] {
+  const { halt } = replication.upstream;
+  if (halt === null) return [];
+  return [
+    ['slave_halted_command', halt.command],
+    ['slave_halted_error', halt.error],
+    ['slave_halted_offset', halt.offset],
+  ];
 }
 
 function goodReplicas({ config, replication }: Node): readonly Field[] {

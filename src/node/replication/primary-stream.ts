@@ -6,7 +6,7 @@
  *     └── the very same bytes, as far as they were applied ──▶ backlog ──▶ our own replicas
  *
  * Only applied commands count: up to the last whole command, and not into a transaction. From there the stream goes
- * on when the link breaks.
+ * on when the link breaks. The stream ends at the first write that cannot be applied.
  */
 import type { ByteLink } from '../../base/host.js';
 import { FLAG } from '../../commands/row.js';
@@ -15,6 +15,7 @@ import { PROTOCOL_ERROR, RequestParser } from '../../resp/reader.js';
 import type { Request } from '../../resp/request.js';
 import type { Client, Connection } from '../client.js';
 import type { Node } from '../node.js';
+import { ApplyGuard, type UnappliedWrite } from './apply-guard.js';
 import { errorToPeer } from './peer-errors.js';
 import { diskTrouble } from './refusals.js';
 
@@ -35,6 +36,8 @@ export interface StreamKeeper {
   applied(bytes: Uint8Array, from: number, to: number): void;
   /** The bytes that came are no stream of commands. */
   broken(reason: string): void;
+  /** A write failed. Nothing after it was applied. */
+  halted(write: UnappliedWrite): void;
 }
 
 /** The link as a connection: the primary stands among the clients. */
@@ -74,6 +77,7 @@ export class PrimaryStream {
   /** Monotonic ms when the link was ended from here (CLIENT KILL): the link reports that later, maybe much later. */
   endedAt: number | null = null;
   private parser: RequestParser;
+  private readonly guard: ApplyGuard;
   /** Offset of the stream behind the last byte that came. */
   private readOffset: number;
   /** Offset up to which the bytes were passed on. */
@@ -85,17 +89,21 @@ export class PrimaryStream {
   constructor(
     private readonly node: Node,
     link: ByteLink,
-    offset: number,
+    readonly startOffset: number,
     database: number,
     private readonly keeper: StreamKeeper,
   ) {
-    this.readOffset = this.passedOffset = this.reachedOffset = offset;
+    this.readOffset = this.passedOffset = this.reachedOffset = startOffset;
     this.parser = this.freshParser();
     this.kept = new Backlog(0, 0, node.intake.spares);
     const connection = new PrimaryConnection(link, () => (this.endedAt ??= node.host.monotonicMs()));
     this.client = node.clients.adopt(connection, node.host.monotonicMs());
     this.client.fromPrimary = true;
     this.client.database = database;
+    this.guard = this.client.applyGuard = new ApplyGuard(node, {
+      allowsConflicts: () => !node.config.replicaReadOnly,
+      onError: (commandId, error) => errorToPeer(node, this.client, commandId, error),
+    });
   }
 
   private freshParser(): RequestParser {
@@ -120,7 +128,8 @@ export class PrimaryStream {
     node.turnOf(this.client);
     const isStream = this.runAll();
     this.passOn(bytes);
-    if (!isStream) this.keeper.broken('Master using the inline protocol. Desync?');
+    if (this.guard.unapplied !== null) this.keeper.halted(this.guard.unapplied);
+    else if (!isStream) this.keeper.broken('Master using the inline protocol. Desync?');
     else if (parser.status === PROTOCOL_ERROR) this.keeper.broken(parser.error);
     else if (parser.capacity > LONGEST_KEPT && parser.idle) this.parser = this.freshParser();
   }
@@ -150,14 +159,14 @@ export class PrimaryStream {
       dispatcher.prepare(parser.reqs, n, client);
       for (let k = 0; k < n && !client.gone; k++) {
         if (isInTrouble) this.askDisk(parser.reqs[k]!);
-        this.runOne(parser.reqs[k]!);
+        if (!this.runOne(parser.reqs[k]!)) break;
         if (client.transaction === null) {
           this.reachedOffset = this.readOffset - parser.bytesBehind(k);
           this.keeper.reached(this.reachedOffset);
         }
       }
       dispatcher.settle();
-    } while (parser.status === 1 && !client.gone);
+    } while (parser.status === 1 && !client.gone && this.guard.unapplied === null);
     return true;
   }
 
@@ -169,14 +178,15 @@ export class PrimaryStream {
     node.replication.obeysInTrouble();
   }
 
-  private runOne(request: Request): void {
+  /** Returns false if the command is a write that was not applied. */
+  private runOne(request: Request): boolean {
     const { node } = this;
     const { out } = node;
     const mark = out.mark();
-    const errors = out.errorCount;
+    this.guard.begin();
     node.dispatcher.execute(request, this.client);
     out.dropFrom(mark);
-    if (out.errorCount !== errors) errorToPeer(node, this.client, request.command, out.lastError);
+    return this.guard.check(request);
   }
 
   /** Passes applied bytes on. New bytes are copied only if a part of them has to wait. */

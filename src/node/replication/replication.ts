@@ -12,6 +12,7 @@
 import { viewOf } from '../../base/bytes.js';
 import type { ChangeSink } from '../../commands/audience.js';
 import { randomId } from '../../gossip/cluster-state.js';
+import type { Replicated } from '../../gossip/turn.js';
 import { Backlog } from '../../replication/backlog.js';
 import { History } from '../../replication/history.js';
 import { WaitList } from '../../replication/wait.js';
@@ -58,6 +59,7 @@ export class Replication implements ChangeSink {
       reached: (offset) => (this.history.offset = offset),
       applied: (bytes, from, to) => this.passOn(bytes, from, to),
       broken: (reason) => this.upstream.streamBroken(reason),
+      halted: (write) => this.upstream.haltAt(write),
     });
     this.replicas = new Replicas(node);
     this.desk = new SyncDesk(node);
@@ -197,7 +199,10 @@ export class Replication implements ChangeSink {
     upstream.step({ kind: 'Leave' });
     upstream.forgetPlace();
     upstream.downAt = null;
-    this.branch();
+    // A halted replica may hold part of a transaction, so no other server shares its history.
+    if (upstream.halt === null) this.branch();
+    else this.history.renew();
+    upstream.halt = null;
     this.replicas.disconnectAll();
     this.replicas.noneSince = this.node.host.monotonicMs();
     this.node.dispatcher.propagation.forgetDatabase('stream');
@@ -380,7 +385,7 @@ export class Replication implements ChangeSink {
   }
 
   /** Facts about our data for the cluster. */
-  get facts(): { offset: number; ageMs: number; synced: boolean; keysHeld: number } {
+  get facts(): Omit<Replicated, 'kind'> {
     const { history, upstream } = this;
     const keysHeld = this.node.engine.size;
     if (this.primary === null) return { offset: history.offset, ageMs: 0, synced: true, keysHeld };
@@ -391,6 +396,7 @@ export class Replication implements ChangeSink {
       ageMs: since === null ? Number.POSITIVE_INFINITY : now - since,
       synced: upstream.isSynced,
       keysHeld,
+      ...(upstream.halt === null ? {} : { halt: upstream.halt }),
     };
   }
 }

@@ -2,7 +2,7 @@
  * A snapshot that our primary sends, from the first line to the last key.
  *
  *   repl-diskless-load     while it comes                                     when it is complete
- *   disabled               into a file; the old keys are served               the old keys go, the file is loaded
+ *   disabled               into a file; the old keys are served               a dry run, a flush, then the load
  *   on-empty-db            straight into the databases, if they are empty     –
  *   swapdb                 into spare databases                               they take the place of the old ones
  *
@@ -11,6 +11,9 @@
  */
 import { type FileError, messageOf } from '../../base/host.js';
 import type { ResyncOffer } from '../../gossip/failover/rescue.js';
+import { NoRoom } from '../../keyspace/memory/supply.js';
+import { RdbDryRun } from '../../persistence/inspect/dry-run.js';
+import type { Fed } from '../../persistence/load-terms.js';
 import { type Peek, peek } from '../../persistence/rdb-peek.js';
 import { BulkReader } from '../../replication/bulk-reader.js';
 import type { Node } from '../node.js';
@@ -18,6 +21,7 @@ import { KeyLoad } from '../persistence/key-load.js';
 import { LOAD_SLICE_MS } from '../persistence/load.js';
 import { Pace } from '../persistence/pace.js';
 import { discard, EMPTIED_AUX } from '../persistence/rdb-file.js';
+import { type UnappliedWrite, unappliedWrite } from './apply-guard.js';
 import { keepsFiles, Spool } from './spool.js';
 import type { Valve } from './valve.js';
 
@@ -29,7 +33,9 @@ const SLOW_BYTES = 64;
 
 type Mode = 'disk' | 'direct' | 'spare';
 
-export type SyncOutcome = { ok: true; database: number; wantsAck: boolean } | { ok: false; isRefused: boolean };
+export type SyncOutcome =
+  | { ok: true; database: number; wantsAck: boolean }
+  | { ok: false; isRefused: boolean; unapplied?: UnappliedWrite };
 
 /** How far loading is: INFO persistence. */
 export interface Loading {
@@ -48,6 +54,8 @@ export class SyncIntake {
   totalBytes = -1;
   private endsWithMark = false;
   lastIoAt: number;
+  /** True during the dry run of the received file. */
+  isChecking = false;
   private mode: Mode = 'disk';
   private keys: KeyLoad | null = null;
   private spool: Spool | null = null;
@@ -224,6 +232,35 @@ export class SyncIntake {
       return this.fail(
         `Failed trying to sync the temp DB to disk in MASTER <-> REPLICA synchronization: ${error.message}`,
       );
+    const { engine, config, dumps } = this.node;
+    if (engine.size === 0) return this.loadFile();
+    const checksum = config.rdbchecksum && !dumps.skipsChecksum;
+    this.isChecking = true;
+    this.checkSlice(new RdbDryRun(engine.databaseCount, { checksum, now: engine.now, isPrimary: false }), 0);
+  }
+
+  /** Continues the dry run at this position of the file. A snapshot that cannot be loaded must not cost the old data. */
+  private checkSlice(dryRun: RdbDryRun, position: number): void {
+    if (this.isOver) return;
+    const { host, replication } = this.node;
+    const until = host.monotonicMs() + LOAD_SLICE_MS;
+    replication.upstream.step({ kind: 'Heard' }); // the link is not read meanwhile
+    let at = position;
+    do {
+      const part = this.tryFile('Read error on', ({ path }) => host.files.readPart(path, at, PART_BYTES));
+      if (part === null) return;
+      if (part.length === 0) return this.failLoading('premature end of file');
+      at += part.length;
+      const fed = feedDryRun(dryRun, part);
+      if (fed.kind === 'broken') return this.failLoading(fed.reason);
+      if (fed.kind === 'done')
+        return at - fed.rest < this.readBytes ? this.fail('Replication stream EOF marker is broken') : this.loadFile();
+    } while (host.monotonicMs() < until);
+    host.endOfTurn(() => this.checkSlice(dryRun, at));
+  }
+
+  private loadFile(): void {
+    this.isChecking = false;
     const file = this.peekIntoFile();
     if (file === null) return;
     // Asked even if keys come: a node that stood for election because there were none has no reason any more.
@@ -274,7 +311,7 @@ export class SyncIntake {
       this.note('notice', 'MASTER <-> REPLICA sync: Discarding old DB in background');
     }
     const wrong = node.storage.libraries.adopt(keys.loader.libraries);
-    if (wrong !== null) this.note('warning', `Failed loading the libraries of functions of our primary: ${wrong}`);
+    if (wrong !== null) return this.failLibraries(wrong);
     if (this.mode === 'disk') this.settleFile();
     else node.engine.dirty++; // nothing on the disk has these keys
     const stated = Number(keys.loader.aux.get('repl-stream-db') ?? 0);
@@ -282,6 +319,13 @@ export class SyncIntake {
     this.leave();
     this.done({ ok: true, database, wantsAck: this.endsWithMark });
     this.valve.open();
+  }
+
+  /** Keeps the loaded keys, but does not follow the primary: its function libraries are missing here. */
+  private failLibraries(reason: string): void {
+    this.note('warning', `Failed loading the libraries of functions of our primary: ${reason}`);
+    this.leave();
+    this.done({ ok: false, isRefused: false, unapplied: unappliedWrite('function|load', reason) });
   }
 
   /** Makes the received file that of the last save, if files are kept: it is what a save would write at this moment. */
@@ -353,5 +397,14 @@ export class SyncIntake {
 
   private note(level: 'notice' | 'warning', text: string): void {
     this.node.log(level, text);
+  }
+}
+
+function feedDryRun(dryRun: RdbDryRun, bytes: Uint8Array): Fed {
+  try {
+    return dryRun.feed(bytes);
+  } catch (error) {
+    if (!(error instanceof NoRoom)) throw error;
+    return { kind: 'broken', reason: `out of memory: ${error.message}` };
   }
 }

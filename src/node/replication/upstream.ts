@@ -7,9 +7,11 @@
  */
 import { byteString } from '../../base/text.js';
 import type { ByteLink, LinkEvents } from '../../base/host.js';
+import type { ReplicationHalt } from '../../gossip/election.js';
 import { type Reply, ReplyError, ReplyReader, encodeRequest } from '../../resp/reply-reader.js';
 import { type FollowEffect, type FollowEvent, Follower } from '../../replication/replica.js';
 import type { Node } from '../node.js';
+import type { UnappliedWrite } from './apply-guard.js';
 import { PrimaryStream, type StreamKeeper } from './primary-stream.js';
 import { SyncIntake, type SyncOutcome } from './sync-intake.js';
 import { Valve } from './valve.js';
@@ -26,6 +28,8 @@ export class Upstream {
   isSynced = false;
   /** Monotonic ms since when there is no stream; null while there is one, or if there never was one. */
   downAt: number | null = null;
+  /** The write that is missing from our data. Only a completed full sync or a promotion clears it. */
+  halt: ReplicationHalt | null = null;
   intake: SyncIntake | null = null;
   stream: PrimaryStream | null = null;
   private link: ByteLink | null = null;
@@ -126,9 +130,10 @@ export class Upstream {
   }
 
   private down(reason: string): void {
+    const loading = this.intake?.loading ?? null;
     this.link = null;
     this.leaveSync();
-    this.step({ kind: 'Down', reason });
+    this.step({ kind: 'Down', reason, ...(loading === null ? {} : { loadedBytes: loading.loadedBytes }) });
   }
 
   /** Ends the link from this side, as if it had broken. */
@@ -198,8 +203,10 @@ export class Upstream {
   private synced(outcome: SyncOutcome): void {
     const { node, link } = this;
     this.intake = null;
+    if (!outcome.ok && outcome.unapplied !== undefined) this.noteHalt(outcome.unapplied, this.syncOffset);
     if (!outcome.ok) return this.step({ kind: outcome.isRefused ? 'SyncRefused' : 'SyncFailed' });
     if (link === null) throw new Error('a snapshot came without a link');
+    this.halt = null;
     node.replication.adoptHistory(this.syncId, this.syncOffset);
     this.openStream(link, outcome.database);
     this.step({ kind: 'Synced' });
@@ -243,6 +250,25 @@ export class Upstream {
     this.canResume = false;
   }
 
+  /** Stops following the primary, because a write of its stream could not be applied. */
+  haltAt(write: UnappliedWrite): void {
+    const { offset } = this.node.replication.history;
+    this.noteHalt(write, offset);
+    this.step({ kind: 'Halted', offset });
+  }
+
+  /**
+   * Gives up our replication offset: a partial resync would only bring the same write again, and the data may hold part
+   * of a transaction. Without an offset, PSYNC, the RDB file and the cluster bus claim none.
+   */
+  private noteHalt(write: UnappliedWrite, offset: number): void {
+    const { node } = this;
+    this.halt = { ...write, offset };
+    this.canResume = this.isSynced = false;
+    node.replication.replicas.disconnectAll(); // they are refused until our link is up again
+    node.offsetWanted(); // a vote may arrive before the next tick
+  }
+
   /** Forgets our place in the stream, which is of no use any more. */
   forgetPlace(): void {
     if (this.canResume) this.node.log('notice', 'Discarding previously cached master state.');
@@ -258,7 +284,7 @@ export class Upstream {
 
   /** Sends a sign of life while we load: otherwise the primary would end the link. */
   showLife(): void {
-    if (this.intake?.loading) this.link?.write(NEWLINE);
+    if (this.intake?.loading || this.intake?.isChecking) this.link?.write(NEWLINE);
   }
 
   /** The database that the stream of our data stands in. */

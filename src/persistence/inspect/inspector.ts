@@ -67,7 +67,7 @@ const DOING: ReadonlyMap<number, string> = new Map([
 ]);
 
 /** The engine needs one database only: no key is ever put into it. */
-const ENGINE = { databaseCount: 1, hashKey: [1, 2], random: () => 0 } as const;
+export const ENGINE = { databaseCount: 1, hashKey: [1, 2], random: () => 0 } as const;
 const ALL_DATABASES = Number.MAX_SAFE_INTEGER;
 /** An arena that big values made bigger than this is emptied after them. */
 const KEPT_ARENA_BYTES = 1 << 26;

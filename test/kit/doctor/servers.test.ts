@@ -16,6 +16,18 @@ const ROWS: readonly Row[] = [
     'wrong 27104: cannot copy its primary 127.0.0.1:27102: -NOAUTH Authentication required.',
   ],
   [
+    'a replica that cannot apply a write',
+    says(27104, {
+      info: {
+        master_link_status: 'down',
+        slave_halted_command: 'hsetex',
+        slave_halted_error: "ERR unknown command 'HSETEX'",
+        slave_halted_offset: '70',
+      },
+    }),
+    "wrong 27104: stopped following its primary 127.0.0.1:27102 at offset 70 and will not fail over: it cannot apply 'hsetex'",
+  ],
+  [
     'a link that is down for long',
     says(27104, { info: { master_link_status: 'down', master_link_down_since_seconds: '70' } }),
     'wrong 27104: cannot copy its primary 127.0.0.1:27102, for 70 s',

@@ -204,7 +204,7 @@ describe('at the replica a disk that fails', () => {
     expect(field(replica, 'master_link_error')).toBe(`${text}: Input/output error`);
     expect(replica.run('EXISTS', 'old')).toBe(':1\r\n');
     Object.assign(files, before);
-    all.pass(1500);
+    all.pass(2500); // a back-off of one second, and the next tick
     expectSame(primary, replica);
     expect(filesOf(replica)).toEqual(['dump.rdb']);
   });

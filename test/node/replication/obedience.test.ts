@@ -107,11 +107,12 @@ describe('errors on the link', () => {
     [['fake-command-1'], critical("unknown command 'fake-command-1', with args beginning with: ", '<unknown>')],
     [['INCR', 'k'], critical('value is not an integer or out of range', 'incr')],
     [['LPUSH', 'k', 'x'], critical('-WRONGTYPE Operation against a key holding the wrong kind of value', 'lpush')],
-  ])('%j is logged and counted, and the stream goes on', (command, line) => {
+  ])('%j is logged and counted, and a full sync follows', (command, line) => {
     const { all, primary, replica } = pair();
     primary.run('DEBUG', 'REPLICATE', ...command);
     primary.run('SET', 'after', 'v');
-    all.pass(10);
+    all.pass(100);
+    expect(field(primary, 'sync_full')).toBe('2');
     expect(replica.log.filter((each) => each.includes('CRITICAL'))).toEqual([line]);
     expect(field(replica, 'unexpected_error_replies')).toBe('1');
     expect(replica.run('GET', 'after')).toBe('$1\r\nv\r\n');

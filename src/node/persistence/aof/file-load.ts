@@ -13,6 +13,7 @@ import { messageOf } from '../../../base/host.js';
 import { AofReader, isRdb } from '../../../persistence/aof/aof-reader.js';
 import { describeOther } from '../file-kinds.js';
 import type { Node } from '../../node.js';
+import type { UnappliedWrite } from '../../replication/apply-guard.js';
 import { KeyLoad } from '../key-load.js';
 import { describeDamage } from '../rdb-load.js';
 import { Replayer } from './replayer.js';
@@ -147,7 +148,7 @@ export class FileLoad {
     let unknown: string | null = null;
     let n = 0;
     engine.spareDead(true);
-    for (; n < limit && unknown === null; n++) {
+    for (; n < limit && unknown === null && replayer.guard.unapplied === null; n++) {
       const request = reader.next();
       if (request === null) break;
       unknown = replayer.run(request);
@@ -155,12 +156,18 @@ export class FileLoad {
     engine.spareDead(false);
     this.commands += n;
     if (unknown !== null) return this.unknown(unknown);
+    if (replayer.guard.unapplied !== null) return this.unapplied(replayer.guard.unapplied);
     if (reader.damage !== null) return this.badFormat();
     return n === 0 ? 'none' : 'more';
   }
 
   private unknown(name: string): 'failed' {
     return this.log(`Unknown command '${name}' reading the append only file ${this.file.name}`);
+  }
+
+  private unapplied({ command, error }: UnappliedWrite): 'failed' {
+    const advice = 'The file is unchanged. Load it with the server version and configuration that wrote it.';
+    return this.log(`Cannot apply '${command}' reading the append only file ${this.file.name}: ${error}. ${advice}`);
   }
 
   private badFormat(): 'failed' {

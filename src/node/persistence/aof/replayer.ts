@@ -2,19 +2,26 @@
  * Runs the commands of an append-only file as those of a client that nothing holds back and that gets no answers.
  *
  * There are no checks and no books: what is in the file was done before. Nothing waits, nothing expires, and no client
- * is notified. A command that fails is told in the log: the data is not what it was.
+ * is notified. A command that this server cannot run ends the load. A command that conflicts with the data is logged as
+ * critical and the load continues, as in Redis: files that an operator has edited contain such commands.
  */
 import type { Request } from '../../../resp/request.js';
 import { Client, NOWHERE } from '../../client.js';
 import type { Node } from '../../node.js';
+import { ApplyGuard } from '../../replication/apply-guard.js';
 
 export class Replayer {
+  readonly guard: ApplyGuard;
   private readonly client: Client;
   private readonly execId: number;
 
   constructor(private readonly node: Node) {
     this.client = new Client(-1, node, NOWHERE, node.host.monotonicMs());
     this.client.fromPrimary = true;
+    this.guard = this.client.applyGuard = new ApplyGuard(node, {
+      allowsConflicts: () => true,
+      onError: (id, error) => this.failed(id, error),
+    });
     this.execId = node.table.byName(Buffer.from('exec'))?.id ?? -1;
   }
 
@@ -26,25 +33,24 @@ export class Replayer {
     if (id < 0 || (arity > 0 ? request.argc !== arity : request.argc < -arity)) return request.text(0);
     request.command = id;
     if (client.transaction !== null && id !== this.execId) client.transaction.queue(request);
-    else this.replay(request, id);
+    else this.replay(request);
     return null;
   }
 
-  private replay(request: Request, id: number): void {
+  private replay(request: Request): void {
     const { client, node } = this;
     const { out } = node;
     const mark = out.mark();
-    const errors = out.errorCount;
+    this.guard.begin();
     client.inExec = true; // nothing waits
     node.dispatcher.replay(request, client);
     client.inExec = false;
     out.dropFrom(mark);
-    if (out.errorCount !== errors) this.failed(id);
+    this.guard.check(request);
   }
 
-  private failed(id: number): void {
+  private failed(id: number, error: string): void {
     const { node } = this;
-    const error = node.out.lastError;
     const text = error.startsWith('ERR ') ? error.slice('ERR '.length) : `-${error}`;
     const what = `after processing the command '${node.table.commands[id]?.name ?? '<unknown>'}'`;
     const whom = 'sending an error to its AOF-loading-client';

@@ -131,6 +131,14 @@ describe('damage ends the start, and the files stay as they are', () => {
       { [INCR]: SET_AB + written('NOSUCH a') },
       "Unknown command 'NOSUCH' reading the append only file appendonly.aof.1.incr.aof",
     ],
+    ['an unknown option', { [INCR]: SET_AB + written('SET a 2 IFEQ 1') }, "Cannot apply 'set' reading the append only"],
+    ['SELECT of a missing database', { [INCR]: SET_AB + written('SELECT 99') }, "Cannot apply 'select' reading"],
+    ['RESTORE of an unknown payload', { [INCR]: SET_AB + written('RESTORE c 0 x') }, "Cannot apply 'restore' reading"],
+    [
+      'an unknown option in a transaction',
+      { [INCR]: SET_AB + written('MULTI') + written('SET a 2 IFEQ 1') + written('EXEC') },
+      "Cannot apply 'set' reading the append only file appendonly.aof.1.incr.aof: ERR syntax error",
+    ],
     [
       'a command with too few arguments',
       { [INCR]: SET_AB + written('SET a') },

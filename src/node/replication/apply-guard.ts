@@ -1,0 +1,68 @@
+/**
+ * Watches the commands of the replication stream or of an AOF, and records the first write that was not applied.
+ *
+ * EXEC asks after each queued command and stops there: after a failed SELECT, the rest of the transaction would change
+ * the wrong database. The commands before the failure stay applied.
+ */
+import { classifyApplyError } from '../../replication/apply-error.js';
+import type { Request } from '../../resp/request.js';
+import type { Node } from '../node.js';
+
+const MAX_NAME_LENGTH = 64;
+const MAX_ERROR_LENGTH = 200;
+
+/** A write that was not applied. Both texts are short and printable, so they fit into INFO. */
+export interface UnappliedWrite {
+  readonly command: string;
+  readonly error: string;
+}
+
+export interface ApplyPolicy {
+  /** Whether a key may hold something else here than it did at the source. */
+  allowsConflicts(): boolean;
+  /** Called for every error, including those that are tolerated. */
+  onError(commandId: number, error: string): void;
+}
+
+export class ApplyGuard {
+  unapplied: UnappliedWrite | null = null;
+  private dirty = 0;
+
+  constructor(
+    private readonly node: Node,
+    private readonly policy: ApplyPolicy,
+  ) {}
+
+  /** Call before a command runs. */
+  begin(): void {
+    // `errorCount` would also count the errors sent to blocked clients that the command wakes.
+    this.node.out.lastError = '';
+    this.dirty = this.node.engine.dirty;
+  }
+
+  /** Call after a command has run. Returns false if nothing more may be applied. */
+  check(request: Request): boolean {
+    const error = this.node.out.lastError;
+    if (error !== '') this.failed(request, error);
+    this.begin();
+    return this.unapplied === null;
+  }
+
+  private failed(request: Request, error: string): void {
+    const { table, engine } = this.node;
+    const name = table.commands[request.command]?.name ?? request.text(0).toLowerCase();
+    const kind = classifyApplyError({ name, error, changedData: engine.dirty > this.dirty });
+    this.policy.onError(request.command, error);
+    if (kind === 'harmless' || (kind === 'conflict' && this.policy.allowsConflicts())) return;
+    this.unapplied ??= unappliedWrite(name, error);
+  }
+}
+
+export function unappliedWrite(command: string, error: string): UnappliedWrite {
+  const [withoutArguments = ''] = error.split(', with args beginning with:');
+  return { command: printable(command, MAX_NAME_LENGTH), error: printable(withoutArguments, MAX_ERROR_LENGTH) };
+}
+
+function printable(text: string, maxLength: number): string {
+  return text.slice(0, maxLength).replace(/[^ -~]/g, '?');
+}

@@ -1,0 +1,41 @@
+/**
+ * Decides what an error means when a command of the replication stream or of an AOF fails.
+ *
+ * Only commands that succeeded are propagated, so an error normally means that a write is missing here. The exceptions
+ * are listed, and every other error counts as a lost write: a later server can fail in ways that no list foresees.
+ */
+export interface FailedCommand {
+  /** Lower case, as in the command table. */
+  readonly name: string;
+  /** The error reply, without the leading dash. */
+  readonly error: string;
+  readonly changedData: boolean;
+}
+
+/**
+ * `harmless`: the data is the same as at the source. `conflict`: the command is supported, but a key holds something
+ * else than it did at the source. `unsupported`: this server cannot run the command.
+ */
+export type ApplyError = 'harmless' | 'conflict' | 'unsupported';
+
+/** The commands of a stream that neither change data nor affect the commands after them. */
+const NO_DATA: ReadonlySet<string> = new Set(['ping', 'replconf', 'publish', 'spublish']);
+const SCRIPTS: ReadonlySet<string> = new Set(['eval', 'evalsha']);
+const UNSUPPORTED_IN_SCRIPT = /Unknown Redis command|Wrong number of args|syntax error|DB index|DUMP payload/;
+
+const CONFLICTS: readonly RegExp[] = [
+  /^(WRONGTYPE|BUSYKEY|BUSYGROUP|NOGROUP|INVALIDOBJ) /,
+  /^ERR (hash )?value is not (an integer|a float|a valid float)/,
+  /^ERR (increment|resulting score) /,
+  /^ERR (no such key|index out of range)/,
+  /^ERR The (ID|entries_added) specified in X(ADD|SETID) is (equal or )?smaller/,
+  /^ERR The XGROUP subcommand requires the key to exist/,
+  /^ERR (Library|Function) .*(already exists|not found)/,
+];
+
+export function classifyApplyError({ name, error, changedData }: FailedCommand): ApplyError {
+  if (NO_DATA.has(name)) return 'harmless';
+  // Before 7.0 a script was propagated verbatim once it had written, even if it then failed.
+  if (SCRIPTS.has(name) && changedData && !UNSUPPORTED_IN_SCRIPT.test(error)) return 'harmless';
+  return CONFLICTS.some((pattern) => pattern.test(error)) ? 'conflict' : 'unsupported';
+}

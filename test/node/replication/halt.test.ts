@@ -1,0 +1,207 @@
+/** A replica that cannot apply a write of its primary stops at that offset, reports it, and recovers by a full sync. */
+import { readFileSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import { viewOf } from '../../../src/base/bytes.js';
+import { NONE } from '../../../src/keyspace/entry.js';
+import { replicationFields } from '../../../src/node/admin/info-replication.js';
+import { auxOf } from '../../../src/node/persistence/rdb-file.js';
+import { encodeRequest } from '../../../src/resp/reply-reader.js';
+import { goldenFile } from '../../persistence/files.js';
+import { expectSame, field, follow, loners, pair } from '../../support/copies.js';
+import type { LittleNode } from '../../support/little-world.js';
+import { following } from '../../support/one-link.js';
+import { sixNodes } from '../../support/six-nodes.js';
+
+const ID = 'a'.repeat(40);
+const EMPTY_RDB = Buffer.from(`REDIS0010\xff${'\0'.repeat(8)}`, 'latin1');
+const resp = (...lines: string[]): string => lines.map((line) => encodeRequest(line.split(' '))).join('');
+
+/** A replica whose primary is the test. */
+function replicaOfTest(...conf: string[]) {
+  const { host, node } = following(...conf);
+  const handshake = (): void => {
+    host.events?.onUp();
+    host.hear('+PONG\r\n');
+    host.hear('+OK\r\n+OK\r\n');
+  };
+  const sync = (rdb: Uint8Array = EMPTY_RDB): void => {
+    handshake();
+    host.hear(`+FULLRESYNC ${ID} 0\r\n$${rdb.length}\r\n`);
+    host.events?.onBytes(rdb);
+    host.pass(20);
+  };
+  const info = () => Object.fromEntries(replicationFields(node));
+  /** Whole seconds until the replica connects again. */
+  const waitForRetry = (): number => {
+    const seconds = Number(info().master_sync_retry_in_seconds ?? 0);
+    if (seconds === 0) return 0;
+    const { events } = host;
+    host.pass(seconds * 1000 - 100);
+    expect(host.events).toBe(events);
+    host.pass(1200);
+    expect(host.events).not.toBe(events);
+    return seconds;
+  };
+  return { host, node, handshake, sync, info, waitForRetry };
+}
+
+describe('streams recorded from Valkey 9.1 and Redis 8.8', () => {
+  const path = new URL('../../golden/modern-streams/streams.json', import.meta.url);
+  const recorded: { server: string; name: string; stream: string }[] = JSON.parse(readFileSync(path, 'utf8'));
+  const HALTS_AT: Readonly<Record<string, string>> = {
+    RESTORE: 'restore',
+    HINCRBYFLOAT: 'hsetex',
+    'HINCRBYFLOAT in MULTI': 'hsetex',
+    'HINCRBYFLOAT in a script': 'hsetex',
+    'HSETEX in MULTI': 'hsetex',
+    HEXPIRE: 'hpexpireat',
+    'SET IFEQ': 'set',
+    'SET IFEQ in MULTI': 'set',
+    MSETEX: 'msetex',
+    'BITOP DIFF': 'bitop',
+    'AGGREGATE COUNT': 'zunionstore',
+    'XADD ACKED': 'xadd',
+    XDELEX: 'xdelex',
+    BYPOLYGON: 'geosearchstore',
+    'SELECT 1': 'select',
+    'SELECT 1 in MULTI': 'select',
+    'reshard to the primary': 'restore-asking',
+    'atomic migration to the primary': 'cluster',
+    'atomic migration from the primary': 'cluster',
+  };
+
+  test.each(recorded)('$server: $name', ({ name, stream }) => {
+    for (const chunkBytes of [stream.length, 7]) {
+      const { host, node, sync, info } = replicaOfTest('databases 1');
+      sync();
+      for (let at = 0; at < stream.length && node.replication.isConnected; at += chunkBytes)
+        host.hear(stream.slice(at, at + chunkBytes));
+      const command = HALTS_AT[name];
+      expect(info()).toMatchObject({ slave_halted_command: command, master_link_status: 'down' });
+      const offset = Number(info().slave_halted_offset);
+      expect(stream.slice(offset)).toMatch(new RegExp(`^\\*\\d+\r\n\\$\\d+\r\n(MULTI|${command})\r\n`, 'i'));
+      expect([node.replication.history.offset, node.replication.backlog?.end]).toEqual([offset, offset]);
+      const has = (key: string) => {
+        const bytes = Buffer.from(key);
+        return node.engine.database(0).peekBytes(bytes, viewOf(bytes), 0, bytes.length) !== NONE;
+      };
+      expect([has('{b}before'), has('{b}after')]).toEqual([true, false]);
+    }
+  });
+});
+
+test('a halted replica claims no offset in ACK, PSYNC, the RDB file or the cluster, and Sentinel reads priority 0', () => {
+  const { host, node, handshake, sync, info } = replicaOfTest();
+  sync();
+  host.said = '';
+  host.hear(resp('SET a 1', 'HSETEX h secret', 'REPLCONF GETACK *'));
+  handshake();
+  host.pass(2000);
+  expect(host.said).not.toContain('ACK');
+  expect(host.said).toContain(resp('PSYNC ? -1'));
+  expect(auxOf(node).map(([name]) => name)).not.toContain('repl-offset');
+  expect(node.replication.facts).toMatchObject({ offset: 0, synced: false, halt: { command: 'hsetex' } });
+  expect(info()).toMatchObject({
+    slave_priority: 0,
+    slave_halted_error: "ERR unknown command 'HSETEX'",
+    slave_halted_offset: resp('SET a 1').length,
+  });
+  expect(host.lines.filter((line) => line.includes('HSETEX'))).toHaveLength(1);
+});
+
+test('a promoted halted replica shares no history, because it may hold part of a transaction', () => {
+  const { host, node, sync } = replicaOfTest();
+  sync();
+  host.hear(resp('MULTI', 'SET a 1', 'SET a 2 IFEQ 1', 'EXEC'));
+  node.replication.promote();
+  expect([node.replication.history.id, node.replication.history.secondId]).not.toContain(ID);
+});
+
+test.each([
+  ['an unknown REPLCONF option', 'yes', ['REPLCONF', 'future', '1'], true],
+  ['a script that writes and then fails', 'yes', ['EVAL', "redis.call('set','b',1) redis.call('incr','a')", '0'], true],
+  ['a script that fails before it writes', 'yes', ['EVAL', "redis.call('incr','a')", '0'], false],
+  ['a script with an unknown command', 'yes', ['EVAL', "redis.call('set','b',1) redis.call('hsetex')", '0'], false],
+  ['an unknown script', 'yes', ['EVALSHA', ID, '0'], false],
+  ['a conflict', 'yes', ['INCR', 'a'], false],
+  ['a conflict', 'no', ['INCR', 'a'], true],
+  ['an unknown option', 'no', ['SET', 'a', '1', 'IFEQ', 'x'], false],
+])('%s with replica-read-only %s', (_, readOnly, command, keepsFollowing) => {
+  const { all, primary } = pair(`replica-read-only ${readOnly}`);
+  primary.run('SET', 'a', 'text');
+  primary.run('DEBUG', 'REPLICATE', ...command);
+  all.pass(100);
+  expect(field(primary, 'sync_full')).toBe(keepsFollowing ? '1' : '2');
+});
+
+test('WAIT does not count a halted replica, its sub-replica gets nothing more, and both recover', () => {
+  const all = loners(3);
+  const [primary, replica, subReplica] = all.nodes as [LittleNode, LittleNode, LittleNode];
+  follow(replica, primary);
+  all.pass(100);
+  follow(subReplica, replica);
+  all.pass(100);
+  primary.run('CONFIG', 'SET', 'repl-diskless-sync-delay', '3');
+  primary.run('DEBUG', 'REPLICATE', 'FUTURE.SET', 'k');
+  primary.run('SET', 'after', 'v');
+  primary.run('WAIT', '1', '500');
+  all.pass(1000);
+  expect(primary.take()).toBe(':0\r\n');
+  expect([subReplica.run('EXISTS', 'after'), field(subReplica, 'master_link_status')]).toEqual([':0\r\n', 'down']);
+  primary.run('CONFIG', 'SET', 'repl-ping-replica-period', '3600');
+  all.pass(6000);
+  expectSame(primary, subReplica);
+  expect([field(replica, 'slave_halted_command'), field(replica, 'slave_priority')]).toEqual(['', '100']);
+});
+
+test('CLUSTER EXPLAIN names the command at once, and the replica announces no offset', () => {
+  const all = sixNodes(1);
+  all.pass(10_000);
+  const replica = all.nodes.find(({ node }) => node.isReplica) as LittleNode;
+  const primary = all.nodes.find(({ port }) => port === replica.node.replication.primary?.port) as LittleNode;
+  primary.run('CONFIG', 'SET', 'repl-diskless-sync-delay', '100');
+  primary.node.dispatcher.propagation.command('FUTURE.SET', 'k');
+  primary.host.finishTurn();
+  all.pass(5);
+  expect(replica.run('CLUSTER', 'EXPLAIN')).toMatch(/replication-halted.*'future.set' could not be applied/s);
+  expect(replica.node.membership?.cluster.facts.announcedOffset()).toBe(0);
+});
+
+describe('back-off', () => {
+  test('repeated halts back off up to a minute, and a minute of replication resets that', () => {
+    const { host, sync, waitForRetry } = replicaOfTest('repl-timeout 600');
+    const haltAfter = (ms: number): number => {
+      sync();
+      host.pass(ms);
+      host.hear(resp('FUTURE.SET k'));
+      return waitForRetry();
+    };
+    expect(Array.from({ length: 10 }, () => haltAfter(0))).toEqual([0, 0, 1, 2, 4, 8, 16, 32, 60, 60]);
+    expect(haltAfter(60_000)).toBe(0);
+  });
+
+  test.each(['disabled', 'swapdb'])(
+    'snapshots that cannot be loaded keep the old data: repl-diskless-load %s',
+    (mode) => {
+      const { host, node, sync, waitForRetry } = replicaOfTest(`repl-diskless-load ${mode}`);
+      sync(goldenFile('of-7.4.rdb').bytes);
+      host.events?.onDown('closed');
+      const delays = Array.from({ length: 4 }, () => {
+        sync(goldenFile('of-7.4-mortal.rdb').bytes);
+        return waitForRetry();
+      });
+      expect([delays, node.engine.size]).toEqual([[0, 0, 1, 2], 11]);
+    },
+  );
+
+  test.each(['disabled', 'swapdb'])('a primary that keeps aborting the snapshot: repl-diskless-load %s', (mode) => {
+    const { host, handshake, waitForRetry } = replicaOfTest(`repl-diskless-load ${mode}`);
+    const delays = Array.from({ length: 4 }, () => {
+      handshake();
+      host.hear(`+FULLRESYNC ${ID} 0\r\n$100\r\nREDIS0010`);
+      host.events?.onDown('');
+      return waitForRetry();
+    });
+    expect(delays).toEqual([0, 0, 1, 2]);
+  });
+});
