@@ -11,7 +11,7 @@ import { SimClient } from './clients/client.js';
 import { Ledger } from './clients/ledger.js';
 import { Mover } from './clients/mover.js';
 import { Performer } from './faults/perform.js';
-import { drawFaults } from './faults/plan.js';
+import { drawFaults, drawUnknownWrites } from './faults/plan.js';
 import { watchRules } from './rules/all.js';
 import type { DataWatch } from './rules/data.js';
 import { checkQuiet } from './rules/quiet.js';
@@ -72,7 +72,12 @@ export function run(options: RunOptions): Outcome {
     nodeTimeoutMs: NODE_TIMEOUT_MS,
     keepsLog: confFor(options.seed).includes('appendonly yes'),
   };
-  const faults = options.faults ?? drawFaults(new Random(options.seed, 2), ground);
+  const faults =
+    options.faults ??
+    [
+      ...drawFaults(new Random(options.seed, 2), ground),
+      ...drawUnknownWrites(new Random(options.seed, 41), ground),
+    ].sort((a, b) => a.atMs - b.atMs);
   performer.schedule(faults);
   world.pass(options.chaosMs);
   performer.heal();

@@ -41,6 +41,7 @@ export type Fault = { readonly atMs: number } & (
   | { readonly kind: 'slow-sync'; readonly forMs: number; readonly machine: string; readonly syncMs: number }
   | { readonly kind: 'mass'; readonly machines: readonly string[]; readonly downMs: number }
   | { readonly kind: 'reshard'; readonly from: string; readonly to: string; readonly slots: readonly number[] }
+  | { readonly kind: 'unknown-write'; readonly machine: string }
   | { readonly kind: 'bump'; readonly machine: string }
   | { readonly kind: 'failover'; readonly machine: string; readonly how: 'PLAIN' | 'FORCE' | 'TAKEOVER' }
 );
@@ -84,6 +85,8 @@ export function describeFault(fault: Fault): string {
       return `${fault.machines.join(' ')} are killed together, for ${seconds(fault.downMs)}`;
     case 'reshard':
       return `${fault.slots.length} slots move from ${fault.from} to ${fault.to}`;
+    case 'unknown-write':
+      return `${fault.machine} replicates a write that its replicas cannot apply`;
     case 'bump':
       return `CLUSTER BUMPEPOCH at ${fault.machine}`;
     case 'failover':

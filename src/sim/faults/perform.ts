@@ -123,6 +123,8 @@ export class Performer implements Watcher {
         machine.disk.syncMs = fault.syncMs;
         machine.disk.slowUntil = this.world.clock.now + fault.forMs;
         return this.later(fault.forMs, () => void (machine.disk.syncMs = 0));
+      case 'unknown-write':
+        return this.replicateUnknownWrite(machine);
       case 'bump':
         machine.command('CLUSTER', 'BUMPEPOCH');
         return;
@@ -132,6 +134,18 @@ export class Performer implements Watcher {
       default:
         return fault satisfies never;
     }
+  }
+
+  /** Acts as a primary of a later version, whose stream has commands that do not exist here. */
+  private replicateUnknownWrite(machine: Machine): void {
+    const { life } = machine;
+    if (life === null) return;
+    machine.give(life, () => {
+      const { node } = life;
+      if (node === null || node.isReplica || node.replication.backlog === null || node.gate.pause !== null) return;
+      node.dispatcher.propagation.command('FUTURE.SET', 'key', 'value');
+      for (const watcher of this.world.watchers) watcher.replicatedUnknownWrite?.(node);
+    });
   }
 
   /** Fills a disk up to `room` bytes, so that the log gets a short write first; null: all of it is free again. */

@@ -21,7 +21,7 @@ export interface Ground {
 }
 
 /** Faults that only tell something together are drawn together. */
-type Drawn = FaultKind | 'swizzle' | 'chorus' | 'duel' | 'late-heir' | 'old-data' | 'blink';
+type Drawn = Exclude<FaultKind, 'unknown-write'> | 'swizzle' | 'chorus' | 'duel' | 'late-heir' | 'old-data' | 'blink';
 
 /** How likely a run is to have faults of a kind at all, and how many it has then at most. */
 // biome-ignore format: a table
@@ -72,6 +72,21 @@ export function drawFaults(dice: Random, ground: Ground): Fault[] {
     for (let i = 0; i < count; i++) faults.push(...drawOne(kind, dice, ground));
   }
   return faults.sort((a, b) => a.atMs - b.atMs);
+}
+
+const UNKNOWN_WRITES_SHARE = 0.15;
+
+/**
+ * Draws a write that replicas cannot apply; in half of the cases the primary dies before they have resynced. The caller
+ * passes a separate generator, so that the other faults of a seed do not depend on this one.
+ */
+export function drawUnknownWrites(random: Random, ground: Ground): Fault[] {
+  if (!random.chance(UNKNOWN_WRITES_SHARE)) return [];
+  const atMs = whole(random.between(0, ground.chaosMs * 0.8));
+  const machine = random.pick(ground.primaries);
+  const write: Fault = { kind: 'unknown-write', atMs, machine };
+  if (random.chance(0.5)) return [write];
+  return [write, { kind: 'kill', atMs: atMs + 1, machine, downMs: ground.nodeTimeoutMs * 4 }];
 }
 
 function drawOne(kind: Drawn, dice: Random, ground: Ground): Fault[] {

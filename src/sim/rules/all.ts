@@ -22,6 +22,7 @@ import { Serving } from './serving.js';
 import { KeepsItsName } from './quiet.js';
 import { StreamsGoOn } from './streams.js';
 import { KeysGoWithSlots, slotsMoveForAReason } from './slots.js';
+import { NoWriteIsSkipped } from './unapplied.js';
 import { Elections, KeptBeforeSaid, votesHaveCause } from './votes.js';
 
 export interface Terms {
@@ -53,5 +54,6 @@ export function watchRules(world: World, ledger: Ledger, mover: Mover, terms: Te
   world.watchers.push(new CoreWatch(world, stepRules, terms.nodeTimeoutMs), new KeptBeforeSaid(world), serving, data);
   world.watchers.push(new KeepsItsName(world), new KeysGoWithSlots(world), new StreamsGoOn(world));
   world.watchers.push(new SyncsFromItsPrimary(world));
+  world.watchers.push(new NoWriteIsSkipped(world));
   return data;
 }

@@ -95,12 +95,14 @@ function primaryOf(world: World, node: Node): Machine | null {
 }
 
 /**
- * Whether a replica keeps data that its primary has lost and that is too old to be elected with: until the primary is
- * given a key, it waits for an operator (see gossip/failover/rescue.ts).
+ * Whether a replica keeps data that its primary has lost and that is too old or incomplete to be elected with: until
+ * the primary is given a key, it waits for an operator (see gossip/failover/rescue.ts).
  */
 function keepsOldData(world: World, { membership }: Node): boolean {
   const facts = membership?.cluster.facts;
-  return facts?.rescue != null && unfitness(candidacy(facts, world.clock.now))?.why === 'data-too-old';
+  if (facts?.rescue == null) return false;
+  const why = unfitness(candidacy(facts, world.clock.now))?.why;
+  return why === 'data-too-old' || why === 'replication-halted';
 }
 
 function notInStep(machine: Machine, node: Node, primary: Machine): string | null {

@@ -26,6 +26,8 @@ export interface Watcher {
   sent?(machine: Machine, to: string, bytes: Uint8Array, end: End): void;
   /** Requests were served, and made this number of changes. */
   served?(machine: Machine, node: Node, end: End, changes: number): void;
+  /** The replication stream of this primary now ends with a write that no replica can apply. */
+  replicatedUnknownWrite?(node: Node): void;
   /** A node writes a line to its log. */
   logged?(machine: Machine, level: LogLevel, text: string): void;
   /** An event of a machine is over. */

@@ -1,0 +1,63 @@
+/**
+ * Rule 41: a replica stops at a write that it cannot apply. Its offset, which is what it acknowledges, passes that write
+ * only by a full sync. Until then it wins no election.
+ */
+import type { Effect } from '../../gossip/turn.js';
+import type { Node } from '../../node/node.js';
+import type { History } from '../../replication/history.js';
+import type { Machine } from '../world/machine.js';
+import type { Watcher, World } from '../world/world.js';
+
+const RULE = '41: no write is skipped';
+
+interface UnknownWrite {
+  readonly replicationId: string;
+  readonly endOffset: number;
+}
+
+export class NoWriteIsSkipped implements Watcher {
+  private readonly writes: UnknownWrite[] = [];
+  /** Replicas that have met such a write since their last full sync. The log tells, not the state under test. */
+  private readonly incomplete = new Set<Machine>();
+  private readonly forced = new Set<Machine>();
+
+  constructor(private readonly world: World) {}
+
+  replicatedUnknownWrite({ replication: { history } }: Node): void {
+    this.writes.push({ replicationId: history.id, endOffset: history.offset });
+  }
+
+  booted(machine: Machine): void {
+    this.incomplete.delete(machine);
+  }
+
+  logged(machine: Machine, _level: string, text: string): void {
+    if (this.writes.length === 0) return;
+    if (text.startsWith('== CRITICAL == This replica')) this.incomplete.add(machine);
+    else if (text.endsWith('sync: Finished with success')) this.incomplete.delete(machine);
+  }
+
+  stepped(machine: Machine, event: { readonly kind: string }, effects: readonly Effect[]): void {
+    if (this.writes.length === 0) return;
+    const isPromoted = effects.some((effect) => effect.kind === 'RoleChanged' && effect.role === 'primary');
+    const isByOperator = event.kind === 'Order' || this.forced.has(machine);
+    if (isPromoted && this.incomplete.delete(machine) && !isByOperator)
+      this.world.violate(RULE, `${machine.name} is elected without a write that it could not apply`);
+    if (machine.node?.membership?.cluster.facts.manualFailover?.agreed) this.forced.add(machine);
+    else this.forced.delete(machine);
+  }
+
+  ran({ node, name }: Machine): void {
+    const stream = node?.replication.upstream.stream ?? null;
+    if (node === null || stream === null) return;
+    const { history } = node.replication;
+    for (const write of this.writes)
+      if (stream.startOffset < write.endOffset && contains(history, write))
+        this.world.violate(RULE, `${name} is at ${history.offset}, past the write that ends at ${write.endOffset}`);
+  }
+}
+
+function contains(history: History, { replicationId, endOffset }: UnknownWrite): boolean {
+  if (history.id === replicationId) return endOffset <= history.offset;
+  return history.secondId === replicationId && endOffset < history.secondEnd;
+}

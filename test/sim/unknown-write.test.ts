@@ -1,0 +1,26 @@
+/** The simulator's fault `unknown-write`, and rule 41, which watches it. */
+import { afterEach, expect, test, vi } from 'vitest';
+import { ApplyGuard } from '../../src/node/replication/apply-guard.js';
+import type { Fault } from '../../src/sim/faults/fault.js';
+import { run } from '../../src/sim/run.js';
+import { USUAL } from '../../src/sim/setting.js';
+
+const faults: Fault[] = [
+  { kind: 'unknown-write', atMs: 1000, machine: '7001' },
+  { kind: 'kill', atMs: 1001, machine: '7001', downMs: 4000 },
+];
+const options = { ...USUAL, seed: 1, chaosMs: 6000, faults, isTold: true };
+
+afterEach(() => vi.restoreAllMocks());
+
+test('a halted replica is not elected when its primary dies, and the cluster recovers', () => {
+  const { violation, story } = run(options);
+  expect(violation).toBeNull();
+  expect(story.join('\n')).toContain('Replication stopped at offset');
+  expect(story.join('\n')).not.toContain('Failover election won');
+});
+
+test('rule 41 catches a replica that skips the write', () => {
+  vi.spyOn(ApplyGuard.prototype, 'check').mockReturnValue(true);
+  expect(run(options).violation?.rule).toBe('41: no write is skipped');
+});
