@@ -62,6 +62,7 @@ export class Calls {
     if (refusal !== null) {
       if (request.command >= 0) dispatcher.stats.rejected[request.command]!++;
       dispatcher.erredElsewhere(refusal);
+      out.lastError = refusal; // a replica must see that a script of its primary has skipped a command
       return refusal;
     }
     if ((table.flags[request.command]! & FLAG.WRITE) !== 0) permit.hasWritten = true;
