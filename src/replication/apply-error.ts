@@ -21,21 +21,41 @@ export type ApplyError = 'harmless' | 'conflict' | 'unsupported';
 /** The commands of a stream that neither change data nor affect the commands after them. */
 const NO_DATA: ReadonlySet<string> = new Set(['ping', 'replconf', 'publish', 'spublish']);
 const SCRIPTS: ReadonlySet<string> = new Set(['eval', 'evalsha']);
-const UNSUPPORTED_IN_SCRIPT = /Unknown Redis command|Wrong number of args|syntax error|DB index|DUMP payload/;
 
-const CONFLICTS: readonly RegExp[] = [
-  /^(WRONGTYPE|BUSYKEY|BUSYGROUP|NOGROUP|INVALIDOBJ) /,
-  /^ERR (hash )?value is not (an integer|a float|a valid float)/,
-  /^ERR (increment|resulting score) /,
-  /^ERR (no such key|index out of range)/,
-  /^ERR The (ID|entries_added) specified in X(ADD|SETID) is (equal or )?smaller/,
-  /^ERR The XGROUP subcommand requires the key to exist/,
-  /^ERR (Library|Function) .*(already exists|not found)/,
+/** The beginnings of the errors that depend on what a key holds. */
+const CONFLICTS: readonly string[] = [
+  'WRONGTYPE ',
+  'BUSYKEY ',
+  'BUSYGROUP ',
+  'NOGROUP ',
+  'INVALIDOBJ ',
+  'ERR value is not a',
+  'ERR hash value is not a',
+  'ERR increment ',
+  'ERR resulting score ',
+  'ERR no such key',
+  'ERR index out of range',
+  'ERR The ID specified in XADD is equal or smaller',
+  'ERR The ID specified in XSETID is smaller',
+  'ERR The entries_added specified in XSETID is smaller',
+  'ERR The XGROUP subcommand requires the key to exist',
+  "ERR Library '",
+  'ERR Library not found',
+];
+
+/** Parts of the errors which show that a script called something that this server lacks. */
+const UNSUPPORTED_IN_SCRIPT = [
+  'Unknown Redis command',
+  'Wrong number of args',
+  'syntax error',
+  'DB index',
+  'DUMP payload',
 ];
 
 export function classifyApplyError({ name, error, changedData }: FailedCommand): ApplyError {
   if (NO_DATA.has(name)) return 'harmless';
   // Before 7.0 a script was propagated verbatim once it had written, even if it then failed.
-  if (SCRIPTS.has(name) && changedData && !UNSUPPORTED_IN_SCRIPT.test(error)) return 'harmless';
-  return CONFLICTS.some((pattern) => pattern.test(error)) ? 'conflict' : 'unsupported';
+  if (SCRIPTS.has(name) && changedData && !UNSUPPORTED_IN_SCRIPT.some((part) => error.includes(part)))
+    return 'harmless';
+  return CONFLICTS.some((start) => error.startsWith(start)) ? 'conflict' : 'unsupported';
 }

@@ -7,7 +7,7 @@
  *                        └── connect ◀── an error, silence ────────────────────────────────────────────┘
  *
  * A try that fails before the data came is repeated with the next tick, once a second; one that fails later, at once:
- * each second counts against the backlog that the primary keeps for us. Each full sync costs the primary a snapshot, so
+ * each second counts against the backlog that the primary keeps for us. A full sync costs the primary a snapshot, so
  * full syncs that keep failing, or keep ending in a write that cannot be applied, are retried with exponential back-off.
  *
  *   step(event, now) ─▶ effects, in their order. The bytes of snapshot and stream do not come through here.

@@ -239,7 +239,7 @@ export class SyncIntake {
     this.checkSlice(new RdbDryRun(engine.databaseCount, { checksum, now: engine.now, isPrimary: false }), 0);
   }
 
-  /** Continues the dry run at this position of the file. A snapshot that cannot be loaded must not cost the old data. */
+  /** Continues the dry run at this file position. A snapshot that cannot be loaded must not cost the old data. */
   private checkSlice(dryRun: RdbDryRun, position: number): void {
     if (this.isOver) return;
     const { host, replication } = this.node;

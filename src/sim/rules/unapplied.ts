@@ -1,5 +1,5 @@
 /**
- * Rule 41: a replica stops at a write that it cannot apply. Its offset, which is what it acknowledges, passes that write
+ * Rule 41: a replica stops at a write that it cannot apply. Its offset, which it acknowledges, passes that write
  * only by a full sync. Until then it wins no election.
  */
 import type { Effect } from '../../gossip/turn.js';

@@ -90,7 +90,7 @@ describe('streams recorded from Valkey 9.1 and Redis 8.8', () => {
   });
 });
 
-test('a halted replica claims no offset in ACK, PSYNC, the RDB file or the cluster, and Sentinel reads priority 0', () => {
+test('a halted replica claims no offset in ACK, PSYNC, RDB or gossip, and has priority 0 for Sentinel', () => {
   const { host, node, handshake, sync, info } = replicaOfTest();
   sync();
   host.said = '';
