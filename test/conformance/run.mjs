@@ -67,6 +67,8 @@ const SLOW_UNITS = new Map([
 const SPAWNED_DESKS = 16;
 const CLUSTERS_LIMIT_MS = 300_000;
 const INSTANCES_LIMIT_MS = 2_400_000;
+/** The suite does not define this test in TLS mode. */
+const TEST_WITHOUT_TLS = 'integration/redis-cli :: Non-interactive non-TTY CLI: ASK redirect test';
 const MAX_REPORTED = 60;
 
 const { values: options } = parseArgs({
@@ -199,6 +201,7 @@ async function main() {
         (skip) => isOurs || skip.reason.startsWith('both:'),
       );
   const reasons = [...readReasons(join(HERE, 'missing.txt')), ...skips];
+  if (options.tls) for (const list of [baseline, reference]) list.delete(TEST_WITHOUT_TLS);
   const retries = readReasons(join(HERE, 'retry.txt'));
   const units = selectUnits(unitsOf(tests), baseline);
   const results = await runAll(units, skips, { baseline, reference, reasons, retries }, tests);

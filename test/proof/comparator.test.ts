@@ -1,5 +1,6 @@
 /** The comparator of the command fuzzer accepts what two correct servers can reply, and rejects everything else. */
 import { describe, expect, test } from 'vitest';
+import { areClose, spanToleranceOf } from '../conformance/differential/clocks.mjs';
 import { Comparator, probeFor, type Reply } from '../conformance/differential/comparator.mjs';
 import { withoutLag, wokeWithoutEntries } from '../conformance/differential/departures.mjs';
 
@@ -173,4 +174,17 @@ describe('deliberate differences in stories of several clients', () => {
   ])('a reader may stay blocked: %s', (_, text, theirs, ours, isAllowed) => {
     expect(wokeWithoutEntries(text, theirs, ours)).toBe(isAllowed);
   });
+});
+
+// biome-ignore format: a table
+test.each([
+  ['PTTL k',       ':100000',        ':99000',         true],
+  ['TTL k',        ':100000',        ':99999',         true],
+  ['SET k v EX 9', '$1700000000000', '$1700000001000', true],
+  ['TTL k',        ':100000',        ':99000',         false],
+  ['PTTL k',       ':100000',        '$100000',        false],
+  ['INCR k',       ':100000',        ':100001',        false],
+  ['SET k v EX 9', '$1700000000000', '$1700000009000', false],
+])('in a story, %s may reply %s or %s: %s', (request, theirs, ours, isClose) => {
+  expect(areClose(theirs, ours, spanToleranceOf(request))).toBe(isClose);
 });

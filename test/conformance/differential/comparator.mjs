@@ -12,7 +12,7 @@
  *    HELLO              the client ID may differ
  *
  * The first three need the contents or the encoding of a key. The caller therefore sends `probeFor(args)` directly
- * before each such request. Requests are arrays of latin1 strings; replies have the form described in replies.mjs.
+ * before each such request. Requests are arrays of latin1 strings; replies come from `decodeTagged`.
  */
 import { isDeepStrictEqual as isEqual } from 'node:util';
 import { affectsLag, withoutLag } from './departures.mjs';

@@ -8,6 +8,7 @@
  * requests, and where a request has a script, by its lines.
  */
 import { besideRedis, CONFIG, LIMITS } from './beside.mjs';
+import { areClose, spanToleranceOf } from './clocks.mjs';
 import { affectsLag, withoutLag, wokeWithoutEntries } from './departures.mjs';
 import { Side } from './side.mjs';
 
@@ -74,43 +75,34 @@ function parting(story, a, b) {
   const text = story.steps.flatMap(({ requests }) => requests.flat().map((arg) => arg.toString('latin1'))).join(' ');
   const mask = affectsLag(text) ? withoutLag : (reply) => reply;
   for (let at = 0; at < story.steps.length; at++) {
+    const tolerance = spanToleranceOf(story.steps[at].requests.flat().join(' '));
     const [theirStep, ourStep] = [mask(a.heard[at]), mask(b.heard[at])];
     if (theirStep.slice(0, story.clients).some((theirs, who) => wokeWithoutEntries(text, theirs, ourStep[who])))
       return null;
     for (let who = 0; who < story.clients + 2; who++) {
       const [theirs, ours] = [theirStep[who], ourStep[who]];
-      if (story.isExact ? !isEqual(theirs, ours) : !same(theirs, ours) && !sameApart(theirs, ours))
+      if (story.isExact ? !isEqual(theirs, ours) : !same(theirs, ours, tolerance) && !sameApart(theirs, ours, tolerance))
         return { at, what: ['listener', 'monitor'][who - story.clients] ?? `client ${who}`, theirs, ours };
     }
   }
   const what = ['after', 'stream', 'aof', 'digest', 'figures', 'changes'].find(
-    (name) => !same(mask(a[name]), mask(b[name])),
+    (name) => !same(mask(a[name]), mask(b[name]), 0),
   );
   return what === undefined ? null : { at: story.steps.length, what, theirs: a[what], ours: b[what] };
 }
 
 const isEqual = (x, y) => JSON.stringify(x) === JSON.stringify(y);
 
-function same(x, y) {
-  if (Array.isArray(x) && Array.isArray(y)) return x.length === y.length && x.every((part, i) => same(part, y[i]));
-  return x === y || (typeof x === 'string' && typeof y === 'string' && areNear(x, y));
+function same(x, y, tolerance) {
+  if (!Array.isArray(x) || !Array.isArray(y)) return x === y || areClose(x, y, tolerance);
+  return x.length === y.length && x.every((part, i) => same(part, y[i], tolerance));
 }
 
-/** Whether a word is the moment that lies 2^63 / 1000 ms behind this minute: the grammar has such a time to live. */
-const isFarMoment = (text) => Math.abs(Number(text.slice(1)) - 2 ** 63 / 1000 - Date.now()) < 60_000;
-
-/** Moments, and long spans of time, by two clocks. */
-function areNear(x, y) {
-  if (isFarMoment(x) && isFarMoment(y)) return Math.abs(x.slice(1) - y.slice(1)) <= 3000;
-  const [a, b] = [x, y].map((text) => (/^[:$]?\d{5,14}$/.test(text) ? Number(text.replace(/\D/, '')) : Number.NaN));
-  return Math.abs(a - b) <= 3000 && Math.max(a, b) > 50_000;
-}
-
-/** Messages of RESP3 may stand on the other side of a reply. */
-function sameApart(x, y) {
+/** A RESP3 push may arrive before or after a reply. */
+function sameApart(x, y, tolerance) {
   const isPush = (part) => part[0] === '>';
   const apart = (all) => [all.filter(isPush), all.filter((part) => !isPush(part))];
-  return x.some(isPush) && same(apart(x), apart(y));
+  return x.some(isPush) && same(apart(x), apart(y), tolerance);
 }
 
 async function compare(sides, story) {
