@@ -81,7 +81,9 @@ function parting(story, a, b) {
       return null;
     for (let who = 0; who < story.clients + 2; who++) {
       const [theirs, ours] = [theirStep[who], ourStep[who]];
-      if (story.isExact ? !isEqual(theirs, ours) : !same(theirs, ours, tolerance) && !sameApart(theirs, ours, tolerance))
+      if (
+        story.isExact ? !isEqual(theirs, ours) : !same(theirs, ours, tolerance) && !sameApart(theirs, ours, tolerance)
+      )
         return { at, what: ['listener', 'monitor'][who - story.clients] ?? `client ${who}`, theirs, ours };
     }
   }
