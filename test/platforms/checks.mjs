@@ -8,7 +8,8 @@
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import sextet from '../../lib/sextet.cjs';
@@ -40,17 +41,17 @@ async function withLauncher(node, dir, run) {
   const launcher = spawn(node, [CLI, 'up', '--nodes', '3', '--replicas', '0', '--port', '0', '--dir', dir]);
   const exited = once(launcher, 'exit');
   let output = '';
-  let port;
+  let ports;
   for (const stream of [launcher.stdout, launcher.stderr]) stream.on('data', (bytes) => (output += bytes));
   try {
     await until(() => output.includes('stops all nodes'), { describe: () => output });
-    port = JSON.parse(cliOk('status', '--json', '--dir', dir)).nodes[0].port;
-    await run(launcher, port);
+    ports = JSON.parse(cliOk('status', '--json', '--dir', dir)).nodes.map(({ port }) => port);
+    await run(launcher, ports[0]);
   } finally {
     launcher.kill('SIGKILL');
     await exited;
   }
-  await until(() => isPortFree(port));
+  for (const port of ports) await until(() => isPortFree(port));
 }
 
 const CHECKS = {
@@ -163,7 +164,8 @@ for (const [name, check] of Object.entries(CHECKS)) {
     console.log(`FAILED  ${name}\n${error.stack}`);
   }
   await stopAll();
-  rmSync(dir, { recursive: true, force: true, maxRetries: 10 });
+  // Windows cannot remove the working directory of a node that is still exiting.
+  await rm(dir, { recursive: true, force: true, maxRetries: 20 });
 }
 console.log(`${Object.keys(CHECKS).length - failed} passed, ${failed} failed`);
 process.exit(failed === 0 ? 0 : 1);
