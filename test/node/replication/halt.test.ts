@@ -204,4 +204,15 @@ describe('back-off', () => {
     });
     expect(delays).toEqual([0, 0, 1, 2]);
   });
+
+  test('a diskless load that is cut at a new position each time is retried at once', () => {
+    const { host, handshake, waitForRetry } = replicaOfTest('repl-diskless-load swapdb');
+    const delays = [3, 7, 5, 9].map((length) => {
+      handshake();
+      host.hear(`+FULLRESYNC ${ID} 0\r\n$100\r\n${'REDIS0010'.slice(0, length)}`);
+      host.events?.onDown('');
+      return waitForRetry();
+    });
+    expect(delays).toEqual([0, 0, 0, 0]);
+  });
 });
