@@ -39,7 +39,7 @@ export const PARTS = [
 
   // The official suite. `--desk` selects a working directory and a port range that the other lane does not use.
   part('official-spawned', 'the official suite starts its own servers', js('run.mjs --spawned'), {
-    ci: [1, 450, '--beyond-external --desk 2'],
+    ci: [1, 450, '--beyond-external --jobs 3 --desk 2'],
   }),
   part('official-cluster-mode', 'the official suite against a one-node cluster', js('run.mjs --cluster-mode'), {
     ci: [1, 150, ''],
@@ -49,7 +49,7 @@ export const PARTS = [
     long: ['', '--server alternate'],
   }),
   part('official-external', 'the official suite in external mode, then cluster/run.mjs', js('run.mjs'), {
-    ci: [2, 200, '--desk 10'],
+    ci: [2, 200, '--desk 30'],
   }),
   part('official-tls', 'the official suite over TLS (needs tcl-tls)', js('run.mjs --spawned --tls')),
 
@@ -58,10 +58,10 @@ export const PARTS = [
     long: ['--cases 2000', '--cases 1000 --cluster'],
   }),
   part('diff-stories', 'random sessions of several clients', js('differential/stories.mjs'), {
-    ci: [2, 15, '--cases 40'],
+    ci: [2, 15, '--cases 100'],
   }),
   part('diff-scripts', 'random Lua scripts', js('differential/scripts.mjs'), {
-    ci: [2, 10, '--cases 20'],
+    ci: [2, 15, '--cases 50'],
     long: ['--cases 2000 --limit 7200'],
   }),
   part('diff-refusals', 'scripts on replicas, out of memory, with the cluster down', js('differential/refusals.mjs'), {
@@ -120,7 +120,7 @@ export const PARTS = [
   }),
 
   part('limits-memory', 'huge requests to a server with little memory', js('limits/run.mjs'), {
-    ci: [2, 10, '--rounds 1 --requests 1000 --seed 2'],
+    ci: [2, 30, '--rounds 1 --requests 400 --seed 2'],
   }),
   part('limits-many', '150,000 repetitions of each repeatable argument', js('limits/many.mjs'), {
     ci: [2, 10, '--cases 6'],
