@@ -23,6 +23,10 @@ import { BASE_SIZE, type ReplyWriter } from '../resp/writer.js';
 const SEND_AT = 64 * 1024;
 const PROBE = 63;
 const ALONE_AFTER = 16;
+/** Each pushed Buffer is a heap object, and one command can cause millions. Small ones are merged in such batches. */
+const MERGE_COUNT = 1024;
+/** Less than any batch of messages takes, so that a merged batch is not merged again. */
+const SMALL_MESSAGE_BYTES = 4096;
 
 /** The receiver of replies: a connection, as far as the outbox needs it. */
 export interface Addressee {
@@ -120,7 +124,9 @@ export class Outbox {
       to.pushed = [];
       this.pushTargets.push(to);
     }
-    to.pushed.push(message);
+    const batchStart = to.pushed.push(message) - MERGE_COUNT;
+    if (batchStart >= 0 && to.pushed[batchStart]!.length < SMALL_MESSAGE_BYTES)
+      to.pushed.push(Buffer.concat(to.pushed.splice(batchStart)));
     to.pushedBytes += message.length;
     this.arm();
   }

@@ -153,3 +153,13 @@ test('any clients, quick or slow, with replies of any length, in any turns: each
     { numRuns: tries(60) },
   );
 });
+
+test('many pushed messages are kept in few buffers, and arrive in order', () => {
+  const outbox = new Outbox(new ReplyWriter(), { endOfTurn: () => {} });
+  const peer = new Peer();
+  const messages = Array.from({ length: 10_300 }, (_, i) => `:${i}\r\n`);
+  for (const message of messages) outbox.push(peer, Buffer.from(message));
+  expect(peer.pushed?.length).toBeLessThan(100);
+  outbox.sendAll();
+  expect(peer.readAll()).toBe(messages.join(''));
+});
