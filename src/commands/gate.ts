@@ -1,71 +1,71 @@
 /**
- * The node's part of the checks: the interface that the dispatcher calls before and after a command.
+ * The hooks that the dispatcher calls before and after a command. The node implements them.
  *
- * `alert` is 0 while nothing unusual is going on, and then nobody is asked. Each bit has one owner, which sets it.
+ * `alert` is normally 0, and the dispatcher then skips the hooks. Each bit is set by exactly one component.
  */
 import type { Request } from '../resp/request.js';
 import type { Session } from './handler.js';
 
-/** Reasons for which a command may have to be held back or refused. Bits of `alert`. */
+/** The bits of `alert`: conditions that need extra work before or after a command. */
 export const ALERT = {
   cluster: 1,
   memory: 2,
   paused: 4,
   monitored: 8,
-  closely: 16, // time each command by itself
-  refusesSome: 32, // a replica, loading, a failed save or log, too few replicas: some commands are refused
-  replicas: 64, // some connections are replicas of ours
-  ready: 128, // a key was made that a client waits for, or a client is to hear what its command has changed
-  tracked: 256, // a client keeps copies of keys
+  closely: 16, // time each command individually
+  refusesSome: 32, // some commands are rejected: replica role, loading, a failed RDB or AOF write, too few replicas
+  replicas: 64, // replicas are connected
+  ready: 128, // a key that a client is blocked on is ready, or invalidation messages are pending
+  tracked: 256, // a client uses CLIENT TRACKING
   heap: 4096, // the JavaScript heap is nearly full
 } as const;
 
-/** The node's part of the checks. Each gives an error text, or null where the command may run. */
+/** Checks that return `string | null` return an error message, or null if the command may run. */
 export interface Gate<S extends Session> {
   alert: number;
-  /** The rights of users: null, or the error for a session that may not do everything. */
+  /** Checks the ACL rules for a session whose user is restricted. */
   userRefusal(request: Request, session: S): string | null;
-  /** Cluster mode: null, or the error that sends the client to another node. */
+  /** In cluster mode, returns the error that redirects the client to another node, if any. */
   redirect(request: Request, id: number, session: S): string | null;
   /**
-   * Makes room for a command that may take so many bytes; false where that is impossible. Our primary hears of
-   * `maxmemory` alone, as in Redis.
+   * Frees memory for a command that may need `bytes`, and returns false if that fails. As in Redis, only `maxmemory`
+   * applies to commands from the primary.
    */
   haveMemory(bytes: number, session: S): boolean;
   /** Whether this many more bytes fit on the JavaScript heap. */
   haveHeap(bytes: number): boolean;
-  /** Whether a command has one of these flags: also by what its script declares, or by what EXEC has queued. */
+  /** Whether the request has any of these flags, including those of its script or of the commands that EXEC runs. */
   wouldRun(flags: number, request: Request, session: S): boolean;
-  /** Ends the node: there is no memory for a command of its primary. */
+  /** Stops the node because it has no memory for a command from its primary. */
   cannotObey(command: string, why: string): void;
-  /** Whether this request waits for the end of a pause; the session then waits. */
+  /** Blocks the session and returns true if the request must wait for a client pause to end. */
   postpone(request: Request, session: S): boolean;
-  /** The rules of roles: null, or why a replica, or a primary with too few replicas, may not run the command. */
+  /** Rejects commands that cannot run on a replica, or on a primary with too few replicas. */
   roleRefusal(request: Request, id: number, session: S): string | null;
-  /** The rules for DEBUG and MODULE, as configured, and for commands that only our primary may send. */
+  /** Rejects DEBUG and MODULE as configured, and commands that only the primary may send. */
   protectedRefusal(name: string, session: S): string | null;
   /**
-   * Reports the time of a command to slow log and latency monitor. Not called for quick commands, unless `closely` is
+   * Reports a command's duration to the slow log and the latency monitor. Skipped for fast commands unless `closely` is
    * set.
    */
   took(request: Request, id: number, session: S, micros: number): void;
-  /** Suspends an EXEC or a script in its middle: the replies that it has written since `mark` wait with it. */
+  /** Suspends a running EXEC or script and holds back the replies written since `mark`. */
   hold(request: Request, session: S, mark: number): void;
-  /** Shows monitors a command that ran, once its reply is written. */
+  /** Sends a command to MONITOR clients after its reply is written. */
   feedMonitors(request: Request, session: S): void;
-  /** Tells that a command ran, once its reply is written, while `monitored` or `tracked` is set. */
+  /** Called after a command's reply is written, while `monitored` or `tracked` is set. */
   hasRun(request: Request, session: S): void;
-  /** Forgets who has read which keys, where that has become too much. */
+  /** Evicts keys from the tracking table if it is over its limit. */
   limitTracking(session: S): void;
   /**
-   * Called while `ready` or `tracked` is set, when a command, or an EXEC, is over or refused: the client hears what it
-   * has changed, and those are served that wait for a key which was just made.
+   * Called after a command or EXEC finishes or is rejected, while `ready` or `tracked` is set. Sends the client its
+   * pending invalidations and serves the clients blocked on ready keys.
    */
   commandOver(id: number, session: S): void;
-  /** Ends the session: `POST` or `Host:` came in place of a command. */
+  /** Closes a connection that sent `POST` or `Host:` as a command, which suggests a cross-protocol attack. */
   httpSpoken(session: S): void;
   monotonicMs(): number;
-  /** Moves the clock on, and expiry with it, after a command that took long. In EXEC the time stands still. */
+  /** Updates the cached time after a slow command. The time used for expiry stays frozen during EXEC. */
   timePassed(nowMs: number, inExec: boolean): void;
   readonly latencyTracking: boolean;
 }

@@ -1,15 +1,15 @@
 /**
- * The arguments of a handler, and the interfaces through which it asks the node. The node fulfils them; tests stand in
- * for it.
+ * The signature of a command handler, and the interfaces through which it reaches the node. Tests replace the node with
+ * a fake.
  *
  *   handler(request, reply, db, session)
- *           │        │      │   └ who asks: the connection, and through `session.node` the node
- *           │        │      └ the keys of the selected database (keyspace/keyspace.ts)
- *           │        └ the answer, in the protocol that the client understands (resp/writer.ts)
- *           └ the arguments, as offsets: good until the handler returns (resp/request.ts)
+ *           │        │      │   └ the client's connection, and the node as `session.node`
+ *           │        │      └ the selected database
+ *           │        └ the reply writer, set to the client's protocol version (resp/writer.ts)
+ *           └ the arguments as offsets into a buffer, valid until the handler returns (resp/request.ts)
  *
- * When a handler runs, the name is known, the count of arguments fits, the client may do this, the memory suffices and
- * the keys are ours. It is a plain function at module level and allocates nothing on the hot path.
+ * Before a handler runs, the dispatcher has checked the command name, arity, ACL, memory and slot ownership. A handler
+ * is a module-level function and allocates nothing on the hot path.
  */
 import type { LogLevel } from '../base/host.js';
 import type { Database } from '../keyspace/keyspace.js';
@@ -33,123 +33,115 @@ import type { Wait } from './waiting.js';
 
 export type Handler = (request: Request, reply: ReplyWriter, db: Database, session: Session) => void;
 
-/** A connection, as commands see and change it. */
+/** The state of a client connection that commands can read and change. */
 export interface Session {
   readonly id: number;
   readonly node: NodeDoor;
-  /** CLIENT SETNAME, '' if none. latin1. */
+  /** The name from CLIENT SETNAME as a byte string, or '' if there is none. */
   name: string;
-  /** The selected database. */
+  /** The index of the selected database. */
   database: number;
-  /** 2 or 3. */
+  /** The protocol version: 2 or 3. */
   resp: number;
-  /** True if the connection has logged in, or need not. */
+  /** True if the client has authenticated or does not need to. */
   readonly authenticated: boolean;
-  /** True if it is authenticated, and its user may do everything: then nobody asks what it may do. */
+  /** True if the client is authenticated as an unrestricted user, so ACL checks can be skipped. */
   readonly mayDoAll: boolean;
-  /** Whether its user may run this request, and read any key beside those that the request names. */
+  /** Whether the user may run this request with read access to every key, not only the keys it names. */
   mayReadAllKeys(request: Request): boolean;
-  /** READONLY was given: a replica may serve reads of its primary's slots. */
+  /** Set by READONLY: a replica may serve reads for its primary's slots. */
   readOnly: boolean;
-  /** ASKING was given: it holds for the next command. */
+  /** Set by ASKING, for the next command only. */
   asking: boolean;
-  /** CLIENT NO-EVICT. */
+  /** Set by CLIENT NO-EVICT. */
   noEvict: boolean;
-  /** CLIENT NO-TOUCH: its reads do not count as uses of keys. */
+  /** Set by CLIENT NO-TOUCH: the client's reads do not update the LRU/LFU data of keys. */
   noTouch: boolean;
-  /** CLIENT SETINFO: the library that speaks for the client, '' if not said. latin1. */
+  /** The client library from CLIENT SETINFO as a byte string, or '' if not set. */
   libraryName: string;
   libraryVersion: string;
-  /** CLIENT TRACKING; null while it is off. */
+  /** The CLIENT TRACKING state, or null while tracking is off. */
   readonly tracking: TrackingState | null;
-  /**
-   * CLIENT REPLY: whether replies are sent. `skip-next` was set by the current command, `skip` holds for one command.
-   */
+  /** The CLIENT REPLY mode. CLIENT REPLY SKIP sets `skip-next`, which becomes `skip` for the next command. */
   replies: 'on' | 'off' | 'skip-next' | 'skip';
-  /** MONITOR was given. */
+  /** Set by MONITOR. */
   monitor: boolean;
-  /** True while the connection listens to at least one channel. In RESP2 it may do little else. */
+  /** True while the client has a subscription. RESP2 then allows only a few commands. */
   readonly isSubscribed: boolean;
-  /** True for a replica of ours: it is sent the stream, and nothing else. */
+  /** True if the client is a replica of this node. It receives the replication stream and no replies. */
   readonly isReplica: boolean;
-  /** True for our own primary: its commands are obeyed, and not answered (dispatch.ts, `obey`). */
+  /** True if the client is this node's primary. Its commands skip the usual checks and get no reply (dispatch.ts). */
   readonly fromPrimary: boolean;
-  /** True while EXEC runs the queue: only MIGRATE may wait then, and each command gives one reply. */
+  /** True while EXEC runs the queued commands. Only MIGRATE may block then, and each command writes one reply. */
   readonly inExec: boolean;
-  /** True for the client as which scripts give their commands. */
+  /** True for the internal client through which scripts call commands. */
   readonly isScript: boolean;
-  /** True if the current request is answered later. */
+  /** True while the client is blocked on its current request. */
   readonly waiting: boolean;
   /** The transaction between MULTI and EXEC. */
   transaction: Transaction | null;
   /**
-   * Dense id of the command that the client sent last, even if it was refused or postponed; below 0 for an unknown one.
-   * Commands that EXEC runs do not count.
+   * The command ID of the client's last request, even if it was rejected or postponed; negative for an unknown command.
+   * Commands run by EXEC do not count.
    */
   lastCommand: number;
-  /** Closes the connection after the reply that is being written. */
+  /** Closes the connection after the current reply is sent. */
   closeAfterReply(): void;
-  /** Answers this request later; requests that come meanwhile wait. Not in EXEC. */
+  /** Blocks the client on this request. Later requests wait until it has its reply. Not allowed in EXEC. */
   block(request: Request, wait: Wait): void;
   beginTransaction(): void;
-  /** Forgets the transaction and all watches. */
+  /** Discards the transaction and unwatches all keys. */
   discardTransaction(): void;
-  /** Runs the queued commands; the reply already has their count. May stop at a MIGRATE, and waits then. */
+  /** Runs the queued commands after the caller has written the array header. A MIGRATE can suspend the run. */
   runTransaction(transaction: Transaction): void;
-  /** Continues a suspended transaction; false where there is none. */
+  /** Resumes a suspended transaction. Returns false if there is none. */
   resumeTransaction(reply: ReplyWriter): boolean;
-  /** Makes EXEC refuse if the key in argument i is changed from now on. */
+  /** Watches the key in argument i: EXEC fails if the key changes from now on. */
   watch(request: Request, i: number): void;
   unwatch(): void;
-  /** Whether a watched key was changed, or has expired since. */
+  /** Whether a watched key has changed or expired. */
   watchesTouched(): boolean;
-  /** Ends ASKING after a command that ran or was refused, unless that command was ASKING or we are in MULTI. */
+  /** Clears ASKING after a command ran or was rejected, unless the command was ASKING or a MULTI is open. */
   commandDone(id: number): void;
-  /** RESET: as a fresh connection, but for its id and its protocol limits. */
+  /** Implements RESET: restores the state of a new connection, except for the ID and the protocol limits. */
   reset(): void;
 }
 
 /** The commands that MULTI queues. */
 export interface Transaction {
   readonly queued: Request[];
-  /** Flags of all queued commands together. */
+  /** The union of the queued commands' flags. */
   flags: number;
   queue(request: Request): void;
-  /** Bytes of all queued arguments. */
+  /** The total size of the queued arguments. */
   readonly bytes: number;
-  /** A command was refused while queueing: EXEC will be aborted. */
+  /** True if a command was rejected while queuing. EXEC then fails with EXECABORT. */
   broken: boolean;
 }
 
-/** The node, as commands see it. Each group of commands adds what it needs here. */
+/** The node's services for command handlers, with one member per command group. */
 export interface NodeDoor {
   readonly engine: Engine;
   readonly table: CommandTable;
   readonly isCluster: boolean;
-  /** CLUSTER and its kin; null outside of cluster mode. */
+  /** Null unless cluster mode is enabled. */
   readonly clusterDoor: ClusterDoor | null;
   readonly isReplica: boolean;
-  /** AUTH, HELLO. */
+  /** Used by AUTH and HELLO. */
   readonly access: AccessDoor;
-  /** ACL. */
   readonly acl: AclDoor;
-  /** CONFIG. */
   readonly configDoor: ConfigDoor;
-  /** CLIENT. */
   readonly clientsDoor: ConnectionsDoor;
-  /** CLIENT TRACKING. */
   readonly tracking: TrackingDoor;
-  /** SUBSCRIBE, PUBLISH and their kin. */
   readonly pubsub: PubSubDoor;
-  /** REPLICAOF, PSYNC, WAIT. */
+  /** Used by REPLICAOF, PSYNC and WAIT. */
   readonly replicationDoor: ReplicationDoor;
-  /** DUMP, RESTORE, MIGRATE. */
+  /** Used by DUMP, RESTORE and MIGRATE. */
   readonly dumps: Dumps;
-  /** EVAL, SCRIPT. */
+  /** Used by EVAL and SCRIPT. */
   readonly scripting: ScriptingDoor;
-  /** MIGRATE. */
   readonly migration: MigrationDoor;
-  /** INFO, DEBUG, SAVE and the other commands about the server itself. */
+  /** Used by INFO, DEBUG, SAVE and the other server commands. */
   readonly server: ServerDoor;
   log(level: LogLevel, text: string): void;
 }

@@ -1,24 +1,24 @@
 /**
- * The rows of the command table: their columns, and how the two compact ones are read.
+ * The format of a row in the command table, and the parsers for its flags and key specs.
  *
- *   ['getdel', 2, 'write fast @string', 'RW access delete @1', '6.2.0', getdel, 'Reads a string and deletes its key.']
- *     │        │   │                     │                      │        │       └ summary, in COMMAND DOCS
- *     │        │   │                     │                      │        └ handler; null: not there yet, or a container
- *     │        │   │                     │                      └ since
- *     │        │   │                     └ key specs: flags, where the keys are, `member@2` for read-ahead
- *     │        │   └ flags as COMMAND INFO prints them, then ACL categories that do not follow from the flags
- *     │        └ exact count of arguments with the name, or minus the least count
- *     └ name; a sub-command is 'config|get' and stands in a row of its own, its container before it
+ *   ['getdel', 2, 'write fast @string', 'RW access delete @1', '6.2.0', getdel, 'Returns a string and deletes it.']
+ *     │        │   │                     │                      │        │       └ summary for COMMAND DOCS
+ *     │        │   │                     │                      │        └ handler; null for a container command
+ *     │        │   │                     │                      └ Redis version that added the command
+ *     │        │   │                     └ key specs: flags, key positions, `member@2` for prefetching
+ *     │        │   └ flags as COMMAND INFO prints them, then the ACL categories that the flags do not imply
+ *     │        └ arity: the argument count including the name; negative for a minimum
+ *     └ name; a subcommand such as 'config|get' has its own row after its container
  *
- * Key specs are parted by `; `. Each is: flags, then a place.
+ * Key specs are separated by `; `. Each consists of flags and a position:
  *
- *   @1          argument 1                          @1..-1      from argument 1 to the last one
- *   @1..+1      two arguments from 1 on             @1..-1/2    every second one of them
- *   @1..-1%2    the first half of them              @2:numkeys  argument 2 is a count, that many keys follow
- *   @?          cannot be said: keys.ts looks for them
- *   @STORE>6    the argument after the word STORE, looked for from argument 6 on (below 0: backwards, from the end)
+ *   @1          argument 1                          @1..-1      argument 1 to the last argument
+ *   @1..+1      two arguments starting at 1         @1..-1/2    every second argument of that range
+ *   @1..-1%2    the first half of that range        @2:numkeys  argument 2 is the number of keys that follow
+ *   @?          no fixed rule: keys.ts finds the keys
+ *   @STORE>6    the argument after STORE; the search starts at argument 6 (negative: backwards from the end)
  *
- * `movablekeys` and the categories that follow from flags are not written: they are derived as redis derives them.
+ * `movablekeys` and the implied categories are not written in the row. They are derived as in Redis.
  */
 import type { Handler } from './handler.js';
 
@@ -32,7 +32,7 @@ export type Row = readonly [
   summary: string,
 ];
 
-/** Flags of commands, in the order in which COMMAND INFO lists them. */
+/** Command flags, in the order of COMMAND INFO. */
 export const FLAG = {
   WRITE: 1 << 0,
   READONLY: 1 << 1,
@@ -57,14 +57,14 @@ export const FLAG = {
   MOVABLEKEYS: 1 << 20,
   ALLOW_BUSY: 1 << 21,
   TOUCHES_ARBITRARY_KEYS: 1 << 22,
-  /** Redis has no such command. One that writes tells replicas a command of Redis instead, by `changes.instead`. */
+  /** Redis 7.0 lacks this command. If it writes, it must propagate a Redis command with `changes.instead`. */
   OURS: 1 << 23,
 } as const;
 
-/** Flags that the server uses itself, and does not show to clients. */
+/** Internal flags that COMMAND INFO does not show. */
 const HIDDEN_FLAGS = FLAG.MAY_REPLICATE | FLAG.PROTECTED | FLAG.TOUCHES_ARBITRARY_KEYS | FLAG.OURS;
 
-/** Categories of commands, in the order in which COMMAND INFO lists them. */
+/** ACL categories, in the order of COMMAND INFO. */
 export const CATEGORY = {
   KEYSPACE: 1 << 0,
   READ: 1 << 1,
@@ -89,7 +89,7 @@ export const CATEGORY = {
   SCRIPTING: 1 << 20,
 } as const;
 
-/** Uses of a key by a command, in the order in which COMMAND INFO lists them. */
+/** Key spec flags, in the order of COMMAND INFO. */
 export const KEY_FLAG = {
   RO: 1 << 0,
   RW: 1 << 1,
@@ -107,16 +107,16 @@ export const KEY_FLAG = {
 export interface KeySpec {
   /** Bits of KEY_FLAG. */
   readonly flags: number;
-  /** unknown: no rule can say where the keys are; keys.ts looks for them. */
+  /** 'unknown' means that there is no fixed rule and keys.ts finds the keys. */
   readonly begin: 'index' | 'keyword' | 'unknown';
-  /** The first key, or the count in front of it, or where the search for the keyword starts. */
+  /** The index of the first key, of the numkeys argument, or of the start of the keyword search. */
   readonly at: number;
   /** The keyword, in lower case. */
   readonly keyword: string;
   readonly find: 'range' | 'keynum' | 'unknown';
-  /** range: the last key, counted from the first one, or from the end if below zero. */
+  /** For a range: the offset of the last key from the first key, or from the end if negative. */
   readonly last: number;
-  /** range: the part of the arguments that are keys is 1/limit; 0 and 1 mean all. */
+  /** For a range: only 1/limit of the remaining arguments are keys. 0 and 1 mean all of them. */
   readonly limit: number;
   readonly step: number;
 }
@@ -128,11 +128,11 @@ export interface Flags {
 
 export interface Keys {
   readonly specs: readonly KeySpec[];
-  /** The argument that is a member of the collection at the key: worth reading ahead. 0 = none. */
+  /** The index of the argument that names a member of the collection, for prefetching; 0 if there is none. */
   readonly memberArg: number;
 }
 
-/** Reads a flags column: `write fast @string`. */
+/** Parses a flags column such as `write fast @string`. */
 export function parseFlags(column: string): Flags {
   let flags = 0;
   let categories = 0;
@@ -157,7 +157,7 @@ function withImpliedCategories(flags: number, categories: number): Flags {
 
 const NO_KEYS: Keys = { specs: [], memberArg: 0 };
 
-/** Reads a keys column: `RO access @1; OW update @STORE>6`. */
+/** Parses a keys column such as `RO access @1; OW update @STORE>6`. */
 export function parseKeys(column: string): Keys {
   if (column === '') return NO_KEYS;
   const member = column.lastIndexOf(' member@');
@@ -168,7 +168,7 @@ export function parseKeys(column: string): Keys {
 function parseKeySpec(text: string): KeySpec {
   const words = text.split(' ');
   const place = words[words.length - 1];
-  if (!place.startsWith('@')) throw new Error(`no place in the key spec '${text}'`);
+  if (!place.startsWith('@')) throw new Error(`missing position in key spec '${text}'`);
   if (place === '@?')
     return { ...parseKeySpec([...words.slice(0, -1), '@1'].join(' ')), begin: 'unknown', find: 'unknown' };
   const [start, counted] = place.slice(1).split(':');
@@ -191,22 +191,22 @@ function parseKeySpec(text: string): KeySpec {
 
 function whole(digits: string, text: string): number {
   const n = Number(digits);
-  if (digits === '' || !Number.isInteger(n)) throw new Error(`'${digits}' is no number in the key spec '${text}'`);
+  if (digits === '' || !Number.isInteger(n)) throw new Error(`invalid number '${digits}' in key spec '${text}'`);
   return n;
 }
 
 function bitOf(bits: Readonly<Record<string, number>>, word: string): number {
   const bit = bits[word];
-  if (bit === undefined) throw new Error(`'${word}' is no flag of a command row`);
+  if (bit === undefined) throw new Error(`unknown flag '${word}' in a command row`);
   return bit;
 }
 
-/** The words of a set of bits, as clients are shown them. */
+/** Returns the flag names that COMMAND INFO shows. */
 export function flagWords(flags: number): string[] {
   return wordsOf(FLAG, flags & ~HIDDEN_FLAGS).map((word) => word.toLowerCase());
 }
 
-/** The categories by their names, in the order of ACL CAT. */
+/** The categories by name, in the order of ACL CAT. */
 export const CATEGORIES: ReadonlyMap<string, number> = new Map(
   Object.entries(CATEGORY).map(([name, bit]) => [name.toLowerCase(), bit]),
 );
@@ -215,7 +215,7 @@ export function categoryWords(categories: number): string[] {
   return wordsOf(CATEGORY, categories).map((word) => `@${word.toLowerCase()}`);
 }
 
-/** RO, RW, OW and RM are printed in capitals, the others are not. */
+/** Redis prints RO, RW, OW and RM in upper case and the other key flags in lower case. */
 export function keyFlagWords(flags: number): string[] {
   return wordsOf(KEY_FLAG, flags).map((word) => (word.length === 2 ? word : word.toLowerCase()));
 }

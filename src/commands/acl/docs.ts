@@ -1,7 +1,4 @@
-/**
- * Facts for COMMAND DOCS about the commands of rows.ts beside this file.
- * The notation is explained in docs-syntax.ts; nothing here is read before somebody asks for it.
- */
+/** COMMAND DOCS data for the commands in rows.ts, built on first use. See docs-syntax.ts for the notation. */
 /* literal table */
 import type { DocRow } from '../docs-syntax.js';
 
@@ -19,8 +16,8 @@ export const aclDocs = (): readonly DocRow[] => [
     'username',
     {
       history: [
-        ['6.2.0', 'Shows channels.'],
-        ['7.0.0', 'Shows selectors, and keys and channels as rules.'],
+        ['6.2.0', 'Reports channel patterns.'],
+        ['7.0.0', 'Reports selectors, and formats keys and channels as rules.'],
       ],
     },
   ],
@@ -35,8 +32,8 @@ export const aclDocs = (): readonly DocRow[] => [
     'username rule?*',
     {
       history: [
-        ['6.2.0', 'Knows channels.'],
-        ['7.0.0', 'Knows selectors, and keys that may only be read or written.'],
+        ['6.2.0', 'Accepts channel patterns.'],
+        ['7.0.0', 'Accepts selectors, and read-only or write-only key patterns.'],
       ],
     },
   ],

@@ -1,12 +1,12 @@
 /**
- * The part of the node that the ACL commands use (`NodeDoor.acl`).
+ * The node interface for the ACL commands.
  *
- * Names, rules and keys are byte strings. Whatever may be wrong comes back as the text of the error, without its code.
+ * Names, rules and keys are byte strings. Failures are returned as error messages without the error code.
  */
 import type { Request } from '../../resp/request.js';
 import type { Session } from '../handler.js';
 
-/** Rights that belong together, as rules. */
+/** The permissions of one selector, formatted as ACL rules. */
 export interface SelectorFacts {
   readonly commandRules: string;
   readonly keyRules: string;
@@ -16,47 +16,47 @@ export interface SelectorFacts {
 export interface UserFacts {
   readonly name: string;
   readonly flags: readonly string[];
-  /** SHA-256 of its passwords. */
+  /** The SHA-256 hashes of the user's passwords. */
   readonly digests: ReadonlySet<string>;
   readonly root: SelectorFacts;
   readonly others: readonly SelectorFacts[];
-  /** All of it as rules. */
+  /** Formats the whole user as ACL rules. */
   describe(): string;
 }
 
-/** A thing that a request may not use. */
+/** The kind of permission that a request is missing. */
 export type Lack = 'command' | 'key' | 'channel';
 
-/** A request that was refused, or several like it. */
+/** An ACL LOG entry: one denied request, or several similar ones. */
 export interface Denial {
   readonly count: number;
   readonly reason: Lack | 'auth';
   readonly context: 'toplevel' | 'multi' | 'lua';
-  /** The command, key or channel that was refused. */
+  /** The command, key or channel that was denied. */
   readonly object: string;
   readonly user: string;
-  /** Wall ms. */
+  /** Unix time in milliseconds. */
   readonly at: number;
   /** The client as CLIENT LIST shows it. */
   readonly client: string;
 }
 
 export interface AclDoor {
-  /** Sorted by name. */
+  /** Returns all users, sorted by name. */
   all(): readonly UserFacts[];
   find(name: string): UserFacts | null;
-  /** The user of a connection; null for one that needs none. */
+  /** Returns the session's user, or null for an internal client that has none. */
   userOf(session: Session): UserFacts | null;
-  /** Makes or changes a user, by all rules or none. */
+  /** Creates or modifies a user. Applies all rules or none. */
   set(name: string, rules: readonly string[]): string | null;
-  /** Removes users and ends their connections; returns how many there were. */
+  /** Deletes users and closes their connections. Returns the number of users deleted. */
   remove(names: readonly string[], session: Session): number;
-  /** Replaces all users by those of the ACL file, or changes nothing. */
+  /** Replaces all users with those in the ACL file. Changes nothing on error. */
   load(session: Session): string | null;
   save(): string | null;
-  /** Judges the command that begins at an argument of the request: null if the user may run it. `at`: of a key. */
+  /** Checks the command that starts at argument `from`. Returns null if it is allowed; `at` is the denied argument. */
   lackOf(user: UserFacts, request: Request, from: number): { readonly lack: Lack; readonly at: number } | null;
-  /** The latest first. */
+  /** Returns the ACL LOG entries, newest first. */
   denials(): readonly Denial[];
   forgetDenials(): void;
   wallMs(): number;

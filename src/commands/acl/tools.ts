@@ -1,7 +1,7 @@
 /**
- * ACL CAT, GENPASS, LOAD, SAVE, LOG, HELP: what an operator needs beside the users themselves.
+ * ACL CAT, GENPASS, LOAD, SAVE, LOG and HELP.
  *
- * A password of GENPASS is as hard to guess as the chance of the host: that of the machine, but for tests.
+ * GENPASS uses the host's random source, so its passwords are only as unpredictable as that source. Tests seed it.
  */
 import { quoted, wrongSubcommand } from '../../base/errors.js';
 import { readInteger } from '../arguments.js';

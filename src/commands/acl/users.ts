@@ -1,8 +1,4 @@
-/**
- * ACL SETUSER, GETUSER, DELUSER, LIST, USERS, WHOAMI, DRYRUN: who there is, and what each may do.
- *
- * Rules are read by the node (src/acl/): here stands how one asks.
- */
+/** ACL SETUSER, GETUSER, DELUSER, LIST, USERS, WHOAMI and DRYRUN. The rules are parsed in src/acl/. */
 import { quoted } from '../../base/errors.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
@@ -16,7 +12,7 @@ export const aclSetUser: Handler = (request, reply, _db, session) => {
   else reply.error(`ERR ${wrong}`);
 };
 
-/** ACL DELUSER name …: removes none of them if `default` is among them. */
+/** ACL DELUSER name …. Deletes nothing if `default` is one of the names. */
 export const aclDelUser: Handler = (request, reply, _db, session) => {
   const names = textsFrom(request, 2);
   if (names.includes('default')) reply.error("ERR The 'default' user cannot be removed");
@@ -41,7 +37,7 @@ export const aclGetUser: Handler = (request, reply, _db, session) => {
   }
 };
 
-/** Three pairs of a map. */
+/** Writes three map entries. */
 function writeSelector({ commandRules, keyRules, channelRules }: SelectorFacts, reply: ReplyWriter): void {
   for (const text of ['commands', commandRules, 'keys', keyRules, 'channels', channelRules]) reply.bulkText(text);
 }
@@ -86,7 +82,7 @@ export const aclDryRun: Handler = (request, reply, _db, session) => {
   else reply.bulkText(`This user has no permissions to ${WANTED[denied.lack](command.name, request, denied.at)}`);
 };
 
-/** The argument of ACL DRYRUN at which the command begins. */
+/** The index at which the tested command starts in ACL DRYRUN. */
 const FIRST = 3;
 
 const WANTED: Readonly<Record<Lack, (command: string, request: Request, at: number) => string>> = {

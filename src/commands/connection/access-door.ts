@@ -1,17 +1,13 @@
-/**
- * The part of the node that AUTH and HELLO use (`NodeDoor.access`).
- *
- * Which users there are, and where their passwords come from, is for the node to know.
- */
+/** The node interface for AUTH and HELLO. */
 import type { Request } from '../../resp/request.js';
 import type { Session } from '../handler.js';
 
 export interface AccessDoor {
-  /** Whether the user `default` has a password; without one, AUTH with a password alone is an error. */
+  /** Whether the default user has a password. If not, AUTH with only a password is an error. */
   readonly hasPassword: boolean;
   /**
-   * Makes the session one of this user, if the password is right; `request` is what asks. Both texts are latin1; any
-   * wrong password takes equally long.
+   * Authenticates the session as `user` if the password matches. Both are byte strings. The comparison takes the same
+   * time for every wrong password.
    */
   logIn(session: Session, request: Request, user: string, password: string): boolean;
 }

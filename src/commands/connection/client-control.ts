@@ -1,8 +1,7 @@
 /**
- * CLIENT PAUSE, UNPAUSE, UNBLOCK, REPLY, NO-EVICT, NO-TOUCH, HELP: how connections are treated.
+ * CLIENT PAUSE, UNPAUSE, UNBLOCK, REPLY, NO-EVICT, NO-TOUCH and HELP.
  *
- * PAUSE and REPLY only store what is wanted: before and after each command it is decided which clients are held back,
- * and which replies are dropped (dispatch.ts).
+ * PAUSE and REPLY only record the mode. The dispatcher postpones commands and drops replies (dispatch.ts).
  */
 import { ERRORS, wrongSubcommand } from '../../base/errors.js';
 import { integerAt, readInteger } from '../arguments.js';
@@ -35,7 +34,7 @@ export const clientUnblock: Handler = (request, reply, _db, session) => {
   reply.integer(session.node.clientsDoor.unblock(id, withError, request) ? 1 : 0);
 };
 
-/** CLIENT REPLY ON | OFF | SKIP: the dispatcher does the rest. In EXEC an ON does not take a SKIP back. */
+/** CLIENT REPLY ON | OFF | SKIP. Inside EXEC, ON does not cancel an earlier SKIP. */
 export const clientReply: Handler = (request, reply, _db, session) => {
   if (request.is(2, 'on')) {
     if (session.replies !== 'skip-next') session.replies = 'on';

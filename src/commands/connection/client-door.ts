@@ -1,15 +1,13 @@
 /**
- * The part of the node that the CLIENT commands use: the other connections (`NodeDoor.connections`).
- *
- * A handler describes the connections it means by a filter; only the node walks over them.
+ * The node interface for the CLIENT commands. Handlers select clients with a filter and the node iterates over them.
  */
 import type { Request } from '../../resp/request.js';
 import type { Session } from '../handler.js';
 
-/** The kinds by which CLIENT LIST TYPE and CLIENT KILL TYPE tell connections apart; a monitor is a normal one. */
+/** The client types of CLIENT LIST TYPE and CLIENT KILL TYPE. A monitor counts as normal. */
 export type ClientKind = 'normal' | 'replica' | 'pubsub' | 'master';
 
-/** Chooses connections; null means any. Addresses as CLIENT LIST shows them. */
+/** Selects clients. A null field matches any client. Addresses have the format of CLIENT LIST. */
 export interface ClientFilter {
   id: number | null;
   kind: ClientKind | null;
@@ -21,17 +19,17 @@ export interface ClientFilter {
 export const ANYBODY: ClientFilter = { id: null, kind: null, address: null, localAddress: null, user: null };
 
 export interface ConnectionsDoor {
-  /** The line that CLIENT LIST has for the connection that asks, with its current request counted. */
+  /** Returns the CLIENT LIST line of the calling client, including its current request. */
   lineOf(session: Session, request: Request): string;
-  /** The lines for all connections that are meant, in the order in which they came, each with a line feed. */
+  /** Returns a newline-terminated line for each matching client, oldest connection first. */
   lines(filter: ClientFilter, session: Session, request: Request): Iterable<string>;
-  /** Closes the connections that are meant, except that of `session`, and returns how many. */
+  /** Closes the matching clients except `session`, and returns how many it closed. */
   closeOthers(filter: ClientFilter, session: Session): number;
   isMeant(filter: ClientFilter, session: Session): boolean;
   hasUser(name: string): boolean;
-  /** Holds back what clients ask for, all of it or what may write. */
+  /** Postpones all commands, or only those that may write, for `ms` milliseconds. */
   pause(kind: 'all' | 'writes', ms: number): void;
   unpause(): void;
-  /** Ends the wait of a client as its timeout would, or with an error; false where it does not wait. */
+  /** Unblocks a client with a timeout reply or an error. Returns false if the client is not blocked. */
   unblock(id: number, withError: boolean, by: Request): boolean;
 }

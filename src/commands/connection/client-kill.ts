@@ -1,8 +1,8 @@
 /**
- * CLIENT KILL, in both its forms.
+ * Both forms of CLIENT KILL.
  *
- *   CLIENT KILL address                      one connection, maybe the client's own: OK, or an error if there is none
- *   CLIENT KILL ID 7 TYPE normal …           all that fit, the client's own only with SKIPME no: how many
+ *   CLIENT KILL address               one client, possibly the caller; replies OK, or an error if none matches
+ *   CLIENT KILL ID 7 TYPE normal …    all matching clients, the caller only with SKIPME no; replies the count
  *
  * A client that kills itself still gets the reply.
  */
@@ -27,7 +27,7 @@ export const clientKill: Handler = (request, reply, _db, session) => {
   if (order !== null) reply.integer(kill(order, session));
 };
 
-/** Closes the connections that are meant, and returns their number. */
+/** Closes the matching clients and returns their number. */
 function kill(order: Order, session: Session): number {
   const { clientsDoor: connections } = session.node;
   const others = connections.closeOthers(order, session);
@@ -36,7 +36,7 @@ function kill(order: Order, session: Session): number {
   return others + 1;
 }
 
-/** Null where something is wrong, which is answered. */
+/** Replies with an error and returns null if an option is invalid. */
 function readOrder(request: Request, reply: ReplyWriter, session: Session): Order | null {
   const order: Order = { ...ANYBODY, sparesMe: true };
   for (let i = 2; i < request.argc; i += 2) {
@@ -48,7 +48,7 @@ function readOrder(request: Request, reply: ReplyWriter, session: Session): Orde
   return order;
 }
 
-/** Takes the option at i and its value; null, or what is wrong. */
+/** Parses the option at index i and its value. Returns an error message or null. */
 function readOption(request: Request, i: number, order: Order, session: Session): string | null {
   const value = request.text(i + 1);
   if (request.is(i, 'id')) {

@@ -1,8 +1,4 @@
-/**
- * CLIENT ID, INFO, LIST, GETNAME, SETNAME, SETINFO: who is connected, and who am I?
- *
- * The lines themselves come from the node, in the form of 7.0.15.
- */
+/** CLIENT ID, INFO, LIST, GETNAME, SETNAME and SETINFO. The node formats the lines as Redis 7.0.15 does. */
 import { brokenClientFact, ERRORS, unknownClientFact, unknownClientType } from '../../base/errors.js';
 import type { Request } from '../../resp/request.js';
 import { integerAt } from '../arguments.js';
@@ -23,7 +19,7 @@ export const clientSetName: Handler = (request, reply, _db, session) => {
   if (setName(request, 2, reply, session)) reply.ok();
 };
 
-/** CLIENT SETINFO LIB-NAME | LIB-VER text. */
+/** CLIENT SETINFO LIB-NAME | LIB-VER value. */
 export const clientSetInfo: Handler = (request, reply, _db, session) => {
   const isName = request.is(2, 'lib-name');
   if (!isName && !request.is(2, 'lib-ver')) return reply.error(unknownClientFact(request.text(2)));
@@ -48,7 +44,7 @@ export const clientList: Handler = (request, reply, _db, session) => {
   reply.endVerbatim(mark);
 };
 
-/** Returns the filters of CLIENT LIST, or an error text. */
+/** Returns the filters of CLIENT LIST, or an error message. */
 function readListFilters(request: Request): ClientFilter[] | string {
   if (request.argc === 2) return [ANYBODY];
   if (request.argc === 4 && request.is(2, 'type')) {

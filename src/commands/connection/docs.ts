@@ -1,7 +1,4 @@
-/**
- * Facts for COMMAND DOCS about the commands of rows.ts beside this file.
- * The notation is explained in docs-syntax.ts; nothing here is read before somebody asks for it.
- */
+/** COMMAND DOCS data for the commands in rows.ts, built on first use. See docs-syntax.ts for the notation. */
 /* literal table */
 import type { DocRow } from '../docs-syntax.js';
 
@@ -10,7 +7,7 @@ export const connectionDocs = (): readonly DocRow[] => [
     'auth',
     'O(N) where N is the number of passwords defined for the user',
     'username?@6.0.0 password',
-    { history: [['6.0.0', 'Takes a user name.']] },
+    { history: [['6.0.0', 'Accepts a user name.']] },
   ],
   ['client', 'Depends on subcommand.', ''],
   ['client|caching', 'O(1)', 'mode(YES | NO)'],
@@ -25,11 +22,11 @@ export const connectionDocs = (): readonly DocRow[] => [
     'filter(ip:port<2.8.12 | new-format(ID=client-id:integer?@2.8.12 | TYPE=normal_master_slave_pubsub(NORMAL | MASTER@3.2.0 | SLAVE | REPLICA@5.0.0 | PUBSUB)?@2.8.12 | USER=username? | ADDR=ip:port? | LADDR=ip:port?@6.2.0 | SKIPME=yes/no?)*)',
     {
       history: [
-        ['2.8.12', 'Takes filters.'],
-        ['2.8.12', 'Knows ID.'],
+        ['2.8.12', 'Accepts filters.'],
+        ['2.8.12', 'Adds the ID filter.'],
         ['3.2.0', 'TYPE can be master.'],
-        ['5.0.0', 'TYPE can be replica, the new word for slave.'],
-        ['6.2.0', 'Knows LADDR.'],
+        ['5.0.0', 'TYPE accepts replica as a synonym for slave.'],
+        ['6.2.0', 'Adds the LADDR filter.'],
       ],
     },
   ],
@@ -39,12 +36,12 @@ export const connectionDocs = (): readonly DocRow[] => [
     'TYPE=normal_master_replica_pubsub(NORMAL | MASTER | REPLICA | PUBSUB)?@5.0.0 ID=id{client-id:integer*}?@6.2.0',
     {
       history: [
-        ['2.8.12', 'Tells the id.'],
+        ['2.8.12', 'Reports the id field.'],
         ['5.0.0', 'Filters by TYPE.'],
-        ['6.0.0', 'Tells the user.'],
-        ['6.2.0', 'Tells argv-mem, tot-mem, laddr and redir, and filters by ID.'],
-        ['7.0.0', 'Tells resp, multi-mem, rbs and rbp.'],
-        ['7.0.3', 'Tells ssub.'],
+        ['6.0.0', 'Reports the user field.'],
+        ['6.2.0', 'Reports argv-mem, tot-mem, laddr and redir, and filters by ID.'],
+        ['7.0.0', 'Reports resp, multi-mem, rbs and rbp.'],
+        ['7.0.3', 'Reports the ssub field.'],
       ],
       tips: 'nondeterministic_output',
     },
@@ -55,7 +52,7 @@ export const connectionDocs = (): readonly DocRow[] => [
     'client|pause',
     'O(1)',
     'timeout:integer mode(WRITE | ALL)?@6.2.0',
-    { history: [['6.2.0', 'Can hold back writes only.']] },
+    { history: [['6.2.0', 'Can pause only write commands.']] },
   ],
   ['client|reply', 'O(1)', 'on_off_skip(ON | OFF | SKIP)'],
   ['client|setinfo', 'O(1)', 'attr(LIB-NAME=libname | LIB-VER=libver)'],
@@ -77,7 +74,7 @@ export const connectionDocs = (): readonly DocRow[] => [
     'hello',
     'O(1)',
     'arguments{protover:integer AUTH=username_password{username password}? SETNAME=clientname?}?',
-    { history: [['6.2.0', 'Without a version it only describes the connection.']] },
+    { history: [['6.2.0', 'The protocol version is optional.']] },
   ],
   ['ping', 'O(1)', 'message?', { tips: 'request_policy:all_shards response_policy:all_succeeded' }],
   ['quit', 'O(1)', ''],

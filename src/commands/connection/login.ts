@@ -1,8 +1,4 @@
-/**
- * AUTH, HELLO, SELECT, QUIT, RESET: who one is, in which protocol, and in which database.
- *
- * Who may log in is for the node to say.
- */
+/** AUTH, HELLO, SELECT, QUIT and RESET: the commands that set a connection's user, protocol and database. */
 import { ERRORS, helloOption } from '../../base/errors.js';
 import { REDIS_VERSION } from '../../base/version.js';
 import type { Request } from '../../resp/request.js';
@@ -70,7 +66,7 @@ function greet(reply: ReplyWriter, session: Session): void {
   reply.arrayHeader(0);
 }
 
-/** False where the name holds something that would break CLIENT LIST, which is then answered. */
+/** Replies with an error and returns false if the name would break the CLIENT LIST format. */
 export function setName(request: Request, i: number, reply: ReplyWriter, session: Session): boolean {
   if (isPrintable(request, i)) session.name = request.text(i);
   else {
@@ -80,7 +76,7 @@ export function setName(request: Request, i: number, reply: ReplyWriter, session
   return true;
 }
 
-/** True if an argument can stand in a line of CLIENT LIST: printed letters, and no blanks. */
+/** Whether an argument is safe in a CLIENT LIST line: printable ASCII without spaces. */
 export function isPrintable(request: Request, i: number): boolean {
   const { buf } = request;
   for (let p = request.off[i], left = request.len[i]; left > 0; p++, left--)

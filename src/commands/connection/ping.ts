@@ -1,8 +1,4 @@
-/**
- * PING and ECHO: is somebody there?
- *
- * The first thing every client says, and what a benchmark measures a server's bare cost with.
- */
+/** PING and ECHO. */
 import { wrongArity } from '../../base/errors.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
@@ -15,7 +11,7 @@ export const ping: Handler = (request, reply, _db, session) => {
   else reply.bulk(request.buf, request.view, request.off[1], request.len[1]);
 };
 
-/** PONG as a message: a RESP2 client that listens to channels expects nothing else. */
+/** A subscribed RESP2 client expects only messages, so PONG takes that form. */
 function pongAsMessage(request: Request, reply: ReplyWriter): void {
   reply.arrayHeader(2);
   reply.bulkText('pong');

@@ -1,7 +1,7 @@
 /**
- * Commands about the connection they come in by. The columns are explained in row.ts.
+ * The command table rows for connection commands. See row.ts for the columns.
  *
- * What has the flag no_auth can be said before one has logged in.
+ * Commands flagged no_auth are allowed before authentication.
  */
 /* literal table */
 import type { Row } from '../row.js';
@@ -23,30 +23,30 @@ import { clientCaching, clientGetRedirect, clientTracking, clientTrackingInfo } 
 // biome-ignore format: a table
 export const CONNECTION_ROWS: readonly Row[] = [
   // name             arity flags and categories                                          keys since     handler         summary
-  ['auth',            -2,   'noscript loading stale fast no_auth allow_busy @connection', '',  '1.0.0',  auth,           'Says who one is, with a password.'],
-  ['client',          -2,   '',                                                           '',  '2.4.0',  null,           'Looks at connections and steers them.'],
-  ['client|caching',  3,    'noscript loading stale @connection',                         '',  '6.0.0',  clientCaching,  'Says whether the keys of the next command are tracked.'],
-  ['client|getname',  2,    'noscript loading stale @connection',                         '',  '2.6.9',  clientGetName,  'Tells the name of this connection.'],
-  ['client|getredir', 2,    'noscript loading stale @connection',                         '',  '6.0.0',  clientGetRedirect, 'Tells which connection hears of changes in place of this one.'],
-  ['client|help',     2,    'loading stale @connection',                                  '',  '5.0.0',  clientHelp,     'Lists what CLIENT can do.'],
-  ['client|id',       2,    'noscript loading stale @connection',                         '',  '5.0.0',  clientId,       'Tells the number of this connection.'],
-  ['client|info',     2,    'noscript loading stale @connection',                         '',  '6.2.0',  clientInfo,     'Describes this connection in one line.'],
-  ['client|kill',     -3,   'admin noscript loading stale @connection',                   '',  '2.4.0',  clientKill,     'Closes connections, one by address or all that fit some filters.'],
-  ['client|list',     -2,   'admin noscript loading stale @connection',                   '',  '2.4.0',  clientList,     'Describes connections, one a line.'],
-  ['client|no-evict', 3,    'admin noscript loading stale @connection',                   '',  '7.0.0',  clientNoEvict,  'Saves this connection from being closed when clients take too much memory.'],
-  ['client|no-touch', 3,    'noscript loading stale ours @connection',                    '',  '7.2.0',  clientNoTouch,  'Reads keys without counting that as their use.'],
-  ['client|pause',    -3,   'admin noscript loading stale @connection',                   '',  '2.9.50', clientPause,    'Holds back what clients ask for, for some milliseconds.'],
-  ['client|reply',    3,    'noscript loading stale @connection',                         '',  '3.2.0',  clientReply,    'Turns the replies to this connection on, off, or off for one command.'],
-  ['client|setinfo',  4,    'noscript loading stale ours @connection',                    '',  '7.2.0',  clientSetInfo,  'Tells which library speaks, and in which version.'],
-  ['client|setname',  3,    'noscript loading stale @connection',                         '',  '2.6.9',  clientSetName,  'Gives this connection a name.'],
-  ['client|tracking', -3,   'noscript loading stale @connection',                         '',  '6.0.0',  clientTracking, 'Tells this connection when keys change that it has read.'],
-  ['client|trackinginfo', 2, 'noscript loading stale @connection',                        '',  '6.2.0',  clientTrackingInfo, 'Tells how this connection hears of changes.'],
-  ['client|unblock',  -3,   'admin noscript loading stale @connection',                   '',  '5.0.0',  clientUnblock,  'Ends the wait of a connection, as its time would or with an error.'],
-  ['client|unpause',  2,    'admin noscript loading stale @connection',                   '',  '6.2.0',  clientUnpause,  'Lets clients go on that CLIENT PAUSE holds back.'],
-  ['echo',            2,    'loading stale fast @connection',                             '',  '1.0.0',  echo,           'Sends back what it was sent.'],
-  ['hello',           -1,   'noscript loading stale fast no_auth allow_busy @connection', '',  '6.0.0',  hello,          'Agrees on the protocol version, and can log in and name the connection with it.'],
-  ['ping',            -1,   'fast @connection',                                           '',  '1.0.0',  ping,           'Answers PONG, or what it was sent.'],
-  ['quit',            -1,   'noscript loading stale fast no_auth allow_busy @connection', '',  '1.0.0',  quit,           'Ends the connection after an OK.'],
-  ['reset',           1,    'noscript loading stale fast no_auth allow_busy @connection', '',  '6.2.0',  reset,          'Puts the connection back into the state of a new one.'],
-  ['select',          2,    'loading stale fast @connection',                             '',  '1.0.0',  select,         'Goes to another database.'],
+  ['auth',            -2,   'noscript loading stale fast no_auth allow_busy @connection', '',  '1.0.0',  auth,           'Authenticates with a password and an optional user name.'],
+  ['client',          -2,   '',                                                           '',  '2.4.0',  null,           'Groups the subcommands that inspect and control client connections.'],
+  ['client|caching',  3,    'noscript loading stale @connection',                         '',  '6.0.0',  clientCaching,  'Includes or excludes the keys of the next command from tracking.'],
+  ['client|getname',  2,    'noscript loading stale @connection',                         '',  '2.6.9',  clientGetName,  'Returns the name set with CLIENT SETNAME.'],
+  ['client|getredir', 2,    'noscript loading stale @connection',                         '',  '6.0.0',  clientGetRedirect, "Returns the ID of the client that receives this connection's invalidation messages."],
+  ['client|help',     2,    'loading stale @connection',                                  '',  '5.0.0',  clientHelp,     'Lists the CLIENT subcommands.'],
+  ['client|id',       2,    'noscript loading stale @connection',                         '',  '5.0.0',  clientId,       "Returns this connection's client ID."],
+  ['client|info',     2,    'noscript loading stale @connection',                         '',  '6.2.0',  clientInfo,     'Returns the CLIENT LIST line of this connection.'],
+  ['client|kill',     -3,   'admin noscript loading stale @connection',                   '',  '2.4.0',  clientKill,     'Closes a connection by address, or all connections that match filters.'],
+  ['client|list',     -2,   'admin noscript loading stale @connection',                   '',  '2.4.0',  clientList,     'Returns one line of information per connection.'],
+  ['client|no-evict', 3,    'admin noscript loading stale @connection',                   '',  '7.0.0',  clientNoEvict,  "Turns this connection's exemption from client eviction on or off."],
+  ['client|no-touch', 3,    'noscript loading stale ours @connection',                    '',  '7.2.0',  clientNoTouch,  'Stops or resumes LRU/LFU updates for keys that this connection reads.'],
+  ['client|pause',    -3,   'admin noscript loading stale @connection',                   '',  '2.9.50', clientPause,    'Pauses all commands, or only writes, for a number of milliseconds.'],
+  ['client|reply',    3,    'noscript loading stale @connection',                         '',  '3.2.0',  clientReply,    'Turns replies on or off, or skips the next reply.'],
+  ['client|setinfo',  4,    'noscript loading stale ours @connection',                    '',  '7.2.0',  clientSetInfo,  'Records the name or version of the client library.'],
+  ['client|setname',  3,    'noscript loading stale @connection',                         '',  '2.6.9',  clientSetName,  'Names this connection.'],
+  ['client|tracking', -3,   'noscript loading stale @connection',                         '',  '6.0.0',  clientTracking, 'Turns invalidation messages for client-side caching on or off.'],
+  ['client|trackinginfo', 2, 'noscript loading stale @connection',                        '',  '6.2.0',  clientTrackingInfo, "Returns this connection's tracking settings."],
+  ['client|unblock',  -3,   'admin noscript loading stale @connection',                   '',  '5.0.0',  clientUnblock,  'Unblocks a blocked client with a timeout reply or an error.'],
+  ['client|unpause',  2,    'admin noscript loading stale @connection',                   '',  '6.2.0',  clientUnpause,  'Ends a CLIENT PAUSE.'],
+  ['echo',            2,    'loading stale fast @connection',                             '',  '1.0.0',  echo,           'Replies with its argument.'],
+  ['hello',           -1,   'noscript loading stale fast no_auth allow_busy @connection', '',  '6.0.0',  hello,          'Selects the protocol version, and optionally authenticates and names the connection.'],
+  ['ping',            -1,   'fast @connection',                                           '',  '1.0.0',  ping,           'Replies with PONG, or with its argument.'],
+  ['quit',            -1,   'noscript loading stale fast no_auth allow_busy @connection', '',  '1.0.0',  quit,           'Replies with OK and closes the connection.'],
+  ['reset',           1,    'noscript loading stale fast no_auth allow_busy @connection', '',  '6.2.0',  reset,          'Restores the connection to its initial state.'],
+  ['select',          2,    'loading stale fast @connection',                             '',  '1.0.0',  select,         'Switches the connection to another database.'],
 ];

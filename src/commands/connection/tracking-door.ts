@@ -1,35 +1,31 @@
-/**
- * The part of the node that CLIENT TRACKING uses (`NodeDoor.tracking`): who is told when keys change.
- *
- * An order is what a client asks for, the state what holds for it since.
- */
+/** The node interface for CLIENT TRACKING (client-side caching). */
 import type { Session } from '../handler.js';
 
 /** The options of CLIENT TRACKING ON. */
 export interface TrackingOrder {
-  /** BCAST: it hears of all changes, not only of keys that it has read. */
+  /** BCAST: invalidations are sent for all matching keys, not only for keys that the client has read. */
   readonly hearsAll: boolean;
-  /** OPTIN: keys count as read only where CLIENT CACHING YES was said before; OPTOUT: unless CACHING NO was. */
+  /** OPTIN tracks reads only after CLIENT CACHING YES. OPTOUT tracks them except after CLIENT CACHING NO. */
   readonly optsIn: boolean;
   readonly optsOut: boolean;
-  /** NOLOOP: it does not hear of its own changes. */
+  /** NOLOOP: the client gets no invalidations for its own writes. */
   readonly skipsOwn: boolean;
-  /** Id of the client that is told in its place, 0 if it is told itself. */
+  /** The ID of the client that receives the invalidations, or 0 for the tracking client itself. */
   readonly redirect: number;
-  /** With BCAST: the keys that it means, by how they begin. latin1. */
+  /** The key prefixes for BCAST, as byte strings. */
   readonly prefixes: readonly string[];
 }
 
-/** The state of a client that tracks. */
+/** The state of a client that has tracking enabled. */
 export interface TrackingState extends TrackingOrder {
-  /** True if CLIENT CACHING was said for the next command, or for the transaction that it begins. */
+  /** True if CLIENT CACHING applies to the next command, or to the transaction that it starts. */
   hasChosen: boolean;
-  /** True once a message was lost, because the client that was to get it is gone. */
+  /** True once an invalidation was lost because the redirect client had disconnected. */
   readonly isBroken: boolean;
 }
 
 export interface TrackingDoor {
-  /** Begins to track, or takes the new order in place of the old one; prefixes are added. */
+  /** Enables tracking or replaces the current options. Prefixes are added to the existing ones. */
   begin(session: Session, order: TrackingOrder): void;
   end(session: Session): void;
   isConnected(id: number): boolean;

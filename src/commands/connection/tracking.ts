@@ -1,9 +1,9 @@
 /**
- * CLIENT TRACKING, CACHING, GETREDIR, TRACKINGINFO: a client keeps copies of keys, and wants to hear when they change.
+ * CLIENT TRACKING, CACHING, GETREDIR and TRACKINGINFO: server-assisted client-side caching.
  *
  *   CLIENT TRACKING ON ─▶ GET a ─▶ another client: SET a ─▶ invalidate a
  *
- * Here stands what can be asked for; who has read what, and who is told, is for the node to know.
+ * This file validates the options. The node keeps the tracking table and sends the invalidations.
  */
 import { ERRORS, prefixesOverlap } from '../../base/errors.js';
 import type { Request } from '../../resp/request.js';
@@ -34,7 +34,7 @@ export const clientTracking: Handler = (request, reply, _db, session) => {
   reply.ok();
 };
 
-/** Reads what is asked for; a text is the error. */
+/** Returns the parsed options, or an error message. */
 function readOrder(request: Request, session: Session): TrackingOrder | string {
   const order: Draft = { hearsAll: false, optsIn: false, optsOut: false, skipsOwn: false, redirect: 0, prefixes: [] };
   for (let i = 3; i < request.argc; i++) {
@@ -59,7 +59,7 @@ function readRedirect(request: Request, i: number, order: Draft, session: Sessio
   return session.node.tracking.isConnected(order.redirect) ? null : ERRORS.NO_REDIRECT;
 }
 
-/** Decides whether a client may track in this way: null, or why not. `now` is what holds for it already. */
+/** Validates the options against the client's current tracking state. Returns an error message or null. */
 export function judgeTracking(order: TrackingOrder, now: TrackingState | null): string | null {
   if (!order.hearsAll && order.prefixes.length > 0) return ERRORS.PREFIX_WITHOUT_BCAST;
   if (now !== null && now.hearsAll !== order.hearsAll) return ERRORS.SWITCHED_BCAST;
@@ -69,7 +69,7 @@ export function judgeTracking(order: TrackingOrder, now: TrackingState | null): 
   return overlapOf(order.prefixes, now?.prefixes ?? []);
 }
 
-/** The error for two prefixes that would tell of the same key, or null. */
+/** Returns an error message if two prefixes can match the same key, otherwise null. */
 function overlapOf(asked: readonly string[], present: readonly string[]): string | null {
   const suspects = overlapping([...asked, ...present]);
   for (const [i, prefix] of asked.entries()) {
@@ -82,7 +82,7 @@ function overlapOf(asked: readonly string[], present: readonly string[]): string
   return null;
 }
 
-/** The prefixes that overlap with any other: once sorted, each is followed by all that begin with it. */
+/** Finds the prefixes that overlap another. Sorting puts each prefix right before those that start with it. */
 function overlapping(prefixes: string[]): Set<string> {
   const found = new Set<string>();
   let shortest: string | null = null;
@@ -97,7 +97,7 @@ function overlap(a: string, b: string): boolean {
   return a.startsWith(b) || b.startsWith(a);
 }
 
-/** CLIENT CACHING YES | NO: about the keys of the next command. */
+/** CLIENT CACHING YES | NO. Applies to the keys of the next command. */
 export const clientCaching: Handler = (request, reply, _db, { tracking }) => {
   if (tracking === null) return reply.error(ERRORS.CACHING_UNTRACKED);
   const isYes = request.is(2, 'yes');

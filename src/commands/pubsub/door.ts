@@ -1,11 +1,11 @@
 /**
- * The part of the node that the commands of pub/sub use (`NodeDoor.pubsub`).
+ * The node interface for the Pub/Sub commands.
  *
- *   channel   SUBSCRIBE     a name, heard all over the cluster
- *   pattern   PSUBSCRIBE    any name that fits
- *   shard     SSUBSCRIBE    a name, heard within the shard that has its slot
+ *   channel   SUBSCRIBE     an exact name; messages reach the whole cluster
+ *   pattern   PSUBSCRIBE    a glob pattern over channel names
+ *   shard     SSUBSCRIBE    an exact name; messages stay in the shard that owns its slot
  *
- * A topic is a channel, a pattern or a shard channel: bytes, as a latin1 string.
+ * A topic is a channel, pattern or shard channel, stored as a latin1 byte string.
  */
 import type { Request } from '../../resp/request.js';
 import type { Session } from '../handler.js';
@@ -13,17 +13,15 @@ import type { Session } from '../handler.js';
 export type TopicKind = 'channel' | 'pattern' | 'shard';
 
 export interface PubSubDoor {
-  /** Subscribes the connection, and tells it so even where it wants no replies. */
+  /** Subscribes the client and sends a confirmation, even under CLIENT REPLY OFF. */
   subscribe(kind: TopicKind, topic: string, session: Session): void;
-  /** Ends a subscription, and tells the connection so even if it had none. */
+  /** Unsubscribes the client and sends a confirmation, even if it was not subscribed. */
   unsubscribe(kind: TopicKind, topic: string, session: Session): void;
-  /** Ends all subscriptions of a kind, with a message for each, or a single one if there were none. */
+  /** Removes all subscriptions of a kind. Sends one confirmation for each, or a single one if there were none. */
   unsubscribeAll(kind: TopicKind, session: Session): void;
-  /**
-   * Sends argument 2 to the channel in argument 1, here and at the other nodes; returns how many clients here got it.
-   */
+  /** Publishes argument 2 to the channel in argument 1 on all nodes. Returns the number of local receivers. */
   publish(request: Request): number;
-  /** Sends argument 2 to the shard channel in argument 1, within the shard; returns how many clients here got it. */
+  /** Like `publish`, for a shard channel. The message stays within the shard. */
   publishToShard(request: Request): number;
   /** All topics that have a subscriber. */
   topics(kind: TopicKind): Iterable<string>;

@@ -1,7 +1,7 @@
 /**
- * PUBSUB: who listens to what at this node.
+ * The PUBSUB subcommands, which report the subscriptions on this node.
  *
- * Patterns are counted, not listed, and do not count as subscribers of the channels that fit them.
+ * Patterns are counted but not listed, and do not count as subscribers of the channels they match.
  */
 import { Glob } from '../../base/glob.js';
 import { wrongSubcommand } from '../../base/errors.js';

@@ -1,8 +1,8 @@
 /**
- * PUBLISH and SPUBLISH: says something to all who listen, and how many they are at this node.
+ * PUBLISH and SPUBLISH.
  *
- * It reaches other nodes over the bus, or, outside of a cluster, replicas with the stream of changes. The one does not
- * hold the other's place: a replica in a cluster would hear it twice.
+ * In cluster mode, a message reaches other nodes over the cluster bus. Otherwise it reaches replicas through the
+ * replication stream. Using both would deliver it twice on a cluster replica.
  */
 import type { Handler, Session } from '../handler.js';
 

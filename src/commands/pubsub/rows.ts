@@ -1,7 +1,7 @@
 /**
- * Commands of pub/sub. The columns are explained in row.ts.
+ * The command table rows for Pub/Sub commands. See row.ts for the columns.
  *
- * Shard channels are no keys, but go where a key of their name would.
+ * Shard channels are not keys, but they hash to slots in the same way.
  */
 /* literal table */
 import type { Row } from '../row.js';
@@ -19,19 +19,19 @@ import { psubscribe, punsubscribe, ssubscribe, subscribe, sunsubscribe, unsubscr
 // biome-ignore format: a table
 export const PUBSUB_ROWS: readonly Row[] = [
   // name                  arity flags and categories                      keys              since    handler              summary
-  ['psubscribe',           -2,   'pubsub noscript loading stale',           '',               '2.0.0', psubscribe,          'Listens to all channels whose names fit patterns.'],
-  ['publish',              3,    'pubsub loading stale fast may_replicate', '',               '2.0.0', publish,             'Says something on a channel.'],
-  ['pubsub',               -2,   '',                                        '',               '2.8.0', null,                'Tells who listens to what.'],
-  ['pubsub|channels',      -2,   'pubsub loading stale',                    '',               '2.8.0', pubsubChannels,      'Lists the channels that somebody listens to.'],
-  ['pubsub|help',          2,    'loading stale',                           '',               '6.2.0', pubsubHelp,          'Lists what PUBSUB can do.'],
-  ['pubsub|numpat',        2,    'pubsub loading stale',                    '',               '2.8.0', pubsubNumPat,        'Counts the patterns that somebody listens by.'],
-  ['pubsub|numsub',        -2,   'pubsub loading stale',                    '',               '2.8.0', pubsubNumSub,        'Counts who listens to channels.'],
-  ['pubsub|shardchannels', -2,   'pubsub loading stale',                    '',               '7.0.0', pubsubShardChannels, 'Lists the shard channels that somebody listens to.'],
-  ['pubsub|shardnumsub',   -2,   'pubsub loading stale',                    '',               '7.0.0', pubsubShardNumSub,   'Counts who listens to shard channels.'],
-  ['punsubscribe',         -1,   'pubsub noscript loading stale',           '',               '2.0.0', punsubscribe,        'Stops listening by patterns, some or all.'],
-  ['spublish',             3,    'pubsub loading stale fast may_replicate', 'not_key @1',     '7.0.0', spublish,            'Says something on a shard channel.'],
-  ['ssubscribe',           -2,   'pubsub noscript loading stale',           'not_key @1..-1', '7.0.0', ssubscribe,          'Listens to shard channels.'],
-  ['subscribe',            -2,   'pubsub noscript loading stale',           '',               '2.0.0', subscribe,           'Listens to channels.'],
-  ['sunsubscribe',         -1,   'pubsub noscript loading stale',           'not_key @1..-1', '7.0.0', sunsubscribe,        'Stops listening to shard channels, some or all.'],
-  ['unsubscribe',          -1,   'pubsub noscript loading stale',           '',               '2.0.0', unsubscribe,         'Stops listening to channels, some or all.'],
+  ['psubscribe',           -2,   'pubsub noscript loading stale',           '',               '2.0.0', psubscribe,          'Subscribes to all channels that match glob patterns.'],
+  ['publish',              3,    'pubsub loading stale fast may_replicate', '',               '2.0.0', publish,             "Sends a message to a channel's subscribers."],
+  ['pubsub',               -2,   '',                                        '',               '2.8.0', null,                'Groups the subcommands that report on subscriptions.'],
+  ['pubsub|channels',      -2,   'pubsub loading stale',                    '',               '2.8.0', pubsubChannels,      'Lists the channels that have subscribers.'],
+  ['pubsub|help',          2,    'loading stale',                           '',               '6.2.0', pubsubHelp,          'Lists the PUBSUB subcommands.'],
+  ['pubsub|numpat',        2,    'pubsub loading stale',                    '',               '2.8.0', pubsubNumPat,        'Counts the distinct patterns that have subscribers.'],
+  ['pubsub|numsub',        -2,   'pubsub loading stale',                    '',               '2.8.0', pubsubNumSub,        'Counts the subscribers of each given channel.'],
+  ['pubsub|shardchannels', -2,   'pubsub loading stale',                    '',               '7.0.0', pubsubShardChannels, 'Lists the shard channels that have subscribers.'],
+  ['pubsub|shardnumsub',   -2,   'pubsub loading stale',                    '',               '7.0.0', pubsubShardNumSub,   'Counts the subscribers of each given shard channel.'],
+  ['punsubscribe',         -1,   'pubsub noscript loading stale',           '',               '2.0.0', punsubscribe,        'Unsubscribes from the given patterns, or from all patterns.'],
+  ['spublish',             3,    'pubsub loading stale fast may_replicate', 'not_key @1',     '7.0.0', spublish,            "Sends a message to a shard channel's subscribers."],
+  ['ssubscribe',           -2,   'pubsub noscript loading stale',           'not_key @1..-1', '7.0.0', ssubscribe,          'Subscribes to shard channels.'],
+  ['subscribe',            -2,   'pubsub noscript loading stale',           '',               '2.0.0', subscribe,           'Subscribes to channels.'],
+  ['sunsubscribe',         -1,   'pubsub noscript loading stale',           'not_key @1..-1', '7.0.0', sunsubscribe,        'Unsubscribes from the given shard channels, or from all of them.'],
+  ['unsubscribe',          -1,   'pubsub noscript loading stale',           '',               '2.0.0', unsubscribe,         'Unsubscribes from the given channels, or from all channels.'],
 ];

@@ -1,11 +1,11 @@
 /**
- * SUBSCRIBE, PSUBSCRIBE, SSUBSCRIBE and what ends them.
+ * SUBSCRIBE, PSUBSCRIBE, SSUBSCRIBE and the matching unsubscribe commands.
  *
- *   SUBSCRIBE a b  ─▶  subscribe a 1 │ subscribe b 2        one message a topic, and no reply beside them
- *   UNSUBSCRIBE    ─▶  unsubscribe a 1 │ unsubscribe b 0    of none: unsubscribe nil 0
+ *   SUBSCRIBE a b  ─▶  subscribe a 1 │ subscribe b 2        one message per topic and no other reply
+ *   UNSUBSCRIBE    ─▶  unsubscribe a 1 │ unsubscribe b 0    without subscriptions: unsubscribe nil 0
  *
- * The count is that of channels and patterns together; shard channels are counted apart. A client of RESP2 that is
- * subscribed may do nothing else (dispatch.ts): it could not tell messages from replies.
+ * The count covers channels and patterns together. Shard channels are counted separately. A subscribed RESP2 client
+ * cannot run other commands (dispatch.ts), because it could not distinguish messages from replies.
  */
 import { ERRORS } from '../../base/errors.js';
 import type { Request } from '../../resp/request.js';
@@ -26,7 +26,7 @@ export const subscribe: Handler = (request, _reply, _db, session) => subscribeAl
 
 export const psubscribe: Handler = (request, _reply, _db, session) => subscribeAll('pattern', request, session);
 
-/** SSUBSCRIBE is refused in a transaction. The other two are allowed there, since they always were. */
+/** Redis rejects SSUBSCRIBE in a transaction, but allows SUBSCRIBE and PSUBSCRIBE for backward compatibility. */
 export const ssubscribe: Handler = (request, reply, _db, session) => {
   if (session.inExec) return reply.error(ERRORS.SSUBSCRIBE_IN_EXEC);
   subscribeAll('shard', request, session);

@@ -1,7 +1,4 @@
-/**
- * Facts for COMMAND DOCS about the commands of rows.ts beside this file.
- * The notation is explained in docs-syntax.ts; nothing here is read before somebody asks for it.
- */
+/** COMMAND DOCS data for the commands in rows.ts, built on first use. See docs-syntax.ts for the notation. */
 /* literal table */
 import type { DocRow } from '../docs-syntax.js';
 
