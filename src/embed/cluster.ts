@@ -9,6 +9,7 @@ import { formatNodesConf, nodeWithoutLine } from '../gossip/nodes-conf.js';
 import type { SavedNode } from '../gossip/node-table.js';
 import type { Reply as RawReply } from '../resp/reply-reader.js';
 import { keySlot } from '../slots/key-slot.js';
+import { type Migration, type MigrationPlan, migrateSlots, openSlots } from '../slots/slot-migration.js';
 import { divideSlots } from '../slots/slot-set.js';
 import { fill } from './data.js';
 import { TestError } from './error.js';
@@ -247,23 +248,14 @@ export abstract class TestCluster<N extends Member = Member> implements Cluster 
   }
 
   async halfMoveSlot(key: string, to: ClusterNode): Promise<void> {
-    const slot = slotOf(key);
     const from = this.primaryOf(key);
-    await to.command('CLUSTER', 'SETSLOT', slot, 'IMPORTING', from.id);
-    await from.command('CLUSTER', 'SETSLOT', slot, 'MIGRATING', to.id);
+    await runMigration(openSlots(migrationPlan(key, from, to)), from, to);
   }
 
   async moveSlot(key: string, to: ClusterNode): Promise<void> {
-    const slot = slotOf(key);
     const from = this.primaryOf(key);
     if (from.id === to.id) return;
-    await this.halfMoveSlot(key, to);
-    for (;;) {
-      const keys = await from.rawCommand('CLUSTER', 'GETKEYSINSLOT', slot, KEYS_AT_ONCE);
-      if (!Array.isArray(keys) || keys.length === 0) break;
-      await from.command('MIGRATE', to.host, to.port, '', 0, MIGRATE_TIMEOUT_MS, 'KEYS', ...(keys as Buffer[]));
-    }
-    for (const node of [to, from]) await node.command('CLUSTER', 'SETSLOT', slot, 'NODE', to.id);
+    await runMigration(migrateSlots(migrationPlan(key, from, to)), from, to);
     await this.settle();
   }
 
@@ -292,6 +284,31 @@ export abstract class TestCluster<N extends Member = Member> implements Cluster 
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+}
+
+function migrationPlan(key: string, source: ClusterNode, target: ClusterNode): MigrationPlan {
+  return {
+    slots: [slotOf(key)],
+    sourceId: source.id,
+    targetId: target.id,
+    target,
+    batchSize: KEYS_AT_ONCE,
+    timeoutMs: MIGRATE_TIMEOUT_MS,
+  };
+}
+
+async function runMigration(migration: Migration<Buffer>, source: Member, target: ClusterNode): Promise<void> {
+  for (let next = migration.next(); !next.done; ) {
+    const { kind, node, commands } = next.value;
+    let keys: Buffer[] | undefined;
+    for (const args of commands) {
+      if (kind === 'list-keys') {
+        const reply = await source.rawCommand(...args); // raw, because key names may be binary
+        keys = Array.isArray(reply) ? reply : [];
+      } else await (node === 'source' ? source : target).command(...args);
+    }
+    next = migration.next(keys);
   }
 }
 

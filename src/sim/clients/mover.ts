@@ -1,8 +1,6 @@
 /**
  * An operator who moves slots while all clients work, with the commands that redis-cli gives for it.
  *
- *   to: SETSLOT IMPORTING ─▶ from: SETSLOT MIGRATING ─▶ from: GETKEYSINSLOT, MIGRATE … until none is left ─▶ both: NODE
- *
  * Whatever does not answer or refuses leaves a slot half moved; clients live with that. When all is well again `finish`
  * begins such a move again, from the node that owns the slot then.
  *
@@ -12,6 +10,7 @@
  * it.
  */
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
+import { type Migration, type MigrationPlan, migrateCommand, migrateSlots } from '../../slots/slot-migration.js';
 import type { End } from '../world/end.js';
 import type { Machine } from '../world/machine.js';
 import { readDirectly } from '../rules/found.js';
@@ -28,6 +27,13 @@ interface Move {
   to: Machine;
   refusals: number;
   keys: number;
+}
+
+/** One attempt at a move. A refused move starts again with a new attempt. */
+interface Attempt {
+  readonly move: Move;
+  readonly plan: MigrationPlan & { targetId: string };
+  readonly migration: Migration<string>;
 }
 
 const PATIENCE_MS = 3000;
@@ -81,11 +87,17 @@ export class Mover implements Party {
     move.source = half?.source ?? move.from;
     if (move.from === move.to) return this.done(move);
     this.moving.set(move.slot, move);
-    this.order(move, move.to, ['SETSLOT', String(move.slot), 'IMPORTING', idOf(move.from)], () =>
-      this.order(move, move.from, ['SETSLOT', String(move.slot), 'MIGRATING', idOf(move.to)], () =>
-        this.moveKeys(move),
-      ),
-    );
+    const plan = {
+      slots: [move.slot],
+      sourceId: idOf(move.from),
+      targetId: idOf(move.to),
+      get target() {
+        return { host: move.to.address, port: move.to.port };
+      },
+      batchSize: BATCH,
+      timeoutMs: MIGRATE_TIMEOUT_MS,
+    };
+    this.resume({ move, plan, migration: migrateSlots(plan) });
   }
 
   /** The primary of this machine's shard: the machine itself, or the one that it follows. */
@@ -96,29 +108,35 @@ export class Mover implements Party {
 
   // ── one move ──────────────────────────────────────────────────────────────
 
-  private moveKeys(move: Move): void {
-    this.ask(move.from, ['CLUSTER', 'GETKEYSINSLOT', String(move.slot), String(BATCH)], (reply) => {
-      if (!Array.isArray(reply)) return this.refused(move);
-      const keys = reply.map(String);
-      if (keys.length === 0) return this.handOver(move);
-      this.migrate(move, keys);
+  /** Sends the next step of the migration. A plan has one slot, so each step has one command. */
+  private resume(attempt: Attempt, listedKeys?: readonly string[]): void {
+    const { move, plan, migration } = attempt;
+    const { done, value: step } = migration.next(listedKeys);
+    if (done) return this.completed(move);
+    const [args = []] = step.commands;
+    if (step.kind === 'move-keys') return this.migrate(attempt, step.keys, args);
+    this.ask(step.node === 'source' ? move.from : move.to, args, (reply) => {
+      // A target that is down has no ID. Both nodes get the same SETSLOT NODE, even if it crashes in between.
+      if (step.kind !== 'assign') plan.targetId = idOf(move.to);
+      if (step.kind !== 'list-keys') return isOk(reply) ? this.resume(attempt) : this.refused(move);
+      return Array.isArray(reply) ? this.resume(attempt, reply.map(String)) : this.refused(move);
     });
   }
 
-  private migrate(move: Move, keys: readonly string[], ...how: readonly 'REPLACE'[]): void {
-    const { address, port } = move.to;
-    const words = ['MIGRATE', address, String(port), '', '0', String(MIGRATE_TIMEOUT_MS), ...how, 'KEYS', ...keys];
-    this.ask(move.from, words, (answer) => {
-      if (answer instanceof ReplyError && answer.text.includes('BUSYKEY')) return this.compare(move, keys);
+  private migrate(attempt: Attempt, keys: readonly string[], args: readonly string[]): void {
+    const { move } = attempt;
+    this.ask(move.from, args, (answer) => {
+      if (answer instanceof ReplyError && answer.text.includes('BUSYKEY')) return this.compare(attempt, keys);
       if (!isOk(answer)) return this.refused(move);
       this.noteMoved(keys, move);
       move.keys += keys.length;
-      this.moveKeys(move);
+      this.resume(attempt);
     });
   }
 
   /** Compares keys that both nodes have. No value is replaced before it is known which of the two is newer. */
-  private compare(move: Move, keys: readonly string[]): void {
+  private compare(attempt: Attempt, keys: readonly string[]): void {
+    const { move, plan } = attempt;
     const verdicts = new Map(keys.map((name) => [name, this.newerOf(move, name)]));
     if ([...verdicts.values()].includes('unknown')) return this.refused(move);
     for (const name of keys) this.noteDiscarded(move, name, verdicts.get(name) === 'target');
@@ -126,8 +144,8 @@ export class Mover implements Party {
     for (const name of outdated) if (move.from.command('DEL', name) === null) return this.refused(move);
     this.noteMoved(outdated, move);
     const others = keys.filter((name) => verdicts.get(name) === 'source');
-    if (others.length === 0) return this.moveKeys(move);
-    this.migrate(move, others, 'REPLACE');
+    if (others.length === 0) return this.resume(attempt);
+    this.migrate(attempt, others, migrateCommand(plan, others, { replace: true }));
   }
 
   /** `source` also where there is no choice: nothing at one of the two, or the same. */
@@ -160,17 +178,11 @@ export class Mover implements Party {
     return { key: this.ledger.keys.find((known) => known.name === name), mine, theirs };
   }
 
-  private handOver(move: Move): void {
-    const words = ['SETSLOT', String(move.slot), 'NODE', idOf(move.to)];
-    this.order(move, move.to, words, () =>
-      this.order(move, move.from, words, () => {
-        this.world.story.note(
-          `slot ${move.slot} has moved from ${move.from.name} to ${move.to.name} with ${move.keys} keys`,
-        );
-        for (const key of this.ledger.keys) if (key.slot === move.slot) this.noteForgotten(key, move);
-        this.done(move);
-      }),
-    );
+  private completed(move: Move): void {
+    const { slot, from, to, keys } = move;
+    this.world.story.note(`slot ${slot} has moved from ${from.name} to ${to.name} with ${keys} keys`);
+    for (const key of this.ledger.keys) if (key.slot === slot) this.noteForgotten(key, move);
+    this.done(move);
   }
 
   /**
@@ -203,10 +215,6 @@ export class Mover implements Party {
         write.isReplicated = false;
       }
     }
-  }
-
-  private order(move: Move, machine: Machine, words: readonly string[], then: () => void): void {
-    this.ask(machine, ['CLUSTER', ...words], (reply) => (isOk(reply) ? then() : this.refused(move)));
   }
 
   /** Tries a refused move some times from the start, then leaves it as it is. */

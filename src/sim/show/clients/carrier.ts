@@ -1,9 +1,8 @@
 /**
  * Carrier: an operator who moves slots with all their keys, with the commands that redis-cli gives for it. Orders for
  * many slots go out together; each slot with keys is half here and half there for a while.
- *
- *   to: IMPORTING ─▶ from: MIGRATING ─▶ from: GETKEYSINSLOT, MIGRATE … until none is left ─▶ to, from: NODE
  */
+import { type Migration, migrateSlots } from '../../../slots/slot-migration.js';
 import type { Machine } from '../../world/machine.js';
 import type { World } from '../../world/world.js';
 import { requestsIn } from '../packet/request-fields.js';
@@ -47,28 +46,30 @@ export class Carrier {
     this.isBusy = load !== undefined;
     if (load === undefined) return this.courier.leave();
     const { from, to } = load;
-    const slots = numbersIn(load.slots);
-    const setSlots = (...how: readonly string[]) => slots.map((slot) => ['CLUSTER', 'SETSLOT', slot, ...how]);
-    this.order(to, setSlots('IMPORTING', idOf(from)), () =>
-      this.order(from, setSlots('MIGRATING', idOf(to)), () =>
-        this.empty(load, slots, () =>
-          this.order(to, setSlots('NODE', idOf(to)), () =>
-            this.order(from, setSlots('NODE', idOf(to)), () => this.next()),
-          ),
-        ),
-      ),
-    );
+    const migration = migrateSlots<Uint8Array>({
+      slots: numbersIn(load.slots),
+      get sourceId() {
+        return idOf(from);
+      },
+      get targetId() {
+        return idOf(to);
+      },
+      get target() {
+        return { host: to.address, port: to.port };
+      },
+      batchSize: KEYS_AT_ONCE,
+      timeoutMs: MIGRATE_TIMEOUT_MS,
+    });
+    this.resume(migration, load);
   }
 
-  /** Sends the keys of these slots over, one slot after the other. */
-  private empty(load: Load, slots: readonly string[], then: () => void): void {
-    const [slot, ...others] = slots;
-    if (slot === undefined) return then();
-    const keys = keysIn(load.from, Number(slot));
-    if (keys.length === 0) return this.empty(load, others, then);
-    const { address, port } = load.to;
-    const words = ['MIGRATE', address, String(port), '', '0', String(MIGRATE_TIMEOUT_MS), 'KEYS', ...keys];
-    this.order(load.from, [words], () => this.empty(load, slots, then));
+  /** Sends the next step. Keys are listed directly on the source, so an empty slot costs no round trip. */
+  private resume(migration: Migration<Uint8Array>, load: Load): void {
+    let next = migration.next();
+    while (!next.done && next.value.kind === 'list-keys') next = migration.next(keysIn(load.from, next.value.slot));
+    if (next.done) return this.next();
+    const { node, commands } = next.value;
+    this.order(node === 'source' ? load.from : load.to, commands, () => this.resume(migration, load));
   }
 
   /** Gives orders together. Whatever is refused ends all moves: slots stay as they are, half moved. */
@@ -97,8 +98,8 @@ export class Carrier {
   }
 }
 
-function numbersIn([first, last]: SlotRange): string[] {
-  return Array.from({ length: last - first + 1 }, (_, i) => String(first + i));
+function numbersIn([first, last]: SlotRange): number[] {
+  return Array.from({ length: last - first + 1 }, (_, i) => first + i);
 }
 
 function idOf(machine: Machine): string {

@@ -1,0 +1,84 @@
+/**
+ * The commands that move slots and their keys from one primary to another, in the order of `redis-cli --cluster
+ * reshard`:
+ *
+ *    importing   target   CLUSTER SETSLOT slot IMPORTING source-id
+ *    migrating   source   CLUSTER SETSLOT slot MIGRATING target-id
+ *    list-keys   source   CLUSTER GETKEYSINSLOT slot count   ◀─┐ for each slot,
+ *    move-keys   source   MIGRATE host port "" 0 … KEYS …    ──┘ until it is empty
+ *    assign      target   CLUSTER SETSLOT slot NODE target-id
+ *    assign      source   CLUSTER SETSLOT slot NODE target-id
+ *
+ * The target goes first both times, so it already accepts a client when the source starts to redirect it.
+ *
+ * This module does no I/O. The caller sends each step and resumes the generator once the step has succeeded. After an
+ * error it stops or starts again; the slots stay open in the meantime, and clients follow ASK redirections.
+ */
+
+export type MigrationArg = string | Uint8Array;
+
+/** Node IDs and the target's address are read when a step is built, so they may change during a migration. */
+export interface MigrationPlan {
+  /** These slots are open at the same time. */
+  readonly slots: readonly number[];
+  readonly sourceId: string;
+  readonly targetId: string;
+  /** The address at which the source reaches the target. */
+  readonly target: { readonly host: string; readonly port: number };
+  /** The maximum number of keys in one MIGRATE. */
+  readonly batchSize: number;
+  /** MIGRATE's timeout argument. */
+  readonly timeoutMs: number;
+  /** MIGRATE's `AUTH …` or `AUTH2 …` arguments. */
+  readonly auth?: readonly string[];
+}
+
+export type MigrationStep<Key extends MigrationArg> = {
+  readonly node: 'source' | 'target';
+  /** These may be pipelined. A SETSLOT step has one command per slot; the other steps have one command. */
+  readonly commands: readonly (readonly (string | Key)[])[];
+} & (
+  | { readonly kind: 'importing' | 'migrating' | 'assign' }
+  | { readonly kind: 'list-keys'; readonly slot: number }
+  | { readonly kind: 'move-keys'; readonly keys: readonly Key[] }
+);
+
+/** After a `list-keys` step, pass the keys in the reply to `next()`. After any other step, pass nothing. */
+export type Migration<Key extends MigrationArg> = Generator<MigrationStep<Key>, void, readonly Key[] | undefined>;
+
+export function* migrateSlots<Key extends MigrationArg>(plan: MigrationPlan): Migration<Key> {
+  yield* openSlots<Key>(plan);
+  for (const slot of plan.slots) yield* moveKeys<Key>(plan, slot);
+  yield { kind: 'assign', node: 'target', commands: setSlots(plan, 'NODE', plan.targetId) };
+  yield { kind: 'assign', node: 'source', commands: setSlots(plan, 'NODE', plan.targetId) };
+}
+
+/** The first two steps only: marks the slots as importing and migrating, and moves no keys. */
+export function* openSlots<Key extends MigrationArg>(plan: MigrationPlan): Migration<Key> {
+  yield { kind: 'importing', node: 'target', commands: setSlots(plan, 'IMPORTING', plan.sourceId) };
+  yield { kind: 'migrating', node: 'source', commands: setSlots(plan, 'MIGRATING', plan.targetId) };
+}
+
+function* moveKeys<Key extends MigrationArg>(plan: MigrationPlan, slot: number): Migration<Key> {
+  const getKeys = ['CLUSTER', 'GETKEYSINSLOT', String(slot), String(plan.batchSize)];
+  for (;;) {
+    const keys = yield { kind: 'list-keys', node: 'source', slot, commands: [getKeys] };
+    if (keys === undefined) throw new Error('A list-keys step must be resumed with the keys in its reply');
+    if (keys.length === 0) return;
+    yield { kind: 'move-keys', node: 'source', keys, commands: [migrateCommand(plan, keys)] };
+  }
+}
+
+/** Builds a MIGRATE command. A caller that has resolved a BUSYKEY error repeats the command with `replace`. */
+export function migrateCommand<Key extends MigrationArg>(
+  { target, timeoutMs, auth = [] }: MigrationPlan,
+  keys: readonly Key[],
+  { replace = false } = {},
+): (string | Key)[] {
+  const options = [...(replace ? ['REPLACE'] : []), ...auth];
+  return ['MIGRATE', target.host, String(target.port), '', '0', String(timeoutMs), ...options, 'KEYS', ...keys];
+}
+
+function setSlots({ slots }: MigrationPlan, state: string, nodeId: string): string[][] {
+  return slots.map((slot) => ['CLUSTER', 'SETSLOT', String(slot), state, nodeId]);
+}
