@@ -1,5 +1,5 @@
 /**
- * Byte allocator outside the JavaScript heap: the garbage collector never sees a key.
+ * An allocator for memory outside the JavaScript heap, so that the garbage collector never visits a key.
  *
  *   address (int32 bit pattern, unit 8 bytes -> 32 GiB; 0 = null)
  *   31           21 20                  9 8            0
@@ -11,18 +11,18 @@
  *                  \_ slab: 1..8 pages of ONE size class __/ \_ run: > 14 KiB _/
  *   slab           | obj | obj | free -> next free | ... | never used yet |
  *
- * Small sizes (<= 14 KiB) come from slabs, with four classes per doubling; medium ones are runs of whole pages;
- * above 4 MiB an allocation has a segment (and typed arrays) of its own, which may be longer than 16 MiB. There are
- * 2048 of them: once an eighth is taken, only what is longer than a segment gets its own. The first segment is short:
- * V8 counts what is reserved, and collects its garbage more often for a server that holds little. An empty slab gives
- * its pages back at once, an empty segment its memory (memory/supply.ts).
+ * Small blocks (up to 14 KiB) come from slabs, with four size classes per doubling. Medium blocks are runs of whole
+ * pages. A block above 4 MiB gets its own segment, which may be longer than 16 MiB. There are 2048 segment numbers;
+ * once an eighth is in use, only blocks longer than a segment get their own. The first segment is short, because V8
+ * counts reserved memory and would collect garbage more often in a nearly empty server. An empty slab releases its
+ * pages at once, and an empty segment returns to the pool (memory/segment-pool.ts).
  *
- * Memory ends: the system refuses some, or no number is left. A command that has begun must not stop there, half done.
- * So a segment is kept in reserve, and while there is none `isShort` says so: nothing new that takes memory may begin
- * (node/memory.ts). To take more than the reserve, ask `hasRoomFor` first; otherwise `NoRoom` is thrown.
+ * Allocation fails when the OS refuses memory or no segment number is left. A command must not fail half-way, so one
+ * segment is kept in reserve. While there is no reserve, `isShort` is true and commands that allocate are refused
+ * (node/memory.ts). Call `canAllocate` before allocating more than the reserve; otherwise `OutOfMemoryError` is thrown.
  *
- * HOT. An address is good until the next free or realloc of it; a typed array of a segment until the next alloc.
- * Page metadata lives in typed arrays indexed by global page number (address >>> 9). bench: SET
+ * HOT. An address is valid until its block is freed or reallocated, a segment's typed array until the next `alloc`.
+ * Page metadata is stored in typed arrays indexed by the global page number (address >>> 9). bench: SET
  */
 import {
   CLASS_BYTES,
@@ -46,9 +46,9 @@ const CLASS_RUN = 254,
   CLASS_LARGE = 255,
   CLASS_FREE = 0;
 
-/** Segments kept for small things. */
+/** Segment numbers that large blocks may not use, so that small allocations can continue. */
 const SPARE_SEGS = 2;
-/** Free pages in one segment that are as good as a reserve: 8 MiB. */
+/** A segment with this many free pages (8 MiB) can stand in for the reserve. */
 const ENOUGH_PAGES = SEG_PAGES / 2;
 
 const NO_I32 = new Int32Array(0),
@@ -66,15 +66,16 @@ export class Arena {
   readonly u8: Uint8Array[] = [];
   readonly f64: Float64Array[] = [];
   readonly view: DataView[] = [];
-  /** Bytes handed out (rounded to classes) and bytes of segments held. */
+  /** Bytes allocated (rounded up to size classes), and the total size of the segments in use. */
   used = 0;
   reserved = 0;
   /**
-   * True while nothing that takes memory may begin. `onShort` is called when that becomes so; `recovers` looks again.
+   * True while commands that allocate must be refused. `onShort` is called when it becomes true; `tryRecover` checks
+   * again.
    */
   isShort = false;
   onShort: () => void = () => {};
-  /** The most segments there can be; tests set a lower limit. */
+  /** The maximum number of segments. Tests set a lower limit. */
   segmentLimit = MAX_SEGS;
 
   private head = new Int32Array(0); // page -> first page of its slab or run
@@ -82,15 +83,15 @@ export class Arena {
   private cls = new Uint8Array(0); // first page -> size class, CLASS_RUN, ...
   private freeObj = new Int32Array(0); // slab -> first free object (address)
   private inUse = new Int32Array(0); // slab -> objects in use
-  private fresh = new Int32Array(0); // slab -> objects ever handed out
-  private next = new Int32Array(0); // slab -> next/prev slab with room, per class
+  private fresh = new Int32Array(0); // slab -> objects allocated at least once
+  private next = new Int32Array(0); // slab -> next/prev partly filled slab of its class
   private prev = new Int32Array(0);
   private partial = new Int32Array(CLASSES);
   private segFree: number[] = []; // segment -> free pages (-1: large or gone)
   private segHint: number[] = []; // segment -> no free page before this one
   private deadSegs: number[] = [];
   readonly supply = new Supply();
-  private hasReserve = true; // or has not needed one
+  private hasReserve = true; // also true until a reserve is first needed
   private reservedWhenRefused = 0;
 
   alloc(bytes: number): number {
@@ -118,14 +119,14 @@ export class Arena {
     this.freeObj[s] = addr;
     const left = --this.inUse[s];
     if (left === CLASS_CAP[c] - 1) this.link(s, c);
-    // The only slab of a class is kept, so that alloc/free in turns stays cheap.
+    // Keep the last slab of a class, so that alternating alloc and free stays cheap.
     if (left === 0 && (this.next[s] !== 0 || this.prev[s] !== 0)) {
       this.unlink(s, c);
       this.releasePages(s);
     }
   }
 
-  /** Bytes that fit at addr without moving. */
+  /** The usable size of the block at `addr`. */
   capacity(addr: number): number {
     const s = this.head[addr >>> PAGE_SHIFT],
       c = this.cls[s];
@@ -139,7 +140,7 @@ export class Arena {
     return bytes <= cap && (bytes * 2 >= cap || cap <= 32);
   }
 
-  /** Moves to a new size, keeping the first `keep` bytes; the old address dies. */
+  /** Moves a block to one of a new size, keeping the first `keep` bytes. The old address becomes invalid. */
   realloc(addr: number, bytes: number, keep: number): number {
     const fresh = this.alloc(bytes);
     const from = (addr & SEG_MASK) << 3;
@@ -153,7 +154,7 @@ export class Arena {
     return this.reserved + this.supply.heldBytes;
   }
 
-  /** Forgets everything at once. */
+  /** Frees all blocks at once. */
   reset(): void {
     for (const { buffer } of this.u8) this.supply.rest(buffer);
     this.i32.length = this.u8.length = this.f64.length = this.view.length = 0;
@@ -163,22 +164,26 @@ export class Arena {
     if (this.isShort) this.recovers();
   }
 
-  // ---- how much there is -------------------------------------------------
+  // ---- available memory --------------------------------------------------
 
-  /** Whether a command may take so many bytes, in blocks of any size. A promise until the next `tidy`. */
+  /**
+   * Returns true if a command may allocate `bytes`, in blocks of any size. The guarantee holds until the next `trim`.
+   */
   hasRoomFor(bytes: number): boolean {
     if (this.isShort && !this.recovers()) return false;
-    if (bytes <= SEG_BYTES / 2) return true; // the reserve has them
+    if (bytes <= SEG_BYTES / 2) return true; // covered by the reserve
     if (this.freeSegments - SPARE_SEGS < Math.ceil((bytes * 2) / SEG_BYTES)) return false;
     return this.supply.promises(wholePages(bytes));
   }
 
-  /** Throws `NoRoom` unless there is room for so many bytes: for commands that remove something before they write. */
+  /**
+   * Throws `OutOfMemoryError` unless `bytes` can be allocated. For commands that delete something before they write.
+   */
   claim(bytes: number): void {
     if (!this.hasRoomFor(bytes)) throw new NoRoom(this.shortage);
   }
 
-  /** Checks whether there is memory again. The system is only asked if some was given back to it. */
+  /** Returns true if memory is available again. Asks the OS only if memory has been freed since it last refused. */
   recovers(): boolean {
     if (this.supply.hasSome || this.reserved < this.reservedWhenRefused) this.lookAhead();
     else this.judge();
@@ -192,7 +197,7 @@ export class Arena {
     this.judge();
   }
 
-  /** Sets `isShort`. Without a reserve, a segment with enough free pages is as good. */
+  /** Updates `isShort`. A segment with enough free pages counts as a reserve. */
   private judge(): void {
     const wasShort = this.isShort;
     this.isShort = !this.hasReserve && !this.segFree.some((pages) => pages >= ENOUGH_PAGES);
@@ -266,7 +271,7 @@ export class Arena {
       if (firstFree !== 0) this.segHint[seg] = firstFree;
     }
     this.addSegment();
-    return this.takePages(n, c); // the first one may be too short, the next one is not
+    return this.takePages(n, c); // the first segment may be too short, but the second is not
   }
 
   private carve(seg: number, p: number, n: number, c: number): number {
@@ -306,8 +311,8 @@ export class Arena {
   // ---- segments ----------------------------------------------------------
 
   /**
-   * Adds a segment as one free run of pages. Page 0 is left out: its address 0 is null. The missing part of a short
-   * segment is never free.
+   * Adds a segment as one free run of pages. Page 0 is skipped, because address 0 means null. The pages that the short
+   * first segment lacks are marked as allocated.
    */
   private addSegment(): void {
     const isFirst = this.u8.length === 0;
@@ -352,7 +357,7 @@ export class Arena {
     return seg;
   }
 
-  /** Gives memory back to the system that was not needed since the last call. Called now and then. */
+  /** Returns memory to the OS that has been unused since the previous call. Called periodically. */
   tidy(): void {
     this.supply.tidy(this.holdsLittle);
     if (this.isShort) this.lookAhead();
@@ -362,7 +367,7 @@ export class Arena {
     return this.reserved <= FIRST_SEG_BYTES;
   }
 
-  /** Gives all unused memory back to the system. */
+  /** Returns all unused memory to the OS. */
   purge(): void {
     this.supply.purge(this.holdsLittle);
   }

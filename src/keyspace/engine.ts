@@ -1,11 +1,10 @@
 /**
- * The state that all databases of a server share: the arena, the tables, the clocks, the statistics, the databases
- * themselves.
+ * The databases of a server and the state they share: the arena, hash tables, cached time and statistics.
  *
- *   Engine ─┬─ arena, tables, hasher        memory, and finding things in it
- *           ├─ values                       what a key may hold (types/)
- *           ├─ databases[0..15]             made when first used: 256 KiB of table records each
- *           └─ now, lruClock, statistics    set once per turn, read per command
+ *   Engine ─┬─ arena, tables, hasher        memory and key lookup
+ *           ├─ values                       the value types (types/)
+ *           ├─ databases[0..15]             each allocates 256 KiB of table records at its first write
+ *           └─ now, usageBits, statistics   set once per event-loop iteration, read by every command
  */
 import { Slice } from '../base/slice.js';
 import { Arena } from './arena.js';
@@ -35,7 +34,7 @@ export interface Databases {
   database(index: number): Database;
 }
 
-/** Buckets swept between two looks at the clock. */
+/** The number of buckets to sweep between two checks of the clock. */
 const SWEPT_AT_ONCE = 1000;
 
 export interface Stopwatch {
@@ -49,53 +48,54 @@ export class Engine {
   readonly hasher: KeyHasher;
   readonly random: () => number;
   readonly ahead = new ReadAhead(this);
-  /** The values that keys can hold: a door to each type. */
+  /** The operations of each value type. */
   readonly values: TypeValues;
   readonly usageClock = new Usage();
   readonly lazyFree: LazyFree;
 
-  /** Slices for handlers, to look at arguments and elements. Their contents do not outlast a command. */
+  /** Scratch slices for command handlers. Their contents are valid only during one command. */
   readonly slices = [new Slice(), new Slice(), new Slice(), new Slice()] as const;
 
-  /** Wall clock of the current turn, in ms. */
+  /** The cached wall-clock time, in ms. */
   now = 0;
-  /** Keys that expire before this moment are dead: that is now, or never (`spareDead`). */
+  /**
+   * Keys with an expire time before this are expired. It is the cached time, or -Infinity while expiry is suspended.
+   */
   deadBefore = 0;
-  /** The moment at which the clock was read: for all commands of an EXEC, before it began. */
+  /** The time used for expiry. It does not advance during a transaction or script. */
   private moment = 0;
-  /** True while a command of our primary runs. */
+  /** True while a command from the primary executes. */
   sparesDead = false;
-  /** The usage bits of an entry that is used now: the clock in its place, bits 8–31. */
+  /** The LRU or LFU bits (8–31 of `meta`) for an entry that is accessed now. */
   usageBits = 0;
   private usageKind: UsageKind = 'lru';
-  /** The kind of note that a use of a key leaves: none for a client that said CLIENT NO-TOUCH. */
+  /** What an access to a key updates: 'nothing' for a client with CLIENT NO-TOUCH. */
   noted: UsageKind | 'nothing' = 'lru';
-  /** Redis keeps small integers once for all keys, unless each key needs an age of its own: OBJECT REFCOUNT. */
+  /** For OBJECT REFCOUNT: Redis shares small integers between keys unless the eviction policy needs a clock per key. */
   sharesIntegers = true;
-  /** False where a primary decides on expiry (replicas): dead keys are hidden, not removed. */
+  /** False on replicas, where expired keys are hidden until the primary deletes them. */
   mayExpire = true;
 
-  /** proto-max-bulk-len: no command makes a longer string. */
+  /** proto-max-bulk-len: the longest string that a command may create. */
   maxStringBytes = 512 * 1024 * 1024;
 
   /**
-   * lazyfree-lazy-user-del, -expire, -server-del: the removals after which big values are freed in slices, as by
-   * UNLINK.
+   * lazyfree-lazy-user-del, -expire and -server-del: the deletions that free large values incrementally, like UNLINK.
    */
   readonly lazily = { userDelete: false, expire: false, serverDelete: false };
 
   observer: KeyObserver | null = null;
-  /** Measures how long it takes to free a key that expires or is evicted; null while that is not needed. */
+  /** Times the freeing of expired and evicted keys. Null while the latency monitor is off. */
   stopwatch: Stopwatch | null = null;
-  /** Passes changes on to replicas and the append-only file; null while there is no reader. Propagation sets it. */
+  /** Propagates changes to replicas and the AOF. Null while there are neither. */
   changes: Changes | null = null;
-  /** The snapshot that is being taken: asked before each change. */
+  /** The snapshot in progress. It is notified before each change. */
   snapshot: SnapshotGuard | null = null;
-  /** Snapshots begun: INFO total_forks. */
+  /** The number of snapshots started, reported as `total_forks` in INFO. */
   snapshotCount = 0;
-  /** The walk that marks the keys which an aborted snapshot left unmarked, in slices. */
+  /** The scan of an aborted snapshot. It continues incrementally to mark the remaining keys. */
   private sweep: MarkWalk | null = null;
-  /** Changes since the last save: INFO rdb_changes_since_last_save; commands compare it to know whether they wrote. */
+  /** Changes since the last save (`rdb_changes_since_last_save`). A command wrote if it increased this counter. */
   dirty = 0;
 
   hits = 0;
@@ -122,21 +122,21 @@ export class Engine {
     return this.databases[index] as Database;
   }
 
-  /** Keys in all databases. */
+  /** The number of keys in all databases. */
   get size(): number {
     let sum = 0;
     for (const db of this.databases) sum += db.size;
     return sum;
   }
 
-  /** Drops everything at once: the arena forgets its segments, whatever was in them. */
+  /** Deletes all keys by resetting the arena, without visiting them. */
   flushAll(): void {
     for (const db of this.databases) this.observer?.replacing(db.index, null);
     this.observer?.flushed?.();
     this.dropAll();
   }
 
-  /** Drops all keys of a database, and returns their number. If no other has any, the arena is forgotten instead. */
+  /** Deletes all keys of a database and returns their number. Resets the arena if the other databases are empty. */
   flushDatabase(index: number): number {
     const db = this.database(index);
     const count = db.size;
@@ -158,7 +158,7 @@ export class Engine {
     for (const db of this.databases) db.forget();
   }
 
-  /** Takes all keys out of a database at once. They are freed later, in slices, when no snapshot needs them. */
+  /** Detaches all keys from a database. They are freed incrementally once no snapshot needs them. */
   private retire(db: Database): void {
     const old = new Database(this, db.index);
     old.exchange(db);
@@ -166,7 +166,7 @@ export class Engine {
     else old.freeDirectory();
   }
 
-  /** Frees the directories of databases without keys; the first one keeps its own. Called now and then. */
+  /** Frees the slot directories of empty databases other than database 0. Called periodically. */
   tidy(): void {
     for (const db of this.databases) if (db.size === 0 && db.index > 0) db.freeDirectory();
   }
@@ -179,13 +179,13 @@ export class Engine {
     this.usageBits = this.usage === 'lru' ? this.usageClock.lruBits(now) : this.usageClock.freshLfuBits(now);
   }
 
-  /** Lets no key expire while our primary speaks: it says itself when one does. */
+  /** Suspends expiry while commands from the primary execute, because the primary propagates each expiry itself. */
   spareDead(spares: boolean): void {
     this.sparesDead = spares;
     this.deadBefore = spares ? Number.NEGATIVE_INFINITY : this.moment;
   }
 
-  /** Runs `look` with expired keys still visible, and returns its result. */
+  /** Calls `action` with expired keys still visible, and returns its result. */
   amongDead<T>(look: () => T): T {
     const { sparesDead } = this;
     this.spareDead(true);
@@ -194,7 +194,7 @@ export class Engine {
     return found;
   }
 
-  /** Removes all keys of a slot, in every database: the slot belongs to another node now. */
+  /** Deletes the keys of a slot in every database, after another node has taken over the slot (`delKeysInSlot`). */
   dropSlot(slot: number): void {
     for (const db of this.databases) {
       const t = db.slotTable(slot);
@@ -234,24 +234,24 @@ export class Engine {
     return this.noted !== 'nothing';
   }
 
-  /** Turns it on or off that the use of a key is noted. */
+  /** Sets whether accessing a key updates its LRU or LFU clock. */
   noteUse(isNoted: boolean): void {
     this.noted = isNoted ? this.usageKind : 'nothing';
   }
 
-  // ── a second set of databases: keys that a primary sends, while the old ones are served ─────────────────────────
+  // ── temporary databases: the target of a full sync while the old data is still served ──
 
-  /** A second set of databases, made when first asked for. No client sees the keys in it. */
+  /** Returns the temporary databases, creating them on first use. Clients cannot see their keys. */
   spare(): Databases {
     const { databaseCount } = this;
     const spares = (this.spares ??= this.databases.map((db) => new Database(this, db.index)));
     return { databaseCount, database: (index) => spares[index] as Database };
   }
 
-  /** Puts the second set of databases in place of the current one, whose keys are freed in slices. */
+  /** Replaces the current databases with the temporary ones. The old keys are freed incrementally. */
   adoptSpare(): void {
     const { spares } = this;
-    if (spares === null) throw new Error('there are no spare databases');
+    if (spares === null) throw new Error('there are no temporary databases');
     for (const db of this.databases) {
       this.observer?.replacing(db.index, null); // touches each watched key that existed before,
       this.retire(db);
@@ -262,19 +262,19 @@ export class Engine {
     this.observer?.flushed?.();
   }
 
-  /** Frees the second set of databases, if there is one. */
+  /** Frees the temporary databases, if any. */
   dropSpare(): void {
     for (const db of this.spares ?? []) this.retire(db);
     this.spares = null;
   }
 
-  // ── a moment that is to be kept (marks.ts) ───────────────────────────────────────────────────────────────────────
+  // ── snapshots (snapshot-scan.ts) ──────────────────────────────────────────
 
   /**
-   * Begins a snapshot: the guard is asked before each change from now on, and the walk meets all keys of this moment.
+   * Starts a snapshot. From now on `guard` is notified before each change. The returned scan visits all current keys.
    */
   beginSnapshot(guard: SnapshotGuard): MarkWalk {
-    if (this.snapshot !== null) throw new Error('a snapshot is being taken already');
+    if (this.snapshot !== null) throw new Error('a snapshot is already in progress');
     while (this.sweepSome());
     for (const db of this.databases) {
       db.mark ^= EMITTED;
@@ -285,7 +285,7 @@ export class Engine {
     return new MarkWalk(this);
   }
 
-  /** Ends a snapshot. If it was broken off, `sweepSome` continues its walk. */
+  /** Ends a snapshot. If it was aborted, `sweepSome` finishes its scan. */
   endSnapshot(walk: MarkWalk, isComplete: boolean): void {
     this.snapshot = null;
     for (const db of this.lazyFree.retired.databases) db.snapshotIndex = NO_SNAPSHOT;
@@ -293,12 +293,12 @@ export class Engine {
     this.lazyFree.onWork();
   }
 
-  /** Whether `beginSnapshot` would first have to finish the walk of an aborted one, which may take long. */
+  /** True if `beginSnapshot` would first have to finish the scan of an aborted snapshot, which can be slow. */
   get mustSweep(): boolean {
     return this.sweep !== null;
   }
 
-  /** Continues the walk of an aborted snapshot for a moment; false where there was nothing to do. LazyFree calls it. */
+  /** Advances the scan of an aborted snapshot by one slice. Returns false if there is none. Called by LazyFree. */
   sweepSome(): boolean {
     const { sweep } = this;
     if (sweep === null) return false;
@@ -313,7 +313,8 @@ export class Engine {
   }
 
   /**
-   * The database that now holds the keys which database `index` held when the snapshot began; null if all are emitted.
+   * Returns the database that now holds the keys that were in database `index` when the snapshot started, or null if
+   * all of them have been emitted.
    */
   holderOf(index: number): Database | null {
     for (const db of this.databases) if (db.snapshotIndex === index) return db;

@@ -1,16 +1,16 @@
 /**
- * The layout of an entry: a key with its value, or a member of a big set, hash or sorted set. Stated here once.
+ * The memory layout of an entry: a key with its value, or a member of a large set, hash or sorted set.
  *
  *   byte  0      4      8      12     16            (24)          (32)
  *         │ next │ hash │ meta │ lens │ [ f64 ]     │ [ long ]    │ key bytes │ value bytes or record │
- *                   │      │             │             └ only with LONG: key length u32, value length u32, record
- *                   │      │             └ only with EXTRA: the time of death in ms, or a member's score
- *                   │      └ key length (8 bits; 255 = see long) | value length << 8 (24 bits)
- *                   └ bit 1 EMITTED · bit 2 LONG · bit 3 EXTRA · bits 4–7 kind · bits 8–31 LRU or LFU clock
+ *                         │      │      │             └ only with LONG: key length u32, value length u32, record
+ *                         │      │      └ only with EXTRA: the expire time in ms, or a member's score
+ *                         │      └ key length (8 bits; 255 = see long) | value length << 8 (24 bits)
+ *                         └ bit 1 EMITTED · bit 2 LONG · bit 3 EXTRA · bits 4–7 kind · bits 8–31 LRU or LFU clock
  *
- * A collection's value is a record of fixed size, 8-byte aligned behind the key; what it points to is the
- * business of `types/`. With LONG it stands in front of the key instead: behind one of more than 16 MiB no address
- * would reach it. Entries move when they outgrow their block, so an address is good until the next write.
+ * The value of a collection is a fixed-size record, 8-byte aligned after the key; `types/` defines what it points to.
+ * With LONG the record comes before the key, because an address cannot reach past a key longer than 16 MiB. An entry
+ * moves when it outgrows its block, so an address is valid until the next write.
  *
  * HOT. `w` is the Int32Array of a segment, `i` the index of the entry's first word in it. bench: SET, GET
  */
@@ -18,7 +18,7 @@
 export const SEG_SHIFT = 21;
 export const SEG_MASK = 0x1fffff;
 
-/** Words of the header. */
+/** Indexes of the 32-bit words in the header. */
 export const NEXT = 0;
 export const HASH = 1;
 export const META = 2;
@@ -28,17 +28,17 @@ export const HEADER_BYTES = 16;
 /** Bits of `meta`. EXTRA and LONG are chosen so that they turn into byte counts by a shift. */
 export const LONG = 4;
 export const EXTRA = 8;
-/** The bit for keys that a snapshot has emitted, or need not: which of its two values says so changes (marks.ts). */
+/** Marks keys that the current snapshot need not emit. Its meaning flips with each snapshot (snapshot-scan.ts). */
 export const EMITTED = 2;
-/** Bytes of the two long lengths. */
+/** The size of the two 32-bit lengths of a LONG entry. */
 export const LONG_BYTES = 8;
 export const KIND_SHIFT = 4;
 export const KIND_MASK = 15;
 
-/** Kinds of entries: type and encoding in one number. */
-export const STRING = 0; // int, embstr or raw, by its bytes
-export const STRING_RAW = 1; // changed in place since: never int or embstr again
-export const STRING_EMBSTR = 2; // made by arithmetic on floats: not int even if it looks so
+/** A kind is a value type and its encoding in one number. */
+export const STRING = 0; // int, embstr or raw, depending on the bytes
+export const STRING_RAW = 1; // modified in place, so always raw
+export const STRING_EMBSTR = 2; // the result of INCRBYFLOAT, so never int
 export const LIST = 3;
 export const SET_INTSET = 4;
 export const SET_TABLE = 5;
@@ -117,14 +117,14 @@ export function hasMembers(kind: Kind): boolean {
   return HAS_MEMBERS[kind] === 1;
 }
 
-/** The first key length, and the first value length, that need the long words. */
+/** The smallest key length and value length that need the LONG layout. */
 export const LONG_KEY = 255;
 export const LONG_VALUE = 1 << 24;
 
-/** The time of expiry of keys that never expire. */
+/** The expire time of a key without a TTL. */
 export const IMMORTAL = Number.POSITIVE_INFINITY;
 
-/** The address of no entry. */
+/** The null address. */
 export const NONE = 0;
-/** The key holds another type, and the client was told so. */
+/** Lookup result: the key holds another type, and WRONGTYPE has been written to the reply. */
 export const WRONG = -1;

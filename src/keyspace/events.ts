@@ -1,12 +1,12 @@
 /**
- * Keyspace events: the names under which a change of a key is announced, and the class each belongs to.
+ * The names and classes of keyspace events.
  *
- * A handler names the event that it caused by number; the `KeyObserver` of the engine decides what follows (WATCH,
- * notifications, propagation). It is absent while nothing needs it.
+ * A handler reports an event by its number. The engine's `KeyObserver`, if any, then updates WATCH, notifications and
+ * client tracking.
  */
 
 /**
- * The class of each, by its letter in `notify-keyspace-events`: g generic, $ string, l list, s set, h hash, z sorted
+ * Each event with its class character in `notify-keyspace-events`: g generic, $ string, l list, s set, h hash, z sorted
  * set, t stream, x expired, e evicted, n new, m miss.
  */
 /* biome-ignore format: a table */
@@ -36,7 +36,7 @@ export const EVENT = Object.fromEntries(ROWS.map(([, name], id) => [name, id])) 
 export const EVENT_CLASS: readonly string[] = ROWS.map(([letter]) => letter);
 export const EVENT_NAME: readonly string[] = ROWS.map(([, name]) => name);
 
-/** Events that, to Redis, leave the value as it is: WATCH and the caches of clients do not hear of them. */
+/** Events for which Redis does not call `signalModifiedKey`: they neither abort WATCH nor invalidate tracked keys. */
 export const LEAVES_VALUE: ReadonlySet<number> = new Set(
   EVENT_NAME.flatMap((name, id) => (name === 'xsetid' || name.startsWith('xgroup-') ? [id] : [])),
 );
@@ -44,9 +44,9 @@ export const LEAVES_VALUE: ReadonlySet<number> = new Set(
 /** Receives all changes of keys. The bytes are only valid during the call. */
 export interface KeyObserver {
   keyChanged(database: number, bytes: Uint8Array, offset: number, length: number, event: number): void;
-  /** Called for a key that expired; it is removed already. */
+  /** Called after an expired key has been deleted. */
   keyExpired(database: number, bytes: Uint8Array, offset: number, length: number): void;
-  /** Called when a read has looked for a key that does not exist. */
+  /** Called when a read finds no key. */
   keyMissed?(database: number, bytes: Uint8Array, offset: number, length: number): void;
   /** Called before all keys of a database are dropped, or exchanged with those of another. */
   replacing(database: number, other: number | null): void;

@@ -1,12 +1,12 @@
 /**
- * Puts many finished entries into a database, a batch at a time: for loading keys by the million.
+ * Inserts entries into a database in batches, to speed up loading.
  *
- *   hash all keys ─▶ all bucket heads, and buckets about to split ─▶ their first entries ─▶ hang them one by one
+ *   hash all keys ─▶ load all bucket heads, and buckets about to split ─▶ load their first entries ─▶ insert each
  *
- * As in read-ahead.ts the loads within a stage overlap in the CPU, so that hanging finds in the cache what it needs:
- * loading two million keys takes half the time.
+ * As in read-ahead.ts, the CPU overlaps the memory loads of one stage, so the insertions hit the cache. This halves the
+ * time to load two million keys.
  *
- * HOT. `e` is an entry that hangs in no table; from `add` on it is held here until `flush`.
+ * HOT. `e` is an entry that is not in a table. The inserter owns it from `add` until `flush`.
  */
 import type { Engine } from './engine.js';
 import { HASH, NEXT, NONE, SEG_MASK, SEG_SHIFT } from './entry.js';
@@ -15,7 +15,7 @@ import type { Database } from './keyspace.js';
 const BATCH = 64;
 
 export class HangMany {
-  /** The entry whose key was there already: what made `flush` fail. It hangs nowhere, and belongs to the caller. */
+  /** The entry with a duplicate key that made `flush` fail. It was not inserted and belongs to the caller. */
   refused = NONE;
   /** Keeps the loads from being optimised away. */
   sum = 0;
@@ -28,7 +28,7 @@ export class HangMany {
 
   constructor(private readonly engine: Engine) {}
 
-  /** Takes an entry over; false if a flush was due and failed. */
+  /** Takes ownership of an entry. Returns false if this triggered a flush that failed. */
   add(db: Database, e: number): boolean {
     const { hasher } = this.engine;
     const isFine = (db === this.db && this.count < BATCH) || this.flush();
@@ -40,7 +40,7 @@ export class HangMany {
     return isFine;
   }
 
-  /** Hangs all that were added. At a key that is there already it stops: false, and `refused` is that entry. */
+  /** Inserts the pending entries. Stops at a duplicate key, sets `duplicate` and returns false. */
   flush(): boolean {
     const { db, count } = this;
     this.count = 0;
@@ -87,7 +87,7 @@ export class HangMany {
     this.sum = sum;
   }
 
-  /** Lets go of what was added and not flushed. */
+  /** Frees the entries that were added but not flushed. */
   abandon(): void {
     for (let i = 0; i < this.count; i++) this.db?.release(this.entries[i]);
     this.count = 0;

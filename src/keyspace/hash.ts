@@ -1,12 +1,12 @@
 /**
- * Hash and cluster slot of a key, computed in ONE pass over its bytes in place.
+ * Computes the hash and the cluster slot of a key in one pass over its bytes.
  *
  *   word (4 bytes, little endian) --+--> HalfSipHash-1-3 round  (keyed: no flooding)
  *                                   +--> CRC16-XMODEM, four bytes per table step
  *                                   +--> "is there a '{' ?"      (rare hash-tag path)
  *
- * Doing the three together costs one load per four bytes, and the three chains of dependent instructions run in
- * parallel in the CPU. The key is drawn per process, so that nobody outside can make keys that fall together.
+ * Combining the three needs one load per four bytes, and the CPU runs the three dependency chains in parallel. The hash
+ * key is random per process, so clients cannot craft colliding keys.
  *
  * HOT. bench: SET, GET (26 ns for 16 bytes)
  */
@@ -35,7 +35,7 @@ function makeCrcTable(): Uint16Array {
 }
 
 export class KeyHasher {
-  /** The slot of the key hashed last: a second result without an object. */
+  /** The slot of the key hashed last. A field avoids allocating a second return value. */
   slot = 0;
 
   constructor(

@@ -3,14 +3,14 @@
  *
  *   directory (arena block)   │ table 0 │ table 1 │ … │ table 16383 │      a hash table per slot, 16 bytes each
  *   groups                    │ keys in slots 0–127 │ 128–255 │ …          lets a scan skip empty ranges
- *   mortalInSlot              │ 0 │ 3 │ …                                  active expiry visits only nonzero slots
+ *   volatileInSlot            │ 0 │ 3 │ …                                  active expiry visits only nonzero slots
  *
  * The expire time is stored inside the entry, so these counters are the only index to maintain. The directory is
  * allocated at the first write, so an unused database costs nothing.
  *
- * A handler calls `lookup` (reads; counts hits and misses), `glance` (the same, without touching the LRU clock) or
- * `find` (writes) and gets an entry or NONE. `lookupOf` and `findOf` also check the type and reply WRONGTYPE. After a
- * change the handler calls `wrote`. A method that may move the entry (`setString`, `resize`, `setExpire`) returns the
+ * A handler calls `lookup` (reads; counts hits and misses), `lookupNoTouch` (the same, without updating the LRU clock)
+ * or `find` (writes) and gets an entry or NONE. `lookupOf` and `findOf` also check the type and reply WRONGTYPE. After
+ * a change the handler calls `wrote`. A method that may move the entry (`setString`, `resize`, `setExpire`) returns the
  * new address. The hash, slot and table of the last lookup are cached, so a lookup and a write hash the key once.
  *
  * HOT. `e` is an entry, `t` a slot's table, `w` a segment's words, `i` an entry's first word in it. An address is valid
@@ -51,41 +51,41 @@ import {
 import { EVENT } from './events.js';
 import { TABLE_BYTES } from './slot-table.js';
 
-/** Slots are counted in groups, so that a nearly empty keyspace is walked in few steps. */
+/** Keys are also counted per group of slots, so that scanning a nearly empty keyspace takes few steps. */
 export const GROUP_SHIFT = 7;
 const GROUP_COUNT = SLOT_COUNT >> GROUP_SHIFT;
 
-/** Bytes of the arena that the tables of one database take before any key. */
+/** The size of the table records of one database. */
 export const DIRECTORY_BYTES = SLOT_COUNT * TABLE_BYTES;
 
 const NO_COUNTS = new Int32Array(0);
 /** `snapshotIndex` of databases that no snapshot covers. */
 export const NO_SNAPSHOT = -1;
-/** `lastArg` after a look for a key that was not an argument. */
+/** The value of `lastArg` after a lookup of a key that was not a request argument. */
 const NO_ARGUMENT = -1;
 
 const NO_BYTES = new Uint8Array(0);
 const NO_VIEW = new DataView(NO_BYTES.buffer);
-/** Bits of `meta` that go with a value to another key, and with a key when its entry moves. */
+/**
+ * Bits of `meta` that a value keeps under a new key (LAST_USE), and that a key keeps when its entry moves (INHERITED).
+ */
 const LAST_USE = ~0xff;
 const INHERITED = LAST_USE | EMITTED;
 
-/**
- * Up to this length a string that has to grow gets twice the room, then a MiB more each time: appending stays linear.
- */
+/** A growing string doubles its capacity up to this length and then gains 1 MiB at a time, as an sds string does. */
 const ROOM_DOUBLES_UP_TO = 1 << 20;
 
 export class Database {
   readonly arena: Arena;
   size = 0;
   mortalCount = 0;
-  /** The average time to live. The sum of all is not kept: INFO's avg_ttl is sampled by the expiry cycle. */
+  /** `avg_ttl` in INFO, estimated from the samples of the active expiry cycle. */
   averageTtlMs = 0;
   readonly groups = new Int32Array(GROUP_COUNT);
   mortalInSlot: Int32Array = NO_COUNTS;
   private directory = 0;
 
-  /** The EMITTED bit of entries that no snapshot has to emit (any more): new entries get it. See marks.ts. */
+  /** The value of the EMITTED bit that means "nothing to emit". New entries get it. See snapshot-scan.ts. */
   mark = 0;
   /** The index under which the running snapshot writes the keys of this database. */
   snapshotIndex = NO_SNAPSHOT;
@@ -103,16 +103,16 @@ export class Database {
     this.arena = engine.arena;
   }
 
-  // ── finding ───────────────────────────────────────────────────────────────
+  // ── lookup ────────────────────────────────────────────────────────────────
 
-  /** The live entry of the key in argument i, for a read: counts a hit or miss, and notes the use. */
+  /** Looks up the key in argument `i` for a read. Counts a hit or miss and updates the LRU clock (`lookupKeyRead`). */
   lookup(request: Request, i: number): number {
     const e = this.glance(request, i);
     if (e !== NONE) this.use(e);
     return e;
   }
 
-  /** The live entry of the key in argument i, for a read that does not count as its use: EXISTS, TTL, TYPE, OBJECT. */
+  /** Like `lookup`, but leaves the LRU clock alone: EXISTS, TTL, TYPE, OBJECT. */
   glance(request: Request, i: number): number {
     const { engine } = this;
     const e = this.peek(request, i);
@@ -125,7 +125,7 @@ export class Database {
     return NONE;
   }
 
-  /** The live entry of the key in argument i, for a write: notes the use. */
+  /** Looks up the key in argument `i` for a write, and updates the LRU clock (`lookupKeyWrite`). */
   find(request: Request, i: number): number {
     const e = this.peek(request, i);
     if (e !== NONE) {
@@ -143,7 +143,7 @@ export class Database {
     else if (engine.noted === 'lfu') w[at] = (w[at] & 0xff) | engine.usageClock.touchLfu(w[at] & ~0xff, engine.now);
   }
 
-  /** The live entry of the key in argument i, leaving no trace of the look. */
+  /** Looks up the key in argument `i` without updating statistics or the LRU clock. */
   peek(request: Request, i: number): number {
     const { engine } = this;
     const ahead = i === 1 && request.hashed;
@@ -155,7 +155,7 @@ export class Database {
     return this.seek(request.buf, request.view, off, len);
   }
 
-  /** The live entry of n bytes at `off`, for callers without a request. */
+  /** Like `peek`, for a key given as `n` bytes at `off`. */
   peekBytes(buf: Uint8Array, view: DataView, off: number, n: number): number {
     const { hasher } = this.engine;
     this.hash = hasher.hash(buf, view, off, n);
@@ -175,21 +175,18 @@ export class Database {
     return (this.lastEntry = e);
   }
 
-  /** Whether an entry has expired. The last millisecond is still its own. */
+  /** True if the entry has expired. A key is still valid during the millisecond of its expire time. */
   isDead(e: number): boolean {
     return this.expireAt(e) < this.engine.deadBefore;
   }
 
-  /**
-   * Removes a key that expired but is only hidden, since another node decides on expiry: a write must not make a
-   * second.
-   */
+  /** Deletes an expired key that a replica only hides, so that a write does not create a duplicate. */
   private removeHidden(request: Request, i: number): void {
     const hidden = this.peekAnyway(request, i);
     if (hidden !== NONE) this.expireNow(hidden, this.table);
   }
 
-  /** The entry of the key in argument i, expired or not: for callers that replace it unseen. */
+  /** Like `peek`, but also returns an expired key. For callers that overwrite the key without reading it. */
   peekAnyway(request: Request, i: number): number {
     return this.engine.amongDead(() => this.peek(request, i));
   }
@@ -204,11 +201,11 @@ export class Database {
     return e === NONE || TYPE_OF_KIND[this.kind(e)] === type ? e : refuse(reply);
   }
 
-  // ── making ────────────────────────────────────────────────────────────────
+  // ── creating keys ─────────────────────────────────────────────────────────
 
   /**
-   * A new key, after `find` said there is none, with room for a string of n bytes. For collections the record is
-   * zeroed and n is ignored. Counts as used now.
+   * Creates the key in argument `k`, which must not exist, with space for a string of `n` bytes. For a collection, `n`
+   * is ignored and the record is zeroed.
    */
   create(request: Request, k: number, kind: Kind, n: number): number {
     return this.createMortal(request, k, kind, n, IMMORTAL);
@@ -225,13 +222,13 @@ export class Database {
 
   // ── strings ───────────────────────────────────────────────────────────────
 
-  /** SET: argument v becomes the string under the key of argument k until `at`; e is the result of `find`. */
+  /** SET: stores argument `v` under the key in argument `k`, with expire time `at`. `e` is the result of `find`. */
   setString(e: number, request: Request, k: number, v: number, at: number): number {
     const n = request.len[v];
     let to = e;
     if (e === NONE) to = this.createMortal(request, k, STRING, n, at);
     else {
-      // In place: a plain string without a time of death, and the room is right.
+      // Overwrite in place if the old value is a string without a TTL and the new one fits its block.
       const size = HEADER_BYTES + request.len[k] + n;
       const plain = (this.meta(e) & 0xff) === STRING && at === IMMORTAL && n < LONG_VALUE;
       if (plain && this.arena.fits(e, size)) this.putLength(e, n);
@@ -245,8 +242,8 @@ export class Database {
   }
 
   /**
-   * Puts a string of n bytes, which `write` fills in, under the key of argument k; e is the result of `find`. What was
-   * there can still be read meanwhile.
+   * Stores a string of `n` bytes, filled in by `write`, under the key in argument `k`. `e` is the result of `find`. The
+   * old value remains readable while `write` runs.
    */
   replaceString(e: number, request: Request, k: number, n: number, write: (to: number) => void): void {
     const to = e === NONE ? this.create(request, k, STRING_RAW, n) : this.move(e, STRING_RAW, IMMORTAL, n);
@@ -254,7 +251,7 @@ export class Database {
     if (e !== NONE) this.discard(e, this.engine.lazily.serverDelete);
   }
 
-  /** Sets the string under the key of argument k to any bytes; e is the result of `find`. The time of expiry stays. */
+  /** Stores `bytes` under the key in argument `k` and keeps its TTL. `e` is the result of `find`. */
   setBytes(e: number, request: Request, k: number, kind: Kind, bytes: Uint8Array): number {
     const to = e === NONE ? this.create(request, k, kind, bytes.length) : this.resize(e, bytes.length);
     this.setKind(to, kind);
@@ -262,7 +259,7 @@ export class Database {
     return to;
   }
 
-  /** Gives a string n bytes, keeping the first ones; new ones have any value. Returns the entry. */
+  /** Resizes a string to `n` bytes. Added bytes are uninitialized. Returns the entry, which may have moved. */
   resize(e: number, n: number): number {
     const { arena } = this;
     const before = this.valueLength(e);
@@ -280,34 +277,34 @@ export class Database {
     return fresh;
   }
 
-  // ── removing, and moving between keys ─────────────────────────────────────
+  // ── deleting and moving keys ──────────────────────────────────────────────
 
-  /** Removes a key and what it holds. */
+  /** Deletes a key and frees its value. */
   remove(e: number): void {
     this.unlink(e, this.tableOf(e));
     this.discard(e, this.engine.lazily.serverDelete);
   }
 
-  /** Removes the key of argument i if its collection is empty: called after taking something out. */
+  /** Deletes the key in argument `i` if its collection has become empty. */
   removeIfEmpty(request: Request, i: number, e: number): void {
     if (this.engine.values.count(this.kind(e), this.record(e)) > 0) return;
     this.remove(e);
     this.wrote(request, i, EVENT.del, 0);
   }
 
-  /** Removes a key as a client has ordered: DEL, GETDEL. */
+  /** Deletes a key at a client's request (DEL, GETDEL), honouring lazyfree-lazy-user-del. */
   removeForUser(e: number): void {
     this.unlink(e, this.tableOf(e));
     this.discard(e, this.engine.lazily.userDelete);
   }
 
-  /** Removes a key at once, and frees its value when there is time: UNLINK. */
+  /** Deletes a key now and frees its value in the background (UNLINK). */
   removeLazily(e: number): void {
     this.unlink(e, this.tableOf(e));
     this.discard(e, true);
   }
 
-  /** Removes a key because it expired, and tells the observer. */
+  /** Deletes an expired key, notifies the observer and propagates the deletion. */
   expireNow(e: number, t: number): void {
     const { engine } = this;
     engine.expiredKeys++;
@@ -317,7 +314,7 @@ export class Database {
     this.tellRemoved(e, engine.lazily.expire);
     const { stopwatch } = engine;
     stopwatch?.start();
-    // Not owed, however huge: as in Redis, LATENCY is to tell of it, and lazyfree-lazy-expire is the cure.
+    // As in Redis, even a huge value is freed synchronously unless lazyfree-lazy-expire is set. LATENCY reports it.
     if (engine.lazily.expire) this.discard(e, true);
     else if (!engine.snapshot?.keeps(e, this.kind(e), this.record(e))) this.release(e);
     stopwatch?.stop('expire-del');
@@ -331,7 +328,7 @@ export class Database {
     else if (!lazyFree.takesHuge(e, this.kind(e), this.record(e))) this.release(e);
   }
 
-  /** Frees all keys, and the directory, without telling of the single keys. */
+  /** Frees all keys and the directory, without events for individual keys. */
   clear(): void {
     const { tables } = this.engine;
     for (let slot = 0; slot < SLOT_COUNT && this.size > 0; slot++) {
@@ -351,7 +348,7 @@ export class Database {
     this.arena.free(e);
   }
 
-  /** Takes the value of e (of any database, unlinked already) under the key of argument k, which is free. */
+  /** Moves the value of the unlinked entry `e`, from any database, to the key in argument `k`, which must not exist. */
   adopt(e: number, request: Request, k: number, at: number): number {
     this.peek(request, k);
     const kind = this.kind(e);
@@ -363,9 +360,9 @@ export class Database {
   }
 
   /**
-   * Stores a finished result (`draft`) under the key of argument k, in place of any old value. An empty result only
-   * removes the old one, even if that has expired. Returns the number of elements. It is one change, or with
-   * `countsEach` one for each of them.
+   * Stores a temporary value under the key in argument `k`, replacing any old value. An empty result only deletes the
+   * old key, even an expired one. Counts as one change, or as one per element with `countsEach`.
+   * @returns the number of elements
    */
   store(draft: number, request: Request, k: number, event: number, countsEach = false): number {
     const count = this.engine.values.count(this.kind(draft), this.record(draft));
@@ -384,7 +381,7 @@ export class Database {
     return 0;
   }
 
-  /** Replaces the value of a key that exists: that does not count as a new key. */
+  /** Replaces the value of an existing key, without a `new` event. */
   private replaceBy(draft: number, before: number): void {
     const fresh = this.move(before, this.kind(draft), IMMORTAL, 0);
     this.moveValue(draft, fresh);
@@ -392,7 +389,7 @@ export class Database {
     this.discard(before, this.engine.lazily.serverDelete);
   }
 
-  /** Puts a copy of the value of e (of this or another database) under the key of argument k, in place of `old`. */
+  /** Copies the value of `e`, from any database, to the key in argument `k`, replacing `old`. */
   copyFrom(e: number, old: number, request: Request, k: number, at: number): void {
     const kind = this.kind(e);
     const isString = kind <= STRING_EMBSTR;
@@ -407,9 +404,9 @@ export class Database {
     }
   }
 
-  // ── times of death ────────────────────────────────────────────────────────
+  // ── expire times ──────────────────────────────────────────────────────────
 
-  /** Sets or (with IMMORTAL) takes away the time of death. The entry moves if it gains or loses the room for it. */
+  /** Sets the expire time, or removes it with NO_EXPIRY. The entry moves when it gains or loses that field. */
   setExpire(e: number, at: number): number {
     this.willChange(e);
     const has = (this.meta(e) & EXTRA) !== 0;
@@ -424,16 +421,16 @@ export class Database {
     return fresh;
   }
 
-  // ── telling others ────────────────────────────────────────────────────────
+  // ── propagation and events ────────────────────────────────────────────────
 
-  /** Tells replicas of a key that no command removed. It is in no table any more, but still has its bytes. */
+  /** Propagates the deletion of an expired or evicted key. The entry is unlinked but not yet freed. */
   tellRemoved(e: number, lazily: boolean): void {
     const { changes } = this.engine;
     if (changes === null) return;
     changes.removed(this.index, this.bytes(e), this.view(e), this.keyOffset(e), this.keyLength(e), lazily);
   }
 
-  /** Tells replicas in place of the current command that the key of argument i was removed. */
+  /** Propagates DEL or UNLINK of the key in argument `i` instead of the current command. */
   tellRemovedInstead(request: Request, i: number, lazily: boolean): void {
     const { changes } = this.engine;
     if (changes !== null)
@@ -443,7 +440,7 @@ export class Database {
         .argument(request, i);
   }
 
-  /** The key of argument i was changed `changes` times by what `event` names (keyspace/events.ts). */
+  /** Records `changes` modifications of the key in argument `i` and reports the keyspace event (events.ts). */
   wrote(request: Request, i: number, event: number, changes: number): void {
     const { engine } = this;
     engine.dirty += changes;
@@ -471,14 +468,14 @@ export class Database {
     w[at] = (w[at] & ~(KIND_MASK << KIND_SHIFT)) | (kind << KIND_SHIFT);
   }
 
-  /** Stores when or how often the entry was used: bits 8–31, in place (upkeep/usage.ts). */
+  /** Stores the LRU or LFU clock of an entry. `bits` is already shifted to bits 8–31 (maintenance/usage.ts). */
   setUsage(e: number, bits: number): void {
     const w = this.arena.i32[e >>> SEG_SHIFT];
     const at = ((e & SEG_MASK) << 1) + META;
     w[at] = (w[at] & 0xff) | bits;
   }
 
-  /** The bytes of the segment an entry lies in; offsets below count in it. */
+  /** The segment that contains an entry. Key and value offsets are relative to it. */
   bytes(e: number): Uint8Array {
     return this.arena.u8[e >>> SEG_SHIFT];
   }
@@ -499,7 +496,7 @@ export class Database {
     return (w[i + META] & LONG) === 0 ? w[i + LENS] & 255 : w[i + 4 + ((w[i + META] & EXTRA) >> 2)];
   }
 
-  /** The bytes of the key, where they lie: good until the next write. For rare paths. */
+  /** A view of the key's bytes, valid until the next write. It allocates, so avoid it on the hot path. */
   keyBytes(e: number): Uint8Array {
     const from = this.keyOffset(e);
     return this.bytes(e).subarray(from, from + this.keyLength(e));
@@ -517,7 +514,7 @@ export class Database {
     return (w[i + META] & LONG) === 0 ? w[i + LENS] >>> 8 : w[i + 5 + ((w[i + META] & EXTRA) >> 2)];
   }
 
-  /** For collections: the address of the record, good until the entry moves. */
+  /** For collections: the address of the record, valid until the entry moves. */
   record(e: number): number {
     const m = this.meta(e);
     if ((m & LONG) !== 0) return e + ((HEADER_BYTES + (m & EXTRA) + LONG_BYTES) >> 3);
@@ -528,12 +525,12 @@ export class Database {
     reply.bulk(this.bytes(e), this.view(e), this.keyOffset(e), this.keyLength(e));
   }
 
-  /** Writes the value of a string as a bulk. */
+  /** Writes a string value as a bulk reply. */
   writeValue(e: number, reply: ReplyWriter): void {
     reply.bulk(this.bytes(e), this.view(e), this.valueOffset(e), this.valueLength(e));
   }
 
-  /** The time of expiry in ms since 1970, or Infinity. */
+  /** The expire time as a Unix timestamp in ms, or Infinity. */
   expireAt(e: number): number {
     return (this.meta(e) & EXTRA) !== 0
       ? this.arena.f64[e >>> SEG_SHIFT][(e & SEG_MASK) + 2]
@@ -547,7 +544,7 @@ export class Database {
     else w[i + 5 + ((w[i + META] & EXTRA) >> 2)] = n;
   }
 
-  /** Copies a collection's record. Both then own the same memory, so one of them must be given up. */
+  /** Copies a collection's record. Both records then point to the same memory, so the caller must discard one. */
   private copyRecord(from: number, to: number): void {
     const bytes = RECORD_BYTES[this.kind(from)];
     const source = this.arena.i32[from >>> SEG_SHIFT];
@@ -559,7 +556,7 @@ export class Database {
 
   // ── slot tables ───────────────────────────────────────────────────────────
 
-  /** The table of a slot, 0 while the database was never written to. */
+  /** The table of a slot, or 0 before the first write to the database. */
   slotTable(slot: number): number {
     return this.directory === 0 ? 0 : this.directory + slot * 2;
   }
@@ -577,7 +574,7 @@ export class Database {
     return this.directory === 0 ? 0 : this.engine.tables.count(this.directory + slot * 2);
   }
 
-  /** The table in which an entry is: remembered from the last look, or found by hashing the key again. */
+  /** The table that contains an entry: cached from the last lookup, or found by hashing the key again. */
   tableOf(e: number): number {
     if (e === this.lastEntry) return this.table;
     const { hasher } = this.engine;
@@ -595,21 +592,21 @@ export class Database {
     if (this.directory === 0) this.makeDirectory();
     const t = this.table;
     this.engine.tables.insert(t, e, this.hash);
-    this.putMark(e); // it may have been made before a snapshot began
+    this.putMark(e); // the entry may have been allocated before the snapshot started
     this.size++;
     this.groups[this.slotOfTable(t) >> GROUP_SHIFT]++;
     this.countMortal(t, e, 1);
     this.lastEntry = e;
   }
 
-  /** Links an entry that was made without looking for its key; false if the key exists. For loaders. */
+  /** Inserts an entry from `newEntry`. Returns false if its key already exists. Used when loading. */
   hang(e: number): boolean {
     const { hasher } = this.engine;
     const hash = hasher.hash(this.bytes(e), this.view(e), this.keyOffset(e), this.keyLength(e));
     return this.hangAt(e, hash, hasher.slot);
   }
 
-  /** Links an entry whose hash and slot are known, without looking for its key; false if the key exists. */
+  /** Like `insert`, for an entry whose hash and slot are already known. */
   hangAt(e: number, hash: number, slot: number): boolean {
     this.hash = hash;
     this.slot = slot;
@@ -636,8 +633,8 @@ export class Database {
   }
 
   /**
-   * Takes an entry out of a slot that has some. Only for databases that are no longer used: mortal keys are not
-   * counted.
+   * Unlinks and returns any entry of a non-empty slot. Only for flushed databases: the counts of volatile keys are not
+   * updated.
    */
   takeForGood(slot: number): number {
     const { tables } = this.engine;
@@ -649,7 +646,7 @@ export class Database {
     return e;
   }
 
-  /** Puts `fresh` in the place of e, which the caller may free then. */
+  /** Replaces `e` with `fresh` in table `t`. The caller frees `e`. */
   private replace(e: number, fresh: number, t: number): void {
     this.countMortal(t, e, -1);
     this.engine.tables.replace(t, e, fresh);
@@ -699,7 +696,7 @@ export class Database {
     this.forget();
   }
 
-  /** Forgets all addresses, after the arena was reset. */
+  /** Resets the database to empty without freeing anything, after the arena has been reset. */
   forget(): void {
     this.directory = this.size = this.mortalCount = 0;
     this.averageTtlMs = 0;
@@ -736,7 +733,7 @@ export class Database {
 
   // ── allocating entries ────────────────────────────────────────────────────
 
-  /** An entry that hangs in no table: `hang` or `link` puts it there, `release` frees it. */
+  /** Allocates an entry that is in no table. Pass it to `insert` or `link`, or free it with `release`. */
   newEntry(
     src: Uint8Array,
     view: DataView,
@@ -772,7 +769,7 @@ export class Database {
     return e;
   }
 
-  /** Puts an entry of the same key in the place of e: one of another size, or with room for a time of death. */
+  /** Replaces `e` with a new entry for the same key, to change its size or add or remove its expire time. */
   private move(e: number, kind: Kind, at: number, n: number): number {
     const t = this.tableOf(e);
     const fresh = this.newEntry(this.bytes(e), this.view(e), this.keyOffset(e), this.keyLength(e), kind, at, n);
@@ -781,7 +778,7 @@ export class Database {
     return fresh;
   }
 
-  /** A draft that `fill` fills. Where memory ends before that is done, it is given back. */
+  /** Creates a temporary value and lets `fill` populate it. Frees the value if `fill` runs out of memory. */
   drafted(kind: Kind, fill: (draft: number) => void): number {
     const draft = this.draft(kind);
     try {
@@ -800,12 +797,12 @@ export class Database {
     w[i] = (w[i] & ~bits) | (this.meta(e) & bits);
   }
 
-  /** An empty collection that is in no table, to be filled with a result. Pass it to `adopt` or to `release`. */
+  /** Creates an empty temporary collection, for building a result. Pass it to `adopt`, `store` or `release`. */
   draft(kind: Kind): number {
     return this.newEntry(NO_BYTES, NO_VIEW, 0, 0, kind, IMMORTAL, 0);
   }
 
-  /** The bytes of a string are copied; what a collection's record points to changes hands. */
+  /** Moves a value to another entry: copies a string's bytes, or transfers ownership of a collection's memory. */
   private moveValue(e: number, fresh: number): void {
     if (this.kind(e) > STRING_EMBSTR) {
       this.copyRecord(e, fresh);
@@ -813,7 +810,7 @@ export class Database {
     } else this.putBytes(fresh, 0, this.bytes(e), this.view(e), this.valueOffset(e), this.valueLength(e));
   }
 
-  /** Copies n bytes into a string from `from` on; they must lie within its length. */
+  /** Copies `n` bytes into a string at offset `from`. The range must be within the string's length. */
   putBytes(e: number, from: number, src: Uint8Array, view: DataView, off: number, n: number): void {
     copyBytes(this.bytes(e), this.view(e), this.valueOffset(e) + from, src, view, off, n);
   }

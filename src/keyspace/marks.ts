@@ -1,20 +1,17 @@
 /**
- * The keys that a snapshot still has to emit: one bit of each entry, and a walk that meets all whose bit says so.
+ * Tracks the keys that a snapshot has yet to emit, with one bit per entry and a scan that finds the unmarked ones.
  *
- *   begin    every database turns its mark over: what it held is unmarked now, and nothing was written for that
- *   running  emitted ─▶ marked.  A new key is marked when it is linked: it is not part of that moment.
- *            About to be changed, removed, moved, and unmarked ─▶ the guard emits it first.
- *   end      all are marked again: ready for the next begin. After an abort the walk is continued, in slices, by
- *            `Engine.sweepSome`, and marks what is left.
+ *   start     Every database flips its `mark`, which unmarks all its keys without writing to them.
+ *   running   An emitted key is marked. A new key is marked when it is linked, as it is not part of the snapshot.
+ *             Before an unmarked key is modified, deleted or moved, the guard emits it.
+ *   end       All keys are marked again. After an abort, `Engine.sweepSome` continues the scan to mark the rest.
  *
- * Why the walk misses nothing: a key that is unmarked was in its table, with the same hash, all the time since the
- * beginning. For taking an entry out of a table asks the guard first, and an entry that takes its place inherits its
- * mark. For keys that stay all the time the reverse-binary cursor holds (slot-table.ts), however the table splits and
- * merges its buckets meanwhile. A key that is met twice is marked the second time. Databases are known by the index
- * that they had at the beginning, which goes with their keys when SWAPDB or a flush exchanges them.
+ * The scan misses no key. Unlinking an entry notifies the guard first, and a replacement entry inherits the mark, so an
+ * unmarked key has been in its table since the start. The reverse-binary cursor (slot-table.ts) returns every such key
+ * however buckets split and merge. A key that is visited twice is already marked the second time. A database is
+ * identified by its index at the start, which follows its keys through SWAPDB and flushes.
  *
- * After an abort no guard is needed: an entry that moves to another key, and so maybe behind the walk, is linked as a
- * new one.
+ * The sweep after an abort needs no guard: a value that moves to another key is linked as a new, marked entry.
  */
 import { SLOT_COUNT } from '../slots/slot-set.js';
 import { cursorBehind, halfOf } from './types/structures/buckets.js';
@@ -23,16 +20,15 @@ import type { Engine } from './engine.js';
 import { EMITTED, type Kind, META, NEXT, NONE, SEG_MASK, SEG_SHIFT } from './entry.js';
 import { nextSlot } from './scan.js';
 
-/** Places of a table's cursor that are taken in one step, each with one or two buckets. */
+/** The number of cursor positions per step. Each covers one or two buckets. */
 const STRETCH = 128;
-/** The last word of an entry of 64 bytes, which mostly lies in a second line of the cache. */
+/** The last word of a 64-byte entry, which is usually in a second cache line. */
 const LAST_WORD = 15;
 
-/** The progress of a snapshot. */
 export interface SnapshotProgress {
   readonly keys: number;
   readonly keysAtBegin: number;
-  /** Keys that were emitted because they were about to be changed. */
+  /** The number of keys emitted ahead of the scan because they were about to be modified. */
   readonly keysAhead: number;
   /** The highest `heldBytes` so far. */
   readonly peakBytes: number;
@@ -40,45 +36,47 @@ export interface SnapshotProgress {
 
 /** A running snapshot, as the keyspace sees it. */
 export interface SnapshotGuard {
-  /** Bytes held outside of the arena: keys that were written and wait to be taken. */
+  /** Bytes buffered outside the arena: keys that have been serialized but not yet consumed. */
   readonly heldBytes: number;
   readonly progress: SnapshotProgress;
-  /** Emits a key that is about to be changed, if it has not been yet. The entry stays where it is. */
+  /** Emits a key that is about to be modified, unless it was emitted already. The entry does not move. */
   willChange(db: Database, e: number): void;
   /** Called when the record of a collection has moved. */
   recordMoved(from: number, to: number): void;
-  /** Asked before an entry that is in no table is freed. True where the guard still needs it, and frees it later. */
+  /**
+   * Called before an unlinked entry is freed. Returns true if the guard still needs the entry and will free it later.
+   */
   keeps(e: number, kind: Kind, record: number): boolean;
 }
 
 /**
- * A place among all keys, which moves on by stretches of buckets. Their chains are followed side by side, so that the
- * CPU waits for many entries at once (read-ahead.ts). HOT. bench: saving
+ * A cursor over all keys that advances by batches of buckets. The chains of a batch are followed in parallel, so that
+ * the CPU overlaps their cache misses (read-ahead.ts). HOT. bench: saving
  */
 export class MarkWalk {
-  /** Entries of the last stretch that the snapshot has not written yet. Good until the next write. */
+  /** The entries of the last batch that the snapshot has not emitted yet. Valid until the next write. */
   readonly found: number[] = [];
-  /** The number of those: an array that is emptied would be allocated again for each stretch. */
+  /** The used length of `found`. Truncating the array would reallocate it for every batch. */
   foundCount = 0;
-  /** The number of places that the last stretch had: a measure of its work. */
+  /** The number of cursor positions in the last batch, as a measure of its cost. */
   placeCount = 0;
   /** Keeps the loads from being optimised away. */
   touched = 0;
-  /** The database of that stretch, and the index it had at the beginning. */
+  /** The database of the last batch, and its index when the snapshot started. */
   database: Database;
   index = 0;
   private slot = -1;
   private place = 0;
   private lastSlot = -1;
   private lastPlace = 0;
-  /** The entry that each chain of the stretch has come to. */
+  /** The current entry of each chain in the batch. */
   private readonly chains = new Int32Array(2 * STRETCH);
 
   constructor(private readonly engine: Engine) {
     this.database = engine.database(0);
   }
 
-  /** Moves on to the next stretch; false where there is none any more. */
+  /** Advances to the next batch. Returns false at the end. */
   next(): boolean {
     this.foundCount = 0;
     while (!this.isOnKeys()) if (!this.nextDatabase()) return false;
@@ -91,7 +89,7 @@ export class MarkWalk {
     return true;
   }
 
-  /** Moves the place over a stretch of table t; returns the number of its buckets that have entries. */
+  /** Advances the cursor by one batch in table `t`. Returns the number of non-empty buckets in it. */
   private takeHeads(t: number): number {
     const { chains } = this;
     const { tables } = this.engine;
@@ -109,13 +107,13 @@ export class MarkWalk {
     return count;
   }
 
-  /** Takes one entry of each chain; returns the number of chains that go on. */
+  /** Advances each chain by one entry. Returns the number of chains that continue. */
   private followChains(count: number): number {
     const { chains, found } = this;
     const { i32 } = this.engine.arena;
     const { mark } = this.database;
     let touched = 0;
-    // No branch depends on what is loaded: a wrong guess would throw away the loads that are in flight.
+    // No branch depends on a loaded value, because a misprediction would discard the loads in flight.
     for (let k = 0; k < count; k++) {
       const w = i32[chains[k] >>> SEG_SHIFT];
       const i = (chains[k] & SEG_MASK) << 1;
@@ -136,13 +134,13 @@ export class MarkWalk {
     return left;
   }
 
-  /** Makes the next step meet the same stretch again: not everything in it could be emitted. */
+  /** Rewinds to the start of the last batch, when not all of its keys could be emitted. */
   stay(): void {
     this.slot = this.lastSlot;
     this.place = this.lastPlace;
   }
 
-  /** Whether the place is in a slot with keys, if need be in a later one. */
+  /** Moves to the next slot with keys if the current one has none. Returns false at the end of the database. */
   private isOnKeys(): boolean {
     if (this.database.snapshotIndex !== this.index) {
       const holder = this.engine.holderOf(this.index);

@@ -1,7 +1,9 @@
 /**
- * The sizes in which the arena hands out small blocks: four to a doubling, in slabs of 1 to 8 pages.
+ * The size classes of the arena's small blocks: four per doubling, in slabs of 1 to 8 pages.
  *
- *   8 16 24 … 128 160 192 224 256 320 … 14336          a slab is as long as wastes least, for the fewest pages
+ *   8 16 24 … 128 160 192 224 256 320 … 14336
+ *
+ * Each class uses the smallest slab whose waste is close to the minimum.
  */
 
 export const PAGE_BYTES = 4096;
