@@ -147,7 +147,7 @@ if (otherNode !== undefined) {
           readFileSync(`/proc/${firstNode().pid}/status`, 'utf8'),
           new RegExp(`PPid:\\s+${launcher.pid}\\n`),
         );
-      });
+      }).finally(() => cli(['down', '--dir', data]));
     }
   };
 }
