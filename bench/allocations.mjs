@@ -45,7 +45,7 @@ const any = (i) => (i * 7919) % 20_011;
 const ROWS = [
   // command            bytes on the heap that are known, and request i
   ['SET',               0,  (i) => ['SET', `k${any(i)}`, `v${i % 10}`]],
-  ['SET EX',            16, (i) => ['SET', `k${any(i)}`, 'v', 'EX', '100']], // the moment is a double that is handed on
+  ['SET EX',            16, (i) => ['SET', `k${any(i)}`, 'v', 'EX', '100']], // the expiry time, boxed once
   ['GET',               0,  (i) => ['GET', `k${any(i)}`]],
   ['INCR',              0,  (i) => ['INCR', `c${any(i)}`]],
   ['APPEND',            0,  (i) => ['APPEND', `a${any(i)}`, 'abc']],
@@ -71,8 +71,8 @@ const ROWS = [
   ['ZRANGE',            0,  (i) => ['ZRANGE', `z${i % 10}`, '0', '9']],
   ['ZRANGEBYSCORE',     0,  (i) => ['ZRANGEBYSCORE', `z${i % 10}`, '5000', '5010', 'LIMIT', '0', '10']],
   ['ZSCORE',            0,  (i) => ['ZSCORE', `z${i % 10}`, `m${any(i)}`]],
-  // The script that runs, what it may do, and its call.
-  ['EVAL of a GET',     232, (i) => ['EVAL', "return redis.call('get', KEYS[1])", '1', `k${any(i)}`]],
+  // The state of the call, and two closures that protect its setup against an out-of-memory error in Lua.
+  ['EVAL of a GET',     440, (i) => ['EVAL', "return redis.call('get', KEYS[1])", '1', `k${any(i)}`]],
   ['ZPOPMIN',           0,  (i) => ['ZPOPMIN', `z${i % 10}`]],
   [FOR_REPLICAS,        0,  (i) => ['SET', `k${any(i)}`, `v${i % 10}`]],
 ];

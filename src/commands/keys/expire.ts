@@ -25,19 +25,19 @@ const LT = 8;
 const REFUSED = -1;
 
 export function expire(request: Request, reply: ReplyWriter, db: Database): void {
-  setExpiry(request, reply, db, 'expire', 1000, db.engine.now);
+  setExpiry(request, reply, db, 'expire', 1000, true);
 }
 
 export function pexpire(request: Request, reply: ReplyWriter, db: Database): void {
-  setExpiry(request, reply, db, 'pexpire', 1, db.engine.now);
+  setExpiry(request, reply, db, 'pexpire', 1, true);
 }
 
 export function expireat(request: Request, reply: ReplyWriter, db: Database): void {
-  setExpiry(request, reply, db, 'expireat', 1000, 0);
+  setExpiry(request, reply, db, 'expireat', 1000, false);
 }
 
 export function pexpireat(request: Request, reply: ReplyWriter, db: Database): void {
-  setExpiry(request, reply, db, 'pexpireat', 1, 0);
+  setExpiry(request, reply, db, 'pexpireat', 1, false);
 }
 
 function setExpiry(
@@ -46,8 +46,10 @@ function setExpiry(
   db: Database,
   command: string,
   unitMs: number,
-  baseMs: number,
+  isRelative: boolean,
 ): void {
+  // Read here, because V8 boxes a timestamp that is passed to a function it did not inline.
+  const baseMs = isRelative ? db.engine.now : 0;
   const options = request.argc === 3 ? 0 : readOptions(request, reply);
   if (options === REFUSED) return;
   const n = readInteger(request, 2, reply);
