@@ -113,7 +113,7 @@ describe('a second set of databases', () => {
   });
 
   test('must be there to be adopted', () => {
-    expect(() => newEngine().adoptSpare()).toThrow('there are no spare databases');
+    expect(() => newEngine().adoptSpare()).toThrow('there are no temporary databases');
   });
 
   test.each([

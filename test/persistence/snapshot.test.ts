@@ -189,7 +189,7 @@ describe('step by step', () => {
   test('one at a time', () => {
     const { engine } = server(1);
     const snapshot = new Snapshot(engine, Recorder.of(engine), []);
-    expect(() => new Snapshot(engine, Recorder.of(engine), [])).toThrow('a snapshot is being taken already');
+    expect(() => new Snapshot(engine, Recorder.of(engine), [])).toThrow('a snapshot is already in progress');
     snapshot.cancel();
     snapshot.cancel();
     expect([snapshot.step(1000), engine.snapshot]).toEqual(['done', null]);
