@@ -130,10 +130,10 @@ export class Upstream {
   }
 
   private down(reason: string): void {
-    const loading = this.intake?.loading ?? null;
+    const wasLoading = this.intake?.loading != null;
     this.link = null;
     this.leaveSync();
-    this.step({ kind: 'Down', reason, ...(loading === null ? {} : { loadedBytes: loading.loadedBytes }) });
+    this.step({ kind: 'Down', reason, wasLoading });
   }
 
   /** Ends the link from this side, as if it had broken. */

@@ -194,7 +194,10 @@ describe('back-off', () => {
     },
   );
 
-  test.each(['disabled', 'swapdb'])('a primary that keeps aborting the snapshot: repl-diskless-load %s', (mode) => {
+  test.each([
+    ['disabled', [0, 0, 1, 2]],
+    ['swapdb', [0, 0, 0, 0]],
+  ])('a primary that keeps aborting the snapshot: repl-diskless-load %s', (mode, expected) => {
     const { host, handshake, waitForRetry } = replicaOfTest(`repl-diskless-load ${mode}`);
     const delays = Array.from({ length: 4 }, () => {
       handshake();
@@ -202,17 +205,6 @@ describe('back-off', () => {
       host.events?.onDown('');
       return waitForRetry();
     });
-    expect(delays).toEqual([0, 0, 1, 2]);
-  });
-
-  test('a diskless load that is cut at a new position each time is retried at once', () => {
-    const { host, handshake, waitForRetry } = replicaOfTest('repl-diskless-load swapdb');
-    const delays = [3, 7, 5, 9].map((length) => {
-      handshake();
-      host.hear(`+FULLRESYNC ${ID} 0\r\n$100\r\n${'REDIS0010'.slice(0, length)}`);
-      host.events?.onDown('');
-      return waitForRetry();
-    });
-    expect(delays).toEqual([0, 0, 0, 0]);
+    expect(delays).toEqual(expected);
   });
 });
