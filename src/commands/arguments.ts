@@ -1,14 +1,14 @@
 /**
- * How handlers read numbers out of arguments, and answer where there is none.
+ * Argument parsers shared by the command handlers. A `read…` function replies with an error if the argument is invalid,
+ * and a `…At` function does not.
  *
  *   const n = readInteger(request, 2, reply);
- *   if (Number.isNaN(n)) return;                       // NaN: it was no integer, and the client was told
+ *   if (Number.isNaN(n)) return;                       // the error reply is already written
  *
- * 64 bits do not fit a double. An integer of a client is therefore a number up to ±2⁵³, and beyond that ±Infinity,
- * which clamps by itself where it is an index or a count. Handlers that must be exact (counters, times) use `int64At`
- * instead, off the common path.
+ * A double cannot hold every 64-bit integer. Integers beyond ±2⁵³ are therefore returned as ±Infinity, which clamps
+ * correctly as an index or a count. Handlers that need the exact value (counters, timestamps) fall back to `int64At`.
  *
- * HOT: nothing is allocated but by `int64At`. bench: LRANGE
+ * HOT: only `int64At` allocates. bench: LRANGE
  */
 import { ERRORS, unknownCommand, unknownSubcommand } from '../base/errors.js';
 import { parseDouble, parseInt64, parseInteger } from '../base/numbers.js';
@@ -22,31 +22,31 @@ const INT_MAX = 0x7fffffff;
 const INT_MIN = -0x80000000;
 const HALF_INT64_MAX = 2n ** 62n - 1n;
 
-/** All arguments from one on, as byte strings. */
+/** Returns the arguments from index `first` on as byte strings. */
 export function textsFrom(request: Request, first: number): string[] {
   const texts: string[] = [];
   for (let i = first; i < request.argc; i++) texts.push(request.text(i));
   return texts;
 }
 
-/** Argument i as an integer, silently: NaN if it is none, ±Infinity beyond 2⁵³. */
+/** Parses argument i as an integer. Returns NaN if it is invalid, and ±Infinity beyond ±2⁵³. */
 export function integerAt(request: Request, i: number): number {
   return parseInteger(request.buf, request.off[i], request.len[i]);
 }
 
-/** Argument i as an exact integer of 64 bits, null if it is none. Allocates. */
+/** Parses argument i as an exact 64-bit integer. Returns null if it is invalid. Allocates. */
 export function int64At(request: Request, i: number): bigint | null {
   return parseInt64(request.buf, request.off[i], request.len[i]);
 }
 
-/** Argument i as an integer; NaN where it is none, and the reply says so. */
+/** Parses argument i as an integer. Replies with an error and returns NaN if it is invalid. */
 export function readInteger(request: Request, i: number, reply: ReplyWriter): number {
   const n = integerAt(request, i);
   if (Number.isNaN(n)) reply.error(ERRORS.NOT_INTEGER);
   return n;
 }
 
-/** Argument i as an integer that fits an `int` of C; NaN where it does not, and the reply says so. */
+/** Like `readInteger`, but the value must fit a C `int`. */
 export function readInt32(request: Request, i: number, reply: ReplyWriter): number {
   const n = readInteger(request, i, reply);
   if (n <= INT_MAX && n >= INT_MIN) return n;
@@ -54,7 +54,7 @@ export function readInt32(request: Request, i: number, reply: ReplyWriter): numb
   return Number.NaN;
 }
 
-/** The number of a database; -1 where there is none of that number, and the reply says so. */
+/** Parses a database index. Replies with an error and returns -1 if it is invalid or out of range. */
 export function readDatabase(request: Request, i: number, databaseCount: number, reply: ReplyWriter): number {
   const index = readInt32(request, i, reply);
   if (Number.isNaN(index)) return -1;
@@ -64,8 +64,8 @@ export function readDatabase(request: Request, i: number, databaseCount: number,
 }
 
 /**
- * An integer of at least `min`. Anything else, a word or a smaller number, is answered with `refusal`: `numkeys`, the
- * COUNT of most commands and the count of LPOP are read so.
+ * Parses an integer of at least `min`, such as `numkeys` or COUNT. For any other argument, replies with the given error
+ * and returns NaN.
  */
 export function readAtLeast(request: Request, i: number, min: number, refusal: string, reply: ReplyWriter): number {
   const n = integerAt(request, i);
@@ -74,7 +74,7 @@ export function readAtLeast(request: Request, i: number, min: number, refusal: s
   return Number.NaN;
 }
 
-/** LMPOP, ZMPOP: [COUNT count] from argument `from` on. 1 where nothing stands there, NaN where the reply says so. */
+/** Parses the [COUNT count] option of LMPOP and ZMPOP. Returns 1 if it is absent, and NaN after an error reply. */
 export function readCountOption(request: Request, from: number, reply: ReplyWriter): number {
   let count = 0;
   for (let i = from; i < request.argc; i += 2) {
@@ -88,10 +88,10 @@ export function readCountOption(request: Request, from: number, reply: ReplyWrit
   return count === 0 ? 1 : count;
 }
 
-/** A count of elements whose reply would never end, small enough that twice as many can still be written. */
+/** The cap for huge counts. No reply of this length can finish, and twice the value is still exact. */
 const ENDLESS = 2 ** 52;
 
-/** The count of SRANDMEMBER and its kin: its sign means something, so the one number without an opposite is refused. */
+/** Parses the signed count of SRANDMEMBER, HRANDFIELD and ZRANDMEMBER. Rejects -2⁶³, which cannot be negated. */
 export function readSignedCount(request: Request, i: number, reply: ReplyWriter): number {
   const n = readInteger(request, i, reply);
   if (n !== Number.NEGATIVE_INFINITY || int64At(request, i) !== INT64_MIN) return Math.max(n, -ENDLESS);
@@ -99,40 +99,38 @@ export function readSignedCount(request: Request, i: number, reply: ReplyWriter)
   return Number.NaN;
 }
 
-/** Whether 64 bits hold twice the integer in argument i: WITHSCORES and WITHVALUES make two elements of one. */
+/** Whether twice the value of argument i fits in 64 bits. WITHSCORES and WITHVALUES double the reply length. */
 export function fitsTwice(request: Request, i: number): boolean {
   if (Number.isFinite(integerAt(request, i))) return true;
   const n = int64At(request, i);
   return n !== null && n <= HALF_INT64_MAX && n >= -HALF_INT64_MAX;
 }
 
-/** Argument i as a double; NaN where it is none, and the reply says so. */
+/** Parses argument i as a double. Replies with an error and returns NaN if it is invalid. */
 export function readDouble(request: Request, i: number, reply: ReplyWriter): number {
   const x = parseDouble(request.buf, request.off[i], request.len[i]);
   if (Number.isNaN(x)) reply.error(ERRORS.NOT_FLOAT);
   return x;
 }
 
-/** The first element that a range from `index` on means, of n: below zero counts from the end. */
+/** Resolves the start index of a range over n elements. A negative index counts from the end. */
 export function rangeStart(index: number, n: number): number {
   return index < 0 ? Math.max(0, n + index) : index;
 }
 
-/** The last element that a range up to `index` means; the range is empty if that lies before its start. */
+/** Resolves the inclusive end index of a range. The range is empty if the result is less than its start. */
 export function rangeEnd(index: number, n: number): number {
   return index < 0 ? n + index : Math.min(index, n - 1);
 }
 
-// ── requests as a whole ───────────────────────────────────────────────────
+// ── whole requests ────────────────────────────────────────────────────────
 
-/**
- * Bytes that a member of a big collection takes beside its own text, with its share of a table that grows: an estimate.
- */
+/** The estimated overhead of one element in a large collection, including its share of hash table growth. */
 const ELEMENT_BYTES = 64;
 
 /**
- * The argument from which on a command keeps its bytes as they came. All other arguments of commands that touch no keys
- * become JavaScript strings.
+ * For each command, the index of the first argument that stays in raw bytes. In commands that touch no keys, all other
+ * arguments are converted to JavaScript strings.
  */
 const BYTES_FROM: ReadonlyMap<string, number> = new Map([
   ['echo', 1],
@@ -146,7 +144,7 @@ export function sizeOf({ argc, len, off, start }: Request): number {
   return off[argc - 1] + len[argc - 1] - start;
 }
 
-/** Estimates the memory that it takes to keep all that a request says. */
+/** Estimates the memory needed to store all arguments of a request. */
 export function takenBy(request: Request): number {
   return sizeOf(request) + request.argc * ELEMENT_BYTES;
 }
@@ -157,7 +155,7 @@ export function textArgumentsEnd(request: Request, name: string, flags: number):
   return Math.min(request.argc, BYTES_FROM.get(name) ?? request.argc);
 }
 
-/** Whether an argument would have to become a JavaScript string, and is too long for one. */
+/** Whether an argument that must be converted to a JavaScript string exceeds the maximum string length. */
 export function isTooLong(request: Request, name: string, flags: number): boolean {
   const end = textArgumentsEnd(request, name, flags);
   for (let i = 1; i < end; i++) if (request.len[i] > LONGEST_TEXT) return true;
@@ -165,20 +163,20 @@ export function isTooLong(request: Request, name: string, flags: number): boolea
 }
 
 /**
- * Whether a handler that threw has left nothing half done. Readers change nothing. Other commands that write no keys
- * are trusted only where memory ran out or a string grew too long.
+ * Whether the node can safely continue after a handler threw. Read-only commands are always safe. Other commands that
+ * write no keys are safe only after a RangeError, which means a failed allocation or an oversized string.
  */
 export function isHarmless(error: unknown, flags: number): boolean {
   if ((flags & FLAG.READONLY) !== 0) return true;
   return (flags & FLAG.WRITE) === 0 && error instanceof RangeError;
 }
 
-/** Whether a "command" is a line of HTTP, as a browser sends when a malicious page makes it talk to this port. */
+/** Whether the request is really HTTP, as when a malicious web page makes a browser connect to this port. */
 export function isHttp(request: Request): boolean {
   return request.is(0, 'post') || request.is(0, 'host:');
 }
 
-/** The answer to a command, or a sub-command, that there is not. */
+/** Returns the error message for an unknown command or subcommand. */
 export function unknownTo(request: Request): string {
   const name = request.text(0);
   if (request.command !== UNKNOWN_COMMAND) return unknownSubcommand(name.toUpperCase(), request.text(1));

@@ -1,16 +1,16 @@
 /**
- * Units of the stream that not every reader hears whole.
+ * Splits a propagation unit whose commands have different targets: the AOF, the replicas, both or neither.
  *
- *   MULTI · SET a 1 · SET b 1 · EXEC      after redis.set_repl(redis.REPL_AOF) the first was for the log alone
- *   log:     MULTI · SET a 1 · SET b 1 · EXEC
- *   stream:  MULTI · SET b 1 · EXEC
+ *   MULTI · SET a 1 · SET b 1 · EXEC      the first SET ran after redis.set_repl(redis.REPL_AOF)
+ *   AOF:       MULTI · SET a 1 · SET b 1 · EXEC
+ *   replicas:  MULTI · SET b 1 · EXEC
  *
- * As in Redis, MULTI goes to both where two or more commands go to anybody, even if nothing is left between it and
- * EXEC. A reader selects a database only when it is given a command there, or the MULTI of a unit that begins in it.
+ * As in Redis, both targets get MULTI and EXEC if two or more commands go to any target, even if that leaves one of
+ * them with an empty transaction. A target gets a SELECT only before a command or a MULTI in another database.
  */
 import { viewOf } from '../base/bytes.js';
 
-/** Readers of a command, as bits: the numbers of redis.REPL_…. */
+/** Propagation targets as bits. The values match the redis.REPL_* constants. */
 export const AUDIENCE = { NOBODY: 0, LOG: 1, STREAM: 2, ALL: 3 } as const;
 
 export const MULTI = Buffer.from('*1\r\n$5\r\nMULTI\r\n');
@@ -19,30 +19,30 @@ export const SELECT = Buffer.from('*2\r\n$6\r\nSELECT\r\n');
 const CR = 13;
 const ZERO = 48;
 
-/** Receives changes: whole commands, SELECT included. It must copy what it keeps. */
+/** Receives propagated commands in RESP, including SELECT. The sink must copy any bytes that it keeps. */
 export interface ChangeSink {
-  /** `view` shows the same bytes. */
+  /** `view` is a DataView over the same bytes. */
   append(bytes: Uint8Array, from: number, to: number, view: DataView): void;
 }
 
-/** Null where nobody reads; and which database is selected there. */
+/** A target's sink, null if none is attached, and the database that the target has selected. */
 interface Reader {
   readonly sink: ChangeSink | null;
   selected: number;
 }
 
-/** A unit at its end: its commands begin at `from`, the first of them in `database`. */
+/** A finished unit. Its commands start at offset `from`, and the first one runs in `database`. */
 interface Gathered {
   readonly bytes: Buffer;
   readonly from: number;
   readonly database: number;
-  /** MULTI and EXEC hold it together. */
+  /** True if the unit is wrapped in MULTI/EXEC. */
   readonly isOne: boolean;
 }
 
-/** The commands of a unit that are not for all: where each begins, and who hears it. */
+/** Records the offset and targets of each command in a unit that does not go to all targets. */
 export class Audiences {
-  /** Readers of the commands that come next. */
+  /** The targets of the commands added next. */
   present: number = AUDIENCE.ALL;
   private marks: number[] = [];
 
@@ -58,7 +58,7 @@ export class Audiences {
     if (this.marks.length > 0) this.marks = [];
   }
 
-  /** The same for a unit that stands still: what is told meanwhile is for all. */
+  /** Returns a copy for a suspended unit. Commands propagated in the meantime go to all targets. */
   setAside(): Audiences {
     const kept = new Audiences();
     kept.goOn(this);
@@ -71,12 +71,12 @@ export class Audiences {
     this.marks = [...kept.marks];
   }
 
-  /** How many of the commands nobody hears. */
+  /** The number of commands that have no target. */
   get unheard(): number {
     return this.marks.filter((audience, i) => i % 2 === 1 && audience === AUDIENCE.NOBODY).length;
   }
 
-  /** Gives a reader its part; `who` is its bit. */
+  /** Appends to a target's sink the commands that have its bit set. */
   giveTo(reader: Reader, who: number, unit: Gathered): void {
     if (reader.sink === null) return;
     const part = this.partOf(reader, who, unit);
@@ -115,7 +115,7 @@ export class Audiences {
   }
 }
 
-/** The number behind the mark or the line feed at `at`. */
+/** Parses the decimal number after the RESP type byte or line feed at `at`. */
 function numberAt(bytes: Buffer, at: number): number {
   let n = 0;
   for (let p = at + 1; bytes[p] !== CR; p++) n = n * 10 + bytes[p]! - ZERO;

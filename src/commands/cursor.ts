@@ -1,7 +1,9 @@
 /**
- * The cursor of SCAN, SSCAN, HSCAN and ZSCAN, and the options behind it, which all four share.
+ * Parses the cursor and options shared by SCAN, SSCAN, HSCAN and ZSCAN.
  *
- *   SCAN cursor [MATCH pattern] [COUNT count] [TYPE type]        TYPE for SCAN alone; the last of equal options holds
+ *   SCAN cursor [MATCH pattern] [COUNT count] [TYPE type]
+ *
+ * Only SCAN accepts TYPE. If an option is repeated, the last one wins.
  */
 import { ERRORS } from '../base/errors.js';
 import { Glob } from '../base/glob.js';
@@ -9,22 +11,22 @@ import type { Request } from '../resp/request.js';
 import type { ReplyWriter } from '../resp/writer.js';
 import { readInteger } from './arguments.js';
 
-/** Our cursors have at most 45 bits; one that a client makes up is cut to them. */
+/** Valid cursors have at most 45 bits. Larger values from a client are truncated. */
 const CURSOR_MASK = (1n << 45n) - 1n;
 const UINT64_END = 1n << 64n;
 const DEFAULT_COUNT = 10;
 const STAR = 42;
 
 export interface ScanOptions {
-  /** Null: everything matches. */
+  /** The MATCH pattern, or null to match everything. */
   readonly glob: Glob | null;
-  /** About how many elements a call looks at. */
+  /** The approximate number of elements that one call visits. */
   readonly count: number;
-  /** The type of keys that are wanted, in lower case; null if none was asked for. */
+  /** The TYPE filter in lower case, or null if there is none. */
   readonly type: string | null;
 }
 
-/** A cursor as C's strtoul reads it; NaN where it is none, and the reply says so. */
+/** Parses a cursor as C's strtoul does. Replies with an error and returns NaN if it is invalid. */
 export function readCursor(request: Request, i: number, reply: ReplyWriter): number {
   const text = request.text(i).split('\0', 1)[0];
   const digits = text.startsWith('-') || text.startsWith('+') ? text.slice(1) : text;
@@ -37,7 +39,7 @@ export function readCursor(request: Request, i: number, reply: ReplyWriter): num
   return Number((text.startsWith('-') ? -n : n) & CURSOR_MASK);
 }
 
-/** SSCAN, HSCAN, ZSCAN of a missing key: over at once, and nobody looks at the options. */
+/** The reply of SSCAN, HSCAN and ZSCAN for a missing key. The options are not validated in that case. */
 export function writeEmptyScan(reply: ReplyWriter): void {
   reply.arrayHeader(2);
   reply.bulkInteger(0);
@@ -49,7 +51,7 @@ function isDecimal(text: string): boolean {
   return text !== '';
 }
 
-/** The options from argument `from` on; null where they are wrong, and the reply says so. */
+/** Parses the options starting at argument `from`. Replies with an error and returns null if they are invalid. */
 export function readScanOptions(
   request: Request,
   from: number,
@@ -72,7 +74,7 @@ export function readScanOptions(
   return { glob, count, type };
 }
 
-/** A pattern; null for '*', which matches everything. */
+/** Compiles a glob pattern. Returns null for '*', which matches everything. */
 export function globOf(request: Request, i: number): Glob | null {
   const isStar = request.len[i] === 1 && request.buf[request.off[i]] === STAR;
   return isStar ? null : new Glob(request.bytes(i));

@@ -1,13 +1,15 @@
 /**
- * From a request to its handler: the checks, in the order in which Redis makes them, and the books.
+ * The dispatcher checks each request in the order of Redis' processCommand, calls the handler and updates the
+ * statistics.
  *
- *   known? ▸ arity ▸ allowed at all ▸ to this user ▸ in MULTI ▸ our slot ▸ memory ▸ paused ▸ queue or call
+ *   known ▸ arity ▸ protected ▸ ACL ▸ allowed in MULTI ▸ slot ownership ▸ memory ▸ pause ▸ queue or call
  *
- * Nearly always nothing unusual is going on: `gate.alert` is 0, and after name and arity the handler runs. Whoever
- * makes something unusual (cluster mode, maxmemory, a pause, a monitor, …) sets a bit of it.
+ * Usually `checks.alert` is 0 and the handler runs right after the name and arity checks. Cluster mode, maxmemory,
+ * CLIENT PAUSE, MONITOR and similar features each set a bit that enables the slower path.
  *
- * Time is read once for a row of quick commands (FAST ones, and SET of a short value) and shared evenly among them;
- * slow commands, and all while the slow log or the latency monitor looks closely, are timed one by one.
+ * The clock is read once per run of quick commands (FAST commands, and SET with a short value), and the elapsed time is
+ * divided evenly among them. Slow commands are timed individually, as are all commands when the slow log or latency
+ * monitor needs that precision.
  *
  * HOT. bench: all
  */
@@ -27,27 +29,27 @@ import { Propagation } from './propagation.js';
 import { FLAG } from './row.js';
 import { type CommandTable, UNKNOWN_COMMAND } from './table.js';
 
-/** The longest command, and the longest reply, that count as quick. The row must also say FAST, or be that of SET. */
+/** The maximum request and reply size of a quick command. The command must also be SET or flagged FAST. */
 const QUICK_BYTES = 64 * 1024;
-/** A request with at most this many arguments and QUICK_BYTES fits into the reserve of the heap. */
+/** A request with at most this many arguments and QUICK_BYTES bytes always fits in the heap reserve. */
 const FEW_ARGUMENTS = 1024;
-/** Flags of the commands that neither a replica nor a monitor may run: to Redis a monitor is a replica. */
+/** Replicas and monitors may not run commands with these flags. Redis treats a monitor as a replica. */
 const TOUCHES_KEYS = FLAG.WRITE | FLAG.READONLY | FLAG.MAY_REPLICATE;
-/** Commands that run other commands: those write the replies, and their changes are one unit. */
+/** Commands that run other commands. The nested commands' changes are propagated as one unit. */
 const RUNS_OTHERS: ReadonlySet<string> = new Set('exec eval eval_ro evalsha evalsha_ro fcall fcall_ro'.split(' '));
-/** Commands that run at once instead of being queued by MULTI. */
+/** Commands that run immediately instead of being queued by MULTI. */
 const RUN_AT_ONCE: ReadonlySet<string> = new Set('exec discard multi watch quit reset'.split(' '));
 /** Commands that run in MULTI even when memory is full. */
 const LEAVES_MULTI: ReadonlySet<string> = new Set(['exec', 'discard', 'quit', 'reset']);
-/** Commands that a subscribed client of RESP2 may use: their answers are messages, the only replies that it expects. */
+/** The commands allowed for a subscribed RESP2 client. */
 const WHILE_SUBSCRIBED: ReadonlySet<string> = new Set(
   'subscribe psubscribe ssubscribe unsubscribe punsubscribe sunsubscribe ping quit reset'.split(' '),
 );
-/** A command longer than this moves the clock that expiry goes by. */
+/** A command that takes longer than this updates the cached time used for expiry. */
 const LONG_MICROS = 500;
-/** Alerts that concern no client but our replicas: all others are served as by a primary without replicas. */
+/** Alerts that do not force ordinary clients off the fast path. */
 const HOLDS_NOBODY = ALERT.replicas | ALERT.closely;
-/** Alerts for which something is to do when a command has run, and when the request that it was part of is over. */
+/** Alerts that need a hook after each command, and after each top-level request. */
 const HAS_RUN = ALERT.monitored | ALERT.tracked;
 const IS_OVER = ALERT.ready | ALERT.tracked;
 
@@ -55,23 +57,21 @@ export class Dispatcher<S extends Session> {
   readonly stats: CommandStats;
   /** INFO total_commands_processed. */
   processed = 0;
-  /** How changes become the stream that replicas read. */
   readonly propagation: Propagation;
   private readonly quick: Uint8Array;
-  /** 1 for each command that a subscribed client of RESP2 may use. */
+  /** Indexed by command ID: 1 if the command is in WHILE_SUBSCRIBED. */
   private readonly whileSubscribed: Uint8Array;
   private readonly handlers: readonly Handler[];
   private readonly engine: Engine;
   private readonly execId: number;
-  /** 1 for EXEC and the commands that run scripts. */
+  /** Indexed by command ID: 1 for EXEC and the commands that run scripts. */
   private readonly runsOthers: Uint8Array;
-  /** 1 for each of KEEPS_OBJECTS. */
   private readonly keepsObjects: Uint8Array;
-  /** Quick commands since the clock was last read. */
+  /** The IDs of the quick commands that ran since the clock was last read. */
   private readonly untimed = new Int16Array(BATCH);
   private untimedCount = 0;
   startedMs = 0;
-  /** Error replies that are already counted for some command: those of queued commands do not count for EXEC. */
+  /** The number of error replies already counted, so that a queued command's error is not also charged to EXEC. */
   private errorsNoted = 0;
   private isTelling = false;
 
@@ -102,12 +102,12 @@ export class Dispatcher<S extends Session> {
     this.processed = 0;
   }
 
-  /** A read begins at this monotonic moment: the first command is timed from it. */
+  /** Sets the monotonic start time for the first command of a socket read. */
   begin(nowMs: number): void {
     this.startedMs = nowMs;
   }
 
-  /** Finds the commands of a batch, and reads ahead in the keyspace for their keys. */
+  /** Looks up the commands of a batch and prefetches their keys. */
   prepare(reqs: readonly Request[], n: number, session: S): void {
     const { table } = this;
     let members = 0;
@@ -121,7 +121,7 @@ export class Dispatcher<S extends Session> {
     if (members !== 0) this.ahead.members(reqs, n, table.memberArg, db);
   }
 
-  /** Runs one request whose command was found. */
+  /** Checks and runs one request whose command has been looked up. */
   execute(request: Request, session: S): void {
     const id = request.command;
     if (id < 0 && isHttp(request)) return this.gate.httpSpoken(session);
@@ -149,7 +149,7 @@ export class Dispatcher<S extends Session> {
     return alert === 0 || !session.isReplica;
   }
 
-  /** The checks for unusual moments: false where the request was answered, queued or postponed. */
+  /** The slow-path checks. Returns false if the request was rejected, queued or postponed. */
   private mayRun(request: Request, id: number, session: S): boolean {
     const { gate } = this;
     const flags = this.table.flags[id];
@@ -167,7 +167,7 @@ export class Dispatcher<S extends Session> {
         return false;
       }
     }
-    const isTold = (gate.alert & ALERT.memory) !== 0; // memory is watched, so long requests are refused, too
+    const isTold = (gate.alert & ALERT.memory) !== 0; // also enables the check for oversized arguments
     if (isTold && isTooLong(request, this.table.commands[id].name, flags)) {
       this.reject(request, session, ERRORS.TEXT_TOO_LONG, id);
       return false;
@@ -205,10 +205,7 @@ export class Dispatcher<S extends Session> {
     return false;
   }
 
-  /**
-   * Handles a command from our primary. The primary has checked it: only MULTI holds it back, and memory if that is
-   * watched.
-   */
+  /** Checks a command from the primary, which has already validated it. Only MULTI and the memory limit apply. */
   private obey(request: Request, id: number, session: S): boolean {
     if (!this.hasMemoryFor(request, id, session)) {
       this.reject(request, session, ERRORS.OUT_OF_MEMORY, id);
@@ -228,8 +225,8 @@ export class Dispatcher<S extends Session> {
   }
 
   /**
-   * Checked when a command runs, to cover commands in EXEC and in scripts too. EXEC and scripts themselves are
-   * exempt, because they are called again after a suspension. Commands from our primary are never refused.
+   * Checked when a command runs, to cover commands in EXEC and in scripts too. EXEC and scripts themselves are exempt,
+   * because they are called again after a suspension. Commands from the primary are never rejected.
    */
   private hasHeapFor(request: Request, id: number, session: S): boolean {
     const keeps = this.keepsObjects[id] === 1;
@@ -245,7 +242,7 @@ export class Dispatcher<S extends Session> {
     return this.gate.wouldRun(FLAG.DENYOOM, request, session);
   }
 
-  /** The flags of a command; EXEC also has those of all commands that it will run. */
+  /** Returns a command's flags. For EXEC, they include the flags of all queued commands. */
   private flagsOf(id: number, session: S): number {
     const flags = this.table.flags[id];
     return id === this.execId && session.transaction !== null ? flags | session.transaction.flags : flags;
@@ -265,7 +262,8 @@ export class Dispatcher<S extends Session> {
     const mark = out.mark();
     this.errorsNoted = out.errorCount;
     const { dirty } = engine;
-    // Replies in an EXEC before its CLIENT REPLY OFF are sent; of one that goes on, all was dropped that had to be.
+    // An EXEC keeps the replies written before a CLIENT REPLY OFF inside it. A resumed EXEC has already dropped the
+    // replies that it had to.
     const wasHeard = session.replies === 'on' || (id === this.execId && session.inExec);
     propagation.inCommand = true;
     try {
@@ -295,8 +293,8 @@ export class Dispatcher<S extends Session> {
   }
 
   /**
-   * Answers with an error where a handler threw but changed no key: memory ran out, or a reader failed unexpectedly.
-   * Our primary is not refused for want of memory: it has the key, and we would go on without.
+   * Replies with an error if a handler threw before changing any key, either out of memory or in a read-only command. A
+   * command from the primary cannot be rejected for lack of memory, because the replica would diverge.
    */
   private refuseLate(error: unknown, id: number, session: S, mark: number, hasWritten: boolean): void {
     const isFull = error instanceof NoRoom;
@@ -308,20 +306,20 @@ export class Dispatcher<S extends Session> {
   }
 
   /**
-   * Suspends a command in its middle: a long script, or MIGRATE in EXEC, which waits for another server. The outermost
-   * command is kept, and called again later.
+   * Suspends a running command: a long script, or a MIGRATE in EXEC that waits for the target server. The outermost
+   * command is saved and called again later.
    */
   private hold(request: Request, session: S, mark: number): void {
     if (request.command === this.execId || !session.inExec) this.gate.hold(request, session, mark);
   }
 
-  /** Runs a command from the append-only file again: without checks or statistics, and without telling replicas. */
+  /** Replays a command from the AOF, without checks, statistics or propagation. */
   replay(request: Request, session: S): void {
-    if (this.runsOthers[request.command] === 1) this.startedMs = this.gate.monotonicMs(); // scripts have their time
+    if (this.runsOthers[request.command] === 1) this.startedMs = this.gate.monotonicMs(); // scripts need a start time
     this.handlers[request.command](request, this.out, this.engine.database(session.database), session);
   }
 
-  /** Passes on the changes of a command. EXEC and scripts are passed on as the commands that they ran, in one unit. */
+  /** Propagates a command's changes. EXEC and scripts propagate the commands that they ran, as one unit. */
   private propagate(request: Request, id: number, session: S, changed: boolean): void {
     const { propagation } = this;
     this.isTelling = true;
@@ -339,12 +337,12 @@ export class Dispatcher<S extends Session> {
     this.isTelling = false;
   }
 
-  /** True while a handler runs or its changes are passed on, and forever after one has thrown. */
+  /** True while a handler runs or its changes are propagated. Stays true if either throws. */
   get inCommand(): boolean {
     return this.propagation.inCommand || this.isTelling;
   }
 
-  /** Shares the time since the clock was last read among the quick commands that ran. */
+  /** Divides the time since the last clock read among the quick commands that ran. */
   settle(): void {
     if (this.untimedCount > 0) this.share(this.gate.monotonicMs());
   }
@@ -361,7 +359,7 @@ export class Dispatcher<S extends Session> {
     this.startedMs = now;
   }
 
-  /** Times one alone, after those that it ran. Quick ones before a long reply are timed with those behind it. */
+  /** Records the duration of one command. Quick commands before a long reply are timed with those after it. */
   private timeOne(request: Request, id: number, session: S, began: number): void {
     const micros = (this.startedMs - began) * 1000;
     if (micros > LONG_MICROS) this.gate.timePassed(this.startedMs, session.inExec);
@@ -369,7 +367,7 @@ export class Dispatcher<S extends Session> {
     this.gate.took(request, id, session, micros);
   }
 
-  /** Counts an error that went to a client which had waited: the command that runs has not failed. */
+  /** Counts an error sent to a blocked client, without charging it to the running command. */
   erredElsewhere(text: string): void {
     this.out.errorCount++;
     this.errorsNoted++;
@@ -385,18 +383,18 @@ export class Dispatcher<S extends Session> {
   }
 
   /**
-   * Refuses a request. EXEC does not give the error itself: its transaction ends, the answer says why, and monitors see
-   * the EXEC.
+   * Rejects a request. For EXEC, discards the transaction, replies with EXECABORT and the reason, and shows the EXEC to
+   * monitors.
    */
   private reject(request: Request, session: S, text: string, id: number): void {
     if (id !== this.execId) return this.refuse(request, session, text, id);
     const why = text.startsWith('ERR ') ? text.slice('ERR '.length) : text;
     this.refuse(request, session, `EXECABORT Transaction discarded because of: ${why}`, id);
-    session.discardTransaction(); // ends watches, too, without a MULTI as well
+    session.discardTransaction(); // also unwatches keys, even without a MULTI
     if ((this.gate.alert & ALERT.monitored) !== 0) this.gate.feedMonitors(request, session);
   }
 
-  /** Answers a request that does not run with an error; a transaction that it was meant for is broken. */
+  /** Replies with an error instead of running the request, and marks an open transaction as failed. */
   private refuse(_request: Request, session: S, text: string, id: number): void {
     const mark = this.out.mark();
     this.out.error(text);
@@ -409,8 +407,8 @@ export class Dispatcher<S extends Session> {
   }
 
   /**
-   * Drops the reply where CLIENT REPLY says so. SKIP is about the next request that a client sends: an EXEC is one
-   * request, whatever runs in it.
+   * Drops the reply if CLIENT REPLY requires it. SKIP applies to the client's next request, and a whole EXEC counts as
+   * one request.
    */
   private applyReplyMode(session: S, mark: number): void {
     if (session.replies === 'skip-next') {

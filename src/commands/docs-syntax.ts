@@ -1,30 +1,29 @@
 /**
- * The docs rows of commands, and the notation of their syntax column.
+ * The format of COMMAND DOCS rows, and the parser for the notation in their syntax column.
  *
  *   key#0 value condition(NX | XX)?@2.6.12 GET?@6.2.0 expiration(EX=seconds:integer | KEEPTTL@6.0.0)?
  *
- *   value               an argument, a string        seconds:integer     one of another type
- *   key#0               a key, of key spec 0         EX=seconds:integer  the word EX, then the argument
- *   NX                  just the word NX             CH!change           just the word CH, named otherwise than `ch`
- *                                                    ""!nothing          just an empty argument
- *   where(MIN | MAX)    one of these                 range{min max}      all of these, in this order
+ *   value               a string argument            seconds:integer     an argument of another type
+ *   key#0               a key of key spec 0          EX=seconds:integer  the token EX, then the argument
+ *   NX                  the pure token NX            CH!change           the pure token CH, named `change`
+ *                                                    ""!nothing          an empty string as a pure token
+ *   where(MIN | MAX)    one of these                 range{min max}      all of these, in order
  *
- *   behind any of them: ? optional · * repeated · + repeated with its word · @6.2.0 since · <2.8.12 gone out of use
+ *   suffixes: ? optional · * repeated · + repeated with its token · @6.2.0 since · <2.8.12 deprecated since
  *
- * Nothing of it is read before the first client asks for docs: a docs table is a function, and a syntax is parsed each
- * time it is printed.
+ * The docs cost nothing at startup: each table is a function, and a syntax is parsed whenever it is printed.
  */
 
 export interface DocExtras {
-  /** Changes of the command: the version, and what it can do since. */
+  /** The command's change history, by Redis version. */
   readonly history?: readonly (readonly [since: string, change: string])[];
-  /** Out of use since a version, replaced by something else. */
+  /** The version that deprecated the command, and its replacement. */
   readonly deprecated?: readonly [since: string, replacedBy: string];
-  /** Made for the server's own use. */
+  /** Marks an internal command (the `syscmd` doc flag). */
   readonly system?: true;
-  /** Hints for proxies and clients, as they are printed. */
+  /** Command tips for proxies and clients, separated by spaces. */
   readonly tips?: string;
-  /** Notes on the key specs, parted by `; `. */
+  /** Notes on the key specs, separated by `; `. */
   readonly keyNote?: string;
 }
 
@@ -44,7 +43,7 @@ export type ArgumentType =
 export interface Argument {
   name: string;
   type: ArgumentType;
-  /** -1 = none. */
+  /** The key spec index, or -1 if the argument is not a key. */
   keySpec: number;
   token: string;
   since: string;
@@ -57,11 +56,11 @@ const NAME = '[^\\s=!(){}|?*+@<#]+';
 const END = '(?=[\\s(){}|?*+@<]|$)';
 const TYPES: readonly ArgumentType[] = ['string', 'integer', 'double', 'pattern', 'unix-time'];
 
-/** An argument up to its bracket or its marks: [TOKEN=]name[:type][#spec], or one word in capitals. */
+/** Matches an argument without its brackets and suffixes: [TOKEN=]name[:type][#spec], or an upper-case token. */
 const HEAD = new RegExp(`(?:(${NAME})=)?(${NAME}?)(?::(${TYPES.join('|')}))?(?:#(\\d))?${END}`, 'y');
-/** A word named otherwise: TOKEN!name. The word may be a mark of this notation. */
+/** Matches a pure token with an explicit name: TOKEN!name. The token may also be `=` or `*`. */
 const WORD = new RegExp(`(${NAME}|[=*])!(${NAME})${END}`, 'y');
-/** An empty argument, where a word is meant. */
+/** The notation for an empty token. */
 const EMPTY = '""';
 const MARK = /([?*+])|@([\d.]+)|<([\d.]+)/y;
 
@@ -79,7 +78,7 @@ class SyntaxReader {
     return all;
   }
 
-  /** Arguments up to the closing bracket, which is read as well. */
+  /** Parses arguments up to and including the closing bracket. */
   private readList(close: string): Argument[] {
     const list: Argument[] = [];
     while (this.at < this.text.length && this.text[this.at] !== close) {

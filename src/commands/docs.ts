@@ -1,10 +1,10 @@
 /**
- * A command described, as COMMAND INFO tells it to clients and COMMAND DOCS to people.
+ * Writes the COMMAND INFO and COMMAND DOCS replies for one command, from its table row and docs row.
  *
- *   INFO  *10  name arity ~flags first last step ~categories ~tips ~key-specs *sub-commands
- *   DOCS  %n   summary since group complexity … history arguments sub-commands, as far as there are such
+ *   INFO  *10  name arity ~flags first last step ~categories ~tips ~key-specs *subcommands
+ *   DOCS  %n   summary since group complexity … history arguments subcommands (empty fields are omitted)
  *
- * Everything follows from the row and its docs row. ~ is a set and % a map in RESP3, arrays in RESP2.
+ * ~ is a set and % is a map in RESP3. Both are arrays in RESP2.
  */
 import type { ReplyWriter } from '../resp/writer.js';
 import { type Argument, parseSyntax } from './docs-syntax.js';
@@ -24,12 +24,12 @@ export function writeInfo(reply: ReplyWriter, table: CommandTable, command: Comm
   writeWords(reply, categoryWords(command.categories));
   writeTips(reply, extras?.tips);
   writeKeySpecs(reply, command.keySpecs, extras?.keyNote);
-  if (subcommands.length === 0) return reply.setHeader(0); // as redis does: a set, though a full one is an array
+  if (subcommands.length === 0) return reply.setHeader(0); // Redis uses a set if empty, otherwise an array
   reply.arrayHeader(subcommands.length);
   for (const subcommand of subcommands) writeInfo(reply, table, subcommand);
 }
 
-/** A set of status replies. */
+/** Writes a set of simple strings. */
 function writeWords(reply: ReplyWriter, words: readonly string[]): void {
   reply.setHeader(words.length);
   for (const word of words) reply.simple(word);
@@ -123,7 +123,7 @@ export function writeDocs(reply: ReplyWriter, table: CommandTable, command: Comm
   reply.mapAt(mark, fields);
 }
 
-/** A pair of texts; returns 1, the count of pairs written. */
+/** Writes one map entry and returns 1, so that callers can count the entries. */
 function writePair(reply: ReplyWriter, name: string, text: string): 1 {
   reply.bulkText(name);
   reply.bulkText(text);

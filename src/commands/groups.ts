@@ -1,7 +1,7 @@
 /**
- * All commands, group by group, in the order in which COMMAND lists them.
+ * All command groups, in the order in which COMMAND lists them.
  *
- * A new group of commands is a line here; a new command is a row in its group, and a row of docs.
+ * To add a group, add a line here. To add a command, add a row to its group's rows.ts and docs.ts.
  */
 import { aclDocs } from './acl/docs.js';
 import { ACL_ROWS } from './acl/rows.js';

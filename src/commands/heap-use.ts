@@ -1,6 +1,6 @@
 /**
- * How much of the JavaScript heap a command may need. V8 aborts the process when the heap is full, so the dispatcher
- * asks before it runs a command that could fill it.
+ * Estimates how much JavaScript heap a command needs. V8 aborts the process when the heap is full, so the dispatcher
+ * checks before it runs a command that could fill it.
  *
  * Most data commands read their arguments in place and use keyspace/scratch.ts for anything that grows with the data.
  * They need no heap. The runner test/conformance/limits/heap.mjs checks that.
@@ -9,19 +9,19 @@ import type { Request } from '../resp/request.js';
 import { textArgumentsEnd } from './arguments.js';
 import type { Command } from './table.js';
 
-/** An upper estimate of the objects made for one argument. PSUBSCRIBE and the GET patterns of SORT need the most. */
+/** An upper bound on the heap used per argument. PSUBSCRIBE and the GET patterns of SORT need the most. */
 export const ARGUMENT_HEAP_BYTES = 640;
 /** An argument that becomes a string may also exist in lower case and inside a reply or error text. */
 const TEXT_COPIES = 3;
 
-/** Data commands that make objects for each argument. All blocking commands do so as well. */
+/** Data commands that allocate objects for each argument. All blocking commands do so as well. */
 const MAKES_OBJECTS: ReadonlySet<string> = new Set([
   ...['sort', 'sort_ro', 'migrate', 'bitfield', 'bitfield_ro', 'bitop'],
   ...['sinter', 'sintercard', 'sinterstore', 'sunion', 'sunionstore', 'sdiff', 'sdiffstore'],
   ...['zinter', 'zintercard', 'zinterstore', 'zunion', 'zunionstore', 'zdiff', 'zdiffstore'],
 ]);
 
-/** Commands that leave objects on the heap which belong to no client, so that evicting a client cannot free them. */
+/** Commands that retain heap objects owned by no client, so client eviction cannot free them. */
 export const KEEPS_OBJECTS: ReadonlySet<string> = new Set([
   'acl|setuser',
   'script|load',

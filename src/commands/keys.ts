@@ -1,30 +1,31 @@
 /**
- * Which arguments of a request are keys: by the key specs of its row, for every command. The redirects of the cluster,
- * the rights of users and COMMAND GETKEYS all ask here, so that none of them can be talked into another answer.
+ * Finds the key arguments of a request from its command's key specs. Cluster redirection, ACL checks and COMMAND
+ * GETKEYS all use this file, so they work from the same rules.
  *
  *   ZUNIONSTORE sum 2 a b WEIGHTS 1 2        OW update @1; RO access @2:numkeys
  *               ▲   ▲ └─┴ keys of the second spec
- *               │   └ their count
+ *               │   └ numkeys
  *               └ key of the first spec
  *
- * A spec takes the first keyword that it sees, though that may be a group's name, or an option that a later one
- * replaces. So a request is routed by its options as the handler reads them, and rights are needed for both.
+ * A keyword spec matches the first occurrence of its keyword, even if that is a consumer group name or an option that a
+ * later one overrides. Routing therefore parses the options as the handler does, and ACL checks cover both sets of
+ * keys.
  *
- * A request whose key arguments make no sense (a count of zero, or beyond its end) has no keys: its handler refuses it
- * before it touches any.
+ * A request with an invalid key count (zero, or more than its arguments) has no keys. Its handler rejects it before
+ * touching any.
  *
- * HOT: `findKeys` allocates nothing but for a request of very many keys. Requests of one plain range need not come
- * here; the table has their range as numbers.
+ * HOT: `findKeys` allocates only for requests with very many keys. Commands with one simple key range can skip this
+ * file, because the command table stores their range.
  */
 import { INT64_MAX } from '../base/numbers.js';
 import type { Request } from '../resp/request.js';
 import { KEY_FLAG, type KeySpec } from './row.js';
 import type { Command } from './table.js';
 
-/** A number of up to nine digits is below 2^31: it is read without a check for overflow. */
+/** A number of up to nine digits is less than 2^31, so it needs no overflow check. */
 const SAFE_DIGITS = 9;
 
-/** The keys of one request: places of arguments, and how each is used. Made once, filled again and again. */
+/** The argument indexes and access flags of a request's keys. One instance is reused for many requests. */
 export class KeyPlaces {
   count = 0;
   at = new Int32Array(32);
@@ -50,7 +51,7 @@ export class KeyPlaces {
 const READ = KEY_FLAG.RO | KEY_FLAG.ACCESS;
 const STORED = KEY_FLAG.OW | KEY_FLAG.UPDATE;
 
-/** Commands whose options say where their keys are, each with the function that adds these. */
+/** Commands whose key positions depend on their options, each with the function that finds the keys. */
 const BY_OPTIONS: ReadonlyMap<string, (request: Request, from: number, keys: KeyPlaces) => void> = new Map([
   ['xread', addStreams],
   ['xreadgroup', addStreams],
@@ -58,7 +59,7 @@ const BY_OPTIONS: ReadonlyMap<string, (request: Request, from: number, keys: Key
   ['georadiusbymember', addRadiusKeys],
 ]);
 
-/** Fills `keys` with those that the handler will use, and returns how many there are. */
+/** Fills `keys` with the keys that the handler will use, and returns their number. */
 export function findKeys(command: Command, request: Request, keys: KeyPlaces): number {
   const add = BY_OPTIONS.get(command.name);
   if (add === undefined) return findBySpecs(command, request, 0, keys);
@@ -68,8 +69,8 @@ export function findKeys(command: Command, request: Request, keys: KeyPlaces): n
 }
 
 /**
- * Fills `keys` with those of the specs, and any other that the handler will use, for a command that begins at argument
- * `from`. Places are counted from the start of the request.
+ * Fills `keys` with the keys from the key specs plus any others that the handler will use. The command starts at
+ * argument `from`, and indexes count from the start of the request.
  */
 export function findKeysFrom(command: Command, request: Request, from: number, keys: KeyPlaces): number {
   const count = findBySpecs(command, request, from, keys);
@@ -82,14 +83,14 @@ export function findKeysFrom(command: Command, request: Request, from: number, k
   return keys.count;
 }
 
-/** Whether the specs of a command of BY_OPTIONS have named a place: they name a run of streams, or up to three keys. */
+/** Whether the specs of a BY_OPTIONS command found this index. They yield a range of streams or up to three keys. */
 function isNamed(place: number, named: Int32Array, count: number): boolean {
   if (count > 3) return place >= named[0] && place <= named[count - 1];
   for (let k = 0; k < count; k++) if (named[k] === place) return true;
   return false;
 }
 
-/** Fills `keys` with those that the specs name, as COMMAND GETKEYS tells them. */
+/** Fills `keys` from the key specs only, as COMMAND GETKEYS reports them. */
 export function findBySpecs(command: Command, request: Request, from: number, keys: KeyPlaces): number {
   keys.count = 0;
   const { keySpecs } = command;
@@ -108,8 +109,8 @@ export function findBySpecs(command: Command, request: Request, from: number, ke
 }
 
 /**
- * MIGRATE moves one key, or with KEYS in place of an option all keys behind that word: which its specs cannot say,
- * since KEYS may be a password as well. None where both are named: its handler will refuse that.
+ * MIGRATE takes either one key or all arguments after the KEYS option. Key specs cannot express this, because "KEYS"
+ * could also be a password. A request with both forms has no keys, and the handler rejects it.
  */
 function findMigrated(spec: KeySpec, request: Request, from: number, keys: KeyPlaces): number {
   const flags = spec.flags & ~KEY_FLAG.INCOMPLETE;
@@ -127,7 +128,7 @@ function findMigrated(spec: KeySpec, request: Request, from: number, keys: KeyPl
   return 1;
 }
 
-/** SORT stores under the key behind the last STORE that is no argument of another option. */
+/** The destination of SORT follows the last STORE that is not an argument of another option. */
 function findSorted(request: Request, from: number, keys: KeyPlaces): number {
   let store = 0;
   for (let i = from + 2; i < request.argc; i++) {
@@ -139,7 +140,7 @@ function findSorted(request: Request, from: number, keys: KeyPlaces): number {
   return keys.count;
 }
 
-/** GEORADIUS stores under the key behind the last STORE or STOREDIST. */
+/** The destination of GEORADIUS follows the last STORE or STOREDIST. */
 function addRadiusKeys(request: Request, from: number, keys: KeyPlaces): void {
   let store = 0;
   for (let i = from + 5; i < request.argc - 1; i++)
@@ -148,7 +149,7 @@ function addRadiusKeys(request: Request, from: number, keys: KeyPlaces): void {
   if (store > 0) keys.push(store, STORED);
 }
 
-/** XREAD has its streams, and as many ids, behind the STREAMS that is no argument of another option. */
+/** The keys and IDs of XREAD follow the first STREAMS that is not an argument of another option. */
 function addStreams(request: Request, from: number, keys: KeyPlaces): void {
   let i = from + 1;
   for (; i < request.argc && !request.is(i, 'streams'); i++) {
@@ -160,17 +161,17 @@ function addStreams(request: Request, from: number, keys: KeyPlaces): void {
   if (words % 2 === 0) for (let k = 1; k <= words / 2; k++) keys.push(i + k, READ);
 }
 
-/** True if one of the key specs names real keys. */
+/** Whether any key spec describes real keys, as opposed to shard channels. */
 export function hasKeys(command: Command): boolean {
   return command.keySpecs.some((spec) => (spec.flags & KEY_FLAG.NOT_KEY) === 0);
 }
 
-/** Adds the keys of one spec; false if the arguments make no sense. */
+/** Adds the keys of one spec. Returns false if the arguments do not fit the spec. */
 function applySpec(spec: KeySpec, request: Request, from: number, keys: KeyPlaces): boolean {
   let first = spec.at + from;
   if (spec.begin === 'keyword') {
     first = placeBehind(spec, request, from);
-    if (first < 0) return true; // optional: without the word there is no such key
+    if (first < 0) return true; // the keyword is optional, and so is its key
   }
   const end = request.argc;
   let last: number;
@@ -205,7 +206,7 @@ function lastOfRange(spec: KeySpec, first: number, end: number): number {
   return end + spec.last;
 }
 
-/** The argument behind the keyword of a spec, -1 if the word is not there. Redis leaves out the last place. */
+/** Returns the index after the spec's keyword, or -1 if it is absent. Like Redis, skips the last position. */
 function placeBehind(spec: KeySpec, request: Request, from: number): number {
   const { argc } = request;
   if (spec.at > 0) {
@@ -216,9 +217,7 @@ function placeBehind(spec: KeySpec, request: Request, from: number): number {
   return -1;
 }
 
-/**
- * The number at the start of an argument, as C's `atoi` reads it: blanks and a sign may come first, 32 bits are kept.
- */
+/** Parses a leading integer like C's `atoi`: skips whitespace, accepts a sign, and truncates to 32 bits. */
 function leadingCount(request: Request, i: number): number {
   const { buf } = request;
   let at = request.off[i];
@@ -234,7 +233,7 @@ function leadingCount(request: Request, i: number): number {
   return isNegative ? -count : count;
 }
 
-/** strtol stops at 64 bits, and atoi keeps the lower 32 of what it gives. */
+/** strtol saturates at 64 bits, and atoi keeps the low 32 bits of the result. */
 function wrappedCount(digits: Uint8Array, isNegative: boolean): number {
   let count = 0n;
   for (const digit of digits) {
@@ -244,20 +243,20 @@ function wrappedCount(digits: Uint8Array, isNegative: boolean): number {
   return Number(BigInt.asIntN(32, isNegative ? -count : count));
 }
 
-/** Uses of the key of SET and BITFIELD depend on their options; their rows can but name all of them. */
+/** The key flags of SET and BITFIELD depend on their options. Their rows list all possible flags. */
 function useOf(command: Command, request: Request, key: number): number {
   if (command.name === 'bitfield' && onlyReads(request, key)) return READ;
   if (command.name === 'set' && !readsOld(request, key)) return STORED;
   return KEY_FLAG.RW | KEY_FLAG.ACCESS | KEY_FLAG.UPDATE;
 }
 
-/** SET reads the old value only where it is told to GET. */
+/** SET reads the old value only with the GET option. */
 function readsOld(request: Request, key: number): boolean {
   for (let i = key + 2; i < request.argc; i++) if (request.is(i, 'get')) return true;
   return false;
 }
 
-/** BITFIELD writes unless all that it is told is to GET: what makes no sense counts as a write. */
+/** BITFIELD is read-only if all its operations are GET. Invalid syntax counts as a write. */
 function onlyReads(request: Request, key: number): boolean {
   for (let i = key + 1; i < request.argc; i++) {
     const left = request.argc - i - 1;

@@ -1,8 +1,8 @@
 /**
- * Moments that clients name: so many units from now on, or since 1970. Replicas only ever hear of the latter.
+ * Helpers for expire times, which a client gives either as a TTL or as a Unix timestamp.
  *
- * Up to 2⁵³ units a double is exact, and not even that many seconds overflow the 64 bits that Redis counts in. Only
- * beyond it a sum can, and there exact arithmetic decides.
+ * Up to 2⁵³ a double is exact, so the common path uses numbers. Larger values use BigInt to detect the 64-bit overflow
+ * that Redis rejects.
  */
 import type { Words } from '../keyspace/changes.js';
 import { EVENT } from '../keyspace/events.js';
@@ -12,14 +12,14 @@ import { int64At } from './arguments.js';
 
 const INT64_MAX = 2n ** 63n - 1n;
 
-/** The moment that argument i names beyond 2⁵³ units, to the next double; NaN where 64 bits do not hold it. */
+/** Converts a huge argument i to a Unix time in ms, rounded to a double. Returns NaN on 64-bit overflow. */
 export function hugeMoment(request: Request, i: number, unitMs: number, baseMs: number): number {
   const at = (int64At(request, i) ?? 0n) * BigInt(unitMs);
   const inRange = at <= INT64_MAX && at >= -INT64_MAX - 1n && at + BigInt(baseMs) <= INT64_MAX;
   return inRange ? Number(at + BigInt(baseMs)) : Number.NaN;
 }
 
-/** Replicas are told of the moment itself, `at`, whatever argument i counted from. */
+/** Propagates the expire time as an absolute timestamp, even if the client gave a relative one. */
 export function tellMoment(
   words: Words,
   request: Request,
@@ -32,7 +32,7 @@ export function tellMoment(
   else words.word(String((int64At(request, i) ?? 0n) * BigInt(unitMs) + BigInt(baseMs)));
 }
 
-/** The moment named for the key of argument 1 has passed: it dies at once, and that is what replicas hear. */
+/** Deletes the key in argument 1 because its new expire time is in the past, and propagates the deletion. */
 export function dieAtOnce(request: Request, db: Database, e: number): void {
   const { lazily } = db.engine;
   if (lazily.expire) db.removeLazily(e);

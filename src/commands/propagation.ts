@@ -1,23 +1,22 @@
 /**
- * From what commands did to the stream that replicas read, and to the append-only file. As redis 7.0 writes it, to the
- * byte.
+ * Propagates the effects of commands to the replication stream and the AOF, byte for byte as Redis 7.0 does.
  *
- *   one command, or one EXEC                     what is read
- *   SET k v                                      SELECT 0 · SET k v        SELECT: only if another one was selected
+ *   one command, or one EXEC                     what is propagated
+ *   SET k v                                      SELECT 0 · SET k v        SELECT only if the database changes
  *   EXPIRE k 10                                  PEXPIREAT k 1700000010000
- *   INCR n, and n had expired                    MULTI · DEL n · INCR n · EXEC   two or more of one unit
+ *   INCR n, where n has expired                  MULTI · DEL n · INCR n · EXEC
  *   MULTI SET a 1 · GET a · SET b 2 EXEC         MULTI · SET a 1 · SET b 2 · EXEC
- *   keys evicted, or expired without a command   DEL k1 · UNLINK k2 · …          never in MULTI
+ *   eviction or active expiry                    DEL k1 · UNLINK k2 · …          never wrapped in MULTI
  *
- * A unit is gathered in one buffer. Room is kept in front of it, because only at its end is it known whether MULTI goes
- * before it. A command that is all of its unit, and came in the form in which it is passed on, is not even copied: the
- * sinks are given the read buffer.
+ * A unit is everything that one top-level command propagates. It is collected in one buffer with free space at the
+ * front, because whether it needs a MULTI is known only at its end. A unit that is just the client's own request in
+ * canonical RESP is not copied: the sinks get the read buffer.
  *
- * There are two readers, the stream and the log. Each may come later than the other, so each has its own selected
- * database; a replica has a log only, for its stream is that of its primary. What concerns replicas alone (PUBLISH,
- * PING) does not go into the log.
+ * The replication stream and the AOF can be attached at different times, so each has its own selected database. A
+ * replica propagates only to its AOF, because it forwards its primary's stream unchanged. PUBLISH and PING go only to
+ * replicas.
  *
- * HOT. What a sink is given is good until `append` returns. bench: SET, with a replica
+ * HOT. The bytes passed to a sink are valid until `append` returns. bench: SET, with a replica
  */
 import { copyBytes, decimalLength, viewOf, writeDigits } from '../base/bytes.js';
 import type { Slice } from '../base/slice.js';
@@ -26,10 +25,10 @@ import type { Engine } from '../keyspace/engine.js';
 import type { Request } from '../resp/request.js';
 import { AUDIENCE, Audiences, type ChangeSink, EXEC, MULTI, SELECT } from './audience.js';
 
-/** The two readers of changes: the stream for replicas, and the append-only file. */
+/** The two propagation targets: the replication stream and the AOF. */
 export type ReaderName = 'stream' | 'log';
 
-/** A unit whose EXEC was suspended in its middle. */
+/** The unfinished unit of a suspended EXEC or script. */
 export interface OpenUnit {
   readonly bytes: Buffer;
   readonly count: number;
@@ -39,7 +38,7 @@ export interface OpenUnit {
 }
 
 class Reader {
-  /** Null: nobody reads. */
+  /** Null while the target is not attached. */
   sink: ChangeSink | null = null;
   selected = NO_DATABASE;
 }
@@ -48,20 +47,20 @@ const CR = 13;
 const LF = 10;
 const DOLLAR = 36;
 const STAR = 42;
-/** The shortest way to the first argument: `*1`, CR, LF, `$1`, CR, LF. */
+/** The minimum offset of the first argument in a RESP request: `*1`, CR, LF, `$1`, CR, LF. */
 const FRAME_BYTES = 8;
-/** A number of 32 bits, its mark and its line end. */
+/** The maximum size of a RESP header: the type byte, a 32-bit number and CRLF. */
 const COUNT_BYTES = 13;
 
-/** Bytes kept free in front of a unit: SELECT with the longest index, and MULTI. */
+/** The space reserved before a unit for a SELECT with the longest index and a MULTI. */
 const FRONT = SELECT.length + 2 * COUNT_BYTES + MULTI.length;
 const SIZE_AT_FIRST = 4096;
-/** A buffer that grew beyond this for one huge unit is replaced by a small one afterwards. */
+/** A buffer that grew beyond this size is replaced with a small one when the unit ends. */
 const SIZE_TO_KEEP = 1 << 20;
 const NO_DATABASE = -1;
 
 export class Propagation implements Changes, Words {
-  /** True while a handler runs, and forever after one has thrown. */
+  /** True while a handler runs. Stays true if the handler throws. */
   inCommand = false;
   private readonly readers = { stream: new Reader(), log: new Reader() };
   private isMuted = false;
@@ -69,14 +68,14 @@ export class Propagation implements Changes, Words {
   private buf = Buffer.allocUnsafeSlow(SIZE_AT_FIRST);
   private view = viewOf(this.buf);
   private at = FRONT;
-  /** Commands in the current unit. */
+  /** The number of commands in the current unit. */
   private count = 0;
   private firstDatabase = NO_DATABASE;
   private lastDatabase = NO_DATABASE;
   private readonly audiences = new Audiences();
-  /** True if the handler of the current command has said itself what to pass on, so that the command is not. */
+  /** True if the handler has replaced or suppressed the propagation of the current command. */
   private hasSpoken = false;
-  /** The readers that are given the current command even if it changed nothing: none, all, or the stream alone. */
+  /** The targets that get the current command even if it changed nothing. */
   private insists: 'no' | ToWhom = 'no';
 
   constructor(private readonly engine: Engine) {}
@@ -85,19 +84,19 @@ export class Propagation implements Changes, Words {
     return this.readers[reader].sink;
   }
 
-  /** Attaches a reader; null detaches it. While there is none at all nothing is encoded, and nothing costs. */
+  /** Attaches a sink, or detaches it if null. Without any sink, nothing is encoded. */
   setSink(reader: ReaderName, sink: ChangeSink | null): void {
     this.readers[reader].sink = sink;
     this.followReaders();
   }
 
-  /** Stops all readers while the append-only file is run again. */
+  /** Suspends all propagation while the AOF is replayed. */
   mute(isMuted: boolean): void {
     this.isMuted = isMuted;
     this.followReaders();
   }
 
-  /** Serves `redis.set_repl`: who hears of what commands do from here on (AUDIENCE). */
+  /** Implements `redis.set_repl`: sets the target bits for the following commands. */
   tellOnly(whom: number): void {
     this.audiences.present = whom;
   }
@@ -109,17 +108,17 @@ export class Propagation implements Changes, Words {
     if (!this.isHeard) this.forgetUnit();
   }
 
-  /** The database that readers of the stream have selected; 0 where the next command is led by SELECT anyway. */
+  /** The database selected in the replication stream, or 0 if the next command will emit a SELECT anyway. */
   get selectedDatabase(): number {
     return Math.max(0, this.readers.stream.selected);
   }
 
-  /** Lets the next command be led by SELECT, for a new reader, which has selected nothing. */
+  /** Forces a SELECT before the next command, because a new replica or AOF file has no database selected. */
   forgetDatabase(reader: ReaderName): void {
     this.readers[reader].selected = NO_DATABASE;
   }
 
-  /** Sends replicas a command of the node itself, in no database: PING, REPLCONF GETACK. */
+  /** Sends replicas a command that belongs to no database, such as PING or REPLCONF GETACK. */
   command(...args: readonly (string | Uint8Array)[]): void {
     this.toReplicas(args.map((arg) => (typeof arg === 'string' ? Buffer.from(arg, 'latin1') : arg)));
   }
@@ -130,14 +129,15 @@ export class Propagation implements Changes, Words {
     this.readers.stream.sink?.append(whole, 0, whole.length, viewOf(whole));
   }
 
-  // ── the dispatcher's side ─────────────────────────────────────────────────
+  // ── called by the dispatcher ──────────────────────────────────────────────
 
-  /** Throws for a write command of ours that named no command of Redis: a redis-server as replica would not know it. */
+  /** Throws if an extension command wrote without propagating a Redis command. A Redis replica could not run it. */
   mustHaveSpoken(): void {
-    if (!this.hasSpoken) throw new Error('a write command of ours has to say what replicas are told: changes.instead');
+    if (!this.hasSpoken)
+      throw new Error('an extension command that writes must propagate a Redis command with changes.instead');
   }
 
-  /** Adds a command that ran, by itself or in EXEC, to the unit. */
+  /** Adds an executed command to the current unit, if it needs to be propagated. */
   ran(request: Request, database: number, changed: boolean): void {
     const whom = changed ? 'all' : this.insists;
     const goesOut = whom !== 'no' && !this.hasSpoken;
@@ -150,7 +150,7 @@ export class Propagation implements Changes, Words {
     this.audiences.present = present;
   }
 
-  /** Passes on a command that ran outside of EXEC, and ends the unit; with `apart` no MULTI holds it together. */
+  /** Propagates a command that ran outside EXEC and ends the unit. `unwrapped` suppresses MULTI/EXEC. */
   ranAlone(request: Request, database: number, changed: boolean, apart: boolean): void {
     const whom = changed ? 'all' : this.insists;
     const goesOut = whom !== 'no' && !this.hasSpoken && this.count === 0;
@@ -165,14 +165,14 @@ export class Propagation implements Changes, Words {
     this.endUnit(apart);
   }
 
-  /** Whether all readers that are meant have selected this database. */
+  /** Whether every target in the scope has this database selected. */
   private haveSelected(whom: ToWhom, database: number): boolean {
     const { stream, log } = this.readers;
     if (whom === 'all' && log.sink !== null && log.selected !== database) return false;
     return stream.sink === null || stream.selected === database;
   }
 
-  /** Runs the late half of a command that waited, as a unit of its own, passed on in words of its own. */
+  /** Runs the callback that serves a blocked client, and propagates its effects as a separate unit. */
   serving(database: number, request: Request, serve: () => void): void {
     this.inCommand = true;
     serve();
@@ -180,7 +180,7 @@ export class Propagation implements Changes, Words {
     this.ranAlone(request, database, false, false);
   }
 
-  /** Passes on the gathered unit to its readers. */
+  /** Appends the current unit to the sinks. */
   endUnit(apart: boolean): void {
     if (this.count === 0) return;
     if (!this.audiences.areAll) return this.endParted(apart);
@@ -202,7 +202,7 @@ export class Propagation implements Changes, Words {
     if (reader.sink !== null) reader.sink.append(this.buf, this.lead(reader, from), this.at, this.view);
   }
 
-  /** Puts SELECT in front if the reader needs it, and returns where the unit begins for that reader. */
+  /** Prepends a SELECT if the target needs one, and returns the unit's start offset for that target. */
   private lead(reader: Reader, from: number): number {
     const begin = this.firstDatabase === reader.selected ? from : from - selectLength(this.firstDatabase);
     if (begin < from) this.putSelect(begin, this.firstDatabase);
@@ -210,7 +210,7 @@ export class Propagation implements Changes, Words {
     return begin;
   }
 
-  /** Serves a unit that is not for both readers as a whole. */
+  /** Ends a unit in which some commands do not go to both targets. */
   private endParted(apart: boolean): void {
     const { audiences, readers, firstDatabase: database } = this;
     const isOne = this.count - audiences.unheard > 1 && !apart;
@@ -220,7 +220,7 @@ export class Propagation implements Changes, Words {
     this.forgetUnit();
   }
 
-  /** Takes the unfinished unit out of the way, until `goOn`: changes made meanwhile are no part of it. */
+  /** Detaches the unfinished unit until `resume`, so that changes made in the meantime form their own units. */
   setAside(): OpenUnit {
     const { count, firstDatabase, lastDatabase } = this;
     const bytes = Buffer.from(this.buf.subarray(FRONT, this.at));
@@ -247,10 +247,10 @@ export class Propagation implements Changes, Words {
     if (this.buf.length > SIZE_TO_KEEP) this.resize(SIZE_AT_FIRST);
   }
 
-  // ── the handlers' side (Changes) ──────────────────────────────────────────
+  // ── called by handlers (Changes) ──────────────────────────────────────────
 
   instead(database: number, count: number): Words {
-    this.hasSpoken = this.inCommand; // between commands there is none to replace
+    this.hasSpoken = this.inCommand; // outside a command there is nothing to replace
     return this.begin(database, count);
   }
 
@@ -258,7 +258,7 @@ export class Propagation implements Changes, Words {
     this.toReplicas(Array.from({ length: request.argc - i }, (_, k) => request.bytes(i + k)));
   }
 
-  /** Begins a command of the node's own, outside of any client's command. `settle` ends it. */
+  /** Starts a command that the node itself generates, outside any client command. `endDeletions` flushes it. */
   aside(database: number, count: number): Words {
     return this.begin(database, count);
   }
@@ -273,7 +273,7 @@ export class Propagation implements Changes, Words {
 
   removed(database: number, bytes: Uint8Array, view: DataView, offset: number, length: number, lazily: boolean): void {
     const { present } = this.audiences;
-    this.audiences.present = AUDIENCE.ALL; // whatever a script has said
+    this.audiences.present = AUDIENCE.ALL; // ignore redis.set_repl
     this.begin(database, 2)
       .word(lazily ? 'UNLINK' : 'DEL')
       .bytes(bytes, view, offset, length);
@@ -284,7 +284,7 @@ export class Propagation implements Changes, Words {
     if (!this.inCommand) this.endUnit(true);
   }
 
-  // ── encoding (Words) ──────────────────────────────────────────────────────
+  // ── encoding (ArgsBuilder) ────────────────────────────────────────────────
 
   private begin(database: number, count: number): Words {
     if (this.count++ === 0) this.firstDatabase = database;
@@ -333,7 +333,7 @@ export class Propagation implements Changes, Words {
     return this.endLine();
   }
 
-  /** Adds the command as the client wrote it. */
+  /** Adds the command with the arguments that the client sent. */
   private repeat(request: Request, database: number): void {
     this.begin(database, request.argc);
     for (let i = 0; i < request.argc; i++) this.argument(request, i);
@@ -382,10 +382,10 @@ function endOf({ argc, off, len }: Request): number {
   return off[argc - 1] + len[argc - 1] + 2;
 }
 
-/** Whether the bytes of the request are what it would be encoded as: the parser looks at lengths, at no line end. */
+/** Whether the request's bytes are canonical RESP. The parser trusts the lengths and does not check each CRLF. */
 function isCanonical(request: Request): boolean {
   const { buf, start, argc, off, len } = request;
-  if (buf[start] !== STAR || off[0] - start < FRAME_BYTES) return false; // inline, or a copy made by MULTI
+  if (buf[start] !== STAR || off[0] - start < FRAME_BYTES) return false; // inline, or copied by MULTI
   let p = start + 1 + decimalLength(argc);
   for (let i = 0; i < argc; i++) {
     if (buf[p] !== CR || buf[p + 1] !== LF) return false;

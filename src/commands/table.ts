@@ -1,13 +1,13 @@
 /**
- * The commands of a node, and finding one without making a string of its name.
+ * The command table. Looks up a command by the bytes of its name, without creating a string.
  *
- *   name bytes, hashed in lower case ──▶ place in an open-addressed table
+ *   hash of the lower-case name ──▶ bucket in an open-addressing hash table
  *
- *   places  int16[1024]   │ -1 │ 7 │ -1 │ 12 │ …            id of a command, -1 = free
- *   names   uint8[n × 24] │ g e t 0 0 … │ s e t 0 … │ …      24 bytes a command, compared with the request's
+ *   buckets  int16[2048]   │ -1 │ 7 │ -1 │ 12 │ …            command ID, or -1 if empty
+ *   names    uint8[n × 24] │ g e t 0 0 … │ s e t 0 … │ …      24 bytes per command
  *
- * Sub-commands stand in the same table, hashed together with the id of their container. An id is the place of the
- * command in `commands` and in all arrays of facts here; per-command statistics are kept by it elsewhere.
+ * Subcommands share the table and are hashed together with their container's ID. A command's ID is its index in
+ * `commands`, in the typed arrays here and in the command statistics.
  *
  * HOT: `find` and the typed arrays. bench: all
  */
@@ -17,16 +17,16 @@ import type { DocRow } from './docs-syntax.js';
 import type { Handler } from './handler.js';
 import { FLAG, type Flags, KEY_FLAG, type KeySpec, parseFlags, parseKeys, type Row } from './row.js';
 
-/** Results of `find` where there is no such command. */
+/** The results of `find` for an unknown name. */
 export const UNKNOWN_COMMAND = -1;
 export const UNKNOWN_SUBCOMMAND = -2;
 
-/** A power of two, at least three times the commands: probes stay short. */
+/** A power of two and at least three times the number of commands, to keep probe sequences short. */
 const PLACES = 2048;
-/** The longest name is `count-failure-reports`, of 21. */
+/** The longest name, `count-failure-reports`, has 21 characters. */
 const NAME_MAX = 24;
 const NO_CONTAINER = -1;
-/** The container of commands whose name was given away by rename-command: nobody looks there. */
+/** The container ID of a renamed command. No lookup uses it, so the old name no longer matches. */
 const NOWHERE = -2;
 
 export interface CommandGroup {
@@ -36,7 +36,7 @@ export interface CommandGroup {
   readonly docs: () => readonly DocRow[];
 }
 
-/** Keys that stand in one plain range, as COMMAND INFO prints it: `last` below zero counts from the end. */
+/** The first key, last key and step that COMMAND INFO reports. A negative `last` counts from the end. */
 export interface KeyRange {
   readonly first: number;
   readonly last: number;
@@ -45,7 +45,7 @@ export interface KeyRange {
 
 export interface Command {
   readonly id: number;
-  /** `get`, or `config|get`. */
+  /** The full name, such as `get` or `config|get`. */
   readonly name: string;
   readonly group: string;
   readonly arity: number;
@@ -65,19 +65,19 @@ export interface Command {
 
 export class CommandTable {
   readonly commands: readonly Command[];
-  /** The commands that are no sub-commands. */
+  /** All commands except subcommands. */
   readonly topLevel: readonly Command[];
-  /** The handlers of all commands, by id. Another one may stand in for a while, as in tests of clients. */
+  /** The handlers by command ID. Fault injection can replace an entry temporarily. */
   readonly handlers: Handler[];
 
-  /** Facts by id, for the checks before a command runs. */
+  /** Command properties by ID, for the checks before a command runs. */
   readonly arity: Int16Array;
   readonly flags: Int32Array;
   readonly firstKey: Uint8Array;
   readonly lastKey: Int8Array;
   readonly keyStep: Uint8Array;
   readonly memberArg: Uint8Array;
-  /** Which key is worth reading ahead: a KEYED. */
+  /** A KEYED value that tells the prefetcher which key to load. */
   readonly keyed: Uint8Array;
 
   private readonly places = new Int16Array(PLACES).fill(UNKNOWN_COMMAND);
@@ -86,14 +86,14 @@ export class CommandTable {
   private readonly containers: Int16Array;
   private readonly isContainer: Uint8Array;
   private docs: Map<string, DocRow> | null = null;
-  /** Names that rename-command gave, in lower case; most servers have none. */
+  /** The lower-case names assigned by rename-command, or null if there are none. */
   private newNames: Map<string, number> | null = null;
 
-  /** Rows without a handler are left out, unless they contain sub-commands that have one. */
+  /** Skips rows without a handler, unless they contain a subcommand that has one. */
   constructor(private readonly groups: readonly CommandGroup[]) {
     const commands = commandsOf(groups);
     const count = commands.length;
-    if (count * 3 > PLACES) throw new Error('too many commands for their table');
+    if (count * 3 > PLACES) throw new Error('too many commands for the command table');
     this.commands = commands;
     this.handlers = commands.map(({ run }) => run);
     this.topLevel = commands.filter((command) => command.container === null);
@@ -130,7 +130,7 @@ export class CommandTable {
     const start = name.indexOf('|') + 1;
     const length = name.length - start;
     const at = id * NAME_MAX;
-    if (length > NAME_MAX) throw new Error(`'${name}' is too long a name`);
+    if (length > NAME_MAX) throw new Error(`command name '${name}' is too long`);
     for (let i = 0; i < length; i++) this.names[at + i] = name.charCodeAt(start + i);
     if (this.lookUp(container, this.names, at, length) >= 0) throw new Error(`two rows for '${name}'`);
     this.nameLengths[id] = length;
@@ -139,21 +139,21 @@ export class CommandTable {
     this.places[place] = id;
   }
 
-  /** Makes a fact by id: 1 for each command of which it is true. */
+  /** Returns an array indexed by command ID, with 1 for each command that matches the predicate. */
   marking(isTrue: (command: Command) => boolean): Uint8Array {
     const marks = new Uint8Array(this.commands.length);
     for (let id = 0; id < marks.length; id++) if (isTrue(this.commands[id])) marks[id] = 1;
     return marks;
   }
 
-  /** Id of the command that a request asks for, UNKNOWN_COMMAND or UNKNOWN_SUBCOMMAND. */
+  /** Returns the request's command ID, UNKNOWN_COMMAND or UNKNOWN_SUBCOMMAND. */
   find(request: Request): number {
     return this.findAt(request, 0);
   }
 
   /**
-   * The same for a request that follows another, whose command was found: most ask for the same one. Saves a tenth of a
-   * push.
+   * Like `find`, but first tries the previous request's command, which pipelines usually repeat. Saves about 10 % of
+   * the cost of a list push.
    */
   findAfter(request: Request, before: Request): number {
     const id = before.command;
@@ -161,7 +161,7 @@ export class CommandTable {
     return isPlain && request.sameAs(before, 0) ? id : this.find(request);
   }
 
-  /** Id of the command that begins at a later argument of the request. */
+  /** Like `find`, for a command that starts at argument `from`. */
   findAt(request: Request, from: number): number {
     const { buf, off, len } = request;
     let id = this.lookUp(NO_CONTAINER, buf, off[from], len[from]);
@@ -171,7 +171,7 @@ export class CommandTable {
     return sub < 0 ? UNKNOWN_SUBCOMMAND : sub;
   }
 
-  /** The command of a full name: `get`, `config`, `config|get`. Null if there is none. */
+  /** Looks up a full name such as `get`, `config` or `config|get`. Returns null if it is unknown. */
   byName(name: Uint8Array): Command | null {
     const bar = name.indexOf(124);
     const end = bar < 0 ? name.length : bar;
@@ -182,10 +182,10 @@ export class CommandTable {
     return sub < 0 ? null : this.commands[sub];
   }
 
-  /** rename-command: the old name is unknown from now on, and so is the command if the new one is ''. */
+  /** Implements rename-command. The old name stops working, and an empty new name disables the command. */
   rename(from: Uint8Array, to: Uint8Array): void {
     const command = this.byName(from);
-    if (command === null) return; // not a command of this server
+    if (command === null) return; // sextet does not have this command
     this.containers[command.id] = NOWHERE;
     this.newNames ??= new Map();
     for (const [name, id] of this.newNames) if (id === command.id) this.newNames.delete(name);
@@ -196,7 +196,7 @@ export class CommandTable {
     return this.newNames?.get(lowerCase(buf, at, length)) ?? UNKNOWN_COMMAND;
   }
 
-  /** The COMMAND DOCS of a command beyond its row. Reads the docs tables when it is first called. */
+  /** Returns a command's docs row. The first call builds the docs tables. */
   docOf(command: Command): DocRow {
     this.docs ??= new Map(this.groups.flatMap((group) => group.docs()).map((row) => [row[0], row]));
     const doc = this.docs.get(command.name);
@@ -238,15 +238,15 @@ function lowerCase(buf: Uint8Array, at: number, length: number): string {
 
 function hashName(container: number, buf: Uint8Array, at: number, length: number): number {
   if (length > NAME_MAX) return 0;
-  let hash = length + container * 7919; // any prime: sub-commands of different containers share names
+  let hash = length + container * 7919; // any prime; separates equal names in different containers
   for (let i = 0; i < length; i++) hash = Math.imul(hash, 31) + (buf[at + i] | 0x20);
   return (hash ^ (hash >>> 11)) & (PLACES - 1);
 }
 
-/** Rows that were read before. Commands never change, so the nodes of a process share them. */
+/** Caches the parsed rows. Commands are immutable, so all nodes in a process share them. */
 const READ = new WeakMap<readonly CommandGroup[], readonly Command[]>();
 
-/** The commands of all rows, without a table to find them in. */
+/** Parses all rows into commands, without building a lookup table. */
 export function commandsOf(groups: readonly CommandGroup[]): readonly Command[] {
   const known = READ.get(groups);
   if (known !== undefined) return known;
@@ -258,10 +258,10 @@ export function commandsOf(groups: readonly CommandGroup[]): readonly Command[] 
 
 class RowReader {
   readonly commands: Command[] = [];
-  /** The last row that is no sub-command, and its command once there is one. */
+  /** The most recent top-level row, and its command once that has been created. */
   private container: Row | null = null;
   private made: Command | null = null;
-  // many rows have equal columns: each is read once
+  // Many rows have identical columns, so each distinct column is parsed once.
   private readonly flags = new Map<string, Flags>();
   private readonly keys = new Map<string, KeyFacts>();
 
@@ -274,7 +274,7 @@ class RowReader {
       return;
     }
     if (this.container === null || this.container[0] !== name.slice(0, bar))
-      throw new Error(`the row of '${name}' is not behind that of its container`);
+      throw new Error(`the row of '${name}' must follow the row of its container`);
     if (row[5] === null) return;
     this.made ??= this.add(this.container, group, null);
     this.made.subcommands.push(this.add(row, group, this.made));
@@ -316,9 +316,9 @@ class RowReader {
   }
 }
 
-/** A container alone never runs: all of them want at least one argument more. */
+/** A container without a subcommand fails the arity check, so this handler is unreachable. */
 const noHandler: Handler = () => {
-  throw new Error('a container of commands was run');
+  throw new Error('a container command was executed');
 };
 
 interface KeyFacts {
@@ -335,8 +335,8 @@ function readKeys(column: string): KeyFacts {
 }
 
 /**
- * The one range that old clients know of, and whether there are keys outside of it. Several specs make one range only
- * if each begins where the one before ends.
+ * Computes the legacy (first, last, step) key range, and whether any keys fall outside it. Several specs merge into one
+ * range only if they are adjacent.
  */
 function plainRange(specs: readonly KeySpec[]): { range: KeyRange; movable: boolean } {
   let first = 0;

@@ -1,17 +1,16 @@
 /**
- * Commands that wait: BLPOP and its kin for a key that is not there, WAIT for replicas.
+ * Shared code for blocking commands, such as BLPOP and WAIT.
  *
- *   BLPOP k 0 ──▶ k is there ──────────────▶ take: answered at once
- *                 in EXEC ─────────────────▶ as if the time were over
- *                 otherwise ──▶ session.block ──▶ k was made ──▶ take, from a copy of the request
- *                                            └──▶ the time is over, or CLIENT UNBLOCK ──▶ timedOut
+ *   BLPOP k 0 ──▶ k exists ────────────────▶ take: replies immediately
+ *                 in EXEC ─────────────────▶ timedOut
+ *                 otherwise ──▶ session.block ──▶ k is created ──▶ take, with a copy of the request
+ *                                            └──▶ timeout or CLIENT UNBLOCK ──▶ timedOut
  *
- * Who waits, in which order, and what else ends it is the node's business (node/blocking). A handler only says what it
- * waits for and what it does then; both of its ways end in the same `take`.
+ * The node manages the blocked clients and their order (node/blocking). A handler only describes what it waits for, and
+ * uses the same `take` whether or not it had to block.
  *
- * Lists and sorted sets have two ends (`TwoEnded`) and are taken from alike: BLPOP as BZPOPMIN, LMPOP as ZMPOP. A
- * command that finds an element at once does the same as the command without the B, and replicas are told that one. A
- * client that is served later takes the same way.
+ * Lists and sorted sets share one implementation (`TwoEnded`): BZPOPMIN works like BLPOP, and ZMPOP like LMPOP. A
+ * blocking pop is propagated as the equivalent non-blocking command.
  */
 import { ERRORS } from '../base/errors.js';
 import { parseDouble } from '../base/numbers.js';
@@ -24,34 +23,34 @@ import { readAtLeast, readCountOption } from './arguments.js';
 import type { Handler, Session } from './handler.js';
 
 export interface Wait {
-  /** 0: for ever. */
+  /** 0 means no timeout. */
   readonly timeoutMs: number;
-  /** The keys that the client waits for; null where it waits for something else. */
+  /** The keys that the client is blocked on, or null if it waits for something else. */
   readonly keys: KeyWait | null;
-  /** Answers a client whose time is over, or whose wait was ended by another client. */
+  /** Writes the reply after a timeout or CLIENT UNBLOCK. */
   timedOut(reply: ReplyWriter): void;
 }
 
-/** A wait for the first of some keys. */
+/** Waits until any one of several keys is ready. */
 export interface KeyWait {
-  /** TYPE_LIST, TYPE_ZSET or TYPE_STREAM: a key of another type is none. */
+  /** TYPE_LIST, TYPE_ZSET or TYPE_STREAM. A key of another type does not unblock the client. */
   readonly type: ValueType;
-  /** The first and the last argument of the request that are such keys, with all between them. */
+  /** The inclusive range of arguments that are keys. */
   readonly first: number;
   readonly last: number;
-  /** Takes from entry e, which stands under argument `key` and is of the type, and answers. */
+  /** Serves the client from entry e, which belongs to argument `key` and has the expected type. */
   take(request: Request, key: number, reply: ReplyWriter, db: Database, e: number): void;
-  /** Whether there is something for this client, whose turn it is. Without this question there always is. */
+  /** Whether the key has data for this client. Default: true. */
   hasFor?(request: Request, key: number, db: Database, e: number): boolean;
-  /** Answers a client whose key is gone, or holds another type now. Without this answer it goes on waiting. */
+  /** Writes the reply if the key is deleted or changes type. Without this method, the client stays blocked. */
   lost?(reply: ReplyWriter): void;
 }
 
 const SECOND_MS = 1000;
-/** The first time that C's conversion to 64 bits makes negative. */
+/** The smallest timeout that overflows a signed 64-bit integer in Redis. */
 const TOO_LONG_MS = 2 ** 63;
 
-/** Argument i, seconds with a fraction, in ms; NaN where it is no such number, and the reply says so. */
+/** Parses a timeout in fractional seconds and returns ms. Replies with an error and returns NaN if invalid. */
 export function readTimeout(request: Request, i: number, reply: ReplyWriter): number {
   const seconds = parseDouble(request.buf, request.off[i], request.len[i]);
   if (Number.isNaN(seconds)) reply.error(ERRORS.TIMEOUT_NOT_FLOAT);
@@ -61,7 +60,7 @@ export function readTimeout(request: Request, i: number, reply: ReplyWriter): nu
   return Number.NaN;
 }
 
-/** Takes from the first key that exists. Where none does: waits for one, or in EXEC answers that there is none. */
+/** Serves the client from the first key that exists. Otherwise blocks it, or times out immediately in EXEC. */
 function takeOrWait(
   request: Request,
   reply: ReplyWriter,
@@ -83,20 +82,20 @@ export function noArray(reply: ReplyWriter): void {
   reply.nilArray();
 }
 
-// ── from either end ─────────────────────────────────────────────────────────
+// ── popping from either end ─────────────────────────────────────────────────
 
-/** The facts that BLPOP and LMPOP need about a type. Pairs have a value for each end, at its number: LEFT or RIGHT. */
+/** Describes a value type to the generic pop commands. Each pair is indexed by LEFT or RIGHT. */
 export interface TwoEnded {
   readonly type: ValueType;
-  /** The number of replies that an element makes: 1, or 2 with its score. LMPOP and its kin nest those. */
+  /** The reply elements per value: 1, or 2 with a score. ZMPOP nests each pair in an array. */
   readonly width: 1 | 2;
-  /** The names of the two ends in commands. */
+  /** The keywords for the two ends, such as LEFT and RIGHT, or MIN and MAX. */
   readonly ends: readonly [string, string];
-  /** The command that replicas are told, and the event. */
+  /** The command to propagate and the keyspace event for each end. */
   readonly commands: readonly [string, string];
   readonly events: readonly [number, number];
   count(db: Database, e: number): number;
-  /** Gives the element at an end to the reply, and takes it out. */
+  /** Removes the element at one end and writes it to the reply. */
   pop(db: Database, e: number, side: End, reply: ReplyWriter): void;
 }
 
@@ -119,7 +118,7 @@ export function popOrWait(of: TwoEnded, side: End): Handler {
   };
 }
 
-/** LMPOP numkeys key … LEFT|RIGHT [COUNT count]: from the first that is there. */
+/** LMPOP numkeys key … LEFT|RIGHT [COUNT count]. Pops from the first key that exists. */
 export function popFirst(of: TwoEnded): Handler {
   return (request, reply, db) => {
     const asked = readPopping(of, request, 1, reply);
@@ -145,15 +144,15 @@ export function popFirstOrWait(of: TwoEnded): Handler {
   };
 }
 
-/** The arguments of LMPOP and its kin. */
+/** The parsed arguments of LMPOP, ZMPOP and their blocking variants. */
 interface Popping {
-  /** The last of the keys. */
+  /** The argument index of the last key. */
   readonly last: number;
   readonly side: End;
   readonly count: number;
 }
 
-/** Reads `numkeys` at argument i and what follows; null where something is wrong, and the reply says so. */
+/** Parses the arguments from `numkeys` at index i. Replies with an error and returns null if they are invalid. */
 function readPopping(of: TwoEnded, request: Request, i: number, reply: ReplyWriter): Popping | null {
   const keys = readAtLeast(request, i, 1, ERRORS.NUMKEYS_POSITIVE, reply);
   if (Number.isNaN(keys)) return null;
@@ -167,7 +166,7 @@ function readPopping(of: TwoEnded, request: Request, i: number, reply: ReplyWrit
   return Number.isNaN(count) ? null : { last: where - 1, side: side === LEFT ? LEFT : RIGHT, count };
 }
 
-/** Takes up to `count` elements from the value of a key, and answers with them and that key. */
+/** Returns a `take` that pops up to `count` elements and replies with the key and the elements. */
 function popSome(of: TwoEnded, { side, count }: Popping): KeyWait['take'] {
   return (request, key, reply, db, e) => {
     const n = Math.min(count, of.count(db, e));

@@ -1,12 +1,8 @@
-/**
- * ASKING, READONLY and READWRITE: what a connection says about itself before it asks for keys.
- *
- * They only set a flag of the session; slots/redirect.ts says what follows from it.
- */
+/** ASKING, READONLY and READWRITE. Each only sets a session flag, which slots/redirect.ts evaluates. */
 import type { Handler } from '../handler.js';
 import { inCluster } from './in-cluster.js';
 
-/** ASKING holds for the next command only: see `Session.commandDone`. */
+/** ASKING applies to the next command only. See `Session.commandDone`. */
 export const asking: Handler = inCluster(({ reply, session }) => {
   session.asking = true;
   reply.ok();

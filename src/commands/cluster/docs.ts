@@ -48,7 +48,7 @@ export const clusterDocs = (): readonly DocRow[] => [
     'cluster|meet',
     'O(1)',
     'ip port:integer cluster_bus_port:integer?@4.0.0',
-    { history: [['4.0.0', 'Takes the port of the bus.']] },
+    { history: [['4.0.0', 'Accepts the cluster bus port.']] },
   ],
   ['cluster|myid', 'O(1)', ''],
   ['cluster|nodes', 'O(N) where N is the total number of Cluster nodes', '', { tips: 'nondeterministic_output' }],
@@ -75,8 +75,8 @@ export const clusterDocs = (): readonly DocRow[] => [
     '',
     {
       history: [
-        ['4.0.0', 'Tells node ids.'],
-        ['7.0.0', 'Tells further ways to reach a node.'],
+        ['4.0.0', 'Reports node IDs.'],
+        ['7.0.0', 'Reports additional network metadata for each node.'],
       ],
       deprecated: ['7.0.0', '`CLUSTER SHARDS`'],
       tips: 'nondeterministic_output',

@@ -1,9 +1,8 @@
 /**
- * The part of the node that the CLUSTER commands use. null in its place (`NodeDoor.cluster`) means: not in cluster
- * mode.
+ * The node interface for the CLUSTER commands. `NodeApi.clusterApi` is null unless cluster mode is enabled.
  *
- *   handler ──▶ ClusterDoor ─┬─ describe, links, explain, …             what the core knows, as data
- *                            └─ give(order) ─▶ answer                   what an operator wants, carried out at once
+ *   handler ──▶ ClusterApi ─┬─ describe, links, explain, …       read the cluster state
+ *                           └─ execute(command) ─▶ result        run an admin command synchronously
  */
 import type { NodeId } from '../../gossip/node-table.js';
 import type { Order, OrderAnswer } from '../../gossip/operator/order.js';
@@ -13,9 +12,9 @@ import type { EndpointType } from '../../slots/endpoint.js';
 import type { SlotMap } from '../../slots/slot-map.js';
 import type { Session } from '../handler.js';
 
-/** A link as the core knows it, with what the host knows of it. */
+/** The core's view of a bus link, plus the host's buffer statistics. */
 export interface LinkReport extends LinkView {
-  /** Bytes that wait to be sent. */
+  /** The bytes waiting to be sent. */
   readonly queuedBytes: number;
 }
 
@@ -24,20 +23,20 @@ export interface ClusterDoor {
   readonly role: 'primary' | 'replica';
   readonly slots: SlotMap;
   readonly preferredEndpoint: EndpointType;
-  /** `tls-cluster`: the ports that nodes announce are those with TLS. */
+  /** Set by `tls-cluster`: the ports that nodes announce are TLS ports. */
   readonly usesTls: boolean;
   transportOf(session: Session): 'plain' | 'tls';
   describe(): ClusterView;
-  /** null where there is no such node. */
+  /** Returns null for an unknown node. */
   failureReportCount(id: string): number | null;
   links(): LinkReport[];
-  /** null where the subject is not known. */
+  /** Returns null for an unknown node. */
   explain(subject: ExplainSubject): Told;
   give(order: Order): OrderAnswer;
-  /** Whether the last order is answered only once it is on disk: the wait of this session is ended then. */
+  /** Whether the reply to the last admin command must wait for nodes.conf. If so, the node unblocks the session. */
   isConfirmedLater(session: Session): boolean;
-  /** DEBUG: drops packets of this type on arrival; -1 for none. */
+  /** For DEBUG: drops incoming packets of this type. -1 turns the filter off. */
   dropPackets(type: number): void;
-  /** DEBUG: closes the links to a node, from it, or both; they are opened again. */
+  /** For DEBUG: closes the outbound link, the inbound link or both. They are reconnected. */
   killLinks(nodeId: NodeId, direction: 'to' | 'from' | 'all'): void;
 }

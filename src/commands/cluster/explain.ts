@@ -1,12 +1,11 @@
 /**
- * CLUSTER EXPLAIN: why the cluster is down, why a node is thought dead, why a replica is no primary. Ours, not Redis'.
+ * CLUSTER EXPLAIN, a sextet extension. Reports why the cluster is down, a node is failing or a replica is not promoted.
  *
- *   CLUSTER EXPLAIN              this node: may it serve, may it be promoted, how did it vote
- *   CLUSTER EXPLAIN <node-id>    a node: its health with the reasons, and its replicas as candidates
- *   CLUSTER EXPLAIN <slot>       a slot: who serves it, and if nobody, why
+ *   CLUSTER EXPLAIN              this node: whether it can serve or be promoted, and how it voted
+ *   CLUSTER EXPLAIN <node-id>    a node's health with the reasons, and its replicas as failover candidates
+ *   CLUSTER EXPLAIN <slot>       the node that serves a slot, or why none does
  *
- * The answer is a map; each judgement in it has a `reason`, one of a fixed set of words, and `words`, a sentence with
- * the numbers. docs/EXPLAIN.md lists the fields.
+ * The reply is a map. Each verdict has a `reason` code and a sentence in `words`. docs/EXPLAIN.md lists the fields.
  */
 import { quotedLast } from '../../base/errors.js';
 import type { ExplainSubject, Told } from '../../gossip/operator/explain.js';
@@ -25,7 +24,7 @@ export const explain: Handler = inCluster((call) => {
   write(told, reply);
 });
 
-/** A node id has forty digits, so it is never a slot. */
+/** A node ID has 40 characters, so it cannot be mistaken for a slot number. */
 function subjectOf(request: Request): ExplainSubject {
   if (request.argc === 2) return { kind: 'cluster' };
   const slot = integerAt(request, 2);

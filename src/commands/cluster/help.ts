@@ -1,8 +1,4 @@
-/**
- * CLUSTER HELP, in the words of Redis; the lines of what is ours alone come last.
- *
- * Every sub-command that is there is listed.
- */
+/** CLUSTER HELP. The text matches Redis, with sextet's extensions at the end. */
 /* literal table */
 import { inCluster } from './in-cluster.js';
 
@@ -63,7 +59,7 @@ const HELP = [
   '    Return information about all network links between this node and its peers.',
   '    Output format is an array where each array element is a map containing attributes of a link',
   'EXPLAIN [<node-id>|<slot>]',
-  '    Say why the cluster is down, a node is failing, a replica is not promoted. Not in Redis.',
+  '    Report why the cluster is down, a node is failing or a replica is not promoted. Not in Redis.',
   'HELP',
   '    Prints this help.',
 ];

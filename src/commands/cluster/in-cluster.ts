@@ -1,7 +1,7 @@
 /**
- * Every command about the cluster first needs one: what the handlers of this folder share.
+ * Helpers shared by the cluster command handlers.
  *
- * Outside of cluster mode each of them, HELP included, gives the same error.
+ * Outside cluster mode, all these commands return the same error, even CLUSTER HELP.
  */
 import { ERRORS, quotedLast, wrongSubcommand } from '../../base/errors.js';
 import type { Database } from '../../keyspace/keyspace.js';
@@ -14,7 +14,7 @@ import { integerAt } from '../arguments.js';
 import type { Handler, Session } from '../handler.js';
 import type { ClusterDoor } from './door.js';
 
-/** The arguments of the handlers in this folder. */
+/** The arguments of a cluster command handler. */
 export interface ClusterCall {
   readonly request: Request;
   readonly reply: ReplyWriter;
@@ -23,7 +23,7 @@ export interface ClusterCall {
   readonly cluster: ClusterDoor;
 }
 
-/** A handler that runs in cluster mode only; elsewhere the client is told. */
+/** Wraps a handler so that it replies with an error unless cluster mode is enabled. */
 export function inCluster(run: (call: ClusterCall) => void): Handler {
   return (request, reply, db, session) => {
     const { clusterDoor: cluster } = session.node;
@@ -32,7 +32,7 @@ export function inCluster(run: (call: ClusterCall) => void): Handler {
   };
 }
 
-/** Gives an order, and answers at once, or when its result is on disk. */
+/** Runs an admin command. Replies immediately, or after the result is persisted if the node requires that. */
 export function giveOrder({ request, reply, session, cluster }: ClusterCall, order: Order): void {
   const answer = cluster.give(order);
   if (!answer.ok || !cluster.isConfirmedLater(session)) return writeAnswer(reply, answer);
@@ -45,7 +45,7 @@ function writeAnswer(reply: ReplyWriter, answer: OrderAnswer): void {
   else reply.simple(answer.text);
 }
 
-/** Argument i as a slot; NaN where it is none, and the reply says so. */
+/** Parses argument i as a slot. Replies with an error and returns NaN if it is invalid. */
 export function readSlot(request: Request, i: number, reply: ReplyWriter): number {
   const slot = integerAt(request, i);
   if (slot >= 0 && slot < SLOT_COUNT) return slot;
@@ -53,7 +53,7 @@ export function readSlot(request: Request, i: number, reply: ReplyWriter): numbe
   return Number.NaN;
 }
 
-/** Answers a known sub-command whose count of arguments is wrong in a way that its row could not rule out. */
+/** Replies to a subcommand with a wrong argument count that the arity in its row cannot express. */
 export function wrongSubcommandForm({ request, reply }: ClusterCall): void {
   reply.error(wrongSubcommand('CLUSTER', request.text(1)));
 }

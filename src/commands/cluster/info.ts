@@ -1,7 +1,7 @@
 /**
- * CLUSTER INFO: the state of the cluster in a few lines, and what went over the bus.
+ * CLUSTER INFO: the cluster state and the bus message counters.
  *
- * Tools parse it: names and order are those of Redis, and a type of message is listed once it was seen.
+ * Tools parse this output, so field names and order match Redis. A message type is listed only if its count is not 0.
  */
 import type { ClusterView, MessageCount } from '../../gossip/operator/views.js';
 import type { Handler } from '../handler.js';
@@ -29,7 +29,7 @@ function linesOf(view: ClusterView): [string, string | number][] {
   ];
 }
 
-/** Counts of messages: a line for each type that was seen, then the sum of all. */
+/** Returns one line per message type seen, followed by the total. */
 function messageLines(counts: readonly MessageCount[], way: 'sent' | 'received'): [string, number][] {
   const sum = counts.reduce((total, { count }) => total + count, 0);
   const lines = counts.map(({ name, count }): [string, number] => [`cluster_stats_messages_${name}_${way}`, count]);

@@ -1,7 +1,7 @@
 /**
- * CLUSTER KEYSLOT, COUNTKEYSINSLOT and GETKEYSINSLOT: from keys to slots and back.
+ * CLUSTER KEYSLOT, COUNTKEYSINSLOT and GETKEYSINSLOT.
  *
- * What moves a slot asks here. Keys whose time has come count until they are removed, as they do for Redis.
+ * As in Redis, expired keys are included until they are deleted.
  */
 import { ERRORS } from '../../base/errors.js';
 import { keysOfSlot } from '../../keyspace/scan.js';

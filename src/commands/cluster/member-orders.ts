@@ -1,7 +1,8 @@
 /**
- * CLUSTER MEET, FORGET, REPLICATE, FAILOVER, RESET, SET-CONFIG-EPOCH, BUMPEPOCH, SAVECONFIG: who is in, and as what.
+ * The CLUSTER subcommands that change membership and roles: MEET, FORGET, REPLICATE, FAILOVER, RESET, SET-CONFIG-EPOCH,
+ * BUMPEPOCH and SAVECONFIG.
  *
- * Arguments are read here, everything else is judged by the core (gossip/operator/member-orders.ts).
+ * This file parses the arguments. The cluster core in src/gossip validates and applies the commands.
  */
 import { ERRORS, quotedLast } from '../../base/errors.js';
 import type { Request } from '../../resp/request.js';
@@ -9,7 +10,7 @@ import { integerAt, readInteger } from '../arguments.js';
 import type { Handler } from '../handler.js';
 import { giveOrder, inCluster, wrongSubcommandForm } from './in-cluster.js';
 
-/** The distance of the bus port from the client port, where MEET names none. */
+/** The default bus port is the client port plus this offset. */
 const BUS_PORT_STEP = 10_000;
 
 export const meet: Handler = inCluster((call) => {
@@ -40,7 +41,7 @@ export const reset: Handler = inCluster((call) => {
   giveOrder(call, { name: 'RESET', hard, holdsKeys: db.size > 0 });
 });
 
-/** Answered as soon as it is begun: whether the replica was elected is for CLUSTER NODES or EXPLAIN to tell. */
+/** Replies as soon as the failover starts. CLUSTER NODES or CLUSTER EXPLAIN shows the outcome. */
 export const failover: Handler = inCluster((call) => {
   const { request, reply } = call;
   if (request.argc > 3) return wrongSubcommandForm(call);
@@ -55,7 +56,7 @@ function howToFailOver(request: Request): 'agreed' | 'forced' | 'takeover' | nul
   return request.is(2, 'takeover') ? 'takeover' : null;
 }
 
-/** CLUSTER SET-CONFIG-EPOCH up to 2⁵³: above it an epoch would no longer be exact. Redis goes on to 2⁶³. */
+/** Accepts epochs up to 2⁵³, the limit of exact doubles. Redis accepts up to 2⁶³. */
 export const setConfigEpoch: Handler = inCluster((call) => {
   const { request, reply } = call;
   const epoch = readInteger(request, 2, reply);

@@ -1,8 +1,4 @@
-/**
- * CLUSTER NODES, REPLICAS, MYID, COUNT-FAILURE-REPORTS and LINKS: the nodes as this one sees them.
- *
- * The core tells what it knows as data; the words are made here.
- */
+/** CLUSTER NODES, REPLICAS, MYID, COUNT-FAILURE-REPORTS and LINKS. They format this node's view of the cluster. */
 import { ERRORS, quotedLast } from '../../base/errors.js';
 import type { NodeView } from '../../gossip/operator/views.js';
 import { flagsOfNode, formatNodeLine, type NodeLine } from '../../gossip/text/node-line.js';
@@ -22,7 +18,7 @@ export const nodes: Handler = inCluster((call) => {
   call.reply.verbatim(lines.join(''));
 });
 
-/** CLUSTER REPLICAS, also under the name of SLAVES. */
+/** CLUSTER REPLICAS and its alias CLUSTER SLAVES. */
 export const replicas: Handler = inCluster((call) => {
   const { request, reply, cluster } = call;
   const { nodes: known } = cluster.describe();
@@ -59,7 +55,7 @@ export const links: Handler = inCluster(({ reply, cluster }) => {
   }
 });
 
-/** Bytes are queued at their own size: what is allocated is what is used. */
+/** Queued packets use exactly sized buffers, so the allocated and used sizes are equal. */
 function fieldsOf({ direction, nodeId, createdMs, queuedBytes }: LinkReport): [string, string | number][] {
   return [
     ['direction', direction],

@@ -1,8 +1,8 @@
 /**
- * CLUSTER SLOTS and SHARDS: the map that clients route by.
+ * CLUSTER SLOTS and SHARDS: the slot map that clients use for routing.
  *
- *    SLOTS   range by range:  from, to, primary, replica …          node: host, port, id, {what else is known}
- *    SHARDS  primary by primary: slots: [from, to, from, to …], nodes: [{…}, {…}]
+ *    SLOTS   per range:    from, to, primary, replica …          node: host, port, id, {metadata}
+ *    SHARDS  per primary:  slots: [from, to, from, to …], nodes: [{…}, {…}]
  */
 import type { ClusterView, NodeView } from '../../gossip/operator/views.js';
 import type { ReplyWriter } from '../../resp/writer.js';
@@ -24,7 +24,7 @@ export const slots: Handler = inCluster((call) => {
   }
 });
 
-/** A replica that has nothing yet, or is down, is not shown to clients. */
+/** CLUSTER SLOTS omits replicas that have failed or have not replicated anything yet. */
 function canServeReads(node: NodeView): boolean {
   return node.health !== 'failed' && node.replOffset !== 0;
 }

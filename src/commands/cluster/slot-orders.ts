@@ -1,7 +1,7 @@
 /**
- * CLUSTER ADDSLOTS, DELSLOTS, their ranges, FLUSHSLOTS and SETSLOT: who serves which slot, by hand.
+ * The CLUSTER subcommands that assign slots: ADDSLOTS, DELSLOTS, their RANGE variants, FLUSHSLOTS and SETSLOT.
  *
- * Arguments are read here, everything else is judged by the core (gossip/operator/slot-orders.ts).
+ * This file parses the arguments. The cluster core in src/gossip validates and applies the commands.
  */
 import { ERRORS, wrongArity } from '../../base/errors.js';
 import type { SlotOrder } from '../../gossip/operator/order.js';
@@ -46,7 +46,7 @@ function changeRanges(call: ClusterCall, name: Change): void {
   giveOrder(call, { name, slots });
 }
 
-/** A range that cannot be changed is told before a later one that cannot be read. */
+/** Validates each slot while parsing, so that an error in one range is reported before a later syntax error. */
 function refuses({ reply, cluster }: ClusterCall, name: Change, slot: number, seen: Set<number>): boolean {
   const ownerId = cluster.slots.ownerOf(slot);
   if (name === 'ADDSLOTS' && ownerId !== null) return refuse(describeOrderRefusal({ why: 'slot-busy', slot, ownerId }));

@@ -1,25 +1,21 @@
-/**
- * The part of the node that MIGRATE uses: it brings keys to another server, and answers when that is done.
- *
- * The node fulfils it in node/migration/, since it takes a connection and time.
- */
+/** The node interface for MIGRATE. It is implemented in node/migration/, which owns the connections and timers. */
 import type { Request } from '../../resp/request.js';
 import type { Session } from '../handler.js';
 
-/** A MIGRATE that was read. Keys are places of arguments in its request. */
+/** The parsed arguments of MIGRATE. Keys are given as argument indexes. */
 export interface MigrateOrder {
   readonly host: string;
-  /** The port, as it was written. */
+  /** The port, unparsed. */
   readonly port: string;
-  /** The number of the database at the other server, as it was written: that server checks it. */
+  /** The destination database, unparsed. The target server checks its range. */
   readonly database: string;
-  /** Time for connecting, and for each further sign of life. */
+  /** The timeout for connecting and for each later period of inactivity. */
   readonly timeoutMs: number;
-  /** COPY: the keys stay here, too. */
+  /** COPY: keep the local keys. */
   readonly copies: boolean;
-  /** REPLACE: keys of the same name at the other server are overwritten. */
+  /** REPLACE: overwrite existing keys on the target. */
   readonly replaces: boolean;
-  /** The words behind AUTH: a password, or a user and a password; empty without. */
+  /** The arguments for AUTH on the target: none, a password, or a user name and password. */
   readonly login: readonly Buffer[];
   readonly firstKey: number;
   readonly keyCount: number;
@@ -27,18 +23,18 @@ export interface MigrateOrder {
 
 /** The result of a MIGRATE. */
 export interface Outcome {
-  /** Null: all went well. */
+  /** Null on success. */
   readonly error: string | null;
-  /** The keys that have left, as places of arguments. */
+  /** The argument indexes of the keys that were moved and deleted locally. */
   readonly left: readonly number[];
 }
 
 export interface MigrationDoor {
   /**
-   * Begins to move the keys. The session waits from now on, and with it all others; in EXEC unless the outcome is known
-   * at once.
+   * Starts the migration and blocks this session and all others. In EXEC, does not block if the result is known
+   * immediately.
    */
   begin(order: MigrateOrder, request: Request, session: Session): void;
-  /** The result of the MIGRATE for which EXEC was suspended; null where there is none. */
+  /** Returns the result of the MIGRATE that suspended EXEC, or null if there is none. */
   takeOutcome(): Outcome | null;
 }

@@ -1,9 +1,10 @@
 /**
- * MIGRATE: keys go to another server, and leave here once they are there.
+ * MIGRATE copies keys to another server and deletes them locally once the target has them.
  *
  *   MIGRATE host port key|"" db timeout [COPY] [REPLACE] [AUTH password | AUTH2 user password] [KEYS key …]
  *
- * Here it is read; node/migration/ carries it out. In EXEC it is called twice: to begin, and to say what came of it.
+ * This file parses the command and node/migration/ runs it. In EXEC the handler is called twice: once to start the
+ * migration and once to report the result.
  */
 import { ERRORS } from '../../base/errors.js';
 import { NONE } from '../../keyspace/entry.js';
@@ -18,9 +19,9 @@ const KEY = 3;
 const DATABASE = 4;
 const TIMEOUT = 5;
 const OPTIONS = 6;
-/** The timeout where none is given, or none that makes sense. */
+/** Used if the given timeout is zero or negative. */
 const DEFAULT_TIMEOUT_MS = 1000;
-/** The longest time that a timer takes; real timeouts are minutes at most. */
+/** The maximum delay of a Node.js timer. */
 const LONGEST_TIMEOUT_MS = 0x7fffffff;
 
 export const migrate: Handler = (request, reply, db, session) => {
@@ -30,12 +31,12 @@ export const migrate: Handler = (request, reply, db, session) => {
   const order = readOrder(request, reply);
   if (order === null) return;
   if (!anyKeyIsHere(order, request, db)) return reply.simple('NOKEY');
-  if (inExec && fromPrimary) return reply.error(ERRORS.NOT_IN_MULTI); // neither a stream nor a file can stop there
+  if (inExec && fromPrimary) return reply.error(ERRORS.NOT_IN_MULTI); // a replayed EXEC cannot be suspended
   migration.begin(order, request, session);
   if (inExec) tellOutcome(migration.takeOutcome(), request, reply, db);
 };
 
-/** Replicas are told one DEL, as a part of the transaction. */
+/** Writes the reply and propagates the moved keys as one DEL within the transaction. */
 function tellOutcome(outcome: Outcome | null, request: Request, reply: ReplyWriter, db: Database): boolean {
   if (outcome === null) return false;
   const { error, left } = outcome;
@@ -46,7 +47,7 @@ function tellOutcome(outcome: Outcome | null, request: Request, reply: ReplyWrit
   return true;
 }
 
-/** Whether any of the keys exists. All are looked up, as a read: that counts hits and misses. */
+/** Whether any of the keys exists. Looks up all of them, so that each counts as a keyspace hit or miss. */
 function anyKeyIsHere({ firstKey, keyCount }: MigrateOrder, request: Request, db: Database): boolean {
   let isHere = false;
   for (let i = firstKey; i < firstKey + keyCount; i++) if (db.lookup(request, i) !== NONE) isHere = true;

@@ -1,7 +1,7 @@
 /**
- * MIGRATE as a row. The columns are explained in ../row.ts.
+ * The command table row for MIGRATE. See row.ts for the columns.
  *
- * Its keys stand in one of two places; keys.ts knows which.
+ * The keys can be in either of two positions, and ../keys.ts decides which applies.
  */
 /* literal table */
 import type { Row } from '../row.js';
@@ -10,5 +10,5 @@ import { migrate } from './migrate.js';
 // biome-ignore format: a table
 export const MIGRATION_ROWS: readonly Row[] = [
   // name    arity flags and categories           keys                                                       since    handler  summary
-  ['migrate', -6,  'write @keyspace @dangerous',  'RW access delete @3; RW access delete incomplete @KEYS>-2..-1', '2.6.0', migrate, 'Takes keys to another server, and removes them here once they are there.'],
+  ['migrate', -6,  'write @keyspace @dangerous',  'RW access delete @3; RW access delete incomplete @KEYS>-2..-1', '2.6.0', migrate, 'Moves keys to another server atomically.'],
 ];

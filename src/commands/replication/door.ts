@@ -1,63 +1,60 @@
 /**
- * The part of the node that the replication commands use (`NodeDoor.replicationDoor`).
+ * The node interface for the replication commands.
  *
  *   REPLICAOF, FAILOVER    an operator changes roles
- *   REPLCONF, PSYNC, SYNC  a replica introduces itself, and asks for data
- *   REPLCONF ACK, GETACK   how far it came; WAIT goes by that
+ *   REPLCONF, PSYNC, SYNC  a replica performs the handshake and requests data
+ *   REPLCONF ACK, GETACK   a replica reports its offset, which WAIT uses
  */
 import type { Feed } from '../../replication/primary.js';
 import type { PsyncRequest } from '../../replication/psync.js';
 import type { Session } from '../handler.js';
 
-/** FAILOVER. */
+/** The options of FAILOVER. */
 export interface HandoverOrder {
-  /** null: the replica that has everything first. */
+  /** Null selects the first replica that catches up. */
   readonly target: { readonly host: string; readonly port: number } | null;
-  /** 0: as long as it takes. */
+  /** 0 means no timeout. */
   readonly timeoutMs: number;
-  /** The target takes over after the timeout, whatever data it has then. */
+  /** Promotes the target after the timeout even if it has not caught up. */
   readonly force: boolean;
 }
 
 export interface ReplicationDoor {
-  /** The primary that we copy; null: we are a primary. */
+  /** This node's primary, or null if this node is a primary. */
   readonly primary: { readonly host: string; readonly port: number } | null;
-  /** True while the stream of our primary is running. */
+  /** True while the replication link to the primary is up. */
   readonly isConnected: boolean;
   readonly isHandingOver: boolean;
-  /** The id of the history of our data. */
   readonly replicationId: string;
-  /** Makes us a replica of this server. `by` asked for it. */
+  /** Makes this node a replica of the given server. `by` is the requesting client. */
   replicaOf(host: string, port: number, by: Session): void;
-  /** Makes us a primary; false where we were one already. */
+  /** Promotes this node. Returns false if it was already a primary. */
   becomePrimary(by: Session): boolean;
 
-  /** The state of a connection as a replica of ours, which it is or will be. */
+  /** Returns the replica state of a connection, which may still be in the handshake. */
   feedOf(session: Session): Feed;
-  /** Whether replies to this connection still wait to be sent. */
+  /** Whether the connection has pending output. */
   hasUnsentReplies(session: Session): boolean;
-  /**
-   * Begins a sync with a replica, and returns the reply that is due at once, '' for none. `request` is null for SYNC.
-   */
+  /** Starts a sync with a replica. Returns the immediate reply, or '' if there is none. `request` is null for SYNC. */
   ask(session: Session, request: PsyncRequest | null): string;
-  /** The name of a replica in the log. */
+  /** Returns the replica's name for log messages. */
   nameOf(session: Session): string;
   acked(session: Session, offset: number): void;
-  /** Tells our primary how much of its stream we have. */
+  /** Sends REPLCONF ACK with the current offset to the primary. */
   sendAck(): void;
 
   /**
-   * The end of the stream when this client's last command was over. That may have come in the same read as the current
-   * one.
+   * Returns the replication offset at the end of the client's previous command, which may have arrived in the same
+   * socket read as the current one.
    */
   seenBy(session: Session): number;
-  /** The number of replicas that have the stream up to this offset. */
+  /** Counts the replicas that have acknowledged this offset. */
   countAcks(offset: number): number;
-  /** Answers the session, which the caller blocks, once so many replicas have the stream up to this offset. */
+  /** Replies to the session once enough replicas have acknowledged the offset. The caller blocks the session. */
   wait(session: Session, offset: number, replicas: number): void;
 
-  /** Begins to hand over our role; null, or why that is impossible. */
+  /** Starts a FAILOVER. Returns an error message or null. */
   handOver(order: HandoverOrder): string | null;
-  /** Stops handing over; false where there was nothing to stop. */
+  /** Aborts a FAILOVER. Returns false if none is in progress. */
   abortHandover(): boolean;
 }

@@ -1,7 +1,7 @@
 /**
- * FAILOVER [TO host port [FORCE]] [ABORT] [TIMEOUT milliseconds]: a primary outside of a cluster hands its role over.
+ * FAILOVER [TO host port [FORCE]] [ABORT] [TIMEOUT milliseconds]: a standalone primary swaps roles with a replica.
  *
- * The reply says that it has begun. How it ends stands in the log, and in INFO's master_failover_state.
+ * OK means that the failover has started. The log and master_failover_state in INFO show the outcome.
  */
 import { ERRORS } from '../../base/errors.js';
 import type { Request } from '../../resp/request.js';
@@ -25,7 +25,7 @@ export const failover: Handler = (request, reply, _db, session) => {
   else reply.error(refusal);
 };
 
-/** Null where the reply says what is wrong. */
+/** Replies with an error and returns null if an option is invalid. */
 function readOrder(request: Request, reply: ReplyWriter): HandoverOrder | null {
   let target: HandoverOrder['target'] = null;
   let timeoutMs = 0;

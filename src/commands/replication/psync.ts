@@ -1,7 +1,7 @@
 /**
- * PSYNC id offset [FAILOVER], SYNC: a replica asks for data. From then on its connection carries the stream.
+ * PSYNC id offset [FAILOVER] and SYNC. They turn the connection into a replication link.
  *
- * With FAILOVER a primary asks that hands its role to us: first we take it, then it is our replica.
+ * A primary sends PSYNC FAILOVER during a FAILOVER: this node promotes itself, then syncs the sender as a replica.
  */
 import { ERRORS } from '../../base/errors.js';
 import type { Request } from '../../resp/request.js';

@@ -1,9 +1,9 @@
 /**
- * REPLCONF option value …: the two ends of a replication link tell each other what they are, and how far they came.
+ * REPLCONF option value …: exchanges capabilities and offsets over a replication link.
  *
- *   listening-port, ip-address, capa, rdb-only, rdb-filter-only     a replica, before PSYNC: answered with OK
- *   ack offset                                                      a replica, now and then: not answered
- *   getack *                                                        a primary: answered with REPLCONF ACK
+ *   listening-port, ip-address, capa, rdb-only, rdb-filter-only     from a replica before PSYNC; replies OK
+ *   ack offset                                                      from a replica, periodically; no reply
+ *   getack *                                                        from the primary; triggers REPLCONF ACK
  */
 import { ERRORS, quoted } from '../../base/errors.js';
 import { splitArguments } from '../../base/quoting.js';
@@ -12,10 +12,10 @@ import type { ReplyWriter } from '../../resp/writer.js';
 import { integerAt, readInteger } from '../arguments.js';
 import type { Handler, Session } from '../handler.js';
 
-/** NET_HOST_STR_LEN: a longer address is refused. */
+/** Redis' NET_HOST_STR_LEN. An address must be shorter than this. */
 const ADDRESS_MAX = 256;
 
-/** Handles an option; true where the reply is not OK, or there is none. */
+/** Handles one option. Returns true if the command ends there, without an OK reply. */
 type Option = (request: Request, i: number, reply: ReplyWriter, session: Session) => boolean;
 
 // biome-ignore format: a table
@@ -56,7 +56,7 @@ function address(request: Request, i: number, reply: ReplyWriter, session: Sessi
   return false;
 }
 
-/** Notes what a replica understands (`capa`). Unknown words are ignored. */
+/** Records a replica capability (`capa`). Unknown capabilities are ignored. */
 function capability(request: Request, i: number, _reply: ReplyWriter, session: Session): boolean {
   const feed = session.node.replicationDoor.feedOf(session);
   if (request.is(i, 'eof')) feed.understandsMark = true;
@@ -87,7 +87,7 @@ function rdbOnly(request: Request, i: number, reply: ReplyWriter, session: Sessi
   return false;
 }
 
-/** Reads which parts of the data a replica wants; parts that are not named are left out. */
+/** Parses the parts of the RDB file that the replica wants. All other parts are excluded. */
 function rdbFilterOnly(request: Request, i: number, reply: ReplyWriter, session: Session): boolean {
   const feed = session.node.replicationDoor.feedOf(session);
   const words = splitArguments(request.bytes(i));

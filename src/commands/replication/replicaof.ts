@@ -1,8 +1,4 @@
-/**
- * REPLICAOF host port, REPLICAOF NO ONE: whom this server copies.
- *
- * In a cluster that is the cluster's affair: CLUSTER REPLICATE.
- */
+/** REPLICAOF host port and REPLICAOF NO ONE. Cluster mode uses CLUSTER REPLICATE instead. */
 import { ERRORS } from '../../base/errors.js';
 import { integerAt } from '../arguments.js';
 import type { Handler } from '../handler.js';

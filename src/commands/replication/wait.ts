@@ -1,8 +1,8 @@
 /**
- * WAIT numreplicas timeout: answered with the count of replicas that have what this connection has
- * written, and what it may have read: all up to the end of its last command.
+ * WAIT numreplicas timeout. Replies with the number of replicas that have acknowledged the stream up to the client's
+ * previous command, which covers everything that the client wrote or read.
  *
- * It promises nothing: a failover may choose a replica that is not among them.
+ * This is not a durability guarantee: a failover may promote a replica that has not acknowledged.
  */
 import { ERRORS } from '../../base/errors.js';
 import { integerAt, readInteger } from '../arguments.js';

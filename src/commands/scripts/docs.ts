@@ -26,7 +26,7 @@ export const scriptDocs = (): readonly DocRow[] => [
     'script|flush',
     'O(N) with N being the number of scripts in cache',
     'async(ASYNC | SYNC)?@6.2.0',
-    { tips: ON_ALL_NODES, history: [['6.2.0', 'ASYNC and SYNC']] },
+    { tips: ON_ALL_NODES, history: [['6.2.0', 'Adds the ASYNC and SYNC options.']] },
   ],
   ['script|help', 'O(1)', ''],
   ['script|kill', 'O(1)', '', { tips: 'request_policy:all_shards response_policy:one_succeeded' }],

@@ -1,27 +1,20 @@
-/**
- * The part of the node that EVAL, FCALL, SCRIPT and FUNCTION use.
- *
- * `src/node/scripting/` fulfils it.
- */
+/** The node interface for EVAL, FCALL, SCRIPT and FUNCTION. It is implemented in `src/node/scripting/`. */
 import type { Library } from '../../persistence/functions/library.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import type { Program, Script } from '../../scripting/script-cache.js';
 import type { Session } from '../handler.js';
 
-/**
- * A call of a script or a function: its keys are arguments 3 to 2 + `keys` of the request; those behind them are its
- * own.
- */
+/** A call of a script or function. The `keys` key arguments start at index 3, and the remaining arguments are ARGV. */
 export interface ScriptCall {
   readonly program: Program;
   readonly request: Request;
   readonly keys: number;
-  /** EVAL_RO, EVALSHA_RO, FCALL_RO. */
+  /** True for EVAL_RO, EVALSHA_RO and FCALL_RO. */
   readonly readsOnly: boolean;
 }
 
-/** The two KILL commands: each ends only what it is named after. */
+/** SCRIPT KILL stops only scripts, and FUNCTION KILL stops only functions. */
 export type KillCommand = 'SCRIPT KILL' | 'FUNCTION KILL';
 
 export interface RunningProgram {
@@ -37,28 +30,28 @@ export interface FunctionFacts extends Program {
 export interface FunctionsDoor {
   readonly count: number;
   find(name: string): Program | null;
-  /** Runs the libraries that were stored while Lua was unavailable. Returns null, or the reason why that failed. */
+  /** Loads the libraries that were stored while Lua was unavailable. Returns an error message or null. */
   loadPending(): string | null;
-  /** The functions of a library, in the order in which it registered them. */
+  /** Returns a library's functions in registration order. */
   of(library: Library): readonly FunctionFacts[];
 }
 
 export interface ScriptingDoor {
-  /** The answer to other clients while a script runs for long, unless they ask to end it; null if none does. */
+  /** The BUSY error for other clients while a slow script runs, otherwise null. */
   readonly busyReply: string | null;
-  /** The script whose text is argument i, compiled if it is new; or what is wrong with it. */
+  /** Returns the script whose source is argument i, compiling it if needed, or an error message. */
   scriptOf(request: Request, i: number): Script | string;
-  /** The script whose digest is argument i, or null. */
+  /** Returns the cached script whose SHA-1 is argument i, or null. */
   knownScript(request: Request, i: number): Script | null;
   readonly functions: FunctionsDoor;
-  /** Tells monitors of a call before its program's own commands, be it sound or not. */
+  /** Sends the call to monitors before the script's own commands, even if the call is invalid. */
   announce(request: Request, session: Session): void;
-  /** Runs a program and writes its answer. A long one may be suspended: then the handler is called again. */
+  /** Runs a script or function and writes its reply. If it is suspended, the handler is called again later. */
   run(call: ScriptCall, reply: ReplyWriter, session: Session): void;
-  /** SCRIPT FLUSH. */
+  /** Implements SCRIPT FLUSH. */
   forgetScripts(): void;
-  /** Ends the running program; null, or why that is refused. */
+  /** Kills the running script or function. Returns an error message or null. */
   kill(how: KillCommand): string | null;
-  /** The program that is suspended while the client that asks is served. */
+  /** The script or function that is suspended while the current client is served. */
   readonly present: RunningProgram | null;
 }

@@ -1,7 +1,7 @@
 /**
- * COMMAND: the table of commands, told to clients (INFO), to people (DOCS) and to proxies (GETKEYS).
+ * COMMAND and its subcommands, which expose the command table.
  *
- * The commands come in the order of their rows; redis, which walks a hash table, promises none.
+ * Commands are listed in row order. Redis iterates over a hash table and guarantees no order.
  */
 import { ERRORS } from '../../base/errors.js';
 import { Glob } from '../../base/glob.js';
@@ -42,7 +42,7 @@ export function commandDocs(request: Request, reply: ReplyWriter, _db: Database,
   }
 }
 
-/** The commands that the arguments from 2 on name; unknown names are left out. */
+/** Returns the commands named by arguments 2 and later, skipping unknown names. */
 function named(request: Request, table: CommandTable): Command[] {
   const commands: Command[] = [];
   for (let i = 2; i < request.argc; i++) {
@@ -66,7 +66,7 @@ export function commandList(request: Request, reply: ReplyWriter, _db: Database,
   for (const command of found) reply.bulkText(command.name);
 }
 
-/** COMMAND LIST [FILTERBY MODULE name | ACLCAT category | PATTERN pattern]. Null for anything else. */
+/** Parses COMMAND LIST [FILTERBY MODULE name | ACLCAT category | PATTERN pattern]. Returns null on a syntax error. */
 function filterOf(request: Request): Filter | null {
   if (request.argc === 2) return () => true;
   if (request.argc !== 5 || !request.is(2, 'filterby')) return null;
@@ -108,10 +108,10 @@ function writeArgument(reply: ReplyWriter, request: Request, i: number): void {
   reply.bulk(request.buf, request.view, request.off[i], request.len[i]);
 }
 
-/** The argument at which the command under examination begins: COMMAND GETKEYS it … */
+/** The index at which the inspected command starts in COMMAND GETKEYS. */
 const IT = 2;
 
-/** The keys of the command from argument 2 on; null if that was answered with an error. */
+/** Returns the keys of the inspected command, or null after an error reply. */
 function keysOf(request: Request, reply: ReplyWriter, table: CommandTable): KeyPlaces | null {
   const id = table.findAt(request, IT);
   if (id < 0) return refuse(reply, 'ERR Invalid command specified');

@@ -1,7 +1,4 @@
-/**
- * CONFIG: the directives of a running server. What they are, and what they take, is the node's business; here stands
- * how one asks. Names and values are byte strings.
- */
+/** The CONFIG subcommands. The node defines and validates the directives. Names and values are byte strings. */
 import { ERRORS } from '../../base/errors.js';
 import type { Database } from '../../keyspace/keyspace.js';
 import type { Request } from '../../resp/request.js';
@@ -9,12 +6,12 @@ import type { ReplyWriter } from '../../resp/writer.js';
 import { textsFrom } from '../arguments.js';
 import type { Session } from '../handler.js';
 
-/** The part of the node that CONFIG uses. An error is a whole reply, without the dash. */
+/** The node interface for CONFIG. Errors are complete error replies without the leading dash. */
 export interface ConfigDoor {
   show(patterns: readonly string[]): readonly (readonly [name: string, value: string])[];
-  /** Sets directives, given as name, value, name, value …: all of them, or none and an error. */
+  /** Sets directives from alternating names and values. Applies all of them, or none and returns an error. */
   change(texts: readonly string[], session: Session): string | null;
-  /** `all` writes defaults as well, which DEBUG CONFIG-REWRITE-FORCE-ALL wants. */
+  /** Rewrites the config file. `all` includes default values, for DEBUG CONFIG-REWRITE-FORCE-ALL. */
   rewrite(what: 'changed' | 'all'): string | null;
   resetStatistics(): void;
   /** Whether the value of this directive must not be shown in logs and monitors. */

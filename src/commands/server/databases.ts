@@ -1,8 +1,8 @@
 /**
- * DBSIZE, FLUSHDB, FLUSHALL, SWAPDB: databases as a whole.
+ * DBSIZE, FLUSHDB, FLUSHALL and SWAPDB.
  *
- * ASYNC and SYNC give the same answer. What a flush of everything drops is forgotten with its memory at once, however
- * much it was; only the keys of one database among others are freed one by one.
+ * ASYNC and SYNC behave the same. Flushing all data releases its memory in one step, whatever its size. Keys are freed
+ * individually only when other databases still hold data.
  */
 import { ERRORS } from '../../base/errors.js';
 import type { Request } from '../../resp/request.js';
@@ -19,7 +19,7 @@ export const dbSize: Handler = (_request, reply, db) => {
 export const flushDb: Handler = (request, reply, db) => {
   if (!readsFlushMode(request, reply)) return;
   db.engine.dirty += db.engine.flushDatabase(db.index);
-  db.engine.changes?.insist('all'); // there may have been none here, but some at a replica
+  db.engine.changes?.insist('all'); // a replica may have keys even if this database was empty
   reply.ok();
 };
 
@@ -33,7 +33,7 @@ export const flushAll: Handler = (request, reply, db, session) => {
   reply.ok();
 };
 
-/** Nothing, ASYNC or SYNC; whatever else is answered. */
+/** Accepts no option, ASYNC or SYNC. Otherwise replies with an error and returns false. */
 function readsFlushMode(request: Request, reply: ReplyWriter): boolean {
   if (request.argc === 1 || (request.argc === 2 && (request.is(1, 'async') || request.is(1, 'sync')))) return true;
   reply.error(ERRORS.SYNTAX);
@@ -54,7 +54,7 @@ export const swapDb: Handler = (request, reply, _db, session) => {
   reply.ok();
 };
 
-/** NaN for what no int of C holds. */
+/** Returns NaN unless the argument fits a C `int`. */
 function int32At(request: Request, i: number): number {
   const n = integerAt(request, i);
   return n > INT32_MAX || n < -INT32_MAX - 1 ? Number.NaN : n;

@@ -19,7 +19,7 @@ export const serverDocs = (): readonly DocRow[] => [
     'command|info',
     'O(N) where N is the number of commands to look up',
     'command-name?*',
-    { history: [['7.0.0', 'Without a name it describes all commands.']], tips: 'nondeterministic_output_order' },
+    { history: [['7.0.0', 'Describes all commands if no name is given.']], tips: 'nondeterministic_output_order' },
   ],
   [
     'command|list',
@@ -32,7 +32,7 @@ export const serverDocs = (): readonly DocRow[] => [
     'config|get',
     'O(N) when N is the number of configuration parameters provided',
     'parameter{parameter}*',
-    { history: [['7.0.0', 'Takes many patterns.']] },
+    { history: [['7.0.0', 'Accepts multiple patterns.']] },
   ],
   ['config|help', 'O(1)', ''],
   ['config|resetstat', 'O(1)', ''],
@@ -41,7 +41,10 @@ export const serverDocs = (): readonly DocRow[] => [
     'config|set',
     'O(N) when N is the number of configuration parameters provided',
     'parameter_value{parameter value}*',
-    { history: [['7.0.0', 'Takes many directives.']], tips: 'request_policy:all_nodes response_policy:all_succeeded' },
+    {
+      history: [['7.0.0', 'Accepts multiple directives.']],
+      tips: 'request_policy:all_nodes response_policy:all_succeeded',
+    },
   ],
   ['dbsize', 'O(1)', '', { tips: 'request_policy:all_shards response_policy:agg_sum' }],
   ['debug', 'Depends on subcommand.', '', { system: true }],
@@ -74,7 +77,7 @@ export const serverDocs = (): readonly DocRow[] => [
     'O(1)',
     'section?*',
     {
-      history: [['7.0.0', 'Takes many sections.']],
+      history: [['7.0.0', 'Accepts multiple sections.']],
       tips: 'nondeterministic_output request_policy:all_shards response_policy:special',
     },
   ],
@@ -144,7 +147,7 @@ export const serverDocs = (): readonly DocRow[] => [
     'O(N) where N is the number of entries returned',
     'count:integer?',
     {
-      history: [['4.0.0', 'Tells the address and the name of the client.']],
+      history: [['4.0.0', "Reports the client's address and name."]],
       tips: 'request_policy:all_nodes nondeterministic_output',
     },
   ],

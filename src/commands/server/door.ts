@@ -1,8 +1,4 @@
-/**
- * The part of the node that the commands about the server use (`NodeDoor.server`).
- *
- * Each part is an interface of its own, declared beside the commands that use it.
- */
+/** The node interface for the server commands. Each part is declared next to the commands that use it. */
 import type { Libraries } from '../../persistence/functions/libraries.js';
 import type { Session } from '../handler.js';
 import type { DebugDoor } from './debug/switches.js';
@@ -13,11 +9,11 @@ import type { MemoryDoor } from './memory.js';
 import type { AofDoor, SavingDoor } from './saving.js';
 import type { ShutdownDoor } from './shutdown.js';
 
-/** Time as commands tell it. */
+/** The wall clock. */
 export interface Clock {
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   wallMs(): number;
-  /** Microseconds since 1970. */
+  /** Unix time in microseconds. */
   wallMicros(): number;
 }
 
@@ -26,17 +22,17 @@ export interface ServerDoor {
   /** A random number in [0, 1). */
   random(): number;
   role(): Role;
-  /** INFO: the sections of these names, in lower case, as text. */
+  /** Returns the INFO text for these lower-case section names. */
   info(asked: readonly string[]): string;
   readonly debug: DebugDoor;
   readonly slowlog: SlowLogDoor;
   readonly latency: LatencyDoor;
-  /** Shows this client all commands from now on. */
+  /** Registers the client as a monitor. */
   monitor(session: Session): void;
   readonly shutdown: ShutdownDoor;
   readonly saving: SavingDoor;
   readonly aof: AofDoor;
   readonly memory: MemoryDoor;
-  /** FUNCTION. */
+  /** The function libraries. */
   readonly libraries: Libraries;
 }

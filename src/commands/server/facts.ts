@@ -1,8 +1,4 @@
-/**
- * TIME, ROLE: short questions about the server.
- *
- * ROLE is the one that others rely on: Sentinel and clients read from it whom to write to.
- */
+/** TIME and ROLE. */
 import type { ReplyWriter } from '../../resp/writer.js';
 import type { Handler } from '../handler.js';
 
@@ -13,7 +9,7 @@ export interface FedReplica {
   readonly offset: number;
 }
 
-/** How far a replica has come with its primary. */
+/** The state of a replica's link to its primary, as ROLE reports it. */
 export type FeedState = 'none' | 'connect' | 'connecting' | 'handshake' | 'sync' | 'connected';
 
 export type Role =

@@ -1,8 +1,4 @@
-/**
- * INFO [section …]: facts about the server, as lines of `name:value`. What they are is the node's business.
- *
- * Here sections are only named, in any case and as often as one likes.
- */
+/** INFO [section …]. Section names are case-insensitive and may repeat. The node produces the text. */
 import type { Handler } from '../handler.js';
 
 export const info: Handler = (request, reply, _db, session) => {

@@ -1,8 +1,8 @@
 /**
- * LATENCY: what kept clients waiting, and how long commands take.
+ * The LATENCY subcommands.
  *
- *   LATEST, HISTORY, GRAPH, RESET, DOCTOR    events that passed `latency-monitor-threshold`
- *   HISTOGRAM                                every call of a command, counted since CONFIG RESETSTAT
+ *   LATEST, HISTORY, GRAPH, RESET, DOCTOR    events that reached `latency-monitor-threshold`
+ *   HISTOGRAM                                all command calls since the last CONFIG RESETSTAT
  */
 import { noLatencySamples } from '../../base/errors.js';
 import type { ReplyWriter } from '../../resp/writer.js';
@@ -11,16 +11,16 @@ import type { Histogram } from '../statistics/histogram.js';
 import type { Command } from '../table.js';
 
 export interface LatencySample {
-  /** Wall seconds. */
+  /** Unix time in seconds. */
   readonly at: number;
   readonly ms: number;
 }
 
 export interface LatencyEvent {
   readonly name: string;
-  /** The worst one ever, even if its sample is gone. */
+  /** The all-time maximum, even if its sample has been dropped. */
   readonly worstMs: number;
-  /** The oldest first, never empty. */
+  /** Oldest first. Never empty. */
   readonly samples: readonly LatencySample[];
 }
 
@@ -28,7 +28,7 @@ export interface LatencyDoor {
   find(name: string): LatencyEvent | null;
   all(): readonly LatencyEvent[];
   forget(name: string): number;
-  /** LATENCY GRAPH and DOCTOR: texts for people. */
+  /** The human-readable output of LATENCY GRAPH and DOCTOR. */
   graph(event: LatencyEvent): string;
   diagnosis(): string;
   histogramOf(command: Command): Histogram | null;
@@ -76,7 +76,7 @@ export const latencyDoctor: Handler = (_request, reply, _db, session) => {
   reply.verbatim(session.node.server.latency.diagnosis());
 };
 
-/** LATENCY HISTOGRAM [command …]: a container stands for all of its sub-commands; unknown names are left out. */
+/** LATENCY HISTOGRAM [command …]. A container includes all its subcommands. Unknown names are skipped. */
 export const latencyHistogram: Handler = (request, reply, _db, session) => {
   const { table } = session.node;
   const mark = reply.mark();

@@ -1,8 +1,8 @@
 /**
- * LOLWUT [VERSION v [columns [rows]]]: a drawing, and the version under it.
+ * LOLWUT [VERSION v [columns [rows]]]: ASCII art followed by the version.
  *
- * Ours is a cluster seen from above: nodes somewhere in a field, and the lines by which each gossips with the others.
- * The last line is Redis' own, since that is what clients look for.
+ * The picture shows cluster nodes and the gossip links between them. The last line matches Redis, because clients look
+ * for it.
  */
 import { REDIS_VERSION } from '../../base/version.js';
 import type { Request } from '../../resp/request.js';
@@ -12,7 +12,7 @@ import type { Handler } from '../handler.js';
 
 const VERSION_LINE = `Redis ver. ${REDIS_VERSION}\n`;
 const NODES = 6;
-/** The largest side of a drawing, as in Redis. */
+/** The maximum width and height, as in Redis. */
 const MAX_SIDE = 1000;
 const DEFAULT_COLUMNS = 66;
 const DEFAULT_ROWS = 18;
@@ -37,7 +37,7 @@ export const lolwut: Handler = (request, reply, _db, session) => {
   reply.verbatim(draw(columns, rows, () => session.node.server.random()) + VERSION_LINE);
 };
 
-/** The drawings of these versions come in any size. */
+/** Only these LOLWUT versions accept size arguments. */
 function takesSizes(version: number): boolean {
   return version === 5 || version === 6;
 }
@@ -56,7 +56,7 @@ function draw(columns: number, rows: number, random: () => number): string {
   return `${field.map((row) => row.join('').trimEnd()).join('\n')}\n`;
 }
 
-/** Places on an ellipse, each shifted a little by chance. */
+/** Places the nodes on an ellipse, each with a small random offset. */
 function placeNodes(columns: number, rows: number, random: () => number): Place[] {
   const turn = random() * Math.PI;
   return Array.from({ length: NODES }, (_, i) => {

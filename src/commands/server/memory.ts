@@ -1,8 +1,8 @@
 /**
- * MEMORY: what a key takes, where the rest went, and what is odd about it.
+ * The MEMORY subcommands.
  *
- * USAGE reckons big collections from a few of their parts, as many as SAMPLES says; SAMPLES 0 is exact, since the arena
- * knows how big each block is.
+ * USAGE estimates the size of a large collection from SAMPLES of its elements. SAMPLES 0 is exact, because the arena
+ * records the size of every block.
  */
 import { ERRORS } from '../../base/errors.js';
 import { NONE, STRING_EMBSTR } from '../../keyspace/entry.js';
@@ -12,31 +12,31 @@ import type { ReplyWriter } from '../../resp/writer.js';
 import { readInteger } from '../arguments.js';
 import type { Handler } from '../handler.js';
 
-/** A figure of MEMORY STATS; a ratio is told with its fraction. */
+/** One value of MEMORY STATS. A ratio is sent as a double. */
 export type MemoryFigure = readonly [name: string, value: number, form: 'integer' | 'ratio'];
 
-/** MEMORY STATS: figures, and groups of figures under a name (`db.0`). */
+/** The MEMORY STATS reply: single values, and named groups of values such as `db.0`. */
 export type MemoryStats = readonly (MemoryFigure | readonly [name: string, figures: readonly MemoryFigure[]])[];
 
 export interface MemoryDoor {
   stats(): MemoryStats;
-  /** MEMORY DOCTOR, as text for people. */
+  /** Returns the MEMORY DOCTOR report. */
   diagnosis(): string;
 }
 
-/** Enough for tools that ask for each key. */
+/** Redis' default, cheap enough for tools that query every key. */
 const USUAL_SAMPLES = 5;
 const ALL = Number.POSITIVE_INFINITY;
 
 export const memoryUsage: Handler = (request, reply, db) => {
   const samples = readSamples(request, reply);
   if (Number.isNaN(samples)) return;
-  const e = db.peekAnyway(request, 2); // that it is dead does not make it smaller
+  const e = db.peekAnyway(request, 2); // an expired key still uses memory
   if (e === NONE) reply.nil();
   else reply.integer(bytesOf(db, e, samples));
 };
 
-/** [SAMPLES count]; NaN for anything else, which is answered. */
+/** Parses [SAMPLES count]. Replies with an error and returns NaN if it is invalid. */
 function readSamples(request: Request, reply: ReplyWriter): number {
   let samples = USUAL_SAMPLES;
   for (let i = 3; i < request.argc; i += 2) {
@@ -53,7 +53,7 @@ function readSamples(request: Request, reply: ReplyWriter): number {
   return samples === 0 ? ALL : samples;
 }
 
-/** The arena's bytes for a key. For a big collection that is an estimate if only some of its parts are measured. */
+/** Returns the arena bytes used by a key. For a large collection with limited samples, this is an estimate. */
 export function bytesOf(db: Database, e: number, samples = ALL): number {
   const kind = db.kind(e);
   const own = db.arena.capacity(e);
@@ -88,7 +88,7 @@ export const memoryMallocStats: Handler = (_request, reply) => {
   reply.bulkText('Stats not supported for the current allocator');
 };
 
-/** Empty segments rest for some seconds, and go back to the system by themselves then. */
+/** Releases empty segments now. Otherwise they are returned to the OS after a few seconds. */
 export const memoryPurge: Handler = (_request, reply, db) => {
   db.engine.lazyFree.settle();
   db.engine.arena.purge();

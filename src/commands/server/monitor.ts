@@ -1,7 +1,7 @@
 /**
- * MONITOR: from now on this client is told of every command, until it says RESET or leaves.
+ * MONITOR streams every command to the client until it sends RESET or disconnects.
  *
- * What it is told, and what is kept from it, is the node's business. Said twice, it is not answered the second time.
+ * The node formats and filters the output. A second MONITOR gets no reply.
  */
 import { ERRORS } from '../../base/errors.js';
 import type { Handler } from '../handler.js';

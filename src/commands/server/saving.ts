@@ -1,47 +1,42 @@
-/**
- * SAVE, BGSAVE [SCHEDULE], LASTSAVE, BGREWRITEAOF: all keys into a file, now or beside the commands.
- *
- * How that is done, and what becomes of it, is the node's business (`SavingDoor`).
- */
+/** SAVE, BGSAVE [SCHEDULE], LASTSAVE and BGREWRITEAOF. The node does the work (`SavingApi`, `AofApi`). */
 import { ERRORS } from '../../base/errors.js';
 import type { Handler } from '../handler.js';
 
-/** The part of the node that the commands about the RDB file use. */
+/** The node interface for the RDB commands. */
 export interface SavingDoor {
-  /** LASTSAVE, in seconds since 1970. Before the first save it is the moment at which the server began. */
+  /** The Unix time of the last save in seconds. Before the first save, it is the server's start time. */
   readonly lastSaveAt: number;
-  /** A snapshot is being taken, for the file or for replicas. */
+  /** True while a snapshot is being taken, for the RDB file or for replicas. */
   readonly isSaving: boolean;
-  /** Any work that Redis does in a child process is running: a snapshot, or a rewrite of the append-only file. */
+  /** True during any work for which Redis would fork: a snapshot or an AOF rewrite. */
   readonly isBusy: boolean;
-  /** Saves before it returns; false where that failed. */
+  /** Saves synchronously. Returns false on failure. */
   save(): boolean;
-  /** Saves while commands go on. */
   saveInBackground(): void;
-  /** Saves in the background as soon as possible. */
+  /** Starts a background save as soon as possible. */
   schedule(): void;
-  /** Called when a client has deleted all keys: the file is written anew, if the server saves by itself at all. */
+  /** Called after FLUSHALL. Rewrites the RDB file if save points are configured. */
   flushed(): void;
-  /** DEBUG RELOAD: null, or what went wrong. */
+  /** Implements DEBUG RELOAD. Returns an error message or null. */
   reload(how: Reload): string | null;
 }
 
 export interface Reload {
-  /** The file is written first. */
+  /** Whether to save the RDB file first. */
   readonly save: boolean;
-  /** All keys are removed before the file is loaded. */
+  /** Whether to delete all keys before loading. */
   readonly flush: boolean;
-  /** A key that is there already is replaced. */
+  /** Whether loaded keys replace existing ones. */
   readonly merge: boolean;
 }
 
-/** The part of the node that the commands about the append-only file use. */
+/** The node interface for the AOF commands. */
 export interface AofDoor {
-  /** BGREWRITEAOF. */
+  /** Implements BGREWRITEAOF. */
   rewrite(inExec: boolean): RewriteAnswer;
-  /** DEBUG LOADAOF. If the file cannot be loaded, the process ends. */
+  /** Implements DEBUG LOADAOF. The process exits if the AOF cannot be loaded. */
   reload(): boolean;
-  /** DEBUG AOF-FLUSH-SLEEP. */
+  /** Implements DEBUG AOF-FLUSH-SLEEP. */
   sleepBeforeWrites(micros: number): void;
 }
 

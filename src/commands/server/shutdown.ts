@@ -1,27 +1,27 @@
 /**
- * SHUTDOWN [NOSAVE | SAVE] [NOW] [FORCE], and SHUTDOWN ABORT. The client gets no answer but the end of its connection.
+ * SHUTDOWN [NOSAVE | SAVE] [NOW] [FORCE], and SHUTDOWN ABORT.
  *
- * Only a server that cannot end answers: it has logged why.
+ * On success the connection closes without a reply. On failure the client gets an error and the reason is logged.
  */
 import { ERRORS } from '../../base/errors.js';
 import type { Request } from '../../resp/request.js';
 import type { Handler, Session } from '../handler.js';
 
-/** The way in which a server is to end. `save` null: as the configuration says. */
+/** The options of SHUTDOWN. If `save` is null, the configured save points decide. */
 export interface ShutdownOrder {
   save: boolean | null;
-  /** Replicas are not waited for. */
+  /** NOW: do not wait for replicas to catch up. */
   now: boolean;
-  /** An error while saving does not keep it from ending. */
+  /** FORCE: exit even if saving fails. */
   force: boolean;
 }
 
 export interface ShutdownDoor {
-  /** Ends the process, now or when the replicas have everything; unless that cannot be. */
+  /** Starts the shutdown. The process exits now, or after the replicas have caught up. */
   begin(order: ShutdownOrder): 'ends' | 'waits' | 'failed';
-  /** A session, which is to be blocked, is told if nothing comes of it. */
+  /** Registers a session to be notified if the shutdown fails. The caller blocks the session. */
   wait(session: Session): void;
-  /** Takes back a shutdown that has not happened yet; false if there is none. */
+  /** Cancels a pending shutdown. Returns false if there is none. */
   abort(): boolean;
 }
 
@@ -35,7 +35,7 @@ export const shutdown: Handler = (request, reply, _db, session) => {
   const order = readOrder(request);
   if (order === null) return reply.error(ERRORS.SYNTAX);
   const { busyReply } = session.node.scripting;
-  if (busyReply !== null && order.save !== false) return reply.error(busyReply); // a half of the script would be saved
+  if (busyReply !== null && order.save !== false) return reply.error(busyReply); // would save a partial script
   const outcome = door.begin(order);
   if (outcome === 'failed') reply.error(ERRORS.SHUTDOWN_FAILED);
   if (outcome !== 'waits') return;
@@ -43,7 +43,7 @@ export const shutdown: Handler = (request, reply, _db, session) => {
   session.block(request, { timeoutMs: 0, keys: null, timedOut: (answer) => answer.error(ERRORS.SHUTDOWN_FAILED) });
 };
 
-/** Null where the words make no sense together, ABORT with others among them. */
+/** Returns null for unknown or conflicting options, including ABORT combined with others. */
 function readOrder(request: Request): ShutdownOrder | null {
   const order: ShutdownOrder = { save: null, now: false, force: false };
   for (let i = 1; i < request.argc; i++) {

@@ -1,19 +1,19 @@
 /**
- * SLOWLOG: the commands that took longer than `slowlog-log-slower-than`, the latest first.
+ * SLOWLOG reports the commands that took longer than `slowlog-log-slower-than`, newest first.
  *
- *   *6  :id  :seconds since 1970  :µs  *n arguments, shortened  $address  $name of the client
+ *   *6  :id  :Unix seconds  :µs  *n truncated arguments  $client address  $client name
  */
 import { ERRORS, wrongSubcommand } from '../../base/errors.js';
 import { integerAt } from '../arguments.js';
 import type { Handler } from '../handler.js';
 
 const DEFAULT_COUNT = 10;
-/** SLOWLOG GET -1. */
+/** SLOWLOG GET -1 returns all entries. */
 const ALL = -1;
 
 export interface SlowEntry {
   readonly id: number;
-  /** Wall seconds. */
+  /** Unix time in seconds. */
   readonly at: number;
   readonly micros: number;
   readonly args: readonly Uint8Array[];
@@ -23,7 +23,7 @@ export interface SlowEntry {
 
 export interface SlowLogDoor {
   readonly length: number;
-  /** Returns up to `count` entries, the latest first. */
+  /** Returns up to `count` entries, newest first. */
   latest(count: number): readonly SlowEntry[];
   clear(): void;
 }

@@ -1,6 +1,6 @@
 /**
- * DEBUG looks at keys as they are stored: expired ones are data, too. At a replica they wait for word from its primary,
- * and servers that store the same keys have to give the same digest.
+ * DEBUG inspects keys as stored, including expired ones. A replica keeps expired keys until its primary deletes them,
+ * and servers that store the same keys must produce the same digest.
  */
 import type { Handler } from '../../handler.js';
 

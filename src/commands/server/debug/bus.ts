@@ -1,13 +1,13 @@
 /**
- * DEBUG DROP-CLUSTER-PACKET-FILTER and CLUSTERLINK KILL: faults of the cluster bus, made on purpose.
+ * DEBUG DROP-CLUSTER-PACKET-FILTER and CLUSTERLINK KILL, which inject faults into the cluster bus.
  *
- * A link that is cut is made anew by the node that opened it; a packet that is dropped was never heard.
+ * The node that opened a killed link reconnects it. A dropped packet is ignored entirely.
  */
 import { ERRORS } from '../../../base/errors.js';
 import { readInteger } from '../../arguments.js';
 import type { Handler } from '../../handler.js';
 
-/** Number of a packet type whose packets are thrown away on arrival; any that is none, such as -1, ends that. */
+/** Drops incoming packets of the given type. An invalid type such as -1 turns the filter off. */
 export const debugDropPackets: Handler = (request, reply, _db, session) => {
   const type = readInteger(request, 2, reply);
   if (Number.isNaN(type)) return;
@@ -26,5 +26,5 @@ export const debugClusterLink: Handler = (request, reply, _db, session) => {
   const direction = DIRECTIONS.find((each) => request.is(3, each));
   if (direction === undefined) reply.error(`ERR Unknown direction ${request.text(3)}`);
   else cluster.killLinks(id, direction);
-  reply.ok(); // behind the error too, as in C
+  reply.ok(); // Redis sends OK even after the error
 };

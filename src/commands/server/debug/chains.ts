@@ -1,12 +1,12 @@
 /**
- * How full the buckets of hash tables are, in the form in which Redis tells it (DEBUG HTSTATS).
+ * Hash table bucket statistics in the format of Redis' DEBUG HTSTATS.
  *
- * A database is many small tables, one a slot; they are reported as one.
+ * A database has one table per slot. They are reported as a single table.
  */
 import { SEG_MASK, SEG_SHIFT } from '../../../keyspace/entry.js';
 import type { TableOps } from '../../../keyspace/slot-table.js';
 
-/** Longer chains are counted with the last one. */
+/** The number of histogram rows. Longer chains are counted in the last row. */
 const LONGEST = 50;
 
 export interface Chains {
@@ -17,7 +17,7 @@ export interface Chains {
   readonly ofLength: number[];
 }
 
-/** Statistics of all tables together, counting only entries that `counts` accepts. */
+/** Combines the statistics of all tables, counting only the entries that `counts` accepts. */
 export function chainsOf(ops: TableOps, tables: readonly number[], counts: (e: number) => boolean): Chains {
   const chains: Chains = { buckets: 0, elements: 0, longest: 0, ofLength: new Array<number>(LONGEST).fill(0) };
   for (const t of tables) {

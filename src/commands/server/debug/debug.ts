@@ -1,8 +1,4 @@
-/**
- * DEBUG: the sub-commands, with how many arguments they take. One command in the table, as in Redis.
- *
- * What is missing here is answered as a sub-command that does not exist.
- */
+/** The DEBUG subcommands and their arities. As in Redis, DEBUG is a single entry in the command table. */
 /* literal table */
 import { wrongSubcommand } from '../../../base/errors.js';
 import type { Handler } from '../../handler.js';

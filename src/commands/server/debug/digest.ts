@@ -1,10 +1,11 @@
 /**
- * DEBUG DIGEST and DIGEST-VALUE: forty digits that are the same wherever the data are, whatever their encoding.
+ * DEBUG DIGEST and DIGEST-VALUE: a SHA-1 digest that depends only on the data, not on its encoding.
  *
- *   where the order matters     digest = SHA1(digest xor SHA1(bytes))       chain
- *   where it does not           digest = digest xor SHA1(bytes)             blend
+ *   ordered data       digest = SHA1(digest xor SHA1(bytes))       mix (Redis' mixDigest)
+ *   unordered data     digest = digest xor SHA1(bytes)             xor (Redis' xorDigest)
  *
- *   data set = blend of all keys, each: chain(key), chain(type), then its value; and "!!expire!!" if it is mortal
+ * The dataset digest is the xor of all key digests. Each mixes the key name, type and value, and "!!expire!!" is added
+ * for a key with a TTL.
  */
 import { formatScore } from '../../../base/numbers.js';
 import { sha1 } from '../../../base/sha1.js';
@@ -114,7 +115,7 @@ function addHash(digest: Digest, db: Database, e: number): void {
   while (hashes.next(cursor)) digest.blend(chained(cursor.field.copy(), cursor.value.copy()));
 }
 
-/** Adds the entries alone: groups do not count, nor does what is deleted. */
+/** Only the entries count. Consumer groups and deleted entries do not affect the digest. */
 function addStream(digest: Digest, db: Database, e: number): void {
   const { streams } = db.engine.values;
   const cursor = new StreamCursor();

@@ -1,7 +1,7 @@
 /**
- * DEBUG OBJECT, HTSTATS, HTSTATS-KEY: how a value, a database or a big collection lies in memory.
+ * DEBUG OBJECT, HTSTATS and HTSTATS-KEY, which report how values and databases are stored.
  *
- * `serializedlength` is what the value takes in an RDB file.
+ * `serializedlength` is the size of the value in an RDB file.
  */
 import { ERRORS } from '../../../base/errors.js';
 import { hasMembers, LIST, NONE } from '../../../keyspace/entry.js';
@@ -16,7 +16,7 @@ import { encodingOf, refcountOf } from '../../keys/object.js';
 import { chainsOf, describeChains } from './chains.js';
 
 const LRU_CLOCK_MASK = 0xffffff;
-/** Type, version and checksum. */
+/** The bytes that a DUMP payload adds to a value: type, RDB version and checksum. */
 const PAYLOAD_FRAME = 11;
 
 export const debugObject = amongDead((request, reply, db, session) => {
@@ -46,7 +46,7 @@ function listFacts(db: Database, e: number): string {
   );
 }
 
-/** The size of each node of a list, as a listpack. */
+/** Yields the size that each list node would have as a Redis listpack. */
 function* nodeSizes(db: Database, r: number): Generator<number> {
   const { nodes } = db.engine.values.lists.lists;
   for (let node = nodes.end(r, LEFT); node !== 0; node = nodes.beside(node, RIGHT))

@@ -1,7 +1,7 @@
 /**
- * DEBUG PROTOCOL and DEBUG ERROR: one reply of each kind that there is, for tests of clients.
+ * DEBUG PROTOCOL and DEBUG ERROR, which send sample replies of each RESP type for testing clients.
  *
- * Where RESP2 has no such kind, it comes in the shape in which RESP2 clients get it.
+ * A RESP2 client gets the RESP2 equivalent of each RESP3 type.
  */
 import { ERRORS } from '../../../base/errors.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
@@ -71,7 +71,7 @@ export const debugProtocol: Handler = (request, reply) => {
   else write(reply);
 };
 
-/** The text is the whole error, code included. */
+/** The argument is the complete error message, including the error code. */
 export const debugError: Handler = (request, reply) => {
   reply.error(request.text(2));
 };

@@ -1,8 +1,8 @@
 /**
- * DEBUG RELOAD [MERGE] [NOFLUSH] [NOSAVE]: the keys go into the file and come back from it. LOADAOF: they come back
- * from the append-only file. AOF-FLUSH-SLEEP: what it is like when that file is written slowly.
+ * DEBUG RELOAD [MERGE] [NOFLUSH] [NOSAVE] saves and reloads the RDB file. LOADAOF reloads the AOF. AOF-FLUSH-SLEEP
+ * simulates slow AOF writes.
  *
- * The server stands still meanwhile, as with SAVE.
+ * Like SAVE, they block the server.
  */
 import type { Handler } from '../../handler.js';
 import { leadingNumber } from './switches.js';
@@ -26,7 +26,7 @@ export const debugLoadLog: Handler = (_request, reply, _db, session) => {
   if (session.node.server.aof.reload()) reply.ok();
 };
 
-/** DEBUG AOF-FLUSH-SLEEP, in microseconds. */
+/** DEBUG AOF-FLUSH-SLEEP microseconds. */
 export const debugLogSleep: Handler = (request, reply, _db, session) => {
   session.node.server.aof.sleepBeforeWrites(Math.trunc(leadingNumber(request.text(2))));
   reply.ok();

@@ -1,6 +1,6 @@
 /**
- * DEBUG SLEEP, SET-ACTIVE-EXPIRE, PAUSE-CRON, QUICKLIST-PACKED-THRESHOLD, LOG, REPLICATE, CONFIG-REWRITE-FORCE-ALL,
- * POPULATE, STRINGMATCH-TEST, and the crashes: what tests need to bring a server into a state.
+ * The DEBUG subcommands that put a server into a state for testing: SLEEP, SET-ACTIVE-EXPIRE, PAUSE-CRON,
+ * QUICKLIST-PACKED-THRESHOLD, LOG, REPLICATE, CONFIG-REWRITE-FORCE-ALL, POPULATE, STRINGMATCH-TEST and the crashes.
  */
 import { ERRORS, wrongSubcommand } from '../../../base/errors.js';
 import { Glob } from '../../../base/glob.js';
@@ -10,21 +10,21 @@ import { Request } from '../../../resp/request.js';
 import { readAtLeast } from '../../arguments.js';
 import type { Handler } from '../../handler.js';
 
-/** The part of the node that the DEBUG commands use. */
+/** The node interface for the DEBUG commands. */
 export interface DebugDoor {
-  /** Blocks the whole process for so long. */
+  /** Blocks the whole process for `ms` milliseconds. */
   block(ms: number): void;
-  /** Whether keys are removed when they expire, even if no client asks for them. */
+  /** Whether expired keys are deleted in the background, without being accessed. */
   activeExpire: boolean;
-  /** Whether all regular work of the node is paused. */
+  /** Whether the node's periodic tasks are paused. */
   cronPaused: boolean;
-  /** Scripts may give all commands, those included that are meant for clients. */
+  /** Whether scripts may call commands flagged noscript. */
   scriptsMayAll: boolean;
   /** Ends the process with a crash report. */
   crash(what: string): void;
 }
 
-/** The number at the start of a text, as C reads it; 0 where there is none. */
+/** Parses the number at the start of a string. Like C's strtod, returns 0 if there is none. */
 export function leadingNumber(text: string): number {
   const n = Number.parseFloat(text);
   return Number.isNaN(n) ? 0 : n;
@@ -45,7 +45,7 @@ export const debugSetActiveExpire: Handler = (request, reply, _db, session) => {
   reply.ok();
 };
 
-/** Sends replicas a command that is not carried out here. */
+/** Sends a command to the replicas without executing it locally. */
 export const debugReplicate: Handler = (request, reply, db) => {
   db.engine.changes?.verbatim(request, 2);
   reply.ok();
@@ -88,10 +88,10 @@ const UNITS: ReadonlyMap<string, number> = new Map([
   ['gb', 1024 ** 3],
 ]);
 const DEFAULT_THRESHOLD = 2 ** 30;
-/** A little below 4 GiB. */
+/** Just under 4 GiB. */
 const MAX_THRESHOLD = 2 ** 32 - 2 ** 20;
 
-/** The bytes that a text like 10, 1b or 64mb means; NaN where it is no amount of memory. */
+/** Parses a memory size such as 10, 1b or 64mb. Returns NaN if it is invalid. */
 function bytesIn(text: string): number {
   let digits = 0;
   while (digits < text.length && text[digits] >= '0' && text[digits] <= '9') digits++;
@@ -108,7 +108,7 @@ export const debugPackedThreshold: Handler = (request, reply, db) => {
 
 // ── keys ────────────────────────────────────────────────────────────────────
 
-/** DEBUG POPULATE count [prefix [size]]: keys that are there stay as they are. */
+/** DEBUG POPULATE count [prefix [size]]. Existing keys are not changed. */
 export const debugPopulate: Handler = (request, reply, db) => {
   const count = readAtLeast(request, 2, 0, ERRORS.MUST_BE_POSITIVE, reply);
   if (Number.isNaN(count)) return;
@@ -125,7 +125,7 @@ export const debugPopulate: Handler = (request, reply, db) => {
   reply.ok();
 };
 
-/** `value:7`, cut or filled up with zeros to a size if one is wanted. */
+/** Returns `value:<n>`, truncated or zero-padded to `size` unless that is 0. */
 function populatedValue(n: number, size: number): Buffer {
   const text = Buffer.from(`value:${n}`);
   if (size === 0) return text;
@@ -134,12 +134,12 @@ function populatedValue(n: number, size: number): Buffer {
   return value;
 }
 
-// ── trouble ─────────────────────────────────────────────────────────────────
+// ── fuzzing and crashes ─────────────────────────────────────────────────────
 
 const FUZZ_ROUNDS = 10_000;
 const FUZZ_BYTES = 32;
 
-/** Matches random bytes against random patterns: it is enough that this ends. */
+/** Matches random strings against random patterns. The test passes if the matcher terminates. */
 export const debugStringMatch: Handler = (_request, reply, _db, session) => {
   const { server } = session.node;
   const random = (): Buffer => {
@@ -164,7 +164,7 @@ export const debugAssert: Handler = (_request, _reply, _db, session) => {
   session.node.server.debug.crash('=== ASSERTION FAILED CLIENT CONTEXT === 1 == 2');
 };
 
-/** Tests turn resizing off to keep the memory of clients constant. It always is: they share one reply buffer. */
+/** Tests disable resizing to keep client memory constant. That is a no-op here: clients share one reply buffer. */
 export const debugReplyBuffer: Handler = (request, reply) => {
   if (request.is(2, 'resizing')) reply.ok();
   else reply.error(wrongSubcommand('DEBUG', request.text(1)));
