@@ -2,7 +2,7 @@
  * Selects the test files that `npm run check` runs for a change.
  *
  * A test is affected when it reaches a changed file through imports, through `dist/` (which it spawns), or by reading
- * it. A change to a basic module affects nearly every test, so the tests are ranked by distance and cut off at a budget.
+ * it. A change to a basic module affects nearly every test, so tests are ranked by distance and cut off at a budget.
  */
 import { readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';

@@ -1,4 +1,4 @@
-/** Runs parts (see `test/parts.mjs`) under time limits, counts their results and ends the processes they leave behind. */
+/** Runs parts (see `test/parts.mjs`) under time limits, counts their results and ends their leftover processes. */
 import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';

@@ -29,13 +29,12 @@ describe('the runner of parts', () => {
     return { ...totals, output: lines.join('\n') };
   }
 
-  // biome-ignore format: a table
   test.each([
-    ['the last summary',          "console.log('9 passed, 9 failed\\n' + process.env.COUNT + ' passed, 0 failed')", 7, 0],
-    ['a summary of vitest',       "console.log('      Tests  2 failed | 40 passed (42)'); process.exitCode = 1",   40, 2],
-    ['failures with exit code 0', "console.log('3 passed, 2 failed')",                                              3, 2],
-    ['a crash after the summary', "console.log('3 passed, 0 failed'); process.exitCode = 1",                        3, 1],
-    ['a run of no test',          "console.log('0 passed, 0 failed')",                                              0, 1],
+    ['the last summary', "console.log('9 passed, 9 failed\\n' + process.env.COUNT + ' passed, 0 failed')", 7, 0],
+    ['a summary of vitest', "console.log('      Tests  2 failed | 40 passed (42)'); process.exitCode = 1", 40, 2],
+    ['failures with exit code 0', "console.log('3 passed, 2 failed')", 3, 2],
+    ['a crash after the summary', "console.log('3 passed, 0 failed'); process.exitCode = 1", 3, 1],
+    ['a run of no test', "console.log('0 passed, 0 failed')", 0, 1],
   ])('counts %s', async (_, program, passed, failed) => {
     expect(await run([program])).toMatchObject({ passed, failed });
   });
