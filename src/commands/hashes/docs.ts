@@ -39,7 +39,7 @@ export const hashDocs = (): readonly DocRow[] => [
     'hset',
     'O(1) for each field/value pair added, so O(N) to add N field/value pairs when the command is called with multiple field/value pairs.',
     'key#0 field_value{field value}*',
-    { history: [['4.0.0', 'Takes many fields with their values.']] },
+    { history: [['4.0.0', 'Accepts multiple field-value pairs.']] },
   ],
   ['hsetnx', 'O(1)', 'key#0 field value'],
   ['hstrlen', 'O(1)', 'key#0 field'],

@@ -1,5 +1,6 @@
 /**
- * Fields of hashes, by name: HSET, HMSET, HSETNX, HGET, HMGET, HDEL, HEXISTS, HSTRLEN, HLEN, HINCRBY, HINCRBYFLOAT.
+ * Hash commands on individual fields: HSET, HMSET, HSETNX, HGET, HMGET, HDEL, HEXISTS, HSTRLEN, HLEN, HINCRBY and
+ * HINCRBYFLOAT.
  *
  * HOT. bench: HSET
  */
@@ -25,7 +26,7 @@ export function hmset(request: Request, reply: ReplyWriter, db: Database): void 
   if (setPairs(request, reply, db) !== WRONG) reply.ok();
 }
 
-/** Sets field, value, field, value … from argument 2 on; returns how many are new, or WRONG. */
+/** Sets the field-value pairs from argument 2 on. Returns the number of new fields, or WRONG. */
 function setPairs(request: Request, reply: ReplyWriter, db: Database): number {
   let e = db.findOf(request, 1, TYPE_HASH, reply);
   if (e === WRONG) return WRONG;
@@ -128,7 +129,7 @@ export function hincrby(request: Request, reply: ReplyWriter, db: Database): voi
   reply.integer(sum);
 }
 
-/** HINCRBY of numbers beyond ±2⁵³. */
+/** The BigInt path of HINCRBY, for values beyond ±2⁵³. */
 function incrementExactly(request: Request, reply: ReplyWriter, db: Database, e: number, old: Slice | null): void {
   const n = old === null ? 0n : parseInt64(old.u8, old.off, old.len);
   if (n === null) return reply.error(ERRORS.HASH_NOT_INTEGER);
@@ -154,7 +155,7 @@ export function hincrbyfloat(request: Request, reply: ReplyWriter, db: Database)
   if (sum === null) return reply.error(ERRORS.INCR_NOT_FINITE);
   const text = formatLongDouble(sum);
   putText(request, db, e, text);
-  const { changes } = db.engine; // the sum, not the way to it: each machine may round in its own way
+  const { changes } = db.engine; // propagate the result, because replicas might round differently
   if (changes !== null) changes.instead(db.index, 4).word('HSET').argument(request, 1).argument(request, 2).word(text);
   db.wrote(request, 1, EVENT.hincrbyfloat, 1);
   reply.bulkText(text);
@@ -166,7 +167,7 @@ function putText(request: Request, db: Database, e: number, text: string): void 
   put(request, db, e, db.engine.slices[2].set(bytes, view, 0, bytes.length));
 }
 
-/** Writes the field of argument 2, making the hash where there is none. */
+/** Sets the field in argument 2, creating the hash if needed. */
 function put(request: Request, db: Database, e: number, value: Slice): void {
   const { values, slices } = db.engine;
   const hash = e === NONE ? db.create(request, 1, HASH_PACK, 0) : e;

@@ -1,7 +1,7 @@
 /**
- * Hashes as a whole: HGETALL, HKEYS, HVALS, HSCAN, HRANDFIELD.
+ * Commands that iterate over a hash: HGETALL, HKEYS, HVALS, HSCAN and HRANDFIELD.
  *
- * A walk fills two slices a step; nothing may be written meanwhile.
+ * The cursor's two slices point into the hash, so the hash must not change during an iteration.
  */
 import { ERRORS } from '../../base/errors.js';
 import type { Slice } from '../../base/slice.js';

@@ -87,7 +87,7 @@ export const keyDocs = (): readonly DocRow[] => [
     { history: [['7.0.0', 'Knows NX, XX, GT and LT.']] },
   ],
   ['pexpiretime', 'O(1)', 'key#0'],
-  ['pttl', 'O(1)', 'key#0', { history: [['2.8.0', 'Answers -2 for a missing key.']], tips: 'nondeterministic_output' }],
+  ['pttl', 'O(1)', 'key#0', { history: [['2.8.0', 'Returns -2 for a missing key.']], tips: 'nondeterministic_output' }],
   ['randomkey', 'O(1)', '', { tips: 'request_policy:all_shards nondeterministic_output' }],
   ['rename', 'O(1)', 'key#0 newkey#1'],
   ['renamenx', 'O(1)', 'key#0 newkey#1', { history: [['3.2.0', 'The new name may equal the old one.']] }],
@@ -106,7 +106,7 @@ export const keyDocs = (): readonly DocRow[] => [
     'key#0*',
     { tips: 'request_policy:multi_shard response_policy:agg_sum' },
   ],
-  ['ttl', 'O(1)', 'key#0', { history: [['2.8.0', 'Answers -2 for a missing key.']], tips: 'nondeterministic_output' }],
+  ['ttl', 'O(1)', 'key#0', { history: [['2.8.0', 'Returns -2 for a missing key.']], tips: 'nondeterministic_output' }],
   ['type', 'O(1)', 'key#0'],
   [
     'unlink',

@@ -1,9 +1,9 @@
 /**
- * DUMP and RESTORE: a value as bytes, and bytes as a value. RESTORE-ASKING is RESTORE for a slot that moves in.
+ * DUMP, RESTORE and RESTORE-ASKING, the variant that MIGRATE uses for an importing slot.
  *
- *   RESTORE key ttl payload [REPLACE] [ABSTTL] [IDLETIME seconds | FREQ count]       ttl in ms, 0 = for ever
+ *   RESTORE key ttl payload [REPLACE] [ABSTTL] [IDLETIME seconds | FREQ count]       ttl in ms, 0 = no expiry
  *
- * A value whose time has come already is checked, and then not kept. Replicas are told the moment of its death.
+ * A value that has already expired is validated but not stored. The TTL is propagated as an absolute timestamp.
  */
 import { ERRORS } from '../../base/errors.js';
 import { Slice } from '../../base/slice.js';
@@ -20,7 +20,7 @@ const MOST_FREQUENT = 255;
 
 interface RestoreOptions {
   replaces: boolean;
-  /** The ttl is a moment, not a span. */
+  /** ABSTTL: the ttl argument is a Unix timestamp. */
   isMoment: boolean;
   idleSeconds: number;
   frequency: number;
@@ -52,7 +52,7 @@ export const restore: Handler = (request, reply, db, session) => {
   reply.ok();
 };
 
-/** Hangs a value that was built in the place of the old one, if it is not dead by now. */
+/** Replaces the old value with the restored one, or only deletes the old value if the new one has expired. */
 function put(request: Request, db: Database, options: RestoreOptions, fresh: number): void {
   const { engine } = db;
   const at = db.expireAt(fresh);
@@ -79,7 +79,7 @@ function stamp(db: Database, options: RestoreOptions, e: number): void {
   } else if (options.idleSeconds !== NOT_SAID) db.setUsage(e, usageClock.idleBits(now, options.idleSeconds));
 }
 
-/** The command as it came, but for the ttl, which has become a moment. */
+/** Propagates the command with its TTL rewritten as a timestamp and ABSTTL appended. */
 function tellMoment(request: Request, db: Database, at: number): void {
   const { changes } = db.engine;
   if (changes === null) return;

@@ -1,5 +1,5 @@
 /**
- * Whether keys exist, and making them not exist: DEL, UNLINK, EXISTS, TOUCH, TYPE.
+ * DEL, UNLINK, EXISTS, TOUCH and TYPE.
  *
  * HOT. bench: DEL
  */
@@ -46,7 +46,7 @@ export function exists(request: Request, reply: ReplyWriter, db: Database): void
   reply.integer(count);
 }
 
-/** A use of the keys, even by a client that said CLIENT NO-TOUCH. */
+/** TOUCH updates the access time even under CLIENT NO-TOUCH. */
 export function touch(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
   let count = 0;
   if (session.noTouch) db.engine.noteUse(true);
@@ -58,7 +58,7 @@ export function touch(request: Request, reply: ReplyWriter, db: Database, sessio
   reply.integer(count);
 }
 
-/** The first key was read ahead with the pipeline, and for one key it does not pay. */
+/** Prefetches the next batch of keys. A single key was already prefetched with its pipeline. */
 function readAhead(request: Request, i: number, db: Database): void {
   if (i % BATCH === 1 && request.argc > 2) db.engine.ahead.keysOf(request, i, 1, db);
 }

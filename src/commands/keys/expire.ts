@@ -1,9 +1,9 @@
 /**
- * When keys die: EXPIRE, PEXPIRE, EXPIREAT, PEXPIREAT, PERSIST, and TTL, PTTL, EXPIRETIME, PEXPIRETIME to ask.
+ * EXPIRE, PEXPIRE, EXPIREAT, PEXPIREAT, PERSIST, TTL, PTTL, EXPIRETIME and PEXPIRETIME.
  *
- *   EXPIRE k 10  NX | XX  GT | LT       only if it has no time of death yet, has one, a later one, an earlier one
+ *   EXPIRE k 10 [NX | XX] [GT | LT]       only if the key has no TTL, has a TTL, or the new one is greater or less
  *
- * A moment that has passed deletes the key at once.
+ * An expire time in the past deletes the key immediately.
  *
  * HOT. bench: EXPIRE
  */
@@ -21,7 +21,7 @@ const NX = 1;
 const XX = 2;
 const GT = 4;
 const LT = 8;
-/** The options contradict each other, and the client was told so. */
+/** Returned for invalid options, after the error reply is written. */
 const REFUSED = -1;
 
 export function expire(request: Request, reply: ReplyWriter, db: Database): void {
@@ -67,7 +67,7 @@ function setExpiry(
   reply.integer(1);
 }
 
-/** Tells replicas the moment of expiry as PEXPIREAT, whatever the command was; options are passed on. */
+/** Propagates the command as PEXPIREAT with the same options. */
 function tell(request: Request, db: Database, unitMs: number, baseMs: number, at: number): void {
   const words = db.engine.changes?.instead(db.index, request.argc).word('PEXPIREAT').argument(request, 1);
   if (words === undefined) return;
@@ -98,7 +98,7 @@ function refuse(reply: ReplyWriter, text: string): number {
   return REFUSED;
 }
 
-/** A key without a time of death lives longest: nothing is later. */
+/** For GT and LT, a key without a TTL counts as having an infinite one. */
 function allows(options: number, current: number, at: number): boolean {
   if ((options & NX) !== 0 && current !== IMMORTAL) return false;
   if ((options & XX) !== 0 && current === IMMORTAL) return false;
@@ -130,7 +130,7 @@ export function pexpiretime(request: Request, reply: ReplyWriter, db: Database):
   tellTime(request, reply, db, 1, 0);
 }
 
-/** -2 without a key, -1 without a time of death. Seconds are rounded half up. */
+/** Replies with -2 for a missing key and -1 for a key without a TTL. Seconds are rounded half up. */
 function tellTime(request: Request, reply: ReplyWriter, db: Database, unitMs: number, baseMs: number): void {
   const e = db.glance(request, 1);
   if (e === NONE) return reply.integer(-2);
@@ -141,7 +141,7 @@ function tellTime(request: Request, reply: ReplyWriter, db: Database, unitMs: nu
   reply.integer(unitMs === 1 ? ms : Math.floor((ms + 500) / 1000));
 }
 
-/** Times beyond the year 287,396: kept as the next double, so they are known to half a second only. */
+/** Handles times after the year 287,396. They are stored as doubles and may be off by up to half a second. */
 function tellHugeTime(at: number, reply: ReplyWriter, unitMs: number, baseMs: number): void {
   const exact = BigInt(at);
   const ms = (exact < INT64_MAX ? exact : INT64_MAX) - BigInt(baseMs);

@@ -1,8 +1,8 @@
 /**
- * OBJECT: how a value is kept, and how it was used. Looking at a key so is no use of it.
+ * The OBJECT subcommands. They do not update a key's LRU/LFU data.
  *
- * The encoding of a string is not stored: int, embstr and raw follow from its bytes, unless a command has said
- * otherwise by its kind (keyspace/entry.ts).
+ * A string's encoding (int, embstr or raw) is derived from its bytes, unless a command has fixed it through the entry's
+ * kind (keyspace/entry.ts).
  */
 import { ERRORS } from '../../base/errors.js';
 import { parseInt64, parseInteger } from '../../base/numbers.js';
@@ -11,9 +11,9 @@ import type { Database } from '../../keyspace/keyspace.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 
-/** The longest string that Redis keeps in one block with its header. */
+/** The longest string that Redis stores with the embstr encoding. */
 const EMBSTR_MAX = 44;
-/** Redis keeps the integers below it once for all; they say so by a count that no object reaches. */
+/** Redis shares the objects for integers below this limit and reports their refcount as INT_MAX. */
 const SHARED_INTEGERS = 10_000;
 const SHARED_COUNT = 0x7fffffff;
 
@@ -35,7 +35,7 @@ const HELP = [
   '    Prints this help.',
 ];
 
-/** The entry of a key, as by `glance`, but without the event for missing keys. */
+/** Like `lookupNoTouch`, but without the keymiss event. */
 function look(request: Request, db: Database): number {
   const e = db.peek(request, 2);
   if (e === NONE) db.engine.misses++;
@@ -67,7 +67,7 @@ export function objectRefcount(request: Request, reply: ReplyWriter, db: Databas
   else reply.integer(refcountOf(db, e));
 }
 
-/** Small integers are shared in Redis, unless each value has a clock of its own to be evicted by. */
+/** Redis shares small integers unless the eviction policy needs LRU/LFU data per value. */
 export function refcountOf(db: Database, e: number): number {
   const n = db.kind(e) === STRING ? parseInteger(db.bytes(e), db.valueOffset(e), db.valueLength(e)) : Number.NaN;
   return n >= 0 && n < SHARED_INTEGERS && db.engine.sharesIntegers ? SHARED_COUNT : 1;

@@ -1,8 +1,8 @@
 /**
- * Values that go to another key or another database: RENAME, RENAMENX, COPY, MOVE. The time of death goes with them.
+ * RENAME, RENAMENX, COPY and MOVE. All of them preserve the TTL.
  *
- * All databases share one arena: a string's bytes are copied, of a collection only the record of 16 or 24 bytes. What
- * it points to is copied by COPY alone.
+ * All databases share one arena. Moving a string copies its bytes, while moving a collection copies only its 16- or
+ * 24-byte record. Only COPY duplicates the elements.
  */
 import { ERRORS } from '../../base/errors.js';
 import { NONE, STRING_EMBSTR } from '../../keyspace/entry.js';
@@ -34,7 +34,7 @@ export function renamenx(request: Request, reply: ReplyWriter, db: Database): vo
   reply.integer(1);
 }
 
-/** The old key goes before the new one is made: not without memory for it. */
+/** Reserves memory first, because the old key is unlinked before the new one is created. */
 function claimCopy(db: Database, e: number): void {
   if (db.kind(e) <= STRING_EMBSTR) db.arena.claim(db.valueLength(e));
 }
@@ -88,7 +88,7 @@ export function copy(request: Request, reply: ReplyWriter, db: Database, session
   reply.integer(1);
 }
 
-/** A node of a cluster has but one, and yet knows how many it was told to have. */
+/** A cluster node has one database, but COPY checks the index against the configured number. */
 function databaseCount({ node }: Session): number {
   if (!node.isCluster) return node.engine.databaseCount;
   return Number(node.configDoor.show(['databases'])[0][1]);

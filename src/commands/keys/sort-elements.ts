@@ -1,5 +1,5 @@
 /**
- * The elements of a list, set or sorted set for SORT, copied out in the order in which they stand there.
+ * Copies the elements of a list, set or sorted set for SORT, in their stored order.
  *
  * HOT. bench: SORT_1000
  */

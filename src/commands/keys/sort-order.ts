@@ -1,14 +1,16 @@
 /**
- * The order of SORT: by numbers, or with ALPHA by bytes.
+ * The sorting step of SORT: numeric, or bytewise with ALPHA.
  *
- *   weights 770 3 258        places are dealt out by the lowest eight bits of their weights, then by the next eight,
- *   places    0 1   2        and so on: no function has to compare whole numbers
- *     by 2 3 2 ─▶ 0 2 1
- *     by 3 0 1 ─▶ 1 2 0
+ * Integer weights use an LSD radix sort, one byte per pass, which needs no comparison function:
  *
- * Equal numbers leave elements in the order of their bytes, so that all servers agree.
+ *   weights 770 3 258
+ *   indexes   0 1   2
+ *   low bytes  2 3 2 ─▶ 0 2 1
+ *   high bytes 3 0 1 ─▶ 1 2 0
  *
- * HOT. `p` is a place. bench: SORT_1000
+ * Elements with equal numeric weights are ordered by their bytes, so that all servers produce the same result.
+ *
+ * HOT. `p` is an element index. bench: SORT_1000
  */
 import { allocate, indexes, stableSort } from '../../keyspace/scratch.js';
 
@@ -17,34 +19,34 @@ export interface OrderOptions {
   readonly isDescending: boolean;
 }
 
-/** The texts by which elements are sorted: they themselves, or the ones that BY has found. */
+/** The sort keys: the elements themselves, or the values that BY looked up. */
 export interface Weights {
   readonly count: number;
-  /** NaN for what is no number. */
+  /** Returns NaN if weight i is not a number. */
   number(i: number): number;
-  /** Below zero, zero or above, as the bytes of one sort before, with or after those of the other. */
+  /** Compares the bytes of two weights, like memcmp. */
   compare(i: number, k: number): number;
 }
 
-/** Eight bits at a time: more would take longer for a few elements. */
+/** The radix. A larger one would slow down short inputs. */
 const HEAPS = 256;
 
-/** Places of elements, in their new order. */
+/** Element indexes in sorted order. */
 export type Places = Uint32Array;
 
-/** Sorts elements by their weights. Null where one is no number and there is no ALPHA. */
+/** Sorts elements by their weights. Without ALPHA, returns null if a weight is not a number. */
 export function order(elements: Weights, weights: Weights, { isAlpha, isDescending }: OrderOptions): Places | null {
   const places = isAlpha ? placesByBytes(weights, isDescending) : placesByNumbers(elements, weights);
   if (places !== null && isDescending) places.reverse();
   return places;
 }
 
-/** The places as they are. */
+/** Returns the identity permutation. */
 export function placesOf({ count }: Weights): Places {
   return indexes(count);
 }
 
-/** Equal ones stay in their order, also when all is turned round. */
+/** Equal elements keep their original order, even after the caller reverses the result for DESC. */
 function placesByBytes(weights: Weights, isTurned: boolean): Places {
   return stableSort(placesOf(weights), (i, k) => weights.compare(i, k) || (isTurned ? k - i : i - k));
 }
@@ -96,7 +98,7 @@ function placesOfWhole(numbers: Float64Array, low: number, high: number): Uint32
   return places;
 }
 
-/** Sorts elements of the same number by their bytes. */
+/** Sorts each run of equal weights by the elements' bytes. */
 function sortEqual(elements: Weights, numbers: Float64Array, places: Uint32Array): Uint32Array {
   for (let from = 0, i = 1; i <= places.length; i++) {
     if (i < places.length && numbers[places[i]!] === numbers[places[from]!]) continue;

@@ -1,10 +1,10 @@
 /**
- * Patterns of SORT: what BY and GET look up for an element.
+ * The BY and GET patterns of SORT, which look up a value for each element.
  *
  *   #               the element itself
- *   weight_*        the string under the key that has the element in place of the star
- *   user_*->age     the field of a hash
- *   nosort          no star: the same for all
+ *   weight_*        the string at the key formed by replacing * with the element
+ *   user_*->age     a field of the hash at that key
+ *   nosort          without *, the pattern is constant
  */
 import { copyBytes, viewOf } from '../../base/bytes.js';
 import { Slice } from '../../base/slice.js';
@@ -17,7 +17,7 @@ import type { Places, Weights } from './sort-order.js';
 
 const STAR = 42;
 const ARROW = '->';
-/** Bytes behind a key, which is read in words. */
+/** Padding after the key, because keys are read several bytes at a time. */
 const MARGIN = 8;
 const EMPTY = new Slice();
 
@@ -27,7 +27,7 @@ export class Pattern {
   private readonly before: Buffer;
   private readonly behind: Buffer;
   private readonly field: Slice | null;
-  /** The key as a request of one word: it is read like any other, with its hit or miss. */
+  /** Holds the key as a one-argument request, so that the normal lookup counts hits and misses. */
   private readonly asked: Request;
 
   constructor(text: Buffer) {
@@ -42,7 +42,7 @@ export class Pattern {
     this.asked = new Request(this.before, viewOf(this.before));
   }
 
-  /** Turns the slice of an element to what is there for it; false where nothing is, or something of another type. */
+  /** Points the element's slice at the value found. Returns false if it is missing or has the wrong type. */
   follow(slice: Slice, db: Database): boolean {
     if (this.isElement || this.isConstant) return this.isElement;
     const e = db.lookup(this.keyOf(slice), 0);
@@ -67,7 +67,7 @@ export class Pattern {
   }
 }
 
-/** The texts that patterns find for elements. One that is missing is empty, counts as 0, and with ALPHA comes first. */
+/** The values that patterns find for the elements. A missing value sorts as 0, or first with ALPHA. */
 export class Findings implements Weights {
   readonly count: number;
   readonly texts: Copies;

@@ -1,12 +1,11 @@
 /**
- * SORT, SORT_RO: the elements of a list, set or sorted set in another order.
+ * SORT and SORT_RO.
  *
- *   SORT ids BY weight_* GET name_* GET #        each element takes the place of the star
+ *   SORT ids BY weight_* GET name_* GET #        each element replaces the *
  *
- *   elements ─▶ copied aside ─▶ weights (numbers, or bytes with ALPHA) ─▶ order ─▶ LIMIT ─▶ GET … ─▶ reply, or STORE
+ *   elements ─▶ copy ─▶ weights (numbers, or bytes with ALPHA) ─▶ sort ─▶ LIMIT ─▶ GET … ─▶ reply or STORE
  *
- * Copies, because what is stored may be what is read. Without an order of its own (BY with no star) a list stays as it
- * is.
+ * The elements are copied because the destination may be the source. A BY pattern without * skips the sorting.
  */
 import { ERRORS } from '../../base/errors.js';
 import { LIST, NONE, TYPE_LIST, TYPE_SET, TYPE_ZSET, ZSET_PACK } from '../../keyspace/entry.js';
@@ -30,7 +29,7 @@ interface Options {
   count: number;
   isDescending: boolean;
   isAlpha: boolean;
-  /** The argument with the key to store in; 0 for none. */
+  /** The argument index of the STORE destination, or 0 if there is none. */
   store: number;
 }
 
@@ -44,7 +43,7 @@ function run(request: Request, reply: ReplyWriter, db: Database, session: Sessio
   const type = e === NONE ? TYPE_LIST : db.type(e);
   if (type !== TYPE_LIST && type !== TYPE_SET && type !== TYPE_ZSET) return reply.error(ERRORS.WRONGTYPE);
   if (type === TYPE_ZSET) enlarge(db, e);
-  // A set has no order: without one its elements would stand otherwise at each server.
+  // A set is unordered, so STORE and scripts must sort it to get the same result on every server.
   if (options.by?.isConstant && type === TYPE_SET && (options.store > 0 || session.isScript)) {
     options.by = null;
     options.isAlpha = true;
@@ -62,7 +61,7 @@ function run(request: Request, reply: ReplyWriter, db: Database, session: Sessio
   reply.integer(db.store(list, request, options.store, EVENT.sortstore, true));
 }
 
-/** Leaves a small sorted set in the encoding of big ones, as Redis does. */
+/** Converts a listpack sorted set to a skiplist, as SORT does in Redis. */
 function enlarge(db: Database, e: number): void {
   const { arena, values } = db.engine;
   if (db.kind(e) !== ZSET_PACK || arena.isShort) return;
@@ -90,7 +89,7 @@ function readOptions(request: Request, reply: ReplyWriter, session: Session, may
     } else if (mayStore && request.is(i, 'store') && left >= 1) options.store = ++i;
     else if (request.is(i, 'by') && left >= 1) {
       const by = new Pattern(request.bytes(++i));
-      if (!options.by?.isConstant) options.by = by; // no later BY brings the order back
+      if (!options.by?.isConstant) options.by = by; // a constant BY overrides later ones
       if (!by.isConstant && session.node.isCluster) return fail(ERRORS.SORT_BY_IN_CLUSTER);
       if (!by.isConstant && !session.mayReadAllKeys(request)) return fail(ERRORS.SORT_BY_DENIED);
     } else if (request.is(i, 'get') && left >= 1) {
@@ -119,7 +118,7 @@ function answer(elements: Copies, places: Places, reply: ReplyWriter): void {
   for (let n = 0; n < places.length; n++) elements.write(places[n], reply);
 }
 
-/** A draft with the copies at these places, or with all. */
+/** Builds a temporary list from the selected copies, or from all of them if no indexes are given. */
 function listOf(copies: Copies, places: Places | null, db: Database): number {
   const { lists } = db.engine.values;
   const count = places?.length ?? copies.count;

@@ -1,7 +1,7 @@
 /**
- * Commands that walk over all keys: KEYS, SCAN, RANDOMKEY. Keys that are dead are neither shown nor counted.
+ * KEYS, SCAN and RANDOMKEY. None of them returns expired keys.
  *
- * The length of such a reply is known at its end only: the elements are written first, their header is put in front.
+ * The number of matches is not known in advance, so the array header is inserted after the elements are written.
  */
 import type { Glob } from '../../base/glob.js';
 import { NONE, TYPE_NAMES } from '../../keyspace/entry.js';
@@ -47,10 +47,7 @@ export function scan(request: Request, reply: ReplyWriter, db: Database): void {
   reply.arrayAt(mark, count);
 }
 
-/**
- * Whether a key has the type that SCAN asks for. That reads the key: it counts as a hit, or as a miss if the key has
- * expired.
- */
+/** Applies the TYPE filter of SCAN. This counts as a keyspace hit, or as a miss if the key has expired. */
 function isOfType(db: Database, e: number, type: string): boolean {
   if (db.isDead(e)) {
     db.glance(Request.of(db.keyBytes(e)), 0);

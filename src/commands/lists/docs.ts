@@ -2,7 +2,7 @@
 /* literal table */
 import type { DocExtras, DocRow } from '../docs-syntax.js';
 
-const FRACTIONS: DocExtras = { history: [['6.0.0', 'Takes fractions of a second.']] };
+const FRACTIONS: DocExtras = { history: [['6.0.0', 'Accepts a fractional timeout.']] };
 
 export const listDocs = (): readonly DocRow[] => [
   ['blmove', 'O(1)', 'source#0 destination#1 wherefrom(LEFT | RIGHT) whereto(LEFT | RIGHT) timeout:double'],

@@ -1,8 +1,8 @@
 /**
- * Lists at their ends: LPUSH, RPUSH, LPUSHX, RPUSHX, LPOP, RPOP, LMPOP, LMOVE, RPOPLPUSH.
+ * LPUSH, RPUSH, LPUSHX, RPUSHX, LPOP, RPOP, LMPOP, LMOVE and RPOPLPUSH.
  *
- * LMOVE pops into the reply and pushes from there: the element is copied out first, since popping it may free the node
- * that holds it.
+ * LMOVE pops the element into the reply buffer and pushes it from there, because the pop may free the list node that
+ * holds it.
  *
  * HOT. bench: LPUSH, RPUSH, LPOP, RPOP
  */
@@ -94,7 +94,7 @@ function popCount(request: Request, reply: ReplyWriter, db: Database, side: End)
   db.removeIfEmpty(request, 1, e);
 }
 
-/** Pops up to `count` elements of a list into an array; returns how many. */
+/** Pops up to `count` elements into an array reply and returns their number. */
 function popArray(reply: ReplyWriter, db: Database, e: number, side: End, count: number): number {
   const { lists } = db.engine.values;
   const n = Math.min(count, lists.length(e));
@@ -107,7 +107,7 @@ function popped(request: Request, key: number, db: Database, side: End, n: numbe
   db.wrote(request, key, side === LEFT ? EVENT.lpop : EVENT.rpop, n);
 }
 
-/** Argument i as LEFT or RIGHT; −1 where it is neither, and the reply says so. */
+/** Parses LEFT or RIGHT. Replies with an error and returns -1 for anything else. */
 export function readEnd(request: Request, i: number, reply: ReplyWriter): End | -1 {
   if (request.is(i, 'left')) return LEFT;
   if (request.is(i, 'right')) return RIGHT;
@@ -129,7 +129,7 @@ export function rpoplpush(request: Request, reply: ReplyWriter, db: Database): v
   move(request, reply, db, RIGHT, LEFT);
 }
 
-/** Moves between the lists of arguments 1 and 2; false where there is nothing to move, or no list to move it to. */
+/** Moves an element from the list in argument 1 to the list in argument 2. Returns false if nothing was moved. */
 export function move(request: Request, reply: ReplyWriter, db: Database, from: End, to: End): boolean {
   const source = db.findOf(request, 1, TYPE_LIST, reply);
   if (source === WRONG) return false;
@@ -140,13 +140,13 @@ export function move(request: Request, reply: ReplyWriter, db: Database, from: E
   let target = db.findOf(request, 2, TYPE_LIST, reply);
   if (target === WRONG) return false;
   const { values, slices } = db.engine;
-  // The element goes by way of the reply: it is taken out only when there is room for it there, and in the other list.
+  // Reserve space in the reply and in the destination first, so that the popped element cannot be lost.
   const most = values.lists.bytesAtEnd(source, from);
   if (!reply.reserve(most + HEADER_ROOM)) return false;
   db.arena.claim(most);
   values.lists.pop(source, from, reply);
   if (target === NONE) target = db.create(request, 2, LIST, 0);
-  // The reply has a copy of the element by now: the bytes before its line end.
+  // The element is now the last bulk string in the reply, just before its CRLF.
   const n = reply.lastBulkLength;
   values.lists.push(target, to, slices[0].set(reply.buf, reply.view, reply.pos - 2 - n, n));
   db.wrote(request, 2, to === LEFT ? EVENT.lpush : EVENT.rpush, 0);

@@ -1,5 +1,5 @@
 /**
- * Lists by index and by value: LINDEX, LRANGE, LSET, LINSERT, LREM, LTRIM, LPOS, LLEN.
+ * List commands that work by index or by value: LINDEX, LRANGE, LSET, LINSERT, LREM, LTRIM, LPOS and LLEN.
  *
  * HOT: LRANGE. bench: LRANGE_100 to 600
  */
@@ -135,7 +135,7 @@ export function lpos(request: Request, reply: ReplyWriter, db: Database): void {
   writeFound(reply, db, Math.abs(rank), count);
 }
 
-/** The matches from the `rank`th on: one of them, `count` of them, or with 0 all. */
+/** Writes `count` matches, starting at match number `rank`. 0 means all, and -1 means one without an array. */
 function writeFound(reply: ReplyWriter, db: Database, rank: number, count: number): void {
   const { lists } = db.engine.values;
   let index = lists.nextFound();

@@ -1,7 +1,4 @@
-/**
- * Lists that are waited for: BLPOP, BRPOP, BLMPOP, BLMOVE, BRPOPLPUSH. What they have in common with sorted sets, and
- * what is told to whom, is in waiting.ts.
- */
+/** BLPOP, BRPOP, BLMPOP, BLMOVE and BRPOPLPUSH. The code shared with sorted sets is in ../blocking.ts. */
 import { NONE, TYPE_LIST, WRONG } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/keyspace.js';
 import { type End, LEFT, RIGHT } from '../../keyspace/types/door.js';
@@ -53,7 +50,7 @@ function popAndPush(request: Request, _key: number, reply: ReplyWriter, db: Data
   db.engine.changes?.instead(db.index, 3).word('RPOPLPUSH').argument(request, 1).argument(request, 2);
 }
 
-/** False where the source is no list; or is not there, and EXEC does not wait for it: both are answered. */
+/** Replies and returns false if the source has the wrong type, or is missing inside EXEC, which cannot block. */
 function mayMove(request: Request, reply: ReplyWriter, db: Database, session: Session): boolean {
   const e = db.findOf(request, 1, TYPE_LIST, reply);
   if (e === WRONG) return false;

@@ -1,5 +1,5 @@
 /**
- * EVAL, EVALSHA, their read-only twins, and SCRIPT.
+ * EVAL, EVALSHA, their read-only variants, and SCRIPT.
  *
  * HOT: EVALSHA. bench: scripts
  */
@@ -23,7 +23,7 @@ function evalText(readsOnly: boolean): Handler {
   };
 }
 
-/** EVALSHA digest numkeys key … argument … */
+/** EVALSHA sha1 numkeys key … argument … */
 function evalDigest(readsOnly: boolean): Handler {
   return (request, reply, _db, session) => {
     const { scripting } = session.node;
@@ -42,7 +42,7 @@ export const evaluateReadOnly = evalText(true);
 export const evaluateDigest = evalDigest(false);
 export const evaluateDigestReadOnly = evalDigest(true);
 
-/** Argument 2; below 0 where it is wrong, and the reply says so. */
+/** Parses numkeys. Replies with an error and returns -1 if it is invalid. */
 function readKeyCount(request: Request, reply: ReplyWriter): number {
   const keys = parseInteger(request.buf, request.off[2], request.len[2]);
   if (!Number.isFinite(keys)) reply.error(ERRORS.NOT_INTEGER);
@@ -78,7 +78,7 @@ export const scriptKill: Handler = (_request, reply, _db, { node }) => {
   else reply.error(why);
 };
 
-/** SCRIPT DEBUG: NO is accepted. YES and SYNC are refused, since there is no debugger. */
+/** SCRIPT DEBUG accepts NO and rejects YES and SYNC, because sextet has no Lua debugger. */
 export const scriptDebug: Handler = (request, reply) => {
   if (request.is(2, 'no')) reply.ok();
   else if (request.is(2, 'yes') || request.is(2, 'sync')) reply.error('ERR This server has no debugger for scripts');

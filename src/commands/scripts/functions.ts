@@ -1,8 +1,4 @@
-/**
- * FUNCTION and FCALL: libraries of functions, and calls of these.
- *
- * Replicas and the append-only file are told of each change as the client gave it.
- */
+/** FUNCTION and FCALL. Changes to the libraries are propagated verbatim. */
 import { parseInteger } from '../../base/numbers.js';
 import { ERRORS, quotedLast, wrongSubcommand } from '../../base/errors.js';
 import type { Glob } from '../../base/glob.js';
@@ -16,7 +12,7 @@ import type { FunctionFacts, RunningProgram } from './door.js';
 import { SCRIPT_FLAG } from '../../scripting/shebang.js';
 
 const FIRST_KEY = 3;
-/** The only engine: libraries of others are not accepted. */
+/** The only supported engine. */
 const ENGINE = 'LUA';
 
 export const functionDump: Handler = (_request, reply, _db, { node }) =>
@@ -94,7 +90,7 @@ export const functionDelete: Handler = (request, reply, db, { node }) => {
   reply.ok();
 };
 
-/** FUNCTION FLUSH. It is always passed on: a replica may have libraries even if there are none here. */
+/** FUNCTION FLUSH is always propagated, because a replica may have libraries even if this node has none. */
 export const functionFlush: Handler = (request, reply, db, { node }) => {
   if (request.argc > 3) return reply.error(wrongSubcommand('FUNCTION', request.text(1)));
   if (request.argc === 3 && !request.is(2, 'sync') && !request.is(2, 'async'))
@@ -126,12 +122,12 @@ function policyOf(request: Request): 'append' | 'replace' | 'flush' | null {
   return request.is(3, 'flush') ? 'flush' : null;
 }
 
-/** Why, in redis' words; they may have a line end in them. */
+/** Replies with an error. The message may contain newlines, which must be sanitized. */
 function refuse(why: string, reply: ReplyWriter): void {
   reply.error(`ERR ${quotedLast(why)}`);
 }
 
-// ── what runs ───────────────────────────────────────────────────────────────
+// ── running functions ───────────────────────────────────────────────────────
 
 export const functionKill: Handler = (_request, reply, _db, { node }) => {
   const why = node.scripting.kill('FUNCTION KILL');

@@ -1,8 +1,4 @@
-/**
- * SCRIPT HELP and FUNCTION HELP, in the words of Redis.
- *
- * Every sub-command that is there is listed.
- */
+/** SCRIPT HELP and FUNCTION HELP. The text matches Redis. */
 /* literal table */
 import type { Handler } from '../handler.js';
 

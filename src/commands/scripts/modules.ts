@@ -1,7 +1,7 @@
 /**
- * MODULE: this server runs scripts, and no native code. So none is loaded, and none can be.
+ * MODULE. sextet cannot load native code, so the module list is always empty.
  *
- * Clients ask for the list at their start, to learn whether there is JSON or search.
+ * Some clients send MODULE LIST on connect to detect JSON or search support.
  */
 import type { Handler } from '../handler.js';
 

@@ -1,7 +1,7 @@
 /**
- * Members of sets at random: SPOP takes them out, SRANDMEMBER leaves them.
+ * SPOP and SRANDMEMBER.
  *
- * HOT: SPOP of one. bench: SPOP
+ * HOT: SPOP without a count. bench: SPOP
  */
 import { ERRORS } from '../../base/errors.js';
 import { NONE, TYPE_SET, WRONG } from '../../keyspace/entry.js';
@@ -25,7 +25,7 @@ export function spop(request: Request, reply: ReplyWriter, db: Database): void {
   db.removeIfEmpty(request, 1, e);
 }
 
-/** Tells replicas SREM with the member that was popped. The reply has a copy of it: the bytes before its line end. */
+/** Propagates SREM for the popped member, which is read back from the last bulk string in the reply. */
 function tellTaken(request: Request, reply: ReplyWriter, db: Database): void {
   const n = reply.lastBulkLength;
   const words = db.engine.changes?.instead(db.index, 3).word('SREM').argument(request, 1);
@@ -42,7 +42,7 @@ function popMany(request: Request, reply: ReplyWriter, db: Database): void {
   const size = sets.count(e);
   const n = Math.min(count, size);
   if (n === size) {
-    db.lookup(request, 1); // redis reads them all as SUNION does, and so counts a read
+    db.lookup(request, 1); // Redis calls SUNION here, which counts a keyspace hit
     writeMembers(reply, db, e);
     db.wrote(request, 1, EVENT.spop, n);
     db.remove(e);
@@ -75,7 +75,7 @@ function pick(reply: ReplyWriter, db: Database, e: number): void {
   reply.bulk(member.u8, member.view, member.off, member.len);
 }
 
-/** Writes several random members. With a count below zero exactly that many, and a member may come more than once. */
+/** SRANDMEMBER with a count. A negative count returns exactly that many members and allows repeats. */
 function pickMany(request: Request, reply: ReplyWriter, db: Database): void {
   const count = readSignedCount(request, 2, reply);
   if (Number.isNaN(count)) return;

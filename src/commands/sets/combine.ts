@@ -1,9 +1,7 @@
 /**
- * Sets of several keys: SINTER, SUNION, SDIFF, their STORE forms, and SINTERCARD.
+ * SINTER, SUNION, SDIFF, their STORE variants, and SINTERCARD.
  *
- *   sources ─▶ a draft, which hangs in no table ─▶ the reply, or in place of the destination
- *
- * So a destination may be one of its own sources.
+ * The result is built in a temporary set outside the keyspace, so the destination may also be a source.
  */
 import { ERRORS } from '../../base/errors.js';
 import type { Slice } from '../../base/slice.js';
@@ -15,7 +13,7 @@ import type { ReplyWriter } from '../../resp/writer.js';
 import { readAtLeast } from '../arguments.js';
 import { writeMembers } from './members.js';
 
-/** Entries of the sets at arguments from..to-1, NONE for a missing one; null where a key holds another type. */
+/** Looks up the sets in arguments from..to-1. A missing key yields NONE. Returns null after a WRONGTYPE error. */
 function sourcesOf(request: Request, from: number, to: number, reply: ReplyWriter, db: Database): number[] | null {
   const sources: number[] = [];
   for (let i = from; i < to; i++) {
@@ -26,7 +24,7 @@ function sourcesOf(request: Request, from: number, to: number, reply: ReplyWrite
   return sources;
 }
 
-/** Calls `take` for the members that all sources share, the smallest set being walked; it says whether to go on. */
+/** Iterates over the smallest set and calls `take` for each member of the intersection until it returns false. */
 function eachShared(db: Database, sources: readonly number[], take: (member: Slice) => boolean): void {
   if (sources.includes(NONE)) return;
   const { sets } = db.engine.values;
@@ -72,8 +70,8 @@ function subtract(db: Database, sources: readonly number[], draft: number): void
 }
 
 /**
- * Whether a difference of sets of these sizes is sooner had by asking all others for each member of the first, or by
- * taking their members from a copy of it. The rule is that of Redis: the encoding of the result hangs on it.
+ * Chooses the SDIFF algorithm: look up each member of the first set in the others (true), or remove the others' members
+ * from a copy of it. The rule must match Redis, because it affects the result's encoding.
  */
 export function isAskingCheaper(counts: readonly number[]): boolean {
   return Math.floor((counts[0] * counts.length) / 2) <= counts.reduce((sum, count) => sum + count);
@@ -94,7 +92,7 @@ function store(request: Request, reply: ReplyWriter, db: Database, combine: Comb
   reply.integer(db.store(draft, request, 1, event));
 }
 
-/** SINTER needs no draft: it meets no member twice. */
+/** SINTER needs no temporary set, because it visits each member once. */
 export function sinter(request: Request, reply: ReplyWriter, db: Database): void {
   const sources = sourcesOf(request, 1, request.argc, reply, db);
   if (sources === null) return;

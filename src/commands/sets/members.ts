@@ -1,5 +1,5 @@
 /**
- * Members of sets, by name: SADD, SREM, SISMEMBER, SMISMEMBER, SCARD, SMEMBERS, SMOVE, SSCAN.
+ * SADD, SREM, SISMEMBER, SMISMEMBER, SCARD, SMEMBERS, SMOVE and SSCAN.
  *
  * HOT. bench: SADD
  */
@@ -65,7 +65,7 @@ export function smembers(request: Request, reply: ReplyWriter, db: Database): vo
   if (e !== WRONG) writeMembers(reply, db, e);
 }
 
-/** All members, as a set; NONE is an empty one. */
+/** Writes all members as a set reply. NONE is an empty set. */
 export function writeMembers(reply: ReplyWriter, db: Database, e: number): void {
   if (e === NONE) return reply.setHeader(0);
   const { sets } = db.engine.values;
@@ -77,7 +77,7 @@ export function writeMembers(reply: ReplyWriter, db: Database, e: number): void 
 
 export function smove(request: Request, reply: ReplyWriter, db: Database): void {
   const source = db.find(request, 1);
-  db.find(request, 2); // Redis looks at both before it judges either: if the target's time has come, it goes now
+  db.find(request, 2); // like Redis, look up both keys first, which deletes an expired destination
   if (source === NONE) return reply.integer(0);
   if (db.findOf(request, 1, TYPE_SET, reply) === WRONG) return;
   let target = db.findOf(request, 2, TYPE_SET, reply);

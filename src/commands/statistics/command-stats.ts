@@ -1,12 +1,12 @@
 /**
- * How often each command ran, and for how long: INFO commandstats, latencystats and errorstats, LATENCY HISTOGRAM.
+ * Per-command statistics for INFO commandstats, latencystats and errorstats, and for LATENCY HISTOGRAM.
  *
- * HOT: `ran`. All figures are kept by the dense id of the command.
+ * HOT: `recordCalls`. The counters are indexed by command ID.
  */
 import { Histogram } from './histogram.js';
 
 const LONGEST_CODE = 30;
-/** Scripts can invent error codes. Those beyond this many share one counter, as in Valkey. */
+/** Scripts can return arbitrary error codes. As in Valkey, codes beyond this limit share one counter. */
 const MAX_CODES = 128;
 const OVERFLOW_CODE = 'ERRORSTATS_OVERFLOW';
 
@@ -15,7 +15,7 @@ export class CommandStats {
   readonly micros: Float64Array;
   readonly rejected: Float64Array;
   readonly failed: Float64Array;
-  /** Error code → replies: `ERR`, `WRONGTYPE`, … */
+  /** The number of error replies per error code, such as `ERR` or `WRONGTYPE`. */
   readonly errors = new Map<string, number>();
   private readonly histograms: (Histogram | null)[];
 
@@ -27,26 +27,26 @@ export class CommandStats {
     this.histograms = new Array<Histogram | null>(commandCount).fill(null);
   }
 
-  /** Command `id` ran so many times and took that long each; `track` is latency-tracking. */
+  /** Records `times` calls that took `micros` each. `track` is the latency-tracking directive. */
   ran(id: number, times: number, micros: number, track: boolean): void {
     this.calls[id] += times;
     this.micros[id] += micros * times;
     if (track) (this.histograms[id] ??= new Histogram()).record(micros, times);
   }
 
-  /** A command that waited went on: it was counted when it began to wait. */
+  /** Records the rest of a blocked command. The call itself was counted when it blocked. */
   wentOn(id: number, micros: number, hasFailed: boolean, track: boolean): void {
     this.micros[id] += micros;
     if (hasFailed) this.failed[id]++;
     if (track) (this.histograms[id] ??= new Histogram()).record(micros, 1);
   }
 
-  /** An error reply left: its code is the first word, as in INFO errorstats, unless it is long or all there is. */
+  /** Counts an error reply under its first word, or under ERR if that word is too long or is the whole message. */
   erred(text: string): void {
     let end = 0;
-    while (end <= LONGEST_CODE && end < text.length && !' \r\n'.includes(text[end]!)) end++; // a reply has one line
+    while (end <= LONGEST_CODE && end < text.length && !' \r\n'.includes(text[end]!)) end++;
     let code = end === text.length || end > LONGEST_CODE ? 'ERR' : text.slice(0, end);
-    // A new code is copied, because a slice would keep the whole error text alive.
+    // Copy a new code, because a V8 string slice would keep the whole error message in memory.
     if (!this.errors.has(code)) code = this.errors.size < MAX_CODES ? [...code].join('') : OVERFLOW_CODE;
     this.errors.set(code, (this.errors.get(code) ?? 0) + 1);
   }
@@ -55,7 +55,7 @@ export class CommandStats {
     return this.histograms[id];
   }
 
-  /** CONFIG RESETSTAT. */
+  /** Implements CONFIG RESETSTAT. */
   reset(): void {
     this.calls.fill(0);
     this.micros.fill(0);

@@ -1,20 +1,20 @@
 /**
- * How long calls of one command took, with two exact digits from a nanosecond to a second.
+ * A latency histogram for one command, with two significant digits from 1 ns to 1 s.
  *
- *   place   0 … 255     │ 256 … 383        │ 384 … 511         │ …
- *   time    0 … 255 ns  │ 256 … 511, by 2  │ 512 … 1023, by 4  │ each octave in 128 steps, as HdrHistogram has it
+ *   bucket  0 … 255     │ 256 … 383        │ 384 … 511         │ …
+ *   time    0 … 255 ns  │ 256 … 511, by 2  │ 512 … 1023, by 4  │ 128 buckets per power of two, as in HdrHistogram
  *
- * So percentiles and the sums of LATENCY HISTOGRAM fall on the same borders as in Redis. 12 KiB a command that ran.
+ * Percentiles and LATENCY HISTOGRAM therefore use the same bucket boundaries as Redis. Each histogram takes 12 KiB.
  *
  * HOT: `record`.
  */
 
 const MAX_NS = 1_000_000_000;
-/** Steps of an octave, as a power of two. */
+/** The base-2 logarithm of the number of buckets per power of two. */
 const STEP_BITS = 7;
 const STEPS = 1 << STEP_BITS;
 const PLACES = placeOf(MAX_NS) + 1;
-/** The first sum of LATENCY HISTOGRAM: 1024 ns, then twice that, and so on. */
+/** The first boundary of LATENCY HISTOGRAM is 2^10 ns. Each later boundary doubles. */
 const FIRST_SUM_BITS = 10;
 
 function shiftOf(ns: number): number {
@@ -26,7 +26,7 @@ function placeOf(ns: number): number {
   return (shift << STEP_BITS) + (ns >>> shift);
 }
 
-/** The first and the last time, in ns, that count in a place. */
+/** Returns the inclusive time range of a bucket in ns. */
 function timesOf(place: number): readonly [first: number, last: number] {
   const shift = place < STEPS * 2 ? 0 : (place >> STEP_BITS) - 1;
   const first = (place - (shift << STEP_BITS)) * 2 ** shift;
@@ -34,7 +34,7 @@ function timesOf(place: number): readonly [first: number, last: number] {
 }
 
 export interface Sum {
-  /** The time that these calls took at most, in whole microseconds. */
+  /** The upper bound for these calls, in whole microseconds. */
   readonly upTo: number;
   readonly calls: number;
 }
@@ -50,7 +50,7 @@ export class Histogram {
     this.total += calls;
   }
 
-  /** The time, in ns, within which so many percent of the calls ended. */
+  /** Returns the latency at the given percentile, in ns. */
   atPercentile(percent: number): number {
     const wanted = Math.max(1, Math.floor((Math.min(percent, 100) / 100) * this.total + 0.5));
     let calls = 0;
@@ -60,7 +60,7 @@ export class Histogram {
     return percent === 0 ? first : last;
   }
 
-  /** The number of calls that took up to 1, 2, 4, … microseconds; steps that add no call are left out. */
+  /** Returns the cumulative call counts up to 1, 2, 4, … microseconds, omitting steps that add no calls. */
   sums(): Sum[] {
     const sums: Sum[] = [];
     let calls = 0;

@@ -1,9 +1,9 @@
 /**
- * Counters: INCR, DECR, INCRBY, DECRBY on 64-bit integers, and INCRBYFLOAT on the long double of C.
+ * INCR, DECR, INCRBY and DECRBY on 64-bit integers, and INCRBYFLOAT on an emulated C long double.
  *
- * Up to ±2⁵³ a double is exact and nothing is allocated; a counter beyond it goes through BigInt.
+ * Within ±2⁵³ a double is exact and nothing is allocated. Larger counters use BigInt.
  *
- * HOT, but for what says exact or float. bench: INCR
+ * HOT, except for `addExactly` and `incrbyfloat`. bench: INCR
  */
 import { decimalLength, writeDigits } from '../../base/bytes.js';
 import { ERRORS } from '../../base/errors.js';
@@ -55,7 +55,7 @@ function add(request: Request, reply: ReplyWriter, db: Database, by: number): vo
   reply.integer(sum);
 }
 
-/** Sets the counter under the key of argument 1, which is e or none. The time of expiry stays. */
+/** Stores n in entry e and keeps its TTL. If e is NONE, creates the key in argument 1. */
 export function setInteger(db: Database, e: number, request: Request, n: number): number {
   const length = decimalLength(n);
   let to = e;
@@ -90,7 +90,7 @@ export function incrbyfloat(request: Request, reply: ReplyWriter, db: Database):
   if (sum === null) return reply.error(ERRORS.INCR_NOT_FINITE);
   const text = formatLongDouble(sum);
   db.setBytes(e, request, 1, STRING_EMBSTR, Buffer.from(text, 'latin1'));
-  const { changes } = db.engine; // the sum, not the way to it: each machine may round in its own way
+  const { changes } = db.engine; // propagate the result, because replicas might round differently
   if (changes !== null) changes.instead(db.index, 4).word('SET').argument(request, 1).word(text).word('KEEPTTL');
   db.wrote(request, 1, EVENT.incrbyfloat, 1);
   reply.bulkText(text);

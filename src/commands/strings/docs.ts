@@ -55,7 +55,7 @@ export const stringDocs = (): readonly DocRow[] => [
         ['2.6.12', 'Knows EX, PX, NX and XX.'],
         ['6.0.0', 'Knows KEEPTTL.'],
         ['6.2.0', 'Knows GET, EXAT and PXAT.'],
-        ['7.0.0', 'NX and GET go together.'],
+        ['7.0.0', 'NX and GET can be combined.'],
       ],
       keyNote: 'RW and ACCESS due to the optional `GET` argument',
     },

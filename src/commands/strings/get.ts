@@ -1,6 +1,5 @@
 /**
- * Reading strings: GET, GETDEL, GETSET, STRLEN, GETRANGE (once called SUBSTR). GETEX is with the times of death in
- * set.ts, MGET with its writing kin in many.ts.
+ * GET, GETDEL, GETSET, STRLEN and GETRANGE (formerly SUBSTR). GETEX is in set.ts and MGET is in multi-key.ts.
  *
  * HOT. bench: GET
  */
@@ -16,7 +15,7 @@ export function get(request: Request, reply: ReplyWriter, db: Database): void {
   readString(request, reply, db);
 }
 
-/** Answers with the string of argument 1, and returns its entry; WRONG where the answer was WRONGTYPE. */
+/** Replies with the string at argument 1 and returns its entry, or WRONG after a WRONGTYPE error. */
 export function readString(request: Request, reply: ReplyWriter, db: Database): number {
   const e = db.lookupOf(request, 1, TYPE_STRING, reply);
   if (e === WRONG) return WRONG;
@@ -56,7 +55,7 @@ export function getrange(request: Request, reply: ReplyWriter, db: Database): vo
   if (e === WRONG) return;
   const n = e === NONE ? 0 : db.valueLength(e);
   if (n === 0 || (start < 0 && end < 0 && isBehind(request, start, end))) return reply.bulkText('');
-  // Both ends stop at 0: unlike LRANGE, `0 -100` of a short string is its first byte.
+  // Both offsets are clamped to 0. Unlike in LRANGE, `0 -100` on a short string returns its first byte.
   if (start < 0) start = Math.max(0, n + start);
   if (end < 0) end = Math.max(0, n + end);
   end = Math.min(end, n - 1);
@@ -64,7 +63,7 @@ export function getrange(request: Request, reply: ReplyWriter, db: Database): vo
   reply.bulk(db.bytes(e), db.view(e), db.valueOffset(e) + start, end - start + 1);
 }
 
-/** Whether the start lies behind the end; both below −2⁵³ they are compared exactly. */
+/** Whether start is greater than end. Uses BigInt if both are below −2⁵³. */
 function isBehind(request: Request, start: number, end: number): boolean {
   if (Number.isFinite(start) || Number.isFinite(end)) return start > end;
   return (int64At(request, 2) ?? 0n) > (int64At(request, 3) ?? 0n);

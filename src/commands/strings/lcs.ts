@@ -1,11 +1,11 @@
 /**
- * LCS: the longest sequence of bytes that two strings have in common, gaps allowed.
+ * LCS finds the longest common subsequence of two strings by dynamic programming.
  *
- *   "ohmytext"  "mynewtext"   ▸  "mytext"        in a table of (a + 1) × (b + 1) lengths
- *                                                IDX walks it back from its last corner and reports each run
+ *   "ohmytext"  "mynewtext"   ▸  "mytext"        uses a table of (a + 1) × (b + 1) lengths
+ *                                                IDX backtracks from the last cell and reports each matching run
  *
- * Time and memory are the product of both lengths. The memory is bound by proto-max-bulk-len, as in Redis; the table
- * lives only while the command runs. COLD.
+ * Time and memory grow with the product of the two lengths. As in Redis, proto-max-bulk-len limits the table's size.
+ * The table is discarded after the command. COLD.
  */
 import { ERRORS } from '../../base/errors.js';
 import { NONE, STRING_EMBSTR } from '../../keyspace/entry.js';
@@ -21,7 +21,7 @@ interface Options {
   readonly minMatchLength: number;
 }
 
-/** Bytes of one cell: what Redis counts against its limit. */
+/** The size of a table cell, which Redis also uses for its limit. */
 const CELL_BYTES = 4;
 const NO_BYTES = new Uint8Array(0);
 
@@ -41,13 +41,13 @@ export function lcs(request: Request, reply: ReplyWriter, db: Database): void {
   else reply.bulkBytes(sequence(table));
 }
 
-/** Null where there is no memory for them. */
+/** Allocates the table. Returns null if there is not enough memory. */
 function cellsFor(a: Uint8Array, b: Uint8Array, db: Database): Uint32Array | null {
   const memory = db.arena.supply.ask((a.length + 1) * (b.length + 1) * CELL_BYTES);
   return memory === null ? null : new Uint32Array(memory);
 }
 
-/** The bytes at a key, none where there is no key, null where it holds something else. */
+/** Returns the string's bytes, no bytes for a missing key, or null for another type. */
 function stringOf(request: Request, i: number, db: Database): Uint8Array | null {
   const e = db.lookup(request, i);
   if (e === NONE) return NO_BYTES;
@@ -56,7 +56,7 @@ function stringOf(request: Request, i: number, db: Database): Uint8Array | null 
   return db.bytes(e).subarray(from, from + db.valueLength(e));
 }
 
-/** Null where they are wrong, and the reply says so. */
+/** Replies with an error and returns null if an option is invalid. */
 function readOptions(request: Request, reply: ReplyWriter): Options | null {
   let idx = false;
   let len = false;
@@ -77,7 +77,7 @@ function readOptions(request: Request, reply: ReplyWriter): Options | null {
   return { idx, len, withMatchLength, minMatchLength };
 }
 
-/** Cell (i, j) has the length for the first i bytes of a and the first j bytes of b. */
+/** Cell (i, j) holds the LCS length for the first i bytes of a and the first j bytes of b. */
 class LengthTable {
   readonly longest: number;
   private readonly width: number;
@@ -85,7 +85,7 @@ class LengthTable {
   constructor(
     readonly a: Uint8Array,
     readonly b: Uint8Array,
-    /** Cells that are all 0. */
+    /** Must be zero-filled. */
     private readonly cells: Uint32Array,
   ) {
     this.width = b.length + 1;
@@ -106,7 +106,7 @@ class LengthTable {
     return this.cells[i * this.width + j];
   }
 
-  /** Whether the way back leads to a shorter a; else to a shorter b. */
+  /** Whether backtracking from (i, j) steps back in a rather than in b. */
   shortensA(i: number, j: number): boolean {
     return this.at(i - 1, j) > this.at(i, j - 1);
   }
@@ -126,14 +126,14 @@ function sequence(table: LengthTable): Uint8Array {
   return bytes;
 }
 
-/** The runs of bytes in a row in both strings, the last one first. */
+/** Writes the contiguous matching runs, last run first. */
 function replyRuns(table: LengthTable, options: Options, reply: ReplyWriter): void {
   const { a, b } = table;
   reply.mapHeader(2);
   reply.bulkText('matches');
   const mark = reply.mark();
   let count = 0;
-  let length = 0; // of the run so far, which begins at (i, j)
+  let length = 0; // length of the current run, which starts at (i, j)
   for (let i = a.length, j = b.length; i > 0 && j > 0; ) {
     const equal = a[i - 1] === b[j - 1];
     if (equal) {

@@ -1,8 +1,8 @@
 /**
- * Many strings at once: MGET, MSET, MSETNX.
+ * MGET, MSET and MSETNX.
  *
- * Their keys are read ahead in batches: so many cache misses run side by side, and the read-ahead of a pipeline knows
- * but the first key of each command. The price: keys of MSET are hashed twice.
+ * The keys are prefetched in batches so that their cache misses overlap. Pipeline prefetching covers only the first key
+ * of each command. The cost is that MSET hashes its keys twice.
  *
  * HOT. bench: MSET
  */

@@ -1,11 +1,11 @@
 /**
- * The options behind SET and GETEX, and the moment at which they let a key die.
+ * Parses the options of SET and GETEX.
  *
  *   SET k v  NX | XX   GET   KEEPTTL | EX s | PX ms | EXAT s | PXAT ms         any order, any case
  *   GETEX k  PERSIST | EX s | PX ms | EXAT s | PXAT ms
  *
- * What was read is one number: bits of OPTION, and times OPTIONS_END the place of the argument with the time. An
- * object would be allocated for each `SET k v EX 60`.
+ * The result is one number: the OPTION bits plus the index of the time argument multiplied by OPTIONS_END. This avoids
+ * allocating an object for each `SET k v EX 60`.
  *
  * HOT. bench: SET
  */
@@ -27,15 +27,15 @@ export const OPTION = {
   PXAT: 256,
 } as const;
 export const OPTIONS_END = 512;
-/** More arguments would not fit the bits. A command that does not repeat itself never has so many. */
+/** A larger argument index would not fit in the result. Only repeated options can reach this limit. */
 const ARGUMENTS_MAX = 1 << 20;
-/** The result for an argument that is no option, or contradicts one before it. */
+/** The result for an unknown option or one that conflicts with an earlier option. */
 export const NO_OPTIONS = -1;
 
-/** Options of the key's time of death: at most one kind of them may be there. */
+/** The expiry options. They are mutually exclusive. */
 const TIMES = OPTION.EX | OPTION.PX | OPTION.EXAT | OPTION.PXAT;
 
-/** Reads the options of SET, which begin at argument 3. */
+/** Parses the options of SET, which start at argument 3. */
 export function readSetOptions(request: Request): number {
   if (request.argc > ARGUMENTS_MAX) return NO_OPTIONS;
   let options = 0;
@@ -53,7 +53,7 @@ export function readSetOptions(request: Request): number {
   return options;
 }
 
-/** Reads the options of GETEX, which begin at argument 2. */
+/** Parses the options of GETEX, which start at argument 2. */
 export function readGetexOptions(request: Request): number {
   if (request.argc > ARGUMENTS_MAX) return NO_OPTIONS;
   let options = 0;
@@ -68,7 +68,7 @@ export function readGetexOptions(request: Request): number {
   return options;
 }
 
-/** The bit of a time option at argument i that goes with the options so far, else 0. The same one may come again. */
+/** Returns the bit of the expiry option at index i, or 0 if it is invalid or conflicts. Repeating one is allowed. */
 function timeOption(request: Request, i: number, options: number): number {
   if (i + 1 >= request.argc) return 0;
   const time = timeBit(request, i);
@@ -83,22 +83,22 @@ function timeBit(request: Request, i: number): number {
   return request.is(i, 'pxat') ? OPTION.PXAT : 0;
 }
 
-/** The place of the argument with the time, 0 without one. */
+/** Returns the index of the time argument, or 0 if there is none. */
 export function timeArgument(options: number): number {
   return Math.floor(options / OPTIONS_END);
 }
 
-/** The milliseconds that one unit of that argument means. */
+/** Returns the unit of the time argument in ms. */
 export function timeUnit(options: number): number {
   return (options & (OPTION.EX | OPTION.EXAT)) !== 0 ? 1000 : 1;
 }
 
-/** The moment from which on that argument counts. */
+/** Returns the base of the time argument: `now` for a TTL, 0 for a timestamp. */
 export function timeBase(options: number, now: number): number {
   return (options & (OPTION.EX | OPTION.PX)) !== 0 ? now : 0;
 }
 
-/** The moment that options name, in ms since 1970; NaN where it is none, and the reply says so to `command`. */
+/** Returns the expire time given by the options as a Unix time in ms, or NaN after an error reply. */
 export function readMoment(
   request: Request,
   options: number,
@@ -109,7 +109,7 @@ export function readMoment(
   return readTime(request, timeArgument(options), timeUnit(options), timeBase(options, now), command, reply);
 }
 
-/** The moment of an argument above zero that counts `unitMs` from `baseMs` on; NaN if wrong, and the reply says so. */
+/** Parses a positive argument n as `baseMs + n * unitMs`. Replies with an error and returns NaN if it is invalid. */
 export function readTime(
   request: Request,
   i: number,

@@ -1,7 +1,7 @@
 /**
- * Writing one string, with or without a time of death: SET, SETNX, SETEX, PSETEX, and GETEX, which writes only that.
+ * SET, SETNX, SETEX, PSETEX and GETEX, which shares the expiry options of SET.
  *
- * The value's encoding is not chosen here: a plain string shows its own by its bytes (OBJECT ENCODING).
+ * No encoding is chosen here. OBJECT ENCODING derives it from the string's bytes.
  *
  * HOT. bench: SET
  */
@@ -55,7 +55,7 @@ function setWithOptions(request: Request, reply: ReplyWriter, db: Database): voi
   if (db.engine.changes !== null) tellSet(request, db, options, at);
 }
 
-/** GET asks for nothing of a replica's, and each kind of time becomes a moment. */
+/** Propagates SET without the GET option, and with any expiry rewritten as PXAT. */
 function tellSet(request: Request, db: Database, options: number, at: number): void {
   if (options >= OPTIONS_END) return tellSetUntil(request, db, 2, options, at);
   if ((options & OPTION.GET) === 0) return;

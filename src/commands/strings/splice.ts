@@ -1,5 +1,5 @@
 /**
- * Changing a part of a string: APPEND and SETRANGE. From then on it is `raw`, however short it is.
+ * APPEND and SETRANGE. A string that they modify has the `raw` encoding, whatever its length.
  *
  * HOT. bench: APPEND
  */

@@ -1,7 +1,7 @@
 /**
- * Commands of transactions. The columns are explained in row.ts.
+ * The command table rows for transaction commands. See row.ts for the columns.
  *
- * They are obeyed at once inside of a transaction, where all else is queued.
+ * Except for UNWATCH, they run immediately inside MULTI instead of being queued.
  */
 /* literal table */
 import type { Row } from '../row.js';
@@ -10,9 +10,9 @@ import { discard, exec, multi, unwatch, watch } from './transactions.js';
 // biome-ignore format: a table
 export const TRANSACTION_ROWS: readonly Row[] = [
   // name     arity flags and categories                                   keys         since    handler  summary
-  ['discard', 1,    'noscript loading stale fast allow_busy @transaction', '',          '2.0.0', discard, 'Drops the transaction and its queued commands.'],
-  ['exec',    1,    'noscript loading stale skip_slowlog @transaction',    '',          '1.2.0', exec,    'Runs the queued commands as one, unless a watched key was touched.'],
-  ['multi',   1,    'noscript loading stale fast allow_busy @transaction', '',          '1.2.0', multi,   'Opens a transaction: from now on commands are queued.'],
-  ['unwatch', 1,    'noscript loading stale fast allow_busy @transaction', '',          '2.2.0', unwatch, 'Stops watching keys.'],
-  ['watch',   -2,   'noscript loading stale fast allow_busy @transaction', 'RO @1..-1', '2.2.0', watch,   'Makes the next EXEC depend on these keys staying as they are.'],
+  ['discard', 1,    'noscript loading stale fast allow_busy @transaction', '',          '2.0.0', discard, 'Cancels the transaction and drops its queued commands.'],
+  ['exec',    1,    'noscript loading stale skip_slowlog @transaction',    '',          '1.2.0', exec,    'Runs the queued commands atomically, unless a watched key has changed.'],
+  ['multi',   1,    'noscript loading stale fast allow_busy @transaction', '',          '1.2.0', multi,   'Opens a transaction, so that later commands are queued until EXEC.'],
+  ['unwatch', 1,    'noscript loading stale fast allow_busy @transaction', '',          '2.2.0', unwatch, 'Stops watching all keys.'],
+  ['watch',   -2,   'noscript loading stale fast allow_busy @transaction', 'RO @1..-1', '2.2.0', watch,   'Makes the next EXEC fail if any of these keys changes.'],
 ];

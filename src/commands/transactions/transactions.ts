@@ -1,9 +1,9 @@
 /**
- * MULTI, EXEC, DISCARD, WATCH, UNWATCH.
+ * MULTI, EXEC, DISCARD, WATCH and UNWATCH.
  *
- *   WATCH k ─▶ MULTI ─▶ command, command … (QUEUED) ─▶ EXEC ─┬─ a command was refused: EXECABORT
- *                                                            ├─ k was touched: nil
- *                                                            └─ all run, one after the other, nothing in between
+ *   WATCH k ─▶ MULTI ─▶ command, command … (QUEUED) ─▶ EXEC ─┬─ a command was rejected: EXECABORT
+ *                                                            ├─ k has changed: nil
+ *                                                            └─ otherwise all commands run atomically
  */
 import { ERRORS } from '../../base/errors.js';
 import type { Handler } from '../handler.js';
@@ -25,10 +25,10 @@ export const exec: Handler = (_request, reply, _db, session) => {
   const { transaction } = session;
   if (transaction === null) return reply.error(ERRORS.EXEC_WITHOUT_MULTI);
   const touched = session.watchesTouched();
-  session.discardTransaction(); // also ends all watches
+  session.discardTransaction(); // also unwatches all keys
   if (transaction.broken) return reply.error(ERRORS.EXEC_ABORTED);
   if (touched) return reply.nilArray();
-  // a CLIENT REPLY ON among them is heard without it
+  // With replies off, the header is omitted even if a queued CLIENT REPLY ON turns them back on.
   if (session.replies === 'on') reply.arrayHeader(transaction.queued.length);
   session.runTransaction(transaction);
 };
