@@ -9,7 +9,7 @@
 import { CATEGORIES } from '../commands/row.js';
 import type { Command } from '../commands/table.js';
 import type { Request } from '../resp/request.js';
-import type { CommandBook } from './command-book.js';
+import type { CommandCatalog } from './command-book.js';
 import { hasBlank, lowerCase, RULE_ERRORS, type RuleError } from './rule-error.js';
 
 const MISUSE =
@@ -25,7 +25,7 @@ export class AllowedCommands {
   /** First arguments by the id of their command: in lower case, and as they were written. */
   private readonly firstArguments = new Map<number, Map<string, string>>();
 
-  constructor(private readonly book: CommandBook) {}
+  constructor(private readonly book: CommandCatalog) {}
 
   copy(): AllowedCommands {
     const copy = new AllowedCommands(this.book);

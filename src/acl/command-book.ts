@@ -19,7 +19,7 @@ const CHANNELS: ReadonlyMap<string, ChannelPlaces> = new Map([
 
 export const channelsOf = (command: Command): ChannelPlaces | null => CHANNELS.get(command.name) ?? null;
 
-export class CommandBook {
+export class CommandCatalog {
   private list: readonly Command[] | null = null;
   private names: ReadonlyMap<string, Command> | null = null;
   private categories: ReadonlyMap<string, readonly Command[]> | null = null;

@@ -10,7 +10,7 @@ import { splitArguments } from '../base/quoting.js';
 import { sha256 } from '../base/sha256.js';
 import type { Lack, UserFacts } from '../commands/acl/door.js';
 import { AllowedCommands } from './allowed-commands.js';
-import type { CommandBook } from './command-book.js';
+import type { CommandCatalog } from './command-book.js';
 import { lowerCase, RULE_ERRORS, type RuleError } from './rule-error.js';
 import { type Case, Selector } from './selector.js';
 
@@ -24,7 +24,7 @@ const RANK: Readonly<Record<Lack, number>> = { command: 1, key: 2, channel: 3 };
 
 /** The server's part in new selectors. */
 export interface Origin {
-  readonly book: CommandBook;
+  readonly book: CommandCatalog;
   /** Whether a new user may use all channels: `acl-pubsub-default`. */
   readonly opensChannels: boolean;
 }

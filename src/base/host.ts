@@ -26,11 +26,11 @@ export interface Host {
   connect(address: StreamAddress, events: LinkEvents): ByteLink;
   readonly files: Files;
   /** Starts what writes a new file beside us; null, or absent, where that is impossible. Throws `FileError`. */
-  readonly startWriter?: (what: WriterOrder, ended: (end: WriterEnd) => void) => FileWriter | null;
+  readonly startWriter?: (what: WriterOptions, ended: (end: WriterEnd) => void) => FileWriter | null;
   /** Stock Lua 5.1, compiled when it is first asked for. */
   luaModule(): WasmModule;
   readonly log: LogSink;
-  readonly process: ProcessFacts;
+  readonly process: ProcessInfo;
   /** Absent where the operating system has no such scores. */
   readonly oomScores?: OomScores;
 }
@@ -107,12 +107,12 @@ export interface Files {
   truncate(path: string, length: number): void;
   /** Opens a file that grows at its end: a new one, or what there is. */
   openLog(path: string, how: 'new' | 'append'): LogFile;
-  hasFolder(path: string): boolean;
-  makeFolder(path: string): void;
+  hasDirectory(path: string): boolean;
+  makeDirectory(path: string): void;
   /** Makes creations, renames and removals in a folder durable, where the file system knows how. */
-  syncFolder(path: string): void;
+  syncDirectory(path: string): void;
   /** Makes changes in a folder durable in the background; `done` is called in a later turn. */
-  syncFolderBeside(path: string, done: (error: FileError | null) => void): void;
+  syncDirectoryInBackground(path: string, done: (error: FileError | null) => void): void;
   /** Removes a file. Where there is none, nothing happens. */
   remove(path: string): void;
   /** Takes the lock of a file for this process, and makes the file if need be; false where another process holds it.
@@ -150,7 +150,7 @@ export interface FileWriter {
   kill(): void;
 }
 
-export interface WriterOrder {
+export interface WriterOptions {
   /** The name of the file, by the process that writes it. */
   nameOf(pid: number): string;
   /** True if the file is synced now and then while it is written, so that the sync at its end does not take long. */
@@ -196,7 +196,7 @@ export function replaceFile(files: Files, path: string, temporary: string, bytes
   try {
     writeDurably(files, temporary, (put) => put(bytes));
     files.rename(temporary, path);
-    files.syncFolder(folderOf(path));
+    files.syncDirectory(folderOf(path));
     return null;
   } catch (error) {
     discardFile(files, temporary);
@@ -247,7 +247,7 @@ export interface Heap {
 }
 
 /** Facts about the process, for INFO and MEMORY. A simulated world makes the figures up. */
-export interface ProcessFacts {
+export interface ProcessInfo {
   readonly pid: number;
   readonly executable: string;
   readonly configFile: string;

@@ -7,7 +7,7 @@
 import { type ParseArgsConfig, parseArgs } from 'node:util';
 import { parseSetting, type Setting } from '../kit/redis-conf.js';
 import type { TlsWishes } from '../kit/tls/secure.js';
-import { Trouble } from '../kit/trouble.js';
+import { UserError } from '../kit/trouble.js';
 
 /** A mistake in the arguments: exit code 2. */
 export class UsageError extends Error {
@@ -62,7 +62,7 @@ const OPTIONS = [
 
 type OptionName = (typeof OPTIONS)[number][0];
 
-export interface Told {
+export interface CliOptions {
   readonly nodes: number | null;
   readonly replicas: number | null;
   readonly port: number | null;
@@ -96,7 +96,11 @@ export interface Told {
 export const DEFAULT_DIR = 'sextet-data';
 const MAX_NODES = 1000; // the bus is a full mesh: more is not for one machine
 
-export function parseArguments(command: CommandName, args: readonly string[], environment: NodeJS.ProcessEnv): Told {
+export function parseArguments(
+  command: CommandName,
+  args: readonly string[],
+  environment: NodeJS.ProcessEnv,
+): CliOptions {
   const { values: flags, positionals: words } = parseFlags(command, args);
   const told = (name: OptionName) => fromEnvironment(command, name, environment);
   const value = (name: OptionName) => lastOf(flags[name]) ?? told(name);
@@ -191,7 +195,7 @@ function settingOf(text: string): Setting {
   try {
     return parseSetting(text);
   } catch (error) {
-    if (error instanceof Trouble) throw new UsageError(error.message);
+    if (error instanceof UserError) throw new UsageError(error.message);
     throw error;
   }
 }

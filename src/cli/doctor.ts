@@ -16,9 +16,9 @@ import { visitAll } from '../kit/doctor/visit.js';
 import { ClusterFolder, type Description } from '../kit/folder.js';
 import { LOCALHOST } from '../kit/ports.js';
 import { isRunning, lookAround } from '../kit/running/sightings.js';
-import { counted, Trouble } from '../kit/trouble.js';
+import { counted, UserError } from '../kit/trouble.js';
 import { pause } from '../kit/wait.js';
-import { type Told, UsageError } from './arguments.js';
+import { type CliOptions, UsageError } from './arguments.js';
 import { deskOf, typed } from './cluster/typed.js';
 import { doorsOf } from './doors.js';
 import { printable } from './key-text.js';
@@ -32,20 +32,20 @@ interface Report {
   readonly findings: readonly Finding[];
 }
 
-export async function runDoctor(told: Told, terminal: Terminal, root: string): Promise<number> {
+export async function runDoctor(told: CliOptions, terminal: Terminal, root: string): Promise<number> {
   const { patients, findings } = await look(told, terminal, root);
   terminal.say(told.json ? JSON.stringify(findings, null, 2) : asText(findings, patients, terminal));
   return findings.some(({ rank }) => rank === 'wrong') ? 1 : 0;
 }
 
-async function look(told: Told, terminal: Terminal, root: string): Promise<Report> {
+async function look(told: CliOptions, terminal: Terminal, root: string): Promise<Report> {
   const { doors, others, key } = doorsOf(told);
   if (others.length > 1) throw new UsageError(`doctor takes one folder, not ${others.join(' and ')}`);
   if (doors.length > 0 && others.length === 0) return examine(doors, terminal);
   const folder = new ClusterFolder(others[0] ?? told.dir);
   const description = folder.describe();
   if (!description) {
-    throw new Trouble(
+    throw new UserError(
       `There is no cluster in ${folder.shown}: name a folder, --port 7000, or an address as 10.0.0.1:7000`,
     );
   }

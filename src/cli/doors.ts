@@ -10,14 +10,14 @@ import type { ClientAddress } from '../kit/connection.js';
 import type { Door, Key } from '../kit/doctor/door.js';
 import { LOCALHOST } from '../kit/ports.js';
 import { tlsOf } from '../kit/tls/secure.js';
-import { type Told, UsageError } from './arguments.js';
+import { type CliOptions, UsageError } from './arguments.js';
 
 const ADDRESS = /^(?:([^@/]+):)?(\d{1,5})$/;
 const URL = /^(rediss?):\/\/(?:(.*)@)?(\[[^\]]*\]|[^:/?]*)(?::(\d+))?(?:[/?].*)?$/is;
 const USUAL_PORT = '6379';
 
 /** The doors that are named by address, and the words that are none. */
-export function doorsOf(told: Told): { doors: Door[]; others: string[]; key: Key } {
+export function doorsOf(told: CliOptions): { doors: Door[]; others: string[]; key: Key } {
   const key = keyOf(told);
   const doors: Door[] = [];
   const others: string[] = [];
@@ -31,12 +31,12 @@ export function doorsOf(told: Told): { doors: Door[]; others: string[]; key: Key
 }
 
 /** The login from the options. A certificate among them turns on TLS. */
-function keyOf({ user, password, tls, tlsWishes }: Told): Key {
+function keyOf({ user, password, tls, tlsWishes }: CliOptions): Key {
   const isMeant = tls || Object.values(tlsWishes).some((wish) => wish !== null && wish !== false);
   return { user, password, tls: isMeant ? tlsOf(tlsWishes) : null };
 }
 
-function doorOf(word: string, { tlsWishes }: Told, key: Key): Door | null {
+function doorOf(word: string, { tlsWishes }: CliOptions, key: Key): Door | null {
   const [, host = LOCALHOST, port] = ADDRESS.exec(word) ?? [];
   if (port !== undefined) return { address: addressOf(host, port), key };
   const [, scheme, login, name, ownPort = USUAL_PORT] = URL.exec(word) ?? [];

@@ -5,11 +5,11 @@
 import { ClusterFolder } from '../kit/folder.js';
 import { endOrphans, orphansOf } from '../kit/running/orphans.js';
 import { bringDown, isRunning, lookAround } from '../kit/running/sightings.js';
-import { counted, Trouble } from '../kit/trouble.js';
-import type { Told } from './arguments.js';
+import { counted, UserError } from '../kit/trouble.js';
+import type { CliOptions } from './arguments.js';
 import type { Terminal } from './terminal.js';
 
-export async function runDown(told: Told, terminal: Terminal): Promise<number> {
+export async function runDown(told: CliOptions, terminal: Terminal): Promise<number> {
   const folder = new ClusterFolder(told.dir);
   const orphans = await orphansOf(folder.path);
   await endOrphans(orphans);
@@ -18,7 +18,7 @@ export async function runDown(told: Told, terminal: Terminal): Promise<number> {
   }
   const description = folder.describe();
   if (!description && orphans.length > 0) return 0;
-  if (!description) throw new Trouble(`There is no cluster in ${folder.shown}; --dir names another folder`);
+  if (!description) throw new UserError(`There is no cluster in ${folder.shown}; --dir names another folder`);
   const sightings = await lookAround(folder, description);
   const count = sightings.filter(isRunning).length;
   const byForce = await bringDown(folder, description, sightings);

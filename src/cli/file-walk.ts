@@ -4,7 +4,7 @@
  *   step ▸ let others have their turn ▸ step ▸ …        until the file ends, or the reader is gone
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { type Told, UsageError } from './arguments.js';
+import { type CliOptions, UsageError } from './arguments.js';
 import type { Terminal } from './terminal.js';
 
 /** A file that is looked through in steps. */
@@ -13,7 +13,7 @@ interface Steps {
   close(): void;
 }
 
-export function fileOf({ words }: Told): string {
+export function fileOf({ words }: CliOptions): string {
   const [path, ...others] = words;
   if (path === undefined) throw new UsageError('it needs the name of a file');
   if (others.length > 0) throw new UsageError(`one file at a time, not also "${others[0]}"`);

@@ -4,8 +4,8 @@
  * The commands are a table; each is a file beside this one, gets the parsed arguments, and returns the exit code. An
  * error that people can put right is shown as its sentence alone; a bug of this program keeps its stack.
  */
-import { Trouble } from '../kit/trouble.js';
-import { type CommandName, describeOptions, parseArguments, type Told, UsageError } from './arguments.js';
+import { UserError } from '../kit/trouble.js';
+import { type CommandName, describeOptions, parseArguments, type CliOptions, UsageError } from './arguments.js';
 import { runCheckAof } from './aof/check-aof.js';
 import { runCheckRdb } from './rdb/check-rdb.js';
 import { deskOf, program } from './cluster/typed.js';
@@ -22,7 +22,7 @@ export { apart } from '../embed/apart/start.js';
 
 declare const SEXTET_VERSION: string; // put in by the build
 
-type Run = (told: Told, terminal: Terminal, root: string) => Promise<number>;
+type Run = (told: CliOptions, terminal: Terminal, root: string) => Promise<number>;
 
 // biome-ignore format: a table
 const COMMANDS: readonly (readonly [CommandName, Run, string])[] = [
@@ -59,7 +59,7 @@ async function runCommand(args: readonly string[], root: string): Promise<number
       );
       return 2;
     }
-    if (!(error instanceof Trouble)) throw error;
+    if (!(error instanceof UserError)) throw error;
     terminal.note(`sextet: ${withoutLogins(error.message)}`);
     return 1;
   }

@@ -3,7 +3,7 @@
  *
  *      12.345  7004  asks for votes in epoch 7
  */
-import { Trouble } from '../kit/trouble.js';
+import { UserError } from '../kit/trouble.js';
 import { compileLua } from '../server/lua-module.js';
 import { LESSONS } from '../sim/lessons/table.js';
 import { readLink } from '../sim/show/link.js';
@@ -32,7 +32,7 @@ function play(plot: Plot): Show {
   try {
     return new Show(plot, { lessons: LESSONS, lua: compileLua() });
   } catch (error) {
-    throw new Trouble(`The run of this link cannot begin: ${error instanceof Error ? error.message : error}`);
+    throw new UserError(`The run of this link cannot begin: ${error instanceof Error ? error.message : error}`);
   }
 }
 

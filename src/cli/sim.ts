@@ -11,7 +11,7 @@ import { describeFaults, type Outcome, type RunOptions, run } from '../sim/run.j
 import { KNOWN_BUGS, type Scenario, SCENARIOS, tellScenario } from '../sim/scenarios/table.js';
 import { NODE_TIMEOUT_MS, USUAL, usualFor } from '../sim/setting.js';
 import { shrink } from '../sim/shrink.js';
-import { MAX_SEED, type Told, UsageError } from './arguments.js';
+import { MAX_SEED, type CliOptions, UsageError } from './arguments.js';
 import { isLink, tellLink } from './sim-link.js';
 import type { Terminal } from './terminal.js';
 
@@ -22,7 +22,7 @@ const MINUTE = 60_000;
 /** The fewest primaries of a world: two have no majority without each other. */
 const FEWEST_PRIMARIES = 3;
 
-export async function runSim(told: Told, terminal: Terminal): Promise<number> {
+export async function runSim(told: CliOptions, terminal: Terminal): Promise<number> {
   const { words, seed, from, minutes, seeds } = told;
   const [word, name, ...more] = words;
   if (word !== undefined && isLink(word)) return tellLink(onlyLink(told), terminal);
@@ -42,7 +42,7 @@ export async function runSim(told: Told, terminal: Terminal): Promise<number> {
 }
 
 /** A link says all there is to say of its run. */
-function onlyLink({ words, seed, from, minutes }: Told): string {
+function onlyLink({ words, seed, from, minutes }: CliOptions): string {
   const [link = '', ...more] = words;
   if (more.length > 0) throw new UsageError(`one link at a time: what is "${more.join(' ')}"`);
   const given = Object.entries({ seed, from, minutes }).find(([, value]) => value !== null);
@@ -51,7 +51,7 @@ function onlyLink({ words, seed, from, minutes }: Told): string {
 }
 
 /** The arguments of `sextet` that show the whole story of a single world out of many. */
-export function commandFor(seed: number, told: Pick<Told, 'nodes' | 'replicas' | 'minutes'>): string {
+export function commandFor(seed: number, told: Pick<CliOptions, 'nodes' | 'replicas' | 'minutes'>): string {
   const shape = (['nodes', 'replicas', 'minutes'] as const).filter((name) => told[name] !== null);
   return ['sim --seed', seed, ...shape.map((name) => `--${name} ${told[name]}`)].join(' ');
 }
@@ -71,7 +71,7 @@ interface Plan {
 }
 
 /** The options of a world: those that the user has not given are drawn from the seed. */
-function optionsOf({ nodes, replicas, minutes }: Told): OptionsFor {
+function optionsOf({ nodes, replicas, minutes }: CliOptions): OptionsFor {
   const told = nodes === null ? null : shapeOf(nodes, replicas ?? USUAL.replicasEach);
   return (seed) => {
     const usual = usualFor(seed);

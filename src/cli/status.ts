@@ -8,8 +8,8 @@ import { LOCALHOST } from '../kit/ports.js';
 import { SLOT_COUNT } from '../kit/plan.js';
 import { orphansOf } from '../kit/running/orphans.js';
 import { lookAround } from '../kit/running/sightings.js';
-import { counted, firstFew, Trouble } from '../kit/trouble.js';
-import type { Told } from './arguments.js';
+import { counted, firstFew, UserError } from '../kit/trouble.js';
+import type { CliOptions } from './arguments.js';
 import { type Desk, deskOf, typed } from './cluster/typed.js';
 import { watch } from './cluster/watch.js';
 import { clusterTable, nameOf, type Shown } from './cluster-table.js';
@@ -24,7 +24,7 @@ export interface Status {
   readonly nodes: readonly Shown[];
 }
 
-export async function runStatus(told: Told, terminal: Terminal, root: string): Promise<number> {
+export async function runStatus(told: CliOptions, terminal: Terminal, root: string): Promise<number> {
   const folder = new ClusterFolder(told.dir);
   const desk = deskOf(root);
   const look = () => lookAt(folder, desk);
@@ -46,7 +46,7 @@ function exitCodeOf({ state }: Status): number {
 
 async function lookAt(folder: ClusterFolder, desk: Desk): Promise<Status> {
   const description = folder.describe();
-  if (!description) throw new Trouble(await whyNothingIsThere(folder, desk));
+  if (!description) throw new UserError(await whyNothingIsThere(folder, desk));
   const sightings = await lookAround(folder, description);
   const answering: ManagedNode[] = sightings.flatMap(({ member, connection }) =>
     connection ? [{ ...member, connection }] : [],

@@ -16,9 +16,9 @@ import { inQuotes, type Setting } from '../kit/redis-conf.js';
 import { askTender, claimFolder, type FolderClaim, type Tender } from '../kit/running/folder-claim.js';
 import { endOrphans, orphansOf } from '../kit/running/orphans.js';
 import { bringDown, isRunning, lookAround } from '../kit/running/sightings.js';
-import { counted, Trouble } from '../kit/trouble.js';
+import { counted, UserError } from '../kit/trouble.js';
 import { pause } from '../kit/wait.js';
-import type { Told } from './arguments.js';
+import type { CliOptions } from './arguments.js';
 import { Front } from './cluster/front.js';
 import { catchStopSignals, whenParentGoes } from './cluster/stop-request.js';
 import { waysIn } from './cluster/invitation.js';
@@ -27,7 +27,7 @@ import { clusterTable } from './cluster-table.js';
 import { runStatus } from './status.js';
 import type { Terminal } from './terminal.js';
 
-export async function runUp(told: Told, terminal: Terminal, root: string): Promise<number> {
+export async function runUp(told: CliOptions, terminal: Terminal, root: string): Promise<number> {
   const folder = new ClusterFolder(told.dir);
   const found = await withProgress(terminal, async (progress) => {
     await clearOrphans(folder, progress);
@@ -44,7 +44,7 @@ export async function runUp(told: Told, terminal: Terminal, root: string): Promi
 }
 
 async function start(
-  told: Told,
+  told: CliOptions,
   terminal: Terminal,
   root: string,
   folder: ClusterFolder,
@@ -82,7 +82,7 @@ async function start(
 }
 
 /** The lines of redis.conf that were asked for, the password among them. */
-function settingsOf({ settings, password }: Told): readonly Setting[] {
+function settingsOf({ settings, password }: CliOptions): readonly Setting[] {
   return password === null ? settings : [...settings, ['requirepass', inQuotes(password)]];
 }
 
@@ -126,7 +126,7 @@ async function claimOrAsk(folder: ClusterFolder, progress: Progress): Promise<Fo
       if (claim !== null) return claim;
       const isEmpty = folder.describe() === null; // not begun yet, or removed: then that launcher is about to end
       const tender = isEmpty && looks < LOOKS_AT_EMPTY ? null : await askTender(folder.path, tellLater);
-      if (tender?.trouble) throw new Trouble(tender.trouble);
+      if (tender?.trouble) throw new UserError(tender.trouble);
       if (tender?.broughtBack) return tender;
       await pause(LOOK_AGAIN_MS); // it has gone, and left the folder to us or to another one
     }
@@ -163,7 +163,7 @@ async function completeOthers(
 }
 
 async function alreadyRuns(
-  told: Told,
+  told: CliOptions,
   terminal: Terminal,
   root: string,
   broughtBack: readonly string[],

@@ -17,13 +17,13 @@ import { ERRORS, notInSubscribedMode, wrongArity } from '../base/errors.js';
 import { BATCH } from '../resp/reader.js';
 import type { Engine } from '../keyspace/engine.js';
 import type { ReadAhead } from '../keyspace/read-ahead.js';
-import { NoRoom } from '../keyspace/memory/supply.js';
+import { OutOfMemoryError } from '../keyspace/memory/supply.js';
 import type { Request } from '../resp/request.js';
 import type { ReplyWriter } from '../resp/writer.js';
 import { isHarmless, isHttp, isTooLong, sizeOf, takenBy, unknownTo } from './arguments.js';
 import { CommandStats } from './statistics/command-stats.js';
-import { ALERT, type Gate } from './gate.js';
-import type { Handler, NodeDoor, Session } from './handler.js';
+import { ALERT, type CommandChecks } from './gate.js';
+import type { Handler, NodeApi, Session } from './handler.js';
 import { CACHES_SCRIPT, heapBytesOf, KEEPS_OBJECTS } from './heap-use.js';
 import { Propagation } from './propagation.js';
 import { FLAG } from './row.js';
@@ -78,8 +78,8 @@ export class Dispatcher<S extends Session> {
   constructor(
     private readonly table: CommandTable,
     private readonly out: ReplyWriter,
-    door: NodeDoor,
-    private readonly gate: Gate<S>,
+    door: NodeApi,
+    private readonly checks: CommandChecks<S>,
     private readonly ahead: ReadAhead,
   ) {
     this.stats = new CommandStats(table.commands.length);
@@ -124,34 +124,34 @@ export class Dispatcher<S extends Session> {
   /** Checks and runs one request whose command has been looked up. */
   execute(request: Request, session: S): void {
     const id = request.command;
-    if (id < 0 && isHttp(request)) return this.gate.httpSpoken(session);
+    if (id < 0 && isHttp(request)) return this.checks.httpSpoken(session);
     session.lastCommand = id;
     if (id < 0) return this.refuse(request, session, unknownTo(request), id);
     const arity = this.table.arity[id];
     if (arity > 0 ? request.argc !== arity : request.argc < -arity)
       return this.reject(request, session, wrongArity(this.table.commands[id].name), id);
     if ((this.table.flags[id] & FLAG.PROTECTED) !== 0) {
-      const refusal = this.gate.protectedRefusal(this.table.commands[id].name, session);
+      const refusal = this.checks.protectedRefusal(this.table.commands[id].name, session);
       if (refusal !== null) return this.refuse(request, session, refusal, id);
     }
     if (!session.mayDoAll) {
-      const refusal = this.gate.userRefusal(request, session);
+      const refusal = this.checks.userRefusal(request, session);
       if (refusal !== null) return this.reject(request, session, refusal, id);
     }
     if (!this.isUsual(session) && !this.mayRun(request, id, session)) return;
     this.call(request, session);
-    if ((this.gate.alert & IS_OVER) !== 0) this.gate.commandOver(id, session);
+    if ((this.checks.alert & IS_OVER) !== 0) this.checks.commandOver(id, session);
   }
 
   private isUsual(session: S): boolean {
-    const { alert } = this.gate;
+    const { alert } = this.checks;
     if (session.transaction !== null || session.isSubscribed || (alert & ~HOLDS_NOBODY) !== 0) return false;
     return alert === 0 || !session.isReplica;
   }
 
   /** The slow-path checks. Returns false if the request was rejected, queued or postponed. */
   private mayRun(request: Request, id: number, session: S): boolean {
-    const { gate } = this;
+    const { checks } = this;
     const flags = this.table.flags[id];
     const { transaction } = session;
     if (session.fromPrimary) return this.obey(request, id, session);
@@ -159,15 +159,15 @@ export class Dispatcher<S extends Session> {
       this.refuse(request, session, ERRORS.NOT_IN_MULTI, id);
       return false;
     }
-    if ((gate.alert & ALERT.cluster) !== 0) {
-      const refusal = gate.redirect(request, id, session);
+    if ((checks.alert & ALERT.cluster) !== 0) {
+      const refusal = checks.redirect(request, id, session);
       if (refusal !== null) {
         this.refuse(request, session, refusal, id);
         if (id === this.execId) session.discardTransaction();
         return false;
       }
     }
-    const isTold = (gate.alert & ALERT.memory) !== 0; // also enables the check for oversized arguments
+    const isTold = (checks.alert & ALERT.memory) !== 0; // also enables the check for oversized arguments
     if (isTold && isTooLong(request, this.table.commands[id].name, flags)) {
       this.reject(request, session, ERRORS.TEXT_TOO_LONG, id);
       return false;
@@ -176,13 +176,13 @@ export class Dispatcher<S extends Session> {
       this.reject(request, session, ERRORS.OUT_OF_MEMORY, id);
       return false;
     }
-    if ((gate.alert & ALERT.heap) !== 0 && CACHES_SCRIPT.has(this.table.commands[id].name) && !gate.haveHeap(0)) {
+    if ((checks.alert & ALERT.heap) !== 0 && CACHES_SCRIPT.has(this.table.commands[id].name) && !checks.haveHeap(0)) {
       this.reject(request, session, ERRORS.HEAP_FULL, id);
       return false;
     }
-    if ((gate.alert & ALERT.tracked) !== 0) gate.limitTracking(session);
-    if ((gate.alert & ALERT.refusesSome) !== 0) {
-      const refusal = gate.roleRefusal(request, id, session);
+    if ((checks.alert & ALERT.tracked) !== 0) checks.limitTracking(session);
+    if ((checks.alert & ALERT.refusesSome) !== 0) {
+      const refusal = checks.roleRefusal(request, id, session);
       if (refusal !== null) {
         this.reject(request, session, refusal, id);
         return false;
@@ -196,7 +196,7 @@ export class Dispatcher<S extends Session> {
       this.reject(request, session, "ERR Replica can't interact with the keyspace", id);
       return false;
     }
-    if ((gate.alert & ALERT.paused) !== 0 && gate.postpone(request, session)) return false;
+    if ((checks.alert & ALERT.paused) !== 0 && checks.postpone(request, session)) return false;
     if (transaction === null || this.runsAtOnce(id)) return true;
     const mark = this.out.mark();
     transaction.queue(request);
@@ -217,11 +217,11 @@ export class Dispatcher<S extends Session> {
   }
 
   private hasMemoryFor(request: Request, id: number, session: S): boolean {
-    const { gate } = this;
-    if ((gate.alert & ALERT.memory) === 0) return true;
+    const { checks } = this;
+    if ((checks.alert & ALERT.memory) === 0) return true;
     let bytes = takenBy(request);
     if (id === this.execId) for (const queued of session.transaction?.queued ?? []) bytes += takenBy(queued);
-    return gate.haveMemory(bytes, session) || !this.takesMemory(request, id, session);
+    return checks.haveMemory(bytes, session) || !this.takesMemory(request, id, session);
   }
 
   /**
@@ -233,13 +233,13 @@ export class Dispatcher<S extends Session> {
     if (!keeps && request.argc <= FEW_ARGUMENTS && sizeOf(request) <= QUICK_BYTES) return true;
     if (session.fromPrimary || this.runsOthers[id] === 1) return true;
     const bytes = heapBytesOf(request, this.table.commands[id]);
-    return (!keeps && bytes <= QUICK_BYTES) || this.gate.haveHeap(bytes);
+    return (!keeps && bytes <= QUICK_BYTES) || this.checks.haveHeap(bytes);
   }
 
   /** Whether a command may need memory. Anything that MULTI queues counts as if it did. */
   private takesMemory(request: Request, id: number, session: S): boolean {
     if (session.transaction !== null && !LEAVES_MULTI.has(this.table.commands[id].name)) return true;
-    return this.gate.wouldRun(FLAG.DENYOOM, request, session);
+    return this.checks.wouldRun(FLAG.DENYOOM, request, session);
   }
 
   /** Returns a command's flags. For EXEC, they include the flags of all queued commands. */
@@ -254,9 +254,9 @@ export class Dispatcher<S extends Session> {
 
   /** Runs the handler of a request that passed all checks. EXEC calls it for each queued command. */
   call(request: Request, session: S): void {
-    const { out, gate, engine, propagation } = this;
+    const { out, checks, engine, propagation } = this;
     const id = request.command;
-    const alone = this.quick[id] === 0 || sizeOf(request) > QUICK_BYTES || (gate.alert & ALERT.closely) !== 0;
+    const alone = this.quick[id] === 0 || sizeOf(request) > QUICK_BYTES || (checks.alert & ALERT.closely) !== 0;
     if (alone) this.settle();
     const began = this.startedMs;
     const mark = out.mark();
@@ -279,7 +279,7 @@ export class Dispatcher<S extends Session> {
     if (engine.changes !== null) this.propagate(request, id, session, engine.dirty > dirty);
     if (out.errorCount !== this.errorsNoted) this.noteFailure(id);
     if (session.asking) session.commandDone(id);
-    if ((gate.alert & HAS_RUN) !== 0) gate.hasRun(request, session);
+    if ((checks.alert & HAS_RUN) !== 0) checks.hasRun(request, session);
     const wrote = out.mark() - mark;
     if (session.replies !== 'on') this.applyReplyMode(session, wasHeard ? out.mark() : mark);
     if (!alone && wrote <= QUICK_BYTES) {
@@ -287,8 +287,8 @@ export class Dispatcher<S extends Session> {
       if (this.untimedCount === BATCH) this.settle();
       return;
     }
-    if (alone) this.share(gate.monotonicMs());
-    else this.startedMs = gate.monotonicMs();
+    if (alone) this.share(checks.monotonicMs());
+    else this.startedMs = checks.monotonicMs();
     this.timeOne(request, id, session, began);
   }
 
@@ -297,8 +297,8 @@ export class Dispatcher<S extends Session> {
    * command from the primary cannot be rejected for lack of memory, because the replica would diverge.
    */
   private refuseLate(error: unknown, id: number, session: S, mark: number, hasWritten: boolean): void {
-    const isFull = error instanceof NoRoom;
-    if (isFull && session.fromPrimary) return this.gate.cannotObey(this.table.commands[id].name, error.message);
+    const isFull = error instanceof OutOfMemoryError;
+    if (isFull && session.fromPrimary) return this.checks.cannotObey(this.table.commands[id].name, error.message);
     if (hasWritten || !(isFull || (id !== this.execId && isHarmless(error, this.table.flags[id])))) throw error;
     this.out.dropFrom(mark);
     this.out.error(isFull ? ERRORS.OUT_OF_MEMORY : ERRORS.STUMBLED);
@@ -310,12 +310,12 @@ export class Dispatcher<S extends Session> {
    * command is saved and called again later.
    */
   private hold(request: Request, session: S, mark: number): void {
-    if (request.command === this.execId || !session.inExec) this.gate.hold(request, session, mark);
+    if (request.command === this.execId || !session.inExec) this.checks.hold(request, session, mark);
   }
 
   /** Replays a command from the AOF, without checks, statistics or propagation. */
   replay(request: Request, session: S): void {
-    if (this.runsOthers[request.command] === 1) this.startedMs = this.gate.monotonicMs(); // scripts need a start time
+    if (this.runsOthers[request.command] === 1) this.startedMs = this.checks.monotonicMs(); // scripts need a start time
     this.handlers[request.command](request, this.out, this.engine.database(session.database), session);
   }
 
@@ -344,7 +344,7 @@ export class Dispatcher<S extends Session> {
 
   /** Divides the time since the last clock read among the quick commands that ran. */
   settle(): void {
-    if (this.untimedCount > 0) this.share(this.gate.monotonicMs());
+    if (this.untimedCount > 0) this.share(this.checks.monotonicMs());
   }
 
   private share(now: number): void {
@@ -353,7 +353,7 @@ export class Dispatcher<S extends Session> {
     for (let k = 0, from = 0; k < n; from = k) {
       const id = this.untimed[k];
       while (k < n && this.untimed[k] === id) k++;
-      this.stats.ran(id, k - from, micros, this.gate.latencyTracking);
+      this.stats.ran(id, k - from, micros, this.checks.latencyTracking);
     }
     this.untimedCount = 0;
     this.startedMs = now;
@@ -362,9 +362,9 @@ export class Dispatcher<S extends Session> {
   /** Records the duration of one command. Quick commands before a long reply are timed with those after it. */
   private timeOne(request: Request, id: number, session: S, began: number): void {
     const micros = (this.startedMs - began) * 1000;
-    if (micros > LONG_MICROS) this.gate.timePassed(this.startedMs, session.inExec);
-    this.stats.ran(id, 1, micros, this.gate.latencyTracking && !session.waiting);
-    this.gate.took(request, id, session, micros);
+    if (micros > LONG_MICROS) this.checks.timePassed(this.startedMs, session.inExec);
+    this.stats.ran(id, 1, micros, this.checks.latencyTracking && !session.waiting);
+    this.checks.took(request, id, session, micros);
   }
 
   /** Counts an error sent to a blocked client, without charging it to the running command. */
@@ -391,7 +391,7 @@ export class Dispatcher<S extends Session> {
     const why = text.startsWith('ERR ') ? text.slice('ERR '.length) : text;
     this.refuse(request, session, `EXECABORT Transaction discarded because of: ${why}`, id);
     session.discardTransaction(); // also unwatches keys, even without a MULTI
-    if ((this.gate.alert & ALERT.monitored) !== 0) this.gate.feedMonitors(request, session);
+    if ((this.checks.alert & ALERT.monitored) !== 0) this.checks.feedMonitors(request, session);
   }
 
   /** Replies with an error instead of running the request, and marks an open transaction as failed. */
@@ -403,7 +403,7 @@ export class Dispatcher<S extends Session> {
     if (session.transaction !== null) session.transaction.broken = true;
     if (session.asking) session.commandDone(id);
     if (session.replies !== 'on') this.applyReplyMode(session, mark);
-    if ((this.gate.alert & ALERT.tracked) !== 0) this.gate.commandOver(id, session);
+    if ((this.checks.alert & ALERT.tracked) !== 0) this.checks.commandOver(id, session);
   }
 
   /**

@@ -21,7 +21,7 @@ export const ALERT = {
 } as const;
 
 /** Checks that return `string | null` return an error message, or null if the command may run. */
-export interface Gate<S extends Session> {
+export interface CommandChecks<S extends Session> {
   alert: number;
   /** Checks the ACL rules for a session whose user is restricted. */
   userRefusal(request: Request, session: S): string | null;

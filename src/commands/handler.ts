@@ -17,17 +17,17 @@ import type { Engine } from '../keyspace/engine.js';
 import type { Dumps } from '../persistence/dump.js';
 import type { Request } from '../resp/request.js';
 import type { ReplyWriter } from '../resp/writer.js';
-import type { AclDoor } from './acl/door.js';
-import type { ClusterDoor } from './cluster/door.js';
-import type { AccessDoor } from './connection/access-door.js';
-import type { ConnectionsDoor } from './connection/client-door.js';
-import type { TrackingDoor, TrackingState } from './connection/tracking-door.js';
-import type { MigrationDoor } from './migration/door.js';
-import type { PubSubDoor } from './pubsub/door.js';
-import type { ReplicationDoor } from './replication/door.js';
-import type { ScriptingDoor } from './scripts/door.js';
-import type { ConfigDoor } from './server/config.js';
-import type { ServerDoor } from './server/door.js';
+import type { AclApi } from './acl/door.js';
+import type { ClusterApi } from './cluster/door.js';
+import type { AuthApi } from './connection/access-door.js';
+import type { ClientsApi } from './connection/client-door.js';
+import type { TrackingApi, TrackingState } from './connection/tracking-door.js';
+import type { MigrationApi } from './migration/door.js';
+import type { PubSubApi } from './pubsub/door.js';
+import type { ReplicationApi } from './replication/door.js';
+import type { ScriptingApi } from './scripts/door.js';
+import type { ConfigApi } from './server/config.js';
+import type { ServerApi } from './server/door.js';
 import type { CommandTable } from './table.js';
 import type { Wait } from './waiting.js';
 
@@ -36,7 +36,7 @@ export type Handler = (request: Request, reply: ReplyWriter, db: Database, sessi
 /** The state of a client connection that commands can read and change. */
 export interface Session {
   readonly id: number;
-  readonly node: NodeDoor;
+  readonly node: NodeApi;
   /** The name from CLIENT SETNAME as a byte string, or '' if there is none. */
   name: string;
   /** The index of the selected database. */
@@ -120,28 +120,28 @@ export interface Transaction {
 }
 
 /** The node's services for command handlers, with one member per command group. */
-export interface NodeDoor {
+export interface NodeApi {
   readonly engine: Engine;
   readonly table: CommandTable;
   readonly isCluster: boolean;
   /** Null unless cluster mode is enabled. */
-  readonly clusterDoor: ClusterDoor | null;
+  readonly clusterApi: ClusterApi | null;
   readonly isReplica: boolean;
   /** Used by AUTH and HELLO. */
-  readonly access: AccessDoor;
-  readonly acl: AclDoor;
-  readonly configDoor: ConfigDoor;
-  readonly clientsDoor: ConnectionsDoor;
-  readonly tracking: TrackingDoor;
-  readonly pubsub: PubSubDoor;
+  readonly access: AuthApi;
+  readonly acl: AclApi;
+  readonly configApi: ConfigApi;
+  readonly clientsApi: ClientsApi;
+  readonly tracking: TrackingApi;
+  readonly pubsub: PubSubApi;
   /** Used by REPLICAOF, PSYNC and WAIT. */
-  readonly replicationDoor: ReplicationDoor;
+  readonly replicationApi: ReplicationApi;
   /** Used by DUMP, RESTORE and MIGRATE. */
   readonly dumps: Dumps;
   /** Used by EVAL and SCRIPT. */
-  readonly scripting: ScriptingDoor;
-  readonly migration: MigrationDoor;
+  readonly scripting: ScriptingApi;
+  readonly migration: MigrationApi;
   /** Used by INFO, DEBUG, SAVE and the other server commands. */
-  readonly server: ServerDoor;
+  readonly server: ServerApi;
   log(level: LogLevel, text: string): void;
 }

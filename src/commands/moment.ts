@@ -4,7 +4,7 @@
  * Up to 2⁵³ a double is exact, so the common path uses numbers. Larger values use BigInt to detect the 64-bit overflow
  * that Redis rejects.
  */
-import type { Words } from '../keyspace/changes.js';
+import type { ArgsBuilder } from '../keyspace/changes.js';
 import { EVENT } from '../keyspace/events.js';
 import type { Database } from '../keyspace/keyspace.js';
 import type { Request } from '../resp/request.js';
@@ -21,7 +21,7 @@ export function hugeMoment(request: Request, i: number, unitMs: number, baseMs: 
 
 /** Propagates the expire time as an absolute timestamp, even if the client gave a relative one. */
 export function tellMoment(
-  words: Words,
+  words: ArgsBuilder,
   request: Request,
   i: number,
   unitMs: number,
@@ -37,6 +37,6 @@ export function dieAtOnce(request: Request, db: Database, e: number): void {
   const { lazily } = db.engine;
   if (lazily.expire) db.removeLazily(e);
   else db.remove(e);
-  db.tellRemovedInstead(request, 1, lazily.expire);
+  db.propagateAsDeletion(request, 1, lazily.expire);
   db.wrote(request, 1, EVENT.del, 1);
 }

@@ -20,7 +20,7 @@
  */
 import { copyBytes, decimalLength, viewOf, writeDigits } from '../base/bytes.js';
 import type { Slice } from '../base/slice.js';
-import type { Changes, ToWhom, Words } from '../keyspace/changes.js';
+import type { Changes, PropagationScope, ArgsBuilder } from '../keyspace/changes.js';
 import type { Engine } from '../keyspace/engine.js';
 import type { Request } from '../resp/request.js';
 import { AUDIENCE, Audiences, type ChangeSink, EXEC, MULTI, SELECT } from './audience.js';
@@ -59,7 +59,7 @@ const SIZE_AT_FIRST = 4096;
 const SIZE_TO_KEEP = 1 << 20;
 const NO_DATABASE = -1;
 
-export class Propagation implements Changes, Words {
+export class Propagation implements Changes, ArgsBuilder {
   /** True while a handler runs. Stays true if the handler throws. */
   inCommand = false;
   private readonly readers = { stream: new Reader(), log: new Reader() };
@@ -76,7 +76,7 @@ export class Propagation implements Changes, Words {
   /** True if the handler has replaced or suppressed the propagation of the current command. */
   private hasSpoken = false;
   /** The targets that get the current command even if it changed nothing. */
-  private insists: 'no' | ToWhom = 'no';
+  private insists: 'no' | PropagationScope = 'no';
 
   constructor(private readonly engine: Engine) {}
 
@@ -166,7 +166,7 @@ export class Propagation implements Changes, Words {
   }
 
   /** Whether every target in the scope has this database selected. */
-  private haveSelected(whom: ToWhom, database: number): boolean {
+  private haveSelected(whom: PropagationScope, database: number): boolean {
     const { stream, log } = this.readers;
     if (whom === 'all' && log.sink !== null && log.selected !== database) return false;
     return stream.sink === null || stream.selected === database;
@@ -249,7 +249,7 @@ export class Propagation implements Changes, Words {
 
   // ── called by handlers (Changes) ──────────────────────────────────────────
 
-  instead(database: number, count: number): Words {
+  instead(database: number, count: number): ArgsBuilder {
     this.hasSpoken = this.inCommand; // outside a command there is nothing to replace
     return this.begin(database, count);
   }
@@ -259,15 +259,15 @@ export class Propagation implements Changes, Words {
   }
 
   /** Starts a command that the node itself generates, outside any client command. `endDeletions` flushes it. */
-  aside(database: number, count: number): Words {
+  aside(database: number, count: number): ArgsBuilder {
     return this.begin(database, count);
   }
 
-  silence(): void {
+  prevent(): void {
     this.hasSpoken = true;
   }
 
-  insist(whom: ToWhom): void {
+  force(whom: PropagationScope): void {
     this.insists = whom;
   }
 
@@ -280,13 +280,13 @@ export class Propagation implements Changes, Words {
     this.audiences.present = present;
   }
 
-  settle(): void {
+  endDeletions(): void {
     if (!this.inCommand) this.endUnit(true);
   }
 
   // ── encoding (ArgsBuilder) ────────────────────────────────────────────────
 
-  private begin(database: number, count: number): Words {
+  private begin(database: number, count: number): ArgsBuilder {
     if (this.count++ === 0) this.firstDatabase = database;
     else if (database !== this.lastDatabase) {
       const n = selectLength(database);
@@ -301,7 +301,7 @@ export class Propagation implements Changes, Words {
     return this;
   }
 
-  word(text: string): Words {
+  word(text: string): ArgsBuilder {
     const n = text.length;
     this.room(n + 2 * COUNT_BYTES);
     this.putCount(DOLLAR, n);
@@ -309,11 +309,11 @@ export class Propagation implements Changes, Words {
     return this.endLine();
   }
 
-  argument(request: Request, i: number): Words {
+  argument(request: Request, i: number): ArgsBuilder {
     return this.bytes(request.buf, request.view, request.off[i], request.len[i]);
   }
 
-  integer(n: number): Words {
+  integer(n: number): ArgsBuilder {
     if (!Number.isSafeInteger(n)) return this.word(BigInt(n).toString());
     this.room(4 * COUNT_BYTES);
     this.putCount(DOLLAR, decimalLength(n));
@@ -321,11 +321,11 @@ export class Propagation implements Changes, Words {
     return this.endLine();
   }
 
-  slice({ u8, view, off, len }: Slice): Words {
+  slice({ u8, view, off, len }: Slice): ArgsBuilder {
     return this.bytes(u8, view, off, len);
   }
 
-  bytes(bytes: Uint8Array, view: DataView, offset: number, length: number): Words {
+  bytes(bytes: Uint8Array, view: DataView, offset: number, length: number): ArgsBuilder {
     this.room(length + 2 * COUNT_BYTES);
     this.putCount(DOLLAR, length);
     copyBytes(this.buf, this.view, this.at, bytes, view, offset, length);
@@ -355,7 +355,7 @@ export class Propagation implements Changes, Words {
     this.endLine();
   }
 
-  private endLine(): Words {
+  private endLine(): ArgsBuilder {
     this.buf[this.at++] = CR;
     this.buf[this.at++] = LF;
     return this;

@@ -18,7 +18,7 @@ import { completePrimaryCheck, learnMyAddress, loseAddress } from './members/add
 import { hearAnswer, hearReport } from './members/failure.js';
 import { completeHandshake, forgetNode, letIn, sameAddress, statedAddress, takeIn } from './members/handshake.js';
 import { closeLink, recognise } from './members/links.js';
-import { followPrimary, followRole } from './members/roles.js';
+import { followPrimary, onRoleChange } from './members/roles.js';
 import type { BusAddress, Node } from './node-table.js';
 import { NEVER } from './node-table.js';
 import type { GossipEntry, Packet, PacketOf, Sender } from './packet-codec.js';
@@ -113,7 +113,7 @@ function hearMember(state: ClusterState, packet: Heartbeat, link: LinkRecord, se
   const { flags, primaryId, configEpoch, slots } = packet.sender;
   sender.noFailover = (flags & FLAG.noFailover) !== 0;
   if (packet.type === 'PING' && link.inbound) updateAddress(state, sender, statedAddress(packet, link), turn);
-  followRole(state, sender, primaryId, turn);
+  onRoleChange(state, sender, primaryId, turn);
 
   const speaksFor = sender.role === 'primary' ? sender : state.table.primaryOf(sender);
   if (speaksFor && !sameBitmap(slots, state.slots.bitmapOf(speaksFor.id))) {

@@ -33,7 +33,7 @@ import {
   PAGE_BYTES,
   SMALL_MAX,
 } from './memory/size-classes.js';
-import { NO_ADDRESSES, NO_MEMORY, NoRoom, SEG_BYTES, Supply } from './memory/supply.js';
+import { NO_ADDRESSES, NO_MEMORY, OutOfMemoryError, SEG_BYTES, SegmentPool } from './memory/supply.js';
 
 const SEG_SHIFT = 21,
   SEG_MASK = 0x1fffff,
@@ -89,8 +89,8 @@ export class Arena {
   private partial = new Int32Array(CLASSES);
   private segFree: number[] = []; // segment -> free pages (-1: large or gone)
   private segHint: number[] = []; // segment -> no free page before this one
-  private deadSegs: number[] = [];
-  readonly supply = new Supply();
+  private unusedSegs: number[] = [];
+  readonly pool = new SegmentPool();
   private hasReserve = true; // also true until a reserve is first needed
   private reservedWhenRefused = 0;
 
@@ -151,17 +151,17 @@ export class Arena {
 
   /** Bytes of all segments, used or not. */
   get held(): number {
-    return this.reserved + this.supply.heldBytes;
+    return this.reserved + this.pool.heldBytes;
   }
 
   /** Frees all blocks at once. */
   reset(): void {
-    for (const { buffer } of this.u8) this.supply.rest(buffer);
+    for (const { buffer } of this.u8) this.pool.rest(buffer);
     this.i32.length = this.u8.length = this.f64.length = this.view.length = 0;
-    this.segFree.length = this.segHint.length = this.deadSegs.length = 0;
+    this.segFree.length = this.segHint.length = this.unusedSegs.length = 0;
     this.partial.fill(0);
     this.used = this.reserved = 0;
-    if (this.isShort) this.recovers();
+    if (this.isShort) this.tryRecover();
   }
 
   // ---- available memory --------------------------------------------------
@@ -169,36 +169,36 @@ export class Arena {
   /**
    * Returns true if a command may allocate `bytes`, in blocks of any size. The guarantee holds until the next `trim`.
    */
-  hasRoomFor(bytes: number): boolean {
-    if (this.isShort && !this.recovers()) return false;
+  canAllocate(bytes: number): boolean {
+    if (this.isShort && !this.tryRecover()) return false;
     if (bytes <= SEG_BYTES / 2) return true; // covered by the reserve
     if (this.freeSegments - SPARE_SEGS < Math.ceil((bytes * 2) / SEG_BYTES)) return false;
-    return this.supply.promises(wholePages(bytes));
+    return this.pool.promises(wholePages(bytes));
   }
 
   /**
    * Throws `OutOfMemoryError` unless `bytes` can be allocated. For commands that delete something before they write.
    */
   claim(bytes: number): void {
-    if (!this.hasRoomFor(bytes)) throw new NoRoom(this.shortage);
+    if (!this.canAllocate(bytes)) throw new OutOfMemoryError(this.shortage);
   }
 
   /** Returns true if memory is available again. Asks the OS only if memory has been freed since it last refused. */
-  recovers(): boolean {
-    if (this.supply.hasSome || this.reserved < this.reservedWhenRefused) this.lookAhead();
-    else this.judge();
+  tryRecover(): boolean {
+    if (this.pool.hasSome || this.reserved < this.reservedWhenRefused) this.refillReserve();
+    else this.updateShortage();
     return !this.isShort;
   }
 
-  private lookAhead(): void {
-    const hasReserve = this.supply.hasReserve();
+  private refillReserve(): void {
+    const hasReserve = this.pool.hasReserve();
     if (!hasReserve) this.reservedWhenRefused = this.reserved;
     this.hasReserve = hasReserve && this.freeSegments >= SPARE_SEGS;
-    this.judge();
+    this.updateShortage();
   }
 
   /** Updates `isShort`. A segment with enough free pages counts as a reserve. */
-  private judge(): void {
+  private updateShortage(): void {
     const wasShort = this.isShort;
     this.isShort = !this.hasReserve && !this.segFree.some((pages) => pages >= ENOUGH_PAGES);
     if (this.isShort && !wasShort) this.onShort();
@@ -210,7 +210,7 @@ export class Arena {
   }
 
   private get freeSegments(): number {
-    return this.segmentLimit - this.u8.length + this.deadSegs.length;
+    return this.segmentLimit - this.u8.length + this.unusedSegs.length;
   }
 
   private isLarge(bytes: number): boolean {
@@ -284,7 +284,7 @@ export class Arena {
     this.cls[p] = c;
     for (let i = 0; i < n; i++) this.head[p + i] = p;
     this.segFree[seg] -= n;
-    if (!this.hasReserve) this.judge();
+    if (!this.hasReserve) this.updateShortage();
     return p;
   }
 
@@ -323,14 +323,14 @@ export class Arena {
     this.cls[begin] = CLASS_FREE;
     this.runLen[begin] = this.segFree[seg] = end - begin;
     this.segHint[seg] = begin;
-    if (!isFirst) return this.lookAhead();
+    if (!isFirst) return this.refillReserve();
     this.cls[end] = CLASS_RUN;
     this.runLen[end] = SEG_PAGES - end;
   }
 
   private allocLarge(bytes: number): number {
     if (this.u8.length === 0) this.addSegment();
-    if (this.freeSegments <= SPARE_SEGS) throw new NoRoom(NO_ADDRESSES);
+    if (this.freeSegments <= SPARE_SEGS) throw new OutOfMemoryError(NO_ADDRESSES);
     const seg = this.newSegment(wholePages(bytes));
     const rounded = this.u8[seg].length;
     const p = seg * SEG_PAGES;
@@ -338,16 +338,16 @@ export class Arena {
     this.cls[p] = CLASS_LARGE;
     this.head[p] = p;
     this.used += rounded;
-    this.lookAhead();
+    this.refillReserve();
     return (seg << SEG_SHIFT) | 0;
   }
 
   private newSegment(wanted: number): number {
-    if (this.freeSegments === 0) throw new NoRoom(NO_ADDRESSES);
-    const memory = wanted === SEG_BYTES ? this.supply.whole() : this.supply.long(wanted);
-    if (memory === null) throw new NoRoom(NO_MEMORY);
+    if (this.freeSegments === 0) throw new OutOfMemoryError(NO_ADDRESSES);
+    const memory = wanted === SEG_BYTES ? this.pool.whole() : this.pool.long(wanted);
+    if (memory === null) throw new OutOfMemoryError(NO_MEMORY);
     const bytes = memory.byteLength;
-    const seg = this.deadSegs.pop() ?? this.u8.length;
+    const seg = this.unusedSegs.pop() ?? this.u8.length;
     this.i32[seg] = new Int32Array(memory);
     this.u8[seg] = new Uint8Array(memory);
     this.f64[seg] = new Float64Array(memory);
@@ -358,29 +358,29 @@ export class Arena {
   }
 
   /** Returns memory to the OS that has been unused since the previous call. Called periodically. */
-  tidy(): void {
-    this.supply.tidy(this.holdsLittle);
-    if (this.isShort) this.lookAhead();
+  trim(): void {
+    this.pool.tidy(this.isNearlyEmpty);
+    if (this.isShort) this.refillReserve();
   }
 
-  private get holdsLittle(): boolean {
+  private get isNearlyEmpty(): boolean {
     return this.reserved <= FIRST_SEG_BYTES;
   }
 
   /** Returns all unused memory to the OS. */
   purge(): void {
-    this.supply.purge(this.holdsLittle);
+    this.pool.purge(this.isNearlyEmpty);
   }
 
   private dropSegment(seg: number, bytes: number): void {
-    this.supply.rest(this.u8[seg].buffer);
+    this.pool.rest(this.u8[seg].buffer);
     this.i32[seg] = NO_I32;
     this.u8[seg] = NO_U8;
     this.f64[seg] = NO_F64;
     this.view[seg] = NO_VIEW;
     this.segFree[seg] = -1;
     this.reserved -= bytes;
-    this.deadSegs.push(seg);
+    this.unusedSegs.push(seg);
   }
 
   private growPageTables(pages: number): void {

@@ -13,31 +13,31 @@ import type { Slice } from '../base/slice.js';
 import type { Request } from '../resp/request.js';
 
 /** Appends the arguments of one command. The caller must add exactly as many as it declared. */
-export interface Words {
+export interface ArgsBuilder {
   /** Adds ASCII text. */
-  word(text: string): Words;
-  argument(request: Request, i: number): Words;
+  word(text: string): ArgsBuilder;
+  argument(request: Request, i: number): ArgsBuilder;
   /** Adds a safe integer. A timestamp above 2^53 is sent as the nearest double. */
-  integer(n: number): Words;
-  bytes(bytes: Uint8Array, view: DataView, offset: number, length: number): Words;
-  slice(slice: Slice): Words;
+  integer(n: number): ArgsBuilder;
+  bytes(bytes: Uint8Array, view: DataView, offset: number, length: number): ArgsBuilder;
+  slice(slice: Slice): ArgsBuilder;
 }
 
 /** Replicas and the AOF, or replicas only. */
-export type ToWhom = 'all' | 'replicas';
+export type PropagationScope = 'all' | 'replicas';
 
 export interface Changes {
   /**
    * Starts a command with `count` arguments. It is propagated instead of the current command, after any started
    * earlier.
    */
-  instead(database: number, count: number): Words;
+  instead(database: number, count: number): ArgsBuilder;
   /** Propagates the arguments from index `i` on immediately, as a separate command without a SELECT. */
   verbatim(request: Request, i: number): void;
-  silence(): void;
-  insist(whom: ToWhom): void;
+  prevent(): void;
+  force(scope: PropagationScope): void;
   /** Propagates the expiry or eviction of a key as DEL or UNLINK. */
   removed(database: number, bytes: Uint8Array, view: DataView, offset: number, length: number, lazily: boolean): void;
   /** Ends a series of deletions made outside any command. Each is propagated separately, without MULTI. */
-  settle(): void;
+  endDeletions(): void;
 }

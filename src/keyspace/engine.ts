@@ -13,7 +13,7 @@ import { Database, NO_SNAPSHOT } from './keyspace.js';
 import { EMITTED } from './entry.js';
 import { EVENT, type KeyObserver } from './events.js';
 import { KeyHasher } from './hash.js';
-import { MarkWalk, type SnapshotGuard } from './marks.js';
+import { SnapshotScan, type SnapshotGuard } from './marks.js';
 import { ReadAhead } from './read-ahead.js';
 import { LazyFree } from './upkeep/lazy-free.js';
 import { NumberList } from './scratch.js';
@@ -61,16 +61,16 @@ export class Engine {
   /**
    * Keys with an expire time before this are expired. It is the cached time, or -Infinity while expiry is suspended.
    */
-  deadBefore = 0;
+  expiredBefore = 0;
   /** The time used for expiry. It does not advance during a transaction or script. */
-  private moment = 0;
+  private expiryClock = 0;
   /** True while a command from the primary executes. */
-  sparesDead = false;
+  isExpirySuspended = false;
   /** The LRU or LFU bits (8–31 of `meta`) for an entry that is accessed now. */
   usageBits = 0;
   private usageKind: UsageKind = 'lru';
   /** What an access to a key updates: 'nothing' for a client with CLIENT NO-TOUCH. */
-  noted: UsageKind | 'nothing' = 'lru';
+  touchMode: UsageKind | 'nothing' = 'lru';
   /** For OBJECT REFCOUNT: Redis shares small integers between keys unless the eviction policy needs a clock per key. */
   sharesIntegers = true;
   /** False on replicas, where expired keys are hidden until the primary deletes them. */
@@ -94,7 +94,7 @@ export class Engine {
   /** The number of snapshots started, reported as `total_forks` in INFO. */
   snapshotCount = 0;
   /** The scan of an aborted snapshot. It continues incrementally to mark the remaining keys. */
-  private sweep: MarkWalk | null = null;
+  private sweep: SnapshotScan | null = null;
   /** Changes since the last save (`rdb_changes_since_last_save`). A command wrote if it increased this counter. */
   dirty = 0;
 
@@ -104,7 +104,7 @@ export class Engine {
   evictedKeys = 0;
 
   private readonly databases: Database[] = [];
-  private spares: Database[] | null = null;
+  private tempDatabases: Database[] | null = null;
 
   constructor(private readonly options: EngineOptions) {
     this.hasher = new KeyHasher(options.hashKey[0], options.hashKey[1]);
@@ -143,23 +143,23 @@ export class Engine {
     this.observer?.replacing(index, null);
     this.observer?.flushed?.();
     if (count === this.size) this.dropAll();
-    else if (this.snapshot !== null) this.retire(db);
+    else if (this.snapshot !== null) this.detachKeys(db);
     else db.clear();
     return count;
   }
 
   private dropAll(): void {
-    if (this.snapshot !== null || this.spares !== null) {
-      for (const db of this.databases) this.retire(db);
+    if (this.snapshot !== null || this.tempDatabases !== null) {
+      for (const db of this.databases) this.detachKeys(db);
       return;
     }
     this.arena.reset();
     this.lazyFree.forget();
-    for (const db of this.databases) db.forget();
+    for (const db of this.databases) db.reset();
   }
 
   /** Detaches all keys from a database. They are freed incrementally once no snapshot needs them. */
-  private retire(db: Database): void {
+  private detachKeys(db: Database): void {
     const old = new Database(this, db.index);
     old.exchange(db);
     if (old.size > 0) this.lazyFree.takeDatabase(old);
@@ -167,30 +167,30 @@ export class Engine {
   }
 
   /** Frees the slot directories of empty databases other than database 0. Called periodically. */
-  tidy(): void {
+  freeEmptyDirectories(): void {
     for (const db of this.databases) if (db.size === 0 && db.index > 0) db.freeDirectory();
   }
 
   /** Sets the clock by which entries are stamped; `now` is wall time in ms. Within EXEC no key expires by it. */
   setClock(now: number, inExec = false): void {
     this.now = now;
-    if (!inExec) this.moment = now;
-    if (!this.sparesDead) this.deadBefore = this.moment;
+    if (!inExec) this.expiryClock = now;
+    if (!this.isExpirySuspended) this.expiredBefore = this.expiryClock;
     this.usageBits = this.usage === 'lru' ? this.usageClock.lruBits(now) : this.usageClock.freshLfuBits(now);
   }
 
   /** Suspends expiry while commands from the primary execute, because the primary propagates each expiry itself. */
-  spareDead(spares: boolean): void {
-    this.sparesDead = spares;
-    this.deadBefore = spares ? Number.NEGATIVE_INFINITY : this.moment;
+  suspendExpiry(tempDatabases: boolean): void {
+    this.isExpirySuspended = tempDatabases;
+    this.expiredBefore = tempDatabases ? Number.NEGATIVE_INFINITY : this.expiryClock;
   }
 
   /** Calls `action` with expired keys still visible, and returns its result. */
-  amongDead<T>(look: () => T): T {
-    const { sparesDead } = this;
-    this.spareDead(true);
-    const found = look();
-    this.spareDead(sparesDead);
+  withExpiredKeys<T>(action: () => T): T {
+    const { isExpirySuspended } = this;
+    this.suspendExpiry(true);
+    const found = action();
+    this.suspendExpiry(isExpirySuspended);
     return found;
   }
 
@@ -203,11 +203,11 @@ export class Engine {
       this.tables.each(t, (e) => found.push(e));
       for (const e of found) {
         this.observer?.keyChanged(db.index, db.bytes(e), db.keyOffset(e), db.keyLength(e), EVENT.none);
-        db.tellRemoved(e, this.lazily.serverDelete);
+        db.propagateDeletion(e, this.lazily.serverDelete);
         db.remove(e);
       }
     }
-    this.changes?.settle();
+    this.changes?.endDeletions();
   }
 
   /** SWAPDB: clients of either database see the keys of the other. */
@@ -227,45 +227,45 @@ export class Engine {
   }
 
   set usage(kind: UsageKind) {
-    this.usageKind = this.noted = kind;
+    this.usageKind = this.touchMode = kind;
   }
 
-  get notesUse(): boolean {
-    return this.noted !== 'nothing';
+  get touchesKeys(): boolean {
+    return this.touchMode !== 'nothing';
   }
 
   /** Sets whether accessing a key updates its LRU or LFU clock. */
-  noteUse(isNoted: boolean): void {
-    this.noted = isNoted ? this.usageKind : 'nothing';
+  setTouchKeys(touches: boolean): void {
+    this.touchMode = touches ? this.usageKind : 'nothing';
   }
 
   // ── temporary databases: the target of a full sync while the old data is still served ──
 
   /** Returns the temporary databases, creating them on first use. Clients cannot see their keys. */
-  spare(): Databases {
+  openTempDatabases(): Databases {
     const { databaseCount } = this;
-    const spares = (this.spares ??= this.databases.map((db) => new Database(this, db.index)));
-    return { databaseCount, database: (index) => spares[index] as Database };
+    const tempDatabases = (this.tempDatabases ??= this.databases.map((db) => new Database(this, db.index)));
+    return { databaseCount, database: (index) => tempDatabases[index] as Database };
   }
 
   /** Replaces the current databases with the temporary ones. The old keys are freed incrementally. */
-  adoptSpare(): void {
-    const { spares } = this;
-    if (spares === null) throw new Error('there are no temporary databases');
+  swapInTempDatabases(): void {
+    const { tempDatabases } = this;
+    if (tempDatabases === null) throw new Error('there are no temporary databases');
     for (const db of this.databases) {
       this.observer?.replacing(db.index, null); // touches each watched key that existed before,
-      this.retire(db);
-      db.exchange(spares[db.index] as Database);
+      this.detachKeys(db);
+      db.exchange(tempDatabases[db.index] as Database);
       this.observer?.replacing(db.index, null); // and each that exists now
     }
-    this.spares = null;
+    this.tempDatabases = null;
     this.observer?.flushed?.();
   }
 
   /** Frees the temporary databases, if any. */
-  dropSpare(): void {
-    for (const db of this.spares ?? []) this.retire(db);
-    this.spares = null;
+  dropTempDatabases(): void {
+    for (const db of this.tempDatabases ?? []) this.detachKeys(db);
+    this.tempDatabases = null;
   }
 
   // ── snapshots (snapshot-scan.ts) ──────────────────────────────────────────
@@ -273,7 +273,7 @@ export class Engine {
   /**
    * Starts a snapshot. From now on `guard` is notified before each change. The returned scan visits all current keys.
    */
-  beginSnapshot(guard: SnapshotGuard): MarkWalk {
+  beginSnapshot(guard: SnapshotGuard): SnapshotScan {
     if (this.snapshot !== null) throw new Error('a snapshot is already in progress');
     while (this.sweepSome());
     for (const db of this.databases) {
@@ -282,14 +282,14 @@ export class Engine {
     }
     this.snapshot = guard;
     this.snapshotCount++;
-    return new MarkWalk(this);
+    return new SnapshotScan(this);
   }
 
   /** Ends a snapshot. If it was aborted, `sweepSome` finishes its scan. */
-  endSnapshot(walk: MarkWalk, isComplete: boolean): void {
+  endSnapshot(scan: SnapshotScan, isComplete: boolean): void {
     this.snapshot = null;
     for (const db of this.lazyFree.retired.databases) db.snapshotIndex = NO_SNAPSHOT;
-    if (!isComplete) this.sweep = walk;
+    if (!isComplete) this.sweep = scan;
     this.lazyFree.onWork();
   }
 
@@ -302,7 +302,7 @@ export class Engine {
   sweepSome(): boolean {
     const { sweep } = this;
     if (sweep === null) return false;
-    for (let n = 0; n < SWEPT_AT_ONCE; n += sweep.placeCount) {
+    for (let n = 0; n < SWEPT_AT_ONCE; n += sweep.positionCount) {
       if (!sweep.next()) {
         this.sweep = null;
         return true;

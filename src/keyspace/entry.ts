@@ -122,7 +122,7 @@ export const LONG_KEY = 255;
 export const LONG_VALUE = 1 << 24;
 
 /** The expire time of a key without a TTL. */
-export const IMMORTAL = Number.POSITIVE_INFINITY;
+export const NO_EXPIRY = Number.POSITIVE_INFINITY;
 
 /** The null address. */
 export const NONE = 0;

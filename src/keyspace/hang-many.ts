@@ -14,9 +14,9 @@ import type { Database } from './keyspace.js';
 
 const BATCH = 64;
 
-export class HangMany {
+export class BulkInserter {
   /** The entry with a duplicate key that made `flush` fail. It was not inserted and belongs to the caller. */
-  refused = NONE;
+  duplicate = NONE;
   /** Keeps the loads from being optimised away. */
   sum = 0;
   private db: Database | null = null;
@@ -31,13 +31,13 @@ export class HangMany {
   /** Takes ownership of an entry. Returns false if this triggered a flush that failed. */
   add(db: Database, e: number): boolean {
     const { hasher } = this.engine;
-    const isFine = (db === this.db && this.count < BATCH) || this.flush();
+    const ok = (db === this.db && this.count < BATCH) || this.flush();
     this.db = db;
     const i = this.count++;
     this.entries[i] = e;
     this.hashes[i] = hasher.hash(db.bytes(e), db.view(e), db.keyOffset(e), db.keyLength(e));
     this.slots[i] = hasher.slot;
-    return isFine;
+    return ok;
   }
 
   /** Inserts the pending entries. Stops at a duplicate key, sets `duplicate` and returns false. */
@@ -47,8 +47,8 @@ export class HangMany {
     if (db === null || count === 0) return true;
     this.touch(db, count);
     for (let i = 0; i < count; i++) {
-      if (db.hangAt(this.entries[i], this.hashes[i], this.slots[i])) continue;
-      this.refused = this.entries[i];
+      if (db.insertAt(this.entries[i], this.hashes[i], this.slots[i])) continue;
+      this.duplicate = this.entries[i];
       for (let k = i + 1; k < count; k++) db.release(this.entries[k]);
       return false;
     }

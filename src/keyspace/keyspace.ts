@@ -27,7 +27,7 @@ import {
   EMITTED,
   EXTRA,
   HEADER_BYTES,
-  IMMORTAL,
+  NO_EXPIRY,
   type Kind,
   KIND_MASK,
   KIND_SHIFT,
@@ -73,16 +73,16 @@ const LAST_USE = ~0xff;
 const INHERITED = LAST_USE | EMITTED;
 
 /** A growing string doubles its capacity up to this length and then gains 1 MiB at a time, as an sds string does. */
-const ROOM_DOUBLES_UP_TO = 1 << 20;
+const MAX_PREALLOC = 1 << 20;
 
 export class Database {
   readonly arena: Arena;
   size = 0;
-  mortalCount = 0;
+  volatileCount = 0;
   /** `avg_ttl` in INFO, estimated from the samples of the active expiry cycle. */
   averageTtlMs = 0;
   readonly groups = new Int32Array(GROUP_COUNT);
-  mortalInSlot: Int32Array = NO_COUNTS;
+  volatileInSlot: Int32Array = NO_COUNTS;
   private directory = 0;
 
   /** The value of the EMITTED bit that means "nothing to emit". New entries get it. See snapshot-scan.ts. */
@@ -107,13 +107,13 @@ export class Database {
 
   /** Looks up the key in argument `i` for a read. Counts a hit or miss and updates the LRU clock (`lookupKeyRead`). */
   lookup(request: Request, i: number): number {
-    const e = this.glance(request, i);
+    const e = this.lookupNoTouch(request, i);
     if (e !== NONE) this.use(e);
     return e;
   }
 
   /** Like `lookup`, but leaves the LRU clock alone: EXISTS, TTL, TYPE, OBJECT. */
-  glance(request: Request, i: number): number {
+  lookupNoTouch(request: Request, i: number): number {
     const { engine } = this;
     const e = this.peek(request, i);
     if (e !== NONE) {
@@ -139,8 +139,8 @@ export class Database {
     const { engine } = this;
     const w = this.arena.i32[e >>> SEG_SHIFT];
     const at = ((e & SEG_MASK) << 1) + META;
-    if (engine.noted === 'lru') w[at] = (w[at] & 0xff) | engine.usageBits;
-    else if (engine.noted === 'lfu') w[at] = (w[at] & 0xff) | engine.usageClock.touchLfu(w[at] & ~0xff, engine.now);
+    if (engine.touchMode === 'lru') w[at] = (w[at] & 0xff) | engine.usageBits;
+    else if (engine.touchMode === 'lfu') w[at] = (w[at] & 0xff) | engine.usageClock.touchLfu(w[at] & ~0xff, engine.now);
   }
 
   /** Looks up the key in argument `i` without updating statistics or the LRU clock. */
@@ -168,7 +168,7 @@ export class Database {
     const t = (this.table = this.slotTable(this.slot));
     if (t === NONE) return (this.lastEntry = NONE);
     const e = this.engine.tables.find(t, this.hash, buf, view, off, n);
-    if (e !== NONE && this.mortalCount !== 0 && this.isDead(e)) {
+    if (e !== NONE && this.volatileCount !== 0 && this.isExpired(e)) {
       if (this.engine.mayExpire) this.expireNow(e, t);
       return (this.lastEntry = NONE);
     }
@@ -176,19 +176,19 @@ export class Database {
   }
 
   /** True if the entry has expired. A key is still valid during the millisecond of its expire time. */
-  isDead(e: number): boolean {
-    return this.expireAt(e) < this.engine.deadBefore;
+  isExpired(e: number): boolean {
+    return this.expireAt(e) < this.engine.expiredBefore;
   }
 
   /** Deletes an expired key that a replica only hides, so that a write does not create a duplicate. */
   private removeHidden(request: Request, i: number): void {
-    const hidden = this.peekAnyway(request, i);
+    const hidden = this.peekIncludingExpired(request, i);
     if (hidden !== NONE) this.expireNow(hidden, this.table);
   }
 
   /** Like `peek`, but also returns an expired key. For callers that overwrite the key without reading it. */
-  peekAnyway(request: Request, i: number): number {
-    return this.engine.amongDead(() => this.peek(request, i));
+  peekIncludingExpired(request: Request, i: number): number {
+    return this.engine.withExpiredKeys(() => this.peek(request, i));
   }
 
   lookupOf(request: Request, i: number, type: ValueType, reply: ReplyWriter): number {
@@ -208,10 +208,10 @@ export class Database {
    * is ignored and the record is zeroed.
    */
   create(request: Request, k: number, kind: Kind, n: number): number {
-    return this.createMortal(request, k, kind, n, IMMORTAL);
+    return this.createWithExpiry(request, k, kind, n, NO_EXPIRY);
   }
 
-  private createMortal(request: Request, k: number, kind: Kind, n: number, at: number): number {
+  private createWithExpiry(request: Request, k: number, kind: Kind, n: number, at: number): number {
     if (this.lastArg !== k) this.peek(request, k);
     const e = this.newEntry(request.buf, request.view, request.off[k], request.len[k], kind, at, n);
     this.link(e);
@@ -226,11 +226,11 @@ export class Database {
   setString(e: number, request: Request, k: number, v: number, at: number): number {
     const n = request.len[v];
     let to = e;
-    if (e === NONE) to = this.createMortal(request, k, STRING, n, at);
+    if (e === NONE) to = this.createWithExpiry(request, k, STRING, n, at);
     else {
       // Overwrite in place if the old value is a string without a TTL and the new one fits its block.
       const size = HEADER_BYTES + request.len[k] + n;
-      const plain = (this.meta(e) & 0xff) === STRING && at === IMMORTAL && n < LONG_VALUE;
+      const plain = (this.meta(e) & 0xff) === STRING && at === NO_EXPIRY && n < LONG_VALUE;
       if (plain && this.arena.fits(e, size)) this.putLength(e, n);
       else {
         to = this.move(e, STRING, at, n);
@@ -246,7 +246,7 @@ export class Database {
    * old value remains readable while `write` runs.
    */
   replaceString(e: number, request: Request, k: number, n: number, write: (to: number) => void): void {
-    const to = e === NONE ? this.create(request, k, STRING_RAW, n) : this.move(e, STRING_RAW, IMMORTAL, n);
+    const to = e === NONE ? this.create(request, k, STRING_RAW, n) : this.move(e, STRING_RAW, NO_EXPIRY, n);
     write(to);
     if (e !== NONE) this.discard(e, this.engine.lazily.serverDelete);
   }
@@ -269,8 +269,8 @@ export class Database {
       this.putLength(e, n);
       return e;
     }
-    const room = n > before && before > 0 ? n + Math.min(n, ROOM_DOUBLES_UP_TO) : n;
-    const fresh = this.move(e, this.kind(e), this.expireAt(e), room);
+    const capacity = n > before && before > 0 ? n + Math.min(n, MAX_PREALLOC) : n;
+    const fresh = this.move(e, this.kind(e), this.expireAt(e), capacity);
     this.putLength(fresh, n);
     this.putBytes(fresh, 0, this.bytes(e), this.view(e), this.valueOffset(e), Math.min(before, n));
     arena.free(e);
@@ -311,7 +311,7 @@ export class Database {
     this.unlink(e, t);
     const { observer } = engine;
     if (observer !== null) observer.keyExpired(this.index, this.bytes(e), this.keyOffset(e), this.keyLength(e));
-    this.tellRemoved(e, engine.lazily.expire);
+    this.propagateDeletion(e, engine.lazily.expire);
     const { stopwatch } = engine;
     stopwatch?.start();
     // As in Redis, even a huge value is freed synchronously unless lazyfree-lazy-expire is set. LATENCY reports it.
@@ -352,7 +352,7 @@ export class Database {
   adopt(e: number, request: Request, k: number, at: number): number {
     this.peek(request, k);
     const kind = this.kind(e);
-    const fresh = this.createMortal(request, k, kind, kind > STRING_EMBSTR ? 0 : this.valueLength(e), at);
+    const fresh = this.createWithExpiry(request, k, kind, kind > STRING_EMBSTR ? 0 : this.valueLength(e), at);
     this.inherit(fresh, e, LAST_USE);
     this.moveValue(e, fresh);
     this.arena.free(e);
@@ -364,16 +364,16 @@ export class Database {
    * old key, even an expired one. Counts as one change, or as one per element with `countsEach`.
    * @returns the number of elements
    */
-  store(draft: number, request: Request, k: number, event: number, countsEach = false): number {
-    const count = this.engine.values.count(this.kind(draft), this.record(draft));
-    const before = count > 0 ? this.find(request, k) : this.peekAnyway(request, k);
+  store(temporary: number, request: Request, k: number, event: number, countsEach = false): number {
+    const count = this.engine.values.count(this.kind(temporary), this.record(temporary));
+    const before = count > 0 ? this.find(request, k) : this.peekIncludingExpired(request, k);
     if (count > 0) {
-      if (before === NONE) this.adopt(draft, request, k, IMMORTAL);
-      else this.replaceBy(draft, before);
+      if (before === NONE) this.adopt(temporary, request, k, NO_EXPIRY);
+      else this.replaceBy(temporary, before);
       this.wrote(request, k, event, countsEach ? count : 1);
       return count;
     }
-    this.release(draft);
+    this.release(temporary);
     if (before !== NONE) {
       this.remove(before);
       this.wrote(request, k, EVENT.del, 1);
@@ -382,10 +382,10 @@ export class Database {
   }
 
   /** Replaces the value of an existing key, without a `new` event. */
-  private replaceBy(draft: number, before: number): void {
-    const fresh = this.move(before, this.kind(draft), IMMORTAL, 0);
-    this.moveValue(draft, fresh);
-    this.arena.free(draft);
+  private replaceBy(temporary: number, before: number): void {
+    const fresh = this.move(before, this.kind(temporary), NO_EXPIRY, 0);
+    this.moveValue(temporary, fresh);
+    this.arena.free(temporary);
     this.discard(before, this.engine.lazily.serverDelete);
   }
 
@@ -393,14 +393,14 @@ export class Database {
   copyFrom(e: number, old: number, request: Request, k: number, at: number): void {
     const kind = this.kind(e);
     const isString = kind <= STRING_EMBSTR;
-    let draft = NONE;
+    let temporary = NONE;
     if (isString) this.arena.claim(this.valueLength(e));
-    else draft = this.drafted(kind, (to) => this.engine.values.copy(kind, this.record(e), this.record(to)));
+    else temporary = this.buildTemporary(kind, (to) => this.engine.values.copy(kind, this.record(e), this.record(to)));
     if (old !== NONE) this.remove(old);
-    if (!isString) this.adopt(draft, request, k, at);
+    if (!isString) this.adopt(temporary, request, k, at);
     else {
       this.peek(request, k);
-      this.moveValue(e, this.createMortal(request, k, kind, this.valueLength(e), at));
+      this.moveValue(e, this.createWithExpiry(request, k, kind, this.valueLength(e), at));
     }
   }
 
@@ -410,7 +410,7 @@ export class Database {
   setExpire(e: number, at: number): number {
     this.willChange(e);
     const has = (this.meta(e) & EXTRA) !== 0;
-    if (has === (at !== IMMORTAL)) {
+    if (has === (at !== NO_EXPIRY)) {
       if (has) this.arena.f64[e >>> SEG_SHIFT][(e & SEG_MASK) + 2] = at;
       return e;
     }
@@ -424,14 +424,14 @@ export class Database {
   // ── propagation and events ────────────────────────────────────────────────
 
   /** Propagates the deletion of an expired or evicted key. The entry is unlinked but not yet freed. */
-  tellRemoved(e: number, lazily: boolean): void {
+  propagateDeletion(e: number, lazily: boolean): void {
     const { changes } = this.engine;
     if (changes === null) return;
     changes.removed(this.index, this.bytes(e), this.view(e), this.keyOffset(e), this.keyLength(e), lazily);
   }
 
   /** Propagates DEL or UNLINK of the key in argument `i` instead of the current command. */
-  tellRemovedInstead(request: Request, i: number, lazily: boolean): void {
+  propagateAsDeletion(request: Request, i: number, lazily: boolean): void {
     const { changes } = this.engine;
     if (changes !== null)
       changes
@@ -595,19 +595,19 @@ export class Database {
     this.putMark(e); // the entry may have been allocated before the snapshot started
     this.size++;
     this.groups[this.slotOfTable(t) >> GROUP_SHIFT]++;
-    this.countMortal(t, e, 1);
+    this.countVolatile(t, e, 1);
     this.lastEntry = e;
   }
 
   /** Inserts an entry from `newEntry`. Returns false if its key already exists. Used when loading. */
-  hang(e: number): boolean {
+  insert(e: number): boolean {
     const { hasher } = this.engine;
     const hash = hasher.hash(this.bytes(e), this.view(e), this.keyOffset(e), this.keyLength(e));
-    return this.hangAt(e, hash, hasher.slot);
+    return this.insertAt(e, hash, hasher.slot);
   }
 
   /** Like `insert`, for an entry whose hash and slot are already known. */
-  hangAt(e: number, hash: number, slot: number): boolean {
+  insertAt(e: number, hash: number, slot: number): boolean {
     this.hash = hash;
     this.slot = slot;
     this.lastArg = NO_ARGUMENT;
@@ -625,7 +625,7 @@ export class Database {
   /** Takes an entry out of its table without freeing it. */
   unlink(e: number, t: number): void {
     this.willChange(e);
-    this.countMortal(t, e, -1);
+    this.countVolatile(t, e, -1);
     this.engine.tables.remove(t, e);
     this.size--;
     this.groups[this.slotOfTable(t) >> GROUP_SHIFT]--;
@@ -636,7 +636,7 @@ export class Database {
    * Unlinks and returns any entry of a non-empty slot. Only for flushed databases: the counts of volatile keys are not
    * updated.
    */
-  takeForGood(slot: number): number {
+  takeAny(slot: number): number {
     const { tables } = this.engine;
     const t = this.slotTable(slot);
     const e = tables.takeLast(t);
@@ -648,9 +648,9 @@ export class Database {
 
   /** Replaces `e` with `fresh` in table `t`. The caller frees `e`. */
   private replace(e: number, fresh: number, t: number): void {
-    this.countMortal(t, e, -1);
+    this.countVolatile(t, e, -1);
     this.engine.tables.replace(t, e, fresh);
-    this.countMortal(t, fresh, 1);
+    this.countVolatile(t, fresh, 1);
     if (this.lastEntry === e) this.lastEntry = fresh;
   }
 
@@ -670,10 +670,10 @@ export class Database {
     w[i] = (w[i] & ~EMITTED) | this.mark;
   }
 
-  private countMortal(t: number, e: number, by: number): void {
+  private countVolatile(t: number, e: number, by: number): void {
     if ((this.meta(e) & EXTRA) === 0) return;
-    this.mortalCount += by;
-    this.mortalInSlot[this.slotOfTable(t)] += by;
+    this.volatileCount += by;
+    this.volatileInSlot[this.slotOfTable(t)] += by;
   }
 
   private makeDirectory(): void {
@@ -681,11 +681,11 @@ export class Database {
     this.directory = arena.alloc(DIRECTORY_BYTES);
     const w = (this.directory & SEG_MASK) << 1;
     arena.i32[this.directory >>> SEG_SHIFT].fill(0, w, w + SLOT_COUNT * (TABLE_BYTES >> 2));
-    if (this.mortalInSlot === NO_COUNTS) this.mortalInSlot = new Int32Array(SLOT_COUNT);
+    if (this.volatileInSlot === NO_COUNTS) this.volatileInSlot = new Int32Array(SLOT_COUNT);
     this.table = this.slotTable(this.slot);
   }
 
-  private forgetLook(): void {
+  private clearLookupCache(): void {
     this.lastEntry = NONE;
     this.lastArg = NO_ARGUMENT;
   }
@@ -693,42 +693,42 @@ export class Database {
   /** Frees the records of the tables, once all of them are empty. */
   freeDirectory(): void {
     if (this.directory !== 0) this.arena.free(this.directory);
-    this.forget();
+    this.reset();
   }
 
   /** Resets the database to empty without freeing anything, after the arena has been reset. */
-  forget(): void {
-    this.directory = this.size = this.mortalCount = 0;
+  reset(): void {
+    this.directory = this.size = this.volatileCount = 0;
     this.averageTtlMs = 0;
     this.snapshotIndex = NO_SNAPSHOT;
     this.groups.fill(0);
-    this.mortalInSlot.fill(0);
-    this.forgetLook();
+    this.volatileInSlot.fill(0);
+    this.clearLookupCache();
   }
 
   /** Exchanges all keys with another database. */
   exchange(other: Database): void {
-    const mine = this.holdings();
-    this.take(other.holdings());
+    const mine = this.contents();
+    this.take(other.contents());
     other.take(mine);
   }
 
-  private holdings(): Holdings {
-    const { directory, size, mortalCount, averageTtlMs, mortalInSlot, mark, snapshotIndex } = this;
+  private contents(): Contents {
+    const { directory, size, volatileCount, averageTtlMs, volatileInSlot, mark, snapshotIndex } = this;
     const groups = this.groups.slice();
-    return { directory, size, mortalCount, averageTtlMs, mortalInSlot, mark, snapshotIndex, groups };
+    return { directory, size, volatileCount, averageTtlMs, volatileInSlot, mark, snapshotIndex, groups };
   }
 
-  private take(holdings: Holdings): void {
-    this.directory = holdings.directory;
-    this.size = holdings.size;
-    this.mortalCount = holdings.mortalCount;
-    this.averageTtlMs = holdings.averageTtlMs;
-    this.mortalInSlot = holdings.mortalInSlot;
-    this.groups.set(holdings.groups);
-    this.mark = holdings.mark;
-    this.snapshotIndex = holdings.snapshotIndex;
-    this.forgetLook();
+  private take(contents: Contents): void {
+    this.directory = contents.directory;
+    this.size = contents.size;
+    this.volatileCount = contents.volatileCount;
+    this.averageTtlMs = contents.averageTtlMs;
+    this.volatileInSlot = contents.volatileInSlot;
+    this.groups.set(contents.groups);
+    this.mark = contents.mark;
+    this.snapshotIndex = contents.snapshotIndex;
+    this.clearLookupCache();
   }
 
   // ── allocating entries ────────────────────────────────────────────────────
@@ -741,16 +741,16 @@ export class Database {
     keyLength: number,
     kind: Kind,
     at: number,
-    room: number,
+    capacity: number,
   ): number {
     const { arena } = this;
     const recordBytes = RECORD_BYTES[kind];
-    const n = recordBytes === 0 ? room : 0;
-    const extra = at === IMMORTAL ? 0 : EXTRA;
+    const n = recordBytes === 0 ? capacity : 0;
+    const extra = at === NO_EXPIRY ? 0 : EXTRA;
     const long = keyLength >= LONG_KEY || n >= LONG_VALUE ? LONG : 0;
     const keyAt = HEADER_BYTES + extra + (long === 0 ? 0 : LONG_BYTES + recordBytes);
-    const behindKey = keyAt + keyLength;
-    const e = arena.alloc(recordBytes === 0 || long !== 0 ? behindKey + n : ((behindKey + 7) & ~7) + recordBytes);
+    const keyEnd = keyAt + keyLength;
+    const e = arena.alloc(recordBytes === 0 || long !== 0 ? keyEnd + n : ((keyEnd + 7) & ~7) + recordBytes);
     const seg = e >>> SEG_SHIFT;
     const w = arena.i32[seg];
     const i = (e & SEG_MASK) << 1;
@@ -779,16 +779,16 @@ export class Database {
   }
 
   /** Creates a temporary value and lets `fill` populate it. Frees the value if `fill` runs out of memory. */
-  drafted(kind: Kind, fill: (draft: number) => void): number {
-    const draft = this.draft(kind);
+  buildTemporary(kind: Kind, fill: (temporary: number) => void): number {
+    const temporary = this.temporary(kind);
     try {
-      fill(draft);
+      fill(temporary);
     } catch (error) {
-      this.engine.values.free(this.kind(draft), this.record(draft));
-      this.arena.free(draft);
+      this.engine.values.free(this.kind(temporary), this.record(temporary));
+      this.arena.free(temporary);
       throw error;
     }
-    return draft;
+    return temporary;
   }
 
   private inherit(fresh: number, e: number, bits: number): void {
@@ -798,8 +798,8 @@ export class Database {
   }
 
   /** Creates an empty temporary collection, for building a result. Pass it to `adopt`, `store` or `release`. */
-  draft(kind: Kind): number {
-    return this.newEntry(NO_BYTES, NO_VIEW, 0, 0, kind, IMMORTAL, 0);
+  temporary(kind: Kind): number {
+    return this.newEntry(NO_BYTES, NO_VIEW, 0, 0, kind, NO_EXPIRY, 0);
   }
 
   /** Moves a value to another entry: copies a string's bytes, or transfers ownership of a collection's memory. */
@@ -817,12 +817,12 @@ export class Database {
 }
 
 /** Everything that two databases exchange. */
-interface Holdings {
+interface Contents {
   readonly directory: number;
   readonly size: number;
-  readonly mortalCount: number;
+  readonly volatileCount: number;
   readonly averageTtlMs: number;
-  readonly mortalInSlot: Int32Array;
+  readonly volatileInSlot: Int32Array;
   readonly mark: number;
   readonly snapshotIndex: number;
   readonly groups: Int32Array;

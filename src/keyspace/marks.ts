@@ -21,7 +21,7 @@ import { EMITTED, type Kind, META, NEXT, NONE, SEG_MASK, SEG_SHIFT } from './ent
 import { nextSlot } from './scan.js';
 
 /** The number of cursor positions per step. Each covers one or two buckets. */
-const STRETCH = 128;
+const BATCH = 128;
 /** The last word of a 64-byte entry, which is usually in a second cache line. */
 const LAST_WORD = 15;
 
@@ -53,24 +53,24 @@ export interface SnapshotGuard {
  * A cursor over all keys that advances by batches of buckets. The chains of a batch are followed in parallel, so that
  * the CPU overlaps their cache misses (read-ahead.ts). HOT. bench: saving
  */
-export class MarkWalk {
+export class SnapshotScan {
   /** The entries of the last batch that the snapshot has not emitted yet. Valid until the next write. */
   readonly found: number[] = [];
   /** The used length of `found`. Truncating the array would reallocate it for every batch. */
   foundCount = 0;
   /** The number of cursor positions in the last batch, as a measure of its cost. */
-  placeCount = 0;
+  positionCount = 0;
   /** Keeps the loads from being optimised away. */
   touched = 0;
   /** The database of the last batch, and its index when the snapshot started. */
   database: Database;
   index = 0;
   private slot = -1;
-  private place = 0;
+  private cursor = 0;
   private lastSlot = -1;
-  private lastPlace = 0;
+  private lastCursor = 0;
   /** The current entry of each chain in the batch. */
-  private readonly chains = new Int32Array(2 * STRETCH);
+  private readonly chains = new Int32Array(2 * BATCH);
 
   constructor(private readonly engine: Engine) {
     this.database = engine.database(0);
@@ -79,13 +79,13 @@ export class MarkWalk {
   /** Advances to the next batch. Returns false at the end. */
   next(): boolean {
     this.foundCount = 0;
-    while (!this.isOnKeys()) if (!this.nextDatabase()) return false;
+    while (!this.seekKeys()) if (!this.nextDatabase()) return false;
     const { database, slot } = this;
     this.lastSlot = slot;
-    this.lastPlace = this.place;
+    this.lastCursor = this.cursor;
     let left = this.takeHeads(database.slotTable(slot));
     while (left > 0) left = this.followChains(left);
-    if (this.place === 0) this.slot = nextSlot(database, slot);
+    if (this.cursor === 0) this.slot = nextSlot(database, slot);
     return true;
   }
 
@@ -95,15 +95,16 @@ export class MarkWalk {
     const { tables } = this.engine;
     const n = tables.bucketCount(t);
     const half = halfOf(n);
-    let { place } = this;
+    let { cursor } = this;
     let count = 0;
-    let places = 0;
+    let positions = 0;
     do {
-      for (let b = place & (half - 1); b < n; b += half) count += +((chains[count] = tables.bucketHead(t, b)) !== NONE);
-      place = cursorBehind(place, half);
-    } while (++places < STRETCH && place !== 0);
-    this.place = place;
-    this.placeCount = places;
+      for (let b = cursor & (half - 1); b < n; b += half)
+        count += +((chains[count] = tables.bucketHead(t, b)) !== NONE);
+      cursor = cursorBehind(cursor, half);
+    } while (++positions < BATCH && cursor !== 0);
+    this.cursor = cursor;
+    this.positionCount = positions;
     return count;
   }
 
@@ -135,13 +136,13 @@ export class MarkWalk {
   }
 
   /** Rewinds to the start of the last batch, when not all of its keys could be emitted. */
-  stay(): void {
+  rewind(): void {
     this.slot = this.lastSlot;
-    this.place = this.lastPlace;
+    this.cursor = this.lastCursor;
   }
 
   /** Moves to the next slot with keys if the current one has none. Returns false at the end of the database. */
-  private isOnKeys(): boolean {
+  private seekKeys(): boolean {
     if (this.database.snapshotIndex !== this.index) {
       const holder = this.engine.holderOf(this.index);
       if (holder === null) return false;
@@ -149,7 +150,7 @@ export class MarkWalk {
     }
     if (this.slot >= 0 && this.slot < SLOT_COUNT && this.database.keysInSlot(this.slot) > 0) return true;
     if (this.slot < SLOT_COUNT) this.slot = nextSlot(this.database, this.slot);
-    this.place = 0;
+    this.cursor = 0;
     return this.slot < SLOT_COUNT;
   }
 
@@ -160,7 +161,7 @@ export class MarkWalk {
     if (this.index + 1 >= this.engine.databaseCount) return false;
     this.index++;
     this.slot = -1;
-    this.place = 0;
+    this.cursor = 0;
     return true;
   }
 }

@@ -62,7 +62,7 @@ export function nextSlot(db: Database, slot: number): number {
 
 /** Whether an entry has expired. If so, it is removed, unless another node decides on that. */
 export function buryDead(db: Database, e: number): boolean {
-  if (!db.isDead(e)) return false;
+  if (!db.isExpired(e)) return false;
   if (db.engine.mayExpire) db.expireNow(e, db.tableOf(e));
   return true;
 }
@@ -70,7 +70,7 @@ export function buryDead(db: Database, e: number): boolean {
 /** Calls visit for every live key. It must not write. */
 export function eachKey(db: Database, visit: (e: number) => void): void {
   const visitLive = (e: number): void => {
-    if (!db.isDead(e)) visit(e);
+    if (!db.isExpired(e)) visit(e);
   };
   for (let slot = nextSlot(db, -1); slot < SLOT_COUNT; slot = nextSlot(db, slot))
     db.engine.tables.each(db.slotTable(slot), visitLive);
@@ -97,7 +97,7 @@ export function randomKey(db: Database): number {
     const t = db.slotTable(randomSlot(db));
     const e = engine.tables.random(t, engine.random);
     if (!buryDead(db, e)) return e;
-    if (!engine.mayExpire && tries === RANDOM_TRIES && db.mortalCount === db.size) return e;
+    if (!engine.mayExpire && tries === RANDOM_TRIES && db.volatileCount === db.size) return e;
   }
   return NONE;
 }

@@ -5,7 +5,7 @@
  * `NoRoom`, which the dispatcher turns into an OOM error. `Array`, `Set` and even `TypedArray.prototype.sort` with a
  * comparator use the heap.
  */
-import { NO_MEMORY, NoRoom } from './memory/supply.js';
+import { NO_MEMORY, OutOfMemoryError } from './memory/supply.js';
 
 const INITIAL_CAPACITY = 8;
 /** Runs up to this length are sorted by insertion. */
@@ -16,7 +16,7 @@ export function allocate<T>(Type: new (length: number) => T, length: number): T 
   try {
     return new Type(length);
   } catch {
-    throw new NoRoom(NO_MEMORY);
+    throw new OutOfMemoryError(NO_MEMORY);
   }
 }
 

@@ -228,7 +228,7 @@ export class TableOps {
       tw[ti + T_N] = tw[ti + T_CAP] = MIN_BUCKETS;
       return true;
     }
-    if (n >= MANY_BUCKETS && !arena.hasRoomFor(n * 5)) return false;
+    if (n >= MANY_BUCKETS && !arena.canAllocate(n * 5)) return false;
     const fresh = arena.realloc(tw[ti + T_BUCKETS], n < 64 ? n * 8 : n * 5, n * 4);
     tw[ti + T_BUCKETS] = fresh;
     tw[ti + T_CAP] = arena.capacity(fresh) >>> 2;
@@ -312,7 +312,7 @@ export class TableOps {
    * A random entry, or 0 if there is none: a random place (bucket, depth below 6), drawn again while nothing is there.
    * So all entries are equally likely, but for those deeper than the last place, which share it: 1 in 5,000 or fewer.
    */
-  random(t: number, chance: () => number): number {
+  random(t: number, random: () => number): number {
     const i32 = this.arena.i32;
     const tw = i32[t >>> SEG_SHIFT],
       ti = (t & SEG_MASK) << 1;
@@ -322,21 +322,21 @@ export class TableOps {
     const bw = i32[b >>> SEG_SHIFT],
       bi = (b & SEG_MASK) << 1;
     for (;;) {
-      const place = Math.floor(chance() * n * RANDOM_DEPTH);
+      const place = Math.floor(random() * n * RANDOM_DEPTH);
       let e = bw[bi + Math.floor(place / RANDOM_DEPTH)];
       const depth = place % RANDOM_DEPTH;
       for (let d = 0; d < depth && e !== 0; d++) e = i32[e >>> SEG_SHIFT][(e & SEG_MASK) << 1];
-      if (e !== 0) return depth === RANDOM_DEPTH - 1 ? this.oneOfChain(e, chance) : e;
+      if (e !== 0) return depth === RANDOM_DEPTH - 1 ? this.oneOfChain(e, random) : e;
     }
   }
 
   /** A random entry of a chain that begins at `first`, all equally likely. */
-  private oneOfChain(first: number, chance: () => number): number {
+  private oneOfChain(first: number, random: () => number): number {
     const i32 = this.arena.i32;
     let pick = first;
     let seen = 1;
     for (let e = i32[first >>> SEG_SHIFT][(first & SEG_MASK) << 1]; e !== 0; seen++) {
-      if (chance() * (seen + 1) < 1) pick = e;
+      if (random() * (seen + 1) < 1) pick = e;
       e = i32[e >>> SEG_SHIFT][(e & SEG_MASK) << 1];
     }
     return pick;

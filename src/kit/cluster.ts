@@ -18,7 +18,7 @@ import { PortClaims } from './running/port-claims.js';
 import { openRunning } from './running/sightings.js';
 import { provideCertificates, WITH_TLS } from './tls/local.js';
 import type { Topology } from './topology.js';
-import { counted, Trouble } from './trouble.js';
+import { counted, UserError } from './trouble.js';
 
 export interface Wishes {
   /** Number of nodes; null: as the folder says, or six with one replica each. */
@@ -189,7 +189,7 @@ async function startBeside(
   for (const { name, port } of missing) {
     const [taken] = await takenOf([port], portIsFree);
     if (taken === undefined) continue;
-    throw new Trouble(`${name} cannot come back, because port ${taken} is taken by ${await whoHolds(taken)}`);
+    throw new UserError(`${name} cannot come back, because port ${taken} is taken by ${await whoHolds(taken)}`);
   }
   folder.prepare(description, []); // its folder may be what is missing
   progress.step(`starting ${missing.map(({ name }) => name).join(', ')}`);
@@ -201,7 +201,7 @@ async function startBeside(
 
 function rejectedBy(signal: AbortSignal): Promise<never> {
   return new Promise((_, reject) => {
-    const stop = () => reject(new Trouble('stopped on request'));
+    const stop = () => reject(new UserError('stopped on request'));
     if (signal.aborted) stop();
     signal.addEventListener('abort', stop, { once: true });
   });
@@ -211,7 +211,7 @@ function shapeOf(earlier: Description | null, wishes: Wishes, folder: ClusterFol
   const nodes = wishes.nodes ?? earlier?.members.length ?? DEFAULT_SHAPE.nodes;
   const replicas = wishes.replicas ?? earlier?.replicas ?? DEFAULT_SHAPE.replicas;
   if (earlier && (nodes !== earlier.members.length || replicas !== earlier.replicas)) {
-    throw new Trouble(
+    throw new UserError(
       `${folder.shown} holds a cluster of ${counted(earlier.members.length, 'node', 'nodes')} with ${counted(earlier.replicas, 'replica', 'replicas')} of each primary: leave --nodes and --replicas away, or give another --dir`,
     );
   }
@@ -264,7 +264,7 @@ async function formed(
 /** Rejects when one of the processes ends: there is no need to wait for a cluster that cannot form. */
 async function firstDeath(processes: readonly NodeProcess[]): Promise<never> {
   const dead = await Promise.race(processes.map(async (node) => node.ended.then(() => node)));
-  throw new Trouble(
+  throw new UserError(
     `${dead.member.name} on port ${dead.member.port} ended. Its last lines:\n${dead.lastWords(LAST_WORDS)}`,
   );
 }

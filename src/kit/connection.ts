@@ -7,7 +7,7 @@
 import { connect, type Socket } from 'node:net';
 import { encodeRequest, type Reply, ReplyError, ReplyReader } from '../resp/reply-reader.js';
 import { certificateEndOf, openSecurely, type Tls, TlsObstacle } from './tls/secure.js';
-import { Trouble } from './trouble.js';
+import { UserError } from './trouble.js';
 import { pause } from './wait.js';
 
 /** A replica loads what its primary sent: mostly a matter of milliseconds. */
@@ -112,7 +112,7 @@ export class Connection {
   /** Sends a command whose answer is text. */
   async text(...args: Argument[]): Promise<string> {
     const reply = await this.order(...args);
-    if (!Buffer.isBuffer(reply)) throw new Trouble(`${this.place} answered ${args.join(' ')} with something else`);
+    if (!Buffer.isBuffer(reply)) throw new UserError(`${this.place} answered ${args.join(' ')} with something else`);
     return reply.toString();
   }
 
@@ -125,7 +125,7 @@ export class Connection {
     }
     if (!(reply instanceof ReplyError)) return reply;
     const what = args[0] === 'AUTH' ? 'AUTH' : args.join(' '); // a password is not for the screen
-    throw new Trouble(`${this.place} refused ${what}: ${withoutArguments(reply)}`);
+    throw new UserError(`${this.place} refused ${what}: ${withoutArguments(reply)}`);
   }
 
   close(): void {
@@ -138,7 +138,7 @@ export class Connection {
   }
 
   private lose(reason: string, obstacle: TlsObstacle | null = null): void {
-    this.lost ??= obstacle ?? new Trouble(`${this.place}: ${reason}`);
+    this.lost ??= obstacle ?? new UserError(`${this.place}: ${reason}`);
     for (const one of this.waiting.splice(0)) one.reject(this.lost);
     this.socket.destroy();
   }

@@ -35,7 +35,7 @@ import {
   withSettings,
 } from './redis-conf.js';
 import { tlsOf } from './tls/secure.js';
-import { Trouble } from './trouble.js';
+import { UserError } from './trouble.js';
 
 export interface Member {
   readonly name: string;
@@ -90,7 +90,7 @@ export class ClusterFolder {
     const found = this.readJson('cluster.json');
     if (found === null) return null;
     if (isDescription(found)) return found;
-    throw new Trouble(
+    throw new UserError(
       `${join(this.shown, 'cluster.json')} is damaged: remove ${this.shown} to start anew, or give another --dir`,
     );
   }
@@ -155,11 +155,11 @@ export class ClusterFolder {
   /** Makes the folder and those above it. */
   make(): void {
     try {
-      makeFolder(this.path);
+      makeDirectory(this.path);
     } catch (error) {
       const isForbidden = ['EACCES', 'EPERM', 'EROFS'].some((code) => isCode(error, code));
       const other = isForbidden ? '; --dir names another one' : '';
-      throw new Trouble(`${this.shown} cannot be the folder of a cluster: ${asFileError(error).message}${other}`);
+      throw new UserError(`${this.shown} cannot be the folder of a cluster: ${asFileError(error).message}${other}`);
     }
   }
 
@@ -179,7 +179,7 @@ export class ClusterFolder {
     } catch (error) {
       if (isCode(error, 'ENOENT') || isCode(error, 'ENOTDIR')) return null;
       if (error instanceof SyntaxError) return undefined;
-      throw new Trouble(`Cannot read ${join(this.shown, name)}: ${asFileError(error).message}`);
+      throw new UserError(`Cannot read ${join(this.shown, name)}: ${asFileError(error).message}`);
     }
   }
 }
@@ -188,9 +188,9 @@ export class ClusterFolder {
  * Makes a folder and those above it. Node's own `recursive` never ends where the system says that an existing one is
  * missing.
  */
-function makeFolder(path: string): void {
+function makeDirectory(path: string): void {
   if (isFolder(path)) return;
-  if (dirname(path) !== path && !existsSync(dirname(path))) makeFolder(dirname(path));
+  if (dirname(path) !== path && !existsSync(dirname(path))) makeDirectory(dirname(path));
   try {
     mkdirSync(path);
   } catch (error) {

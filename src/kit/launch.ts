@@ -15,7 +15,7 @@ import { Connection, type Login } from './connection.js';
 import { type ClusterFolder, isCode, type Member } from './folder.js';
 import { fieldOf } from './manager.js';
 import { LOCALHOST } from './ports.js';
-import { Trouble } from './trouble.js';
+import { UserError } from './trouble.js';
 import { until, within } from './wait.js';
 
 /** The command that starts a server: a program and the arguments in front of the path of redis.conf. */
@@ -85,7 +85,7 @@ export function startNode(folder: ClusterFolder, member: Member, command: Server
   child.stdin?.on('error', () => {}); // it has ended: `exit` tells
   let ending: Ending | null = null;
   const ended = new Promise<Ending>((resolve, reject) => {
-    child.once('error', (error) => reject(new Trouble(`Cannot start ${command.program}: ${error.message}`)));
+    child.once('error', (error) => reject(new UserError(`Cannot start ${command.program}: ${error.message}`)));
     child.once('exit', (code, signal) => resolve((ending = { code, signal })));
   });
   ended.catch(() => {}); // the part that waits for the start is told
@@ -110,7 +110,7 @@ export function startNode(folder: ClusterFolder, member: Member, command: Server
 }
 
 /** Error for a node that ended before it listened: most often its configuration is not what the server takes. */
-export class NeverStarted extends Trouble {}
+export class NeverStarted extends UserError {}
 
 export class PortWasTaken extends NeverStarted {
   constructor(
@@ -130,7 +130,7 @@ export async function whenReady(node: NodeProcess, login: Login | null): Promise
   }, START_PATIENCE);
   if (connection instanceof Connection) return connection;
   const lastWords = `Its last lines:\n${node.lastWords(LAST_WORDS)}`;
-  if (connection === null) throw new Trouble(`${name} on port ${port} does not answer. ${lastWords}`);
+  if (connection === null) throw new UserError(`${name} on port ${port} does not answer. ${lastWords}`);
   const text = `${name} on port ${port} ended at once (${describeEnding(node.ending())}). ${lastWords}`;
   throw lastWords.includes('Address already in use') ? new PortWasTaken(text, port) : new NeverStarted(text);
 }

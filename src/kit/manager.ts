@@ -24,7 +24,7 @@ import {
   type View,
 } from './topology.js';
 import { describeRemaining, isDone, isFresh, type Remaining, whatIsLeft } from './remaining.js';
-import { counted, firstFew, Trouble } from './trouble.js';
+import { counted, firstFew, UserError } from './trouble.js';
 import { until } from './wait.js';
 
 export interface ManagedNode {
@@ -102,7 +102,7 @@ async function untilKnown(node: ManagedNode, id: string, other: ManagedNode | un
     const line = parseView(await node.connection.text('CLUSTER', 'NODES')).lines.get(id);
     return line && !line.flags.includes('handshake') ? line : null;
   }, PATIENCE);
-  if (!known) throw new Trouble(`${node.name} does not get to know ${other?.name}: ${hintAtBus(other?.port)}`);
+  if (!known) throw new UserError(`${node.name} does not get to know ${other?.name}: ${hintAtBus(other?.port)}`);
 }
 
 async function untilAllAgree(nodes: readonly ManagedNode[], primaries: number, progress: Progress): Promise<Topology> {
@@ -111,7 +111,7 @@ async function untilAllAgree(nodes: readonly ManagedNode[], primaries: number, p
   const agreed = await until(async () => {
     last = withIntroductions(await verdictOf(nodes));
     const { strangers } = last.topology;
-    if (strangers.some((one) => !isReplaced(one, nodes))) throw new Trouble(strangerText(last.topology));
+    if (strangers.some((one) => !isReplaced(one, nodes))) throw new UserError(strangerText(last.topology));
     await forget(strangers, nodes);
     if (last.open.length === 0) return last.topology;
     progress.step(`waiting until all agree: ${last.open[0]}`);
@@ -119,7 +119,7 @@ async function untilAllAgree(nodes: readonly ManagedNode[], primaries: number, p
     return null;
   }, PATIENCE);
   if (agreed) return agreed;
-  throw new Trouble(unfinishedText(nodes.length, primaries, last));
+  throw new UserError(unfinishedText(nodes.length, primaries, last));
 }
 
 /** Adds handshakes among the members to the obstacles. One with anybody else is not ours to wait for. */

@@ -6,7 +6,7 @@
  *                                    node-3   10923-16383  ◀── node-6
  */
 import { bitmapOf, divideSlots, formatRanges, rangesIn, SLOT_COUNT, type SlotRange } from '../slots/slot-set.js';
-import { Trouble } from './trouble.js';
+import { UserError } from './trouble.js';
 
 export { divideSlots, formatRanges, SLOT_COUNT, type SlotRange };
 
@@ -22,7 +22,7 @@ export const PRIMARIES_FOR_FAILOVER = 3;
 export function primaryCountOf(shape: Shape): number {
   const count = Math.floor(shape.nodes / (shape.replicas + 1));
   if (count >= 1) return count;
-  throw new Trouble(
+  throw new UserError(
     `${shape.nodes} nodes are too few for ${shape.replicas} replicas of each primary: give --nodes ${shape.replicas + 1} or more`,
   );
 }

@@ -7,7 +7,7 @@
  */
 import { connect } from 'node:net';
 import { couldListen } from '../server/net/trial.js';
-import { Trouble } from './trouble.js';
+import { UserError } from './trouble.js';
 
 export const BUS_OFFSET = 10_000;
 const MAX_PORT = 65_535;
@@ -33,7 +33,7 @@ export function portsFrom(first: number, count: number): number[] {
 export function rangeStarts(from: number, count: number): number[] {
   const highest = MAX_PORT - BUS_OFFSET - count + 1;
   if (from > highest) {
-    throw new Trouble(
+    throw new UserError(
       `Port ${from} is too high: the bus takes the port ${BUS_OFFSET} higher. Give --port ${highest} or less`,
     );
   }
@@ -60,7 +60,7 @@ export async function choosePorts(from: number, count: number, take: TakePorts):
     if (inTheWay.length === 0) return { ports, taken };
     taken.push(...inTheWay);
   }
-  throw new Trouble(`No ${count} neighbouring ports are free from ${from} on: give another --port`);
+  throw new UserError(`No ${count} neighbouring ports are free from ${from} on: give another --port`);
 }
 
 /** Ports that are not free, of the given ports and their bus ports. */

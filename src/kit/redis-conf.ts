@@ -8,7 +8,7 @@
 import { textOf } from '../node/config/file/text.js';
 import { splitArguments } from '../node/config/setting.js';
 import { HEAD_OF_OURS } from '../server/start/home.js';
-import { Trouble } from './trouble.js';
+import { UserError } from './trouble.js';
 
 /** A directive and the rest of its line, as it stands in the file. */
 export type Setting = readonly [name: string, value: string];
@@ -111,10 +111,10 @@ function wordsOf(line: string): string[] {
 export function parseSetting(text: string): Setting {
   const at = text.indexOf('=');
   const name = text.slice(0, Math.max(at, 0)).trim().toLowerCase();
-  if (!/^[a-z][a-z0-9-]*$/.test(name)) throw new Trouble(`--config takes name=value, not "${text}"`);
+  if (!/^[a-z][a-z0-9-]*$/.test(name)) throw new UserError(`--config takes name=value, not "${text}"`);
   const value = text.slice(at + 1).trim();
-  if (/[\r\n]/.test(value)) throw new Trouble(`--config ${name} holds a line end`);
-  if (OURS.has(name)) throw new Trouble(`--config ${name} is set by "sextet up" itself${OURS.get(name)}`);
+  if (/[\r\n]/.test(value)) throw new UserError(`--config ${name} holds a line end`);
+  if (OURS.has(name)) throw new UserError(`--config ${name} is set by "sextet up" itself${OURS.get(name)}`);
   return [name, value];
 }
 

@@ -5,7 +5,7 @@
  */
 import { asFileError } from '../server/file-error.js';
 
-export class Trouble extends Error {
+export class UserError extends Error {
   override readonly name = 'Trouble';
 }
 
@@ -14,7 +14,7 @@ export function withFile<T>(path: string, action: () => T): T {
   try {
     return action();
   } catch (error) {
-    throw new Trouble(`Cannot open file ${path}: ${asFileError(error).message}`);
+    throw new UserError(`Cannot open file ${path}: ${asFileError(error).message}`);
   }
 }
 

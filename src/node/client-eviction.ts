@@ -73,7 +73,7 @@ export class ClientEviction {
   }
 
   /** Applies maxmemory-clients; below 0 it is a percentage of maxmemory. */
-  followConfig(): void {
+  applyConfig(): void {
     const { maxmemory, maxmemoryClients } = this.config;
     const bytes = maxmemoryClients >= 0 ? maxmemoryClients : (maxmemory * -maxmemoryClients) / 100;
     this.limit = bytes === 0 ? 0 : Math.max(LEAST_LIMIT, bytes);

@@ -4,7 +4,7 @@
  * The figures of memory are our own: a client that waits for nothing has no buffers at all, since it reads into and
  * answers from buffers that all share. `qbuf` and `argv-mem` of the client that asks include that request itself.
  */
-import type { ClientFilter, ClientKind, ConnectionsDoor } from '../commands/connection/client-door.js';
+import type { ClientFilter, ClientKind, ClientsApi } from '../commands/connection/client-door.js';
 import type { Session } from '../commands/handler.js';
 import type { Request } from '../resp/request.js';
 import type { Client } from './client.js';
@@ -15,7 +15,7 @@ const NO_USER = '(superuser)';
 /** CLIENT PAUSE is one cause of a pause, a manual failover another: each ends its own. */
 const CAUSE = 'command';
 
-export class ClientList implements ConnectionsDoor {
+export class ClientList implements ClientsApi {
   constructor(private readonly node: Node) {}
 
   lineOf(session: Session, request: Request): string {
@@ -69,7 +69,7 @@ export class ClientList implements ConnectionsDoor {
     const { link } = client;
     const transaction = client.transaction ?? client.running;
     const { waitingBytes } = client;
-    const queryBytes = request === null ? (client.parser?.unparsedBytes ?? 0) : node.intake.presentBytes;
+    const queryBytes = request === null ? (client.parser?.unparsedBytes ?? 0) : node.requestHandler.presentBytes;
     const argumentBytes = request === null ? 0 : request.totalBytes();
     const fields: readonly (readonly [string, string | number])[] = [
       ['id', client.id],

@@ -7,7 +7,7 @@
  */
 import type { User } from '../acl/user.js';
 import { viewOf } from '../base/bytes.js';
-import type { NodeDoor, Session, Transaction } from '../commands/handler.js';
+import type { NodeApi, Session, Transaction } from '../commands/handler.js';
 import type { Wait } from '../commands/waiting.js';
 import type { TrackingState } from '../commands/connection/tracking-door.js';
 import type { RequestParser } from '../resp/reader.js';
@@ -66,7 +66,7 @@ export const NOWHERE: Connection = {
 };
 
 /** The node, as far as a client needs it. */
-export interface ClientOwner extends NodeDoor {
+export interface ClientOwner extends NodeApi {
   readonly access: Access;
   backlogGrew(client: Client, bytes: number): void;
   readonly pubsub: PubSub;

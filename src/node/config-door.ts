@@ -4,7 +4,7 @@
  */
 import type { Files, LogLevel } from '../base/host.js';
 import type { Session } from '../commands/handler.js';
-import type { ConfigDoor } from '../commands/server/config.js';
+import type { ConfigApi } from '../commands/server/config.js';
 import type { Config } from './config.js';
 import { rewriteConfigFile } from './config/rewrite.js';
 import { unservedWarnings } from './config/unserved.js';
@@ -20,7 +20,7 @@ export interface ConfigSurroundings {
   resetStatistics(): void;
 }
 
-export class NodeConfig implements ConfigDoor {
+export class NodeConfig implements ConfigApi {
   constructor(
     private readonly config: Config,
     private readonly around: ConfigSurroundings,

@@ -15,7 +15,7 @@ import { Glob } from '../base/glob.js';
 import { checkAnnounced } from './config/announced.js';
 import { makeDirectives } from './config/directives.js';
 import { cText, type Directive, type Reading, type Taken } from './config/setting.js';
-import type { ConfigWorld } from './config/world.js';
+import type { ConfigEnv } from './config/world.js';
 import type { Act } from './config-table.js';
 import type { ConfigFields } from './config/fields.js';
 
@@ -53,7 +53,7 @@ export class Config extends Fields {
   private readonly hooks = new Map<Act, ConfigHook>();
   private readonly listeners: ((names: readonly string[]) => void)[] = [];
 
-  constructor(world: Pick<ConfigWorld, 'folder' | 'enter'>) {
+  constructor(world: Pick<ConfigEnv, 'folder' | 'enter'>) {
     super();
     this.directives = makeDirectives({
       folder: () => byteString(world.folder()),

@@ -10,7 +10,7 @@ import { quote } from '../base/quoting.js';
 import type { RequestParser } from '../resp/reader.js';
 import type { Request } from '../resp/request.js';
 import type { Client } from './client.js';
-import type { Doorman as Rules } from './intake.js';
+import type { ClientLimits as Rules } from './intake.js';
 import type { Node } from './node.js';
 import { serveReplica } from './replication/peer-errors.js';
 
@@ -35,7 +35,7 @@ const LOGGED_AS: ReadonlyMap<string, string> = new Map([
   ['unauthenticated bulk length', 'unauth bulk length'],
 ]);
 
-export class Doorman implements Rules {
+export class ClientLimits implements Rules {
   private attackLoggedAt = Number.NEGATIVE_INFINITY;
 
   constructor(private readonly node: Node) {}
@@ -145,7 +145,7 @@ export class Doorman implements Rules {
   }
 
   private lineOf(client: Client): string {
-    return this.node.clientsDoor.describe(client, null);
+    return this.node.clientsApi.describe(client, null);
   }
 
   private get isVerbose(): boolean {

@@ -3,7 +3,7 @@
  *
  * Each sets its bit of `alert` while it has something to say, so that otherwise none is asked.
  */
-import { ALERT, type Gate } from '../commands/gate.js';
+import { ALERT, type CommandChecks } from '../commands/gate.js';
 import { FLAG } from '../commands/row.js';
 import type { Request } from '../resp/request.js';
 import { SCRIPT_FLAG } from '../scripting/shebang.js';
@@ -23,7 +23,7 @@ interface Pause {
   readonly until: number;
 }
 
-export class NodeGate implements Gate<Client> {
+export class NodeCommandChecks implements CommandChecks<Client> {
   alert = 0;
   latencyTracking = true;
   /** Which commands wait, and until when (monotonic ms). Each cause ends its own pause. */
@@ -61,8 +61,8 @@ export class NodeGate implements Gate<Client> {
 
   /** Makes room for a command. Clients are evicted before keys, and nothing is evicted in a pause. */
   haveMemory(bytes: number, client: Client): boolean {
-    const { clientEviction, intake, memory } = this.node;
-    clientEviction.relieve(intake.served);
+    const { clientEviction, requestHandler, memory } = this.node;
+    clientEviction.relieve(requestHandler.served);
     if (this.pause === null) {
       this.wasFull = !memory.makeRoom();
       if (this.wasFull) return false;
@@ -109,7 +109,7 @@ export class NodeGate implements Gate<Client> {
   }
 
   httpSpoken(client: Client): void {
-    this.node.doorman.httpSpoken(client);
+    this.node.clientLimits.httpSpoken(client);
   }
 
   /** The refusal that follows from the node's role; EXEC is judged by all commands that it would run. */

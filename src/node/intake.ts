@@ -9,11 +9,11 @@
 import type { Dispatcher } from '../commands/dispatch.js';
 import { PROTOCOL_ERROR, type RequestLimits, RequestParser } from '../resp/reader.js';
 import type { Request } from '../resp/request.js';
-import { Spares } from '../resp/spares.js';
+import { BufferPool } from '../resp/spares.js';
 import type { ReplyWriter } from '../resp/writer.js';
 import type { Client } from './client.js';
 import { UNLIMITED_BYTES } from './clients.js';
-import type { Outbox } from './outbox.js';
+import type { ReplyQueue } from './outbox.js';
 
 const READ_BUFFER = 64 * 1024;
 /** Size from which on a request may take more memory than is always available (keyspace/arena.ts). */
@@ -21,13 +21,13 @@ const LONG_FROM = 1024 * 1024;
 /** Replies of one read that pass this are sent before the read is finished. */
 const FLUSH_AT = 192 * 1024;
 
-export interface IntakeLimits extends RequestLimits {
+export interface InputLimits extends RequestLimits {
   readonly clientQueryBufferLimit: number;
   readonly clientOutputBufferLimit: { readonly normal: { readonly hard: number } };
 }
 
 /** The part of the node that deals with clients which break the rules. */
-export interface Doorman {
+export interface ClientLimits {
   protocolError(client: Client, parser: RequestParser): void;
   queryBufferExceeded(client: Client, parser: RequestParser): void;
   mayHold(client: Client, bytes: number): boolean;
@@ -43,7 +43,7 @@ export interface Doorman {
   hasServed(client: Client): void;
 }
 
-export class Intake {
+export class RequestHandler {
   /** The buffer for every read: the host fills it from its start, then calls `received`. */
   readonly shared: Buffer = Buffer.allocUnsafeSlow(READ_BUFFER);
   /** INFO total_net_input_bytes. */
@@ -57,21 +57,21 @@ export class Intake {
   /** Number of commands that had run before this read. */
   private ranBefore = 0;
   /** Buffers for requests that come in several reads, and for the stream of replication. */
-  readonly spares = new Spares();
+  readonly spares = new BufferPool();
   private readonly parser: RequestParser;
 
   constructor(
     private readonly out: ReplyWriter,
-    private readonly outbox: Outbox,
+    private readonly replyQueue: ReplyQueue,
     private readonly dispatcher: Dispatcher<Client>,
-    private readonly limits: IntakeLimits,
-    private readonly doorman: Doorman,
+    private readonly limits: InputLimits,
+    private readonly clientLimits: ClientLimits,
     private readonly close: (client: Client) => void,
   ) {
     this.parser = new RequestParser(this.shared, limits, this.spares);
-    out.maySpill = (bytes) => this.served === null || doorman.mayHold(this.served, bytes);
-    out.mayTake = (bytes) => doorman.mayTake(bytes);
-    out.onNoMemory = () => this.served !== null && doorman.noMemory(this.served, 'its replies');
+    out.maySpill = (bytes) => this.served === null || clientLimits.mayHold(this.served, bytes);
+    out.mayTake = (bytes) => clientLimits.mayTake(bytes);
+    out.onNoMemory = () => this.served !== null && clientLimits.noMemory(this.served, 'its replies');
   }
 
   /** CONFIG RESETSTAT. */
@@ -87,8 +87,9 @@ export class Intake {
     const own = client.parser;
     if (own !== null) {
       const grown = own.roomFor(length);
-      if (grown > LONG_FROM && !this.doorman.mayTake(grown)) return this.doorman.noMemory(client, 'its request');
-      if (!own.append(this.shared, length)) return this.doorman.queryBufferExceeded(client, own);
+      if (grown > LONG_FROM && !this.clientLimits.mayTake(grown))
+        return this.clientLimits.noMemory(client, 'its request');
+      if (!own.append(this.shared, length)) return this.clientLimits.queryBufferExceeded(client, own);
       if (client.waiting) return this.checkLimit(client, own);
       this.presentBytes = own.pendingBytes;
       this.runAll(client, own);
@@ -109,19 +110,19 @@ export class Intake {
   resume(client: Client): void {
     client.waiting = client.postponed = false;
     if (client.parser !== null && !client.closing) this.runAll(client, client.parser);
-    else this.outbox.flush(client);
+    else this.replyQueue.flush(client);
   }
 
   private runAll(client: Client, parser: RequestParser): void {
     this.served = client;
     this.ranBefore = this.dispatcher.processed;
-    if (client.pushed !== null) this.outbox.pushFirst(client);
+    if (client.pushed !== null) this.replyQueue.pushFirst(client);
     const status = parser.pendingBytes < LONG_FROM ? this.serve(client, parser) : this.serveLong(client, parser);
     this.served = null;
-    if (this.hasRunSome) this.doorman.hasServed(client);
+    if (this.hasRunSome) this.clientLimits.hasServed(client);
     if (client.gone) return this.abandon(parser);
     if (status === PROTOCOL_ERROR) {
-      this.doorman.protocolError(client, parser);
+      this.clientLimits.protocolError(client, parser);
       this.forget(client, parser);
     } else if (client.closing) this.forget(client, parser);
     else if (parser === this.parser) {
@@ -131,16 +132,16 @@ export class Intake {
       parser.release();
     } else this.checkLimit(client, parser);
     if (client.gone) return this.abandon(parser);
-    this.outbox.flush(client);
+    this.replyQueue.flush(client);
     if (client.closing && !client.gone && !client.waiting) this.close(client); // an EXEC that stands still ends first
   }
 
   private serveLong(client: Client, parser: RequestParser): number {
-    this.doorman.servesLong(true);
+    this.clientLimits.servesLong(true);
     try {
       return this.serve(client, parser);
     } finally {
-      this.doorman.servesLong(false);
+      this.clientLimits.servesLong(false);
     }
   }
 
@@ -167,7 +168,8 @@ export class Intake {
   }
 
   private checkLimit(client: Client, parser: RequestParser): void {
-    if (parser.unparsedBytes > this.limits.clientQueryBufferLimit) this.doorman.queryBufferExceeded(client, parser);
+    if (parser.unparsedBytes > this.limits.clientQueryBufferLimit)
+      this.clientLimits.queryBufferExceeded(client, parser);
   }
 
   /** Runs all complete requests; returns the parser's status, or that it was stopped. */
@@ -181,7 +183,7 @@ export class Intake {
       dispatcher.prepare(parser.reqs, n, client);
       for (let k = 0; k < n; k++) {
         if (client.feed === null) dispatcher.execute(parser.reqs[k]!, client);
-        else this.doorman.serveReplica(client, parser.reqs[k]!);
+        else this.clientLimits.serveReplica(client, parser.reqs[k]!);
         if (out.pos + out.spilledBytes > lookAt && !client.gone) this.easeOutput(client);
         if (client.waiting || client.closing || client.gone) {
           parser.takeBack(client.postponed ? k : k + 1);
@@ -198,7 +200,7 @@ export class Intake {
   /** Long replies leave before the read is finished, except where a limit holds: all of them count then. */
   private easeOutput(client: Client): void {
     const { out } = this;
-    if (client.authenticated && this.limits.clientOutputBufferLimit.normal.hard === 0) this.outbox.sendNow(client);
-    else if (out.mark() > UNLIMITED_BYTES) this.doorman.mayHold(client, out.mark());
+    if (client.authenticated && this.limits.clientOutputBufferLimit.normal.hard === 0) this.replyQueue.sendNow(client);
+    else if (out.mark() > UNLIMITED_BYTES) this.clientLimits.mayHold(client, out.mark());
   }
 }

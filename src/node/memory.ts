@@ -96,12 +96,12 @@ export class Memory {
     engine.lazyFree.onWork = () => this.freeSoon();
     engine.arena.onShort = () => this.reviewWatch();
     const { mayTake } = host.process;
-    if (mayTake !== undefined) engine.arena.supply.mayTake = (bytes) => mayTake(bytes + BUFFER_BYTES);
-    this.followConfig();
+    if (mayTake !== undefined) engine.arena.pool.mayTake = (bytes) => mayTake(bytes + BUFFER_BYTES);
+    this.applyConfig();
   }
 
   /** Takes over what the configuration says of memory, keys and encodings. */
-  followConfig(): void {
+  applyConfig(): void {
     const { config, engine, eviction } = this;
     if (eviction.policy !== config.maxmemoryPolicy) eviction.forgetPool();
     eviction.policy = config.maxmemoryPolicy;
@@ -226,7 +226,7 @@ export class Memory {
     if (this.eviction.policy === 'noeviction') return false;
     const since = this.host.monotonicMs();
     const enough = this.evict(held, since + this.evictionLimitMs());
-    this.engine.changes?.settle();
+    this.engine.changes?.endDeletions();
     this.onSpent?.('eviction-cycle', this.host.monotonicMs() - since);
     return enough;
   }
@@ -301,9 +301,9 @@ export class Memory {
   hasRoomFor(bytes: number): boolean {
     const { arena, lazyFree } = this.engine;
     const hasRoom =
-      arena.hasRoomFor(bytes) ||
-      (lazyFree.settle() && arena.hasRoomFor(bytes)) ||
-      (this.evictFor(bytes) && arena.hasRoomFor(bytes));
+      arena.canAllocate(bytes) ||
+      (lazyFree.settle() && arena.canAllocate(bytes)) ||
+      (this.evictFor(bytes) && arena.canAllocate(bytes));
     if (hasRoom) this.reviewWatch();
     else this.tellShortage();
     return hasRoom;
@@ -315,7 +315,7 @@ export class Memory {
     const { arena } = this.engine;
     const enough = arena.used - bytes - EVICTED_BESIDE;
     while (arena.used > enough) if (!this.eviction.evictOne(false)) break;
-    this.engine.changes?.settle();
+    this.engine.changes?.endDeletions();
     return true;
   }
 
@@ -323,8 +323,8 @@ export class Memory {
 
   /** Called `hz` times a second or fewer. */
   tick(periodMs: number): void {
-    if (++this.ticks % TICKS_A_TIDYING === 0) this.engine.tidy();
-    if (this.ticks % TICKS_OF_REST === 0) this.engine.arena.tidy();
+    if (++this.ticks % TICKS_A_TIDYING === 0) this.engine.freeEmptyDirectories();
+    if (this.ticks % TICKS_OF_REST === 0) this.engine.arena.trim();
     this.expiryCycle.tick(periodMs);
   }
 

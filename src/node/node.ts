@@ -27,17 +27,17 @@ import { Clients, isLocal } from './clients.js';
 import type { Config } from './config.js';
 import { followClusterConfig, NodeCluster } from './cluster/cluster-door.js';
 import { NodeConfig } from './config-door.js';
-import { NodeGate, type PauseCause } from './gate.js';
+import { NodeCommandChecks, type PauseCause } from './gate.js';
 import { Diagnosis } from './diagnosis/diagnosis.js';
-import { Doorman } from './doorman.js';
-import { Intake } from './intake.js';
+import { ClientLimits } from './doorman.js';
+import { RequestHandler } from './intake.js';
 import { KeyEvents } from './key-events/key-events.js';
 import { Membership } from './cluster/membership.js';
 import { NO_MACHINE, NO_SUPERVISOR } from './machine.js';
 import { Memory } from './memory.js';
 import { Migration } from './migration/migration.js';
-import { Outbox } from './outbox.js';
-import type { Consequences } from './cluster/performer.js';
+import { ReplyQueue } from './outbox.js';
+import type { ClusterHooks } from './cluster/performer.js';
 import { Redirector } from './cluster/redirector.js';
 import { PubSub } from './pubsub/pubsub.js';
 import { NodeSurroundings } from './pubsub/surroundings.js';
@@ -53,19 +53,19 @@ import { WallClock } from './time/wall-clock.js';
 const CRON_MS = 100;
 const TICKS_A_SECOND = 1000 / CRON_MS;
 
-export class Node implements ClientOwner, Consequences {
+export class Node implements ClientOwner, ClusterHooks {
   readonly engine: Engine;
   readonly dumps: Dumps;
   readonly table = new CommandTable(GROUPS);
   readonly out = new ReplyWriter();
-  readonly outbox: Outbox;
-  readonly intake: Intake;
+  readonly replyQueue: ReplyQueue;
+  readonly requestHandler: RequestHandler;
   readonly dispatcher: Dispatcher<Client>;
   readonly access: Access;
   readonly acl: UserList;
   readonly clients: Clients;
-  readonly gate: NodeGate;
-  readonly configDoor: NodeConfig;
+  readonly checks: NodeCommandChecks;
+  readonly configApi: NodeConfig;
   readonly askingId: number;
   readonly clock: WallClock;
   private ticks = 0;
@@ -78,10 +78,10 @@ export class Node implements ClientOwner, Consequences {
   machine = NO_MACHINE;
   supervisor = NO_SUPERVISOR;
   readonly diagnosis: Diagnosis;
-  readonly clientsDoor: ClientList;
-  readonly doorman = new Doorman(this);
+  readonly clientsApi: ClientList;
+  readonly clientLimits = new ClientLimits(this);
   membership: Membership | null = null;
-  clusterDoor: NodeCluster | null = null;
+  clusterApi: NodeCluster | null = null;
   redirector: Redirector | null = null;
   /** Ends the process: what it serves could be wrong from now on. */
   fatal: (reason: string) => void = (reason) => {
@@ -89,7 +89,7 @@ export class Node implements ClientOwner, Consequences {
   };
   readonly loading = new StartLoading(this);
   readonly replication: Replication;
-  readonly replicationDoor: NodeReplication;
+  readonly replicationApi: NodeReplication;
   readonly migration = new Migration(this);
   readonly tracking: Tracking;
   readonly scripting: Scripting;
@@ -116,17 +116,17 @@ export class Node implements ClientOwner, Consequences {
     this.memory = new Memory(this.engine, host, config, this.clients);
     this.clientEviction = new ClientEviction(this.clients, config, {
       bytesOf: (client) => this.memory.bytesOf(client),
-      describe: (client) => this.clientsDoor.describe(client, null),
+      describe: (client) => this.clientsApi.describe(client, null),
       drop: (client) => this.drop(client),
       heap: host.process.heap,
       logs: () => [this.diagnosis.slowlog, this.access.denials],
-      onHeapShort: () => this.gate.set('heap', true),
+      onHeapShort: () => this.checks.set('heap', true),
       endOfTurn: (run) => host.endOfTurn(run),
       log: (level, text) => this.log(level, text),
     });
-    this.gate = new NodeGate(this);
+    this.checks = new NodeCommandChecks(this);
     this.askingId = this.table.byName(Buffer.from('asking'))?.id ?? -1;
-    this.configDoor = new NodeConfig(config, {
+    this.configApi = new NodeConfig(config, {
       users: () => this.access.users.all().map((user) => `${user.name} ${user.describe()}`),
       files: host.files,
       log: (level, text) => this.log(level, text),
@@ -134,37 +134,42 @@ export class Node implements ClientOwner, Consequences {
       isLoading: () => this.replication.loading !== null,
       resetStatistics: () => this.server.resetStatistics(),
     });
-    this.outbox = new Outbox(this.out, host);
-    this.dispatcher = new Dispatcher(this.table, this.out, this, this.gate, this.engine.ahead);
-    this.intake = new Intake(this.out, this.outbox, this.dispatcher, config, this.doorman, (client) =>
-      this.close(client),
+    this.replyQueue = new ReplyQueue(this.out, host);
+    this.dispatcher = new Dispatcher(this.table, this.out, this, this.checks, this.engine.ahead);
+    this.requestHandler = new RequestHandler(
+      this.out,
+      this.replyQueue,
+      this.dispatcher,
+      config,
+      this.clientLimits,
+      (client) => this.close(client),
     );
     this.tracking = new Tracking(this);
     this.replication = new Replication(this);
-    this.replicationDoor = new NodeReplication(this, this.replication);
+    this.replicationApi = new NodeReplication(this, this.replication);
     this.scripting = new Scripting(this);
     this.storage = new Storage(this);
     this.writeGuard = new WriteGuard(this);
     this.server = new Administration(this);
     this.diagnosis = new Diagnosis(this);
-    this.clientsDoor = new ClientList(this);
+    this.clientsApi = new ClientList(this);
     this.memory.heldBy.busLinks = () => this.membership?.linkBytes ?? 0;
     this.memory.expiryCycle.mustRest = () => this.migration.isAmidExec || this.loading.facts !== null;
-    this.memory.onWatch = (isOn) => this.gate.set('memory', isOn);
+    this.memory.onWatch = (isOn) => this.checks.set('memory', isOn);
     config.onAct('maxmemory', () => this.memory.limitChanged());
-    config.onChange(() => this.followConfig());
-    this.followConfig();
+    config.onChange(() => this.applyConfig());
+    this.applyConfig();
     this.writeGuard.review();
     this.noteTime(host.monotonicMs());
     for (const [from, to] of config.renamedCommands)
       this.table.rename(Buffer.from(from, 'latin1'), Buffer.from(to, 'latin1'));
   }
 
-  private followConfig(): void {
-    this.memory.followConfig();
-    this.clientEviction.followConfig();
-    this.gate.latencyTracking = this.config.latencyTracking;
-    this.keyEvents.followConfig(this.config.notifyKeyspaceEvents);
+  private applyConfig(): void {
+    this.memory.applyConfig();
+    this.clientEviction.applyConfig();
+    this.checks.latencyTracking = this.config.latencyTracking;
+    this.keyEvents.applyConfig(this.config.notifyKeyspaceEvents);
     this.followExpiry();
     this.clients.followAccess();
   }
@@ -185,8 +190,8 @@ export class Node implements ClientOwner, Consequences {
     if (this.server.debug.cronPaused) return;
     const now = this.host.monotonicMs();
     this.noteTime(now);
-    if (++this.ticks % TICKS_A_SECOND === 0) this.doorman.makeRounds(now);
-    for (const cause of this.gate.pausesRanOut()) this.unpause(cause);
+    if (++this.ticks % TICKS_A_SECOND === 0) this.clientLimits.makeRounds(now);
+    for (const cause of this.checks.pausesRanOut()) this.unpause(cause);
     if (this.migration.isAmidExec) return this.membership?.tick();
     if (this.loading.facts !== null) return this.server.shutdown.tick();
     this.memory.tick(CRON_MS);
@@ -216,7 +221,7 @@ export class Node implements ClientOwner, Consequences {
   /** Accepts a connection; null if it was refused. */
   accept(link: Connection): Client | null {
     const client = this.clients.accept(link, this.host.monotonicMs());
-    if (client !== null) this.doorman.welcomed(client);
+    if (client !== null) this.clientLimits.welcomed(client);
     return client;
   }
 
@@ -226,7 +231,7 @@ export class Node implements ClientOwner, Consequences {
     if (client.feed !== null) client.feed.ackedAt = client.usedAt; // even by an empty line, from one that loads
     try {
       this.clientEviction.relieveIfDue();
-      this.intake.received(client, length);
+      this.requestHandler.received(client, length);
       this.clientEviction.noteRead(client, length);
     } catch (error) {
       this.survive(client, error);
@@ -240,7 +245,7 @@ export class Node implements ClientOwner, Consequences {
     this.membership?.wakeIfLate(now);
     this.dispatcher.begin(now);
     client.usedAt = now;
-    if (client.noTouch === this.engine.notesUse) this.engine.noteUse(!client.noTouch);
+    if (client.noTouch === this.engine.touchesKeys) this.engine.setTouchKeys(!client.noTouch);
     this.out.resp = client.resp;
   }
 
@@ -254,12 +259,12 @@ export class Node implements ClientOwner, Consequences {
 
   /** Called when the client will send nothing more: open requests are answered, then its connection ends. */
   ended(client: Client): void {
-    this.doorman.left(client);
+    this.clientLimits.left(client);
     this.close(client);
   }
 
   gone(client: Client): void {
-    this.gate.forget(client);
+    this.checks.forget(client);
     this.blocking.forget(client);
     this.replication.forget(client);
     this.diagnosis.monitors.forget(client);
@@ -274,12 +279,12 @@ export class Node implements ClientOwner, Consequences {
   }
 
   pause(cause: PauseCause, kind: 'all' | 'writes', untilMs: number): void {
-    this.gate.pauseClients(cause, kind, untilMs);
+    this.checks.pauseClients(cause, kind, untilMs);
     this.followExpiry();
   }
 
   unpause(cause: PauseCause): void {
-    const waiting = this.gate.endPause(cause);
+    const waiting = this.checks.endPause(cause);
     this.followExpiry();
     // Not in the middle of the replies to another client.
     if (waiting.length > 0) this.host.endOfTurn(() => this.blocking.letGoOn(waiting));
@@ -289,24 +294,24 @@ export class Node implements ClientOwner, Consequences {
    *  only its primary removes keys. */
   followExpiry(): void {
     const { isReplica } = this;
-    const isPaused = this.gate.pause !== null;
+    const isPaused = this.checks.pause !== null;
     this.engine.mayExpire = !isPaused && !isReplica && !this.storage.aof.isLoading;
-    this.keyEvents.followRole(isReplica && !this.config.replicaReadOnly);
+    this.keyEvents.onRoleChange(isReplica && !this.config.replicaReadOnly);
     this.memory.isUnlimited = isPaused || (isReplica && this.config.replicaIgnoreMaxmemory);
   }
 
   /** Answers a client that waited for this, which then goes on. */
   answerWaiting(client: Client, write: (reply: ReplyWriter) => void): void {
     if (client.gone) return;
-    this.outbox.sendAll();
+    this.replyQueue.sendAll();
     this.turnOf(client);
-    if (client.pushed !== null) this.outbox.pushFirst(client);
+    if (client.pushed !== null) this.replyQueue.pushFirst(client);
     write(this.out);
-    this.intake.resume(client);
+    this.requestHandler.resume(client);
   }
 
   backlogGrew(client: Client, bytes: number): void {
-    if (this.doorman.mayHold(client, bytes)) this.clientEviction.update(client);
+    if (this.clientLimits.mayHold(client, bytes)) this.clientEviction.update(client);
   }
 
   get watchedKeys(): ClientOwner['watchedKeys'] {
@@ -336,11 +341,11 @@ export class Node implements ClientOwner, Consequences {
     const opening = Membership.open(this.host, this.config, this);
     if (!opening.ok) return opening.log;
     this.membership = opening.membership;
-    this.clusterDoor = new NodeCluster(opening.membership, this.config, (session) =>
+    this.clusterApi = new NodeCluster(opening.membership, this.config, (session) =>
       this.blocking.end(session as Client),
     );
     this.redirector = new Redirector(opening.membership.cluster, this.table, this.engine, this.config, this.scripting);
-    this.gate.set('cluster', true);
+    this.checks.set('cluster', true);
     followClusterConfig(this.config, opening.membership);
     this.followExpiry();
     return null;
@@ -352,7 +357,7 @@ export class Node implements ClientOwner, Consequences {
   }
 
   primaryVerified(): void {
-    this.replication.upstream.step({ kind: 'PrimaryVerified' });
+    this.replication.primaryLink.step({ kind: 'PrimaryVerified' });
   }
 
   /** Removes the keys of slots that another node has got. */
@@ -402,7 +407,7 @@ export class Node implements ClientOwner, Consequences {
   /** Sends what is written, then ends the connection. Who has all of it is gone at once, however long the end takes. */
   close(client: Client): void {
     client.closing = true;
-    this.outbox.sendAll();
+    this.replyQueue.sendAll();
     client.link.end();
     if (client.link.queuedBytes() === 0) this.gone(client);
   }

@@ -48,7 +48,7 @@ export interface ReplyLink {
   close(): void;
 }
 
-export class Outbox {
+export class ReplyQueue {
   /** Bytes sent so far: INFO total_net_output_bytes. */
   sentBytes = 0;
   /** INFO total_writes_processed. */

@@ -114,7 +114,7 @@ export class Dumps implements OutputOptions {
 
   private count(packs: number): void {
     const { sanitizeDumpPayload } = this.settings;
-    const isAsked = sanitizeDumpPayload === 'clients' ? !this.engine.sparesDead : sanitizeDumpPayload === 'yes';
+    const isAsked = sanitizeDumpPayload === 'clients' ? !this.engine.isExpirySuspended : sanitizeDumpPayload === 'yes';
     if (isAsked) this.sanitized += packs; // `clients` are all but our primary
   }
 

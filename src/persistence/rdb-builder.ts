@@ -16,7 +16,7 @@ import type { Engine } from '../keyspace/engine.js';
 import {
   HASH_PACK,
   HASH_TABLE,
-  IMMORTAL,
+  NO_EXPIRY,
   type Kind,
   LIST,
   NONE,
@@ -75,7 +75,7 @@ export class ValueBuilder {
   private readonly list = new EntryList();
   private readonly pack = new Slice();
   private key = new Slice();
-  private at = IMMORTAL;
+  private at = NO_EXPIRY;
   private type = 0;
   private left = 0;
   /** The length of the longest member of a sorted set. */

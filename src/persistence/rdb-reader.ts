@@ -12,9 +12,9 @@
  */
 import { quote } from '../base/quoting.js';
 import type { Database } from '../keyspace/keyspace.js';
-import { IMMORTAL, NONE } from '../keyspace/entry.js';
+import { NO_EXPIRY, NONE } from '../keyspace/entry.js';
 import type { Engine } from '../keyspace/engine.js';
-import { HangMany } from '../keyspace/hang-many.js';
+import { BulkInserter } from '../keyspace/hang-many.js';
 import { Libraries } from './functions/libraries.js';
 import { readCode } from './functions/library-form.js';
 import { describeDatabase, type Fed, type LoadOptions, type LoadTarget } from './load-terms.js';
@@ -53,11 +53,11 @@ export class RdbLoader {
   protected stage: number = STAGE.MAGIC;
   // Facts from opcodes about the key that follows.
   protected type = 0;
-  protected expireAt = IMMORTAL;
+  protected expireAt = NO_EXPIRY;
   protected idleSeconds = NOT_SAID;
   protected frequency = NOT_SAID;
   private readonly engine: Engine;
-  private readonly hangers: HangMany;
+  private readonly hangers: BulkInserter;
   private from = 0; // where in the input this feed began
   private head = NO_HEAD;
   private reason = '';
@@ -71,7 +71,7 @@ export class RdbLoader {
     this.input = new RdbInput(options.checksum);
     this.builder = new ValueBuilder(this.engine);
     this.builder.mortals.now = options.now;
-    this.hangers = new HangMany(this.engine);
+    this.hangers = new BulkInserter(this.engine);
   }
 
   get packsChecked(): number {
@@ -207,7 +207,7 @@ export class RdbLoader {
       case OPCODE.EXPIRETIME_MS:
         if (!input.has(8)) return MORE;
         this.expireAt = input.int64();
-        if (this.expireAt === -1) this.expireAt = IMMORTAL;
+        if (this.expireAt === -1) this.expireAt = NO_EXPIRY;
         return OK;
       case OPCODE.EXPIRETIME:
         if (!input.has(4)) return MORE;
@@ -325,7 +325,7 @@ export class RdbLoader {
       this.builder.abandon();
     } else if (!this.hang()) return BAD;
     this.stage = STAGE.OPCODE;
-    this.expireAt = IMMORTAL;
+    this.expireAt = NO_EXPIRY;
     this.idleSeconds = this.frequency = NOT_SAID;
     return OK;
   }
@@ -362,8 +362,8 @@ export class RdbLoader {
 
   private refuseTwin(): boolean {
     const { db, hangers } = this;
-    this.reason = `RDB has duplicated key '${shown(db.keyBytes(hangers.refused))}' in DB ${db.index}`;
-    db.release(hangers.refused);
+    this.reason = `RDB has duplicated key '${shown(db.keyBytes(hangers.duplicate))}' in DB ${db.index}`;
+    db.release(hangers.duplicate);
     return false;
   }
 

@@ -21,7 +21,7 @@ import Denque from 'denque';
 import type { Database } from '../keyspace/keyspace.js';
 import type { Engine } from '../keyspace/engine.js';
 import { hasMembers, type Kind, NONE, STREAM } from '../keyspace/entry.js';
-import type { MarkWalk, SnapshotGuard, SnapshotProgress } from '../keyspace/marks.js';
+import type { SnapshotScan, SnapshotGuard, SnapshotProgress } from '../keyspace/marks.js';
 import { bucketsFor, OpenMembers, type OpenValue, OpenValues } from './open-value.js';
 import { OpenStream } from './streams/open-stream.js';
 import type { EntryPieces, KeyWriter } from './key-writer.js';
@@ -48,7 +48,7 @@ export class Snapshot implements SnapshotGuard {
   private keysAhead = 0;
   private peakBytes = 0;
   private readonly census: readonly Census[];
-  private readonly walk: MarkWalk;
+  private readonly walk: SnapshotScan;
   /** The number of keys at the end of the walk's last stretch that are not emitted yet; 0 between steps. */
   private foundLeft = 0;
   private selected = NO_DATABASE;
@@ -124,7 +124,7 @@ export class Snapshot implements SnapshotGuard {
       } else if (this.foundLeft > 0) this.emitFound(bytes);
       else if (buckets <= 0) return 'more';
       else if (walk.next()) {
-        buckets -= walk.placeCount;
+        buckets -= walk.positionCount;
         this.foundLeft = walk.foundCount;
       } else {
         writer.end();
@@ -164,7 +164,7 @@ export class Snapshot implements SnapshotGuard {
 
   /** Leaves keys that were found and not emitted to be met again: commands may move them before the next step. */
   private putBack(): void {
-    if (this.foundLeft > 0) this.walk.stay();
+    if (this.foundLeft > 0) this.walk.rewind();
     this.foundLeft = 0;
   }
 
@@ -297,8 +297,8 @@ export class Snapshot implements SnapshotGuard {
 function takeCensus(engine: Engine): Census[] {
   const census: Census[] = [];
   for (let i = 0; i < engine.databaseCount; i++) {
-    const { size, mortalCount } = engine.database(i);
-    census.push({ keys: size, mortals: mortalCount });
+    const { size, volatileCount } = engine.database(i);
+    census.push({ keys: size, mortals: volatileCount });
   }
   return census;
 }

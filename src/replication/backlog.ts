@@ -14,7 +14,7 @@
  * HOT: append, read. bench: SET with one replica
  */
 import { copyBytes, viewOf } from '../base/bytes.js';
-import { Spares } from '../resp/spares.js';
+import { BufferPool } from '../resp/spares.js';
 
 interface Block {
   readonly from: number;
@@ -43,7 +43,7 @@ export class Backlog {
   constructor(
     public limit: number,
     start: number,
-    private readonly spares = new Spares(),
+    private readonly spares = new BufferPool(),
   ) {
     this.oldest = this.behind = start;
   }

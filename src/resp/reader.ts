@@ -18,7 +18,7 @@
 import { viewOf } from '../base/bytes.js';
 import { readWords } from './inline.js';
 import { Request } from './request.js';
-import { Spares } from './spares.js';
+import { BufferPool } from './spares.js';
 
 export const NEED_MORE = 0;
 export const COMMAND = 1;
@@ -81,7 +81,7 @@ export class RequestParser {
   constructor(
     private buf: Buffer,
     private readonly limits: RequestLimits,
-    private readonly spares = new Spares(),
+    private readonly spares = new BufferPool(),
   ) {
     this.req = new Request(buf, viewOf(buf));
     this.reqs.push(this.req);

@@ -11,7 +11,7 @@
 const LONGEST = 4 << 20;
 const KEPT_BYTES = 16 << 20;
 
-export class Spares {
+export class BufferPool {
   /** By their length, a power of two. */
   private readonly kept = new Map<number, ArrayBufferLike[]>();
   private bytes = 0;

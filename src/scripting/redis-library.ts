@@ -21,7 +21,7 @@ export interface Answer {
 }
 
 /** The part of the node that scripts use. */
-export interface ScriptDoor {
+export interface ScriptApi {
   /**
    * Runs a command: returns its answer, or why it may not run (with its code). `done` is called when the answer was
    * read.
@@ -56,7 +56,7 @@ export class RedisLibrary {
 
   constructor(
     private readonly lua: Lua,
-    private readonly door: ScriptDoor,
+    private readonly door: ScriptApi,
     /** Called when a command is over. */
     private readonly commandOver: () => void,
   ) {

@@ -6,10 +6,10 @@
 import { appendFileSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { Glob } from '../base/glob.js';
-import type { ConfigWorld } from '../node/config/world.js';
+import type { ConfigEnv } from '../node/config/world.js';
 import { asFileError } from './file-error.js';
 
-export function realConfigWorld(knowsCommand: (name: string) => boolean): ConfigWorld {
+export function realConfigWorld(knowsCommand: (name: string) => boolean): ConfigEnv {
   return {
     folder: () => process.cwd(),
     enter: (folder) => wordsOf(() => process.chdir(folder)),

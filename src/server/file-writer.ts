@@ -13,7 +13,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { close, closeSync, constants, createWriteStream, fdatasync, fsync, openSync, renameSync } from 'node:fs';
 import { constants as system } from 'node:os';
 import type { Writable } from 'node:stream';
-import type { FileWriter, WriterEnd, WriterOrder } from '../base/host.js';
+import type { FileWriter, WriterEnd, WriterOptions } from '../base/host.js';
 import { asFileError } from './file-error.js';
 
 const PROGRAM = 'cat';
@@ -31,7 +31,7 @@ const FORKS_BELOW = 100 * 1024 * 1024;
 
 /** Null where there is no `cat`. Windows always uses threads: it may have Git's `cat`, but no SIGUSR1 to stop it. */
 export function startWriter(
-  { nameOf, syncsAlong }: WriterOrder,
+  { nameOf, syncsAlong }: WriterOptions,
   ended: (end: WriterEnd) => void,
   forks = process.platform !== 'win32' && process.memoryUsage.rss() < FORKS_BELOW,
 ): FileWriter | null {

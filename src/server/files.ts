@@ -107,7 +107,7 @@ export class RealFiles implements Files {
     this.unlinking(systemPath(to), (target) => renameSync(systemPath(from), target));
   }
 
-  syncFolder(path: string): void {
+  syncDirectory(path: string): void {
     if (this.isWindows) return; // folders cannot be opened there; a rename is durable by itself
     try {
       this.withFile(path, constants.O_RDONLY, fsyncSync);
@@ -124,7 +124,7 @@ export class RealFiles implements Files {
     this.note(`${what}: after a power failure an older file may be there again`);
   }
 
-  syncFolderBeside(path: string, done: (error: FileError | null) => void): void {
+  syncDirectoryInBackground(path: string, done: (error: FileError | null) => void): void {
     if (this.isWindows) return void setImmediate(done, null);
     open(systemPath(path), constants.O_RDONLY, (refusal, folder) => {
       if (refusal !== null) return done(asFileError(refusal));
@@ -156,13 +156,13 @@ export class RealFiles implements Files {
     }
   }
 
-  hasFolder(path: string): boolean {
+  hasDirectory(path: string): boolean {
     let isFolder = false;
     attempt(() => (isFolder = statSync(systemPath(path), { throwIfNoEntry: false })?.isDirectory() ?? false));
     return isFolder;
   }
 
-  makeFolder(path: string): void {
+  makeDirectory(path: string): void {
     attempt(() => mkdirSync(systemPath(path), 0o755));
   }
 

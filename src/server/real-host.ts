@@ -8,7 +8,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { arch, freemem, release, totalmem, type } from 'node:os';
 import { performance } from 'node:perf_hooks'; // the global one is a getter, and costs a third more
 import { byteString, decodeText } from '../base/text.js';
-import type { Files, Host, LinkEvents, LogSink, OomScores, ProcessFacts, StreamAddress, Timer } from '../base/host.js';
+import type { Files, Host, LinkEvents, LogSink, OomScores, ProcessInfo, StreamAddress, Timer } from '../base/host.js';
 import type { WasmModule } from '../base/host.js';
 import { asFileError, attempt } from './file-error.js';
 import { RealFiles } from './files.js';
@@ -22,7 +22,7 @@ import type { Tls } from './tls/tls.js';
 export class RealHost implements Host {
   readonly files: Files;
   readonly startWriter = startWriter;
-  readonly process: ProcessFacts;
+  readonly process: ProcessInfo;
   readonly oomScores?: OomScores;
   /** Set where the server has TLS. */
   tls: Tls | null = null;
@@ -93,7 +93,7 @@ export class RealHost implements Host {
   }
 }
 
-function factsOf(configFile: string): ProcessFacts {
+function factsOf(configFile: string): ProcessInfo {
   return {
     pid: process.pid,
     executable: byteString(process.argv[1] ?? process.execPath),

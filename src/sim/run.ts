@@ -18,7 +18,7 @@ import { checkQuiet } from './rules/quiet.js';
 import { confFor, NODE_TIMEOUT_MS, type Outline } from './setting.js';
 import { addMachines, agree, formCluster, pictureOf, type Shape } from './world/formation.js';
 import type { Machine } from './world/machine.js';
-import { type Violation, World } from './world/world.js';
+import { type Violation, Simulation } from './world/world.js';
 
 export interface RunOptions extends Outline {
   /** Faults to use instead of those that the seed would draw. */
@@ -53,17 +53,17 @@ function convergenceMs(primaries: number): number {
 }
 
 export function run(options: RunOptions): Outcome {
-  const world = new World(options.seed);
-  world.story.isTold = options.isTold;
-  world.story.isThorough = options.isThorough ?? false;
+  const sim = new Simulation(options.seed);
+  sim.story.isTold = options.isTold;
+  sim.story.isThorough = options.isThorough ?? false;
   const ledger = new Ledger();
-  const mover = new Mover(world, ledger);
-  const data = watchRules(world, ledger, mover, { nodeTimeoutMs: NODE_TIMEOUT_MS });
-  const machines = formed(world, options);
-  const clients = Array.from({ length: CLIENTS }, (_, i) => makeClient(world, i, ledger, data, options.replicasEach));
+  const mover = new Mover(sim, ledger);
+  const data = watchRules(sim, ledger, mover, { nodeTimeoutMs: NODE_TIMEOUT_MS });
+  const machines = formed(sim, options);
+  const clients = Array.from({ length: CLIENTS }, (_, i) => makeClient(sim, i, ledger, data, options.replicasEach));
   for (const client of clients) client.start();
-  const performer = new Performer(world);
-  performer.onReshard = (slots, from, to) => mover.move(slots, world.machine(from), world.machine(to));
+  const performer = new Performer(sim);
+  performer.onReshard = (slots, from, to) => mover.move(slots, sim.machine(from), sim.machine(to));
   const ground = {
     machines: machines.map(({ name }) => name),
     others: [...clients.map(({ name }) => name), mover.name],
@@ -79,54 +79,54 @@ export function run(options: RunOptions): Outcome {
       ...drawUnknownWrites(new Random(options.seed, 41), ground),
     ].sort((a, b) => a.atMs - b.atMs);
   performer.schedule(faults);
-  world.pass(options.chaosMs);
+  sim.pass(options.chaosMs);
   performer.heal();
-  world.story.note('nothing goes wrong from now on');
-  const isWell = world.passUntil(() => agree(machines), convergenceMs(options.primaries));
-  if (!isWell) world.violate('37: all agree in time', whyNot(machines));
-  comeToRest(world, mover, clients);
+  sim.story.note('nothing goes wrong from now on');
+  const isWell = sim.passUntil(() => agree(machines), convergenceMs(options.primaries));
+  if (!isWell) sim.violate('37: all agree in time', whyNot(machines));
+  comeToRest(sim, mover, clients);
   data.checkAll();
-  checkQuiet(world, ledger);
-  if (options.replicasEach > 1) orphan(world, performer);
-  else if (new Random(options.seed, 5).chance(LAST_STAND)) lastStand(world, performer, ledger, data);
+  checkQuiet(sim, ledger);
+  if (options.replicasEach > 1) orphan(sim, performer);
+  else if (new Random(options.seed, 5).chance(LAST_STAND)) lastStand(sim, performer, ledger, data);
   return {
     seed: options.seed,
-    violation: world.violation,
+    violation: sim.violation,
     faults,
-    checksum: world.story.checksum,
-    story: world.story.lines,
-    virtualMs: world.clock.now,
-    events: world.events,
+    checksum: sim.story.checksum,
+    story: sim.story.lines,
+    virtualMs: sim.clock.now,
+    events: sim.events,
     writes: ledger.counts,
   };
 }
 
-function formed(world: World, { seed, primaries, replicasEach }: RunOptions): Machine[] {
+function formed(sim: Simulation, { seed, primaries, replicasEach }: RunOptions): Machine[] {
   const shape: Shape = { primaries, replicasEach, firstPort: FIRST_PORT, conf: confFor(seed) };
-  const machines = addMachines(world, shape);
-  if (!formCluster(world, machines, shape)) world.violate('37: a cluster forms', 'the nodes do not agree');
-  world.story.note('the cluster is formed');
+  const machines = addMachines(sim, shape);
+  if (!formCluster(sim, machines, shape)) sim.violate('37: a cluster forms', 'the nodes do not agree');
+  sim.story.note('the cluster is formed');
   return machines;
 }
 
-function comeToRest(world: World, mover: Mover, clients: readonly SimClient[]): void {
+function comeToRest(sim: Simulation, mover: Mover, clients: readonly SimClient[]): void {
   mover.finish();
-  if (!world.passUntil(() => mover.isIdle, MOVES_MS)) world.violate('37: slots can be moved', 'a move does not end');
+  if (!sim.passUntil(() => mover.isIdle, MOVES_MS)) sim.violate('37: slots can be moved', 'a move does not end');
   for (const client of clients) client.stop();
-  if (!world.passUntil(() => clients.every((client) => client.isIdle), SETTLE_MS))
-    world.violate('37: clients are answered', 'a client waits for ever');
-  world.pass(SETTLE_MS);
+  if (!sim.passUntil(() => clients.every((client) => client.isIdle), SETTLE_MS))
+    sim.violate('37: clients are answered', 'a client waits for ever');
+  sim.pass(SETTLE_MS);
 }
 
 /** Rule 39: all replicas of a primary die. Once they are marked FAIL, one of another primary's moves within 5 s. */
-function orphan(world: World, performer: Performer): void {
-  const [primary, ...others] = world.running.filter((machine) => replicasOf(machine).length > 1);
-  if (world.violation !== null || primary === undefined || others.length === 0) return;
-  const dying = replicasOf(primary).flatMap((id) => world.machineOf(id) ?? []);
-  world.story.note(`${dying.map(({ name }) => name).join(' ')} die: ${primary.name} has no replica left`);
+function orphan(sim: Simulation, performer: Performer): void {
+  const [primary, ...others] = sim.running.filter((machine) => replicasOf(machine).length > 1);
+  if (sim.violation !== null || primary === undefined || others.length === 0) return;
+  const dying = replicasOf(primary).flatMap((id) => sim.machineOf(id) ?? []);
+  sim.story.note(`${dying.map(({ name }) => name).join(' ')} die: ${primary.name} has no replica left`);
   performer.bury(dying);
-  const hasAnother = (): boolean => replicasOf(primary).some((id) => world.machineOf(id)?.isRunning);
-  if (!world.passUntil(hasAnother, ADOPTION_MS)) world.violate('39: an orphan is adopted', `${primary.name} is not`);
+  const hasAnother = (): boolean => replicasOf(primary).some((id) => sim.machineOf(id)?.isRunning);
+  if (!sim.passUntil(hasAnother, ADOPTION_MS)) sim.violate('39: an orphan is adopted', `${primary.name} is not`);
 }
 
 /** Ids of the node's replicas, by its own word; none if it is no primary. */
@@ -136,9 +136,9 @@ function replicasOf({ node }: Machine): string[] {
 }
 
 /** Rule 40: as many primaries die at once as the majority can spare. Their replicas have all data, and replace them. */
-function lastStand(world: World, performer: Performer, ledger: Ledger, data: DataWatch): void {
-  if (world.violation !== null) return;
-  const owners = world.running.filter(({ node }) => {
+function lastStand(sim: Simulation, performer: Performer, ledger: Ledger, data: DataWatch): void {
+  if (sim.violation !== null) return;
+  const owners = sim.running.filter(({ node }) => {
     const facts = node?.membership?.cluster.facts;
     return facts !== undefined && facts.me.role === 'primary' && facts.slots.countOf(facts.me.id) > 0;
   });
@@ -146,22 +146,22 @@ function lastStand(world: World, performer: Performer, ledger: Ledger, data: Dat
     .filter((machine) => replicasOf(machine).length > 0)
     .slice(0, Math.floor((owners.length - 1) / 2));
   if (dying.length === 0) return;
-  world.story.note(`a last stand: ${dying.map(({ name }) => name).join(' ')} die, and do not come back`);
+  sim.story.note(`a last stand: ${dying.map(({ name }) => name).join(' ')} die, and do not come back`);
   const { excused } = ledger.counts;
   performer.bury(dying);
-  const isWell = world.passUntil(() => agree(world.running), convergenceMs(dying.length));
-  if (!isWell) world.violate('40: the dead are replaced in time', whyNot(world.running));
+  const isWell = sim.passUntil(() => agree(sim.running), convergenceMs(dying.length));
+  if (!isWell) sim.violate('40: the dead are replaced in time', whyNot(sim.running));
   data.checkAll();
   const lost = ledger.counts.excused - excused;
-  if (lost > 0) world.violate('28: what replicas have is not lost', `${lost} writes are gone`);
+  if (lost > 0) sim.violate('28: what replicas have is not lost', `${lost} writes are gone`);
 }
 
-function makeClient(world: World, index: number, ledger: Ledger, data: DataWatch, waitFor: number): SimClient {
+function makeClient(sim: Simulation, index: number, ledger: Ledger, data: DataWatch, waitFor: number): SimClient {
   const replicasOf = (name: string): number => {
-    const facts = world.machine(name).node?.membership?.cluster.facts;
+    const facts = sim.machine(name).node?.membership?.cluster.facts;
     return facts === undefined ? 0 : facts.table.replicasOf(facts.me).length;
   };
-  return new SimClient(world, `client-${index + 1}`, index, ledger, {
+  return new SimClient(sim, `client-${index + 1}`, index, ledger, {
     waitFor,
     replicasOf,
     onWaited: (write, count, askedAtMs) => data.waited(write, count, askedAtMs),

@@ -4,7 +4,7 @@
  */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { CommandBook } from '../../src/acl/command-book.js';
+import { CommandCatalog } from '../../src/acl/command-book.js';
 import { caseOf } from '../../src/acl/selector.js';
 import { User } from '../../src/acl/user.js';
 import { KeyPlaces } from '../../src/commands/keys.js';
@@ -12,7 +12,7 @@ import { Request } from '../../src/resp/request.js';
 import { ALL, commandNamed } from '../commands/table-of-all.js';
 import { tries } from '../support/tries.js';
 
-const BOOK = new CommandBook(
+const BOOK = new CommandCatalog(
   () => ALL.commands,
   () => {},
 );

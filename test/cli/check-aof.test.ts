@@ -9,7 +9,7 @@ import { describeDamage } from '../../src/cli/aof/aof-words.js';
 import { parseArguments, UsageError } from '../../src/cli/arguments.js';
 import { Terminal } from '../../src/cli/terminal.js';
 import { AofFile, type Request } from '../../src/kit/aof-file.js';
-import { Trouble } from '../../src/kit/trouble.js';
+import { UserError } from '../../src/kit/trouble.js';
 import type { Damage } from '../../src/persistence/aof/aof-reader.js';
 import { aof } from '../persistence/aof/files.js';
 import { handMade } from '../persistence/files.js';
@@ -87,7 +87,7 @@ describe('one file', () => {
   });
 
   test('that is not there', async () => {
-    await expect(check({})).rejects.toThrow(Trouble);
+    await expect(check({})).rejects.toThrow(UserError);
     await expect(check({})).rejects.toThrow(/^Cannot open file .*missing: No such file or directory$/);
     const aFolder = parseArguments('check-aof', [folder], {});
     const reading = checkAof(aFolder, new Terminal(new Paper(false), new Paper(false), {}), () => Promise.resolve('y'));

@@ -9,7 +9,7 @@ import { runCheckRdb } from '../../src/cli/rdb/check-rdb.js';
 import { walk } from '../../src/cli/file-walk.js';
 import { runRdb } from '../../src/cli/rdb/rdb.js';
 import { Terminal } from '../../src/cli/terminal.js';
-import { Trouble } from '../../src/kit/trouble.js';
+import { UserError } from '../../src/kit/trouble.js';
 import { goldenFile, handMade } from '../persistence/files.js';
 import { Nobody, Paper } from './paper.js';
 
@@ -238,7 +238,7 @@ describe('rdb', () => {
     await expect(run('rdb', seven, '--json', '--csv')).rejects.toThrow(UsageError);
     await expect(run('rdb', seven, 'other.rdb')).rejects.toThrow('one file at a time');
     const nowhere = parseArguments('rdb', [join(folder, 'nowhere.rdb')], {});
-    await expect(runRdb(nowhere, new Terminal(new Paper(false), new Paper(false), {}))).rejects.toThrow(Trouble);
+    await expect(runRdb(nowhere, new Terminal(new Paper(false), new Paper(false), {}))).rejects.toThrow(UserError);
     await expect(
       runRdb(parseArguments('rdb', [], {}), new Terminal(new Paper(false), new Paper(false), {})),
     ).rejects.toThrow('it needs the name of a file');

@@ -8,9 +8,9 @@
  * redis-server 7.0.15 in test/golden/cluster went through it, too.
  */
 import { wrongArity } from '../../src/base/errors.js';
-import type { ClusterDoor } from '../../src/commands/cluster/door.js';
+import type { ClusterApi } from '../../src/commands/cluster/door.js';
 import { GROUPS } from '../../src/commands/groups.js';
-import type { NodeDoor, Session } from '../../src/commands/handler.js';
+import type { NodeApi, Session } from '../../src/commands/handler.js';
 import { CommandTable, UNKNOWN_SUBCOMMAND } from '../../src/commands/table.js';
 import { Cluster } from '../../src/gossip/cluster.js';
 import type { ClusterOptions } from '../../src/gossip/cluster-state.js';
@@ -57,11 +57,11 @@ export class ClusterBench {
     if (read && !read.ok) throw new Error(`line ${read.line}: ${read.fault.why}`);
     this.cluster = new Cluster(OPTIONS, read?.saved ?? null, seeded(7), CLOCKS);
     this.step({ kind: 'Configured', options: OPTIONS });
-    const node = stubOf<NodeDoor>('the node', { engine: this.engine, table: TABLE, clusterDoor: this.door() });
+    const node = stubOf<NodeApi>('the node', { engine: this.engine, table: TABLE, clusterApi: this.door() });
     this.session = stubOf<Session>('the session', { id: 1, node, resp: 2, readOnly: false, asking: false });
   }
 
-  private door(): ClusterDoor {
+  private door(): ClusterApi {
     const bench = this;
     const { cluster } = this;
     return {

@@ -325,9 +325,9 @@ describe('what chance decides', () => {
     }
     client.say('DISCARD');
     const stream = reader.take();
-    replica.node.engine.spareDead(true);
+    replica.node.engine.suspendExpiry(true);
     for (const words of commandsIn(stream)) expect(obeying.runBytes(words).toString('latin1')).not.toMatch(/^-/);
-    replica.node.engine.spareDead(false);
+    replica.node.engine.suspendExpiry(false);
     expect(obeying.say('DEBUG DIGEST')).toBe(client.say('DEBUG DIGEST'));
   });
 });

@@ -58,38 +58,38 @@ test('a reason tells its numbers', () => {
 });
 
 test('story 6: a minority stops, and returns after a while', async () => {
-  const world = threePrimaries(7);
-  world.divide([7003], [7001, 7002]);
-  world.run(6000);
-  world.ask('why do you not serve?', 7003, 7001);
-  world.heal();
-  world.run(8000);
-  await expect(storyOf(world)).toMatchFileSnapshot('../stories/06-a-minority-stops.txt');
+  const sim = threePrimaries(7);
+  sim.divide([7003], [7001, 7002]);
+  sim.run(6000);
+  sim.ask('why do you not serve?', 7003, 7001);
+  sim.heal();
+  sim.run(8000);
+  await expect(storyOf(sim)).toMatchFileSnapshot('../stories/06-a-minority-stops.txt');
 });
 
 test.each(SEEDS)(
   'seed %i: the minority stops in 1.5 node timeouts and 200 ms, and waits before it serves again',
   (seed) => {
-    const world = threePrimaries(seed);
-    world.divide([7003], [7001, 7002]);
-    expect(world.runUntil(() => !isOk(world, 7003), NODE_TIMEOUT * 1.5 + 200)).toBe(true);
-    world.run(3000);
-    world.heal();
-    const reachable = () => world.view(7003).nodes.every((node) => node.health === 'ok');
-    expect(world.runUntil(reachable, 5000)).toBe(true);
-    expect(isOk(world, 7003)).toBe(false);
-    world.run(NODE_TIMEOUT - 300);
-    expect(isOk(world, 7003)).toBe(false);
-    expect(world.runUntil(() => agree(world, PRIMARIES), 8000)).toBe(true);
+    const sim = threePrimaries(seed);
+    sim.divide([7003], [7001, 7002]);
+    expect(sim.runUntil(() => !isOk(sim, 7003), NODE_TIMEOUT * 1.5 + 200)).toBe(true);
+    sim.run(3000);
+    sim.heal();
+    const reachable = () => sim.view(7003).nodes.every((node) => node.health === 'ok');
+    expect(sim.runUntil(reachable, 5000)).toBe(true);
+    expect(isOk(sim, 7003)).toBe(false);
+    sim.run(NODE_TIMEOUT - 300);
+    expect(isOk(sim, 7003)).toBe(false);
+    expect(sim.runUntil(() => agree(sim, PRIMARIES), 8000)).toBe(true);
   },
 );
 
 test('without full coverage the majority goes on serving', () => {
-  const world = threePrimaries(5);
+  const sim = threePrimaries(5);
   for (const port of PRIMARIES) {
-    world.configure(port, { requireFullCoverage: false });
+    sim.configure(port, { requireFullCoverage: false });
   }
-  world.kill(7003);
-  world.run(8000);
-  expect(PRIMARIES.slice(0, 2).map((port) => isOk(world, port))).toEqual([true, true]);
+  sim.kill(7003);
+  sim.run(8000);
+  expect(PRIMARIES.slice(0, 2).map((port) => isOk(sim, port))).toEqual([true, true]);
 });

@@ -23,67 +23,67 @@ test.each([
 });
 
 function threeInEpochZero(seed: number): World {
-  const world = new World(seed, { nodeTimeoutMs: NODE_TIMEOUT });
-  for (const port of PRIMARIES) world.addNode(port);
-  giveShares(world);
-  meetInAChain(world, PRIMARIES);
-  return world;
+  const sim = new World(seed, { nodeTimeoutMs: NODE_TIMEOUT });
+  for (const port of PRIMARIES) sim.addNode(port);
+  giveShares(sim);
+  meetInAChain(sim, PRIMARIES);
+  return sim;
 }
 
 test('story 3: three primaries start in epoch 0, and end in three epochs', async () => {
-  const world = threeInEpochZero(7);
-  world.onStep = (port, effects) => {
+  const sim = threeInEpochZero(7);
+  sim.onStep = (port, effects) => {
     for (const effect of effects) {
-      if (effect.kind === 'Log' && effect.level === 'verbose') world.note(port, effect.text);
+      if (effect.kind === 'Log' && effect.level === 'verbose') sim.note(port, effect.text);
     }
   };
-  world.run(4000);
-  expect(agree(world, PRIMARIES)).toBe(true);
-  await expect(storyOf(world)).toMatchFileSnapshot('../stories/03-epoch-collision.txt');
+  sim.run(4000);
+  expect(agree(sim, PRIMARIES)).toBe(true);
+  await expect(storyOf(sim)).toMatchFileSnapshot('../stories/03-epoch-collision.txt');
 });
 
 test.each(SEEDS)('seed %i: collisions end, and nobody moves any more', (seed) => {
-  const world = threeInEpochZero(seed);
-  expect(world.runUntil(() => agree(world, PRIMARIES), 10_000)).toBe(true);
-  const epochs = () => PRIMARIES.map((port) => world.view(port).myEpoch);
+  const sim = threeInEpochZero(seed);
+  expect(sim.runUntil(() => agree(sim, PRIMARIES), 10_000)).toBe(true);
+  const epochs = () => PRIMARIES.map((port) => sim.view(port).myEpoch);
   const settled = epochs();
   expect(new Set(settled).size).toBe(3);
-  world.run(10_000);
+  sim.run(10_000);
   expect(epochs()).toEqual(settled);
 });
 
 test('an operator bumps an epoch once: the newest claim stays as it is', () => {
-  const world = threeInEpochZero(1);
-  world.run(5000);
-  const older = PRIMARIES.find((port) => world.view(port).myEpoch < world.view(port).currentEpoch)!;
-  const [first, second] = [1, 2].map(() => world.order(older, { name: 'BUMPEPOCH' }));
-  const epoch = world.view(older).myEpoch;
+  const sim = threeInEpochZero(1);
+  sim.run(5000);
+  const older = PRIMARIES.find((port) => sim.view(port).myEpoch < sim.view(port).currentEpoch)!;
+  const [first, second] = [1, 2].map(() => sim.order(older, { name: 'BUMPEPOCH' }));
+  const epoch = sim.view(older).myEpoch;
   expect([first, second]).toEqual([
     { ok: true, text: `BUMPED ${epoch}` },
     { ok: true, text: `STILL ${epoch}` },
   ]);
-  expect(world.view(older).currentEpoch).toBe(epoch);
+  expect(sim.view(older).currentEpoch).toBe(epoch);
 });
 
 test('an epoch is set by hand only in a node that is alone and has none', () => {
-  const world = new World(1, { nodeTimeoutMs: NODE_TIMEOUT });
-  for (const port of PRIMARIES) world.addNode(port);
-  const set = (port: number, epoch: number) => world.order(port, { name: 'SET-CONFIG-EPOCH', epoch });
+  const sim = new World(1, { nodeTimeoutMs: NODE_TIMEOUT });
+  for (const port of PRIMARIES) sim.addNode(port);
+  const set = (port: number, epoch: number) => sim.order(port, { name: 'SET-CONFIG-EPOCH', epoch });
   expect(set(7001, -1)).toEqual({ ok: false, refusal: { why: 'epoch-negative', epoch: -1 } });
   accept(set(7001, 5));
-  expect(world.view(7001)).toMatchObject({ myEpoch: 5, currentEpoch: 5 });
+  expect(sim.view(7001)).toMatchObject({ myEpoch: 5, currentEpoch: 5 });
   expect(set(7001, 6)).toEqual({ ok: false, refusal: { why: 'epoch-already-set' } });
-  meetInAChain(world, PRIMARIES);
-  world.run(2000);
+  meetInAChain(sim, PRIMARIES);
+  sim.run(2000);
   expect(set(7002, 6)).toEqual({ ok: false, refusal: { why: 'epoch-among-others' } });
 });
 
 test('an epoch that was heard of survives a restart', () => {
-  const world = threeInEpochZero(2);
-  world.run(5000);
-  const before = world.view(7002).currentEpoch;
-  world.kill(7002);
-  world.restart(7002);
-  expect(world.view(7002).currentEpoch).toBe(before);
-  expect(world.saved(7002)?.nodes.find((node) => node.id === idOf(7001))?.configEpoch).toBe(world.view(7001).myEpoch);
+  const sim = threeInEpochZero(2);
+  sim.run(5000);
+  const before = sim.view(7002).currentEpoch;
+  sim.kill(7002);
+  sim.restart(7002);
+  expect(sim.view(7002).currentEpoch).toBe(before);
+  expect(sim.saved(7002)?.nodes.find((node) => node.id === idOf(7001))?.configEpoch).toBe(sim.view(7001).myEpoch);
 });

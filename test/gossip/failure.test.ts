@@ -18,68 +18,68 @@ test.each([
 });
 
 test('story 2: a node fails, and comes back', async () => {
-  const world = threePrimaries(7);
-  world.kill(7003);
-  world.run(5000);
-  world.ask('why do you not serve?', 7001, 7002);
-  world.restart(7003);
-  world.run(8000);
-  await expect(storyOf(world)).toMatchFileSnapshot('../stories/02-a-node-fails.txt');
+  const sim = threePrimaries(7);
+  sim.kill(7003);
+  sim.run(5000);
+  sim.ask('why do you not serve?', 7001, 7002);
+  sim.restart(7003);
+  sim.run(8000);
+  await expect(storyOf(sim)).toMatchFileSnapshot('../stories/02-a-node-fails.txt');
 });
 
 test.each(SEEDS)('seed %i: a dead node is failed everywhere, by words of a majority', (seed) => {
-  const world = threePrimaries(seed);
+  const sim = threePrimaries(seed);
   const others = [7001, 7002];
   const said = new Set<string>();
-  world.onStep = (port) => others.includes(port) && said.add(healthOf(world, port, 7003));
-  world.kill(7003);
-  expect(world.runUntil(() => others.every((port) => healthOf(world, port, 7003) === 'failed'), 4000)).toBe(true);
+  sim.onStep = (port) => others.includes(port) && said.add(healthOf(sim, port, 7003));
+  sim.kill(7003);
+  expect(sim.runUntil(() => others.every((port) => healthOf(sim, port, 7003) === 'failed'), 4000)).toBe(true);
   expect([...said]).toEqual(['ok', 'suspected', 'failed']);
-  expect(storyOf(world)).toContain('Marking node ‹7003› as failing (quorum reached).');
-  expect(others.some((port) => isOk(world, port))).toBe(false);
+  expect(storyOf(sim)).toContain('Marking node ‹7003› as failing (quorum reached).');
+  expect(others.some((port) => isOk(sim, port))).toBe(false);
 
-  world.restart(7003);
-  expect(world.runUntil(() => agree(world, PRIMARIES), 10_000)).toBe(true);
+  sim.restart(7003);
+  expect(sim.runUntil(() => agree(sim, PRIMARIES), 10_000)).toBe(true);
   const cleared =
     'Clear FAIL state for node ‹7003›: is reachable again and nobody is serving its slots after some time.';
-  expect(storyOf(world)).toContain(cleared);
+  expect(storyOf(sim)).toContain(cleared);
 });
 
 test.each(SEEDS)(
   'seed %i: a node behind a pulled cable is failed, too, within 1.5 node timeouts and a second',
   (seed) => {
-    const world = threePrimaries(seed);
-    world.plug(7003, false);
-    const failed = () => [7001, 7002].every((port) => healthOf(world, port, 7003) === 'failed');
-    expect(world.runUntil(failed, NODE_TIMEOUT * 1.5 + 1500)).toBe(true);
-    world.plug(7003, true);
-    expect(world.runUntil(() => agree(world, PRIMARIES), 10_000)).toBe(true);
+    const sim = threePrimaries(seed);
+    sim.plug(7003, false);
+    const failed = () => [7001, 7002].every((port) => healthOf(sim, port, 7003) === 'failed');
+    expect(sim.runUntil(failed, NODE_TIMEOUT * 1.5 + 1500)).toBe(true);
+    sim.plug(7003, true);
+    expect(sim.runUntil(() => agree(sim, PRIMARIES), 10_000)).toBe(true);
   },
 );
 
 test.each(SEEDS)('seed %i: a pause shorter than the node timeout makes nobody fail', (seed) => {
-  const world = threePrimaries(seed);
-  world.plug(7003, false);
-  world.run(NODE_TIMEOUT * 0.9);
-  world.plug(7003, true);
-  world.run(4000);
-  expect(storyOf(world)).not.toContain('as failing');
-  expect(agree(world, PRIMARIES)).toBe(true);
+  const sim = threePrimaries(seed);
+  sim.plug(7003, false);
+  sim.run(NODE_TIMEOUT * 0.9);
+  sim.plug(7003, true);
+  sim.run(4000);
+  expect(storyOf(sim)).not.toContain('as failing');
+  expect(agree(sim, PRIMARIES)).toBe(true);
 });
 
 test('one opinion of three is not a majority', () => {
-  const world = threePrimaries(2);
-  world.divide([7001], [7003]); // 7002 hears both
-  world.run(10_000);
-  expect(healthOf(world, 7001, 7003)).toBe('suspected');
-  expect(world.cluster(7001).failureReportCount(idOf(7003), world.clocks())).toBe(0);
-  expect(healthOf(world, 7002, 7003)).toBe('ok');
-  expect(world.cluster(7002).failureReportCount(idOf(7003), world.clocks())).toBe(1);
+  const sim = threePrimaries(2);
+  sim.divide([7001], [7003]); // 7002 hears both
+  sim.run(10_000);
+  expect(healthOf(sim, 7001, 7003)).toBe('suspected');
+  expect(sim.cluster(7001).failureReportCount(idOf(7003), sim.clocks())).toBe(0);
+  expect(healthOf(sim, 7002, 7003)).toBe('ok');
+  expect(sim.cluster(7002).failureReportCount(idOf(7003), sim.clocks())).toBe(1);
 });
 
 test('a link that breaks again and again does not make a node fail', () => {
-  const world = threePrimaries(3, { linkBreakRate: 0 });
-  world.linkBreakRate = 0.03;
-  world.run(60_000);
-  expect(storyOf(world)).not.toContain('as failing');
+  const sim = threePrimaries(3, { linkBreakRate: 0 });
+  sim.linkBreakRate = 0.03;
+  sim.run(60_000);
+  expect(storyOf(sim)).not.toContain('as failing');
 });

@@ -20,19 +20,19 @@ import {
 } from './stage/scenes.js';
 
 test('story 1: two nodes meet, and a third comes to know both', async () => {
-  const world = new World(7, { nodeTimeoutMs: NODE_TIMEOUT });
-  world.showHeartbeats = true;
-  for (const port of PRIMARIES) world.addNode(port);
-  world.meet(7001, 7002);
-  world.run(500);
-  world.meet(7002, 7003);
-  world.run(900);
-  await expect(storyOf(world)).toMatchFileSnapshot('../stories/01-meet-and-handshake.txt');
+  const sim = new World(7, { nodeTimeoutMs: NODE_TIMEOUT });
+  sim.showHeartbeats = true;
+  for (const port of PRIMARIES) sim.addNode(port);
+  sim.meet(7001, 7002);
+  sim.run(500);
+  sim.meet(7002, 7003);
+  sim.run(900);
+  await expect(storyOf(sim)).toMatchFileSnapshot('../stories/01-meet-and-handshake.txt');
 });
 
 test.each(SEEDS)('seed %i: six nodes met in a chain agree on slots, roles and epochs', (seed) => {
-  const world = sixNodes(seed);
-  expect(picture(world, 7006)).toBe(
+  const sim = sixNodes(seed);
+  expect(picture(sim, 7006)).toBe(
     [
       '7001 primary - 1 ok 0-5460',
       '7002 primary - 2 ok 5461-10922',
@@ -45,68 +45,68 @@ test.each(SEEDS)('seed %i: six nodes met in a chain agree on slots, roles and ep
 });
 
 test.each(SEEDS)('seed %i: nodes that all start in epoch 0 end up in different ones', (seed) => {
-  const world = new World(seed, { nodeTimeoutMs: NODE_TIMEOUT });
-  for (const port of SIX) world.addNode(port);
-  giveShares(world);
-  meetInAChain(world, SIX);
-  world.run(8000);
-  const epochs = world.view(7004).nodes.map((node) => node.configEpoch);
+  const sim = new World(seed, { nodeTimeoutMs: NODE_TIMEOUT });
+  for (const port of SIX) sim.addNode(port);
+  giveShares(sim);
+  meetInAChain(sim, SIX);
+  sim.run(8000);
+  const epochs = sim.view(7004).nodes.map((node) => node.configEpoch);
   expect(new Set(epochs).size).toBe(SIX.length);
-  expect(agree(world, SIX)).toBe(true);
+  expect(agree(sim, SIX)).toBe(true);
 });
 
 test.each(SEEDS)('seed %i: nodes without a past that all meet each other serve within half a second', (seed) => {
-  const world = new World(seed, { nodeTimeoutMs: 15_000 });
-  for (const port of SIX) world.addNewNode(port);
-  giveShares(world);
-  numberEpochs(world, SIX);
-  for (const one of SIX) for (const other of SIX) if (one < other) world.meet(one, other);
-  expect(world.runUntil(() => agree(world, SIX), 500)).toBe(true);
+  const sim = new World(seed, { nodeTimeoutMs: 15_000 });
+  for (const port of SIX) sim.addNewNode(port);
+  giveShares(sim);
+  numberEpochs(sim, SIX);
+  for (const one of SIX) for (const other of SIX) if (one < other) sim.meet(one, other);
+  expect(sim.runUntil(() => agree(sim, SIX), 500)).toBe(true);
 });
 
 test('a replica is taken in only when it has nothing of its own', () => {
-  const world = new World(1, { nodeTimeoutMs: NODE_TIMEOUT });
-  for (const port of SIX) world.addNode(port);
-  giveShares(world);
-  meetInAChain(world, SIX);
-  world.runUntil(() => knows(world, 7001, 6), 5000);
-  const nodeId = world.view(7002).myId;
-  expect(world.order(7001, { name: 'REPLICATE', nodeId, holdsKeys: false })).toEqual({
+  const sim = new World(1, { nodeTimeoutMs: NODE_TIMEOUT });
+  for (const port of SIX) sim.addNode(port);
+  giveShares(sim);
+  meetInAChain(sim, SIX);
+  sim.runUntil(() => knows(sim, 7001, 6), 5000);
+  const nodeId = sim.view(7002).myId;
+  expect(sim.order(7001, { name: 'REPLICATE', nodeId, holdsKeys: false })).toEqual({
     ok: false,
     refusal: { why: 'replicate-with-data' },
   });
-  accept(world.order(7004, { name: 'REPLICATE', nodeId, holdsKeys: false }));
-  follow(world, 7004, 7001); // a replica may change its mind
+  accept(sim.order(7004, { name: 'REPLICATE', nodeId, holdsKeys: false }));
+  follow(sim, 7004, 7001); // a replica may change its mind
 });
 
 test('a handshake with nobody is given up after the node timeout', () => {
-  const world = new World(3, { nodeTimeoutMs: NODE_TIMEOUT });
-  world.addNode(7001);
-  world.addNode(7002);
-  world.kill(7002);
-  world.meet(7001, 7002);
-  world.run(1500);
-  expect(world.view(7001).nodes.map((node) => node.inHandshake)).toEqual([false, true]);
-  world.run(1000);
-  expect(world.view(7001).nodes).toHaveLength(1);
+  const sim = new World(3, { nodeTimeoutMs: NODE_TIMEOUT });
+  sim.addNode(7001);
+  sim.addNode(7002);
+  sim.kill(7002);
+  sim.meet(7001, 7002);
+  sim.run(1500);
+  expect(sim.view(7001).nodes.map((node) => node.inHandshake)).toEqual([false, true]);
+  sim.run(1000);
+  expect(sim.view(7001).nodes).toHaveLength(1);
 });
 
 test('a node that meets itself stays alone, and learns its address', () => {
-  const world = new World(4, { nodeTimeoutMs: NODE_TIMEOUT });
-  world.addNode(7001);
-  world.meet(7001, 7001);
-  world.run(1000);
-  expect(world.view(7001).nodes).toMatchObject([{ address: { ip: '127.0.0.1', port: 7001 } }]);
+  const sim = new World(4, { nodeTimeoutMs: NODE_TIMEOUT });
+  sim.addNode(7001);
+  sim.meet(7001, 7001);
+  sim.run(1000);
+  expect(sim.view(7001).nodes).toMatchObject([{ address: { ip: '127.0.0.1', port: 7001 } }]);
 });
 
 test('the same seed tells the same story', () => {
   const tell = (): string => {
-    const world = new World(5, { nodeTimeoutMs: NODE_TIMEOUT });
-    world.showHeartbeats = true;
-    for (const port of PRIMARIES) world.addNode(port);
-    meetInAChain(world, PRIMARIES);
-    world.run(3000);
-    return storyOf(world);
+    const sim = new World(5, { nodeTimeoutMs: NODE_TIMEOUT });
+    sim.showHeartbeats = true;
+    for (const port of PRIMARIES) sim.addNode(port);
+    meetInAChain(sim, PRIMARIES);
+    sim.run(3000);
+    return storyOf(sim);
   };
   expect(tell()).toBe(tell());
 });

@@ -45,14 +45,14 @@ function about(nodeId: string, changes: Partial<GossipEntry> = {}): GossipEntry 
 let links = -1000;
 
 /** Given to 7001 on a link that somebody opened just now. */
-function give(world: World, ...packets: Packet[]): Effect[] {
+function give(sim: World, ...packets: Packet[]): Effect[] {
   const link = --links;
-  world.tell(7001, { kind: 'LinkAccepted', link, remoteIp: '127.0.0.1', localIp: '127.0.0.1' });
-  return packets.flatMap((packet) => world.tell(7001, { kind: 'Received', link, packet, byteCount: 2256 }));
+  sim.tell(7001, { kind: 'LinkAccepted', link, remoteIp: '127.0.0.1', localIp: '127.0.0.1' });
+  return packets.flatMap((packet) => sim.tell(7001, { kind: 'Received', link, packet, byteCount: 2256 }));
 }
 
-function whatMatters(cluster: Cluster, world: World): string {
-  return `${picture(world, 7001)}\n${world.view(7001).currentEpoch}\n${cluster.role}`;
+function whatMatters(cluster: Cluster, sim: World): string {
+  return `${picture(sim, 7001)}\n${sim.view(7001).currentEpoch}\n${cluster.role}`;
 }
 
 const CLAIM_ALL = { slots: bitmapOf(slotsFrom(0, 16383)), configEpoch: 99, currentEpoch: 99 };
@@ -104,67 +104,64 @@ test.each<[string, Packet]>([
   ['a vote nobody asked for',                    bare('FAILOVER_AUTH_ACK', header(7002))],
   ['MFSTART of another shard',                   bare('MFSTART', replica(7005))],
 ])('%s changes nothing', (_, packet) => {
-  const world = sixNodes(1);
-  const before = whatMatters(world.cluster(7001), world);
-  give(world, packet);
-  expect(whatMatters(world.cluster(7001), world)).toBe(before);
+  const sim = sixNodes(1);
+  const before = whatMatters(sim.cluster(7001), sim);
+  give(sim, packet);
+  expect(whatMatters(sim.cluster(7001), sim)).toBe(before);
 });
 
 test('gossip of a member brings a node in; a stranger needs a MEET', () => {
-  const world = sixNodes(1);
-  give(world, ping(header(7002), [about(STRANGER)]));
-  expect(world.cluster(7001).node(STRANGER)).toMatchObject({ role: 'primary', address: { port: 7050 } });
+  const sim = sixNodes(1);
+  give(sim, ping(header(7002), [about(STRANGER)]));
+  expect(sim.cluster(7001).node(STRANGER)).toMatchObject({ role: 'primary', address: { port: 7050 } });
 
   const met: Packet = { ...ping(header(7060, { senderId: 'e'.repeat(40) })), type: 'MEET' } as Packet;
-  const effects = give(world, met, met);
-  expect(world.view(7001).nodes.filter((node) => node.inHandshake)).toMatchObject([{ address: { port: 7060 } }]);
+  const effects = give(sim, met, met);
+  expect(sim.view(7001).nodes.filter((node) => node.inHandshake)).toMatchObject([{ address: { port: 7060 } }]);
   expect(effects.filter((effect) => effect.kind === 'Send').map(({ packet }) => packet.type)).toEqual(['PONG', 'PONG']);
 });
 
 test('a PING is answered, whoever it comes from, by the link it came by', () => {
-  const world = sixNodes(1);
-  const [sent] = give(world, ping(header(7050, { senderId: STRANGER }))).filter((effect) => effect.kind === 'Send');
+  const sim = sixNodes(1);
+  const [sent] = give(sim, ping(header(7050, { senderId: STRANGER }))).filter((effect) => effect.kind === 'Send');
   expect(sent).toMatchObject({ links: [links], packet: { type: 'PONG', sender: { senderId: idOf(7001) } } });
 });
 
 test('a FAIL of a stranger is mentioned', () => {
-  const world = sixNodes(1);
+  const sim = sixNodes(1);
   const sender = header(7050, { senderId: STRANGER });
-  const effects = give(world, { type: 'FAIL', sender, body: { kind: 'fail', nodeId: idOf(7002) } });
+  const effects = give(sim, { type: 'FAIL', sender, body: { kind: 'fail', nodeId: idOf(7002) } });
   const text = `Ignoring FAIL message from unknown node ${STRANGER} about ${idOf(7002)}`;
   expect(effects).toEqual([{ kind: 'Log', level: 'notice', text }]);
 });
 
 test('a heartbeat that was overtaken on the other link proves life, and nothing else', () => {
-  const world = sixNodes(1);
+  const sim = sixNodes(1);
   // 7004 was elected in epoch 7 and said so; then its last word as a replica arrives.
-  give(world, ping(header(7004, { currentEpoch: 7, configEpoch: 7, slots: slots(7001) })));
-  const after = picture(world, 7001);
+  give(sim, ping(header(7004, { currentEpoch: 7, configEpoch: 7, slots: slots(7001) })));
+  const after = picture(sim, 7001);
   expect(after).toContain('7004 primary - 7 ok 0-5460');
-  give(world, ping(header(7004, { primaryId: idOf(7001), flags: FLAG.replica, configEpoch: 1, slots: slots(7001) })));
-  expect(picture(world, 7001)).toBe(after);
+  give(sim, ping(header(7004, { primaryId: idOf(7001), flags: FLAG.replica, configEpoch: 1, slots: slots(7001) })));
+  expect(picture(sim, 7001)).toBe(after);
 });
 
 test('an epoch that is heard of is adopted, from members alone', () => {
-  const world = sixNodes(1);
-  give(world, ping(header(7050, { senderId: STRANGER, currentEpoch: 50 })));
-  expect(world.view(7001).currentEpoch).toBe(6);
-  give(world, ping(header(7002, { currentEpoch: 50 })));
-  expect(world.view(7001).currentEpoch).toBe(50);
+  const sim = sixNodes(1);
+  give(sim, ping(header(7050, { senderId: STRANGER, currentEpoch: 50 })));
+  expect(sim.view(7001).currentEpoch).toBe(6);
+  give(sim, ping(header(7002, { currentEpoch: 50 })));
+  expect(sim.view(7001).currentEpoch).toBe(50);
 });
 
 test('two primaries that report a third within two node timeouts are needed; a withdrawn report does not count', () => {
-  const world = sixNodes(1);
+  const sim = sixNodes(1);
   const down = [about(idOf(7003), { flags: FLAG.primary | FLAG.suspected, port: 7003, busPort: 17003 })];
   const well = [about(idOf(7003), { port: 7003, busPort: 17003 })];
-  const reports = () => world.cluster(7001).failureReportCount(idOf(7003), world.clocks());
-  world.plug(7001, false); // 7003 is silent, as seen from 7001
-  world.runUntil(
-    () => world.view(7001).nodes.some(({ id, health }) => id === idOf(7003) && health === 'suspected'),
-    5000,
-  );
-  give(world, ping(header(7002), down), ping(header(7002), down));
-  expect(world.cluster(7001).node(idOf(7003))?.health).toBe('failed'); // our opinion and one report: two of three
+  const reports = () => sim.cluster(7001).failureReportCount(idOf(7003), sim.clocks());
+  sim.plug(7001, false); // 7003 is silent, as seen from 7001
+  sim.runUntil(() => sim.view(7001).nodes.some(({ id, health }) => id === idOf(7003) && health === 'suspected'), 5000);
+  give(sim, ping(header(7002), down), ping(header(7002), down));
+  expect(sim.cluster(7001).node(idOf(7003))?.health).toBe('failed'); // our opinion and one report: two of three
 
   const other = sixNodes(1);
   give(other, ping(header(7002), down));
@@ -175,18 +172,16 @@ test('two primaries that report a third within two node timeouts are needed; a w
 });
 
 test('a packet on a link that is closed is not heard', () => {
-  const world = sixNodes(1);
+  const sim = sixNodes(1);
   const packet = ping(header(7002, { currentEpoch: 50 }));
-  expect(world.tell(7001, { kind: 'Received', link: -12345, packet, byteCount: 2256 })).toEqual([]);
+  expect(sim.tell(7001, { kind: 'Received', link: -12345, packet, byteCount: 2256 })).toEqual([]);
 });
 
 test('a primary that asks for votes is denied, in words', () => {
-  const world = sixNodes(1);
+  const sim = sixNodes(1);
   const asks = (sender: Sender) => bare('FAILOVER_AUTH_REQUEST', sender);
   const texts = (...packets: Packet[]) =>
-    give(world, ...packets).flatMap((effect) =>
-      effect.kind === 'Log' && effect.level === 'warning' ? effect.text : [],
-    );
+    give(sim, ...packets).flatMap((effect) => (effect.kind === 'Log' && effect.level === 'warning' ? effect.text : []));
   expect(texts(asks(header(7002, { currentEpoch: 7 })))).toEqual([
     `Failover auth denied to ${idOf(7002)}: it is a master node`,
   ]);
@@ -201,54 +196,54 @@ test('a primary that asks for votes is denied, in words', () => {
 });
 
 test('a link with too much to send is closed, counted, and opened again', () => {
-  const world = sixNodes(1);
-  const [link] = world.cluster(7001).describeLinks(world.clocks());
-  const effects = world.tell(7001, { kind: 'LinkCongested', link: link!.link, queuedBytes: 5_000_000 });
+  const sim = sixNodes(1);
+  const [link] = sim.cluster(7001).describeLinks(sim.clocks());
+  const effects = sim.tell(7001, { kind: 'LinkCongested', link: link!.link, queuedBytes: 5_000_000 });
   expect(effects).toMatchObject([
     {
       text: `Freeing cluster link(to node ${link!.nodeId}, used memory: 5000000) due to exceeding send buffer memory limit.`,
     },
     { kind: 'CloseLink', link: link!.link },
   ]);
-  expect(world.view(7001).linksOverLimit).toBe(1);
-  world.run(500);
-  expect(world.cluster(7001).describeLinks(world.clocks())).toHaveLength(10);
+  expect(sim.view(7001).linksOverLimit).toBe(1);
+  sim.run(500);
+  expect(sim.cluster(7001).describeLinks(sim.clocks())).toHaveLength(10);
 });
 
 test('published messages go to all, sharded ones to the shard', () => {
-  const world = sixNodes(1);
+  const sim = sixNodes(1);
   const [channel, message] = [new Uint8Array([99]), new Uint8Array([109])];
   const heard: string[] = [];
-  world.onStep = (port, effects) => {
+  sim.onStep = (port, effects) => {
     for (const effect of effects) if (effect.kind === 'Published') heard.push(`${port} ${effect.sharded}`);
   };
-  world.tell(7001, { kind: 'Publish', channel, message, sharded: false });
-  world.run(100);
+  sim.tell(7001, { kind: 'Publish', channel, message, sharded: false });
+  sim.run(100);
   expect(heard.sort()).toEqual([7002, 7003, 7004, 7005, 7006].map((port) => `${port} false`));
   heard.length = 0;
-  world.tell(7001, { kind: 'Publish', channel, message, sharded: true });
-  world.run(100);
+  sim.tell(7001, { kind: 'Publish', channel, message, sharded: true });
+  sim.run(100);
   expect(heard).toEqual(['7004 true']);
 });
 
 test('a sharded message reaches a replica whose primary has not yet seen it change its role', () => {
-  const world = sixNodes(1);
-  world.addNode(7007);
-  world.meet(7001, 7007);
-  world.run(5000);
+  const sim = sixNodes(1);
+  sim.addNode(7007);
+  sim.meet(7001, 7007);
+  sim.run(5000);
   const received: number[] = [];
-  world.onStep = (port, effects) => {
+  sim.onStep = (port, effects) => {
     if (effects.some(({ kind }) => kind === 'Published')) received.push(port);
   };
-  expect(world.order(7007, { name: 'REPLICATE', nodeId: world.view(7001).myId, holdsKeys: false }).ok).toBe(true);
-  world.tell(7001, { kind: 'Publish', channel: new Uint8Array([99]), message: new Uint8Array([109]), sharded: true });
-  world.run(100);
+  expect(sim.order(7007, { name: 'REPLICATE', nodeId: sim.view(7001).myId, holdsKeys: false }).ok).toBe(true);
+  sim.tell(7001, { kind: 'Publish', channel: new Uint8Array([99]), message: new Uint8Array([109]), sharded: true });
+  sim.run(100);
   expect(received.sort()).toEqual([7004, 7007]);
 });
 
 test('packets are counted by type, in the names of CLUSTER INFO', () => {
-  const world = sixNodes(1);
-  const { sent, received } = world.view(7001);
+  const sim = sixNodes(1);
+  const { sent, received } = sim.view(7001);
   expect(sent.map(({ name }) => name)).toEqual(['ping', 'pong', 'meet']);
   expect(received.every(({ count }) => count > 0)).toBe(true);
 });

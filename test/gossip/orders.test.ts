@@ -94,23 +94,23 @@ test.each<[OrderRefusal, string]>([
   expect(describeOrderRefusal(refusal)).toBe(words);
 });
 
-function answerTo(world: World, port: number, order: Order): string {
-  const answer = world.order(port, order);
+function answerTo(sim: World, port: number, order: Order): string {
+  const answer = sim.order(port, order);
   return answer.ok ? answer.text : describeOrderRefusal(answer.refusal);
 }
 
 test('an order about several slots is carried out as a whole or not at all', () => {
-  const world = sixNodes(1);
-  expect(answerTo(world, 7001, { name: 'DELSLOTS', slots: [0, 1, 2] })).toBe('OK');
-  expect(answerTo(world, 7001, { name: 'ADDSLOTS', slots: [0, 1, 6000] })).toBe('Slot 6000 is already busy');
-  expect(world.cluster(7001).slots.countOf(one)).toBe(5458);
-  expect(answerTo(world, 7001, { name: 'DELSLOTS', slots: [3, 0] })).toBe('Slot 0 is already unassigned');
-  expect(world.cluster(7001).slots.countOf(one)).toBe(5458);
+  const sim = sixNodes(1);
+  expect(answerTo(sim, 7001, { name: 'DELSLOTS', slots: [0, 1, 2] })).toBe('OK');
+  expect(answerTo(sim, 7001, { name: 'ADDSLOTS', slots: [0, 1, 6000] })).toBe('Slot 6000 is already busy');
+  expect(sim.cluster(7001).slots.countOf(one)).toBe(5458);
+  expect(answerTo(sim, 7001, { name: 'DELSLOTS', slots: [3, 0] })).toBe('Slot 0 is already unassigned');
+  expect(sim.cluster(7001).slots.countOf(one)).toBe(5458);
 });
 
 test('every order is answered once, and a change is saved before the answer', () => {
-  const world = sixNodes(1);
-  const effects = world.tell(7001, { kind: 'Order', order: { name: 'DELSLOTS', slots: [5] } });
+  const sim = sixNodes(1);
+  const effects = sim.tell(7001, { kind: 'Order', order: { name: 'DELSLOTS', slots: [5] } });
   expect(effects.map((effect) => effect.kind)).toEqual(['Save', 'Answer', 'Log', 'StateChanged']);
   expect(effects[0]).toMatchObject({ care: 'written' });
 });
@@ -127,30 +127,30 @@ test.each<[string, Order, Care]>([
   ['all is saved',                      { name: 'SAVECONFIG' },                                           'confirmed'],
   ['all is begun anew',                 { name: 'RESET', hard: false, holdsKeys: false },                 'confirmed'],
 ])('a claim is on disk before anybody hears of it, an epoch before it is answered, all else in the file: %s', (_, order, care) => {
-  const world = sixNodes(1);
-  answerTo(world, 7001, { name: 'DELSLOTS', slots: [5] });
-  const saves = world.tell(7001, { kind: 'Order', order }).filter(({ kind }) => kind === 'Save');
+  const sim = sixNodes(1);
+  answerTo(sim, 7001, { name: 'DELSLOTS', slots: [5] });
+  const saves = sim.tell(7001, { kind: 'Order', order }).filter(({ kind }) => kind === 'Save');
   expect(saves).toMatchObject([{ care }]);
 });
 
 test('giving away the last slot makes a replica of a primary', () => {
-  const world = sixNodes(1);
-  answerTo(world, 7001, { name: 'DELSLOTS', slots: slotsFrom(1, 5460) });
-  answerTo(world, 7001, setSlot(0, { to: 'node', nodeId: two, keysInSlot: 0 }));
-  expect(world.cluster(7001).role).toBe('replica');
-  expect(world.cluster(7001).shardPrimaryId).toBe(two);
+  const sim = sixNodes(1);
+  answerTo(sim, 7001, { name: 'DELSLOTS', slots: slotsFrom(1, 5460) });
+  answerTo(sim, 7001, setSlot(0, { to: 'node', nodeId: two, keysInSlot: 0 }));
+  expect(sim.cluster(7001).role).toBe('replica');
+  expect(sim.cluster(7001).shardPrimaryId).toBe(two);
 });
 
 test('stable ends a move, and a move knows both ends', () => {
-  const world = sixNodes(1);
-  answerTo(world, 7001, setSlot(3, { to: 'migrating', nodeId: two }));
-  answerTo(world, 7001, setSlot(6000, { to: 'importing', nodeId: two }));
-  expect(world.view(7001)).toMatchObject({
+  const sim = sixNodes(1);
+  answerTo(sim, 7001, setSlot(3, { to: 'migrating', nodeId: two }));
+  answerTo(sim, 7001, setSlot(6000, { to: 'importing', nodeId: two }));
+  expect(sim.view(7001)).toMatchObject({
     migrating: [{ slot: 3, with: two }],
     importing: [{ slot: 6000, with: two }],
   });
-  answerTo(world, 7001, setSlot(3, { to: 'stable' }));
-  expect(world.view(7001).migrating).toEqual([]);
+  answerTo(sim, 7001, setSlot(3, { to: 'stable' }));
+  expect(sim.view(7001).migrating).toEqual([]);
 });
 
 // biome-ignore format: a table

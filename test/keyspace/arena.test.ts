@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Arena } from '../../src/keyspace/arena.js';
-import { NoRoom } from '../../src/keyspace/memory/supply.js';
+import { OutOfMemoryError } from '../../src/keyspace/memory/supply.js';
 import { tries } from '../support/tries.js';
 
 const KIB = 1024;
@@ -144,14 +144,14 @@ describe('what is reserved', () => {
   test('what was not needed between two looks goes', () => {
     const arena = new Arena();
     const held = Array.from({ length: 20 }, () => arena.alloc(2 * MIB));
-    arena.tidy();
+    arena.trim();
     for (const addr of held) arena.free(addr);
-    arena.tidy();
+    arena.trim();
     expect(arena.held).toBe(FIRST + 3 * WHOLE);
     arena.free(arena.alloc(2 * MIB));
-    arena.tidy();
+    arena.trim();
     expect(arena.held).toBe(FIRST + WHOLE);
-    arena.tidy();
+    arena.trim();
     expect([arena.held, arena.reserved]).toEqual([FIRST, FIRST]);
   });
 });
@@ -160,7 +160,7 @@ describe('memory ends', () => {
   /** How many blocks there are until none is left. */
   function fill(arena: Arena, bytes: number): number[] {
     const held: number[] = [];
-    while (arena.hasRoomFor(bytes)) held.push(arena.alloc(bytes));
+    while (arena.canAllocate(bytes)) held.push(arena.alloc(bytes));
     return held;
   }
 
@@ -179,7 +179,7 @@ describe('memory ends', () => {
     arena.segmentLimit = 6;
     const held = fill(arena, 20 * MIB);
     const more = [arena.alloc(20 * MIB), arena.alloc(20 * MIB)];
-    expect(() => arena.alloc(20 * MIB)).toThrow(NoRoom);
+    expect(() => arena.alloc(20 * MIB)).toThrow(OutOfMemoryError);
     for (let i = 0; i < 2000; i++) arena.alloc(4000);
     for (const addr of [...held, ...more]) arena.free(addr);
     expect(arena.alloc(20 * MIB)).not.toBe(0);
@@ -190,12 +190,12 @@ describe('memory ends', () => {
     arena.alloc(2 * MIB);
     const told: boolean[] = [];
     arena.onShort = () => void told.push(arena.isShort);
-    arena.supply.mayTake = () => false;
+    arena.pool.mayTake = () => false;
     const held: number[] = [];
     while (!arena.isShort) held.push(arena.alloc(MIB));
-    expect([told, arena.hasRoomFor(1)]).toEqual([[true], false]);
+    expect([told, arena.canAllocate(1)]).toEqual([[true], false]);
     for (let i = 0; i < 6; i++) held.push(arena.alloc(MIB));
     for (const addr of held) arena.free(addr);
-    expect([arena.hasRoomFor(1), arena.isShort]).toEqual([true, false]);
+    expect([arena.canAllocate(1), arena.isShort]).toEqual([true, false]);
   });
 });

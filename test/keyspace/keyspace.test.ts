@@ -7,7 +7,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { SLOT_COUNT } from '../../src/slots/slot-set.js';
-import { HEADER_BYTES, IMMORTAL, LONG_KEY, LONG_VALUE, NONE, STRING, STRING_RAW } from '../../src/keyspace/entry.js';
+import { HEADER_BYTES, NO_EXPIRY, LONG_KEY, LONG_VALUE, NONE, STRING, STRING_RAW } from '../../src/keyspace/entry.js';
 import { setInteger } from '../../src/commands/strings/counters.js';
 import { keySlot } from '../../src/slots/key-slot.js';
 import { seeded } from '../golden/chance.mjs';
@@ -31,14 +31,14 @@ function play(seed: number, steps: number): void {
   const moment = () => engine.now + Math.floor(chance() * 200) - 20;
   const operations: ((twin: Twin) => void)[] = [
     (twin) => twin.get(pick(KEYS)),
-    (twin) => twin.set(pick(KEYS), text(), IMMORTAL),
+    (twin) => twin.set(pick(KEYS), text(), NO_EXPIRY),
     (twin) => twin.set(pick(KEYS), text(), moment()),
     (twin) => twin.incr(pick(KEYS), Math.floor((chance() - 0.5) * 10 ** Math.floor(chance() * 16))),
     (twin) => twin.append(pick(KEYS), text()),
     (twin) => twin.cut(pick(KEYS), pick(LENGTHS)),
     (twin) => twin.remove(pick(KEYS)),
     (twin) => twin.expire(pick(KEYS), moment()),
-    (twin) => twin.expire(pick(KEYS), IMMORTAL),
+    (twin) => twin.expire(pick(KEYS), NO_EXPIRY),
     (twin) => twin.rename(pick(KEYS), pick(KEYS), twin),
     (twin) => twin.rename(pick(KEYS), pick(KEYS), pick(twins)),
     (twin) => twin.copy(pick(KEYS), pick(KEYS), pick(twins)),
@@ -56,7 +56,7 @@ function play(seed: number, steps: number): void {
   const fresh = newEngine(seed);
   for (const index of [0, 1]) {
     const twin = new Twin(fresh, fresh.database(index));
-    twin.set('a', 'b', IMMORTAL);
+    twin.set('a', 'b', NO_EXPIRY);
     twin.remove('a');
   }
   expect(kept, 'bytes left behind').toBe(fresh.arena.used);
@@ -71,8 +71,8 @@ describe('size', () => {
     const engine = newEngine();
     const twin = new Twin(engine, engine.database(0));
     const before = engine.arena.used;
-    twin.set(key, 'small', IMMORTAL);
-    twin.set(key, text, IMMORTAL);
+    twin.set(key, 'small', NO_EXPIRY);
+    twin.set(key, text, NO_EXPIRY);
     twin.get(key);
     twin.append(key, 'tail');
     twin.expire(key, START + 1000);
@@ -83,7 +83,7 @@ describe('size', () => {
     twin.cut(key, 3);
     twin.get(key);
     twin.compare();
-    twin.set(key, 'small again', IMMORTAL);
+    twin.set(key, 'small again', NO_EXPIRY);
     twin.remove(key);
     twin.remove('other');
     twin.compareCounts();
@@ -118,7 +118,7 @@ describe('size', () => {
     const engine = newEngine();
     const db = engine.database(0);
     const append = request('APPEND', 'k', 'x');
-    let e = db.setString(NONE, append, 1, 2, IMMORTAL);
+    let e = db.setString(NONE, append, 1, 2, NO_EXPIRY);
     let moves = 0;
     for (let n = 2; n < 100_000; n++) {
       const to = db.resize(e, n);
@@ -131,9 +131,9 @@ describe('size', () => {
   test('a string that shrinks gives its memory back', () => {
     const engine = newEngine();
     const twin = new Twin(engine, engine.database(0));
-    twin.set('k', 'x'.repeat(10_000), IMMORTAL);
+    twin.set('k', 'x'.repeat(10_000), NO_EXPIRY);
     const before = engine.arena.used;
-    twin.set('k', 'x', IMMORTAL);
+    twin.set('k', 'x', NO_EXPIRY);
     expect(engine.arena.used).toBeLessThan(before - 9000);
     expect(HEADER_BYTES).toBe(16);
   });
@@ -160,7 +160,7 @@ describe('death', () => {
     expect(db.lookup(request('GET', 'k'), 1)).toBe(NONE);
     expect([engine.expiredKeys, db.size, engine.misses]).toEqual([0, 1, 1]);
     const set = request('SET', 'k', 'new');
-    db.setString(db.find(set, 1), set, 1, 2, IMMORTAL);
+    db.setString(db.find(set, 1), set, 1, 2, NO_EXPIRY);
     expect(db.size).toBe(1);
     expect(textOf(db, db.find(set, 1))).toBe('new');
   });
@@ -169,13 +169,13 @@ describe('death', () => {
     const engine = newEngine();
     const db = engine.database(0);
     const set = request('SET', 'k', 'v', 'to');
-    const e = db.setString(NONE, set, 1, 2, IMMORTAL);
+    const e = db.setString(NONE, set, 1, 2, NO_EXPIRY);
     const bits = db.meta(e) >>> 8;
     engine.setClock(START + 100_000);
     const moved = db.setExpire(e, START + 1e6);
     expect(db.meta(moved) >>> 8).toBe(bits);
     db.unlink(moved, db.tableOf(moved));
-    expect(db.meta(db.adopt(moved, set, 3, IMMORTAL)) >>> 8).toBe(bits);
+    expect(db.meta(db.adopt(moved, set, 3, NO_EXPIRY)) >>> 8).toBe(bits);
     expect(db.meta(db.lookup(set, 3)) >>> 8).toBe(bits + 100);
   });
 });
@@ -184,10 +184,10 @@ describe('databases', () => {
   test('exchange all they have', () => {
     const engine = newEngine();
     const [a, b] = [new Twin(engine, engine.database(0)), new Twin(engine, engine.database(1))];
-    for (let i = 0; i < 100; i++) a.set(`a${i}`, `${i}`, i % 3 === 0 ? START + 50 : IMMORTAL);
-    b.set('b', '1', IMMORTAL);
+    for (let i = 0; i < 100; i++) a.set(`a${i}`, `${i}`, i % 3 === 0 ? START + 50 : NO_EXPIRY);
+    b.set('b', '1', NO_EXPIRY);
     engine.swap(0, 1);
-    expect([engine.database(0).size, engine.database(1).size, engine.database(1).mortalCount]).toEqual([1, 100, 34]);
+    expect([engine.database(0).size, engine.database(1).size, engine.database(1).volatileCount]).toEqual([1, 100, 34]);
     const swapped = new Twin(engine, engine.database(1));
     for (const [key, value] of a.model.keys) swapped.model.keys.set(key, value);
     swapped.compare();
@@ -197,13 +197,13 @@ describe('databases', () => {
     engine.swap(0, 2);
     expect([engine.database(0).size, engine.database(2).size]).toEqual([0, 1]);
     new Twin(engine, engine.database(0)).set('c', '1', START + 5);
-    expect(engine.database(0).mortalCount).toBe(1);
+    expect(engine.database(0).volatileCount).toBe(1);
   });
 
   test('forget all when the arena does', () => {
     const engine = newEngine();
     const twin = new Twin(engine, engine.database(0));
-    for (let i = 0; i < 1000; i++) twin.set(`k${i}`, 'v'.repeat(i * 20), i % 2 === 0 ? START + 50 : IMMORTAL);
+    for (let i = 0; i < 1000; i++) twin.set(`k${i}`, 'v'.repeat(i * 20), i % 2 === 0 ? START + 50 : NO_EXPIRY);
     engine.flushAll();
     expect([engine.size, engine.arena.used, engine.arena.reserved]).toEqual([0, 0, 0]);
     const again = new Twin(engine, engine.database(0));
@@ -227,17 +227,17 @@ describe('databases', () => {
 describe('many keys at once', () => {
   const fill = (twin: Twin): void => {
     for (let i = 0; i < 500; i++)
-      twin.set(i % 2 === 0 ? `{tag}${i}` : `k${i}`, 'v'.repeat(i), i % 3 ? IMMORTAL : START);
+      twin.set(i % 2 === 0 ? `{tag}${i}` : `k${i}`, 'v'.repeat(i), i % 3 ? NO_EXPIRY : START);
   };
 
   test('a database that is cleared is as good as new', () => {
     const engine = newEngine();
     const twin = new Twin(engine, engine.database(0));
-    new Twin(engine, engine.database(1)).set('elsewhere', 'v', IMMORTAL);
+    new Twin(engine, engine.database(1)).set('elsewhere', 'v', NO_EXPIRY);
     const before = engine.arena.used;
     fill(twin);
     engine.database(0).clear();
-    expect([engine.database(0).size, engine.database(0).mortalCount, engine.arena.used]).toEqual([0, 0, before]);
+    expect([engine.database(0).size, engine.database(0).volatileCount, engine.arena.used]).toEqual([0, 0, before]);
     twin.model.keys.clear();
     twin.compare();
     fill(twin);

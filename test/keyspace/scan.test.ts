@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { Engine } from '../../src/keyspace/engine.js';
-import { IMMORTAL, NONE } from '../../src/keyspace/entry.js';
+import { NO_EXPIRY, NONE } from '../../src/keyspace/entry.js';
 import type { Database } from '../../src/keyspace/keyspace.js';
 import { buryDead, eachKey, KeyScan, keysOfSlot, randomKey } from '../../src/keyspace/scan.js';
 import { Request } from '../../src/resp/request.js';
@@ -20,7 +20,7 @@ function newDatabase(seed = 1): Database {
   return engine.database(0);
 }
 
-function add(db: Database, key: string, at: number = IMMORTAL): void {
+function add(db: Database, key: string, at: number = NO_EXPIRY): void {
   const set = Request.of('SET', key, 'v');
   db.setString(db.find(set, 1), set, 1, 2, at);
 }
@@ -84,7 +84,7 @@ describe('SCAN', () => {
 
   test('removes dead keys on its way, and shows none of them', () => {
     const db = newDatabase();
-    for (let i = 0; i < 1000; i++) add(db, `{tag}${i}`, i % 4 === 0 ? IMMORTAL : START + 5);
+    for (let i = 0; i < 1000; i++) add(db, `{tag}${i}`, i % 4 === 0 ? NO_EXPIRY : START + 5);
     db.engine.setClock(START + 100);
     const met = scanAll(db, 10, () => {});
     expect([met.size, db.size, db.engine.expiredKeys]).toEqual([250, 250, 750]);
@@ -128,7 +128,7 @@ describe('SCAN', () => {
 describe('KEYS', () => {
   test('visits each live key once', () => {
     const db = newDatabase();
-    for (let i = 0; i < 300; i++) add(db, `${i}`, i % 3 === 0 ? START + 5 : IMMORTAL);
+    for (let i = 0; i < 300; i++) add(db, `${i}`, i % 3 === 0 ? START + 5 : NO_EXPIRY);
     db.engine.setClock(START + 6);
     const met: string[] = [];
     eachKey(db, (e) => met.push(keyOf(db, e)));

@@ -1,7 +1,7 @@
 /** The off-heap list, set and sort, compared with Array and Set. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { NoRoom } from '../../src/keyspace/memory/supply.js';
+import { OutOfMemoryError } from '../../src/keyspace/memory/supply.js';
 import { allocate, IntegerSet, indexes, NumberList, stableSort } from '../../src/keyspace/scratch.js';
 
 test('NumberList keeps its numbers while it grows', () => {
@@ -37,5 +37,5 @@ test('stableSort gives the order of Array.prototype.sort', () => {
 });
 
 test('a failed allocation throws NoRoom', () => {
-  expect(() => allocate(Float64Array, 2 ** 53)).toThrow(NoRoom);
+  expect(() => allocate(Float64Array, 2 ** 53)).toThrow(OutOfMemoryError);
 });

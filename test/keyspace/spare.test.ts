@@ -1,7 +1,7 @@
 /** Whole databases that are exchanged, and how their memory comes back. */
 import { describe, expect, test } from 'vitest';
 import type { Engine } from '../../src/keyspace/engine.js';
-import { IMMORTAL } from '../../src/keyspace/entry.js';
+import { NO_EXPIRY } from '../../src/keyspace/entry.js';
 import type { Database } from '../../src/keyspace/keyspace.js';
 import { Request } from '../../src/resp/request.js';
 import { Commander } from '../support/commander.js';
@@ -11,7 +11,7 @@ import { newEngine } from './twin.js';
 function fill(db: Database, from: number, to: number): void {
   for (let i = from; i < to; i++) {
     const set = Request.of('SET', `k${i}`, `${i}`);
-    db.setString(db.find(set, 1), set, 1, 2, IMMORTAL);
+    db.setString(db.find(set, 1), set, 1, 2, NO_EXPIRY);
   }
 }
 
@@ -31,11 +31,11 @@ describe('a second set of databases', () => {
     const engine = newEngine();
     fill(engine.database(0), 0, 1000);
     fill(engine.database(2), 0, 10);
-    const spare = engine.spare();
+    const spare = engine.openTempDatabases();
     fill(spare.database(0), 500, 600);
     fill(spare.database(1), 0, 5);
     expect([engine.size, has(engine.database(0), 'k0'), has(engine.database(1), 'k0')]).toEqual([1010, true, false]);
-    engine.adoptSpare();
+    engine.swapInTempDatabases();
     expect([0, 1, 2].map((i) => engine.database(i).size)).toEqual([100, 5, 0]);
     expect([has(engine.database(0), 'k0'), has(engine.database(0), 'k599')]).toEqual([false, true]);
   });
@@ -45,8 +45,8 @@ describe('a second set of databases', () => {
     fill(engine.database(0), 0, 10);
     const before = engine.arena.used;
     fill(engine.database(0), 10, 2000);
-    fill(engine.spare().database(0), 0, 10);
-    engine.adoptSpare();
+    fill(engine.openTempDatabases().database(0), 0, 10);
+    engine.swapInTempDatabases();
     expect(engine.lazyFree.pending).toBe(2000);
     expect(freeAll(engine)).toBeGreaterThan(5);
     expect([engine.arena.used, engine.lazyFree.pending, engine.lazyFree.freed]).toEqual([before, 0, 2000]);
@@ -56,8 +56,8 @@ describe('a second set of databases', () => {
     const server = new Commander();
     const before = server.engine.arena.used;
     server.run('SADD', 's', ...Array.from({ length: 5000 }, (_, i) => `m${i}`));
-    server.engine.spare();
-    server.engine.adoptSpare();
+    server.engine.openTempDatabases();
+    server.engine.swapInTempDatabases();
     expect(freeAll(server.engine)).toBeGreaterThan(10);
     expect([server.engine.arena.used, server.engine.lazyFree.freed]).toEqual([before, 1]);
   });
@@ -74,7 +74,7 @@ describe('a second set of databases', () => {
 
   test('one that a snapshot let go of is freed from its first slot on, wherever the other one was', () => {
     const engine = newEngine();
-    engine.tidy();
+    engine.freeEmptyDirectories();
     const { arena, lazyFree } = engine;
     const before = arena.used;
     fill(engine.database(0), 0, 3000);
@@ -94,26 +94,26 @@ describe('a second set of databases', () => {
     const engine = newEngine();
     fill(engine.database(0), 0, 100);
     const before = engine.arena.used;
-    fill(engine.spare().database(1), 0, 100);
-    engine.dropSpare();
-    engine.dropSpare();
+    fill(engine.openTempDatabases().database(1), 0, 100);
+    engine.dropTempDatabases();
+    engine.dropTempDatabases();
     freeAll(engine);
     expect([engine.arena.used, engine.database(0).size, engine.database(1).size]).toEqual([before, 100, 0]);
-    expect(engine.spare().database(1).size).toBe(0);
+    expect(engine.openTempDatabases().database(1).size).toBe(0);
   });
 
   test('outlives a flush', () => {
     const engine = newEngine();
     fill(engine.database(0), 0, 100);
-    fill(engine.spare().database(0), 0, 50);
+    fill(engine.openTempDatabases().database(0), 0, 50);
     engine.flushAll();
-    expect([engine.size, engine.spare().database(0).size]).toEqual([0, 50]);
-    engine.adoptSpare();
+    expect([engine.size, engine.openTempDatabases().database(0).size]).toEqual([0, 50]);
+    engine.swapInTempDatabases();
     expect([engine.size, has(engine.database(0), 'k49')]).toEqual([50, true]);
   });
 
   test('must be there to be adopted', () => {
-    expect(() => newEngine().adoptSpare()).toThrow('there are no temporary databases');
+    expect(() => newEngine().swapInTempDatabases()).toThrow('there are no temporary databases');
   });
 
   test.each([
@@ -127,12 +127,12 @@ describe('a second set of databases', () => {
     client.say('MSET old 1 both 1');
     client.say(`WATCH ${key}`);
     client.say('MULTI');
-    const spare = server.node.engine.spare().database(0);
+    const spare = server.node.engine.openTempDatabases().database(0);
     for (const name of ['new', 'both']) {
       const set = Request.of('SET', name, '2');
-      spare.setString(spare.find(set, 1), set, 1, 2, IMMORTAL);
+      spare.setString(spare.find(set, 1), set, 1, 2, NO_EXPIRY);
     }
-    server.node.engine.adoptSpare();
+    server.node.engine.swapInTempDatabases();
     expect(client.say('EXEC')).toBe(touched ? '*-1\r\n' : '*0\r\n');
   });
 });
@@ -147,14 +147,14 @@ describe('directories of empty databases', () => {
       server.run('DEL', 'k');
     }
     const two = server.engine.arena.used;
-    server.engine.tidy();
+    server.engine.freeEmptyDirectories();
     expect((two - none) / 2).toBe(server.engine.arena.used - none);
     expect([server.run('GET', 'k'), server.run('SET', 'k', 'v'), server.run('GET', 'k')]).toEqual([
       '$-1\r\n',
       '+OK\r\n',
       '$1\r\nv\r\n',
     ]);
-    server.engine.tidy();
+    server.engine.freeEmptyDirectories();
     expect(server.run('DBSIZE')).toBe(':1\r\n');
   });
 });

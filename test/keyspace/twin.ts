@@ -8,7 +8,7 @@ import { GROUP_SHIFT, type Database } from '../../src/keyspace/keyspace.js';
 import { SLOT_COUNT } from '../../src/slots/slot-set.js';
 import { setInteger } from '../../src/commands/strings/counters.js';
 import { Engine } from '../../src/keyspace/engine.js';
-import { IMMORTAL, NONE, STRING_RAW, TYPE_STRING } from '../../src/keyspace/entry.js';
+import { NO_EXPIRY, NONE, STRING_RAW, TYPE_STRING } from '../../src/keyspace/entry.js';
 import { eachKey } from '../../src/keyspace/scan.js';
 import { Request } from '../../src/resp/request.js';
 import { keySlot } from '../../src/slots/key-slot.js';
@@ -64,14 +64,14 @@ export class Twin {
   incr(key: string, n: number): void {
     const set = request('INCR', key);
     setInteger(this.db, this.db.find(set, 1), set, n);
-    this.model.keys.set(key, { text: String(n), at: this.model.live(key, this.engine.now)?.at ?? IMMORTAL });
+    this.model.keys.set(key, { text: String(n), at: this.model.live(key, this.engine.now)?.at ?? NO_EXPIRY });
   }
 
   append(key: string, text: string): void {
     const append = request('APPEND', key, text);
     const e = this.db.find(append, 1);
     const value = this.model.live(key, this.engine.now);
-    if (e === NONE) return this.set(key, text, IMMORTAL);
+    if (e === NONE) return this.set(key, text, NO_EXPIRY);
     const before = this.db.valueLength(e);
     const to = this.db.resize(e, before + append.len[2]!);
     this.db.setKind(to, STRING_RAW);
@@ -151,13 +151,13 @@ export class Twin {
       this.engine.tables.each(db.slotTable(slot), (e) => {
         if (keySlot(db.bytes(e), db.keyOffset(e), db.keyLength(e)) !== slot)
           expect.fail(`a key is not in slot ${slot}`);
-        if (db.expireAt(e) !== IMMORTAL) mortal[slot]!++;
+        if (db.expireAt(e) !== NO_EXPIRY) mortal[slot]!++;
       });
     }
     expect(db.size).toBe(size);
     expect(Buffer.compare(bytesOf(db.groups), bytesOf(groups))).toBe(0);
-    expect(db.mortalCount).toBe(mortal.reduce((sum, n) => sum + n, 0));
-    if (db.mortalCount > 0) expect(Buffer.compare(bytesOf(db.mortalInSlot), bytesOf(mortal))).toBe(0);
+    expect(db.volatileCount).toBe(mortal.reduce((sum, n) => sum + n, 0));
+    if (db.volatileCount > 0) expect(Buffer.compare(bytesOf(db.volatileInSlot), bytesOf(mortal))).toBe(0);
   }
 }
 

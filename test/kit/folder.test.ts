@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { ClusterFolder } from '../../src/kit/folder.js';
-import { Trouble } from '../../src/kit/trouble.js';
+import { UserError } from '../../src/kit/trouble.js';
 
 const TWO = {
   replicas: 0,
@@ -35,7 +35,7 @@ test.skipIf(process.platform === 'win32')('a place where no folder can be is tol
   const file = join(above, 'file');
   writeFileSync(file, '');
   expect(() => new ClusterFolder(file).make()).toThrow(/File exists$/);
-  expect(() => new ClusterFolder(file).make()).toThrow(Trouble);
+  expect(() => new ClusterFolder(file).make()).toThrow(UserError);
   const below = new ClusterFolder(join(file, 'data'));
   expect(() => below.make()).toThrow(/cannot be the folder of a cluster: Not a directory$/);
   expect(below.describe()).toBeNull();

@@ -5,9 +5,9 @@ import { describe, expect, test } from 'vitest';
 import { parseCommandLine } from '../../src/node/config/command-line.js';
 import { rewriteConfig } from '../../src/node/config/rewrite.js';
 import { byteString } from '../../src/base/text.js';
-import { type ConfigWorld, pagesWorld } from '../../src/node/config/world.js';
+import { type ConfigEnv, pagesWorld } from '../../src/node/config/world.js';
 import { Config } from '../../src/node/config.js';
-import { CommandBook } from '../../src/acl/command-book.js';
+import { CommandCatalog } from '../../src/acl/command-book.js';
 import { User } from '../../src/acl/user.js';
 import { REWRITES, STANDARD_INPUT, STARTS, type StartCase } from '../golden/config/cases.js';
 import {
@@ -34,7 +34,7 @@ describe('CONFIG GET', () => {
 });
 
 /** A text that `dir` finds, and one that it does not, as on the machine of the recording. */
-function rootOnly(): ConfigWorld {
+function rootOnly(): ConfigEnv {
   const enter = (path: string): string | null => {
     if (path === '/') return null;
     return path === '/etc/passwd' ? 'Not a directory' : 'No such file or directory';
@@ -91,14 +91,14 @@ function comparable(text: string, oldLines: number): string[] {
 describe('CONFIG REWRITE', () => {
   test.each(REWRITES)('$name', ({ name, file, sets }) => {
     const text = file.replaceAll('PORT', '17000');
-    const world = pagesWorld((path) => (path === '/x/r.conf' ? Buffer.from(text) : null));
-    const started = parseCommandLine(['/x/r.conf'], world);
+    const sim = pagesWorld((path) => (path === '/x/r.conf' ? Buffer.from(text) : null));
+    const started = parseCommandLine(['/x/r.conf'], sim);
     if (!started.ok || !started.run) throw new Error('does not start');
     const { config } = started;
     for (const set of sets) expect(config.change(set.map(byteString), RIGHTS)).toMatchObject({ ok: true });
     const old = Buffer.from(text).toString('latin1');
     const user = User.unrestricted('default', {
-      book: new CommandBook(
+      book: new CommandCatalog(
         () => [],
         () => {},
       ),
@@ -122,7 +122,7 @@ describe('start', () => {
       ['/of-the-case/r.conf', of.file],
       ...(of.others ?? []).map(([name, text]) => [`/of-the-case/${name}`, text] as const),
     ]);
-    const world: ConfigWorld = {
+    const sim: ConfigEnv = {
       ...pagesWorld((path) => (pages.has(path) ? Buffer.from(fill(pages.get(path)!)) : null)),
       folder: () => '/of-the-case',
       enter: (path) => (path.startsWith('/nonexistent') ? 'No such file or directory' : null),
@@ -131,7 +131,7 @@ describe('start', () => {
       standardInput: () => Buffer.from(STANDARD_INPUT),
       knowsCommand: (name) => name === 'get' || name === 'set',
     };
-    return parseCommandLine(of.file === '' ? of.argv : ['r.conf', ...of.argv], world);
+    return parseCommandLine(of.file === '' ? of.argv : ['r.conf', ...of.argv], sim);
   }
 
   test.each(STARTS)('$name', (of) => {

@@ -152,11 +152,11 @@ describe('figures', () => {
   });
 
   test('links of the bus have their memory', () => {
-    const world = new LittleWorld(2, 1);
-    const [a, b] = world.nodes as [LittleNode, LittleNode];
+    const sim = new LittleWorld(2, 1);
+    const [a, b] = sim.nodes as [LittleNode, LittleNode];
     expect(field(a, 'mem_cluster_links')).toBe('0');
     a.run('CLUSTER', 'MEET', '127.0.0.1', String(b.port));
-    world.pass(1000);
+    sim.pass(1000);
     expect(Number(field(a, 'mem_cluster_links'))).toBeGreaterThan(0);
   });
 
@@ -341,30 +341,30 @@ test('a rate is the mean of sixteen samples', () => {
 
 describe('in a cluster', () => {
   function primaryAndReplica(): LittleWorld {
-    const world = new LittleWorld(2, 1);
-    world.node(0).run('CLUSTER', 'ADDSLOTSRANGE', '0', '16383');
-    world.node(1).run('CLUSTER', 'MEET', '127.0.0.1', '7000');
-    world.pass(3000);
-    const id = textOf(world.node(0).run('CLUSTER', 'MYID'));
-    world.node(0).isUp = false; // its client port is closed, so it is looked for in vain
-    expect(world.node(1).run('CLUSTER', 'REPLICATE', id)).toBe('+OK\r\n');
-    return world;
+    const sim = new LittleWorld(2, 1);
+    sim.node(0).run('CLUSTER', 'ADDSLOTSRANGE', '0', '16383');
+    sim.node(1).run('CLUSTER', 'MEET', '127.0.0.1', '7000');
+    sim.pass(3000);
+    const id = textOf(sim.node(0).run('CLUSTER', 'MYID'));
+    sim.node(0).isUp = false; // its client port is closed, so it is looked for in vain
+    expect(sim.node(1).run('CLUSTER', 'REPLICATE', id)).toBe('+OK\r\n');
+    return sim;
   }
 
   test('a replica has the fields of 7.0.15, and names its primary', () => {
-    const world = primaryAndReplica();
-    world.pass(100);
-    const text = textOf(world.node(1).run('INFO', 'replication'));
+    const sim = primaryAndReplica();
+    sim.pass(100);
+    const text = textOf(sim.node(1).run('INFO', 'replication'));
     const names = namesIn(text).filter((name) => name !== 'master_link_error'); // ours
     expect(names).toEqual(golden('replica-7.0.15.txt'));
     expect(text).toContain('role:slave\r\nmaster_host:127.0.0.1\r\nmaster_port:7000\r\nmaster_link_status:down\r\n');
-    expect(world.node(1).run('ROLE')).toBe('*5\r\n$5\r\nslave\r\n$9\r\n127.0.0.1\r\n:7000\r\n$7\r\nconnect\r\n:-1\r\n');
+    expect(sim.node(1).run('ROLE')).toBe('*5\r\n$5\r\nslave\r\n$9\r\n127.0.0.1\r\n:7000\r\n$7\r\nconnect\r\n:-1\r\n');
   });
 
   test('a primary says so, and counts its links', () => {
-    const world = primaryAndReplica();
-    expect(world.node(0).run('ROLE')).toBe('*3\r\n$6\r\nmaster\r\n:0\r\n*0\r\n');
-    const text = textOf(world.node(0).run('INFO'));
+    const sim = primaryAndReplica();
+    expect(sim.node(0).run('ROLE')).toBe('*3\r\n$6\r\nmaster\r\n:0\r\n*0\r\n');
+    const text = textOf(sim.node(0).run('INFO'));
     expect(text).toContain('redis_mode:cluster\r\n');
     expect(text).toContain('cluster_connections:2\r\n');
     expect(text).toContain('cluster_enabled:1\r\n');

@@ -88,8 +88,8 @@ test('what is refused with -LOADING', () => {
 });
 
 test('what is refused by a member of a cluster', () => {
-  const world = sixNodes(1);
-  const [client, observer] = [world.node(0).connect(), world.node(0).connect()];
+  const sim = sixNodes(1);
+  const [client, observer] = [sim.node(0).connect(), sim.node(0).connect()];
   expect(client.say('GET foo')).toMatch(/^-MOVED 12182 /);
   expect(lineOf(observer, client.client?.id)).toBe('N -1 get');
   expect(client.say('MGET a b')).toMatch(/^-CROSSSLOT /);

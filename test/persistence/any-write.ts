@@ -7,7 +7,7 @@
  * its table splits and merges. A command now and then gets the key of another type.
  */
 import fc from 'fast-check';
-import { IMMORTAL } from '../../src/keyspace/entry.js';
+import { NO_EXPIRY } from '../../src/keyspace/entry.js';
 import { Request } from '../../src/resp/request.js';
 import { keySlot } from '../../src/slots/key-slot.js';
 import { Eviction } from '../../src/keyspace/upkeep/eviction.js';
@@ -70,7 +70,7 @@ const BESIDES: readonly ((server: Commander, draw: Draw) => void)[] = [
   (server, { x }) => evict(server, x),
   (server, { x }) => server.engine.dropSlot(x % 4 === 0 ? keySlot(Buffer.from('{t}'), 0, 3) : x % 16384),
   (server) => void server.engine.lazyFree.work(() => true),
-  (server) => server.engine.tidy(),
+  (server) => server.engine.freeEmptyDirectories(),
   (server, draw) => replaceAll(server, draw),
   (server, draw) => restore(server, draw),
 ];
@@ -89,14 +89,14 @@ function restore(server: Commander, { x, y }: Draw): void {
 
 /** What a replica does with the keys of its primary: they are gathered beside the present ones. */
 function replaceAll({ engine }: Commander, { x, y }: Draw): void {
-  const spare = engine.spare();
+  const spare = engine.openTempDatabases();
   for (let i = 0; i < x % 50; i++) {
     const db = spare.database(i % spare.databaseCount);
     const set = Request.of('SET', fillIn('k', x + i, y), fillIn('v', x, y + i));
-    db.setString(db.find(set, 1), set, 1, 2, i % 3 === 0 ? engine.now + x : IMMORTAL);
+    db.setString(db.find(set, 1), set, 1, 2, i % 3 === 0 ? engine.now + x : NO_EXPIRY);
   }
-  if (y % 3 === 0) engine.adoptSpare();
-  else if (y % 3 === 1) engine.dropSpare();
+  if (y % 3 === 0) engine.swapInTempDatabases();
+  else if (y % 3 === 1) engine.dropTempDatabases();
 }
 
 const DRAWS = TEMPLATES.length + BESIDES.length;

@@ -7,7 +7,7 @@ import { describe, expect, test, vi } from 'vitest';
 import { viewOf } from '../../src/base/bytes.js';
 import { Crc64 } from '../../src/base/crc64.js';
 import { Slice } from '../../src/base/slice.js';
-import { IMMORTAL, NONE } from '../../src/keyspace/entry.js';
+import { NO_EXPIRY, NONE } from '../../src/keyspace/entry.js';
 import { CHECKSUM_BYTES } from '../../src/persistence/rdb-layout.js';
 import { holdingOf } from './content.js';
 import { payloads, sealed, smallServer } from './fuzz/payloads.js';
@@ -45,11 +45,11 @@ function entryOf(key: string): number {
 
 /** Hangs the value of a payload under the key r; false if it was refused. */
 function restore(payload: Uint8Array): boolean {
-  const e = dumps.build(Slice.of(payload), Slice.of('r'), IMMORTAL);
+  const e = dumps.build(Slice.of(payload), Slice.of('r'), NO_EXPIRY);
   if (e === NONE) return false;
   const old = entryOf('r');
   if (old !== NONE) db.remove(old);
-  return db.hang(e);
+  return db.insert(e);
 }
 
 const describeKey = (key: string): string => `${holdingOf(db, entryOf(key))} ${server.run('OBJECT', 'ENCODING', key)}`;

@@ -81,7 +81,7 @@ export function writtenBy(
   for (let i = 0; i < engine.databaseCount; i++) {
     const db = engine.database(i);
     if (db.size === 0) continue;
-    writer.selectDatabase(i, db.size, db.mortalCount);
+    writer.selectDatabase(i, db.size, db.volatileCount);
     eachKey(db, (e) => {
       const pieces = writer.startEntry(db, e);
       while (!pieces.piece(pieceBytes)) parts.push(writer.take());

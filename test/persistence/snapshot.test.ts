@@ -65,9 +65,9 @@ function loadedFrom(file: readonly Uint8Array[]): Content {
 
 /** Bytes of the arena that nobody gives back once all keys are dropped. */
 function leftWhenAllIsGone({ engine }: Commander): number {
-  engine.spare(); // so that the arena is not forgotten as a whole
+  engine.openTempDatabases(); // so that the arena is not forgotten as a whole
   engine.flushAll();
-  engine.dropSpare();
+  engine.dropTempDatabases();
   while (engine.lazyFree.work(() => false));
   return engine.arena.used;
 }

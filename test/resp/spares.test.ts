@@ -1,6 +1,6 @@
 /** Buffers that are used again: by one at a time, and only so many are kept. */
 import { expect, test } from 'vitest';
-import { Spares } from '../../src/resp/spares.js';
+import { BufferPool } from '../../src/resp/spares.js';
 
 const MIB = 1 << 20;
 
@@ -11,7 +11,7 @@ test.each([
   [100_000, 131_073, false],
   [5 * MIB, 5 * MIB, false],
 ])('one of %i bytes serves for %i: %s', (given, wanted, serves) => {
-  const spares = new Spares();
+  const spares = new BufferPool();
   const first = spares.take(given);
   spares.give(first);
   const [second, third] = [spares.take(wanted), spares.take(wanted)];
@@ -23,7 +23,7 @@ test.each([
 });
 
 test('no more than 16 MiB stay, and those that came last', () => {
-  const spares = new Spares();
+  const spares = new BufferPool();
   const twenty = () => Array.from({ length: 20 }, () => spares.take(MIB));
   const given = twenty();
   for (const each of given) spares.give(each);

@@ -79,5 +79,5 @@ test('a long script of an older append-only file is run whole, and so are those 
   const node = nodeOn(host, ['appendonly yes']);
   node.start();
   host.pass(100);
-  expect([node.gate.pause, node.engine.database(0).size]).toEqual([null, 3]);
+  expect([node.checks.pause, node.engine.database(0).size]).toEqual([null, 3]);
 });

@@ -25,9 +25,9 @@ test.skipIf(process.platform === 'win32').each<[string, (files: Files) => unknow
   ['rename', (files) => files.rename(TOO_LONG, 'y')],
   ['truncate', (files) => files.truncate(TOO_LONG, 0)],
   ['openLog', (files) => files.openLog(TOO_LONG, 'new')],
-  ['hasFolder', (files) => files.hasFolder(TOO_LONG)],
-  ['makeFolder', (files) => files.makeFolder(TOO_LONG)],
-  ['syncFolder', (files) => files.syncFolder(TOO_LONG)],
+  ['hasDirectory', (files) => files.hasDirectory(TOO_LONG)],
+  ['makeDirectory', (files) => files.makeDirectory(TOO_LONG)],
+  ['syncDirectory', (files) => files.syncDirectory(TOO_LONG)],
   ['remove', (files) => files.remove(TOO_LONG)],
 ])('%s', (_, call) => {
   let thrown: unknown = null;
@@ -42,8 +42,8 @@ test.skipIf(process.platform === 'win32').each<[string, (files: Files) => unknow
 test.skipIf(process.platform !== 'linux')('a folder that no file system could sync is no error, and told once', () => {
   const notes: string[] = [];
   const files = new RealFiles((text) => void notes.push(text));
-  files.syncFolder('/proc');
-  files.syncFolder('/proc');
+  files.syncDirectory('/proc');
+  files.syncDirectory('/proc');
   expect(notes).toEqual([expect.stringContaining('folder /proc cannot sync folders (Invalid argument)')]);
 });
 

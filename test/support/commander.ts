@@ -10,9 +10,9 @@
  */
 import { ERRORS, wrongArity } from '../../src/base/errors.js';
 import { GROUPS } from '../../src/commands/groups.js';
-import type { ServerDoor } from '../../src/commands/server/door.js';
-import type { SavingDoor } from '../../src/commands/server/saving.js';
-import type { NodeDoor, Session } from '../../src/commands/handler.js';
+import type { ServerApi } from '../../src/commands/server/door.js';
+import type { SavingApi } from '../../src/commands/server/saving.js';
+import type { NodeApi, Session } from '../../src/commands/handler.js';
 import { CommandTable } from '../../src/commands/table.js';
 import { Engine } from '../../src/keyspace/engine.js';
 import { EVENT_NAME, type KeyObserver } from '../../src/keyspace/events.js';
@@ -33,7 +33,7 @@ export class Commander implements KeyObserver {
   readonly settings = { rdbcompression: true, sanitizeDumpPayload: 'no' as const };
   private readonly random = seeded(1);
 
-  constructor(databaseCount = 16, facts: Partial<NodeDoor> = {}) {
+  constructor(databaseCount = 16, facts: Partial<NodeApi> = {}) {
     this.engine = new Engine({ databaseCount, hashKey: [0x1234_5678, 0x0fed_cba9], random: this.random });
     this.engine.setClock(START_MS);
     this.engine.observer = this;
@@ -45,10 +45,10 @@ export class Commander implements KeyObserver {
       isCluster: false,
       isReplica: false,
       log: () => {},
-      server: stubOf<ServerDoor>('the server', { saving: NO_FILE }),
+      server: stubOf<ServerApi>('the server', { saving: NO_FILE }),
       ...facts,
     };
-    this.session = sessionOn(stubOf<NodeDoor>('the node', door));
+    this.session = sessionOn(stubOf<NodeApi>('the node', door));
   }
 
   get now(): number {
@@ -124,7 +124,7 @@ function keyText(bytes: Uint8Array, offset: number, length: number): string {
 }
 
 /** FLUSHALL tells it. */
-const NO_FILE = stubOf<SavingDoor>('the file', { flushed: () => {} });
+const NO_FILE = stubOf<SavingApi>('the file', { flushed: () => {} });
 
 /** What is not among the parts fails at its first use, by name: no test runs on a guess. */
 export function stubOf<T extends object>(name: string, parts: Partial<T>): T {
@@ -136,7 +136,7 @@ export function stubOf<T extends object>(name: string, parts: Partial<T>): T {
   }) as T;
 }
 
-function sessionOn(node: NodeDoor): Session {
+function sessionOn(node: NodeApi): Session {
   return stubOf<Session>('the session', {
     id: 1,
     node,

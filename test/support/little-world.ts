@@ -24,7 +24,7 @@ class PeerHost extends TestHost {
   override readonly random: () => number;
 
   constructor(
-    private readonly world: LittleWorld,
+    private readonly sim: LittleWorld,
     seed: number,
   ) {
     super();
@@ -32,8 +32,8 @@ class PeerHost extends TestHost {
   }
 
   override connect(address: StreamAddress, events: LinkEvents): ByteLink {
-    const link = new WorldLink(this, address.port, this.world.chunk);
-    this.after(1, () => this.world.open(address.port, link, events));
+    const link = new WorldLink(this, address.port, this.sim.chunk);
+    this.after(1, () => this.sim.open(address.port, link, events));
     return link;
   }
 }
@@ -141,9 +141,9 @@ export class LittleNode {
   private readonly client: TestConnection;
   private connections = 0;
 
-  constructor(world: LittleWorld, index: number, conf: readonly string[]) {
+  constructor(sim: LittleWorld, index: number, conf: readonly string[]) {
     this.port = FIRST_PORT + index;
-    this.host = new PeerHost(world, 100 + index);
+    this.host = new PeerHost(sim, 100 + index);
     this.node = nodeOn(this.host, [`port ${this.port}`, 'cluster-enabled yes', 'save ""', ...conf]);
     if (this.node.config.clusterEnabled && this.node.join() !== null) throw new Error('the node cannot join');
     this.node.start();
@@ -184,7 +184,7 @@ export class LittleNode {
       onUp: () => {},
       onBytes: (bytes) => {
         if (client === null || client.gone) return;
-        const { shared } = node.intake;
+        const { shared } = node.requestHandler;
         for (let at = 0; at < bytes.length; at += shared.length) {
           shared.set(bytes.subarray(at, at + shared.length));
           node.received(client, Math.min(shared.length, bytes.length - at));

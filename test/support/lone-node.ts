@@ -179,8 +179,8 @@ export class TestConnection implements Connection {
   send(bytes: Buffer): void {
     const { node, host } = this.server;
     if (!this.open || this.client === null) throw new Error('the connection is closed');
-    for (let at = 0; at < bytes.length; at += node.intake.shared.length)
-      node.received(this.client, bytes.copy(node.intake.shared, 0, at));
+    for (let at = 0; at < bytes.length; at += node.requestHandler.shared.length)
+      node.received(this.client, bytes.copy(node.requestHandler.shared, 0, at));
     host.finishTurn();
   }
 

@@ -13,14 +13,14 @@ const SHARES = [
 ] as const;
 
 export function sixNodes(seed: number): LittleWorld {
-  const world = new LittleWorld(6, seed, 'cluster-node-timeout 2000');
-  for (let i = 1; i < 6; i++) expect(world.node(0).run('CLUSTER', 'MEET', '127.0.0.1', `${7000 + i}`)).toBe('+OK\r\n');
+  const sim = new LittleWorld(6, seed, 'cluster-node-timeout 2000');
+  for (let i = 1; i < 6; i++) expect(sim.node(0).run('CLUSTER', 'MEET', '127.0.0.1', `${7000 + i}`)).toBe('+OK\r\n');
   SHARES.forEach(([first, last], i) => {
-    expect(world.node(i).run('CLUSTER', 'ADDSLOTSRANGE', first, last)).toBe('+OK\r\n');
+    expect(sim.node(i).run('CLUSTER', 'ADDSLOTSRANGE', first, last)).toBe('+OK\r\n');
   });
-  world.pass(5000);
+  sim.pass(5000);
   for (let i = 3; i < 6; i++)
-    expect(world.node(i).run('CLUSTER', 'REPLICATE', world.node(i - 3).text('CLUSTER', 'MYID'))).toBe('+OK\r\n');
-  world.pass(5000);
-  return world;
+    expect(sim.node(i).run('CLUSTER', 'REPLICATE', sim.node(i - 3).text('CLUSTER', 'MYID'))).toBe('+OK\r\n');
+  sim.pass(5000);
+  return sim;
 }

@@ -21,7 +21,7 @@ import {
   readManifest,
   sizeOf,
 } from '../../kit/aof-file.js';
-import { type Told, UsageError } from '../arguments.js';
+import { type CliOptions, UsageError } from '../arguments.js';
 import { sayRdb } from '../rdb/check-rdb.js';
 import { fileOf, walk } from '../file-walk.js';
 import { printable } from '../key-text.js';
@@ -42,11 +42,11 @@ interface Part {
   readonly isLast: boolean;
 }
 
-export function runCheckAof(told: Told, terminal: Terminal): Promise<number> {
+export function runCheckAof(told: CliOptions, terminal: Terminal): Promise<number> {
   return checkAof(told, terminal, askAtTerminal);
 }
 
-export async function checkAof(told: Told, terminal: Terminal, ask: Ask): Promise<number> {
+export async function checkAof(told: CliOptions, terminal: Terminal, ask: Ask): Promise<number> {
   const path = fileOf(told);
   if (told.fix && told.until !== null) throw new UsageError('either --fix or --truncate-to-timestamp');
   const check = new Check(terminal, ask, told.fix, told.until);

@@ -8,10 +8,10 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { whoHolds } from '../../kit/port-owner.js';
-import { Trouble } from '../../kit/trouble.js';
+import { UserError } from '../../kit/trouble.js';
 import { Watch } from '../../kit/watch/watch.js';
 import { readLink } from '../../sim/show/link.js';
-import { type Told, UsageError } from '../arguments.js';
+import { type CliOptions, UsageError } from '../arguments.js';
 import { deskOf, quoted, shortest } from '../cluster/typed.js';
 import { catchStopSignals, whenParentGoes } from '../cluster/stop-request.js';
 import { doorsOf } from '../doors.js';
@@ -20,12 +20,12 @@ import { openBrowser } from './browser.js';
 import { LiveDesk } from './live-desk.js';
 import { PageServer } from './page-server.js';
 
-export async function runLab(told: Told, terminal: Terminal, root: string): Promise<number> {
+export async function runLab(told: CliOptions, terminal: Terminal, root: string): Promise<number> {
   const { doors, others } = doorsOf(told);
   if (doors.length > 0 && others.length > 0) throw new UsageError(`"${others.join(' ')}" is no address`);
   const link = fragmentOf(others);
   const folder = join(root, 'dist', 'lab');
-  if (!existsSync(join(folder, 'index.html'))) throw new Trouble(howToBuild(root));
+  if (!existsSync(join(folder, 'index.html'))) throw new UserError(howToBuild(root));
   const watch = doors.length === 0 ? null : await Watch.begin(doors);
   const desk = watch && new LiveDesk(watch);
   const server = new PageServer(folder, desk);
@@ -61,8 +61,8 @@ async function listen(server: PageServer, port: number): Promise<string> {
     return await server.listen(port);
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
-    if (code !== 'EADDRINUSE') throw new Trouble(`The page cannot have port ${port}: ${message}`);
-    throw new Trouble(`Port ${port} is taken by ${await whoHolds(port)}: leave --page-port away to get a free one`);
+    if (code !== 'EADDRINUSE') throw new UserError(`The page cannot have port ${port}: ${message}`);
+    throw new UserError(`Port ${port} is taken by ${await whoHolds(port)}: leave --page-port away to get a free one`);
   }
 }
 

@@ -10,7 +10,7 @@
  */
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { Trouble } from '../../kit/trouble.js';
+import { UserError } from '../../kit/trouble.js';
 import type { Watch } from '../../kit/watch/watch.js';
 import { readDeed } from '../../sim/show/link.js';
 import type { Question } from '../../sim/show/terms.js';
@@ -56,7 +56,7 @@ export class LiveDesk implements Annex {
       await this.watch.act(deed);
       return { answer: null };
     } catch (error) {
-      if (error instanceof Trouble) return { problem: error.message };
+      if (error instanceof UserError) return { problem: error.message };
       throw error;
     }
   }

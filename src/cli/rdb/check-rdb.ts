@@ -8,7 +8,7 @@
  * The file is only read.
  */
 import { describeType, type RdbDamage, RdbFile } from '../../kit/rdb/rdb-file.js';
-import type { Told } from '../arguments.js';
+import type { CliOptions } from '../arguments.js';
 import { fileOf, walk } from '../file-walk.js';
 import { printable, printableBytes, shownKey } from '../key-text.js';
 import { describeUnloadable, Tally, tallyTable } from './rdb-tally.js';
@@ -16,7 +16,7 @@ import type { Terminal } from '../terminal.js';
 
 const KEY_CHARS = 128;
 
-export async function runCheckRdb(told: Told, terminal: Terminal): Promise<number> {
+export async function runCheckRdb(told: CliOptions, terminal: Terminal): Promise<number> {
   const file = await sayRdb(fileOf(told), terminal);
   if (file === null) return 1;
   const { damage, trailingBytes } = file;

@@ -10,7 +10,7 @@
  * bytes of a string or the elements of everything else. A damaged file is listed up to the damage; the exit code is 1.
  */
 import { isNotRead, RdbFile, type RdbKey } from '../../kit/rdb/rdb-file.js';
-import { type Told, UsageError } from '../arguments.js';
+import { type CliOptions, UsageError } from '../arguments.js';
 import { fileOf, walk } from '../file-walk.js';
 import { csvKey, jsonKey, jsonText, printable } from '../key-text.js';
 import { RdbReport } from './rdb-report.js';
@@ -43,7 +43,7 @@ const LATER_COLUMNS: typeof COLUMNS = [
   ['estimated',   ({ isEstimate }) => isEstimate],
 ];
 
-export async function runRdb(told: Told, terminal: Terminal): Promise<number> {
+export async function runRdb(told: CliOptions, terminal: Terminal): Promise<number> {
   const path = fileOf(told);
   const { json, csv, stats } = told;
   if ([json, csv, stats].filter((one) => one).length > 1) throw new UsageError('--json, --csv or --stats, not several');

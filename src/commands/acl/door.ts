@@ -41,7 +41,7 @@ export interface Denial {
   readonly client: string;
 }
 
-export interface AclDoor {
+export interface AclApi {
   /** Returns all users, sorted by name. */
   all(): readonly UserFacts[];
   find(name: string): UserFacts | null;

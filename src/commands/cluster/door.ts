@@ -18,7 +18,7 @@ export interface LinkReport extends LinkView {
   readonly queuedBytes: number;
 }
 
-export interface ClusterDoor {
+export interface ClusterApi {
   readonly myId: NodeId;
   readonly role: 'primary' | 'replica';
   readonly slots: SlotMap;

@@ -12,7 +12,7 @@ import type { ReplyWriter } from '../../resp/writer.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
 import { integerAt } from '../arguments.js';
 import type { Handler, Session } from '../handler.js';
-import type { ClusterDoor } from './door.js';
+import type { ClusterApi } from './door.js';
 
 /** The arguments of a cluster command handler. */
 export interface ClusterCall {
@@ -20,13 +20,13 @@ export interface ClusterCall {
   readonly reply: ReplyWriter;
   readonly db: Database;
   readonly session: Session;
-  readonly cluster: ClusterDoor;
+  readonly cluster: ClusterApi;
 }
 
 /** Wraps a handler so that it replies with an error unless cluster mode is enabled. */
 export function inCluster(run: (call: ClusterCall) => void): Handler {
   return (request, reply, db, session) => {
-    const { clusterDoor: cluster } = session.node;
+    const { clusterApi: cluster } = session.node;
     if (cluster === null) return reply.error(ERRORS.CLUSTER_DISABLED);
     run({ request, reply, db, session, cluster });
   };

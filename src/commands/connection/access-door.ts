@@ -2,7 +2,7 @@
 import type { Request } from '../../resp/request.js';
 import type { Session } from '../handler.js';
 
-export interface AccessDoor {
+export interface AuthApi {
   /** Whether the default user has a password. If not, AUTH with only a password is an error. */
   readonly hasPassword: boolean;
   /**

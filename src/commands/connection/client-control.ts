@@ -15,12 +15,12 @@ export const clientPause: Handler = (request, reply, _db, session) => {
   const ms = integerAt(request, 2);
   if (Number.isNaN(ms)) return reply.error(ERRORS.TIMEOUT_NOT_INTEGER);
   if (ms < 0) return reply.error(ERRORS.TIMEOUT_NEGATIVE);
-  session.node.clientsDoor.pause(onlyWrites ? 'writes' : 'all', ms);
+  session.node.clientsApi.pause(onlyWrites ? 'writes' : 'all', ms);
   reply.ok();
 };
 
 export const clientUnpause: Handler = (_request, reply, _db, session) => {
-  session.node.clientsDoor.unpause();
+  session.node.clientsApi.unpause();
   reply.ok();
 };
 
@@ -31,7 +31,7 @@ export const clientUnblock: Handler = (request, reply, _db, session) => {
   if (request.argc === 4 && !withError && !request.is(3, 'timeout')) return reply.error(ERRORS.UNBLOCK_REASON);
   const id = readInteger(request, 2, reply);
   if (Number.isNaN(id)) return;
-  reply.integer(session.node.clientsDoor.unblock(id, withError, request) ? 1 : 0);
+  reply.integer(session.node.clientsApi.unblock(id, withError, request) ? 1 : 0);
 };
 
 /** CLIENT REPLY ON | OFF | SKIP. Inside EXEC, ON does not cancel an earlier SKIP. */
@@ -55,7 +55,7 @@ export const clientNoTouch: Handler = (request, reply, _db, session) => {
   const on = request.is(2, 'on');
   if (!on && !request.is(2, 'off')) return reply.error(ERRORS.SYNTAX);
   session.noTouch = on;
-  session.node.engine.noteUse(!on);
+  session.node.engine.setTouchKeys(!on);
   reply.ok();
 };
 

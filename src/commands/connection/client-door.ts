@@ -18,7 +18,7 @@ export interface ClientFilter {
 
 export const ANYBODY: ClientFilter = { id: null, kind: null, address: null, localAddress: null, user: null };
 
-export interface ConnectionsDoor {
+export interface ClientsApi {
   /** Returns the CLIENT LIST line of the calling client, including its current request. */
   lineOf(session: Session, request: Request): string;
   /** Returns a newline-terminated line for each matching client, oldest connection first. */

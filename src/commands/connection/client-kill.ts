@@ -29,7 +29,7 @@ export const clientKill: Handler = (request, reply, _db, session) => {
 
 /** Closes the matching clients and returns their number. */
 function kill(order: Order, session: Session): number {
-  const { clientsDoor: connections } = session.node;
+  const { clientsApi: connections } = session.node;
   const others = connections.closeOthers(order, session);
   if (order.sparesMe || !connections.isMeant(order, session)) return others;
   session.closeAfterReply();
@@ -61,7 +61,7 @@ function readOption(request: Request, i: number, order: Order, session: Session)
   } else if (request.is(i, 'addr')) order.address = value;
   else if (request.is(i, 'laddr')) order.localAddress = value;
   else if (request.is(i, 'user')) {
-    if (!session.node.clientsDoor.hasUser(value)) return noSuchUser(value);
+    if (!session.node.clientsApi.hasUser(value)) return noSuchUser(value);
     order.user = value;
   } else if (request.is(i, 'skipme')) return readSkipMe(request, i + 1, order);
   else return ERRORS.SYNTAX;

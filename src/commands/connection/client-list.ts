@@ -30,7 +30,7 @@ export const clientSetInfo: Handler = (request, reply, _db, session) => {
 };
 
 export const clientInfo: Handler = (request, reply, _db, session) => {
-  reply.verbatim(`${session.node.clientsDoor.lineOf(session, request)}\n`);
+  reply.verbatim(`${session.node.clientsApi.lineOf(session, request)}\n`);
 };
 
 /** CLIENT LIST [TYPE type | ID id …]. The lines are not joined: with long client names they may not fit on the heap. */
@@ -40,7 +40,7 @@ export const clientList: Handler = (request, reply, _db, session) => {
   const mark = reply.mark();
   if (reply.resp === 3) reply.raw('txt:');
   for (const filter of filters)
-    for (const line of session.node.clientsDoor.lines(filter, session, request)) if (!reply.isTooMuch) reply.raw(line);
+    for (const line of session.node.clientsApi.lines(filter, session, request)) if (!reply.isTooMuch) reply.raw(line);
   reply.endVerbatim(mark);
 };
 

@@ -2,7 +2,7 @@
 import type { Session } from '../handler.js';
 
 /** The options of CLIENT TRACKING ON. */
-export interface TrackingOrder {
+export interface TrackingOptions {
   /** BCAST: invalidations are sent for all matching keys, not only for keys that the client has read. */
   readonly hearsAll: boolean;
   /** OPTIN tracks reads only after CLIENT CACHING YES. OPTOUT tracks them except after CLIENT CACHING NO. */
@@ -17,16 +17,16 @@ export interface TrackingOrder {
 }
 
 /** The state of a client that has tracking enabled. */
-export interface TrackingState extends TrackingOrder {
+export interface TrackingState extends TrackingOptions {
   /** True if CLIENT CACHING applies to the next command, or to the transaction that it starts. */
   hasChosen: boolean;
   /** True once an invalidation was lost because the redirect client had disconnected. */
   readonly isBroken: boolean;
 }
 
-export interface TrackingDoor {
+export interface TrackingApi {
   /** Enables tracking or replaces the current options. Prefixes are added to the existing ones. */
-  begin(session: Session, order: TrackingOrder): void;
+  begin(session: Session, order: TrackingOptions): void;
   end(session: Session): void;
   isConnected(id: number): boolean;
 }

@@ -10,9 +10,9 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { integerAt } from '../arguments.js';
 import type { Handler, Session } from '../handler.js';
-import type { TrackingOrder, TrackingState } from './tracking-door.js';
+import type { TrackingOptions, TrackingState } from './tracking-door.js';
 
-interface Draft extends TrackingOrder {
+interface Draft extends TrackingOptions {
   hearsAll: boolean;
   optsIn: boolean;
   optsOut: boolean;
@@ -35,7 +35,7 @@ export const clientTracking: Handler = (request, reply, _db, session) => {
 };
 
 /** Returns the parsed options, or an error message. */
-function readOrder(request: Request, session: Session): TrackingOrder | string {
+function readOrder(request: Request, session: Session): TrackingOptions | string {
   const order: Draft = { hearsAll: false, optsIn: false, optsOut: false, skipsOwn: false, redirect: 0, prefixes: [] };
   for (let i = 3; i < request.argc; i++) {
     const hasNext = i + 1 < request.argc;
@@ -60,7 +60,7 @@ function readRedirect(request: Request, i: number, order: Draft, session: Sessio
 }
 
 /** Validates the options against the client's current tracking state. Returns an error message or null. */
-export function judgeTracking(order: TrackingOrder, now: TrackingState | null): string | null {
+export function judgeTracking(order: TrackingOptions, now: TrackingState | null): string | null {
   if (!order.hearsAll && order.prefixes.length > 0) return ERRORS.PREFIX_WITHOUT_BCAST;
   if (now !== null && now.hearsAll !== order.hearsAll) return ERRORS.SWITCHED_BCAST;
   if (order.hearsAll && (order.optsIn || order.optsOut)) return ERRORS.OPT_WITH_BCAST;

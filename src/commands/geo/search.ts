@@ -154,7 +154,7 @@ function store(
 ): void {
   const { sortedSets, limits } = db.engine.values;
   const member = new Slice();
-  const draft = db.drafted(found.length > limits.zsetMaxListpackEntries ? ZSET_TREE : ZSET_PACK, (to) => {
+  const draft = db.buildTemporary(found.length > limits.zsetMaxListpackEntries ? ZSET_TREE : ZSET_PACK, (to) => {
     for (const i of found) {
       members.read(i, member);
       const score = storesDistance ? exactDistance(area.centre, placeOf(scores.at(i))) / area.unit : scores.at(i);

@@ -7,7 +7,7 @@
  */
 import { ERRORS } from '../../base/errors.js';
 import { Slice } from '../../base/slice.js';
-import { IMMORTAL, NONE } from '../../keyspace/entry.js';
+import { NO_EXPIRY, NONE } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/keyspace.js';
 import type { Request } from '../../resp/request.js';
@@ -42,7 +42,7 @@ export const restore: Handler = (request, reply, db, session) => {
   const { dumps } = session.node;
   const payload = new Slice().argument(request, 3);
   if (!dumps.verify(payload)) return reply.error(ERRORS.DUMP_CHECKSUM);
-  const at = ttl === 0 ? IMMORTAL : ttl + (options.isMoment ? 0 : db.engine.now);
+  const at = ttl === 0 ? NO_EXPIRY : ttl + (options.isMoment ? 0 : db.engine.now);
   const fresh = dumps.build(payload, new Slice().argument(request, 1), at);
   if (fresh === NONE) {
     session.node.log('verbose', `RESTORE: ${dumps.reason}`);
@@ -56,20 +56,20 @@ export const restore: Handler = (request, reply, db, session) => {
 function put(request: Request, db: Database, options: RestoreOptions, fresh: number): void {
   const { engine } = db;
   const at = db.expireAt(fresh);
-  const old = options.replaces ? db.peekAnyway(request, 1) : NONE;
+  const old = options.replaces ? db.peekIncludingExpired(request, 1) : NONE;
   if (old !== NONE) db.remove(old);
   if (at <= engine.now && engine.mayExpire) {
     db.release(fresh);
     if (old === NONE) return;
     db.wrote(request, 1, EVENT.del, 1);
-    db.tellRemovedInstead(request, 1, false);
+    db.propagateAsDeletion(request, 1, false);
     return;
   }
   stamp(db, options, fresh);
-  db.hang(fresh);
+  db.insert(fresh);
   db.wrote(request, 1, EVENT.new, 0);
   db.wrote(request, 1, EVENT.restore, 1);
-  if (at !== IMMORTAL && !options.isMoment) tellMoment(request, db, at);
+  if (at !== NO_EXPIRY && !options.isMoment) tellMoment(request, db, at);
 }
 
 function stamp(db: Database, options: RestoreOptions, e: number): void {

@@ -41,7 +41,7 @@ export function exists(request: Request, reply: ReplyWriter, db: Database): void
   let count = 0;
   for (let i = 1; i < request.argc; i++) {
     readAhead(request, i, db);
-    if (db.glance(request, i) !== NONE) count++;
+    if (db.lookupNoTouch(request, i) !== NONE) count++;
   }
   reply.integer(count);
 }
@@ -49,12 +49,12 @@ export function exists(request: Request, reply: ReplyWriter, db: Database): void
 /** TOUCH updates the access time even under CLIENT NO-TOUCH. */
 export function touch(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
   let count = 0;
-  if (session.noTouch) db.engine.noteUse(true);
+  if (session.noTouch) db.engine.setTouchKeys(true);
   for (let i = 1; i < request.argc; i++) {
     readAhead(request, i, db);
     if (db.lookup(request, i) !== NONE) count++;
   }
-  if (session.noTouch) db.engine.noteUse(false);
+  if (session.noTouch) db.engine.setTouchKeys(false);
   reply.integer(count);
 }
 
@@ -64,6 +64,6 @@ function readAhead(request: Request, i: number, db: Database): void {
 }
 
 export function type(request: Request, reply: ReplyWriter, db: Database): void {
-  const e = db.glance(request, 1);
+  const e = db.lookupNoTouch(request, 1);
   reply.simple(e === NONE ? 'none' : TYPE_NAMES[db.type(e)]);
 }

@@ -9,7 +9,7 @@
  */
 import { ERRORS, invalidExpire, unsupportedOption } from '../../base/errors.js';
 import { INT64_MAX } from '../../base/numbers.js';
-import { IMMORTAL, NONE } from '../../keyspace/entry.js';
+import { NO_EXPIRY, NONE } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/keyspace.js';
 import type { Request } from '../../resp/request.js';
@@ -100,16 +100,16 @@ function refuse(reply: ReplyWriter, text: string): number {
 
 /** For GT and LT, a key without a TTL counts as having an infinite one. */
 function allows(options: number, current: number, at: number): boolean {
-  if ((options & NX) !== 0 && current !== IMMORTAL) return false;
-  if ((options & XX) !== 0 && current === IMMORTAL) return false;
+  if ((options & NX) !== 0 && current !== NO_EXPIRY) return false;
+  if ((options & XX) !== 0 && current === NO_EXPIRY) return false;
   if ((options & GT) !== 0 && at <= current) return false;
   return (options & LT) === 0 || at < current;
 }
 
 export function persist(request: Request, reply: ReplyWriter, db: Database): void {
   const e = db.find(request, 1);
-  if (e === NONE || db.expireAt(e) === IMMORTAL) return reply.integer(0);
-  db.setExpire(e, IMMORTAL);
+  if (e === NONE || db.expireAt(e) === NO_EXPIRY) return reply.integer(0);
+  db.setExpire(e, NO_EXPIRY);
   db.wrote(request, 1, EVENT.persist, 1);
   reply.integer(1);
 }
@@ -132,10 +132,10 @@ export function pexpiretime(request: Request, reply: ReplyWriter, db: Database):
 
 /** Replies with -2 for a missing key and -1 for a key without a TTL. Seconds are rounded half up. */
 function tellTime(request: Request, reply: ReplyWriter, db: Database, unitMs: number, baseMs: number): void {
-  const e = db.glance(request, 1);
+  const e = db.lookupNoTouch(request, 1);
   if (e === NONE) return reply.integer(-2);
   const at = db.expireAt(e);
-  if (at === IMMORTAL) return reply.integer(-1);
+  if (at === NO_EXPIRY) return reply.integer(-1);
   if (!Number.isSafeInteger(at)) return tellHugeTime(at, reply, unitMs, baseMs);
   const ms = Math.max(0, at - baseMs);
   reply.integer(unitMs === 1 ? ms : Math.floor((ms + 500) / 1000));

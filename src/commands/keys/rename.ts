@@ -91,5 +91,5 @@ export function copy(request: Request, reply: ReplyWriter, db: Database, session
 /** A cluster node has one database, but COPY checks the index against the configured number. */
 function databaseCount({ node }: Session): number {
   if (!node.isCluster) return node.engine.databaseCount;
-  return Number(node.configDoor.show(['databases'])[0][1]);
+  return Number(node.configApi.show(['databases'])[0][1]);
 }

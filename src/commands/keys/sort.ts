@@ -123,7 +123,7 @@ function listOf(copies: Copies, places: Places | null, db: Database): number {
   const { lists } = db.engine.values;
   const count = places?.length ?? copies.count;
   const element = new Slice();
-  return db.drafted(LIST, (list) => {
+  return db.buildTemporary(LIST, (list) => {
     for (let n = 0; n < count; n++) lists.push(list, RIGHT, copies.read(places?.[n] ?? n, element));
   });
 }

@@ -49,8 +49,8 @@ export function scan(request: Request, reply: ReplyWriter, db: Database): void {
 
 /** Applies the TYPE filter of SCAN. This counts as a keyspace hit, or as a miss if the key has expired. */
 function isOfType(db: Database, e: number, type: string): boolean {
-  if (db.isDead(e)) {
-    db.glance(Request.of(db.keyBytes(e)), 0);
+  if (db.isExpired(e)) {
+    db.lookupNoTouch(Request.of(db.keyBytes(e)), 0);
     return false;
   }
   db.engine.hits++;

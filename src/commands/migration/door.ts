@@ -3,7 +3,7 @@ import type { Request } from '../../resp/request.js';
 import type { Session } from '../handler.js';
 
 /** The parsed arguments of MIGRATE. Keys are given as argument indexes. */
-export interface MigrateOrder {
+export interface MigrateOptions {
   readonly host: string;
   /** The port, unparsed. */
   readonly port: string;
@@ -29,12 +29,12 @@ export interface Outcome {
   readonly left: readonly number[];
 }
 
-export interface MigrationDoor {
+export interface MigrationApi {
   /**
    * Starts the migration and blocks this session and all others. In EXEC, does not block if the result is known
    * immediately.
    */
-  begin(order: MigrateOrder, request: Request, session: Session): void;
+  begin(order: MigrateOptions, request: Request, session: Session): void;
   /** Returns the result of the MIGRATE that suspended EXEC, or null if there is none. */
   takeOutcome(): Outcome | null;
 }

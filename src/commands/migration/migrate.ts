@@ -13,7 +13,7 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { readInteger } from '../arguments.js';
 import type { Handler } from '../handler.js';
-import type { MigrateOrder, Outcome } from './door.js';
+import type { MigrateOptions, Outcome } from './door.js';
 
 const KEY = 3;
 const DATABASE = 4;
@@ -48,7 +48,7 @@ function tellOutcome(outcome: Outcome | null, request: Request, reply: ReplyWrit
 }
 
 /** Whether any of the keys exists. Looks up all of them, so that each counts as a keyspace hit or miss. */
-function anyKeyIsHere({ firstKey, keyCount }: MigrateOrder, request: Request, db: Database): boolean {
+function anyKeyIsHere({ firstKey, keyCount }: MigrateOptions, request: Request, db: Database): boolean {
   let isHere = false;
   for (let i = firstKey; i < firstKey + keyCount; i++) if (db.lookup(request, i) !== NONE) isHere = true;
   return isHere;
@@ -62,7 +62,7 @@ interface Options {
   keyCount: number;
 }
 
-function readOrder(request: Request, reply: ReplyWriter): MigrateOrder | null {
+function readOrder(request: Request, reply: ReplyWriter): MigrateOptions | null {
   const options = readOptions(request, reply);
   if (options === null) return null;
   const timeoutMs = readInteger(request, TIMEOUT, reply);

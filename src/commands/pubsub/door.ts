@@ -12,7 +12,7 @@ import type { Session } from '../handler.js';
 
 export type TopicKind = 'channel' | 'pattern' | 'shard';
 
-export interface PubSubDoor {
+export interface PubSubApi {
   /** Subscribes the client and sends a confirmation, even under CLIENT REPLY OFF. */
   subscribe(kind: TopicKind, topic: string, session: Session): void;
   /** Unsubscribes the client and sends a confirmation, even if it was not subscribed. */

@@ -10,7 +10,7 @@ import type { PsyncRequest } from '../../replication/psync.js';
 import type { Session } from '../handler.js';
 
 /** The options of FAILOVER. */
-export interface HandoverOrder {
+export interface FailoverOptions {
   /** Null selects the first replica that catches up. */
   readonly target: { readonly host: string; readonly port: number } | null;
   /** 0 means no timeout. */
@@ -19,7 +19,7 @@ export interface HandoverOrder {
   readonly force: boolean;
 }
 
-export interface ReplicationDoor {
+export interface ReplicationApi {
   /** This node's primary, or null if this node is a primary. */
   readonly primary: { readonly host: string; readonly port: number } | null;
   /** True while the replication link to the primary is up. */
@@ -54,7 +54,7 @@ export interface ReplicationDoor {
   wait(session: Session, offset: number, replicas: number): void;
 
   /** Starts a FAILOVER. Returns an error message or null. */
-  handOver(order: HandoverOrder): string | null;
+  handOver(order: FailoverOptions): string | null;
   /** Aborts a FAILOVER. Returns false if none is in progress. */
   abortHandover(): boolean;
 }

@@ -8,26 +8,26 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { readInteger } from '../arguments.js';
 import type { Handler } from '../handler.js';
-import type { HandoverOrder } from './door.js';
+import type { FailoverOptions } from './door.js';
 
 export const failover: Handler = (request, reply, _db, session) => {
   const { node } = session;
   if (node.isCluster) return reply.error(ERRORS.FAILOVER_IN_CLUSTER);
   if (request.argc === 2 && request.is(1, 'abort')) {
-    if (node.replicationDoor.abortHandover()) reply.ok();
+    if (node.replicationApi.abortHandover()) reply.ok();
     else reply.error(ERRORS.NO_FAILOVER);
     return;
   }
   const order = readOrder(request, reply);
   if (order === null) return;
-  const refusal = node.replicationDoor.handOver(order);
+  const refusal = node.replicationApi.handOver(order);
   if (refusal === null) reply.ok();
   else reply.error(refusal);
 };
 
 /** Replies with an error and returns null if an option is invalid. */
-function readOrder(request: Request, reply: ReplyWriter): HandoverOrder | null {
-  let target: HandoverOrder['target'] = null;
+function readOrder(request: Request, reply: ReplyWriter): FailoverOptions | null {
+  let target: FailoverOptions['target'] = null;
   let timeoutMs = 0;
   let force = false;
   for (let i = 1; i < request.argc; i++) {

@@ -12,7 +12,7 @@ import type { Handler, Session } from '../handler.js';
 const FAILOVER_ARG = 3;
 
 export const psync: Handler = (request, reply, _db, session) => {
-  const door = session.node.replicationDoor;
+  const door = session.node.replicationApi;
   if (session.monitor || session.isReplica) return;
   if (request.argc > FAILOVER_ARG && request.is(FAILOVER_ARG, 'failover') && !takeOver(request, reply, session)) return;
   if (!mayAsk(reply, session)) return;
@@ -26,14 +26,14 @@ export const psync: Handler = (request, reply, _db, session) => {
 };
 
 export const sync: Handler = (_request, reply, _db, session) => {
-  const door = session.node.replicationDoor;
+  const door = session.node.replicationApi;
   if (session.monitor || session.isReplica || !mayAsk(reply, session)) return;
   door.ask(session, null);
 };
 
 function takeOver(request: Request, reply: ReplyWriter, session: Session): boolean {
   const { node } = session;
-  const door = node.replicationDoor;
+  const door = node.replicationApi;
   const id = request.text(1);
   node.log('warning', `Failover request received for replid ${id}.`);
   if (door.primary === null) {
@@ -55,7 +55,7 @@ function mayAsk(reply: ReplyWriter, session: Session): boolean {
 }
 
 function whyNot(session: Session): string | null {
-  const door = session.node.replicationDoor;
+  const door = session.node.replicationApi;
   const { wishes, understandsMark } = door.feedOf(session);
   if (door.isHandingOver) return ERRORS.SYNC_IN_FAILOVER;
   if (door.primary !== null && !door.isConnected) return ERRORS.SYNC_WITHOUT_PRIMARY;

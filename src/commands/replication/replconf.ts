@@ -42,7 +42,7 @@ export const replConf: Handler = (request, reply, _db, session) => {
 function listeningPort(request: Request, i: number, reply: ReplyWriter, session: Session): boolean {
   const port = readInteger(request, i, reply);
   if (Number.isNaN(port)) return true;
-  session.node.replicationDoor.feedOf(session).listeningPort = port;
+  session.node.replicationApi.feedOf(session).listeningPort = port;
   return false;
 }
 
@@ -52,27 +52,27 @@ function address(request: Request, i: number, reply: ReplyWriter, session: Sessi
     reply.error(`ERR REPLCONF ip-address provided by replica instance is too long: ${length} bytes`);
     return true;
   }
-  session.node.replicationDoor.feedOf(session).announcedAddress = request.text(i);
+  session.node.replicationApi.feedOf(session).announcedAddress = request.text(i);
   return false;
 }
 
 /** Records a replica capability (`capa`). Unknown capabilities are ignored. */
 function capability(request: Request, i: number, _reply: ReplyWriter, session: Session): boolean {
-  const feed = session.node.replicationDoor.feedOf(session);
+  const feed = session.node.replicationApi.feedOf(session);
   if (request.is(i, 'eof')) feed.understandsMark = true;
   else if (request.is(i, 'psync2')) feed.understandsNewIds = true;
   return false;
 }
 
 function ack(request: Request, i: number, _reply: ReplyWriter, session: Session): boolean {
-  const door = session.node.replicationDoor;
+  const door = session.node.replicationApi;
   const offset = integerAt(request, i);
   if (session.isReplica && !Number.isNaN(offset)) door.acked(session, offset);
   return true;
 }
 
 function getAck(_request: Request, _i: number, _reply: ReplyWriter, session: Session): boolean {
-  session.node.replicationDoor.sendAck();
+  session.node.replicationApi.sendAck();
   return true;
 }
 
@@ -83,13 +83,13 @@ function rdbOnly(request: Request, i: number, reply: ReplyWriter, session: Sessi
     reply.error(ERRORS.ZERO_OR_ONE);
     return true;
   }
-  session.node.replicationDoor.feedOf(session).rdbOnly = n === 1;
+  session.node.replicationApi.feedOf(session).rdbOnly = n === 1;
   return false;
 }
 
 /** Parses the parts of the RDB file that the replica wants. All other parts are excluded. */
 function rdbFilterOnly(request: Request, i: number, reply: ReplyWriter, session: Session): boolean {
-  const feed = session.node.replicationDoor.feedOf(session);
+  const feed = session.node.replicationApi.feedOf(session);
   const words = splitArguments(request.bytes(i));
   if (words === null) {
     reply.error('ERR Missing rdb-filter-only values');

@@ -7,7 +7,7 @@ const PORT_MAX = 65_535;
 
 export const replicaOf: Handler = (request, reply, _db, session) => {
   const { node } = session;
-  const door = node.replicationDoor;
+  const door = node.replicationApi;
   if (node.isCluster) return reply.error(ERRORS.REPLICAOF_IN_CLUSTER);
   if (door.isHandingOver) return reply.error(ERRORS.REPLICAOF_IN_FAILOVER);
   if (request.is(1, 'no') && request.is(2, 'one')) {

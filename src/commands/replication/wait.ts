@@ -9,7 +9,7 @@ import { integerAt, readInteger } from '../arguments.js';
 import type { Handler } from '../handler.js';
 
 export const wait: Handler = (request, reply, _db, session) => {
-  const door = session.node.replicationDoor;
+  const door = session.node.replicationApi;
   if (door.primary !== null) return reply.error(ERRORS.WAIT_AT_REPLICA);
   const replicas = readInteger(request, 1, reply);
   if (Number.isNaN(replicas)) return;

@@ -27,7 +27,7 @@ export interface FunctionFacts extends Program {
   readonly description: string | null;
 }
 
-export interface FunctionsDoor {
+export interface FunctionsApi {
   readonly count: number;
   find(name: string): Program | null;
   /** Loads the libraries that were stored while Lua was unavailable. Returns an error message or null. */
@@ -36,14 +36,14 @@ export interface FunctionsDoor {
   of(library: Library): readonly FunctionFacts[];
 }
 
-export interface ScriptingDoor {
+export interface ScriptingApi {
   /** The BUSY error for other clients while a slow script runs, otherwise null. */
   readonly busyReply: string | null;
   /** Returns the script whose source is argument i, compiling it if needed, or an error message. */
   scriptOf(request: Request, i: number): Script | string;
   /** Returns the cached script whose SHA-1 is argument i, or null. */
   knownScript(request: Request, i: number): Script | null;
-  readonly functions: FunctionsDoor;
+  readonly functions: FunctionsApi;
   /** Sends the call to monitors before the script's own commands, even if the call is invalid. */
   announce(request: Request, session: Session): void;
   /** Runs a script or function and writes its reply. If it is suspended, the handler is called again later. */

@@ -7,7 +7,7 @@ import { textsFrom } from '../arguments.js';
 import type { Session } from '../handler.js';
 
 /** The node interface for CONFIG. Errors are complete error replies without the leading dash. */
-export interface ConfigDoor {
+export interface ConfigApi {
   show(patterns: readonly string[]): readonly (readonly [name: string, value: string])[];
   /** Sets directives from alternating names and values. Applies all of them, or none and returns an error. */
   change(texts: readonly string[], session: Session): string | null;
@@ -24,7 +24,7 @@ function answer(reply: ReplyWriter, error: string | null): void {
 }
 
 export function configGet(request: Request, reply: ReplyWriter, _db: Database, session: Session): void {
-  const found = session.node.configDoor.show(textsFrom(request, 2));
+  const found = session.node.configApi.show(textsFrom(request, 2));
   reply.mapHeader(found.length);
   for (const [name, value] of found) {
     reply.bulkText(name);
@@ -34,15 +34,15 @@ export function configGet(request: Request, reply: ReplyWriter, _db: Database, s
 
 export function configSet(request: Request, reply: ReplyWriter, _db: Database, session: Session): void {
   if (request.argc % 2 !== 0) return reply.error(ERRORS.SYNTAX);
-  answer(reply, session.node.configDoor.change(textsFrom(request, 2), session));
+  answer(reply, session.node.configApi.change(textsFrom(request, 2), session));
 }
 
 export function configRewrite(_request: Request, reply: ReplyWriter, _db: Database, session: Session): void {
-  answer(reply, session.node.configDoor.rewrite('changed'));
+  answer(reply, session.node.configApi.rewrite('changed'));
 }
 
 export function configResetStat(_request: Request, reply: ReplyWriter, _db: Database, session: Session): void {
-  session.node.configDoor.resetStatistics();
+  session.node.configApi.resetStatistics();
   reply.ok();
 }
 

@@ -19,7 +19,7 @@ export const dbSize: Handler = (_request, reply, db) => {
 export const flushDb: Handler = (request, reply, db) => {
   if (!readsFlushMode(request, reply)) return;
   db.engine.dirty += db.engine.flushDatabase(db.index);
-  db.engine.changes?.insist('all'); // a replica may have keys even if this database was empty
+  db.engine.changes?.force('all'); // a replica may have keys even if this database was empty
   reply.ok();
 };
 
@@ -29,7 +29,7 @@ export const flushAll: Handler = (request, reply, db, session) => {
   engine.dirty += engine.size;
   engine.flushAll();
   session.node.server.saving.flushed();
-  engine.changes?.insist('all');
+  engine.changes?.force('all');
   reply.ok();
 };
 

@@ -24,7 +24,7 @@ export interface LatencyEvent {
   readonly samples: readonly LatencySample[];
 }
 
-export interface LatencyDoor {
+export interface LatencyApi {
   find(name: string): LatencyEvent | null;
   all(): readonly LatencyEvent[];
   forget(name: string): number;

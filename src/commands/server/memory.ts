@@ -18,7 +18,7 @@ export type MemoryFigure = readonly [name: string, value: number, form: 'integer
 /** The MEMORY STATS reply: single values, and named groups of values such as `db.0`. */
 export type MemoryStats = readonly (MemoryFigure | readonly [name: string, figures: readonly MemoryFigure[]])[];
 
-export interface MemoryDoor {
+export interface MemoryApi {
   stats(): MemoryStats;
   /** Returns the MEMORY DOCTOR report. */
   diagnosis(): string;
@@ -31,7 +31,7 @@ const ALL = Number.POSITIVE_INFINITY;
 export const memoryUsage: Handler = (request, reply, db) => {
   const samples = readSamples(request, reply);
   if (Number.isNaN(samples)) return;
-  const e = db.peekAnyway(request, 2); // an expired key still uses memory
+  const e = db.peekIncludingExpired(request, 2); // an expired key still uses memory
   if (e === NONE) reply.nil();
   else reply.integer(bytesOf(db, e, samples));
 };

@@ -3,7 +3,7 @@ import { ERRORS } from '../../base/errors.js';
 import type { Handler } from '../handler.js';
 
 /** The node interface for the RDB commands. */
-export interface SavingDoor {
+export interface SavingApi {
   /** The Unix time of the last save in seconds. Before the first save, it is the server's start time. */
   readonly lastSaveAt: number;
   /** True while a snapshot is being taken, for the RDB file or for replicas. */
@@ -31,7 +31,7 @@ export interface Reload {
 }
 
 /** The node interface for the AOF commands. */
-export interface AofDoor {
+export interface AofApi {
   /** Implements BGREWRITEAOF. */
   rewrite(inExec: boolean): RewriteAnswer;
   /** Implements DEBUG LOADAOF. The process exits if the AOF cannot be loaded. */

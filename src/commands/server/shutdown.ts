@@ -8,7 +8,7 @@ import type { Request } from '../../resp/request.js';
 import type { Handler, Session } from '../handler.js';
 
 /** The options of SHUTDOWN. If `save` is null, the configured save points decide. */
-export interface ShutdownOrder {
+export interface ShutdownOptions {
   save: boolean | null;
   /** NOW: do not wait for replicas to catch up. */
   now: boolean;
@@ -16,9 +16,9 @@ export interface ShutdownOrder {
   force: boolean;
 }
 
-export interface ShutdownDoor {
+export interface ShutdownApi {
   /** Starts the shutdown. The process exits now, or after the replicas have caught up. */
-  begin(order: ShutdownOrder): 'ends' | 'waits' | 'failed';
+  begin(order: ShutdownOptions): 'ends' | 'waits' | 'failed';
   /** Registers a session to be notified if the shutdown fails. The caller blocks the session. */
   wait(session: Session): void;
   /** Cancels a pending shutdown. Returns false if there is none. */
@@ -44,8 +44,8 @@ export const shutdown: Handler = (request, reply, _db, session) => {
 };
 
 /** Returns null for unknown or conflicting options, including ABORT combined with others. */
-function readOrder(request: Request): ShutdownOrder | null {
-  const order: ShutdownOrder = { save: null, now: false, force: false };
+function readOrder(request: Request): ShutdownOptions | null {
+  const order: ShutdownOptions = { save: null, now: false, force: false };
   for (let i = 1; i < request.argc; i++) {
     const saves = request.is(i, 'save');
     if (saves || request.is(i, 'nosave')) {

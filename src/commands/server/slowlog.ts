@@ -21,7 +21,7 @@ export interface SlowEntry {
   readonly clientName: string;
 }
 
-export interface SlowLogDoor {
+export interface SlowLogApi {
   readonly length: number;
   /** Returns up to `count` entries, newest first. */
   latest(count: number): readonly SlowEntry[];

@@ -46,7 +46,7 @@ function popMany(request: Request, reply: ReplyWriter, db: Database): void {
     writeMembers(reply, db, e);
     db.wrote(request, 1, EVENT.spop, n);
     db.remove(e);
-    db.tellRemovedInstead(request, 1, false);
+    db.propagateAsDeletion(request, 1, false);
     return db.wrote(request, 1, EVENT.del, 0);
   }
   reply.setHeader(n);

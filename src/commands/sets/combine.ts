@@ -80,7 +80,7 @@ export function isAskingCheaper(counts: readonly number[]): boolean {
 function answer(request: Request, reply: ReplyWriter, db: Database, combine: Combine): void {
   const sources = sourcesOf(request, 1, request.argc, reply, db);
   if (sources === null) return;
-  const draft = db.drafted(SET_INTSET, (to) => combine(db, sources, to));
+  const draft = db.buildTemporary(SET_INTSET, (to) => combine(db, sources, to));
   writeMembers(reply, db, draft);
   db.release(draft);
 }
@@ -88,7 +88,7 @@ function answer(request: Request, reply: ReplyWriter, db: Database, combine: Com
 function store(request: Request, reply: ReplyWriter, db: Database, combine: Combine, event: number): void {
   const sources = sourcesOf(request, 2, request.argc, reply, db);
   if (sources === null) return;
-  const draft = db.drafted(SET_INTSET, (to) => combine(db, sources, to));
+  const draft = db.buildTemporary(SET_INTSET, (to) => combine(db, sources, to));
   reply.integer(db.store(draft, request, 1, event));
 }
 

@@ -68,7 +68,7 @@ type Combine = (db: Database, plan: Plan, draft: number) => void;
 function answer(request: Request, reply: ReplyWriter, db: Database, form: Form, combine: Combine): void {
   const plan = readPlan(request, form, reply, db);
   if (plan === null) return;
-  const draft = db.drafted(ZSET_TREE, (to) => combine(db, plan, to));
+  const draft = db.buildTemporary(ZSET_TREE, (to) => combine(db, plan, to));
   writeOut(reply, db, draft, plan.withScores);
 }
 
@@ -76,7 +76,7 @@ function answer(request: Request, reply: ReplyWriter, db: Database, form: Form, 
 function combined(request: Request, reply: ReplyWriter, db: Database, form: Form, combine: Combine): number {
   const plan = readPlan(request, form, reply, db);
   if (plan === null) return 0;
-  return db.drafted(ZSET_TREE, (draft) => combine(db, plan, draft));
+  return db.buildTemporary(ZSET_TREE, (draft) => combine(db, plan, draft));
 }
 
 function unite(db: Database, plan: Plan, draft: number): void {

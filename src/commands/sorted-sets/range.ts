@@ -108,7 +108,7 @@ export function zrangestore(request: Request, reply: ReplyWriter, db: Database):
   const { cursor } = sortedSets;
   if (e !== NONE) locateWalk(request, db, e);
   const isBig = walk.by === 'rank' && walk.n > limits.zsetMaxListpackEntries;
-  const draft = db.drafted(isBig ? ZSET_TREE : ZSET_PACK, (to) => {
+  const draft = db.buildTemporary(isBig ? ZSET_TREE : ZSET_PACK, (to) => {
     let left = walk.n;
     if (left > 0) sortedSets.seek(e, walk.start, cursor);
     for (; left > 0; left--) {

@@ -32,7 +32,7 @@ export function shrink(db: Database, draft: number): number {
   const { cursor } = sortedSets;
   const count = sortedSets.count(draft);
   if (count > limits.zsetMaxListpackEntries) return draft;
-  const pack = db.draft(ZSET_PACK);
+  const pack = db.temporary(ZSET_PACK);
   let fits = true;
   for (let more = sortedSets.seek(draft, count - 1, cursor); fits && more; more = sortedSets.step(cursor, LEFT)) {
     sortedSets.put(pack, cursor.member, cursor.score);

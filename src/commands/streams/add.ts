@@ -11,7 +11,7 @@
 import { ERRORS, wrongArity } from '../../base/errors.js';
 import { NONE, STREAM, TYPE_STREAM, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
-import type { Words } from '../../keyspace/changes.js';
+import type { ArgsBuilder } from '../../keyspace/changes.js';
 import type { Database } from '../../keyspace/keyspace.js';
 import { LEFT } from '../../keyspace/types/door.js';
 import type { StreamId } from '../../keyspace/types/stream-id.js';
@@ -95,7 +95,7 @@ function tellOutcome(request: Request, db: Database, e: number, options: StreamO
 }
 
 /** Redis counts a deleted entry at the head of the first node as the first one. */
-function tellThreshold(words: Words, db: Database, e: number, { byId, first }: StreamOptions): void {
+function tellThreshold(words: ArgsBuilder, db: Database, e: number, { byId, first }: StreamOptions): void {
   const { slices, values } = db.engine;
   const { streams } = values;
   if (!byId) words.integer(streams.length(e));

@@ -113,7 +113,7 @@ export const xclaim: Handler = (request, reply, db) => {
     group.tellProgress();
     db.engine.dirty++;
   }
-  db.engine.changes?.silence();
+  db.engine.changes?.prevent();
 };
 
 /** The first argument behind the ids: what is no id is an option. */
@@ -199,7 +199,7 @@ export const xautoclaim: Handler = (request, reply, db) => {
   claim.deliveredAt = db.engine.now;
   reply.arrayHeader(3);
   claimFrom(start, claim, options.count);
-  db.engine.changes?.silence();
+  db.engine.changes?.prevent();
 };
 
 /** Claims up to `count` pending entries from an id on, and writes the three parts of the reply. */

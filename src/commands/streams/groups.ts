@@ -75,7 +75,7 @@ export const xgroupDestroy: Handler = (request, reply, db) => {
   if (group === null) return;
   if (group.g === NONE) return reply.integer(0);
   const { lazyFree, values } = db.engine;
-  const draft = db.draft(STREAM);
+  const draft = db.temporary(STREAM);
   values.streams.groups.hand(group.e, group.g, draft);
   lazyFree.take(draft, STREAM, db.record(draft));
   reply.integer(1);

@@ -35,7 +35,7 @@ export const xreadgroup: Handler = (request, reply, db, session) => {
     group.find(reply);
     if (serve(group, reading, reply)) served++;
   }
-  db.engine.changes?.silence();
+  db.engine.changes?.prevent();
   if (served > 0) return endStreams(reply, mark, served);
   if (!reading.mayWait || session.inExec) return reply.nilArray();
   session.block(request, { timeoutMs, keys: waitFor(reading), timedOut: noArray });

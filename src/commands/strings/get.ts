@@ -4,7 +4,7 @@
  * HOT. bench: GET
  */
 import { ERRORS } from '../../base/errors.js';
-import { IMMORTAL, NONE, TYPE_STRING, WRONG } from '../../keyspace/entry.js';
+import { NO_EXPIRY, NONE, TYPE_STRING, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/keyspace.js';
 import type { Request } from '../../resp/request.js';
@@ -28,7 +28,7 @@ export function getdel(request: Request, reply: ReplyWriter, db: Database): void
   const e = readString(request, reply, db);
   if (e === WRONG || e === NONE) return;
   db.removeForUser(e);
-  db.tellRemovedInstead(request, 1, db.engine.lazily.userDelete);
+  db.propagateAsDeletion(request, 1, db.engine.lazily.userDelete);
   db.wrote(request, 1, EVENT.del, 1);
 }
 
@@ -36,7 +36,7 @@ export function getset(request: Request, reply: ReplyWriter, db: Database): void
   const e = readString(request, reply, db);
   if (e === WRONG) return;
   db.willChange(e);
-  db.setString(e, request, 1, 2, IMMORTAL);
+  db.setString(e, request, 1, 2, NO_EXPIRY);
   const { changes } = db.engine;
   if (changes !== null) changes.instead(db.index, 3).word('SET').argument(request, 1).argument(request, 2);
   db.wrote(request, 1, EVENT.set, 1);

@@ -7,7 +7,7 @@
  * HOT. bench: MSET
  */
 import { wrongArity } from '../../base/errors.js';
-import { IMMORTAL, NONE, STRING_EMBSTR } from '../../keyspace/entry.js';
+import { NO_EXPIRY, NONE, STRING_EMBSTR } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/keyspace.js';
 import { BATCH } from '../../resp/reader.js';
@@ -40,7 +40,7 @@ export function msetnx(request: Request, reply: ReplyWriter, db: Database): void
 function setAll(request: Request, db: Database): void {
   for (let i = 1; i < request.argc; i += 2) {
     if (i % (BATCH * 2) === 1) db.engine.ahead.keysOf(request, i, 2, db, true);
-    db.setString(db.find(request, i), request, i, i + 1, IMMORTAL);
+    db.setString(db.find(request, i), request, i, i + 1, NO_EXPIRY);
     db.wrote(request, i, EVENT.set, 1);
   }
 }

@@ -6,7 +6,7 @@
  * HOT. bench: SET
  */
 import { ERRORS } from '../../base/errors.js';
-import { IMMORTAL, NONE, TYPE_STRING, WRONG } from '../../keyspace/entry.js';
+import { NO_EXPIRY, NONE, TYPE_STRING, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/keyspace.js';
 import type { Request } from '../../resp/request.js';
@@ -28,7 +28,7 @@ import {
 
 export function set(request: Request, reply: ReplyWriter, db: Database): void {
   if (request.argc > 3) return setWithOptions(request, reply, db);
-  db.setString(db.find(request, 1), request, 1, 2, IMMORTAL);
+  db.setString(db.find(request, 1), request, 1, 2, NO_EXPIRY);
   db.wrote(request, 1, EVENT.set, 1);
   reply.ok();
 }
@@ -37,7 +37,7 @@ function setWithOptions(request: Request, reply: ReplyWriter, db: Database): voi
   const options = readSetOptions(request);
   if (options === NO_OPTIONS) return reply.error(ERRORS.SYNTAX);
   const isTimed = options >= OPTIONS_END;
-  let at: number = IMMORTAL;
+  let at: number = NO_EXPIRY;
   if (isTimed) at = readMoment(request, options, db.engine.now, 'set', reply);
   if (Number.isNaN(at)) return;
   const answersOld = (options & OPTION.GET) !== 0;
@@ -74,7 +74,7 @@ function tellSetUntil(request: Request, db: Database, value: number, options: nu
 
 export function setnx(request: Request, reply: ReplyWriter, db: Database): void {
   if (db.find(request, 1) !== NONE) return reply.integer(0);
-  db.setString(NONE, request, 1, 2, IMMORTAL);
+  db.setString(NONE, request, 1, 2, NO_EXPIRY);
   db.wrote(request, 1, EVENT.set, 1);
   reply.integer(1);
 }
@@ -103,19 +103,19 @@ export function getex(request: Request, reply: ReplyWriter, db: Database): void 
   if (e === WRONG) return;
   if (e === NONE) return reply.nil();
   const { now, changes, mayExpire } = db.engine;
-  const at = options < OPTIONS_END ? IMMORTAL : readMoment(request, options, now, 'getex', reply);
+  const at = options < OPTIONS_END ? NO_EXPIRY : readMoment(request, options, now, 'getex', reply);
   if (Number.isNaN(at)) return;
   db.writeValue(e, reply);
   if (at <= now && mayExpire && (options & (OPTION.EXAT | OPTION.PXAT)) !== 0) dieAtOnce(request, db, e);
-  else if (at !== IMMORTAL) {
+  else if (at !== NO_EXPIRY) {
     db.setExpire(e, at);
     if (changes !== null) {
       const words = changes.instead(db.index, 3).word('PEXPIREAT').argument(request, 1);
       tellMoment(words, request, timeArgument(options), timeUnit(options), timeBase(options, now), at);
     }
     db.wrote(request, 1, EVENT.expire, 1);
-  } else if ((options & OPTION.PERSIST) !== 0 && db.expireAt(e) !== IMMORTAL) {
-    db.setExpire(e, IMMORTAL);
+  } else if ((options & OPTION.PERSIST) !== 0 && db.expireAt(e) !== NO_EXPIRY) {
+    db.setExpire(e, NO_EXPIRY);
     if (changes !== null) changes.instead(db.index, 2).word('PERSIST').argument(request, 1);
     db.wrote(request, 1, EVENT.persist, 1);
   }

@@ -4,7 +4,7 @@
  * HOT. bench: APPEND
  */
 import { ERRORS } from '../../base/errors.js';
-import { IMMORTAL, NONE, STRING_RAW, TYPE_STRING, WRONG } from '../../keyspace/entry.js';
+import { NO_EXPIRY, NONE, STRING_RAW, TYPE_STRING, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/keyspace.js';
 import type { Request } from '../../resp/request.js';
@@ -16,7 +16,7 @@ export function append(request: Request, reply: ReplyWriter, db: Database): void
   if (e === WRONG) return;
   const n = request.len[2];
   let total = n;
-  if (e === NONE) db.setString(NONE, request, 1, 2, IMMORTAL);
+  if (e === NONE) db.setString(NONE, request, 1, 2, NO_EXPIRY);
   else {
     const before = db.valueLength(e);
     total = before + n;

@@ -11,7 +11,7 @@ import type {
   Host,
   LinkEvents,
   LogLevel,
-  ProcessFacts,
+  ProcessInfo,
   StreamAddress,
   Timer,
 } from '../../base/host.js';
@@ -47,7 +47,7 @@ export const TO_NOBODY: ByteLink = {
 
 export class EmbeddedHost implements Host {
   loglevel: LogLevel = 'notice';
-  readonly process: ProcessFacts;
+  readonly process: ProcessInfo;
   readonly log: { log(level: LogLevel, text: string): void };
   tls: Tls | null = null;
   private isOver = false;

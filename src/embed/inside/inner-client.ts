@@ -55,7 +55,7 @@ export class InnerClient implements Connection {
       if (client === null || client.gone) return reject(new TestError(this.refusal));
       this.waiting.push({ resolve, reject });
       const bytes = encodeRequest(words.map((word) => (typeof word === 'number' ? String(word) : word)));
-      const { shared } = node.intake;
+      const { shared } = node.requestHandler;
       this.whenAwake(() => {
         for (let at = 0; at < bytes.length; at += shared.length) node.received(client, bytes.copy(shared, 0, at));
       });

@@ -27,11 +27,11 @@ export class MemoryFiles implements Files {
     return log;
   }
 
-  hasFolder(path: string): boolean {
+  hasDirectory(path: string): boolean {
     return this.folders.has(path) || [...this.pages.keys()].some((each) => each.startsWith(`${path}/`));
   }
 
-  makeFolder(path: string): void {
+  makeDirectory(path: string): void {
     this.folders.add(path);
   }
 
@@ -95,9 +95,9 @@ export class MemoryFiles implements Files {
   }
 
   sync(): void {}
-  syncFolder(): void {}
+  syncDirectory(): void {}
 
-  syncFolderBeside(_path: string, done: (error: FileError | null) => void): void {
+  syncDirectoryInBackground(_path: string, done: (error: FileError | null) => void): void {
     this.after(0, () => done(null));
   }
 }

@@ -62,7 +62,7 @@ export function followWhenPossible(state: ClusterState, turn: Turn): void {
 }
 
 /** Applies the role that a sender states in its heartbeat. A primary that became a replica has no slots any more. */
-export function followRole(state: ClusterState, sender: Node, primaryId: NodeId | '', turn: Turn): void {
+export function onRoleChange(state: ClusterState, sender: Node, primaryId: NodeId | '', turn: Turn): void {
   if (primaryId === '') return becomePrimary(state, sender, turn);
   if (sender.role !== 'replica') {
     state.takeSlots(sender);

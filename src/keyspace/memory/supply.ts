@@ -17,7 +17,7 @@
 export const SEG_BYTES = 1 << 24;
 
 /** Thrown where there is no memory for a command, before anything is changed. */
-export class NoRoom extends Error {}
+export class OutOfMemoryError extends Error {}
 
 export const NO_MEMORY = 'the system gives no more memory';
 export const NO_ADDRESSES = 'one server has addresses for 32 GiB of keys, and they are used up';
@@ -25,7 +25,7 @@ export const NO_ADDRESSES = 'one server has addresses for 32 GiB of keys, and th
 /** Promised memory may be longer than the memory needed in the end, up to this factor. */
 const MAY_BE_LONGER = 1.25;
 
-export class Supply {
+export class SegmentPool {
   /** Asked before the system is. */
   mayTake: (bytes: number) => boolean = () => true;
   private readonly resting: ArrayBufferLike[] = [];

@@ -69,7 +69,7 @@ export class KeyNumbers {
 
   /** Whether there is memory for n numbers of the key. */
   hasRoomFor(n: number): boolean {
-    return this.arena.hasRoomFor(this.key.len + n * NUMBER_BYTES);
+    return this.arena.canAllocate(this.key.len + n * NUMBER_BYTES);
   }
 
   /** Gives the key the first n numbers of the draft, in place of those that it has. */

@@ -11,7 +11,7 @@
 import { copyBytes, tryBuffer, viewOf } from '../../base/bytes.js';
 import { parseWeight } from '../../base/numbers.js';
 import type { Slice } from '../../base/slice.js';
-import { NO_MEMORY, NoRoom } from '../memory/supply.js';
+import { NO_MEMORY, OutOfMemoryError } from '../memory/supply.js';
 import { allocate } from '../scratch.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 
@@ -23,7 +23,7 @@ const FIRST_BYTES = 1 << 20;
 /** Memory of its own for what a command has found; without it the command is refused. */
 export function roomFor(bytes: number): Buffer {
   const room = tryBuffer(bytes);
-  if (room === null) throw new NoRoom(NO_MEMORY);
+  if (room === null) throw new OutOfMemoryError(NO_MEMORY);
   return room;
 }
 

@@ -184,22 +184,22 @@ export class HashType {
   // ---- chance --------------------------------------------------------------
 
   /** Sets the slices of a cursor to a random field of a hash that is not empty. */
-  random(e: number, chance: () => number, cursor: HashCursor): void {
+  random(e: number, random: () => number, cursor: HashCursor): void {
     const { packs } = this;
     const r = recordOf(this.arena, e);
-    if (kindOf(this.arena, e) === HASH_TABLE) return this.look(this.members.random(r, chance), cursor);
-    const p = packs.seek(r, Math.floor((chance() * packs.count(r)) / 2) * 2);
+    if (kindOf(this.arena, e) === HASH_TABLE) return this.look(this.members.random(r, random), cursor);
+    const p = packs.seek(r, Math.floor((random() * packs.count(r)) / 2) * 2);
     packs.read(r, packs.read(r, p, cursor.field), cursor.value);
   }
 
   /** Gives n different fields to a sink, all choices equally likely; n is at most the count. */
-  sample(e: number, n: number, chance: () => number, sink: FieldSink): void {
+  sample(e: number, n: number, random: () => number, sink: FieldSink): void {
     const { walk } = this;
     let left = this.count(e);
     if (kindOf(this.arena, e) === HASH_TABLE && n * 3 < left)
-      return this.members.draw(recordOf(this.arena, e), n, chance, (m) => this.give(m, sink));
+      return this.members.draw(recordOf(this.arena, e), n, random, (m) => this.give(m, sink));
     for (this.start(e, walk); n > 0 && this.next(walk); left--) {
-      if (chance() * left >= n) continue;
+      if (random() * left >= n) continue;
       sink.pair(walk.field, walk.value);
       n--;
     }

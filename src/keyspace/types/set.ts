@@ -154,36 +154,36 @@ export class SetType {
   // ---- chance --------------------------------------------------------------
 
   /** Looks at a random member of a set that is not empty. */
-  random(e: number, chance: () => number, out: Slice): void {
+  random(e: number, random: () => number, out: Slice): void {
     const r = recordOf(this.arena, e);
-    if (kindOf(this.arena, e) === SET_TABLE) this.members.key(this.members.random(r, chance), out);
-    else this.intsets.read(r, Math.floor(chance() * this.intsets.count(r)), out);
+    if (kindOf(this.arena, e) === SET_TABLE) this.members.key(this.members.random(r, random), out);
+    else this.intsets.read(r, Math.floor(random() * this.intsets.count(r)), out);
   }
 
   /** Gives a random member of a set that is not empty to a sink, then takes it out. */
-  pop(e: number, chance: () => number, sink: Sink): void {
+  pop(e: number, random: () => number, sink: Sink): void {
     const r = recordOf(this.arena, e);
     if (kindOf(this.arena, e) === SET_TABLE) {
-      const m = this.members.random(r, chance);
+      const m = this.members.random(r, random);
       this.give(m, sink);
       return this.members.remove(r, m);
     }
     const { member } = this.walk;
-    const index = Math.floor(chance() * this.intsets.count(r));
+    const index = Math.floor(random() * this.intsets.count(r));
     this.intsets.read(r, index, member);
     sink.bulk(member.u8, member.view, member.off, member.len);
     this.intsets.removeAt(r, index);
   }
 
   /** Gives n different members to a sink, all choices equally likely; n is at most the count. */
-  sample(e: number, n: number, chance: () => number, sink: Sink): void {
+  sample(e: number, n: number, random: () => number, sink: Sink): void {
     const { walk } = this;
     const { member } = walk;
     let left = this.count(e);
     if (kindOf(this.arena, e) === SET_TABLE && n * 3 < left)
-      return this.members.draw(recordOf(this.arena, e), n, chance, (m) => this.give(m, sink));
+      return this.members.draw(recordOf(this.arena, e), n, random, (m) => this.give(m, sink));
     for (this.start(e, walk); n > 0 && this.next(walk); left--) {
-      if (chance() * left >= n) continue;
+      if (random() * left >= n) continue;
       sink.bulk(member.u8, member.view, member.off, member.len);
       n--;
     }

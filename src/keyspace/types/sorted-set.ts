@@ -345,29 +345,29 @@ export class SortedSetType {
   // ---- chance --------------------------------------------------------------
 
   /** Sets a cursor on a random member of one that is not empty. */
-  random(e: number, chance: () => number, cursor: ScoreCursor): void {
-    this.seek(e, Math.floor(chance() * this.count(e)), cursor);
+  random(e: number, random: () => number, cursor: ScoreCursor): void {
+    this.seek(e, Math.floor(random() * this.count(e)), cursor);
   }
 
   /** Gives n different members to a sink, all choices equally likely; n is at most the count. */
-  sample(e: number, n: number, chance: () => number, sink: ScoreSink): void {
+  sample(e: number, n: number, random: () => number, sink: ScoreSink): void {
     const { walk } = this;
     let left = this.count(e);
-    if (n * 3 < left) return this.draw(e, n, chance, sink);
+    if (n * 3 < left) return this.draw(e, n, random, sink);
     for (let more = this.seek(e, 0, walk); more && n > 0; more = this.step(walk, RIGHT), left--) {
-      if (chance() * left >= n) continue;
+      if (random() * left >= n) continue;
       sink.scored(walk.member, walk.score);
       n--;
     }
   }
 
   /** Gives n different members to a sink, for few of many: draws until so many different ranks are found. */
-  private draw(e: number, n: number, chance: () => number, sink: ScoreSink): void {
+  private draw(e: number, n: number, random: () => number, sink: ScoreSink): void {
     const { walk } = this;
     const count = this.count(e);
     const drawn = new IntegerSet(n);
     while (drawn.size < n) {
-      const rank = Math.floor(chance() * count);
+      const rank = Math.floor(random() * count);
       if (!drawn.add(rank)) continue;
       this.seek(e, rank, walk);
       sink.scored(walk.member, walk.score);

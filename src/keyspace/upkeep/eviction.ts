@@ -46,7 +46,7 @@ export class Eviction {
   private readonly pool = Array.from({ length: POOL_SIZE }, () => new Candidate());
   private pooled = 0;
   private nextDatabase = 0;
-  private mortalOnly = false;
+  private volatileOnly = false;
   private byChance = false;
 
   constructor(private readonly engine: Engine) {}
@@ -54,7 +54,7 @@ export class Eviction {
   /** Removes one key. False where the policy has none to give. */
   evictOne(lazily: boolean): boolean {
     if (this.policy === 'noeviction') return false;
-    this.mortalOnly = this.policy.startsWith('volatile');
+    this.volatileOnly = this.policy.startsWith('volatile');
     this.byChance = this.policy === 'allkeys-random' || this.policy === 'volatile-random';
     while (this.byChance ? this.sampleNext() : this.sampleAll())
       while (this.pooled > 0) {
@@ -73,7 +73,7 @@ export class Eviction {
     const { lazyFree, observer, stopwatch } = this.engine;
     this.engine.evictedKeys++;
     observer?.keyChanged(db.index, db.bytes(e), db.keyOffset(e), db.keyLength(e), EVENT.evicted);
-    db.tellRemoved(e, lazily);
+    db.propagateDeletion(e, lazily);
     stopwatch?.start();
     if (lazily) db.removeLazily(e);
     else {
@@ -84,7 +84,7 @@ export class Eviction {
   }
 
   private mayGo(db: Database, e: number): boolean {
-    return !this.mortalOnly || (db.meta(e) & EXTRA) !== 0;
+    return !this.volatileOnly || (db.meta(e) & EXTRA) !== 0;
   }
 
   private isThere(db: Database, { slot, hash, entry }: Candidate): boolean {
@@ -115,7 +115,7 @@ export class Eviction {
   }
 
   private sample(db: Database): boolean {
-    const count = this.mortalOnly ? db.mortalCount : db.size;
+    const count = this.volatileOnly ? db.volatileCount : db.size;
     if (count === 0) return false;
     for (let left = Math.min(this.samples, count); left > 0; ) {
       const slot = randomSlot(db);
@@ -129,7 +129,7 @@ export class Eviction {
   /** Considers keys that their hashes have made neighbours, and returns how many: to draw each takes far longer. */
   private sampleNeighbours(db: Database, first: number, enough: number): number {
     for (let slot = first, skipped = this.engine.random(), seen = 0; ; skipped = 0) {
-      if (!this.mortalOnly || db.mortalInSlot[slot] > 0) seen += this.sampleSlot(db, slot, skipped, enough - seen);
+      if (!this.volatileOnly || db.volatileInSlot[slot] > 0) seen += this.sampleSlot(db, slot, skipped, enough - seen);
       if (seen >= enough) return seen;
       slot = nextSlot(db, slot);
       if (slot === SLOT_COUNT) slot = nextSlot(db, -1);

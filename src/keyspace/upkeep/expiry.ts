@@ -60,12 +60,12 @@ export class Expiry {
     if (this.unvisited === 0) this.unvisited = places.length;
     for (; this.unvisited > 0 && !isUp; this.next = (this.next + 1) % places.length) {
       const db = engine.database(this.next);
-      let hasMany = db.mortalCount > 0;
+      let hasMany = db.volatileCount > 0;
       while (hasMany && !isUp) {
         const dead = this.sample(db, places[this.next]);
         sampled += this.seen;
         expired += dead;
-        hasMany = db.mortalCount > 0 && dead * 100 > this.seen * tolerated;
+        hasMany = db.volatileCount > 0 && dead * 100 > this.seen * tolerated;
         isUp = outOfTime();
       }
       this.unvisited = hasMany ? places.length : this.unvisited - 1;
@@ -75,7 +75,7 @@ export class Expiry {
   }
 
   private judge(sampled: number, expired: number): void {
-    this.engine.changes?.settle();
+    this.engine.changes?.endDeletions();
     const now = sampled === 0 ? 0 : (expired * 100) / sampled;
     this.stalePercent = now * 0.05 + this.stalePercent * 0.95;
   }
@@ -88,7 +88,7 @@ export class Expiry {
     let buckets = 0;
     this.seen = this.lifeSum = 0;
     for (let slots = 0; slots <= SLOT_COUNT && this.seen < wanted && buckets < BUCKETS_PER_SAMPLE; ) {
-      if (db.mortalInSlot[place.slot] === 0) {
+      if (db.volatileInSlot[place.slot] === 0) {
         place.slot = (place.slot + 1) % SLOT_COUNT;
         place.cursor = 0;
         slots++;

@@ -16,7 +16,7 @@ import Denque from 'denque';
 import type { Engine } from '../engine.js';
 import { type Kind, STREAM, STRING_EMBSTR } from '../entry.js';
 import type { Database } from '../keyspace.js';
-import { Retired } from './retired.js';
+import { FlushedDatabases } from './retired.js';
 
 /** The number of blocks from which on freeing lazily is worth it, as in Redis. */
 const WORTH_IT = 64;
@@ -30,14 +30,14 @@ export class LazyFree {
   freed = 0;
   /** Called when there is something to free: the node has to call `work` then. */
   onWork: () => void = () => {};
-  readonly retired: Retired;
+  readonly retired: FlushedDatabases;
   private readonly queue = new Denque<number>();
   private readonly owed = new Denque<number>();
 
   constructor(private readonly engine: Engine) {
-    this.retired = new Retired(engine, () => this.freed++);
+    this.retired = new FlushedDatabases(engine, () => this.freed++);
     engine.values.streams.nodes.later = () => {
-      const draft = engine.database(0).draft(STREAM);
+      const draft = engine.database(0).temporary(STREAM);
       this.owe(draft);
       return engine.database(0).record(draft);
     };

@@ -13,7 +13,7 @@ import { nextSlot } from '../scan.js';
 /** Entries freed between two looks at the clock. */
 const SLICE = 256;
 
-export class Retired {
+export class FlushedDatabases {
   readonly databases: Database[] = [];
   /** The slot from which on the database in hand may have keys. Another database is begun at its first slot. */
   private slot = 0;
@@ -60,7 +60,7 @@ export class Retired {
     this.inHand = db;
     this.slot = nextSlot(db, this.slot - 1);
     if (this.slot < SLOT_COUNT) {
-      this.half = db.takeForGood(this.slot);
+      this.half = db.takeAny(this.slot);
       return true;
     }
     this.inHand = null;

@@ -12,7 +12,7 @@ import type { ClusterFolder, Description, Member } from '../folder.js';
 import { isAlive, shutDown, stopNode } from '../launch.js';
 import { fieldOf } from '../manager.js';
 import { LOCALHOST } from '../ports.js';
-import { Trouble } from '../trouble.js';
+import { UserError } from '../trouble.js';
 import { within } from '../wait.js';
 
 /** A node of a folder, as far as it can be seen from outside. */
@@ -51,7 +51,7 @@ export async function lookAround(folder: ClusterFolder, description: Description
 export async function openRunning(folder: ClusterFolder, member: Member, login: Login | null): Promise<Connection> {
   const seen = await openOwn(member, folder.nodeIdOf(member), folder.folderOf(member), login);
   if (seen !== null) return seen.connection;
-  throw new Trouble(`${member.name} should run on port ${member.port}, but does not answer there`);
+  throw new UserError(`${member.name} should run on port ${member.port}, but does not answer there`);
 }
 
 interface Seen {

@@ -16,7 +16,7 @@ import {
   TLSSocket,
 } from 'node:tls';
 import type { ClientAddress } from '../connection.js';
-import { Trouble, withFile } from '../trouble.js';
+import { UserError, withFile } from '../trouble.js';
 
 /** The options of redis-cli, by the same names. */
 export interface TlsWishes {
@@ -43,7 +43,7 @@ export function tlsOf({ cacert, cert, key, insecure }: TlsWishes): Tls {
     };
   } catch (error) {
     const named = [cacert, cert, key].filter((path) => path !== null).join(', ');
-    throw new Trouble(`${named}: no certificates and key that fit together (${reasonOf(error)})`);
+    throw new UserError(`${named}: no certificates and key that fit together (${reasonOf(error)})`);
   }
 }
 
@@ -77,7 +77,7 @@ const OBSTACLES: readonly (readonly [code: RegExp, Obstacle])[] = [
 ];
 
 /** Error for a server that is there, but with which TLS is not possible. */
-export class TlsObstacle extends Trouble {
+export class TlsObstacle extends UserError {
   constructor(
     readonly kind: Obstacle,
     reason: string,

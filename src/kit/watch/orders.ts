@@ -9,7 +9,7 @@ import { type ClientAddress, Connection, withoutArguments } from '../connection.
 import { describeAccess } from '../doctor/access.js';
 import { ANSWER_MS, type Door } from '../doctor/door.js';
 import { fromHere, placeOf } from '../doctor/patient.js';
-import { Trouble } from '../trouble.js';
+import { UserError } from '../trouble.js';
 import { within } from '../wait.js';
 import { enter } from './contact.js';
 
@@ -17,7 +17,7 @@ export async function at<T>(door: Door, work: (connection: Connection) => Promis
   const connection = await enter(door);
   if (!(connection instanceof Connection)) {
     const [what, remedy] = describeAccess(connection);
-    throw new Trouble(`${placeOf(door.address)} ${what}: ${remedy}`);
+    throw new UserError(`${placeOf(door.address)} ${what}: ${remedy}`);
   }
   try {
     return await work(connection);
@@ -28,7 +28,7 @@ export async function at<T>(door: Door, work: (connection: Connection) => Promis
 
 export async function order(connection: Connection, ...words: (string | number | Uint8Array)[]): Promise<Reply> {
   const reply = await connection.ask(...words);
-  if (reply instanceof ReplyError) throw new Trouble(withoutArguments(reply));
+  if (reply instanceof ReplyError) throw new UserError(withoutArguments(reply));
   return reply;
 }
 
@@ -36,14 +36,14 @@ export async function order(connection: Connection, ...words: (string | number |
 export function end(door: Door): Promise<void> {
   return at(door, async (connection) => {
     const refused = await connection.ask('SHUTDOWN', 'NOSAVE').catch(() => null);
-    if (refused instanceof ReplyError) throw new Trouble(refused.text);
+    if (refused instanceof ReplyError) throw new UserError(refused.text);
   });
 }
 
 /** The words of a line as redis-cli reads it. */
 function wordsOf(line: string): Buffer[] {
   const words = splitArguments(Buffer.from(line));
-  if (words === null || words.length === 0) throw new Trouble('Invalid argument(s)');
+  if (words === null || words.length === 0) throw new UserError('Invalid argument(s)');
   return words;
 }
 

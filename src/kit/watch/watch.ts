@@ -14,7 +14,7 @@ import { describeAccess } from '../doctor/access.js';
 import type { Door } from '../doctor/door.js';
 import { fromHere, placeOf } from '../doctor/patient.js';
 import type { NodeLine } from '../topology.js';
-import { Trouble } from '../trouble.js';
+import { UserError } from '../trouble.js';
 import { pause } from '../wait.js';
 import { answerOf } from './answer.js';
 import { Contact } from './contact.js';
@@ -55,12 +55,12 @@ export class Watch {
     if (watch.nodes.length > 0) return watch;
     watch.close();
     const [first] = closed;
-    if (first === undefined || !('access' in first.sight)) throw new Trouble(`${first?.place} does not answer`);
+    if (first === undefined || !('access' in first.sight)) throw new UserError(`${first?.place} does not answer`);
     const { access } = first.sight;
     const isAlone = access.kind === 'refused' && access.text.includes('cluster support disabled');
-    if (isAlone) throw new Trouble(`${first.place} is no node of a cluster`);
+    if (isAlone) throw new UserError(`${first.place} is no node of a cluster`);
     const [what, remedy] = describeAccess(access);
-    throw new Trouble(`${first.place} ${what}: ${remedy}`);
+    throw new UserError(`${first.place} ${what}: ${remedy}`);
   }
 
   /** Passes each new view on, at first one with all marks, until the returned function is called. */
@@ -182,7 +182,7 @@ export class Watch {
     try {
       for (const answer of await this.perform(deed)) this.tell(this.mark('answer', who, answer));
     } catch (error) {
-      if (!(error instanceof Trouble)) throw error;
+      if (!(error instanceof UserError)) throw error;
       this.tell(this.mark('refusal', who, error.message));
     }
   }
@@ -205,7 +205,7 @@ export class Watch {
       case 'visit':
         return visit(this.contact(deed.node).door, deed.line);
       default:
-        throw new Trouble('this cannot be done to a cluster that really runs');
+        throw new UserError('this cannot be done to a cluster that really runs');
     }
   }
 
@@ -216,14 +216,14 @@ export class Watch {
 
   private contact(name: string): Contact {
     const found = this.contacts.find(({ id }) => id !== null && this.nameOf(id) === name);
-    if (found === undefined) throw new Trouble(`there is no node ${name}`);
+    if (found === undefined) throw new UserError(`there is no node ${name}`);
     return found;
   }
 
   private party(name: string) {
     const { id, door } = this.contact(name);
     const line = this.lines().get(id ?? '')?.line;
-    if (line === undefined) throw new Trouble(`${name} is not known to the others`);
+    if (line === undefined) throw new UserError(`${name} is not known to the others`);
     return { id: line.id, door, announced: line };
   }
 }

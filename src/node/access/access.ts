@@ -8,12 +8,12 @@
  * script, and of a client that waited.
  */
 import type { LogLevel } from '../../base/host.js';
-import { CommandBook } from '../../acl/command-book.js';
+import { CommandCatalog } from '../../acl/command-book.js';
 import { type Case, caseOf } from '../../acl/selector.js';
 import type { Origin } from '../../acl/user.js';
 import type { Users } from '../../acl/users.js';
 import type { Denial, Lack } from '../../commands/acl/door.js';
-import type { AccessDoor } from '../../commands/connection/access-door.js';
+import type { AuthApi } from '../../commands/connection/access-door.js';
 import type { Session } from '../../commands/handler.js';
 import { KeyPlaces } from '../../commands/keys.js';
 import type { Request } from '../../resp/request.js';
@@ -34,7 +34,7 @@ const NOT_IN_SCRIPT: Readonly<Record<Lack, string>> = {
   channel: "can't publish to the channel mentioned in the command",
 };
 
-export class Access implements AccessDoor {
+export class Access implements AuthApi {
   readonly users: Users;
   readonly denials: Denials;
   readonly origin: Origin;
@@ -46,7 +46,7 @@ export class Access implements AccessDoor {
   constructor(private readonly node: Node) {
     const { config, host, table } = node;
     this.origin = {
-      book: new CommandBook(
+      book: new CommandCatalog(
         () => table.commands,
         (text) => node.log('warning', text),
       ),
@@ -139,8 +139,8 @@ export class Access implements AccessDoor {
   }
 
   private note(client: Client, request: Request, what: Omit<Denial, 'at' | 'client' | 'count'>): void {
-    const { host, clientsDoor } = this.node;
-    this.denials.note({ ...what, at: host.wallMs(), client: clientsDoor.describe(client, request) });
+    const { host, clientsApi } = this.node;
+    this.denials.note({ ...what, at: host.wallMs(), client: clientsApi.describe(client, request) });
   }
 }
 

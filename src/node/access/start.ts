@@ -7,7 +7,7 @@
  *   user alice on >… ─────────▶ alice
  */
 import { readAclFile } from '../../acl/acl-file.js';
-import { CommandBook } from '../../acl/command-book.js';
+import { CommandCatalog } from '../../acl/command-book.js';
 import { hasBlank, RULE_ERRORS } from '../../acl/rule-error.js';
 import { joinSelectors, type Origin, User } from '../../acl/user.js';
 import { DEFAULT, Users } from '../../acl/users.js';
@@ -46,7 +46,7 @@ export class Declarations {
     if (hasBlank(args[0]!)) return wrong(1, 'Spaces not allowed in ACL usernames');
     const { rules, open } = joinSelectors(args.slice(1));
     if (open >= 0) return wrong(open, RULE_ERRORS.unknown);
-    this.origin ??= { book: new CommandBook(() => commandsOf(GROUPS), SILENT), opensChannels: false };
+    this.origin ??= { book: new CommandCatalog(() => commandsOf(GROUPS), SILENT), opensChannels: false };
     const user = new User(args[0]!, this.origin);
     for (const [i, rule] of rules.entries()) {
       const error = user.apply(rule, this.origin);

@@ -8,7 +8,7 @@
 import { hasBlank } from '../../acl/rule-error.js';
 import type { User } from '../../acl/user.js';
 import { replaceFile } from '../../base/host.js';
-import type { AclDoor, Denial, Lack, UserFacts } from '../../commands/acl/door.js';
+import type { AclApi, Denial, Lack, UserFacts } from '../../commands/acl/door.js';
 import type { Session } from '../../commands/handler.js';
 import type { Request } from '../../resp/request.js';
 import type { Client } from '../client.js';
@@ -21,7 +21,7 @@ const NO_FILE =
   'users in the Redis configuration.';
 const NOT_SAVED = 'There was an error trying to save the ACLs. Please check the server logs for more information';
 
-export class UserList implements AclDoor {
+export class UserList implements AclApi {
   constructor(private readonly node: Node) {}
 
   all(): readonly User[] {

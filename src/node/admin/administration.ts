@@ -5,11 +5,11 @@
  *   ROLE, TIME ──▶ the node's clock, the membership
  */
 import type { Session } from '../../commands/handler.js';
-import type { DebugDoor } from '../../commands/server/debug/switches.js';
-import type { Clock, ServerDoor } from '../../commands/server/door.js';
+import type { DebugApi } from '../../commands/server/debug/switches.js';
+import type { Clock, ServerApi } from '../../commands/server/door.js';
 import type { FedReplica, FeedState, Role } from '../../commands/server/facts.js';
-import type { LatencyDoor } from '../../commands/server/latency.js';
-import type { SlowLogDoor } from '../../commands/server/slowlog.js';
+import type { LatencyApi } from '../../commands/server/latency.js';
+import type { SlowLogApi } from '../../commands/server/slowlog.js';
 import type { FollowState } from '../../replication/replica.js';
 import type { Client } from '../client.js';
 import type { Node } from '../node.js';
@@ -36,7 +36,7 @@ const FEED_STATES: Readonly<Record<FollowState, FeedState>> = {
   connected: 'connected',
 };
 
-export class Administration implements ServerDoor {
+export class Administration implements ServerApi {
   readonly clock: Clock;
   /** Wall time of the start, in ms. */
   readonly startedAt: number;
@@ -47,7 +47,7 @@ export class Administration implements ServerDoor {
     replicationInput: new Rate(),
     replicationOutput: new Rate(),
   };
-  readonly debug: DebugDoor;
+  readonly debug: DebugApi;
   readonly shutdown: Shutdown;
   readonly memory: NodeMemory;
   readonly oomScore: OomScore;
@@ -59,7 +59,7 @@ export class Administration implements ServerDoor {
     const { host } = node;
     this.clock = node.clock;
     this.startedAt = host.wallMs();
-    this.debug = this.debugDoor();
+    this.debug = this.debugApi();
     this.shutdown = new Shutdown(node);
     this.memory = new NodeMemory(node);
     this.oomScore = new OomScore(node);
@@ -77,7 +77,7 @@ export class Administration implements ServerDoor {
     return this.node.storage.libraries;
   }
 
-  private debugDoor(): DebugDoor {
+  private debugApi(): DebugApi {
     const { node } = this;
     const { expiry } = node.memory;
     return {
@@ -94,11 +94,11 @@ export class Administration implements ServerDoor {
     };
   }
 
-  get slowlog(): SlowLogDoor {
+  get slowlog(): SlowLogApi {
     return this.node.diagnosis.slowlog;
   }
 
-  get latency(): LatencyDoor {
+  get latency(): LatencyApi {
     return this.node.diagnosis.latency;
   }
 
@@ -112,11 +112,11 @@ export class Administration implements ServerDoor {
 
   /** Ten times a second. */
   tick(): void {
-    const { dispatcher, host, intake, outbox, replication } = this.node;
+    const { dispatcher, host, requestHandler, replyQueue, replication } = this.node;
     const now = host.monotonicMs();
     this.rates.commands.sample(dispatcher.processed, now);
-    this.rates.input.sample(intake.receivedBytes + replication.traffic.received, now);
-    this.rates.output.sample(outbox.sentBytes + replication.traffic.sent, now);
+    this.rates.input.sample(requestHandler.receivedBytes + replication.traffic.received, now);
+    this.rates.output.sample(replyQueue.sentBytes + replication.traffic.sent, now);
     this.rates.replicationInput.sample(replication.traffic.received, now);
     this.rates.replicationOutput.sample(replication.traffic.sent, now);
     if (now - this.lookedAt >= SECOND_MS) {
@@ -143,8 +143,19 @@ export class Administration implements ServerDoor {
 
   /** CONFIG RESETSTAT. */
   resetStatistics(): void {
-    const { clientEviction, clients, dispatcher, dumps, engine, intake, memory, outbox, replication } = this.node;
-    for (const part of [clientEviction, clients, dispatcher, dumps, engine, intake, memory, outbox, replication])
+    const { clientEviction, clients, dispatcher, dumps, engine, requestHandler, memory, replyQueue, replication } =
+      this.node;
+    for (const part of [
+      clientEviction,
+      clients,
+      dispatcher,
+      dumps,
+      engine,
+      requestHandler,
+      memory,
+      replyQueue,
+      replication,
+    ])
       part.resetStatistics();
     this.errorsBefore = this.errorsAnswered;
     for (const rate of Object.values(this.rates)) rate.reset();
@@ -152,10 +163,10 @@ export class Administration implements ServerDoor {
 
   role(): Role {
     const { replication, membership } = this.node;
-    const { primary, history, replicas, upstream } = replication;
+    const { primary, history, replicas, primaryLink } = replication;
     if (primary !== null) {
-      const offset = upstream.stream === null ? -1 : history.offset;
-      return { is: 'replica', ...primary, feed: FEED_STATES[upstream.follower.state], offset };
+      const offset = primaryLink.stream === null ? -1 : history.offset;
+      return { is: 'replica', ...primary, feed: FEED_STATES[primaryLink.follower.state], offset };
     }
     if (membership?.cluster.role === 'replica') {
       const address = membership.cluster.node(membership.cluster.shardPrimaryId)?.address; // not met yet

@@ -60,7 +60,7 @@ export function clientFields(node: Node): readonly Field[] {
     ['maxclients', node.config.maxclients],
     ['client_recent_max_input_buffer', input],
     ['client_recent_max_output_buffer', output],
-    ['blocked_clients', node.gate.waitingCount + node.blocking.count],
+    ['blocked_clients', node.checks.waitingCount + node.blocking.count],
     ['tracking_clients', node.tracking.count],
     ['clients_in_timeout_table', node.blocking.timedCount],
   ];
@@ -87,8 +87,8 @@ export function keyspaceFields({ engine }: Node): readonly Field[] {
   for (let i = 0; i < engine.databaseCount; i++) {
     const db = engine.database(i);
     if (db.size === 0) continue;
-    const ttl = db.mortalCount === 0 ? 0 : Math.floor(db.averageTtlMs);
-    fields.push([`db${i}`, `keys=${db.size},expires=${db.mortalCount},avg_ttl=${ttl}`]);
+    const ttl = db.volatileCount === 0 ? 0 : Math.floor(db.averageTtlMs);
+    fields.push([`db${i}`, `keys=${db.size},expires=${db.volatileCount},avg_ttl=${ttl}`]);
   }
   return fields;
 }

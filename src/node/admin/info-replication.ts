@@ -47,30 +47,30 @@ export function replicationFields(node: Node): readonly Field[] {
 
 function replicaFields(node: Node, host: string, port: number, feed: FeedState): readonly Field[] {
   const { config } = node;
-  const { upstream, history } = node.replication;
+  const { primaryLink, history } = node.replication;
   const now = node.host.monotonicMs();
   const isUp = feed === 'connected';
-  const applied = upstream.canResume ? history.offset : NOTHING_APPLIED;
+  const applied = primaryLink.canResume ? history.offset : NOTHING_APPLIED;
   return [
     ['master_host', host],
     ['master_port', port],
     ['master_link_status', isUp ? 'up' : 'down'],
-    ['master_last_io_seconds_ago', isUp ? secondsSince(upstream.heardAt, now) : -1],
+    ['master_last_io_seconds_ago', isUp ? secondsSince(primaryLink.heardAt, now) : -1],
     ['master_sync_in_progress', feed === 'sync' ? 1 : 0],
-    ['slave_read_repl_offset', upstream.stream?.received ?? applied],
+    ['slave_read_repl_offset', primaryLink.stream?.received ?? applied],
     ['slave_repl_offset', applied],
     ...syncFields(node, now),
     ...(isUp ? [] : downFields(node, now)),
     ...haltFields(node),
     // Sentinel never promotes a replica whose priority is 0.
-    ['slave_priority', upstream.halt === null ? config.replicaPriority : 0],
+    ['slave_priority', primaryLink.halt === null ? config.replicaPriority : 0],
     ['slave_read_only', config.replicaReadOnly ? 1 : 0],
     ['replica_announced', config.replicaAnnounced ? 1 : 0],
   ];
 }
 
 function syncFields({ replication }: Node, now: number): readonly Field[] {
-  const { intake } = replication.upstream;
+  const { intake } = replication.primaryLink;
   if (intake === null) return [];
   const { totalBytes, readBytes, lastIoAt } = intake;
   const percent = totalBytes < 0 ? '-0.00' : totalBytes === 0 ? '0.00' : ((readBytes * 100) / totalBytes).toFixed(2);
@@ -84,7 +84,7 @@ function syncFields({ replication }: Node, now: number): readonly Field[] {
 }
 
 function downFields({ replication }: Node, now: number): readonly Field[] {
-  const { downAt, follower } = replication.upstream;
+  const { downAt, follower } = replication.primaryLink;
   const since: Field = ['master_link_down_since_seconds', downAt === null ? -1 : secondsSince(downAt, now)];
   const fields = [since];
   if (follower.trouble !== '') fields.push(['master_link_error', follower.trouble]);
@@ -93,7 +93,7 @@ function downFields({ replication }: Node, now: number): readonly Field[] {
 }
 
 function haltFields({ replication }: Node): readonly Field[] {
-  const { halt } = replication.upstream;
+  const { halt } = replication.primaryLink;
   if (halt === null) return [];
   return [
     ['slave_halted_command', halt.command],

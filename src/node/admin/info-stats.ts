@@ -81,15 +81,15 @@ function loadingFields(loading: Loading, { clock, saving }: Administration): rea
 }
 
 export function statsFields(node: Node): readonly Field[] {
-  const { clientEviction, clients, dispatcher, engine, intake, memory, migration, outbox, pubsub } = node;
+  const { clientEviction, clients, dispatcher, engine, requestHandler, memory, migration, replyQueue, pubsub } = node;
   const { server, replication, tracking } = node;
   const { rates } = server;
   return [
     ['total_connections_received', clients.received],
     ['total_commands_processed', dispatcher.processed],
     ['instantaneous_ops_per_sec', Math.floor(rates.commands.perSecond())],
-    ['total_net_input_bytes', intake.receivedBytes + replication.traffic.received],
-    ['total_net_output_bytes', outbox.sentBytes + replication.traffic.sent],
+    ['total_net_input_bytes', requestHandler.receivedBytes + replication.traffic.received],
+    ['total_net_output_bytes', replyQueue.sentBytes + replication.traffic.sent],
     ['total_net_repl_input_bytes', replication.traffic.received],
     ['total_net_repl_output_bytes', replication.traffic.sent],
     ['instantaneous_input_kbps', (rates.input.perSecond() / 1024).toFixed(2)],
@@ -129,8 +129,8 @@ export function statsFields(node: Node): readonly Field[] {
     ['unexpected_error_replies', replication.unexpectedErrors],
     ['total_error_replies', server.errorReplies],
     ['dump_payload_sanitizations', node.dumps.sanitized],
-    ['total_reads_processed', intake.reads],
-    ['total_writes_processed', outbox.writes],
+    ['total_reads_processed', requestHandler.reads],
+    ['total_writes_processed', replyQueue.writes],
     ['io_threaded_reads_processed', 0],
     ['io_threaded_writes_processed', 0],
     ['reply_buffer_shrinks', 0],

@@ -3,7 +3,7 @@
  *
  * The names of slaves and of Lua are those that clients read.
  */
-import type { MemoryDoor, MemoryFigure, MemoryStats } from '../../commands/server/memory.js';
+import type { MemoryApi, MemoryFigure, MemoryStats } from '../../commands/server/memory.js';
 import type { Node } from '../node.js';
 import { type DatabaseOverhead, type MemoryReport, reportMemory } from './memory-report.js';
 
@@ -17,7 +17,7 @@ const TOLERATED_GAP = 32 * 1024 * 1024;
 const TOLERATED_RSS = 100 * 1024 * 1024;
 const MANY_BYTES_PER_CLIENT = 200 * 1024;
 
-export class NodeMemory implements MemoryDoor {
+export class NodeMemory implements MemoryApi {
   constructor(private readonly node: Node) {}
 
   stats(): MemoryStats {

@@ -109,7 +109,7 @@ function mainBytes(db: Database): number {
 }
 
 function expireBytes(db: Database): number {
-  return db.mortalCount === 0 ? 0 : db.mortalCount * EXPIRE_BYTES;
+  return db.volatileCount === 0 ? 0 : db.volatileCount * EXPIRE_BYTES;
 }
 
 const UNITS = ['K', 'M', 'G', 'T', 'P'] as const;

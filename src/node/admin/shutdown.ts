@@ -9,7 +9,7 @@
  */
 import { ERRORS } from '../../base/errors.js';
 import type { Session } from '../../commands/handler.js';
-import type { ShutdownDoor, ShutdownOrder } from '../../commands/server/shutdown.js';
+import type { ShutdownApi, ShutdownOptions } from '../../commands/server/shutdown.js';
 import { lagSeconds } from '../../replication/primary.js';
 import type { Client } from '../client.js';
 import type { Node } from '../node.js';
@@ -26,10 +26,10 @@ const RECEIVED: Readonly<Record<ShutdownSignal, string>> = {
 
 const RECEIVED_LOADING = 'Received shutdown signal during loading, scheduling shutdown.';
 
-export class Shutdown implements ShutdownDoor {
+export class Shutdown implements ShutdownApi {
   private wanted: ShutdownSignal | null = null;
   /** Set while the shutdown waits for replicas, until this monotonic ms. */
-  private waiting: { readonly order: ShutdownOrder; readonly deadline: number } | null = null;
+  private waiting: { readonly order: ShutdownOptions; readonly deadline: number } | null = null;
   private readonly askers: Client[] = [];
 
   constructor(private readonly node: Node) {}
@@ -77,7 +77,7 @@ export class Shutdown implements ShutdownDoor {
     this.askers.push(session as Client);
   }
 
-  begin(order: ShutdownOrder): 'ends' | 'waits' | 'failed' {
+  begin(order: ShutdownOptions): 'ends' | 'waits' | 'failed' {
     const { node } = this;
     if (this.waiting !== null) return 'waits';
     node.log('warning', 'User requested shutdown...');
@@ -102,7 +102,7 @@ export class Shutdown implements ShutdownDoor {
   }
 
   /** Does the last steps. False if the process must not end. */
-  private finish(order: ShutdownOrder): boolean {
+  private finish(order: ShutdownOptions): boolean {
     const { node } = this;
     this.logReplicas();
     if (!this.leaveSnapshots(order)) return false;
@@ -119,7 +119,7 @@ export class Shutdown implements ShutdownDoor {
    * Abandons snapshots that are being taken. Only the first base of an append-only file may prevent the end: without it
    * there is no such file.
    */
-  private leaveSnapshots({ force }: ShutdownOrder): boolean {
+  private leaveSnapshots({ force }: ShutdownOptions): boolean {
     const { node } = this;
     const { aof, saving } = node.storage;
     saving.abandonFinally();
@@ -160,13 +160,13 @@ export class Shutdown implements ShutdownDoor {
    * Tells whether to save: as SHUTDOWN asks, or else as the save points say. Data that is only half loaded is never
    * saved: our own file has all of it, and what a primary sends must not take the place of a whole one.
    */
-  private saves({ save }: ShutdownOrder): boolean {
+  private saves({ save }: ShutdownOptions): boolean {
     const { config, replication } = this.node;
     return replication.loading === null && (save ?? config.save.length > 0);
   }
 
   /** Decides whether to end although the save failed. */
-  private mayGoUnsaved({ force }: ShutdownOrder): boolean {
+  private mayGoUnsaved({ force }: ShutdownOptions): boolean {
     const { node } = this;
     if (force) {
       node.log('warning', 'Error trying to save the DB. Exit anyway.');
@@ -178,7 +178,7 @@ export class Shutdown implements ShutdownDoor {
 }
 
 /** Order from the words of shutdown-on-sigint and shutdown-on-sigterm. */
-function orderOf(words: readonly string[]): ShutdownOrder {
+function orderOf(words: readonly string[]): ShutdownOptions {
   const save = words.includes('save') ? true : words.includes('nosave') ? false : null;
   return { save, now: words.includes('now'), force: words.includes('force') };
 }

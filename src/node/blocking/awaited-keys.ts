@@ -111,7 +111,7 @@ export class AwaitedKeys<W> {
    * Expired keys are removed when they are served.
    */
   replacing(database: number, other: number | null): void {
-    this.engine.amongDead(() => {
+    this.engine.withExpiredKeys(() => {
       for (const [key, waiters] of this.byDatabase.get(database) ?? []) {
         const type = other === null ? NO_TYPE : this.typeOf({ database: other, key });
         if (isAwaitable(type) || this.readAsGroup(waiters)) this.makeReady(database, key);

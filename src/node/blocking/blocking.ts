@@ -114,13 +114,13 @@ export class Blocking {
    * may also expire between commands.
    */
   keyReady(): void {
-    const { dispatcher, gate, host } = this.node;
-    gate.set('ready', true);
+    const { dispatcher, checks, host } = this.node;
+    checks.set('ready', true);
     if (!dispatcher.inCommand) host.endOfTurn(this.serveLate);
   }
 
   private readonly serveLate = (): void => {
-    if ((this.node.gate.alert & ALERT.ready) !== 0) this.serveReady();
+    if ((this.node.checks.alert & ALERT.ready) !== 0) this.serveReady();
   };
 
   /** Serves waiting clients, after a command has made keys that they wait for. */
@@ -128,7 +128,7 @@ export class Blocking {
     const { awaited } = this.node.keyEvents;
     this.node.dispatcher.settle();
     for (let ready = awaited.takeReady(); ready !== null; ready = awaited.takeReady()) this.serveKey(ready);
-    this.node.gate.set('ready', false);
+    this.node.checks.set('ready', false);
   }
 
   private serveKey(ready: AwaitedKey): void {
@@ -141,7 +141,7 @@ export class Blocking {
       if (!this.waiters.has(client)) type = awaited.typeOf(ready);
     }
     if (type !== TYPE_STREAM && awaited.isLossMinded) this.tellLost(ready);
-    this.node.engine.changes?.settle(); // a key that was dead when it was looked at
+    this.node.engine.changes?.endDeletions(); // a key that was dead when it was looked at
   }
 
   /** Answers the clients that wait for a stream and mind that it is gone. */
@@ -168,12 +168,12 @@ export class Blocking {
 
   /** Runs the late half of a command, with all that is noted of a command. */
   private goOn({ client, request }: Waiter, write: (reply: ReplyWriter) => void): void {
-    const { dispatcher, diagnosis, gate, host } = this.node;
+    const { dispatcher, diagnosis, checks, host } = this.node;
     const began = host.monotonicMs();
     const hasFailed = this.answer(client, write);
     const now = host.monotonicMs();
     const micros = (now - began) * 1000;
-    dispatcher.stats.wentOn(request.command, micros, hasFailed, gate.latencyTracking);
+    dispatcher.stats.wentOn(request.command, micros, hasFailed, checks.latencyTracking);
     dispatcher.begin(now);
     diagnosis.wentOn(request, client, micros);
   }
@@ -189,8 +189,8 @@ export class Blocking {
       if (withError) reply.error(ERRORS.UNBLOCKED_BY_CLIENT);
       else waiter.wait.timedOut(reply);
     });
-    const { dispatcher, gate } = this.node;
-    dispatcher.stats.wentOn(waiter.request.command, 0, true, gate.latencyTracking);
+    const { dispatcher, checks } = this.node;
+    dispatcher.stats.wentOn(waiter.request.command, 0, true, checks.latencyTracking);
     // As in Redis, an error is the failure of the command that runs when it is written, whichever client gets it.
     if (withError) dispatcher.stats.wentOn(by.command, 0, true, false);
     return true;
@@ -233,7 +233,7 @@ export class Blocking {
     reply.resp = client.resp;
     node.tracking.whileAnswering(client, () => write(reply));
     const parts = takeAll(reply);
-    if (!waiter.isMute) for (const part of parts) node.outbox.push(client, part);
+    if (!waiter.isMute) for (const part of parts) node.replyQueue.push(client, part);
     node.tracking.tellNow(client);
     const hasFailed = reply.errorCount !== errors;
     if (hasFailed) node.dispatcher.erredElsewhere(reply.lastError);
@@ -258,7 +258,7 @@ export class Blocking {
       if (client.closing) node.close(client);
       else {
         node.turnOf(client);
-        node.intake.resume(client);
+        node.requestHandler.resume(client);
       }
     }
   }

@@ -3,7 +3,7 @@
  *
  * The one fulfilment of `ClusterDoor`; it decides nothing.
  */
-import type { ClusterDoor, LinkReport } from '../../commands/cluster/door.js';
+import type { ClusterApi, LinkReport } from '../../commands/cluster/door.js';
 import type { Session } from '../../commands/handler.js';
 import type { NodeId } from '../../gossip/node-table.js';
 import type { ExplainSubject, Told } from '../../gossip/operator/explain.js';
@@ -30,7 +30,7 @@ export function followClusterConfig(config: Config, membership: Membership): voi
   });
 }
 
-export class NodeCluster implements ClusterDoor {
+export class NodeCluster implements ClusterApi {
   constructor(
     private readonly membership: Membership,
     private readonly config: Config,

@@ -19,7 +19,7 @@ import type { Clocks, Effect, Event, Replicated } from '../../gossip/turn.js';
 import type { Config } from '../config.js';
 import { busPortOf, checkAnnounceIp, isAnnounceable, mainPortOf } from '../config/announced.js';
 import { NodesFile } from './nodes-file.js';
-import { type Consequences, Performer } from './performer.js';
+import { type ClusterHooks, EffectRunner } from './performer.js';
 
 /** Memory of a link with nothing in it: as much as that of a client. */
 const LINK_BYTES = 2048;
@@ -63,7 +63,7 @@ export class Membership {
   private readonly links = new Map<LinkId, PeerLink>();
   /** The port on which the bus listens. It stays when CONFIG SET changes the client port. */
   readonly busPort: number;
-  private readonly performer: Performer;
+  private readonly effectRunner: EffectRunner;
   private readonly lastHeader = new LastHeader();
   private accepted = 0;
   /** True if the last order was one that Redis answers only after a sync. */
@@ -80,10 +80,10 @@ export class Membership {
     private readonly host: Host,
     private readonly config: Config,
     file: NodesFile,
-    consequences: Consequences,
+    hooks: ClusterHooks,
   ) {
     this.busPort = busPortOf(config);
-    this.performer = new Performer(host, file, consequences, {
+    this.effectRunner = new EffectRunner(host, file, hooks, {
       connect: (id, ip, busPort) => this.connect(id, ip, busPort),
       close: (id) => this.close(id),
       linkOf: (id) => this.links.get(id)?.link ?? null,
@@ -91,7 +91,7 @@ export class Membership {
   }
 
   /** Takes the lock of nodes.conf, reads it, and begins. Refusals in redis' words. */
-  static open(host: Host, config: Config, consequences: Consequences): Opening {
+  static open(host: Host, config: Config, hooks: ClusterHooks): Opening {
     const path = config.clusterConfigFile;
     const locked = attempt(() => host.files.lock(path));
     if (locked instanceof FileError) return refuse(`Can't open ${path} in order to acquire a lock: ${locked.message}`);
@@ -108,7 +108,7 @@ export class Membership {
     for (const line of read?.warnings ?? []) host.log.log('warning', line);
     if (!isAnnounceable(config.clusterAnnounceIp))
       host.log.log('warning', `WARNING: cluster-announce-ip is ignored. ${checkAnnounceIp(config.clusterAnnounceIp)}.`);
-    const membership = new Membership(cluster, host, config, file, consequences);
+    const membership = new Membership(cluster, host, config, file, hooks);
     membership.step({ kind: 'Start' });
     return { ok: true, membership };
   }
@@ -131,7 +131,7 @@ export class Membership {
       for (const [link, { link: bytes }] of this.links)
         if (bytes.queuedBytes() > limit) this.step({ kind: 'LinkCongested', link, queuedBytes: bytes.queuedBytes() });
     this.step({ kind: 'Tick' });
-    this.performer.tick(this.config.clusterNodeTimeout / 2);
+    this.effectRunner.tick(this.config.clusterNodeTimeout / 2);
   }
 
   order(order: Order): OrderAnswer {
@@ -143,14 +143,14 @@ export class Membership {
 
   /** Whether the last order is to be answered only when it is on disk; `run` is called then. */
   isConfirmedLater(run: () => void): boolean {
-    if (!this.mustConfirm || this.performer.isKept) return false;
-    this.performer.whenKept(run);
+    if (!this.mustConfirm || this.effectRunner.isKept) return false;
+    this.effectRunner.whenKept(run);
     return true;
   }
 
   /** Waits for the disk at once. */
   keepNow(): void {
-    this.performer.keepNow();
+    this.effectRunner.keepNow();
   }
 
   /** Publishes a message to all nodes, or to those of our shard. */
@@ -185,7 +185,7 @@ export class Membership {
 
   /** Saves what is not saved yet: at the end of the process. */
   finish(): void {
-    this.performer.finish();
+    this.effectRunner.finish();
   }
 
   /** Bytes that wait to be sent over a link. */
@@ -204,7 +204,7 @@ export class Membership {
   private step(event: Event): readonly Effect[] {
     const effects = this.cluster.step(event, this.clocks);
     this.witness?.(event, effects);
-    this.performer.perform(effects);
+    this.effectRunner.perform(effects);
     return effects;
   }
 

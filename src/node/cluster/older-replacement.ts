@@ -23,7 +23,7 @@ export function readReplacement(files: Files, path: string, inPlace: SavedCluste
 /** Removes the replacement once its state is in place: it must not come back. */
 export function dropReplacement(files: Files, path: string, folder: string): void {
   files.remove(nameOf(path));
-  files.syncFolder(folder);
+  files.syncDirectory(folder);
 }
 
 function nameOf(path: string): string {

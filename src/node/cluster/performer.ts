@@ -14,7 +14,7 @@ import type { Effect } from '../../gossip/turn.js';
 import type { NodesFile } from './nodes-file.js';
 
 /** Effects of the cluster's decisions on the rest of the node. */
-export interface Consequences {
+export interface ClusterHooks {
   roleChanged(primary: { id: string; ip: string; port: number } | null): void;
   /** The primary has answered at the address that replication is connected to. */
   primaryVerified(): void;
@@ -50,7 +50,7 @@ interface HeldSend {
 /** Bytes of held messages beyond which the node waits for a disk that hangs. */
 const MOST_HELD_BYTES = 16 << 20;
 
-export class Performer {
+export class EffectRunner {
   /** Number of the newest state that others rely on. */
   private needed = 0;
   private held: HeldSend[] = [];
@@ -62,20 +62,20 @@ export class Performer {
   constructor(
     private readonly host: Host,
     private readonly file: NodesFile,
-    private readonly consequences: Consequences,
+    private readonly hooks: ClusterHooks,
     private readonly links: Links,
   ) {
     file.onKept = () => this.release();
-    file.onFailed = (reason) => consequences.saveFailed(reason);
+    file.onFailed = (reason) => hooks.saveFailed(reason);
   }
 
   perform(effects: readonly Effect[]): void {
     for (const effect of effects) this.performOne(effect);
-    this.consequences.stepDone();
+    this.hooks.stepDone();
   }
 
   private performOne(effect: Effect): void {
-    const { consequences, host, links } = this;
+    const { hooks, host, links } = this;
     switch (effect.kind) {
       case 'Save':
         return this.save(effect);
@@ -89,28 +89,28 @@ export class Performer {
       case 'Log':
         return host.log.log(effect.level, effect.text);
       case 'RoleChanged':
-        consequences.roleChanged(effect.role === 'replica' ? effect.primary : null);
+        hooks.roleChanged(effect.role === 'replica' ? effect.primary : null);
         if (effect.role === 'primary' && !this.isKept) this.setUnkept(true);
         return;
       case 'PrimaryVerified':
-        return consequences.primaryVerified();
+        return hooks.primaryVerified();
       case 'SlotsLost':
-        return consequences.slotsLost(effect.slots);
+        return hooks.slotsLost(effect.slots);
       case 'KeysOutdated':
-        return consequences.keysOutdated();
+        return hooks.keysOutdated();
       case 'Answer':
       case 'Resync':
         return; // the part that gave the order, or was offered the sync, looks for it
       case 'StateChanged':
         return; // the redirector looks at the state for each command
       case 'WritesPaused':
-        return consequences.writesPaused(effect.untilMs);
+        return hooks.writesPaused(effect.untilMs);
       case 'WritesResumed':
-        return consequences.writesResumed();
+        return hooks.writesResumed();
       case 'OffsetWanted':
-        return consequences.offsetWanted();
+        return hooks.offsetWanted();
       case 'Published':
-        return consequences.published(effect.channel, effect.message, effect.sharded);
+        return hooks.published(effect.channel, effect.message, effect.sharded);
       default:
         return effect satisfies never;
     }
@@ -174,7 +174,7 @@ export class Performer {
   private setUnkept(isUnkept: boolean): void {
     if (this.isUnkept === isUnkept) return;
     this.isUnkept = isUnkept;
-    this.consequences.unkept(isUnkept);
+    this.hooks.unkept(isUnkept);
   }
 
   /**
@@ -196,7 +196,7 @@ export class Performer {
       run();
     } catch (error) {
       if (!(error instanceof FileError)) throw error;
-      this.consequences.saveFailed(error.message);
+      this.hooks.saveFailed(error.message);
     }
   }
 }

@@ -69,7 +69,7 @@ export class StateLog {
   /** Makes sure that the states which were read are on disk: then nodes.conf can be written over. */
   keepRead(): void {
     for (const path of this.paths) if (this.host.files.size(path) !== null) this.host.files.sync(path);
-    this.host.files.syncFolder(this.folder);
+    this.host.files.syncDirectory(this.folder);
   }
 
   /** Adds a state. Throws a FileError if there is no room. */
@@ -131,7 +131,7 @@ export class StateLog {
     };
     file.syncBeside((error) => {
       if (error !== null || this.isNamed.get(path)) return done(error);
-      this.host.files.syncFolderBeside(this.folder, (refusal) => {
+      this.host.files.syncDirectoryInBackground(this.folder, (refusal) => {
         if (this.isNamed.has(path)) this.isNamed.set(path, true);
         done(refusal);
       });
@@ -158,7 +158,7 @@ export class StateLog {
     const { file, written, text } = this;
     if (file === null || this.synced === written) return;
     file.sync();
-    if (!this.isNamed.get(this.path)) this.host.files.syncFolder(this.folder);
+    if (!this.isNamed.get(this.path)) this.host.files.syncDirectory(this.folder);
     this.isNamed.set(this.path, true);
     this.noteSynced(written, text);
   }

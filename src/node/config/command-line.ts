@@ -12,7 +12,7 @@ import { Config } from '../config.js';
 import { ConfigLoader, type LoadFailure } from './load.js';
 import { quote, splitArguments } from './setting.js';
 import { trim } from '../../base/quoting.js';
-import type { ConfigWorld } from './world.js';
+import type { ConfigEnv } from './world.js';
 
 /** `notes` are warnings for the log, to be written when it is open. */
 export type CommandLine =
@@ -42,7 +42,7 @@ Examples:
 const NOT_HERE = ['--sentinel', '--test-memory', '--check-system'];
 
 /** `argv` without the program: what the process was given, as JavaScript text. */
-export function parseCommandLine(typed: readonly string[], world: ConfigWorld): CommandLine {
+export function parseCommandLine(typed: readonly string[], world: ConfigEnv): CommandLine {
   const config = new Config(world);
   const argv = typed.map((word) => withPlainDashes(word, config));
   const [first] = argv;

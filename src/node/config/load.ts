@@ -18,7 +18,7 @@ import { hintFor, isVariable } from './file/hints.js';
 import { asMeant, beforeValue, isUtf8, type LookAlike, lookAlikes } from './file/look-alikes.js';
 import { cText, splitArguments } from './setting.js';
 import { textOf } from './file/text.js';
-import type { ConfigWorld } from './world.js';
+import type { ConfigEnv } from './world.js';
 
 /** `stderr` goes there, `log` is a warning for the log; one of them is empty. The process exits with 1. */
 export interface LoadFailure {
@@ -49,7 +49,7 @@ export class ConfigLoader {
 
   constructor(
     private readonly config: Config,
-    private readonly world: ConfigWorld,
+    private readonly world: ConfigEnv,
   ) {
     this.declarations = new Declarations(config);
   }

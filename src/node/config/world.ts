@@ -8,7 +8,7 @@
 /** Content of a file, or the system's error in its own words: 'No such file or directory'. */
 export type FileRead = { ok: true; bytes: Uint8Array } | { ok: false; error: string };
 
-export interface ConfigWorld {
+export interface ConfigEnv {
   /** The folder where bare file names are looked up. */
   folder(): string;
   /** Changes that folder; null, or the error. */
@@ -23,7 +23,7 @@ export interface ConfigWorld {
 }
 
 /** A world where `read` is all there is: any folder can be entered, any log opened, no pattern matches. */
-export function pagesWorld(read: (path: string) => Uint8Array | null): ConfigWorld {
+export function pagesWorld(read: (path: string) => Uint8Array | null): ConfigEnv {
   let folder = '/';
   return {
     folder: () => folder,

@@ -7,7 +7,7 @@
  * While one of them wants to know of short times, each command is timed by itself (`closely`); otherwise quick ones
  * share a look at the clock, and none of them takes as long as the slow log asks by default.
  */
-import type { LatencyDoor, LatencyEvent } from '../../commands/server/latency.js';
+import type { LatencyApi, LatencyEvent } from '../../commands/server/latency.js';
 import type { Stopwatch } from '../../keyspace/engine.js';
 import type { Histogram } from '../../commands/statistics/histogram.js';
 import type { Command } from '../../commands/table.js';
@@ -27,29 +27,29 @@ export class Diagnosis {
   readonly slowlog: SlowLog;
   readonly events: LatencyMonitor;
   readonly monitors: Monitors;
-  readonly latency: LatencyDoor;
+  readonly latency: LatencyApi;
   private readonly stopwatch: Stopwatch;
 
   constructor(private readonly node: Node) {
-    const { clock, config, gate, host, out, outbox } = node;
+    const { clock, config, checks, host, out, replyQueue } = node;
     const isSecret = (directive: string): boolean => config.isSecret(directive);
     this.slowlog = new SlowLog(isSecret, () => host.wallMs());
     this.events = new LatencyMonitor(() => host.wallMs());
     this.stopwatch = this.events.stopwatch(() => host.monotonicMs());
     this.monitors = new Monitors(
       out,
-      outbox,
+      replyQueue,
       isSecret,
       () => clock.wallMicros(),
-      (some) => gate.set('monitored', some),
+      (some) => checks.set('monitored', some),
       (client) => node.drop(client),
     );
-    this.latency = this.latencyDoor();
-    this.followConfig();
-    config.onChange(() => this.followConfig());
+    this.latency = this.latencyApi();
+    this.applyConfig();
+    config.onChange(() => this.applyConfig());
   }
 
-  private latencyDoor(): LatencyDoor {
+  private latencyApi(): LatencyApi {
     const { events, slowlog } = this;
     return {
       find: (name: string) => events.find(name),
@@ -66,15 +66,15 @@ export class Diagnosis {
     };
   }
 
-  private followConfig(): void {
-    const { config, engine, gate, memory } = this.node;
+  private applyConfig(): void {
+    const { config, engine, checks, memory } = this.node;
     const slowerThan = config.slowlogLogSlowerThan;
     this.slowlog.slowerThan = slowerThan;
     this.slowlog.limitTo(config.slowlogMaxLen);
     this.events.thresholdMs = config.latencyMonitorThreshold;
     memory.onSpent = this.events.isOn ? this.noteSpent : null;
     engine.stopwatch = this.events.isOn ? this.stopwatch : null;
-    gate.set('closely', this.events.isOn || (slowerThan >= 0 && slowerThan <= CLOSE_MICROS));
+    checks.set('closely', this.events.isOn || (slowerThan >= 0 && slowerThan <= CLOSE_MICROS));
   }
 
   private readonly noteSpent = (event: string, ms: number): void => this.events.note(event, ms);

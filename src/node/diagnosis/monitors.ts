@@ -17,7 +17,7 @@ import type { Command } from '../../commands/table.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import type { Client } from '../client.js';
-import type { Outbox } from '../outbox.js';
+import type { ReplyQueue } from '../outbox.js';
 import { hiddenArguments, type IsSecret, REDACTED } from './redaction.js';
 
 const UNTOLD = FLAG.ADMIN | FLAG.SKIP_MONITOR;
@@ -30,7 +30,7 @@ export class Monitors {
 
   constructor(
     private readonly out: ReplyWriter,
-    private readonly outbox: Outbox,
+    private readonly replyQueue: ReplyQueue,
     private readonly isSecret: IsSecret,
     private readonly wallMicros: () => number,
     /** Called when the first monitor comes, or the last one has gone. */
@@ -67,7 +67,7 @@ export class Monitors {
       if (!monitor.monitor) this.forget(monitor);
       else if (line === null) this.drop(monitor);
       else if (monitor === client) this.out.rawBytes(line);
-      else if (monitor.replies === 'on' && !monitor.closing) this.outbox.push(monitor, line);
+      else if (monitor.replies === 'on' && !monitor.closing) this.replyQueue.push(monitor, line);
     }
   }
 

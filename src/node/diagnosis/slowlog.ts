@@ -9,7 +9,7 @@
  */
 import Denque from 'denque';
 import { FLAG } from '../../commands/row.js';
-import type { SlowEntry, SlowLogDoor } from '../../commands/server/slowlog.js';
+import type { SlowEntry, SlowLogApi } from '../../commands/server/slowlog.js';
 import type { Command } from '../../commands/table.js';
 import type { Request } from '../../resp/request.js';
 import type { Client } from '../client.js';
@@ -20,7 +20,7 @@ const MAX_BYTES = 128;
 /** Heap bytes of an entry, and of the Buffer object of each argument. */
 const OBJECT_BYTES = 120;
 
-export class SlowLog implements SlowLogDoor {
+export class SlowLog implements SlowLogApi {
   readonly name = 'slow log';
   /** slowlog-log-slower-than in µs; below 0 nothing is slow. */
   slowerThan = -1;

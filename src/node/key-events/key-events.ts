@@ -46,12 +46,12 @@ export class KeyEvents implements KeyObserver {
   }
 
   /** The value of notify-keyspace-events. */
-  followConfig(notify: number): void {
+  applyConfig(notify: number): void {
     this.notifications.follow(notify);
     this.review();
   }
 
-  followRole(takesWritesAsReplica: boolean): void {
+  onRoleChange(takesWritesAsReplica: boolean): void {
     if (!takesWritesAsReplica) this.ownMortals = null;
     else this.ownMortals ??= new OwnMortals(this.engine);
     this.review();

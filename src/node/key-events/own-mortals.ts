@@ -38,7 +38,7 @@ export class OwnMortals {
   }
 
   happened(database: number, bytes: Uint8Array, offset: number, length: number, event: number): void {
-    if (!GIVES_TIME.has(event) || this.engine.sparesDead) return;
+    if (!GIVES_TIME.has(event) || this.engine.isExpirySuspended) return;
     let keys = this.keys.get(database);
     if (keys === undefined) this.keys.set(database, (keys = new KeyNumbers(this.engine.random)));
     // Without memory the key is not remembered. It still reads as expired.
@@ -65,16 +65,16 @@ export class OwnMortals {
       } while (cursor !== 0 && living <= LIVING_AT_MOST);
       this.cursors.set(database, cursor);
     }
-    this.engine.changes?.settle();
+    this.engine.changes?.endDeletions();
   }
 
   /** True if the key is gone, or has no expiry time. */
   private expireOne(database: number, bytes: Buffer): boolean {
     const db = this.engine.database(database);
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-    const e = this.engine.amongDead(() => db.peekBytes(bytes, view, 0, bytes.length));
+    const e = this.engine.withExpiredKeys(() => db.peekBytes(bytes, view, 0, bytes.length));
     if (e === NONE || (db.meta(e) & EXTRA) === 0) return true;
-    if (!db.isDead(e)) return false;
+    if (!db.isExpired(e)) return false;
     db.expireNow(e, db.tableOf(e));
     return true;
   }

@@ -31,12 +31,12 @@ export class HeldExec {
     readonly client: Client,
     mark: number,
   ) {
-    const { gate, dispatcher, out } = node;
+    const { checks, dispatcher, out } = node;
     this.request = request.copy();
     this.unit = dispatcher.propagation.setAside();
-    this.isReady = (gate.alert & ALERT.ready) !== 0;
-    gate.set('ready', false);
-    gate.isAmidExec = true;
+    this.isReady = (checks.alert & ALERT.ready) !== 0;
+    checks.set('ready', false);
+    checks.isAmidExec = true;
     if (client.stopped === null) throw new Error('an EXEC waits that did not stop');
     client.stopped.answered = out.takeFrom(mark);
   }
@@ -44,24 +44,24 @@ export class HeldExec {
   /** Continues the EXEC where it stopped, to its end or to the next MIGRATE. It is its client's turn. */
   goOn(): void {
     const { node, client } = this;
-    const { gate, intake, outbox, dispatcher } = node;
-    gate.isAmidExec = false;
-    const waiting = gate.endPause('migrate');
+    const { checks, requestHandler, replyQueue, dispatcher } = node;
+    checks.isAmidExec = false;
+    const waiting = checks.endPause('migrate');
     node.followExpiry();
-    outbox.sendAll();
-    if (client.pushed !== null) outbox.pushFirst(client);
-    if (this.isReady) gate.set('ready', true);
+    replyQueue.sendAll();
+    if (client.pushed !== null) replyQueue.pushFirst(client);
+    if (this.isReady) checks.set('ready', true);
     dispatcher.propagation.goOn(this.unit);
     client.waiting = false;
-    intake.served = client;
+    requestHandler.served = client;
     dispatcher.call(this.request, client);
     if (client.stopped === null) {
       node.noteTime(dispatcher.startedMs); // the time that keys expire by has stood still until now
-      gate.commandOver(this.request.command, client);
+      checks.commandOver(this.request.command, client);
     }
-    intake.served = null;
-    if (client.gone) intake.dropReplies();
-    else outbox.flush(client);
+    requestHandler.served = null;
+    if (client.gone) requestHandler.dropReplies();
+    else replyQueue.flush(client);
     if (client.stopped === null) this.over(waiting);
     else node.host.endOfTurn(() => node.blocking.letGoOn(waiting)); // they wait again, in the same order
   }
@@ -75,6 +75,6 @@ export class HeldExec {
     if (client.gone) node.gone(client); // it may have subscribed since
     client.waiting = true;
     node.host.endOfTurn(() => node.blocking.letGoOn([client, ...waiting]));
-    node.replication.upstream.stream?.goOn();
+    node.replication.primaryLink.stream?.goOn();
   }
 }

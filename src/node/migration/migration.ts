@@ -21,9 +21,9 @@
  */
 import { byteString } from '../../base/text.js';
 import type { Timer } from '../../base/host.js';
-import type { MigrateOrder, MigrationDoor, Outcome } from '../../commands/migration/door.js';
+import type { MigrateOptions, MigrationApi, Outcome } from '../../commands/migration/door.js';
 import type { Session } from '../../commands/handler.js';
-import { NONE, IMMORTAL } from '../../keyspace/entry.js';
+import { NONE, NO_EXPIRY } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/keyspace.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
@@ -42,7 +42,7 @@ const CONNECTING_FAILED = 'IOERR error or timeout connecting to the client';
 const WRITING_FAILED = 'IOERR error or timeout writing to target instance';
 const READING_FAILED = 'IOERR error or timeout reading to target instance';
 
-export class Migration implements MigrationDoor {
+export class Migration implements MigrationApi {
   readonly targets: Targets;
   private transfer: Transfer | null = null;
   private held: HeldExec | null = null;
@@ -54,7 +54,7 @@ export class Migration implements MigrationDoor {
     this.targets = new Targets(node);
   }
 
-  begin(order: MigrateOrder, request: Request, session: Session): void {
+  begin(order: MigrateOptions, request: Request, session: Session): void {
     const { node } = this;
     const client = session as Client;
     if (client.inExec) return this.beginInExec(order, request, client);
@@ -73,7 +73,7 @@ export class Migration implements MigrationDoor {
     this.transfer.attempt();
   }
 
-  private beginInExec(order: MigrateOrder, request: Request, client: Client): void {
+  private beginInExec(order: MigrateOptions, request: Request, client: Client): void {
     const { node } = this;
     if (this.isHurried) return void (this.outcome = { error: READING_FAILED, left: [] });
     this.transfer = new Transfer(node, this.targets, order, request.copy(), client, (error, left) => {
@@ -131,8 +131,8 @@ export class Migration implements MigrationDoor {
 
   /** Counts the whole time of a MIGRATE in the statistics, although other clients were served in between. */
   private count(request: Request, client: Client, micros: number, hasFailed: boolean): void {
-    const { dispatcher, gate, diagnosis } = this.node;
-    dispatcher.stats.wentOn(request.command, micros, hasFailed, gate.latencyTracking);
+    const { dispatcher, checks, diagnosis } = this.node;
+    dispatcher.stats.wentOn(request.command, micros, hasFailed, checks.latencyTracking);
     diagnosis.tookLong(request, client, micros);
   }
 
@@ -176,7 +176,7 @@ class Transfer implements TargetUser {
   constructor(
     private readonly node: Node,
     private readonly targets: Targets,
-    private readonly order: MigrateOrder,
+    private readonly order: MigrateOptions,
     private readonly request: Request,
     private readonly client: Client,
     private readonly done: (error: string | null, left: readonly number[]) => void,
@@ -237,7 +237,7 @@ class Transfer implements TargetUser {
   /** Milliseconds that the key has left; 0 if it does not expire. */
   private lifeOf(e: number): string {
     const at = this.database.expireAt(e);
-    return at === IMMORTAL ? '0' : String(Math.max(1, at - this.database.engine.now));
+    return at === NO_EXPIRY ? '0' : String(Math.max(1, at - this.database.engine.now));
   }
 
   reply(reply: Reply): void {
@@ -339,6 +339,6 @@ class Transfer implements TargetUser {
     if (deleted.length === 0) return;
     const words = node.dispatcher.propagation.aside(database.index, deleted.length + 1).word('DEL');
     for (const i of deleted) words.argument(request, i);
-    node.dispatcher.propagation.settle();
+    node.dispatcher.propagation.endDeletions();
   }
 }

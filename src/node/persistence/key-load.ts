@@ -4,7 +4,7 @@
  *
  * INFO persistence shows the last one: keys loaded, keys dropped because their time had come.
  */
-import { NoRoom } from '../../keyspace/memory/supply.js';
+import { OutOfMemoryError } from '../../keyspace/memory/supply.js';
 import type { Fed, LoadOptions, LoadTarget } from '../../persistence/load-terms.js';
 import { RdbLoader } from '../../persistence/rdb-reader.js';
 import type { Node } from '../node.js';
@@ -13,7 +13,7 @@ const MEGABYTE = 1024 * 1024;
 /** Number of keys without members that are named in the log. */
 const NAMED = 10;
 
-export function describeShortage({ engine }: Node, { message }: NoRoom): string {
+export function describeShortage({ engine }: Node, { message }: OutOfMemoryError): string {
   return `out of memory after ${Math.round(engine.arena.used / MEGABYTE)} MiB of keys: ${message}`;
 }
 
@@ -53,7 +53,7 @@ export class KeyLoad {
     try {
       return this.feed(bytes);
     } catch (error) {
-      if (!(error instanceof NoRoom)) throw error;
+      if (!(error instanceof OutOfMemoryError)) throw error;
       return { kind: 'broken', reason: describeShortage(this.node, error) };
     }
   }

@@ -6,7 +6,7 @@
  *   anything wrong with it ──▶ the log says what, and the process ends: the file stays as it is
  */
 import { FileError } from '../../base/host.js';
-import { NoRoom } from '../../keyspace/memory/supply.js';
+import { OutOfMemoryError } from '../../keyspace/memory/supply.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
 import type { Node } from '../node.js';
 import type { Loading } from '../replication/sync-intake.js';
@@ -126,8 +126,8 @@ export class StartLoading {
   }
 
   private unreadable(error: unknown): void {
-    if (!(error instanceof FileError || error instanceof NoRoom)) throw error;
-    const reason = error instanceof NoRoom ? describeShortage(this.node, error) : error.message;
+    if (!(error instanceof FileError || error instanceof OutOfMemoryError)) throw error;
+    const reason = error instanceof OutOfMemoryError ? describeShortage(this.node, error) : error.message;
     this.node.log('warning', `Fatal error loading the DB: ${reason}. Exiting.`);
     this.exit();
   }

@@ -103,7 +103,7 @@ export function moveIntoPlace(node: Node, temp: string): boolean {
   try {
     files.rename(temp, node.config.dbfilename);
     step = 'fsyncFileDir';
-    files.syncFolder(FOLDER);
+    files.syncDirectory(FOLDER);
   } catch (error) {
     return failed(node, temp, step, messageOf(error));
   }
@@ -143,13 +143,13 @@ export function writeAll(node: Node, writer: KeyWriter, aux: Aux, put: (bytes: U
       keys++;
       if (writer.pendingBytes >= PART_BYTES) put(writer.lend());
     };
-  engine.amongDead(() => {
+  engine.withExpiredKeys(() => {
     writer.begin(aux);
     writeLibraries(node, writer);
     for (let i = 0; i < engine.databaseCount; i++) {
       const db = engine.database(i);
       if (db.size === 0) continue;
-      writer.selectDatabase(i, db.size, db.mortalCount);
+      writer.selectDatabase(i, db.size, db.volatileCount);
       eachKey(db, entryOf(db));
     }
     writer.end();

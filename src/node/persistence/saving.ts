@@ -8,7 +8,7 @@
  *
  * One save runs at a time, and none beside a snapshot for replicas.
  */
-import type { Reload, SavingDoor } from '../../commands/server/saving.js';
+import type { Reload, SavingApi } from '../../commands/server/saving.js';
 import type { Node } from '../node.js';
 import { reloadNow } from './rdb-load.js';
 import { auxOf, failed, moveIntoPlace, saveNow, tempName, writerFor } from './rdb-file.js';
@@ -23,7 +23,7 @@ export interface LoadFigures {
   readonly makerBytes: number;
 }
 
-export class Saving implements SavingDoor {
+export class Saving implements SavingApi {
   /**
    * Time of the last save for clients, in wall seconds. Waiting times are measured with the clock that never goes back.
    */

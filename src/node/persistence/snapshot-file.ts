@@ -18,7 +18,7 @@ import {
   messageOf,
   type Timer,
   type WriterEnd,
-  type WriterOrder,
+  type WriterOptions,
 } from '../../base/host.js';
 import { Snapshot } from '../../persistence/snapshot.js';
 import type { KeyWriter } from '../../persistence/key-writer.js';
@@ -35,7 +35,7 @@ const RETRY_MS = 1;
 /** Signal with which redis ends its child when the file is not wanted any more: that is no error. */
 export const NOT_WANTED = 10;
 
-export interface FileOrder extends WriterOrder {
+export interface FileOrder extends WriterOptions {
   readonly writer: KeyWriter;
   /** Facts at the beginning of the file, as of the moment that it shows. */
   aux(): Aux;

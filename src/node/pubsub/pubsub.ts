@@ -9,7 +9,7 @@
  */
 import { Glob } from '../../base/glob.js';
 import type { Session } from '../../commands/handler.js';
-import type { PubSubDoor, TopicKind } from '../../commands/pubsub/door.js';
+import type { PubSubApi, TopicKind } from '../../commands/pubsub/door.js';
 import type { Request } from '../../resp/request.js';
 import type { Client } from '../client.js';
 import { Book } from './book.js';
@@ -41,7 +41,7 @@ const UNSUBSCRIBED: Readonly<Record<TopicKind, string>> = {
 };
 const KINDS: readonly TopicKind[] = ['channel', 'pattern', 'shard'];
 
-export class PubSub implements PubSubDoor {
+export class PubSub implements PubSubApi {
   private readonly books: Readonly<Record<TopicKind, Book<Client>>> = {
     channel: new Book(),
     pattern: new Book(),

@@ -15,8 +15,8 @@ import type { Reach, Surroundings } from './pubsub.js';
 import type { ShardView } from './shard-slots.js';
 
 /** Moves the messages that wait for the client being served into its replies. */
-export function writeQueuedPushes({ outbox }: Node, client: Client): void {
-  if (client.pushed !== null && getsReplies(client)) outbox.pushFirst(client);
+export function writeQueuedPushes({ replyQueue }: Node, client: Client): void {
+  if (client.pushed !== null && getsReplies(client)) replyQueue.pushFirst(client);
 }
 
 /** False if CLIENT REPLY discards the output of the current command. Push messages must not be discarded with it. */
@@ -34,12 +34,12 @@ export class NodeSurroundings implements Surroundings {
   }
 
   deliver(client: Client, message: Buffer): void {
-    const { clientEviction, doorman, intake, out, outbox, scripting } = this.node;
+    const { clientEviction, clientLimits, requestHandler, out, replyQueue, scripting } = this.node;
     if (client.closing || client.gone) return;
-    const isInline = intake.served === client && scripting.caller !== client && client.pushed === null;
+    const isInline = requestHandler.served === client && scripting.caller !== client && client.pushed === null;
     if (isInline && getsReplies(client)) return out.rawBytes(message);
-    outbox.push(client, message);
-    if (client.pushedBytes > UNLIMITED_BYTES && !doorman.mayHold(client, client.waitingBytes)) return;
+    replyQueue.push(client, message);
+    if (client.pushedBytes > UNLIMITED_BYTES && !clientLimits.mayHold(client, client.waitingBytes)) return;
     clientEviction.update(client);
   }
 

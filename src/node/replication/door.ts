@@ -3,7 +3,7 @@
  *
  * It decides nothing; it only knows which client a session is.
  */
-import type { HandoverOrder, ReplicationDoor } from '../../commands/replication/door.js';
+import type { FailoverOptions, ReplicationApi } from '../../commands/replication/door.js';
 import type { Session } from '../../commands/handler.js';
 import type { Feed } from '../../replication/primary.js';
 import type { PsyncRequest } from '../../replication/psync.js';
@@ -11,7 +11,7 @@ import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 import type { Replication } from './replication.js';
 
-export class NodeReplication implements ReplicationDoor {
+export class NodeReplication implements ReplicationApi {
   constructor(
     private readonly node: Node,
     private readonly replication: Replication,
@@ -67,11 +67,11 @@ export class NodeReplication implements ReplicationDoor {
   }
 
   sendAck(): void {
-    this.replication.upstream.sendAck();
+    this.replication.primaryLink.sendAck();
   }
 
   seenBy(session: Session): number {
-    return this.node.intake.hasRunSome ? this.replication.history.offset : (session as Client).hasSeen;
+    return this.node.requestHandler.hasRunSome ? this.replication.history.offset : (session as Client).hasSeen;
   }
 
   countAcks(offset: number): number {
@@ -82,7 +82,7 @@ export class NodeReplication implements ReplicationDoor {
     this.replication.wait(session as Client, offset, replicas);
   }
 
-  handOver(order: HandoverOrder): string | null {
+  handOver(order: FailoverOptions): string | null {
     return this.replication.handover.begin(order);
   }
 
@@ -91,6 +91,6 @@ export class NodeReplication implements ReplicationDoor {
   }
 
   private lineOf(session: Session): string {
-    return this.node.clientsDoor.describe(session as Client, null);
+    return this.node.clientsApi.describe(session as Client, null);
   }
 }

@@ -6,7 +6,7 @@
  *                                └──── ABORT, TIMEOUT ──────────────┴──── refused ──▶ primary again
  */
 import { ERRORS } from '../../base/errors.js';
-import type { HandoverOrder } from '../../commands/replication/door.js';
+import type { FailoverOptions } from '../../commands/replication/door.js';
 import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 
@@ -14,8 +14,8 @@ export type HandoverState = 'no-failover' | 'waiting-for-sync' | 'failover-in-pr
 
 export class Handover {
   state: HandoverState = 'no-failover';
-  private order: HandoverOrder | null = null;
-  private target: HandoverOrder['target'] = null;
+  private order: FailoverOptions | null = null;
+  private target: FailoverOptions['target'] = null;
   private deadline: number | null = null;
 
   constructor(private readonly node: Node) {}
@@ -25,7 +25,7 @@ export class Handover {
   }
 
   /** Begins a handover. Null, or the reason why that is not possible. */
-  begin(order: HandoverOrder): string | null {
+  begin(order: FailoverOptions): string | null {
     const { node } = this;
     const { replication } = node;
     if (this.isOn) return ERRORS.FAILOVER_RUNS;
@@ -60,7 +60,7 @@ export class Handover {
     this.handOver(target);
   }
 
-  private findSynced(): HandoverOrder['target'] {
+  private findSynced(): FailoverOptions['target'] {
     const { replicas, history } = this.node.replication;
     for (const client of replicas.clients) {
       const place = { host: replicas.hostOf(client), port: client.feed?.listeningPort ?? 0 };

@@ -41,7 +41,7 @@ export function serveReplica(node: Node, client: Client, request: Request): void
   if (!wasReplica || client.gone || out.mark() === mark) return;
   out.dropFrom(mark);
   const name = node.table.commands[request.command]?.name ?? '<unknown>';
-  const line = node.clientsDoor.describe(client, null);
+  const line = node.clientsApi.describe(client, null);
   node.log('warning', `Replica generated a reply to command '${name}', disconnecting it: ${line}`);
   if (out.errorCount !== errors) errorToPeer(node, client, request.command, out.lastError);
   node.drop(client);

@@ -95,7 +95,7 @@ export class PrimaryStream {
   ) {
     this.readOffset = this.passedOffset = this.reachedOffset = startOffset;
     this.parser = this.freshParser();
-    this.kept = new Backlog(0, 0, node.intake.spares);
+    this.kept = new Backlog(0, 0, node.requestHandler.spares);
     const connection = new PrimaryConnection(link, () => (this.endedAt ??= node.host.monotonicMs()));
     this.client = node.clients.adopt(connection, node.host.monotonicMs());
     this.client.fromPrimary = true;
@@ -107,8 +107,8 @@ export class PrimaryStream {
   }
 
   private freshParser(): RequestParser {
-    const { config, intake } = this.node;
-    return new RequestParser(intake.spares.take(BUFFER_BYTES), config, intake.spares);
+    const { config, requestHandler } = this.node;
+    return new RequestParser(requestHandler.spares.take(BUFFER_BYTES), config, requestHandler.spares);
   }
 
   /** Offset behind the last byte that came, applied or not. */
@@ -142,9 +142,9 @@ export class PrimaryStream {
   /** Runs all complete commands. False if something came that no primary sends: nothing from there on is run. */
   private runAll(): boolean {
     const { node } = this;
-    node.engine.spareDead(true);
+    node.engine.suspendExpiry(true);
     const isStream = this.runBatches();
-    node.engine.spareDead(false);
+    node.engine.suspendExpiry(false);
     if (!isStream) node.log('warning', TYPED);
     return isStream;
   }

@@ -62,7 +62,7 @@ export class WriteGuard {
   }
 
   review(): void {
-    const { gate, replication, scripting, storage } = this.node;
+    const { checks, replication, scripting, storage } = this.node;
     const refusesSome =
       scripting.busyReply !== null ||
       replication.isReplica ||
@@ -70,7 +70,7 @@ export class WriteGuard {
       this.needsReplicas ||
       storage.saving.refusesWrites ||
       storage.aof.trouble !== null;
-    gate.set('refusesSome', refusesSome);
+    checks.set('refusesSome', refusesSome);
   }
 
   private get needsReplicas(): boolean {

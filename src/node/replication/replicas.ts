@@ -40,7 +40,7 @@ export class Replicas {
 
   add(client: Client): void {
     this.clients.add(client);
-    this.node.gate.set('replicas', true);
+    this.node.checks.set('replicas', true);
   }
 
   forget(client: Client): void {
@@ -48,7 +48,7 @@ export class Replicas {
     this.answered = this.answered.filter((other) => other !== client);
     this.node.log('warning', `Connection with replica ${this.nameOf(client)} lost.`);
     if (client.feed !== null) client.feed.stage = 'none';
-    this.node.gate.set('replicas', this.clients.size > 0);
+    this.node.checks.set('replicas', this.clients.size > 0);
     if (this.clients.size === 0) this.noneSince = this.node.host.monotonicMs();
     this.trim();
   }
@@ -90,7 +90,7 @@ export class Replicas {
   /** Called when the stream has new bytes: they are sent before the next reply, or when the turn is over. */
   wake(): void {
     if (this.clients.size === 0) return;
-    if (this.node.config.replStreamBeforeReplies) this.node.outbox.replicate = this.writeAhead;
+    if (this.node.config.replStreamBeforeReplies) this.node.replyQueue.replicate = this.writeAhead;
     if (this.isArmed) return;
     this.isArmed = true;
     this.node.host.endOfTurn(this.pump);
@@ -103,8 +103,8 @@ export class Replicas {
 
   private readonly pump = (): void => {
     this.isArmed = false;
-    this.node.outbox.sendAll(); // +CONTINUE precedes the stream
-    this.node.outbox.prepare();
+    this.node.replyQueue.sendAll(); // +CONTINUE precedes the stream
+    this.node.replyQueue.prepare();
     if (this.answered.length !== this.clients.size) this.answered = [...this.clients];
     let isBehind = false;
     for (const client of this.answered) if (this.send(client)) isBehind = true;
@@ -124,7 +124,7 @@ export class Replicas {
     if (client.gone || feed === null || feed.place === null || backlog === null) return false;
     this.write(client);
     const waiting = backlog.end - feed.place + link.queuedBytes();
-    if (!this.node.doorman.mayHold(client, waiting)) return false;
+    if (!this.node.clientLimits.mayHold(client, waiting)) return false;
     return feed.stage === 'online' && feed.place < backlog.end;
   }
 

@@ -20,9 +20,9 @@ import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 import { Handover } from './handover.js';
 import { Replicas } from './replicas.js';
-import { SyncDesk } from './sync-desk.js';
+import { SyncScheduler } from './sync-desk.js';
 import type { Loading } from './sync-intake.js';
-import { Upstream } from './upstream.js';
+import { PrimaryLink } from './upstream.js';
 
 const ID_DIGITS = 40;
 const SECOND_MS = 1000;
@@ -38,9 +38,9 @@ export class Replication implements ChangeSink {
   backlog: Backlog | null = null;
   /** The primary that this node copies; null if this node is a primary. */
   primary: { readonly host: string; readonly port: number } | null = null;
-  readonly upstream: Upstream;
+  readonly primaryLink: PrimaryLink;
   readonly replicas: Replicas;
-  readonly desk: SyncDesk;
+  readonly desk: SyncScheduler;
   readonly handover: Handover;
   readonly waits = new WaitList<Client>();
   /** INFO: bytes of the stream and of snapshots. */
@@ -55,14 +55,14 @@ export class Replication implements ChangeSink {
 
   constructor(private readonly node: Node) {
     this.history = new History(() => randomId(() => node.host.random()));
-    this.upstream = new Upstream(node, {
+    this.primaryLink = new PrimaryLink(node, {
       reached: (offset) => (this.history.offset = offset),
       applied: (bytes, from, to) => this.passOn(bytes, from, to),
-      broken: (reason) => this.upstream.streamBroken(reason),
-      halted: (write) => this.upstream.haltAt(write),
+      broken: (reason) => this.primaryLink.streamBroken(reason),
+      halted: (write) => this.primaryLink.haltAt(write),
     });
     this.replicas = new Replicas(node);
-    this.desk = new SyncDesk(node);
+    this.desk = new SyncScheduler(node);
     this.handover = new Handover(node);
     node.memory.heldBy.backlog = () => this.backlog?.bytes ?? 0;
     node.config.onAct('repl-backlog', () => {
@@ -101,11 +101,11 @@ export class Replication implements ChangeSink {
 
   /** True while the stream of our primary is running. */
   get isConnected(): boolean {
-    return this.upstream.follower.state === 'connected';
+    return this.primaryLink.follower.state === 'connected';
   }
 
   get loading(): Loading | null {
-    return this.upstream.intake?.loading ?? this.node.loading.facts;
+    return this.primaryLink.intake?.loading ?? this.node.loading.facts;
   }
 
   // ── the stream ────────────────────────────────────────────────────────────
@@ -150,31 +150,31 @@ export class Replication implements ChangeSink {
   }
 
   private createBacklog(): void {
-    this.backlog = new Backlog(this.node.config.replBacklogSize, this.history.offset, this.node.intake.spares);
-    this.followRole();
+    this.backlog = new Backlog(this.node.config.replBacklogSize, this.history.offset, this.node.requestHandler.spares);
+    this.onRoleChange();
   }
 
   private dropBacklog(): void {
     this.backlog = null;
-    this.followRole();
+    this.onRoleChange();
   }
 
   // ── roles ─────────────────────────────────────────────────────────────────
 
   follow(host: string, port: number, isHandover: boolean): void {
-    const { node, upstream } = this;
+    const { node, primaryLink } = this;
     const wasPrimary = this.primary === null;
     this.primary = { host, port };
-    upstream.isSynced = false;
+    primaryLink.isSynced = false;
     node.blocking.endAll();
     if (wasPrimary) {
       node.log('notice', SYNTHESIZED);
-      upstream.canResume = true;
-      upstream.standAtDatabase(0);
+      primaryLink.canResume = true;
+      primaryLink.standAtDatabase(0);
     }
-    this.followRole();
+    this.onRoleChange();
     node.server.oomScore.follow();
-    if (this.mayConnect) upstream.step({ kind: 'Follow', host, port, isHandover });
+    if (this.mayConnect) primaryLink.step({ kind: 'Follow', host, port, isHandover });
   }
 
   /** Takes the role from the configuration file, before the data file is loaded. */
@@ -182,31 +182,31 @@ export class Replication implements ChangeSink {
     const { replicaof } = this.node.config;
     if (replicaof === null) return;
     this.primary = replicaof;
-    this.followRole();
+    this.onRoleChange();
   }
 
   /** Connects to the primary, after our own file was loaded: what that lacks may be asked for. */
   begin(): void {
     this.mayConnect = true;
-    if (this.primary !== null) this.upstream.step({ kind: 'Follow', ...this.primary, isHandover: false });
+    if (this.primary !== null) this.primaryLink.step({ kind: 'Follow', ...this.primary, isHandover: false });
   }
 
   /** Makes this replica a primary; false if it is one already. */
   promote(): boolean {
     if (this.primary === null) return false;
-    const { upstream } = this;
+    const { primaryLink } = this;
     this.primary = null;
-    upstream.step({ kind: 'Leave' });
-    upstream.forgetPlace();
-    upstream.downAt = null;
+    primaryLink.step({ kind: 'Leave' });
+    primaryLink.forgetPlace();
+    primaryLink.downAt = null;
     // A halted replica may hold part of a transaction, so no other server shares its history.
-    if (upstream.halt === null) this.branch();
+    if (primaryLink.halt === null) this.branch();
     else this.history.renew();
-    upstream.halt = null;
+    primaryLink.halt = null;
     this.replicas.disconnectAll();
     this.replicas.noneSince = this.node.host.monotonicMs();
     this.node.dispatcher.propagation.forgetDatabase('stream');
-    this.followRole();
+    this.onRoleChange();
     this.node.server.oomScore.follow();
     this.node.storage.aof.restart(); // a sync that came to nothing may have ended it
     return true;
@@ -227,7 +227,7 @@ export class Replication implements ChangeSink {
   }
 
   /** Adapts all parts of the node that depend on its role. */
-  private followRole(): void {
+  private onRoleChange(): void {
     const { node } = this;
     node.dispatcher.propagation.setSink('stream', this.primary === null && this.backlog !== null ? this : null);
     node.followExpiry();
@@ -250,8 +250,8 @@ export class Replication implements ChangeSink {
    * Ends the old stream, since our data is about to be replaced by that of a primary: no replica can continue from it.
    */
   beginNewHistory(): void {
-    this.upstream.forgetPlace();
-    this.upstream.isSynced = false;
+    this.primaryLink.forgetPlace();
+    this.primaryLink.isSynced = false;
     this.replicas.disconnectAll();
     this.desk.abandon(); // a file of the old keys would take the place of the new ones
     this.dropBacklog();
@@ -278,7 +278,7 @@ export class Replication implements ChangeSink {
   /** The database a file has to name, so that the stream can go on behind it; null where there is no stream. */
   get savedDatabase(): number | null {
     if (this.primary === null) return this.backlog === null ? null : this.node.dispatcher.propagation.selectedDatabase;
-    return this.upstream.canResume ? this.upstream.streamDatabase : null;
+    return this.primaryLink.canResume ? this.primaryLink.streamDatabase : null;
   }
 
   /** Takes over the place in a stream that the loaded file names: a replica continues there, and so may the replicas of
@@ -289,11 +289,11 @@ export class Replication implements ChangeSink {
     const database = Number(aux.get('repl-stream-db') ?? -1);
     const isSaid = id.length === ID_DIGITS && Number.isSafeInteger(offset) && offset >= 0;
     if (!isSaid || !(database >= 0 && database < this.node.engine.databaseCount) || this.backlog !== null) return;
-    const { history, upstream, node } = this;
+    const { history, primaryLink, node } = this;
     if (node.isReplica) {
       history.adopt(id, offset);
-      upstream.canResume = true;
-      upstream.standAtDatabase(database);
+      primaryLink.canResume = true;
+      primaryLink.standAtDatabase(database);
       return;
     }
     history.secondId = id;
@@ -310,7 +310,7 @@ export class Replication implements ChangeSink {
     const { propagation } = this.node.dispatcher;
     if (this.backlog === null || propagation.sinkOf('stream') === null) return;
     propagation.removed(database, key, viewOf(key), 0, key.length, false);
-    propagation.settle();
+    propagation.endDeletions();
   }
 
   // ── WAIT ──────────────────────────────────────────────────────────────────
@@ -332,7 +332,7 @@ export class Replication implements ChangeSink {
 
   /** Asks replicas for their offsets; not in a pause, in which our offset must stay as it is. */
   askReplicas(): void {
-    if (this.primary === null && this.node.gate.pause === null)
+    if (this.primary === null && this.node.checks.pause === null)
       this.node.dispatcher.propagation.command('REPLCONF', 'GETACK', '*');
   }
 
@@ -357,9 +357,9 @@ export class Replication implements ChangeSink {
     if (now - this.tickedAt < period - HANDOVER_TICK_MS / 2) return;
     this.tickedAt = now;
     this.handover.tick();
-    this.upstream.step({ kind: 'Tick' });
-    this.upstream.sendAck();
-    this.upstream.showLife();
+    this.primaryLink.step({ kind: 'Tick' });
+    this.primaryLink.sendAck();
+    this.primaryLink.showLife();
     if (this.seconds++ % this.node.config.replPingReplicaPeriod === 0) this.pingReplicas();
     this.replicas.tick(this.desk.isSpooling);
     this.freeUnusedBacklog(now);
@@ -369,7 +369,7 @@ export class Replication implements ChangeSink {
   /** Sends pings, by which replicas can tell silence from a broken link. While our role is handed over, offsets stay as
    *  they are. */
   private pingReplicas(): void {
-    const isPaused = this.node.gate.isPausedFor('failover');
+    const isPaused = this.node.checks.isPausedFor('failover');
     if (this.primary === null && this.replicas.size > 0 && !isPaused) this.node.dispatcher.propagation.command('PING');
   }
 
@@ -386,17 +386,17 @@ export class Replication implements ChangeSink {
 
   /** Facts about our data for the cluster. */
   get facts(): Omit<Replicated, 'kind'> {
-    const { history, upstream } = this;
+    const { history, primaryLink } = this;
     const keysHeld = this.node.engine.size;
     if (this.primary === null) return { offset: history.offset, ageMs: 0, synced: true, keysHeld };
     const now = this.node.host.monotonicMs();
-    const since = upstream.stream === null ? upstream.downAt : upstream.heardAt;
+    const since = primaryLink.stream === null ? primaryLink.downAt : primaryLink.heardAt;
     return {
-      offset: upstream.canResume ? history.offset : 0,
+      offset: primaryLink.canResume ? history.offset : 0,
       ageMs: since === null ? Number.POSITIVE_INFINITY : now - since,
-      synced: upstream.isSynced,
+      synced: primaryLink.isSynced,
       keysHeld,
-      ...(upstream.halt === null ? {} : { halt: upstream.halt }),
+      ...(primaryLink.halt === null ? {} : { halt: primaryLink.halt }),
     };
   }
 }

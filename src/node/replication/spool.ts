@@ -22,7 +22,7 @@ export function syncFileName(host: Host, pid: number): string {
   return `temp-${Math.floor(host.wallMs() / 1000)}.${pid}.${Math.floor(host.random() * 1e6)}.rdb`;
 }
 
-export class Spool {
+export class TempRdbFile {
   readonly path: string;
   private readonly file: LogFile;
   private readonly waiting = Buffer.allocUnsafeSlow(PIECE_BYTES);

@@ -16,7 +16,7 @@ import { SocketSync } from './socket-sync.js';
 
 const CANNOT_ATTACH = "Can't attach the replica to the current BGSAVE.";
 
-export class SyncDesk {
+export class SyncScheduler {
   /** INFO sync_full, sync_partial_ok, sync_partial_err. */
   readonly counts = { full: 0, partial: 0, refused: 0 };
   /** The full sync whose snapshot is being taken. */

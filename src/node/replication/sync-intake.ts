@@ -11,7 +11,7 @@
  */
 import { type FileError, messageOf } from '../../base/host.js';
 import type { ResyncOffer } from '../../gossip/failover/rescue.js';
-import { NoRoom } from '../../keyspace/memory/supply.js';
+import { OutOfMemoryError } from '../../keyspace/memory/supply.js';
 import { RdbDryRun } from '../../persistence/inspect/dry-run.js';
 import type { Fed } from '../../persistence/load-terms.js';
 import { type Peek, peek } from '../../persistence/rdb-peek.js';
@@ -22,8 +22,8 @@ import { LOAD_SLICE_MS } from '../persistence/load.js';
 import { Pace } from '../persistence/pace.js';
 import { discard, EMPTIED_AUX } from '../persistence/rdb-file.js';
 import { type UnappliedWrite, unappliedWrite } from './apply-guard.js';
-import { keepsFiles, Spool } from './spool.js';
-import type { Valve } from './valve.js';
+import { keepsFiles, TempRdbFile } from './spool.js';
+import type { ReadThrottle } from './valve.js';
 
 /** Bytes that are read of the file at a time. A file of one part is loaded at once whatever the clock says: for a few
  *  keys no client is told LOADING, as with Redis. */
@@ -47,7 +47,7 @@ export interface Loading {
   readonly isAsync: boolean;
 }
 
-export class SyncIntake {
+export class SyncLoader {
   /** Bytes of the snapshot so far, and of the whole; -1 where that is not known. */
   readBytes = 0;
   /** Size of the snapshot as INFO tells it: -1 before the first word of the primary, 0 where it does not say. */
@@ -58,7 +58,7 @@ export class SyncIntake {
   isChecking = false;
   private mode: Mode = 'disk';
   private keys: KeyLoad | null = null;
-  private spool: Spool | null = null;
+  private tempFile: TempRdbFile | null = null;
   private loadedBytes = 0;
   private startedAt = 0;
   private isAsync = false;
@@ -71,7 +71,7 @@ export class SyncIntake {
 
   constructor(
     private readonly node: Node,
-    private readonly valve: Valve,
+    private readonly throttle: ReadThrottle,
     private readonly from: { readonly id: string | null; readonly offset: number },
     private readonly done: (outcome: SyncOutcome) => void,
   ) {
@@ -115,7 +115,7 @@ export class SyncIntake {
     const to = this.mode === 'disk' ? 'to disk' : 'to parser';
     const what = size === null ? 'streamed RDB from master with EOF' : `${size} bytes from master`;
     this.note('notice', `MASTER <-> REPLICA sync: receiving ${what} ${to}`);
-    if (this.mode === 'disk') this.openSpool();
+    if (this.mode === 'disk') this.openTempFile();
     else this.startLoading();
   }
 
@@ -123,9 +123,9 @@ export class SyncIntake {
     return new Pace(this.node.host, () => this.node.config.keyLoadDelay);
   }
 
-  private openSpool(): void {
+  private openTempFile(): void {
     try {
-      this.spool = new Spool(this.node.host);
+      this.tempFile = new TempRdbFile(this.node.host);
     } catch (error) {
       this.fail(`Opening the temp file needed for MASTER <-> REPLICA synchronization: ${messageOf(error)}`);
     }
@@ -151,7 +151,7 @@ export class SyncIntake {
     this.note('notice', 'MASTER <-> REPLICA sync: Loading DB in memory');
     this.startedAt = Math.floor(node.host.wallMs() / 1000);
     this.pace = this.freshPace();
-    this.keys = new KeyLoad(node, this.mode === 'spare' ? engine.spare() : engine, { isPrimary: false });
+    this.keys = new KeyLoad(node, this.mode === 'spare' ? engine.openTempDatabases() : engine, { isPrimary: false });
     node.writeGuard.review();
   }
 
@@ -159,13 +159,13 @@ export class SyncIntake {
     this.readBytes += bytes.length;
     if (this.isOver) return;
     if (this.keys !== null) return this.loadInTime(bytes);
-    this.tryFile('Write error or short write writing to', (spool) => spool.add(bytes));
+    this.tryFile('Write error or short write writing to', (tempFile) => tempFile.add(bytes));
   }
 
   /** Runs `work` on the file; null if that failed, and with it the whole sync. */
-  private tryFile<Result>(what: string, work: (spool: Spool) => Result): Result | null {
+  private tryFile<Result>(what: string, work: (tempFile: TempRdbFile) => Result): Result | null {
     try {
-      return this.spool === null ? null : work(this.spool);
+      return this.tempFile === null ? null : work(this.tempFile);
     } catch (error) {
       this.fail(`${what} the DB dump file needed for MASTER <-> REPLICA synchronization: ${messageOf(error)}`);
       return null;
@@ -183,7 +183,7 @@ export class SyncIntake {
     while (!this.isOver && this.waiting.length > 0) {
       const aheadMs = this.pace.aheadMs(this.keys?.loader.keysLoaded ?? 0);
       if (aheadMs > 0) {
-        this.valve.shut();
+        this.throttle.shut();
         this.node.host.after(aheadMs, this.loadWaiting);
         return;
       }
@@ -195,7 +195,7 @@ export class SyncIntake {
     }
     if (this.isOver) return;
     if (this.isComplete) return this.finish();
-    this.valve.open(); // what was held back may come within this call, and be the end
+    this.throttle.open(); // what was held back may come within this call, and be the end
   };
 
   private load(bytes: Uint8Array): void {
@@ -204,7 +204,7 @@ export class SyncIntake {
     if (this.loaderIsDone) return this.fail('Replication stream EOF marker is broken');
     const progress = keys.feedWhatFits(bytes);
     this.loadedBytes += bytes.length;
-    this.node.replication.upstream.step({ kind: 'Heard' }); // it cannot speak while we do not read
+    this.node.replication.primaryLink.step({ kind: 'Heard' }); // it cannot speak while we do not read
     if (progress.kind === 'broken') this.failLoading(progress.reason);
     else if (progress.kind === 'done') {
       this.loaderIsDone = true;
@@ -220,9 +220,9 @@ export class SyncIntake {
       if (this.waiting.length === 0) this.finish();
       return;
     }
-    this.valve.shut(); // what follows is the stream: not before these keys are ours
-    this.tryFile('Write error or short write writing to', (spool) =>
-      spool.finish((error) => this.fileIsDurable(error)),
+    this.throttle.shut(); // what follows is the stream: not before these keys are ours
+    this.tryFile('Write error or short write writing to', (tempFile) =>
+      tempFile.finish((error) => this.fileIsDurable(error)),
     );
   }
 
@@ -244,7 +244,7 @@ export class SyncIntake {
     if (this.isOver) return;
     const { host, replication } = this.node;
     const until = host.monotonicMs() + LOAD_SLICE_MS;
-    replication.upstream.step({ kind: 'Heard' }); // the link is not read meanwhile
+    replication.primaryLink.step({ kind: 'Heard' }); // the link is not read meanwhile
     let at = position;
     do {
       const part = this.tryFile('Read error on', ({ path }) => host.files.readPart(path, at, PART_BYTES));
@@ -307,7 +307,7 @@ export class SyncIntake {
       node.replication.beginNewHistory();
       this.note('notice', 'MASTER <-> REPLICA sync: Swapping active DB with loaded DB');
       node.migration.endExec();
-      node.engine.adoptSpare();
+      node.engine.swapInTempDatabases();
       this.note('notice', 'MASTER <-> REPLICA sync: Discarding old DB in background');
     }
     const wrong = node.storage.libraries.adopt(keys.loader.libraries);
@@ -318,7 +318,7 @@ export class SyncIntake {
     const database = Number.isInteger(stated) && stated >= 0 && stated < node.engine.databaseCount ? stated : 0;
     this.leave();
     this.done({ ok: true, database, wantsAck: this.endsWithMark });
-    this.valve.open();
+    this.throttle.open();
   }
 
   /** Keeps the loaded keys, but does not follow the primary: its function libraries are missing here. */
@@ -330,13 +330,13 @@ export class SyncIntake {
 
   /** Makes the received file that of the last save, if files are kept: it is what a save would write at this moment. */
   private settleFile(): void {
-    const { node, spool } = this;
+    const { node, tempFile } = this;
     const { config, host } = node;
-    if (spool === null || !keepsFiles(config)) return;
+    if (tempFile === null || !keepsFiles(config)) return;
     try {
-      host.files.rename(spool.path, config.dbfilename);
-      host.files.syncFolder('.');
-      this.spool = null;
+      host.files.rename(tempFile.path, config.dbfilename);
+      host.files.syncDirectory('.');
+      this.tempFile = null;
     } catch (error) {
       const what = `Failed trying to rename the temp DB into ${config.dbfilename} in MASTER <-> REPLICA synchronization`;
       this.note('warning', `${what}: ${messageOf(error)}`);
@@ -373,7 +373,7 @@ export class SyncIntake {
   private fail(text: string): void {
     if (this.isOver) return;
     this.note('warning', text);
-    this.node.replication.upstream.follower.blame(text);
+    this.node.replication.primaryLink.follower.blame(text);
     if (this.keys !== null) this.undo();
     this.leave();
     this.done({ ok: false, isRefused: false });
@@ -384,14 +384,14 @@ export class SyncIntake {
     this.keys?.loader.abandon();
     const { engine, storage } = this.node;
     if (this.mode !== 'spare') return storage.emptyAll();
-    engine.dropSpare();
+    engine.dropTempDatabases();
     this.note('notice', 'MASTER <-> REPLICA sync: Discarding temporary DB in background');
   }
 
   private leave(): void {
     this.isOver = true;
-    this.spool?.close();
-    if (this.spool !== null) discard(this.node, this.spool.path);
+    this.tempFile?.close();
+    if (this.tempFile !== null) discard(this.node, this.tempFile.path);
     this.node.writeGuard.review();
   }
 
@@ -404,7 +404,7 @@ function feedDryRun(dryRun: RdbDryRun, bytes: Uint8Array): Fed {
   try {
     return dryRun.feed(bytes);
   } catch (error) {
-    if (!(error instanceof NoRoom)) throw error;
+    if (!(error instanceof OutOfMemoryError)) throw error;
     return { kind: 'broken', reason: `out of memory: ${error.message}` };
   }
 }

@@ -13,14 +13,14 @@ import { type FollowEffect, type FollowEvent, Follower } from '../../replication
 import type { Node } from '../node.js';
 import type { UnappliedWrite } from './apply-guard.js';
 import { PrimaryStream, type StreamKeeper } from './primary-stream.js';
-import { SyncIntake, type SyncOutcome } from './sync-intake.js';
-import { Valve } from './valve.js';
+import { SyncLoader, type SyncOutcome } from './sync-intake.js';
+import { ReadThrottle } from './valve.js';
 
 const LF = 10;
 const NEWLINE = Buffer.from('\n');
 const SYNC_FINISHED = 'MASTER <-> REPLICA sync: Finished with success';
 
-export class Upstream {
+export class PrimaryLink {
   readonly follower: Follower;
   /** True if our data is the stream of `history` up to its offset: a partial sync may go on there. */
   canResume = false;
@@ -30,10 +30,10 @@ export class Upstream {
   downAt: number | null = null;
   /** The write that is missing from our data. Only a completed full sync or a promotion clears it. */
   halt: ReplicationHalt | null = null;
-  intake: SyncIntake | null = null;
+  intake: SyncLoader | null = null;
   stream: PrimaryStream | null = null;
   private link: ByteLink | null = null;
-  private valve: Valve | null = null;
+  private throttle: ReadThrottle | null = null;
   private reader: ReplyReader | null = null;
   /** True if a chunk ended within a line: a line end that follows belongs to that line, and is no sign of life. */
   private isAmidLine = false;
@@ -117,7 +117,7 @@ export class Upstream {
     });
     const place = { host, port, isSecure: node.config.tlsReplication, ...(from === '' ? {} : { from }) };
     this.link = node.host.connect(place, this.eventsOf(++this.serial));
-    this.valve = new Valve(node.host, this.link);
+    this.throttle = new ReadThrottle(node.host, this.link);
   }
 
   private eventsOf(serial: number): LinkEvents {
@@ -159,12 +159,12 @@ export class Upstream {
   // ── what it brings ────────────────────────────────────────────────────────
 
   private take(bytes: Buffer): void {
-    const { serial, valve } = this;
+    const { serial, throttle } = this;
     const { host, replication } = this.node;
     const since = host.monotonicMs();
     replication.received(bytes.length);
     for (let at = 0; at < bytes.length && serial === this.serial; ) at += this.takeSome(bytes.subarray(at));
-    if (serial === this.serial) valve?.spent(host.monotonicMs() - since);
+    if (serial === this.serial) throttle?.spent(host.monotonicMs() - since);
   }
 
   private takeSome(bytes: Buffer): number {
@@ -192,12 +192,12 @@ export class Upstream {
   // ── snapshot and stream ───────────────────────────────────────────────────
 
   private beginSync(id: string | null, offset: number): void {
-    const { valve } = this;
-    if (this.link === null || valve === null) return;
+    const { throttle } = this;
+    if (this.link === null || throttle === null) return;
     this.syncId = id;
     this.syncOffset = offset;
     this.takesAcks = id !== null;
-    this.intake = new SyncIntake(this.node, valve, { id, offset }, (outcome) => this.synced(outcome));
+    this.intake = new SyncLoader(this.node, throttle, { id, offset }, (outcome) => this.synced(outcome));
   }
 
   private synced(outcome: SyncOutcome): void {
@@ -278,7 +278,7 @@ export class Upstream {
   sendAck(): void {
     if (this.stream === null || !this.takesAcks) return;
     const offset = String(this.node.replication.history.offset);
-    this.node.outbox.prepare(); // what is acknowledged is written down
+    this.node.replyQueue.prepare(); // what is acknowledged is written down
     this.link?.write(encodeRequest(['REPLCONF', 'ACK', offset]));
   }
 

@@ -9,7 +9,7 @@
 import type { ByteLink, Host } from '../../base/host.js';
 import { LOAD_SLICE_MS } from '../persistence/load.js';
 
-export class Valve {
+export class ReadThrottle {
   private isShut = false;
   private isResting = false;
   private isCounting = false;

@@ -6,7 +6,7 @@
 import { EndlessLoop, Interpreter } from '../../scripting/interpreter.js';
 import { pushLibraries } from '../../scripting/libraries/libraries.js';
 import { Lua, LuaPanic } from '../../scripting/lua.js';
-import { RedisLibrary, type ScriptDoor } from '../../scripting/redis-library.js';
+import { RedisLibrary, type ScriptApi } from '../../scripting/redis-library.js';
 import { ToReply } from '../../scripting/to-reply.js';
 import type { Node } from '../node.js';
 
@@ -29,7 +29,7 @@ export interface Engine {
 /** Creates an engine with the parts that `extend` adds. Returns the error text if Lua cannot be created. */
 export function makeEngine<Parts>(
   node: Node,
-  door: ScriptDoor,
+  door: ScriptApi,
   whose: 'scripts' | 'functions',
   extend: (engine: Engine) => Parts,
 ): (Engine & Parts) | string {
@@ -43,7 +43,7 @@ export function makeEngine<Parts>(
   }
 }
 
-function assemble(node: Node, door: ScriptDoor, whose: 'scripts' | 'functions'): Engine {
+function assemble(node: Node, door: ScriptApi, whose: 'scripts' | 'functions'): Engine {
   const lua = new Lua(node.host.luaModule(), LUA_BYTES);
   const library = new RedisLibrary(lua, door, () => interpreter.timeIs(node.dispatcher.startedMs));
   const now = (): number => node.host.monotonicMs();

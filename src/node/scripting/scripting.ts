@@ -13,7 +13,7 @@
  * of what the script writes, and with a script of our primary or of a file, behind which the next command stands.
  */
 import { AUDIENCE } from '../../commands/audience.js';
-import type { KillCommand, RunningProgram, ScriptCall, ScriptingDoor } from '../../commands/scripts/door.js';
+import type { KillCommand, RunningProgram, ScriptCall, ScriptingApi } from '../../commands/scripts/door.js';
 import type { Session } from '../../commands/handler.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
@@ -65,7 +65,7 @@ interface ScriptEngine extends Engine {
   readonly others: ScriptArguments;
 }
 
-export class Scripting implements ScriptingDoor {
+export class Scripting implements ScriptingApi {
   private readonly cache = new ScriptCache();
   readonly chance = new Chance();
   private readonly calls: Calls;
@@ -205,7 +205,7 @@ export class Scripting implements ScriptingDoor {
       readsOnly: readsOnly || neverWrites,
       ignoresMemory: neverWrites || (flags & SCRIPT_FLAG['allow-oom']) !== 0,
       crossesSlots: !isDeclared || (flags & SCRIPT_FLAG['allow-cross-slot-keys']) !== 0,
-      wasFull: this.node.config.maxmemory > 0 && this.node.gate.wasFull,
+      wasFull: this.node.config.maxmemory > 0 && this.node.checks.wasFull,
       hasWritten: false,
       slot: isDeclared ? (this.node.redirector?.slotOf(request, request.command) ?? -1) : -1,
     };

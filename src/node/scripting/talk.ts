@@ -5,14 +5,14 @@
  */
 import type { LogLevel } from '../../base/host.js';
 import type { Request } from '../../resp/request.js';
-import type { Answer, ScriptDoor } from '../../scripting/redis-library.js';
+import type { Answer, ScriptApi } from '../../scripting/redis-library.js';
 import type { Node } from '../node.js';
 import type { Calls, Permit } from './calls.js';
 
 /** Levels of the log, by the numbers of redis.LOG_…. */
 const LEVELS: readonly LogLevel[] = ['debug', 'verbose', 'notice', 'warning'];
 
-export class Talk implements ScriptDoor {
+export class Talk implements ScriptApi {
   constructor(
     private readonly node: Node,
     private readonly calls: Calls,

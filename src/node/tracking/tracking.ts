@@ -12,7 +12,7 @@
  * them hears of it as of a change.
  */
 import { copyOf } from '../../base/bytes.js';
-import type { TrackingDoor, TrackingOrder } from '../../commands/connection/tracking-door.js';
+import type { TrackingApi, TrackingOptions } from '../../commands/connection/tracking-door.js';
 import type { Session } from '../../commands/handler.js';
 import { findKeys, KeyPlaces } from '../../commands/keys.js';
 import { CATEGORY, FLAG } from '../../commands/row.js';
@@ -42,7 +42,7 @@ interface Later {
 /** Approximate memory of a prefix, beside its text and its bytes. */
 const PREFIX_BYTES = 300;
 
-export class Tracking implements TrackingDoor {
+export class Tracking implements TrackingApi {
   readonly readKeys: ReadKeys;
   readonly broadcasts: Broadcasts;
   private readonly clients = new Set<Client>();
@@ -62,7 +62,7 @@ export class Tracking implements TrackingDoor {
     this.broadcasts = new Broadcasts(engine.random, {
       tell: (client, keys) => this.tell(client, arrayOf(keys)),
       tellAll: () => this.flushed(),
-      haveHeap: (bytes) => node.gate.haveHeap(bytes),
+      haveHeap: (bytes) => node.checks.haveHeap(bytes),
       endOfTurn: (run) => host.endOfTurn(run),
     });
     memory.heldBy.tracking = () => this.readKeys.usedBytes + this.broadcasts.usedBytes;
@@ -79,7 +79,7 @@ export class Tracking implements TrackingDoor {
     return this.node.clients.all.has(id);
   }
 
-  begin(session: Session, order: TrackingOrder): void {
+  begin(session: Session, order: TrackingOptions): void {
     const client = session as Client;
     const { tracking } = client;
     const added = order.hearsAll && order.prefixes.length === 0 ? [''] : order.prefixes;
@@ -113,7 +113,7 @@ export class Tracking implements TrackingDoor {
 
   /** While a connected client has read keys, or may, the engine tells of changes, and the dispatcher of reads. */
   private review(): void {
-    this.node.gate.set('tracked', this.clients.size > 0);
+    this.node.checks.set('tracked', this.clients.size > 0);
     this.node.keyEvents.followTracking(this.readers.size > 0 ? this : null);
   }
 
@@ -189,8 +189,8 @@ export class Tracking implements TrackingDoor {
     const { speaker } = this;
     if (speaker !== null && (reader === speaker || reader.tracking?.redirect === speaker.id)) {
       this.later.push({ speaker, reader, key });
-      if (this.later.length % DEFERRED_PER_CHECK === 0 && !this.node.gate.haveHeap(0)) this.collapseDeferred();
-      this.node.gate.set('ready', true);
+      if (this.later.length % DEFERRED_PER_CHECK === 0 && !this.node.checks.haveHeap(0)) this.collapseDeferred();
+      this.node.checks.set('ready', true);
     } else this.tell(reader, key === null ? allKeys(reader.resp) : arrayOf([key]));
   }
 
@@ -213,7 +213,7 @@ export class Tracking implements TrackingDoor {
 
   /** The client whose command runs, null if it is none's. */
   private get speaker(): Client | null {
-    return this.answered ?? this.node.intake.served;
+    return this.answered ?? this.node.requestHandler.served;
   }
 
   /** Answers a client that has waited, by `answer`; what it changes by this it hears behind the answer. */

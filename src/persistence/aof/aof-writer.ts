@@ -17,7 +17,7 @@ import { ReplyWriter } from '../../resp/writer.js';
 import { type EntryPieces, type KeyWriter, OPEN_ABOVE } from '../key-writer.js';
 import { isHuge } from '../rdb-values.js';
 import type { StreamForm } from '../streams/stream-form.js';
-import { EntryCommands, MemberCommands, writeDeath } from './entry-commands.js';
+import { EntryCommands, MemberCommands, writeExpire } from './entry-commands.js';
 import { StreamCommands } from './stream-commands.js';
 
 /** The line that says when the commands behind it were written. */
@@ -121,7 +121,7 @@ export class AofWriter implements KeyWriter {
     const { out } = this;
     const key = Slice.of(Buffer.from(db.keyBytes(e)));
     const expireAt = db.expireAt(e);
-    return new StreamCommands(out, db.engine.values.streams, key, () => writeDeath(out, key, expireAt));
+    return new StreamCommands(out, db.engine.values.streams, key, () => writeExpire(out, key, expireAt));
   }
 
   append(bytes: Uint8Array): void {

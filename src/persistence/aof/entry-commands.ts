@@ -10,7 +10,7 @@
 import { viewOf } from '../../base/bytes.js';
 import { Slice } from '../../base/slice.js';
 import {
-  IMMORTAL,
+  NO_EXPIRY,
   TYPE_HASH,
   TYPE_LIST,
   TYPE_OF_KIND,
@@ -96,8 +96,8 @@ function bulk(out: ReplyWriter, slice: Slice): void {
   out.bulk(slice.u8, slice.view, slice.off, slice.len);
 }
 
-export function writeDeath(out: ReplyWriter, key: Slice, expireAt: number): void {
-  if (expireAt === IMMORTAL) return;
+export function writeExpire(out: ReplyWriter, key: Slice, expireAt: number): void {
+  if (expireAt === NO_EXPIRY) return;
   out.raw(PEXPIREAT);
   bulk(out, key);
   out.bulkInteger(expireAt);
@@ -110,7 +110,7 @@ export class MemberCommands {
   private width = 0;
   private left = 0;
   private inCommand = 0;
-  private expireAt = IMMORTAL;
+  private expireAt = NO_EXPIRY;
 
   constructor(private readonly out: ReplyWriter) {}
 
@@ -156,7 +156,7 @@ export class MemberCommands {
 
   private close(): void {
     if (++this.inCommand === ELEMENTS_PER_COMMAND) this.inCommand = 0;
-    if (--this.left === 0) writeDeath(this.out, this.key, this.expireAt);
+    if (--this.left === 0) writeExpire(this.out, this.key, this.expireAt);
   }
 }
 
@@ -172,7 +172,7 @@ export class EntryCommands {
   values!: TypeValues;
   private stream: WholeStream | null = null;
   private format = FORMATS[TYPE_STRING];
-  private expireAt = IMMORTAL;
+  private expireAt = NO_EXPIRY;
   /** Bytes of a string that are written. */
   private written = 0;
 
@@ -195,7 +195,7 @@ export class EntryCommands {
 
   /** Writes a stream at once: who writes a huge one in pieces does not come here (streams/open-stream.ts). */
   writeStream({ streams }: TypeValues, e: number): void {
-    const end = (): void => writeDeath(this.out, this.key, this.expireAt);
+    const end = (): void => writeExpire(this.out, this.key, this.expireAt);
     this.stream ??= new WholeStream(streams, new StreamCommands(this.out, streams, this.key, end));
     this.stream.write(e);
   }
@@ -234,7 +234,7 @@ export class EntryCommands {
       if (this.written < text.len) return true;
       out.raw('\r\n');
     }
-    writeDeath(out, this.key, this.expireAt);
+    writeExpire(out, this.key, this.expireAt);
     return false;
   }
 }

@@ -9,7 +9,7 @@
  */
 import type { Database } from '../../keyspace/keyspace.js';
 import { Engine } from '../../keyspace/engine.js';
-import { IMMORTAL } from '../../keyspace/entry.js';
+import { NO_EXPIRY } from '../../keyspace/entry.js';
 import { readLibrary } from '../functions/library.js';
 import { mayBeMortal } from '../versions/mortal-fields.js';
 import { ELEMENTS, EMPTY } from '../rdb-builder.js';
@@ -119,7 +119,7 @@ export class RdbInspector extends RdbLoader {
       rdbType: type,
       offset: begunAt,
       bytes: end - begunAt,
-      expireAt: expireAt === IMMORTAL ? null : expireAt,
+      expireAt: expireAt === NO_EXPIRY ? null : expireAt,
       idleSeconds: idleSeconds === NOT_SAID ? null : idleSeconds,
       frequency: frequency === NOT_SAID ? null : frequency,
     };
@@ -131,7 +131,7 @@ export class RdbInspector extends RdbLoader {
     this.stepAt = this.stage;
     if (this.stage === STAGE.OPCODE) {
       this.name = null;
-      const isFirst = this.expireAt === IMMORTAL && this.idleSeconds === NOT_SAID && this.frequency === NOT_SAID;
+      const isFirst = this.expireAt === NO_EXPIRY && this.idleSeconds === NOT_SAID && this.frequency === NOT_SAID;
       if (isFirst) this.begunAt = this.offset;
     }
     return super.step();

@@ -122,7 +122,7 @@ export class OpenStream {
   private release(g: number): void {
     const { engine, streams } = this;
     const db = engine.database(0);
-    const draft = db.draft(STREAM);
+    const draft = db.temporary(STREAM);
     streams.groups.adopt(draft, g);
     engine.lazyFree.take(draft, STREAM, db.record(draft));
   }

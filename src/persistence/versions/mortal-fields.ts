@@ -12,7 +12,7 @@
  * an hour. Without any it is a hash like others, and is loaded.
  */
 import type { Engine } from '../../keyspace/engine.js';
-import { IMMORTAL } from '../../keyspace/entry.js';
+import { NO_EXPIRY } from '../../keyspace/entry.js';
 import { Slice } from '../../base/slice.js';
 import { checkListpack, LISTPACK_HEADER, readEntry } from '../../keyspace/types/structures/listpack.js';
 import type { EntryList } from './old-forms.js';
@@ -71,7 +71,7 @@ export class MortalFields {
   }
 
   private momentOf(told: number): number {
-    if (told === 0) return IMMORTAL;
+    if (told === 0) return NO_EXPIRY;
     return this.type === TYPE.HASH_FIELDS_TTL ? this.earliest + told - 1 : told;
   }
 
@@ -79,7 +79,7 @@ export class MortalFields {
   private lives(at: number): boolean {
     if (at < this.now) return false;
     this.fields++;
-    if (at !== IMMORTAL) this.count++;
+    if (at !== NO_EXPIRY) this.count++;
     return true;
   }
 
@@ -93,7 +93,7 @@ export class MortalFields {
       p = readEntry(u8, view, readEntry(u8, view, readEntry(u8, view, p, field), value), moment);
       const at = Number(moment.toString());
       if (!Number.isInteger(at)) return false;
-      if (!this.lives(at === 0 ? IMMORTAL : at)) continue;
+      if (!this.lives(at === 0 ? NO_EXPIRY : at)) continue;
       list.add(field);
       list.add(value);
     }
@@ -108,5 +108,5 @@ export class MortalFields {
 
 function valkeyMoment(input: RdbInput): number {
   const at = input.int64();
-  return at === -1 ? IMMORTAL : at;
+  return at === -1 ? NO_EXPIRY : at;
 }

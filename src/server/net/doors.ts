@@ -40,7 +40,7 @@ export async function openClientPorts(node: Node, porter: Porter): Promise<boole
   const { config } = node;
   const note = (text: string): void => porter.note(text);
   const reception = {
-    shared: node.intake.shared,
+    shared: node.requestHandler.shared,
     accept: node.accept.bind(node),
     received: node.received.bind(node),
     ended: node.ended.bind(node),

@@ -11,7 +11,7 @@ import { Random } from '../random.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import type { End } from '../world/end.js';
 import type { Party } from '../world/network.js';
-import type { World } from '../world/world.js';
+import type { Simulation } from '../world/world.js';
 import { type Key, type KeyKind, type Ledger, MORTAL_MS, type Place, TAGS, type Write } from './ledger.js';
 import { Talk } from './talk.js';
 
@@ -59,14 +59,14 @@ export class SimClient implements Party {
   private isStopped = false;
 
   constructor(
-    private readonly world: World,
+    private readonly sim: Simulation,
     readonly name: string,
     index: number,
     private readonly ledger: Ledger,
     private readonly hopes: ClientHopes,
   ) {
     this.address = `10.0.9.${index + 1}`;
-    this.dice = new Random(world.seed, 300 + index);
+    this.dice = new Random(sim.seed, 300 + index);
   }
 
   deliver(run: () => void): void {
@@ -91,7 +91,7 @@ export class SimClient implements Party {
   private think(): void {
     this.errand = null;
     if (this.isStopped) return;
-    this.world.clock.after(this.dice.between(...THINK_MS), () => this.act());
+    this.sim.clock.after(this.dice.between(...THINK_MS), () => this.act());
   }
 
   private act(): void {
@@ -117,7 +117,7 @@ export class SimClient implements Party {
 
   private write(key: Key): void {
     const isRemoval = key.kind === 'grave' && key.writes.some(({ state }) => state === 'acknowledged');
-    const write = this.ledger.begin(key, isRemoval, this.world.clock.now);
+    const write = this.ledger.begin(key, isRemoval, this.sim.clock.now);
     if (isRemoval) key.isRetired = true;
     const { token } = write;
     if (token === null) this.begin(['DEL', key.name], key, write);
@@ -135,13 +135,13 @@ export class SimClient implements Party {
     const number = ++this.errands;
     if (reader !== null) this.talkTo(reader).ask(['READONLY'], null, () => {});
     this.send(errand, reader ?? this.owners.get(key.slot) ?? this.somebody(), false);
-    this.world.clock.after(this.dice.between(...PATIENCE_MS), () => {
+    this.sim.clock.after(this.dice.between(...PATIENCE_MS), () => {
       if (number === this.errands && this.errand === errand) this.giveUp(errand);
     });
   }
 
   private somebody(): string {
-    const { address, port } = this.dice.pick(this.world.machines);
+    const { address, port } = this.dice.pick(this.sim.machines);
     return `${address}:${port}`;
   }
 
@@ -161,7 +161,7 @@ export class SimClient implements Party {
     const known = this.talks.get(place);
     if (known !== undefined && !known.isOver) return known;
     const colon = place.lastIndexOf(':');
-    const talk: Talk = new Talk(this.world.network, this, place.slice(0, colon), Number(place.slice(colon + 1)), () =>
+    const talk: Talk = new Talk(this.sim.network, this, place.slice(0, colon), Number(place.slice(colon + 1)), () =>
       this.lost(talk, place),
     );
     this.talks.set(place, talk);
@@ -183,12 +183,12 @@ export class SimClient implements Party {
   }
 
   private placeOf(talk: Talk): Place | null {
-    const machine = this.world.machines.find(({ address }) => address === talk.host);
-    return machine === undefined ? null : { machine: machine.name, life: machine.lives, atMs: this.world.clock.now };
+    const machine = this.sim.machines.find(({ address }) => address === talk.host);
+    return machine === undefined ? null : { machine: machine.name, life: machine.lives, atMs: this.sim.clock.now };
   }
 
   private wait(errand: Errand, write: Write, talk: Talk): void {
-    const askedAtMs = this.world.clock.now;
+    const askedAtMs = this.sim.clock.now;
     talk.ask(['WAIT', String(this.hopes.waitFor), String(WAIT_MS)], null, (reply) => {
       if (this.errand !== errand) return;
       const all = write.served === null ? 0 : this.hopes.replicasOf(write.served.machine);
@@ -207,7 +207,7 @@ export class SimClient implements Party {
       return this.send(errand, place, false);
     }
     if (error.code === 'ASK') return this.send(errand, place, true);
-    this.world.clock.after(this.dice.between(...RETRY_MS), () => {
+    this.sim.clock.after(this.dice.between(...RETRY_MS), () => {
       this.owners.delete(errand.key.slot);
       this.send(errand, this.somebody(), false);
     });

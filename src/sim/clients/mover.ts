@@ -15,7 +15,7 @@ import type { End } from '../world/end.js';
 import type { Machine } from '../world/machine.js';
 import { readDirectly } from '../rules/found.js';
 import type { Party } from '../world/network.js';
-import type { World } from '../world/world.js';
+import type { Simulation } from '../world/world.js';
 import { isIn, type Key, type Ledger, newestIn } from './ledger.js';
 import { Talk } from './talk.js';
 
@@ -53,7 +53,7 @@ export class Mover implements Party {
   private present: Move | null = null;
 
   constructor(
-    private readonly world: World,
+    private readonly sim: Simulation,
     private readonly ledger: Ledger,
   ) {}
 
@@ -80,7 +80,7 @@ export class Mover implements Party {
     const move = this.queue.shift() ?? null;
     this.present = move;
     if (move === null) return;
-    const owner = this.world.running.find((machine) => owns(machine, move.slot));
+    const owner = this.sim.running.find((machine) => owns(machine, move.slot));
     const half = this.moving.get(move.slot);
     move.from = owner ?? this.leaderOf(move.from);
     move.to = this.leaderOf(half?.to ?? move.to);
@@ -103,7 +103,7 @@ export class Mover implements Party {
   /** The primary of this machine's shard: the machine itself, or the one that it follows. */
   private leaderOf(machine: Machine): Machine {
     const me = machine.node?.membership?.cluster.facts.me;
-    return me?.role === 'replica' ? (this.world.machineOf(me.primaryId ?? '') ?? machine) : machine;
+    return me?.role === 'replica' ? (this.sim.machineOf(me.primaryId ?? '') ?? machine) : machine;
   }
 
   // ── one move ──────────────────────────────────────────────────────────────
@@ -180,7 +180,7 @@ export class Mover implements Party {
 
   private completed(move: Move): void {
     const { slot, from, to, keys } = move;
-    this.world.story.note(`slot ${slot} has moved from ${from.name} to ${to.name} with ${keys} keys`);
+    this.sim.story.note(`slot ${slot} has moved from ${from.name} to ${to.name} with ${keys} keys`);
     for (const key of this.ledger.keys) if (key.slot === slot) this.noteForgotten(key, move);
     this.done(move);
   }
@@ -206,7 +206,7 @@ export class Mover implements Party {
   /** Notes that the new node answers for these keys from now on. */
   private noteMoved(keys: readonly string[], move: Move): void {
     const { to } = move;
-    const place = { machine: to.name, life: to.lives, atMs: this.world.clock.now };
+    const place = { machine: to.name, life: to.lives, atMs: this.sim.clock.now };
     for (const key of this.ledger.keys) {
       if (!keys.includes(key.name)) continue;
       this.noteForgotten(key, move); // while it is still known when its writes were served
@@ -220,10 +220,10 @@ export class Mover implements Party {
   /** Tries a refused move some times from the start, then leaves it as it is. */
   private refused(move: Move): void {
     if (this.present !== move) return;
-    this.world.story.note(`the move of slot ${move.slot} from ${move.from.name} to ${move.to.name} does not get on`);
+    this.sim.story.note(`the move of slot ${move.slot} from ${move.from.name} to ${move.to.name} does not get on`);
     this.present = null;
     if (++move.refusals < MAX_REFUSALS) this.queue.push(move);
-    this.world.clock.after(RETRY_MS, () => {
+    this.sim.clock.after(RETRY_MS, () => {
       if (this.present === null) this.next();
     });
   }
@@ -237,9 +237,9 @@ export class Mover implements Party {
       talk.close();
       onReply(reply);
     };
-    const talk: Talk = new Talk(this.world.network, this, machine.address, machine.port, () => answer(null));
+    const talk: Talk = new Talk(this.sim.network, this, machine.address, machine.port, () => answer(null));
     talk.ask(words, null, answer);
-    this.world.clock.after(PATIENCE_MS, () => answer(null));
+    this.sim.clock.after(PATIENCE_MS, () => answer(null));
   }
 }
 

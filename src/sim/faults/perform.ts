@@ -6,7 +6,7 @@
 import type { Disk } from '../world/disk.js';
 import type { Life } from '../world/life.js';
 import type { Machine } from '../world/machine.js';
-import type { Watcher, World } from '../world/world.js';
+import type { Watcher, Simulation } from '../world/world.js';
 import { describeFault, type Fault } from './fault.js';
 
 const RESTART_MS = 700;
@@ -22,15 +22,15 @@ export class Performer implements Watcher {
   /** Moves slots; set by the part of the run that can. */
   onReshard: (slots: readonly number[], from: string, to: string) => void = () => {};
 
-  constructor(private readonly world: World) {
-    world.watchers.push(this);
+  constructor(private readonly sim: Simulation) {
+    sim.watchers.push(this);
   }
 
   schedule(faults: readonly Fault[]): void {
     for (const fault of faults)
-      this.world.clock.at(this.world.clock.now + fault.atMs, () => {
+      this.sim.clock.at(this.sim.clock.now + fault.atMs, () => {
         if (this.isHealing) return;
-        this.world.story.note(describeFault(fault));
+        this.sim.story.note(describeFault(fault));
         this.perform(fault);
       });
   }
@@ -39,7 +39,7 @@ export class Performer implements Watcher {
   heal(): void {
     this.isHealing = true;
     for (const remedy of [...this.remedies]) remedy();
-    for (const machine of this.world.machines) {
+    for (const machine of this.sim.machines) {
       machine.disk.crashIn = null;
       if (machine.isPaused) machine.resume();
       if (machine.life === null) this.bootIn(machine, 0);
@@ -60,15 +60,15 @@ export class Performer implements Watcher {
   }
 
   private bootIn(machine: Machine, ms: number): void {
-    this.world.clock.after(ms, () => {
+    this.sim.clock.after(ms, () => {
       if (machine.life !== null) return;
-      this.world.story.note(`${machine.name} is started`);
+      this.sim.story.note(`${machine.name} is started`);
       machine.boot();
     });
   }
 
   private perform(fault: Fault): void {
-    const { network } = this.world;
+    const { network } = this.sim;
     switch (fault.kind) {
       case 'cut':
         return this.cut(fault.from, fault.to, fault.forMs);
@@ -82,16 +82,16 @@ export class Performer implements Watcher {
         network.skew(fault.a, fault.b, fault.maxMs);
         return this.later(fault.forMs, () => network.skew(fault.a, fault.b, 0));
       case 'reset': {
-        const { life } = this.world.machine(fault.a);
+        const { life } = this.sim.machine(fault.a);
         return life === null ? undefined : network.reset(life, fault.b);
       }
       case 'mass':
-        for (const name of fault.machines) this.kill(this.world.machine(name), fault.downMs);
+        for (const name of fault.machines) this.kill(this.sim.machine(name), fault.downMs);
         return;
       case 'reshard':
         return this.onReshard(fault.slots, fault.from, fault.to);
       default:
-        return this.performOn(this.world.machine(fault.machine), fault);
+        return this.performOn(this.sim.machine(fault.machine), fault);
     }
   }
 
@@ -106,7 +106,7 @@ export class Performer implements Watcher {
         this.kill(machine, fault.downMs);
         return machine.moveTo({ address: fault.address, port: machine.port });
       case 'swap':
-        return this.swap(machine, this.world.machine(fault.other), fault);
+        return this.swap(machine, this.sim.machine(fault.other), fault);
       case 'crash':
         machine.disk.crashIn = fault.steps;
         machine.crashTakesPower = fault.power;
@@ -121,7 +121,7 @@ export class Performer implements Watcher {
         return this.later(fault.forMs, () => this.fill(machine.disk, null));
       case 'slow-sync':
         machine.disk.syncMs = fault.syncMs;
-        machine.disk.slowUntil = this.world.clock.now + fault.forMs;
+        machine.disk.slowUntil = this.sim.clock.now + fault.forMs;
         return this.later(fault.forMs, () => void (machine.disk.syncMs = 0));
       case 'unknown-write':
         return this.replicateUnknownWrite(machine);
@@ -142,9 +142,9 @@ export class Performer implements Watcher {
     if (life === null) return;
     machine.give(life, () => {
       const { node } = life;
-      if (node === null || node.isReplica || node.replication.backlog === null || node.gate.pause !== null) return;
+      if (node === null || node.isReplica || node.replication.backlog === null || node.checks.pause !== null) return;
       node.dispatcher.propagation.command('FUTURE.SET', 'key', 'value');
-      for (const watcher of this.world.watchers) watcher.replicatedUnknownWrite?.(node);
+      for (const watcher of this.sim.watchers) watcher.replicatedUnknownWrite?.(node);
     });
   }
 
@@ -171,7 +171,7 @@ export class Performer implements Watcher {
   }
 
   private cut(from: readonly string[], to: readonly string[], forMs: number): void {
-    const { network } = this.world;
+    const { network } = this.sim;
     const ways = from.flatMap((a) => to.filter((b) => b !== a).map((b) => [a, b] as const));
     for (const [a, b] of ways) network.cut(a, b);
     this.later(forMs, () => {
@@ -185,6 +185,6 @@ export class Performer implements Watcher {
       if (this.remedies.delete(remedy)) undo();
     };
     this.remedies.add(remedy);
-    this.world.clock.after(ms, remedy);
+    this.sim.clock.after(ms, remedy);
   }
 }

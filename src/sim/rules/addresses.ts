@@ -2,13 +2,13 @@
 import type { End } from '../world/end.js';
 import { Life } from '../world/life.js';
 import type { Machine } from '../world/machine.js';
-import type { Watcher, World } from '../world/world.js';
+import type { Watcher, Simulation } from '../world/world.js';
 
 const PSYNC = Buffer.from('\r\nPSYNC\r\n');
 
 /** 16. A replica sends PSYNC only to the node whose ID is that of its primary. */
 export class SyncsFromItsPrimary implements Watcher {
-  constructor(private readonly world: World) {}
+  constructor(private readonly sim: Simulation) {}
 
   sent(machine: Machine, to: string, bytes: Uint8Array, end: End): void {
     const wanted = machine.node?.membership?.cluster.facts.following?.id;
@@ -16,15 +16,15 @@ export class SyncsFromItsPrimary implements Watcher {
     const peer = end.peer?.party;
     const found = peer instanceof Life ? peer.node?.membership?.cluster.myId : undefined;
     if (found !== undefined && found !== wanted)
-      this.world.violate('16: a replica syncs only from its primary', `${machine.name} asks ${to}, not ${wanted}`);
+      this.sim.violate('16: a replica syncs only from its primary', `${machine.name} asks ${to}, not ${wanted}`);
   }
 }
 
 /** 37. In a quiet cluster, each node advertises the current address of every running node, including its own. */
-export function staleAddress(world: World): string | null {
-  for (const observer of world.running)
+export function staleAddress(sim: Simulation): string | null {
+  for (const observer of sim.running)
     for (const { id, address } of observer.node?.membership?.cluster.facts.table.all() ?? []) {
-      const machine = world.machineOf(id);
+      const machine = sim.machineOf(id);
       if (machine !== null && (address.ip !== machine.address || address.port !== machine.port))
         return `${observer.name} has ${address.ip}:${address.port} for ${machine.name}`;
     }

@@ -4,7 +4,7 @@
  */
 import type { Ledger } from '../clients/ledger.js';
 import type { Mover } from '../clients/mover.js';
-import type { World } from '../world/world.js';
+import type { Simulation } from '../world/world.js';
 import { SyncsFromItsPrimary } from './addresses.js';
 import { emptinessIsNotCopied, FreshestGoesFirst } from './candidates.js';
 import { CoreWatch, type StepRule } from './core-step.js';
@@ -29,7 +29,7 @@ export interface Terms {
   readonly nodeTimeoutMs: number;
 }
 
-export function watchRules(world: World, ledger: Ledger, mover: Mover, terms: Terms): DataWatch {
+export function watchRules(sim: Simulation, ledger: Ledger, mover: Mover, terms: Terms): DataWatch {
   // biome-ignore format: a table
   const stepRules: readonly (readonly [string, StepRule])[] = [
     ['1: the current epoch never falls',         currentEpochGrows],
@@ -48,12 +48,12 @@ export function watchRules(world: World, ledger: Ledger, mover: Mover, terms: Te
     ['31: emptiness is not copied',              emptinessIsNotCopied],
     ['1.2: the freshest goes first',             new FreshestGoesFirst().check],
   ];
-  const data = new DataWatch(world, ledger, mover, terms.nodeTimeoutMs);
-  const serving = new Serving(world, terms.nodeTimeoutMs);
-  world.watchers.push(new FilesKeep(world, ledger)); // before `data` excuses what a restart has lost
-  world.watchers.push(new CoreWatch(world, stepRules, terms.nodeTimeoutMs), new KeptBeforeSaid(world), serving, data);
-  world.watchers.push(new KeepsItsName(world), new KeysGoWithSlots(world), new StreamsGoOn(world));
-  world.watchers.push(new SyncsFromItsPrimary(world));
-  world.watchers.push(new NoWriteIsSkipped(world));
+  const data = new DataWatch(sim, ledger, mover, terms.nodeTimeoutMs);
+  const serving = new Serving(sim, terms.nodeTimeoutMs);
+  sim.watchers.push(new FilesKeep(sim, ledger)); // before `data` excuses what a restart has lost
+  sim.watchers.push(new CoreWatch(sim, stepRules, terms.nodeTimeoutMs), new KeptBeforeSaid(sim), serving, data);
+  sim.watchers.push(new KeepsItsName(sim), new KeysGoWithSlots(sim), new StreamsGoOn(sim));
+  sim.watchers.push(new SyncsFromItsPrimary(sim));
+  sim.watchers.push(new NoWriteIsSkipped(sim));
   return data;
 }

@@ -16,8 +16,8 @@ export class FreshestGoesFirst {
   private readonly scheduled = new Map<Machine, { election: Election; atMs: number }>();
 
   readonly check = (step: CoreStep): string | null => {
-    const { machine, world, after, effects } = step;
-    const { now } = world.clock;
+    const { machine, sim, after, effects } = step;
+    const { now } = sim.clock;
     const { election } = after;
     if (election === null) return null;
     const known = this.scheduled.get(machine);

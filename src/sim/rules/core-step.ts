@@ -9,7 +9,7 @@ import type { Packet } from '../../gossip/packet-codec.js';
 import type { Effect, Event } from '../../gossip/turn.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
 import type { Machine } from '../world/machine.js';
-import type { Watcher, World } from '../world/world.js';
+import type { Watcher, Simulation } from '../world/world.js';
 
 /** A node as the observing one knew it. */
 export interface Sighting {
@@ -34,7 +34,7 @@ export interface Picture {
 }
 
 export interface CoreStep {
-  readonly world: World;
+  readonly sim: Simulation;
   readonly machine: Machine;
   readonly event: Event;
   readonly effects: readonly Effect[];
@@ -62,7 +62,7 @@ export class CoreWatch implements Watcher {
   private readonly pictures = new Map<Machine, Picture>();
 
   constructor(
-    private readonly world: World,
+    private readonly sim: Simulation,
     private readonly rules: readonly (readonly [name: string, rule: StepRule])[],
     private readonly nodeTimeoutMs: number,
   ) {}
@@ -76,12 +76,12 @@ export class CoreWatch implements Watcher {
     const after = machine.node?.membership?.cluster.facts;
     const before = this.pictures.get(machine);
     if (after === undefined || before === undefined) return;
-    const { world, nodeTimeoutMs } = this;
+    const { sim, nodeTimeoutMs } = this;
     const changes = before.slotsVersion === after.slots.version ? NO_CHANGES : changesOf(before, after);
-    const step: CoreStep = { world, machine, event, effects, before, after, nodeTimeoutMs, changes };
+    const step: CoreStep = { sim, machine, event, effects, before, after, nodeTimeoutMs, changes };
     for (const [name, rule] of this.rules) {
       const what = rule(step);
-      if (what !== null) world.violate(name, `${machine.name}, on ${describeEvent(event)}: ${what}`);
+      if (what !== null) sim.violate(name, `${machine.name}, on ${describeEvent(event)}: ${what}`);
     }
     for (const { slot, to } of changes) before.owners[slot] = to; // the array goes on into the next picture
     this.pictures.set(machine, takePicture(after, before));

@@ -13,7 +13,7 @@ import { writeBehind } from '../clients/talk.js';
 import type { Mover } from '../clients/mover.js';
 import type { End } from '../world/end.js';
 import type { Machine } from '../world/machine.js';
-import type { Watcher, World } from '../world/world.js';
+import type { Watcher, Simulation } from '../world/world.js';
 import { readDirectly } from './found.js';
 
 /** The end of an excuse that a replica can take back. */
@@ -52,18 +52,18 @@ export class DataWatch implements Watcher {
   private unrestAt = 0;
 
   constructor(
-    private readonly world: World,
+    private readonly sim: Simulation,
     private readonly ledger: Ledger,
     private readonly mover: Mover,
     private readonly nodeTimeoutMs: number,
   ) {}
 
   died(): void {
-    this.unrestAt = this.world.clock.now;
+    this.unrestAt = this.sim.clock.now;
   }
 
   booted(machine: Machine): void {
-    this.unrestAt = this.world.clock.now;
+    this.unrestAt = this.sim.clock.now;
     this.worth.delete(machine);
     this.rescues.delete(machine);
     this.ledUntil.delete(machine);
@@ -86,14 +86,14 @@ export class DataWatch implements Watcher {
     this.noteEpoch(machine, facts.me.configEpoch, event, effects);
     for (const effect of effects) {
       if (effect.kind === 'RoleChanged' && effect.role === 'replica') this.stepDown(machine, effect.primary.id);
-      if (effect.kind === 'RoleChanged') this.unrestAt = this.world.clock.now;
+      if (effect.kind === 'RoleChanged') this.unrestAt = this.sim.clock.now;
       if (effect.kind === 'RoleChanged' && effect.role === 'primary') this.rise(machine, this.causeOf(machine, event));
       if (effect.kind === 'StateChanged' && effect.state === 'ok' && facts.me.role === 'primary')
         if (!this.risen.has(machine)) this.rise(machine, 'restarted');
     }
     if (facts.me.role === 'replica') {
-      if (this.risen.delete(machine)) this.ledUntil.set(machine, this.world.clock.now);
-      const primary = this.world.machineOf(facts.me.primaryId ?? ''); // none while it is dead
+      if (this.risen.delete(machine)) this.ledUntil.set(machine, this.sim.clock.now);
+      const primary = this.sim.machineOf(facts.me.primaryId ?? ''); // none while it is dead
       if (primary !== null) this.followed.set(machine, primary.name);
     }
     this.agreed.set(machine, facts.manualFailover?.agreed ?? false);
@@ -102,7 +102,7 @@ export class DataWatch implements Watcher {
   }
 
   private noteCopy(machine: Machine, primaryId: string | null): void {
-    const primary = this.world.machineOf(primaryId ?? '');
+    const primary = this.sim.machineOf(primaryId ?? '');
     if (primary === null || primary.life === null) return;
     const { name, lives: life, node } = primary;
     const keepsAll = node?.config.appendonly === true && node.config.appendfsync === 'always';
@@ -133,7 +133,7 @@ export class DataWatch implements Watcher {
 
   /** Excuses writes that are lost when a primary yields to a claim without votes: that is the price of such claims. */
   private stepDown(machine: Machine, winnerId: string): void {
-    const winner = this.world.machineOf(winnerId);
+    const winner = this.sim.machineOf(winnerId);
     if (winner?.node === undefined || winner.node === null || this.epochs.get(winner)?.byVotes !== false) return;
     for (const key of this.ledger.keys) {
       const mine = key.writes.filter((write) => counts(write) && write.served?.machine === machine.name);
@@ -153,12 +153,12 @@ export class DataWatch implements Watcher {
     const write = writeBehind(end);
     if (write === null || changes === 0) return;
     if (write.served !== null) return; // its key has been moved since
-    write.served = { machine: machine.name, life: machine.lives, atMs: this.world.clock.now };
+    write.served = { machine: machine.name, life: machine.lives, atMs: this.sim.clock.now };
     const newer = this.newerOwner(machine, write.key.slot);
     if (newer === null) return;
     write.excuse = `${machine.name} took it, but ${newer.name} had its slot`;
     if (this.risen.get(newer) === 'plain')
-      this.world.violate('30: a plain failover loses nothing', `${write.token ?? 'a removal'}: ${write.excuse}`);
+      this.sim.violate('30: a plain failover loses nothing', `${write.token ?? 'a removal'}: ${write.excuse}`);
   }
 
   private newerOwner(machine: Machine, slot: number): Machine | null {
@@ -170,13 +170,13 @@ export class DataWatch implements Watcher {
       if (other === machine || facts === undefined || facts.me.role !== 'primary') return false;
       return facts.slots.isMine(slot) && facts.me.configEpoch > mine;
     };
-    return this.world.machines.find(isNewer) ?? null;
+    return this.sim.machines.find(isNewer) ?? null;
   }
 
   /** Checks that a value which a client reads, at any time and at a replica as well, was written by someone. */
   read(key: Key, found: string | null): void {
     const invented = whyInvented(found, key);
-    if (invented !== null) this.world.violate('5.4: nothing is invented', `${key.name} was read: ${invented}`);
+    if (invented !== null) this.sim.violate('5.4: nothing is invented', `${key.name} was read: ${invented}`);
   }
 
   // ── who serves from now on, and with which data ───────────────────────────
@@ -185,7 +185,7 @@ export class DataWatch implements Watcher {
     this.risen.set(machine, cause);
     if (cause === 'elected') this.judgeWinner(machine);
     const lost = this.missingAt(machine);
-    if (lost.length > 0) this.world.story.note(`${machine.name} serves (${cause}) without ${lost.length} writes`);
+    if (lost.length > 0) this.sim.story.note(`${machine.name} serves (${cause}) without ${lost.length} writes`);
     this.judge(machine, cause, lost);
     this.findAgain(machine);
     for (const write of lost) write.excuse = `lost when ${machine.name} rose (${cause})`;
@@ -200,18 +200,18 @@ export class DataWatch implements Watcher {
     const limitMs = replicaPingPeriodMs + this.nodeTimeoutMs * (replicaValidityFactor + 1);
     const ageMs = Math.min(node.replication.facts.ageMs, this.ageOfOwnData(machine));
     if (replicaValidityFactor > 0 && ageMs >= limitMs + CLOCK_MS)
-      this.world.violate('32: old data does not win', `${machine.name} wins with data of ${Math.round(ageMs)} ms ago`);
+      this.sim.violate('32: old data does not win', `${machine.name} wins with data of ${Math.round(ageMs)} ms ago`);
     if (this.worth.get(machine) !== 'none') return;
-    const better = this.world.running.find((other) => this.wasSyncedWith(other, machine));
+    const better = this.sim.running.find((other) => this.wasSyncedWith(other, machine));
     if (better !== undefined)
-      this.world.violate('31: no data does not win', `${machine.name} wins without data, and ${better.name} has it`);
+      this.sim.violate('31: no data does not win', `${machine.name} wins without data, and ${better.name} has it`);
   }
 
   /** Age of the data that a node has of its own: the time since it was primary, or since it read its file. It counts
    *  only if its primary, which had the rest, came back empty. */
   private ageOfOwnData(machine: Machine): number {
     if (this.rescues.get(machine) !== true) return Number.POSITIVE_INFINITY;
-    return this.world.clock.now - (this.ledUntil.get(machine) ?? machine.life?.startedAt ?? 0);
+    return this.sim.clock.now - (this.ledUntil.get(machine) ?? machine.life?.startedAt ?? 0);
   }
 
   private wasSyncedWith(other: Machine, winner: Machine): boolean {
@@ -228,13 +228,13 @@ export class DataWatch implements Watcher {
   waited(write: Write, count: number, askedAtMs: number): void {
     if (this.unrestAt >= askedAtMs || write.served === null) return;
     const { machine: server } = write.served;
-    const replicas = this.world.running.filter(({ name }) => name !== server);
+    const replicas = this.sim.running.filter(({ name }) => name !== server);
     const having = replicas.filter(
       ({ node }) => node !== null && isIn(readDirectly(node, write.key.name), write),
     ).length;
-    const isSyncing = replicas.some(({ node }) => node?.isReplica && node.replication.upstream.stream === null);
+    const isSyncing = replicas.some(({ node }) => node?.isReplica && node.replication.primaryLink.stream === null);
     if (having < count && !isSyncing)
-      this.world.violate(
+      this.sim.violate(
         '27: WAIT tells the truth',
         `${write.key.name} ${write.token}: ${count} said, ${having} have it`,
       );
@@ -262,7 +262,7 @@ export class DataWatch implements Watcher {
     return this.ledger.keys.filter(isHere).flatMap((key) => {
       const found = readDirectly(node, key.name);
       const missing = key.writes.filter((write) => counts(write) && !isIn(found, write));
-      const owner = this.world.machineOf(slots.ownerOf(key.slot) ?? '');
+      const owner = this.sim.machineOf(slots.ownerOf(key.slot) ?? '');
       const isElsewhere = (write: Write): boolean => owner !== machine && this.isWith(owner, key, write);
       return missing.filter((write) => !isElsewhere(write) && !this.isOnItsWay(key, write, names));
     });
@@ -283,7 +283,7 @@ export class DataWatch implements Watcher {
   private isOnItsWay(key: Key, write: Write, shard: readonly string[]): boolean {
     if (!this.mover.moving.has(key.slot)) return false;
     const leaderOf = (one: Machine): string => (one.node?.isReplica && this.followed.get(one)) || one.name;
-    const others = this.world.running.filter((one) => !shard.includes(one.name) && !shard.includes(leaderOf(one)));
+    const others = this.sim.running.filter((one) => !shard.includes(one.name) && !shard.includes(leaderOf(one)));
     return others.some(({ node }) => node !== null && isIn(readDirectly(node, key.name), write));
   }
 
@@ -293,16 +293,16 @@ export class DataWatch implements Watcher {
     const name = (write: Write): string =>
       `${write.key.name} ${write.token ?? 'removed'}, served by ${write.served?.machine}`;
     const kept = atRest.find((write) => !this.isForgotten(machine, write));
-    if (cause === 'plain' && kept !== undefined) this.world.violate('30: a plain failover loses nothing', name(kept));
+    if (cause === 'plain' && kept !== undefined) this.sim.violate('30: a plain failover loses nothing', name(kept));
     if (cause !== 'elected') return;
     const since = machine.life?.startedAt ?? 0;
     const promised = lost.find(
       (write) => write.isReplicated && (write.served?.atMs ?? 0) > since && !this.isForgotten(machine, write),
     );
-    if (promised !== undefined) this.world.violate('28: no WAITed write is lost', name(promised));
+    if (promised !== undefined) this.sim.violate('28: no WAITed write is lost', name(promised));
     const late = this.keptBehind(machine, lost);
     if (late !== null)
-      this.world.violate('29: what is lost is a suffix', `${name(late.lost)}, but ${name(late.kept)} is there`);
+      this.sim.violate('29: what is lost is a suffix', `${name(late.lost)}, but ${name(late.kept)} is there`);
   }
 
   /** Finds a write that the winner has, served by the same life as a lost one and after it. */
@@ -328,28 +328,27 @@ export class DataWatch implements Watcher {
 
   /** True if a clock was moved by more than a mortal key lives: set back, it keeps keys alive for longer. */
   private get hasWrongClock(): boolean {
-    return this.world.machines.some(({ wallErrorMs }) => Math.abs(wallErrorMs) > MORTAL_MS);
+    return this.sim.machines.some(({ wallErrorMs }) => Math.abs(wallErrorMs) > MORTAL_MS);
   }
 
   /** Checks every key, as its owner has it. */
   checkAll(): void {
-    const map = this.world.running[0]?.node?.membership?.cluster.facts.slots;
+    const map = this.sim.running[0]?.node?.membership?.cluster.facts.slots;
     for (const key of this.ledger.keys) {
-      const owner = this.world.machineOf(map?.ownerOf(key.slot) ?? '');
+      const owner = this.sim.machineOf(map?.ownerOf(key.slot) ?? '');
       if (owner?.node === null || owner === null) continue;
       const found = readDirectly(owner.node, key.name);
       if (key.kind === 'mortal' && found !== null && !this.hasWrongClock)
-        this.world.violate('33: the expired stay dead', `${key.name} at ${owner.name} is still ${found}`);
+        this.sim.violate('33: the expired stay dead', `${key.name} at ${owner.name} is still ${found}`);
       const invented = whyInvented(found, key);
-      if (invented !== null)
-        this.world.violate('5.4: nothing is invented', `${key.name} at ${owner.name}: ${invented}`);
+      if (invented !== null) this.sim.violate('5.4: nothing is invented', `${key.name} at ${owner.name}: ${invented}`);
       const lost = key.writes.find(
         (write) => write.state === 'acknowledged' && write.excuse === null && !isIn(found, write),
       );
       if (lost === undefined) continue;
       const where = `served by ${lost.served?.machine ?? 'nobody'} at ${Math.round(lost.served?.atMs ?? 0)} ms`;
       const what = `${key.name} (${key.kind}) ${lost.token ?? 'removal'}, ${where}, is not at ${owner.name}: ${found}`;
-      this.world.violate('5.4: nothing acknowledged is lost', what);
+      this.sim.violate('5.4: nothing acknowledged is lost', what);
     }
   }
 }

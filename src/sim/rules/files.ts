@@ -11,7 +11,7 @@ import type { Event } from '../../gossip/turn.js';
 import { isIn, type Ledger, type Write } from '../clients/ledger.js';
 import type { Life } from '../world/life.js';
 import type { Machine } from '../world/machine.js';
-import type { Watcher, World } from '../world/world.js';
+import type { Watcher, Simulation } from '../world/world.js';
 import { readDirectly } from './found.js';
 
 const EVERYSEC_MS = 2000;
@@ -34,23 +34,23 @@ export class FilesKeep implements Watcher {
   private readonly slowAt = new Map<Machine, number>();
 
   constructor(
-    private readonly world: World,
+    private readonly sim: Simulation,
     private readonly ledger: Ledger,
   ) {}
 
   ran(machine: Machine): void {
-    if (machine.disk.syncMs > 0) this.slowAt.set(machine, this.world.clock.now);
+    if (machine.disk.syncMs > 0) this.slowAt.set(machine, this.sim.clock.now);
   }
 
   died(machine: Machine, life: Life, reason: string): void {
     if (reason.startsWith('exit') && !this.loaded.has(life) && machine.disk.room === null)
-      this.world.violate('35: what is left can be loaded', `${machine.name} does not start: ${reason}`);
+      this.sim.violate('35: what is left can be loaded', `${machine.name} does not start: ${reason}`);
     const { node } = life;
     const isPrimary = node?.membership?.cluster.facts.me.role === 'primary';
     if (!this.loaded.has(life)) return; // what its forerunner left is still to be judged
     this.ends.delete(machine);
     if (node === null || !isPrimary || !node.config.appendonly) return;
-    const now = this.world.clock.now;
+    const now = this.sim.clock.now;
     const slowAt = this.slowAt.get(machine) ?? Number.NEGATIVE_INFINITY;
     const wasHeldUp = now - slowAt < SLOW_FOR_MS || machine.hasStalledWithin(EVERYSEC_MS) || machine.disk.room !== null;
     this.ends.set(machine, { life: life.number, fsync: node.config.appendfsync, atMs: now, wasHeldUp });
@@ -78,9 +78,9 @@ export class FilesKeep implements Watcher {
   private judgeLoss(machine: Machine, end: End, { key, token, served }: Write): void {
     const ageMs = Math.round(end.atMs - (served?.atMs ?? 0));
     const what = `${machine.name} lost ${key.name} ${token ?? 'removed'}, ${ageMs} ms old when it died`;
-    if (end.fsync === 'always') this.world.violate('34: always means always', what);
+    if (end.fsync === 'always') this.sim.violate('34: always means always', what);
     if (end.fsync === 'everysec' && !end.wasHeldUp && ageMs > EVERYSEC_MS + SLACK_MS)
-      this.world.violate('34: everysec loses two seconds at most', what);
+      this.sim.violate('34: everysec loses two seconds at most', what);
   }
 }
 

@@ -24,10 +24,10 @@ export function strangersChangeNothing(step: CoreStep): string | null {
 }
 
 /** 16. No node of another cluster comes in, whatever address it has. */
-export function clustersStayApart({ world, machine, before, after }: CoreStep): string | null {
+export function clustersStayApart({ sim, machine, before, after }: CoreStep): string | null {
   if (after.table.size <= before.nodes.size) return null;
   for (const { id } of after.table.all()) {
-    const other = world.machineOf(id);
+    const other = sim.machineOf(id);
     if (other !== null && other.cluster !== machine.cluster) return `${other.name} is of another cluster`;
   }
   return null;
@@ -77,8 +77,8 @@ export class ForgottenStayAway {
   private readonly bans = new Map<string, number>();
 
   readonly check = (step: CoreStep): string | null => {
-    const { event, machine, world, before, after } = step;
-    const { now } = world.clock;
+    const { event, machine, sim, before, after } = step;
+    const { now } = sim.clock;
     if (event.kind === 'Order' && event.order.name === 'FORGET' && isGone(step, event.order.nodeId))
       this.bans.set(`${machine.name} ${machine.lives} ${event.order.nodeId}`, now + BAN_MS);
     if (this.bans.size === 0 || after.table.size <= before.nodes.size) return null;

@@ -10,7 +10,7 @@ import { candidacy } from '../../gossip/failover/candidate.js';
 import type { Node } from '../../node/node.js';
 import type { Ledger } from '../clients/ledger.js';
 import type { Machine } from '../world/machine.js';
-import type { Watcher, World } from '../world/world.js';
+import type { Watcher, Simulation } from '../world/world.js';
 import { staleAddress } from './addresses.js';
 import { readDirectly } from './found.js';
 
@@ -21,34 +21,34 @@ const CATCH_UP_MS = 6000;
 const ADOPTION_MS = 25_000;
 
 /** Waits for the cluster to catch up, and reports what is wrong and stays wrong. */
-export function checkQuiet(world: World, ledger: Ledger): void {
-  world.passUntil(() => orphanLeftAlone(clustersOf(world)) === null, ADOPTION_MS);
-  world.passUntil(() => problemsOf(world, ledger).length === 0, CATCH_UP_MS);
-  for (const [rule, what] of problemsOf(world, ledger)) world.violate(rule, what);
+export function checkQuiet(sim: Simulation, ledger: Ledger): void {
+  sim.passUntil(() => orphanLeftAlone(clustersOf(sim)) === null, ADOPTION_MS);
+  sim.passUntil(() => problemsOf(sim, ledger).length === 0, CATCH_UP_MS);
+  for (const [rule, what] of problemsOf(sim, ledger)) sim.violate(rule, what);
 }
 
-function problemsOf(world: World, ledger: Ledger): (readonly [rule: string, what: string])[] {
-  const nodes = world.running.flatMap((machine) => (machine.node === null ? [] : [{ machine, node: machine.node }]));
-  const clusters = clustersOf(world);
+function problemsOf(sim: Simulation, ledger: Ledger): (readonly [rule: string, what: string])[] {
+  const nodes = sim.running.flatMap((machine) => (machine.node === null ? [] : [{ machine, node: machine.node }]));
+  const clusters = clustersOf(sim);
   const found: [string, string | null][] = [
     ['8: each owner of slots has its own epoch', sameEpoch(clusters)],
     ['13: replicas follow primaries', followsReplica(clusters)],
-    ['37: all know the current addresses', staleAddress(world)],
+    ['37: all know the current addresses', staleAddress(sim)],
     ['39: an orphaned primary gets a replica', orphanLeftAlone(clusters)],
   ];
   for (const { machine, node } of nodes) {
-    const primary = primaryOf(world, node);
+    const primary = primaryOf(sim, node);
     if (primary === null) continue;
     found.push(['20: only true names are kept', handshakeKept(machine)]);
-    if (keepsOldData(world, node)) continue;
+    if (keepsOldData(sim, node)) continue;
     found.push(['38: replicas are in step', notInStep(machine, node, primary)]);
     found.push(['25: replicas hold the same data', otherData(machine, node, primary, ledger)]);
   }
   return found.flatMap(([rule, what]) => (what === null ? [] : [[rule, what] as const]));
 }
 
-function clustersOf(world: World): Cluster[] {
-  return world.running.flatMap(({ node }) => node?.membership?.cluster ?? []);
+function clustersOf(sim: Simulation): Cluster[] {
+  return sim.running.flatMap(({ node }) => node?.membership?.cluster ?? []);
 }
 
 function sameEpoch(clusters: readonly Cluster[]): string | null {
@@ -89,19 +89,19 @@ function orphanLeftAlone(clusters: readonly Cluster[]): string | null {
   return null;
 }
 
-function primaryOf(world: World, node: Node): Machine | null {
+function primaryOf(sim: Simulation, node: Node): Machine | null {
   const id = node.membership?.cluster.facts.me.primaryId ?? null;
-  return id === null ? null : world.machineOf(id);
+  return id === null ? null : sim.machineOf(id);
 }
 
 /**
  * Whether a replica keeps data that its primary has lost and that is too old or incomplete to be elected with: until
  * the primary is given a key, it waits for an operator (see gossip/failover/rescue.ts).
  */
-function keepsOldData(world: World, { membership }: Node): boolean {
+function keepsOldData(sim: Simulation, { membership }: Node): boolean {
   const facts = membership?.cluster.facts;
   if (facts?.rescue == null) return false;
-  const why = unfitness(candidacy(facts, world.clock.now))?.why;
+  const why = unfitness(candidacy(facts, sim.clock.now))?.why;
   return why === 'data-too-old' || why === 'replication-halted';
 }
 
@@ -109,8 +109,8 @@ function notInStep(machine: Machine, node: Node, primary: Machine): string | nul
   if (primary.node === null) return null;
   const mine = node.replication.history;
   const theirs = primary.node.replication.history;
-  if (!node.replication.upstream.isSynced || node.replication.upstream.stream === null)
-    return `${machine.name} is not connected with ${primary.name}: ${node.replication.upstream.follower.state}`;
+  if (!node.replication.primaryLink.isSynced || node.replication.primaryLink.stream === null)
+    return `${machine.name} is not connected with ${primary.name}: ${node.replication.primaryLink.follower.state}`;
   if (mine.id !== theirs.id) return `${machine.name} has history ${mine.id}, ${primary.name} ${theirs.id}`;
   return mine.offset === theirs.offset
     ? null
@@ -139,13 +139,13 @@ function handshakeKept(machine: Machine): string | null {
 export class KeepsItsName implements Watcher {
   private readonly names = new Map<Machine, string>();
 
-  constructor(private readonly world: World) {}
+  constructor(private readonly sim: Simulation) {}
 
   booted(machine: Machine, node: Node): void {
     const id = node.membership?.cluster.myId ?? '';
     const before = this.names.get(machine);
     if (before !== undefined && before !== id)
-      this.world.violate('20: a name is kept for life', `${machine.name} was ${before} and is ${id}`);
+      this.sim.violate('20: a name is kept for life', `${machine.name} was ${before} and is ${id}`);
     this.names.set(machine, id);
   }
 

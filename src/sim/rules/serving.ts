@@ -13,7 +13,7 @@ import type { Write } from '../clients/ledger.js';
 import { writeBehind } from '../clients/talk.js';
 import type { End } from '../world/end.js';
 import type { Machine } from '../world/machine.js';
-import type { Watcher, World } from '../world/world.js';
+import type { Watcher, Simulation } from '../world/world.js';
 
 const SLACK_MS = 200;
 /** Gossip of a pong that is further ahead than this is not believed. */
@@ -36,7 +36,7 @@ export class Serving implements Watcher {
   private readonly lastMoved = new Map<number, number>();
 
   constructor(
-    private readonly world: World,
+    private readonly sim: Simulation,
     private readonly nodeTimeoutMs: number,
   ) {}
 
@@ -45,7 +45,7 @@ export class Serving implements Watcher {
   }
 
   stepped(machine: Machine, event: Event): void {
-    const { now } = this.world.clock;
+    const { now } = this.sim.clock;
     if (event.kind === 'Received') this.hear(machine, event.packet);
     if (event.kind === 'Order' && event.order.name === 'SETSLOT') this.lastMoved.set(event.order.slot, now);
     const facts = machine.node?.membership?.cluster.facts;
@@ -67,9 +67,9 @@ export class Serving implements Watcher {
 
   /** A slot that is moved changes its owner without a promotion. */
   private movedAt(slot: number): number {
-    const facts = this.world.running.map(({ node }) => node?.membership?.cluster.facts);
+    const facts = this.sim.running.map(({ node }) => node?.membership?.cluster.facts);
     const isMoving = facts.some((one) => one?.moves.isMoving(slot));
-    return isMoving ? this.world.clock.now : (this.lastMoved.get(slot) ?? 0);
+    return isMoving ? this.sim.clock.now : (this.lastMoved.get(slot) ?? 0);
   }
 
   /**
@@ -80,7 +80,7 @@ export class Serving implements Watcher {
     const heard = this.heard.get(machine);
     const { life } = machine;
     if (heard === undefined || life === null) return;
-    const { now } = this.world.clock;
+    const { now } = this.sim.clock;
     heard.set(sender.senderId, now);
     if (body.kind !== 'gossip') return;
     for (const { nodeId, pongReceivedSec, flags } of body.entries) {
@@ -103,14 +103,14 @@ export class Serving implements Watcher {
     if (facts === undefined || (facts.me.role === 'primary' && facts.slots.isMine(key.slot))) return;
     if (isAsking && facts.moves.importingFrom(key.slot) !== null) return;
     const how = isAsking ? 'after ASKING' : 'without ASKING';
-    this.world.violate('21: only the owner serves', `${machine.name} takes ${key.name} ${token ?? 'removed'}, ${how}`);
+    this.sim.violate('21: only the owner serves', `${machine.name} takes ${key.name} ${token ?? 'removed'}, ${how}`);
   }
 
   private checkMajority(machine: Machine): void {
     const facts = machine.node?.membership?.cluster.facts;
     const heard = this.heard.get(machine);
     if (facts === undefined || heard === undefined) return;
-    const { now } = this.world.clock;
+    const { now } = this.sim.clock;
     const voters = facts.voters();
     const silence = (id: NodeId): number =>
       id === facts.me.id ? 0 : now - (heard.get(id) ?? Number.NEGATIVE_INFINITY);
@@ -119,7 +119,7 @@ export class Serving implements Watcher {
     if (reached >= quorum) return;
     const silences = voters.map(({ id }) => `${id} ${Math.round(silence(id))} ms`).join(', ');
     const rule = machine.hasStalledWithin(this.windowMs) ? '23: no write after a stall' : '22: a minority stops';
-    this.world.violate(rule, `${machine.name} takes a write, and heard ${reached} of ${quorum}: ${silences}`);
+    this.sim.violate(rule, `${machine.name} takes a write, and heard ${reached} of ${quorum}: ${silences}`);
   }
 
   /**
@@ -130,16 +130,16 @@ export class Serving implements Watcher {
     const facts = machine.node?.membership?.cluster.facts;
     if (facts === undefined || facts.moves.importingFrom(slot) !== null) return; // by ASK, on behalf of the owner
     const mine = facts.me.configEpoch;
-    for (const other of this.world.machines) {
+    for (const other of this.sim.machines) {
       const theirs = other.node?.membership?.cluster.facts;
       if (other === machine || theirs === undefined || !theirs.slots.isMine(slot)) continue;
       if (theirs.me.role !== 'primary' || theirs.me.configEpoch <= mine) continue;
       const claim = this.claims.get(theirs.me.id);
       if (claim?.byOrder && (facts.table.get(theirs.me.id)?.configEpoch ?? 0) < theirs.me.configEpoch) continue;
-      const forMs = this.world.clock.now - Math.max(claim?.sinceMs ?? 0, this.movedAt(slot));
+      const forMs = this.sim.clock.now - Math.max(claim?.sinceMs ?? 0, this.movedAt(slot));
       if (forMs <= this.windowMs) continue;
       const whose = `${other.name} has had the newer claim to slot ${slot} for ${Math.round(forMs)} ms`;
-      this.world.violate('24: one writer a slot', `${machine.name} takes a write, although ${whose}`);
+      this.sim.violate('24: one writer a slot', `${machine.name} takes a write, although ${whose}`);
     }
   }
 }

@@ -5,7 +5,7 @@
  */
 import type { Effect, Event } from '../../gossip/turn.js';
 import type { Machine } from '../world/machine.js';
-import type { Watcher, World } from '../world/world.js';
+import type { Watcher, Simulation } from '../world/world.js';
 import { type CoreStep, isPromotion, packetOf, type SlotChange } from './core-step.js';
 
 export function slotsMoveForAReason(step: CoreStep): string | null {
@@ -46,7 +46,7 @@ function claimedEpoch(step: CoreStep, claimant: string): number | null {
 export class KeysGoWithSlots implements Watcher {
   private readonly lost = new Map<Machine, readonly number[]>();
 
-  constructor(private readonly world: World) {}
+  constructor(private readonly sim: Simulation) {}
 
   stepped(machine: Machine, _event: Event, effects: readonly Effect[]): void {
     for (const effect of effects) if (effect.kind === 'SlotsLost') this.lost.set(machine, effect.slots);
@@ -60,8 +60,7 @@ export class KeysGoWithSlots implements Watcher {
     if (machine.node === null || facts === undefined || facts.me.role !== 'primary') return;
     for (const slot of slots) {
       const count = facts.slots.isMine(slot) ? 0 : machine.node.engine.database(0).keysInSlot(slot);
-      if (count > 0)
-        this.world.violate('14: keys go with their slot', `${machine.name} keeps ${count} of slot ${slot}`);
+      if (count > 0) this.sim.violate('14: keys go with their slot', `${machine.name} keeps ${count} of slot ${slot}`);
     }
   }
 }

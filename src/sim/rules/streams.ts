@@ -10,12 +10,12 @@ import type { History } from '../../replication/history.js';
 import { Life } from '../world/life.js';
 import type { End } from '../world/end.js';
 import type { Machine } from '../world/machine.js';
-import type { Watcher, World } from '../world/world.js';
+import type { Watcher, Simulation } from '../world/world.js';
 
 const CONTINUE = Buffer.from('+CONTINUE');
 
 export class StreamsGoOn implements Watcher {
-  constructor(private readonly world: World) {}
+  constructor(private readonly sim: Simulation) {}
 
   sent(machine: Machine, to: string, bytes: Uint8Array, end: End): void {
     if (bytes[0] !== CONTINUE[0] || !CONTINUE.equals(bytes.subarray(0, CONTINUE.length))) return;
@@ -27,8 +27,7 @@ export class StreamsGoOn implements Watcher {
       otherHistory(replica.history, primary.history) ??
       notKept(replica.history.offset, primary.backlog) ??
       otherBytes(replica.history.offset, replica.backlog, primary.backlog);
-    if (wrong !== null)
-      this.world.violate('26: +CONTINUE only within one stream', `${machine.name} to ${to}: ${wrong}`);
+    if (wrong !== null) this.sim.violate('26: +CONTINUE only within one stream', `${machine.name} to ${to}: ${wrong}`);
   }
 }
 

@@ -6,7 +6,7 @@ import type { Effect } from '../../gossip/turn.js';
 import type { Node } from '../../node/node.js';
 import type { History } from '../../replication/history.js';
 import type { Machine } from '../world/machine.js';
-import type { Watcher, World } from '../world/world.js';
+import type { Watcher, Simulation } from '../world/world.js';
 
 const RULE = '41: no write is skipped';
 
@@ -21,7 +21,7 @@ export class NoWriteIsSkipped implements Watcher {
   private readonly incomplete = new Set<Machine>();
   private readonly forced = new Set<Machine>();
 
-  constructor(private readonly world: World) {}
+  constructor(private readonly sim: Simulation) {}
 
   replicatedUnknownWrite({ replication: { history } }: Node): void {
     this.writes.push({ replicationId: history.id, endOffset: history.offset });
@@ -42,18 +42,18 @@ export class NoWriteIsSkipped implements Watcher {
     const isPromoted = effects.some((effect) => effect.kind === 'RoleChanged' && effect.role === 'primary');
     const isByOperator = event.kind === 'Order' || this.forced.has(machine);
     if (isPromoted && this.incomplete.delete(machine) && !isByOperator)
-      this.world.violate(RULE, `${machine.name} is elected without a write that it could not apply`);
+      this.sim.violate(RULE, `${machine.name} is elected without a write that it could not apply`);
     if (machine.node?.membership?.cluster.facts.manualFailover?.agreed) this.forced.add(machine);
     else this.forced.delete(machine);
   }
 
   ran({ node, name }: Machine): void {
-    const stream = node?.replication.upstream.stream ?? null;
+    const stream = node?.replication.primaryLink.stream ?? null;
     if (node === null || stream === null) return;
     const { history } = node.replication;
     for (const write of this.writes)
       if (stream.startOffset < write.endOffset && contains(history, write))
-        this.world.violate(RULE, `${name} is at ${history.offset}, past the write that ends at ${write.endOffset}`);
+        this.sim.violate(RULE, `${name} is at ${history.offset}, past the write that ends at ${write.endOffset}`);
   }
 }
 

@@ -10,7 +10,7 @@ import { slotsIn } from '../../slots/slot-set.js';
 import { LOG_ENDINGS, statesBehind } from '../../node/cluster/state-record.js';
 import type { Machine } from '../world/machine.js';
 import { isPacket, typeOf } from '../world/story.js';
-import type { Watcher, World } from '../world/world.js';
+import type { Watcher, Simulation } from '../world/world.js';
 import { type CoreStep, isPromotion, packetOf } from './core-step.js';
 
 const CONF = 'nodes.conf';
@@ -26,7 +26,7 @@ export class KeptBeforeSaid implements Watcher {
   private readonly given = new Map<string, string>();
   private readonly shownEpoch = new Map<Machine, number>();
 
-  constructor(private readonly world: World) {}
+  constructor(private readonly sim: Simulation) {}
 
   sent(machine: Machine, to: string, bytes: Uint8Array): void {
     if (!isPacket(bytes)) return;
@@ -42,13 +42,13 @@ export class KeptBeforeSaid implements Watcher {
     const { senderId, currentEpoch } = decoded.packet.sender;
     const kept = savedOf(machine)?.lastVoteEpoch ?? -1;
     if (kept < currentEpoch)
-      this.world.violate(
+      this.sim.violate(
         '3: a vote is durable before it is visible',
         `${machine.name} votes in ${currentEpoch}, kept is ${kept}`,
       );
     const vote = `${senderId} in epoch ${currentEpoch}`;
     const other = this.given.get(vote);
-    if (other !== undefined) this.world.violate('3: one vote an epoch', `${vote} for ${other} and for ${to}`);
+    if (other !== undefined) this.sim.violate('3: one vote an epoch', `${vote} for ${other} and for ${to}`);
     this.given.set(vote, to);
   }
 
@@ -58,7 +58,7 @@ export class KeptBeforeSaid implements Watcher {
     const { currentEpoch } = decoded.packet.sender;
     const kept = savedOf(machine)?.currentEpoch ?? -1;
     if (kept < currentEpoch)
-      this.world.violate(
+      this.sim.violate(
         '4: a candidacy is durable before it is visible',
         `${machine.name} asks in ${currentEpoch}, kept is ${kept}`,
       );
@@ -72,7 +72,7 @@ export class KeptBeforeSaid implements Watcher {
     this.shownEpoch.set(machine, epoch);
     const kept = savedOf(machine)?.nodes.find((node) => node.myself)?.configEpoch ?? -1;
     if (kept < epoch)
-      this.world.violate(
+      this.sim.violate(
         '4: a claim is durable before it is visible',
         `${machine.name} claims in ${epoch}, kept is ${kept}`,
       );

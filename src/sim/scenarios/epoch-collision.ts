@@ -11,7 +11,7 @@ export function epochCollision(stage: Stage): void {
   stage.at('7001', 'CLUSTER', 'BUMPEPOCH');
   stage.at('7002', 'CLUSTER', 'BUMPEPOCH');
   stage.say('The network heals.');
-  const epochOf = (name: string) => stage.world.machine(name).node?.membership?.cluster.facts.me.configEpoch;
+  const epochOf = (name: string) => stage.sim.machine(name).node?.membership?.cluster.facts.me.configEpoch;
   stage.until('the epochs part', () => epochOf('7001') !== epochOf('7002'), 5000);
   stage.allAgree(5000);
   stage.say(`7001 is in epoch ${epochOf('7001')} now, 7002 in epoch ${epochOf('7002')}.`);

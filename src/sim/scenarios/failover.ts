@@ -5,7 +5,7 @@
 import type { Stage } from './stage.js';
 
 export function failover(stage: Stage): void {
-  const { world } = stage;
+  const { sim } = stage;
   stage.say('A client writes. The slot is with 7002; its replica 7005 gets the same bytes.');
   stage.client('7001', 'SET', 'user:1', 'Ada');
   stage.pass(1000);
@@ -16,7 +16,7 @@ export function failover(stage: Stage): void {
   stage.client('7001', 'GET', 'user:1');
   stage.client('7001', 'SET', 'user:1', 'Grace');
   stage.say('7002 comes back, hears that there is a newer claim to its slots, and follows.');
-  stage.until('7002 is back', () => world.machine('7002').isRunning, 6000);
+  stage.until('7002 is back', () => sim.machine('7002').isRunning, 6000);
   stage.follows('7002', 3000);
   stage.allAgree(5000);
 }

@@ -63,7 +63,7 @@ function followEachOther(stage: Stage): void {
 
 /** The fresher of two replicas wins, whatever offset the other one has from another primary's stream. */
 function oldHistoryLoses(stage: Stage): void {
-  for (let i = 0; i < 50; i++) stage.world.machine('7002').command('SET', '{user:1}', 'x'.repeat(100)); // a long stream
+  for (let i = 0; i < 50; i++) stage.sim.machine('7002').command('SET', '{user:1}', 'x'.repeat(100)); // a long stream
   stage.client('7001', 'SET', '{b}', 'kept');
   stage.pass(1000);
   stage.say('7005 is to follow 7001, but cannot reach it: its data and its offset are those of another shard.');
@@ -128,7 +128,7 @@ function olderFile(stage: Stage): void {
   stage.pass(500);
   stage.kill('7001', 60_000);
   stage.until('7001 has failed', () => stage.facts('7004').table.get(failed)?.health === 'failed', 4000);
-  stage.world.machine('7001').boot();
+  stage.sim.machine('7001').boot();
   stage.serves('7004', 6000, '7002');
   stage.allAgree(6000);
   stage.holds('{b}', 'newer');
@@ -163,7 +163,7 @@ function emptyHeirComesLate(stage: Stage): void {
   heirDies(stage, 5000);
   stage.pass(9000);
   stage.must('7001 may not be elected', !stage.isPrimary('7001') && stage.facts('7001').rescue !== null);
-  stage.must('7001 has its key', stage.world.machine('7001').node?.engine.size === 1);
+  stage.must('7001 has its key', stage.sim.machine('7001').node?.engine.size === 1);
   stage.client('7002', 'SET', '{b}2', 'new');
   stage.pass(3000);
   stage.must('7001 follows', stage.facts('7001').rescue === null && stage.facts('7001').data === 'synced');
@@ -185,7 +185,7 @@ function heirIsRightlyEmpty(stage: Stage): void {
   stage.allAgree(8000);
   stage.must('7004 is still primary', stage.isPrimary('7004'));
   stage.must('{b} stays deleted', stage.client('7002', 'GET', '{b}').endsWith('$-1'));
-  stage.must('7001 has no key', stage.world.machine('7001').node?.engine.size === 0);
+  stage.must('7001 has no key', stage.sim.machine('7001').node?.engine.size === 0);
 }
 
 /** All wall clocks jump back by an hour, and then a primary dies: failure detection knows another clock. */
@@ -200,7 +200,7 @@ function clockJumpsBack(stage: Stage): void {
 
 /** Keys expire all the time while a primary hands over: its offset stands still nevertheless. */
 function expiryDuringFailover(stage: Stage): void {
-  for (let i = 0; i < 200; i++) stage.world.machine('7001').command('SET', `{b}${i}`, 'x', 'PX', String(100 + 10 * i));
+  for (let i = 0; i < 200; i++) stage.sim.machine('7001').command('SET', `{b}${i}`, 'x', 'PX', String(100 + 10 * i));
   stage.at('7004', 'CLUSTER', 'FAILOVER');
   stage.serves('7004', 3000);
   stage.allAgree(8000);
@@ -226,8 +226,8 @@ function syncIsCut(stage: Stage): void {
   for (let i = 0; i < 12; i++) stage.fault({ kind: 'reset', atMs: 1000 + 7 * i, a: '7001', b: '7004' });
   stage.kill('7004', 990);
   stage.pass(8000);
-  const replica = stage.world.machine('7004').node;
-  stage.must('7004 is in step', replica?.replication.upstream.stream != null && replica.engine.size === 1);
+  const replica = stage.sim.machine('7004').node;
+  stage.must('7004 is in step', replica?.replication.primaryLink.stream != null && replica.engine.size === 1);
 }
 
 const TWO_EACH = { replicasEach: 2 };

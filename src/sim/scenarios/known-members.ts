@@ -10,20 +10,20 @@ import { EXTENSION_OF_7_2, type Stage } from './stage.js';
 
 /** A node of another cluster gets the address of a node that has died: no node takes it for the old one. */
 function addressIsReused(stage: Stage): void {
-  const { world } = stage;
+  const { sim } = stage;
   stage.say('A second cluster, of three. One of its nodes gets the address of 7006.');
-  world.machine('7006').losePower();
+  sim.machine('7006').losePower();
   const shape = { primaries: 3, replicasEach: 0, firstPort: 7011, conf: CONF };
-  const strangers: Machine[] = addMachines(world, shape);
+  const strangers: Machine[] = addMachines(sim, shape);
   for (const machine of strangers) machine.cluster = 'theirs';
-  if (!formCluster(world, strangers, shape)) throw new Error('the second cluster does not form');
-  const impostor = world.addMachine(7006, CONF, world.machine('7006').address);
+  if (!formCluster(sim, strangers, shape)) throw new Error('the second cluster does not form');
+  const impostor = sim.addMachine(7006, CONF, sim.machine('7006').address);
   impostor.cluster = 'theirs';
   impostor.boot();
   impostor.command('CLUSTER', 'MEET', strangers[0]?.address ?? '', '7011');
   stage.pass(20_000);
   const names = (machine: Machine) => new Set(machine.node?.membership?.cluster.facts.table.all().map(({ id }) => id));
-  const mine = names(world.machine('7001'));
+  const mine = names(sim.machine('7001'));
   const theirs = names(strangers[0] as Machine);
   stage.must(
     'no node is in both clusters',
@@ -46,7 +46,7 @@ function forgottenStaysAway(stage: Stage): void {
 
 /** A node is forgotten and met again and again, also while the ban lasts. */
 function forgottenTwice(stage: Stage): void {
-  const { address, port } = stage.world.machine('7006');
+  const { address, port } = stage.sim.machine('7006');
   for (let round = 0; round < 3; round++) {
     for (const name of ['7001', '7002', '7003', '7004', '7005']) stage.at(name, 'CLUSTER', 'FORGET', stage.id('7006'));
     stage.at('7001', 'CLUSTER', 'MEET', address, String(port));
@@ -60,8 +60,8 @@ function forgottenTwice(stage: Stage): void {
 
 /** The link breaks while a MEET is on its way: both sides know each other in the end, or neither. */
 function meetIsLost(stage: Stage): void {
-  const { world } = stage;
-  const fresh = world.addMachine(7007, CONF);
+  const { sim } = stage;
+  const fresh = sim.addMachine(7007, CONF);
   fresh.boot();
   stage.pass(200);
   for (let i = 0; i < 10; i++) stage.fault({ kind: 'reset', atMs: 95 + i, a: '7001', b: '7007' });
@@ -76,7 +76,7 @@ function diskIsFull(stage: Stage): void {
   stage.pass(100);
   stage.at('7001', 'CLUSTER', 'BUMPEPOCH');
   stage.pass(12_000);
-  stage.must('7001 is back', stage.world.machine('7001').isRunning);
+  stage.must('7001 is back', stage.sim.machine('7001').isRunning);
   stage.allAgree(8000);
 }
 
@@ -88,7 +88,7 @@ function powerFailsWhileSaving(stage: Stage): void {
     stage.at('7001', 'CLUSTER', 'BUMPEPOCH');
     stage.at('7001', 'CLUSTER', 'SAVECONFIG');
     stage.pass(9000);
-    stage.must('7001 is back', stage.world.machine('7001').isRunning);
+    stage.must('7001 is back', stage.sim.machine('7001').isRunning);
   }
   stage.allAgree(8000);
 }

@@ -59,7 +59,7 @@ function failoverWithinMove(stage: Stage): void {
   stage.serves('7004', 6000);
   stage.until('7002 serves', () => stage.isOk('7002'), 2000);
   stage.pass(4000);
-  stage.must('7002 still serves', stage.isOk('7002') && !stage.world.machine('7001').isRunning);
+  stage.must('7002 still serves', stage.isOk('7002') && !stage.sim.machine('7001').isRunning);
   stage.must('slot 7 waits for the operator', stage.facts('7002').slots.ownerOf(7) !== stage.id('7004'));
   stage.follows('7001', 12_000);
   stage.allAgree(8000);
@@ -92,7 +92,7 @@ function replacedSourceLivesOn(stage: Stage): void {
  * and asks a person.
  */
 function olderCopyComesBack(stage: Stage): void {
-  const [source, target] = [stage.world.machine('7001'), stage.world.machine('7002')];
+  const [source, target] = [stage.sim.machine('7001'), stage.sim.machine('7002')];
   stage.client('7001', 'SET', '{b}', 'old'); // slot 3300 is 7001's
   stage.pass(500);
   stage.at('7002', 'CLUSTER', 'SETSLOT', '3300', 'IMPORTING', stage.id('7001'));
@@ -106,7 +106,7 @@ function olderCopyComesBack(stage: Stage): void {
   stage.follows('7001', 8000);
   stage.allAgree(8000);
   stage.say('The operator begins anew, from 7004. It has another value, and nothing is put over the newer one.');
-  stage.mover.move([3300], stage.world.machine('7004'), target);
+  stage.mover.move([3300], stage.sim.machine('7004'), target);
   stage.until('the operator gives up', () => stage.mover.isIdle, 10_000);
   stage.must('both are kept', ['7004', '7002'].map((name) => valueAt(stage, name)).join() === 'old,newer');
   stage.say('Somebody looks at both.');
@@ -119,7 +119,7 @@ function olderCopyComesBack(stage: Stage): void {
 }
 
 function valueAt(stage: Stage, name: string): string | null {
-  const { node } = stage.world.machine(name);
+  const { node } = stage.sim.machine(name);
   return node === null ? null : readDirectly(node, '{b}');
 }
 
@@ -129,7 +129,7 @@ function moveSurvivesFailover(stage: Stage): void {
   stage.pass(1000);
   stage.kill('7001', 8000);
   stage.serves('7004', 6000);
-  stage.until('7001 is back', () => stage.world.machine('7001').isRunning, 9000);
+  stage.until('7001 is back', () => stage.sim.machine('7001').isRunning, 9000);
   stage.pass(2000);
   stage.allAgree(6000);
   stage.allSay('slot 7', stage.id('7002'), ownerOf(7));
@@ -188,7 +188,7 @@ function keysGoEverywhere(stage: Stage): void {
   stage.pass(3000);
   stage.allAgree(6000);
   for (const name of ['7001', '7004'])
-    stage.must(`${name} has no key of the slot`, stage.world.machine(name).node?.engine.size === 0);
+    stage.must(`${name} has no key of the slot`, stage.sim.machine(name).node?.engine.size === 0);
 }
 
 /**
@@ -220,7 +220,7 @@ function mixedVersions(stage: Stage): void {
 
 /** Each node tells of three shards with two nodes each, and of all slots once; asked again, it says the same. */
 function shardsAreSound(stage: Stage): void {
-  for (const machine of stage.world.running)
+  for (const machine of stage.sim.running)
     for (let again = 0; again < 2; again++) {
       const lines = (machine.command('CLUSTER', 'SHARDS')?.toString('latin1') ?? '').split('\r\n');
       const numbers = lines.flatMap((word, i) => (word === 'slots' ? slotsBehind(lines, i + 1) : []));

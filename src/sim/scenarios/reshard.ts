@@ -8,7 +8,7 @@ import type { Stage } from './stage.js';
 const KEYS = ['{b}1', '{b}2', '{b}3'];
 
 export function reshard(stage: Stage): void {
-  const { world } = stage;
+  const { sim } = stage;
   const slot = String(keySlot(Buffer.from('b'), 0, 1));
   stage.say(`Slot ${slot} is with 7001, and has three keys.`);
   for (const [i, key] of KEYS.entries()) stage.client('7002', 'SET', key, `value ${i + 1}`);
@@ -20,11 +20,11 @@ export function reshard(stage: Stage): void {
   stage.at('7001', 'SET', '{b}4', 'new');
   stage.at('7002', 'SET', '{b}4', 'new');
   stage.say('The keys go over, and with the last one the slot.');
-  stage.mover.move([Number(slot)], world.machine('7001'), world.machine('7002'));
+  stage.mover.move([Number(slot)], sim.machine('7001'), sim.machine('7002'));
   stage.until('the move ends', () => stage.mover.isIdle, 5000);
   stage.pass(500);
   for (const key of KEYS) stage.client('7001', 'GET', key);
-  stage.must('7001 keeps nothing', world.machine('7001').node?.engine.size === 0);
-  stage.must('its replica keeps nothing', world.machine('7004').node?.engine.size === 0);
+  stage.must('7001 keeps nothing', sim.machine('7001').node?.engine.size === 0);
+  stage.must('its replica keeps nothing', sim.machine('7004').node?.engine.size === 0);
   stage.allAgree(5000);
 }

@@ -18,7 +18,7 @@ import type { ClusterState } from '../../gossip/cluster-state.js';
 import { decodePacket, encodePacket } from '../../gossip/packet-codec.js';
 import type { Fault } from '../faults/fault.js';
 import type { Machine } from '../world/machine.js';
-import { World } from '../world/world.js';
+import { Simulation } from '../world/world.js';
 
 export interface Setting {
   readonly seed: number;
@@ -34,47 +34,47 @@ const MAX_REDIRECTIONS = 5;
 export const EXTENSION_OF_7_2 = { forgottenNode: 2, shardId: 3 } as const;
 
 export class Stage {
-  readonly world: World;
+  readonly sim: Simulation;
   readonly machines: readonly Machine[];
   readonly faults: Performer;
   readonly mover: Mover;
 
   constructor(setting: Setting) {
-    const world = new World(setting.seed);
-    this.world = world;
+    const sim = new Simulation(setting.seed);
+    this.sim = sim;
     const ledger = new Ledger();
-    this.mover = new Mover(world, ledger);
-    watchRules(world, ledger, this.mover, { nodeTimeoutMs: NODE_TIMEOUT_MS });
+    this.mover = new Mover(sim, ledger);
+    watchRules(sim, ledger, this.mover, { nodeTimeoutMs: NODE_TIMEOUT_MS });
     const shape: Shape = {
       primaries: setting.primaries,
       replicasEach: setting.replicasEach,
       firstPort: FIRST_PORT,
       conf: [...CONF, ...(setting.conf ?? [])],
     };
-    this.machines = addMachines(world, shape);
-    if (!formCluster(world, this.machines, shape)) throw new Error('the cluster does not form');
-    world.pass(3000);
-    this.faults = new Performer(world);
-    world.story.isTold = true;
+    this.machines = addMachines(sim, shape);
+    if (!formCluster(sim, this.machines, shape)) throw new Error('the cluster does not form');
+    sim.pass(3000);
+    this.faults = new Performer(sim);
+    sim.story.isTold = true;
   }
 
   /** Adds a sentence of the storyteller. */
   say(text: string): void {
-    this.world.story.lines.push('', `          ${text}`);
+    this.sim.story.lines.push('', `          ${text}`);
   }
 
   pass(ms: number): void {
-    this.world.pass(ms);
+    this.sim.pass(ms);
   }
 
   /** Waits for a condition, and fails if it does not come true in time. */
   until(what: string, condition: () => boolean, limitMs: number): void {
-    if (!this.world.passUntil(condition, limitMs)) this.world.violate('a story goes its way', what);
+    if (!this.sim.passUntil(condition, limitMs)) this.sim.violate('a story goes its way', what);
   }
 
   /** Reports a violation if something does not hold at this moment. */
   must(what: string, holds: boolean): void {
-    if (!holds) this.world.violate('a story goes its way', what);
+    if (!holds) this.sim.violate('a story goes its way', what);
   }
 
   /** Lets things go wrong from now on. */
@@ -84,7 +84,7 @@ export class Stage {
 
   /** Adds an extension, made of the sender's id, to the heartbeats of these machines from now on. */
   speakLater(names: readonly string[], extensionOf: (senderId: string) => { type: number; bytes: Uint8Array }): void {
-    this.world.network.translate = ({ party }, bytes) => {
+    this.sim.network.translate = ({ party }, bytes) => {
       const decoded = decodePacket(bytes);
       if (!names.includes(party.name) || !decoded.ok || !('extensions' in decoded.packet.body)) return bytes;
       const { packet } = decoded;
@@ -116,7 +116,7 @@ export class Stage {
 
   /** Waits until a node runs as a replica. */
   follows(name: string, limitMs: number): void {
-    this.until(`${name} follows`, () => this.world.machine(name).isRunning && !this.isPrimary(name), limitMs);
+    this.until(`${name} follows`, () => this.sim.machine(name).isRunning && !this.isPrimary(name), limitMs);
   }
 
   /** Checks that a client finds a value that contains `part`. */
@@ -126,7 +126,7 @@ export class Stage {
 
   /** Checks that all running nodes have the same view of something, and that it is the expected one. */
   allSay(what: string, expected: string, view: (facts: Readonly<ClusterState>) => string): void {
-    for (const { name, node } of this.world.running) {
+    for (const { name, node } of this.sim.running) {
       const facts = node?.membership?.cluster.facts;
       const said = facts === undefined ? 'nothing' : view(facts);
       this.must(`${what}: ${name} says ${said} instead of ${expected}`, said === expected);
@@ -134,24 +134,24 @@ export class Stage {
   }
 
   facts(name: string): Readonly<ClusterState> {
-    const facts = this.world.machine(name).node?.membership?.cluster.facts;
+    const facts = this.sim.machine(name).node?.membership?.cluster.facts;
     if (facts === undefined) throw new Error(`${name} does not run`);
     return facts;
   }
 
   allAgree(limitMs: number): void {
-    this.until('all agree', () => agree(this.world.running), limitMs);
+    this.until('all agree', () => agree(this.sim.running), limitMs);
   }
 
   /** Gives an order or a request to one machine, and tells it with its answer as a line of the story. */
   at(name: string, ...words: readonly string[]): string {
     const answer = this.ask(name, [words]);
-    this.world.story.note(`${words.join(' ')} at ${name}: ${answer}`);
+    this.sim.story.note(`${words.join(' ')} at ${name}: ${answer}`);
     return answer;
   }
 
   private ask(name: string, requests: readonly (readonly string[])[]): string {
-    const reply = this.world.machine(name).commands(...requests);
+    const reply = this.sim.machine(name).commands(...requests);
     return reply === null ? 'no answer' : reply.toString('latin1').trim().replaceAll('\r\n', ' ');
   }
 
@@ -161,7 +161,7 @@ export class Stage {
     let requests = [words];
     for (let i = 0; i < MAX_REDIRECTIONS; i++) {
       const answer = this.ask(place, requests);
-      this.world.story.note(`a client says ${words.join(' ')} to ${place}: ${answer}`);
+      this.sim.story.note(`a client says ${words.join(' ')} to ${place}: ${answer}`);
       const isAsk = answer.startsWith('-ASK ');
       if (!isAsk && !answer.startsWith('-MOVED ')) return answer;
       requests = isAsk ? [['ASKING'], words] : [words];
@@ -171,14 +171,14 @@ export class Stage {
   }
 
   id(name: string): string {
-    return this.world.machine(name).node?.membership?.cluster.myId ?? '';
+    return this.sim.machine(name).node?.membership?.cluster.myId ?? '';
   }
 
   isPrimary(name: string): boolean {
-    return this.world.machine(name).node?.membership?.cluster.role === 'primary';
+    return this.sim.machine(name).node?.membership?.cluster.role === 'primary';
   }
 
   isOk(name: string): boolean {
-    return this.world.machine(name).node?.membership?.cluster.health.state === 'ok';
+    return this.sim.machine(name).node?.membership?.cluster.health.state === 'ok';
   }
 }

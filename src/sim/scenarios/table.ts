@@ -57,7 +57,7 @@ export const KNOWN_BUGS: readonly Scenario[] = [...KNOWN]
 /** The lines of a story, with its title, and the broken rule if there is one. */
 export function tellScenario(scenario: Scenario): { readonly lines: string[]; readonly isBroken: boolean } {
   const stage = playScenario(scenario);
-  const { violation, story } = stage.world;
+  const { violation, story } = stage.sim;
   const end = violation === null ? [] : ['', `RULE BROKEN: ${violation.rule}: ${violation.what}`];
   return { lines: [scenario.title, ...story.lines, ...end], isBroken: violation !== null };
 }

@@ -12,7 +12,7 @@ import type { Lesson } from '../lessons/lesson.js';
 import { addMachines, agree, formCluster, type Shape } from '../world/formation.js';
 import type { Machine } from '../world/machine.js';
 import type { Lag } from '../world/network.js';
-import { World } from '../world/world.js';
+import { Simulation } from '../world/world.js';
 import { Company } from './clients/company.js';
 import { Hand } from './hand/deeds.js';
 import { Film } from './film/film.js';
@@ -48,7 +48,7 @@ const NO_SCRIPTS: readonly string[] = ['user default on nopass ~* &* +@all -@scr
 
 export class Play {
   readonly film: Film;
-  readonly world: World;
+  readonly sim: Simulation;
   private readonly hand: Hand;
   private readonly company: Company;
   private readonly clients: number;
@@ -61,33 +61,33 @@ export class Play {
 
   constructor(plot: Plot, props: Props) {
     this.steps = plot.steps;
-    this.world = new World(plot.seed, LAG);
-    this.world.story.isThorough = true;
-    this.world.lua = props.lua;
-    this.film = new Film(this.world, () => this.now);
-    this.company = new Company(this.world, this.film);
-    this.hand = new Hand(this.world, this.film, this.company, () => this.addMachine());
+    this.sim = new Simulation(plot.seed, LAG);
+    this.sim.story.isThorough = true;
+    this.sim.lua = props.lua;
+    this.film = new Film(this.sim, () => this.now);
+    this.company = new Company(this.sim, this.film);
+    this.hand = new Hand(this.sim, this.film, this.company, () => this.addMachine());
     const lesson = props.lessons.find(({ name }) => name === plot.lesson);
     this.teacher = lesson === undefined ? null : new Teacher(lesson, this.film, (deed) => this.hand.do(deed));
     this.clients = plot.clients;
     this.conf = [...CONF, ...(props.lua === null ? NO_SCRIPTS : []), ...plot.conf];
     const shape: Shape = { ...plot, firstPort: FIRST_PORT, conf: this.conf };
-    const machines = addMachines(this.world, shape);
-    if (plot.primaries > 0 && !(formCluster(this.world, machines, shape) && agree(machines)))
+    const machines = addMachines(this.sim, shape);
+    if (plot.primaries > 0 && !(formCluster(this.sim, machines, shape) && agree(machines)))
       throw new Error('no cluster forms with this configuration');
     for (let i = 0; i < plot.loners; i++) this.addMachine();
     this.runTo(0);
   }
 
   private addMachine(): Machine {
-    const machine = this.world.addMachine(FIRST_PORT + this.world.machines.length, this.conf);
+    const machine = this.sim.addMachine(FIRST_PORT + this.sim.machines.length, this.conf);
     machine.boot();
     return machine;
   }
 
   /** Moment of the show. */
   get now(): number {
-    return this.world.clock.now - FORMED_IN_MS;
+    return this.sim.clock.now - FORMED_IN_MS;
   }
 
   /** Goes on with other steps; those that are done already are the same. */
@@ -100,7 +100,7 @@ export class Play {
       const beatAt = this.beats * BEAT_MS;
       const step = this.steps[this.stepsDone];
       const until = Math.min(atMs, beatAt, step?.atMs ?? atMs);
-      this.world.clock.runUntil(FORMED_IN_MS + until, () => false);
+      this.sim.clock.runUntil(FORMED_IN_MS + until, () => false);
       if (until === beatAt) this.beat(beatAt);
       else if (step !== undefined && until === step.atMs) {
         this.stepsDone++;
@@ -112,7 +112,7 @@ export class Play {
   private beat(atMs: number): void {
     this.beats++;
     this.film.flights.beat();
-    this.checksums.push(this.world.story.checksum);
+    this.checksums.push(this.sim.story.checksum);
     if (atMs === 0) this.company.resize(this.clients);
     this.company.beat(atMs);
     this.teacher?.beat(atMs);

@@ -71,8 +71,8 @@ export class Show {
   }
 
   ask(atMs: number, question: Question): Answer | null {
-    const { world, film } = this.playAt(momentOf(atMs));
-    const machine = world.machines.find(({ name }) => name === question.node);
+    const { sim, film } = this.playAt(momentOf(atMs));
+    const machine = sim.machines.find(({ name }) => name === question.node);
     return machine === undefined ? null : answerTo(machine, question, film.nameOf);
   }
 

@@ -101,12 +101,12 @@ export class Disk {
     return page;
   }
 
-  makeFolder(path: string): void {
+  makeDirectory(path: string): void {
     this.folders.add(path);
   }
 
   /** Folders are there as soon as they are made: a file that is found in one was made after it. */
-  hasFolder(path: string): boolean {
+  hasDirectory(path: string): boolean {
     return this.folders.has(path);
   }
 
@@ -244,13 +244,13 @@ export class DiskFiles implements Files {
     return new DiskLog(disk, disk.open(path), { step: (what) => step(what, path), stall, after });
   }
 
-  hasFolder(path: string): boolean {
-    return this.disk.hasFolder(path);
+  hasDirectory(path: string): boolean {
+    return this.disk.hasDirectory(path);
   }
 
-  makeFolder(path: string): void {
+  makeDirectory(path: string): void {
     this.step('make the folder', path);
-    this.disk.makeFolder(path);
+    this.disk.makeDirectory(path);
   }
 
   rename(from: string, to: string): void {
@@ -258,13 +258,13 @@ export class DiskFiles implements Files {
     this.disk.rename(from, to);
   }
 
-  syncFolder(path: string): void {
+  syncDirectory(path: string): void {
     this.step('sync the folder of', path);
     this.stall(this.disk.syncMs);
     this.disk.syncNames();
   }
 
-  syncFolderBeside(path: string, done: (error: FileError | null) => void): void {
+  syncDirectoryInBackground(path: string, done: (error: FileError | null) => void): void {
     this.after(this.disk.syncMs, () => {
       this.step('sync the folder of', path);
       this.disk.syncNames();

@@ -5,7 +5,7 @@
 import { pictureOf as pictureOfCluster } from '../../gossip/text/picture.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
 import type { Machine } from './machine.js';
-import type { World } from './world.js';
+import type { Simulation } from './world.js';
 
 export interface Shape {
   readonly primaries: number;
@@ -18,15 +18,15 @@ const KNOWN_IN_MS = 15_000;
 const AGREED_IN_MS = 30_000;
 
 /** Machines with primaries first; the replicas of the first primary follow, one round after the other. */
-export function addMachines(world: World, shape: Shape): Machine[] {
+export function addMachines(sim: Simulation, shape: Shape): Machine[] {
   const count = shape.primaries * (1 + shape.replicasEach);
-  const machines = Array.from({ length: count }, (_, i) => world.addMachine(shape.firstPort + i, shape.conf));
+  const machines = Array.from({ length: count }, (_, i) => sim.addMachine(shape.firstPort + i, shape.conf));
   for (const machine of machines) machine.boot();
   return machines;
 }
 
 /** Forms the cluster. True when all nodes agree on the members and their roles. */
-export function formCluster(world: World, machines: readonly Machine[], shape: Shape): boolean {
+export function formCluster(sim: Simulation, machines: readonly Machine[], shape: Shape): boolean {
   const primaries = machines.slice(0, shape.primaries);
   for (const [i, machine] of machines.entries()) tell(machine, 'SET-CONFIG-EPOCH', String(i + 1));
   for (const [i, machine] of primaries.entries()) {
@@ -36,13 +36,13 @@ export function formCluster(world: World, machines: readonly Machine[], shape: S
   }
   const [first, ...others] = machines;
   for (const other of others) if (first) tell(first, 'MEET', other.address, String(other.port));
-  const known = world.passUntil(() => machines.every((machine) => knows(machine, machines.length)), KNOWN_IN_MS);
+  const known = sim.passUntil(() => machines.every((machine) => knows(machine, machines.length)), KNOWN_IN_MS);
   if (!known) return false;
   for (const [i, machine] of machines.slice(shape.primaries).entries()) {
     const primary = primaries[i % primaries.length]?.node?.membership?.cluster.myId;
     tell(machine, 'REPLICATE', primary ?? '');
   }
-  return world.passUntil(() => agree(machines), AGREED_IN_MS);
+  return sim.passUntil(() => agree(machines), AGREED_IN_MS);
 }
 
 /** Gives an operator's order that must not be refused. */

@@ -35,7 +35,7 @@ export class Guest implements Connection {
     if (guest.client === null) return null;
     return {
       onUp: () => {},
-      onBytes: (bytes) => machine.world.onRequest(machine, node, end, () => guest.receive(bytes)),
+      onBytes: (bytes) => machine.sim.onRequest(machine, node, end, () => guest.receive(bytes)),
       onEnd: () => guest.client !== null && node.ended(guest.client),
       onDown: () => guest.client !== null && node.gone(guest.client),
     };
@@ -48,7 +48,7 @@ export class Guest implements Connection {
   }
 
   private receive(bytes: Uint8Array): void {
-    const { shared } = this.node.intake;
+    const { shared } = this.node.requestHandler;
     for (let at = 0; at < bytes.length && this.client !== null; at += shared.length) {
       const part = bytes.subarray(at, at + shared.length);
       shared.set(part);

@@ -55,11 +55,11 @@ export class Life implements Host, Party {
     readonly machine: Machine,
     readonly number: number,
   ) {
-    const { world } = machine;
+    const { sim } = machine;
     this.name = machine.name;
     this.address = machine.address;
-    this.startedAt = world.clock.now;
-    const dice = new Random(world.seed, 1000 * (machine.index + 1) + number);
+    this.startedAt = sim.clock.now;
+    const dice = new Random(sim.seed, 1000 * (machine.index + 1) + number);
     this.random = dice.next;
     this.files = new DiskFiles(
       machine.disk,
@@ -67,13 +67,13 @@ export class Life implements Host, Party {
       (ms) => this.waitForDisk(ms),
       (ms, run) => void this.after(ms, run),
     );
-    this.log = { log: (level: LogLevel, text: string) => world.onLog(machine, level, text) };
+    this.log = { log: (level: LogLevel, text: string) => sim.onLog(machine, level, text) };
   }
 
   // ── Host ──────────────────────────────────────────────────────────────────
 
   luaModule(): WasmModule {
-    const { lua } = this.machine.world;
+    const { lua } = this.machine.sim;
     if (lua === null) throw new Error('no client of this world runs scripts');
     this.hasLua = true;
     return lua;
@@ -81,11 +81,11 @@ export class Life implements Host, Party {
 
   monotonicMs(): number {
     if (this.hasLua && this.machine.isExecuting && ++this.lookCount > FREE_LOOKS) this.aheadMs++;
-    return this.machine.world.clock.now + this.aheadMs - this.startedAt;
+    return this.machine.sim.clock.now + this.aheadMs - this.startedAt;
   }
 
   wallMs(): number {
-    return Math.floor(DAY_ONE + this.machine.world.clock.now + this.aheadMs + this.machine.wallErrorMs);
+    return Math.floor(DAY_ONE + this.machine.sim.clock.now + this.aheadMs + this.machine.wallErrorMs);
   }
 
   endOfTurn(run: () => void): void {
@@ -101,7 +101,7 @@ export class Life implements Host, Party {
   }
 
   private schedule(ms: number, run: () => void, again: boolean): Timer {
-    const { clock } = this.machine.world;
+    const { clock } = this.machine.sim;
     let isCancelled = false;
     const fire = (): void => {
       if (isCancelled) return;
@@ -114,7 +114,7 @@ export class Life implements Host, Party {
   }
 
   connect(address: StreamAddress, events: LinkEvents): ByteLink {
-    return this.machine.world.network.connect(this, address, events);
+    return this.machine.sim.network.connect(this, address, events);
   }
 
   readonly process = {
@@ -154,8 +154,8 @@ export class Life implements Host, Party {
 
   /** Several syncs of one event take their time one after the other, and the disk may get well in between. */
   private waitForDisk(ms: number): void {
-    const { disk, world } = this.machine;
-    if (world.clock.now + this.aheadMs < disk.slowUntil) this.aheadMs += ms;
+    const { disk, sim } = this.machine;
+    if (sim.clock.now + this.aheadMs < disk.slowUntil) this.aheadMs += ms;
   }
 
   private ioStep(what: string, path: string): void {

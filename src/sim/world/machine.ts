@@ -17,7 +17,7 @@ import { Guest } from './guest.js';
 import type { End } from './end.js';
 import type { Acceptor, Site } from './network.js';
 import { Halt, Life } from './life.js';
-import type { World } from './world.js';
+import type { Simulation } from './world.js';
 
 const CONFIG_PATH = '/redis.conf';
 
@@ -42,7 +42,7 @@ export class Machine implements Site {
   private stalledUntil = Number.NEGATIVE_INFINITY;
 
   constructor(
-    readonly world: World,
+    readonly sim: Simulation,
     readonly index: number,
     public port: number,
     private readonly conf: readonly string[],
@@ -50,7 +50,7 @@ export class Machine implements Site {
     public address: string,
   ) {
     this.name = String(port);
-    const dice = new Random(world.seed, 500 + index);
+    const dice = new Random(sim.seed, 500 + index);
     this.disk = new Disk(dice);
     this.wallErrorMs = Math.floor(dice.between(-100, 100));
   }
@@ -64,7 +64,7 @@ export class Machine implements Site {
   }
 
   get isPaused(): boolean {
-    return this.world.clock.now < this.busyUntil;
+    return this.sim.clock.now < this.busyUntil;
   }
 
   // ── life and death ────────────────────────────────────────────────────────
@@ -80,10 +80,10 @@ export class Machine implements Site {
   /** Gives a machine that is down another address and port. It keeps its name and its disk. */
   moveTo({ address, port }: Pick<Machine, 'address' | 'port'>): void {
     if (this.life !== null) throw new Error(`${this.name} cannot move while it runs`);
-    this.world.network.removeSite(this.address, this);
+    this.sim.network.removeSite(this.address, this);
     this.address = address;
     this.port = port;
-    this.world.network.addSite(address, this);
+    this.sim.network.addSite(address, this);
   }
 
   private start(life: Life): void {
@@ -106,7 +106,7 @@ export class Machine implements Site {
     const refusal = node.join();
     if (refusal?.at(-1)?.endsWith('No space left on device')) return life.halt('nodes.conf cannot be written');
     if (refusal !== null) throw new Error(`the node does not start: ${refusal.join(' ')}`);
-    this.world.onBoot(this, node);
+    this.sim.onBoot(this, node);
     node.start();
   }
 
@@ -139,7 +139,7 @@ export class Machine implements Site {
     this.life = null;
     this.held.length = 0;
     this.busyUntil = 0;
-    this.world.onDeath(this, life, reason);
+    this.sim.onDeath(this, life, reason);
   }
 
   // ── time ──────────────────────────────────────────────────────────────────
@@ -151,12 +151,12 @@ export class Machine implements Site {
   }
 
   resume(): void {
-    this.busyUntil = this.stalledUntil = this.world.clock.now;
+    this.busyUntil = this.stalledUntil = this.sim.clock.now;
     this.setWake();
   }
 
   private standStill(ms: number): void {
-    this.busyUntil = Math.max(this.busyUntil, this.world.clock.now + ms);
+    this.busyUntil = Math.max(this.busyUntil, this.sim.clock.now + ms);
     this.stalledUntil = this.busyUntil;
   }
 
@@ -173,14 +173,14 @@ export class Machine implements Site {
 
   /** Whether this machine stood still within the last `ms` milliseconds. */
   hasStalledWithin(ms: number): boolean {
-    return this.world.clock.now - this.stalledUntil <= ms;
+    return this.sim.clock.now - this.stalledUntil <= ms;
   }
 
   private setWake(): void {
     const at = this.busyUntil;
     if (this.wakeAt <= at) return;
     this.wakeAt = at;
-    this.world.clock.at(at, () => {
+    this.sim.clock.at(at, () => {
       if (this.wakeAt !== at) return;
       this.wakeAt = Number.POSITIVE_INFINITY;
       this.wake();
@@ -201,14 +201,14 @@ export class Machine implements Site {
       run();
       life.finishTurn();
     } catch (error) {
-      if (!(error instanceof Halt)) this.world.onException(this, error);
+      if (!(error instanceof Halt)) this.sim.onException(this, error);
       life.haltedBy ??= String(error);
     }
     this.isExecuting = false;
     if (life.haltedBy !== null) return this.crash(life.haltedBy);
     if (life.aheadMs > 0) this.standStill(life.aheadMs);
     life.aheadMs = 0;
-    this.world.onEvent(this, life);
+    this.sim.onEvent(this, life);
   }
 
   // ── Site ──────────────────────────────────────────────────────────────────

@@ -12,7 +12,7 @@
  * later hears of it when the machine is back (RST), or never.
  */
 import type { LinkEvents, StreamAddress } from '../../base/host.js';
-import { Spares } from '../../resp/spares.js';
+import { BufferPool } from '../../resp/spares.js';
 import type { Random } from '../random.js';
 import type { Clock } from './clock.js';
 import { End } from './end.js';
@@ -74,7 +74,7 @@ export class Network {
   private opened = 0;
   private skewCount = 0;
   /** Room for chunks on their way, as a kernel has it: in a big cluster thousands are. */
-  readonly room = new Spares();
+  readonly room = new BufferPool();
   /** Called with every chunk that arrives: the trace's checksum. */
   onArrival: (length: number, bytes: Uint8Array | null, at: End) => void = () => {};
   /** Called with everything that sets out, as one piece, and with the time until the last of it is due. */

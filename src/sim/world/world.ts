@@ -41,7 +41,7 @@ export interface Violation {
   readonly atMs: number;
 }
 
-export class World {
+export class Simulation {
   readonly clock = new Clock();
   readonly network: Network;
   readonly story: Story;

@@ -140,7 +140,7 @@ describe('CLIENT LIST', () => {
     for (const line of said) client.say(line);
     const { node } = server;
     const request = { totalBytes: () => 0 };
-    expect(node.clientsDoor.lineOf(client.client!, request as never)).toContain(` flags=${flags} `);
+    expect(node.clientsApi.lineOf(client.client!, request as never)).toContain(` flags=${flags} `);
   });
 });
 
@@ -310,9 +310,9 @@ describe('CLIENT PAUSE', () => {
     const [a, b] = [server.connect(), server.connect()];
     a.say('CLIENT PAUSE 1000 WRITE');
     b.say('SET k v');
-    expect(server.node.gate.waitingCount).toBe(1);
+    expect(server.node.checks.waitingCount).toBe(1);
     b.close();
     server.host.finishTurn();
-    expect(server.node.gate.waitingCount).toBe(0);
+    expect(server.node.checks.waitingCount).toBe(0);
   });
 });

@@ -4,9 +4,9 @@
 import { expect, test } from 'vitest';
 import { ERRORS, prefixesOverlap } from '../../../src/base/errors.js';
 import { judgeTracking } from '../../../src/commands/connection/tracking.js';
-import type { TrackingOrder, TrackingState } from '../../../src/commands/connection/tracking-door.js';
+import type { TrackingOptions, TrackingState } from '../../../src/commands/connection/tracking-door.js';
 
-const PLAIN: TrackingOrder = {
+const PLAIN: TrackingOptions = {
   hearsAll: false,
   optsIn: false,
   optsOut: false,
@@ -14,14 +14,14 @@ const PLAIN: TrackingOrder = {
   redirect: 0,
   prefixes: [],
 };
-const now = (order: Partial<TrackingOrder>): TrackingState => ({
+const now = (order: Partial<TrackingOptions>): TrackingState => ({
   ...PLAIN,
   ...order,
   hasChosen: false,
   isBroken: false,
 });
 
-test.each<[string, Partial<TrackingOrder>, TrackingState | null, string | null]>([
+test.each<[string, Partial<TrackingOptions>, TrackingState | null, string | null]>([
   ['nothing special', {}, null, null],
   ['again', {}, now({}), null],
   ['BCAST', { hearsAll: true }, null, null],

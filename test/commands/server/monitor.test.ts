@@ -173,7 +173,7 @@ describe('beginning and end', () => {
     lost.close();
     server.host.finishTurn();
     expect(client.say('PING')).toBe('+PONG\r\n');
-    expect(server.node.gate.alert).toBe(0);
+    expect(server.node.checks.alert).toBe(0);
   });
 
   test('CLIENT REPLY OFF silences the lines as well', () => {

@@ -26,11 +26,11 @@ export async function proveMend(checks, kind) {
       await manageWell(['create', ...nodes.map(place), '--cluster-yes']);
       await untilOk(nodes, OK_LIMIT_MS);
       await stock.fill(nodes[0].port);
-      const world = { checks, nodes, stock, slot: await cli(nodes[0].port, 'cluster', 'keyslot', TAG) };
+      const sim = { checks, nodes, stock, slot: await cli(nodes[0].port, 'cluster', 'keyslot', TAG) };
       for (let i = 0; i < KEYS_IN_SLOT; i++) await cli(nodes[0].port, '-c', 'set', `${TAG}:${i}`, `value-${i}`);
-      await openSlots(world);
-      await uncoveredSlots(world);
-      for (const from of new Set(['real', kind])) await importFrom(world, from);
+      await openSlots(sim);
+      await uncoveredSlots(sim);
+      for (const from of new Set(['real', kind])) await importFrom(sim, from);
     } finally {
       await Promise.all(nodes.map((node) => node.server.stop()));
     }
@@ -73,21 +73,21 @@ async function mended({ nodes, slot, stock }) {
   return all.match(/>>> [A-Z][^\n]*slot[^\n]*/g)?.join(' ');
 }
 
-async function openSlots(world) {
-  const { checks, nodes, slot } = world;
+async function openSlots(sim) {
+  const { checks, nodes, slot } = sim;
   const { owner } = await ownerOf(slot, nodes);
   const [other, third] = nodes.filter((node) => node !== owner);
   await checks.check('fix: half of the keys were moved', async () => {
     await setSlot(other, slot, 'importing', owner.id);
     await setSlot(owner, slot, 'migrating', other.id);
     await someKeysGo(owner, other, slot);
-    return mended(world);
+    return mended(sim);
   });
-  await checks.check('while a slot is half moved: here, ASK, TRYAGAIN, MOVED', () => redirections(world));
+  await checks.check('while a slot is half moved: here, ASK, TRYAGAIN, MOVED', () => redirections(sim));
   await checks.check('fix: migrating, and nobody is importing', async () => {
     const { owner: now } = await ownerOf(slot, nodes);
     await setSlot(now, slot, 'migrating', nodes.find((node) => node !== now).id);
-    return mended(world);
+    return mended(sim);
   });
   await checks.check('fix: importing, and nobody is migrating', async () => {
     const { owner: now } = await ownerOf(slot, nodes);
@@ -97,7 +97,7 @@ async function openSlots(world) {
       'importing',
       now.id,
     );
-    return mended(world);
+    return mended(sim);
   });
   await checks.check('fix: two are importing, the owner knows of one', async () => {
     const { owner: now } = await ownerOf(slot, nodes);
@@ -106,7 +106,7 @@ async function openSlots(world) {
     await setSlot(too, slot, 'importing', now.id);
     await setSlot(now, slot, 'migrating', to.id);
     await someKeysGo(now, to, slot);
-    return mended(world);
+    return mended(sim);
   });
   await checks.check('fix: all keys were moved, and nobody was told who has the slot', async () => {
     const { owner: now } = await ownerOf(slot, nodes);
@@ -114,7 +114,7 @@ async function openSlots(world) {
     await setSlot(to, slot, 'importing', now.id);
     await setSlot(now, slot, 'migrating', to.id);
     for (let i = 0; i < 3; i++) await someKeysGo(now, to, slot).catch(() => {});
-    return mended(world);
+    return mended(sim);
   });
 }
 
@@ -171,14 +171,14 @@ async function said(node, before, command) {
   return { answer: out.trimEnd().split('\n').at(-1) };
 }
 
-async function uncoveredSlots(world) {
-  const { checks, nodes, slot } = world;
+async function uncoveredSlots(sim) {
+  const { checks, nodes, slot } = sim;
   const forgotten = async (number) => {
     for (const { port } of nodes) await cli(port, 'cluster', 'delslots', number);
   };
   await checks.check('fix: nobody serves a slot that has keys', async () => {
     await forgotten(slot);
-    return mended(world);
+    return mended(sim);
   });
   await checks.check('fix: nobody serves a slot without keys', async () => {
     let empty = 0;
@@ -187,7 +187,7 @@ async function uncoveredSlots(world) {
       if ((await Promise.all(counts)).every((count) => count === '0')) break;
     }
     await forgotten(String(empty));
-    return mended(world);
+    return mended(sim);
   });
 }
 

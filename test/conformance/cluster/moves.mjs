@@ -30,7 +30,7 @@ export async function proveMoves(checks, kind) {
   await inFolder(async (folder) => {
     const nodes = await startNodes(Array(6).fill(kind), folder, NODE_TIMEOUT_MS);
     try {
-      const world = {
+      const sim = {
         checks,
         folder,
         trio: nodes.slice(0, 3),
@@ -38,13 +38,13 @@ export async function proveMoves(checks, kind) {
         spare: nodes.slice(4),
         stock: new Stock('m'),
       };
-      if (!(await checks.check('three primaries are a cluster, with keys of all types', () => begin(world)))) return;
-      await reshard(world);
-      await grow(world);
-      await withReplica(world);
-      await shrink(world);
-      await theRest(world);
-      await withPassword(world);
+      if (!(await checks.check('three primaries are a cluster, with keys of all types', () => begin(sim)))) return;
+      await reshard(sim);
+      await grow(sim);
+      await withReplica(sim);
+      await shrink(sim);
+      await theRest(sim);
+      await withPassword(sim);
     } finally {
       await Promise.all(nodes.map((node) => node.server.stop()));
     }

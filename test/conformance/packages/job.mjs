@@ -22,10 +22,10 @@ const FAILOVER_LIMIT_MS = 5_500;
 const BEGUN = 'begun\n';
 
 const { values, positionals } = parseArgs({ options: { lost: { type: 'string' } }, allowPositionals: true });
-const [world, ...places] = positionals;
+const [sim, ...places] = positionals;
 
 export const ports = places.map(Number);
-export const isCluster = world === 'cluster';
+export const isCluster = sim === 'cluster';
 /** The queue whose worker this process is, until it is killed; undefined in all others. */
 export const lostQueue = values.lost;
 

@@ -50,12 +50,12 @@ async function proveAll(checks, kind, folder) {
 }
 
 /** What it printed is passed on, and its last line counts for us. */
-async function runProgram(checks, program, world) {
+async function runProgram(checks, program, sim) {
   const isPython = program.endsWith('.py');
   if (isPython) fetchForPython();
   else fetchForNode();
-  checks.heading([program, ...world].join(' '));
-  const { text, timedOut } = await runGroup(isPython ? 'python3' : process.execPath, [program, ...world.map(String)], {
+  checks.heading([program, ...sim].join(' '));
+  const { text, timedOut } = await runGroup(isPython ? 'python3' : process.execPath, [program, ...sim.map(String)], {
     cwd: import.meta.dirname,
     env: { ...process.env, PYTHONPATH: PYTHON_SHELF, PYTHONDONTWRITEBYTECODE: 'yes' },
     limitMs: PROGRAM_LIMIT_MS,

@@ -46,7 +46,7 @@ function writeFile(server: Commander, compress: boolean, inPieces: boolean): Uin
   for (let i = 0; i < server.engine.databaseCount; i++) {
     const db = server.engine.database(i);
     if (db.size === 0) continue;
-    writer.selectDatabase(i, db.size, db.mortalCount);
+    writer.selectDatabase(i, db.size, db.volatileCount);
     eachKey(db, (e) => {
       if (inPieces) {
         const pieces = writer.startEntry(db, e);

@@ -46,70 +46,70 @@ test.each<[string, Migration, string]>([
   if (!verdict.go) expect(describeNotMigrating(verdict.because)).not.toBe('');
 });
 
-function primaryOf(world: World, observer: number, port: number): string | null | undefined {
-  return world.view(observer).nodes.find((node) => node.id === idOf(port))?.primaryId;
+function primaryOf(sim: World, observer: number, port: number): string | null | undefined {
+  return sim.view(observer).nodes.find((node) => node.id === idOf(port))?.primaryId;
 }
 
 /** 7001 has 7004 and 7007, 7002 has none, as after a loss; 7003 has 7006. `staying`: who is not allowed to migrate. */
 function withOrphan(seed: number, staying: readonly number[] = []): World {
-  const world = sixNodes(seed);
-  for (const key of 'abc') world.writeKey(7001, key);
-  for (const key of 'xy') world.writeKey(7002, key);
-  world.kill(7005); // it was the replica of 7002
-  world.run(8000);
-  world.addNode(7007);
-  for (const port of staying) world.configure(port, { allowReplicaMigration: false });
-  world.meet(7007, 7001);
-  world.run(2000);
-  follow(world, 7007, 7001);
-  world.run(1000);
-  return world;
+  const sim = sixNodes(seed);
+  for (const key of 'abc') sim.writeKey(7001, key);
+  for (const key of 'xy') sim.writeKey(7002, key);
+  sim.kill(7005); // it was the replica of 7002
+  sim.run(8000);
+  sim.addNode(7007);
+  for (const port of staying) sim.configure(port, { allowReplicaMigration: false });
+  sim.meet(7007, 7001);
+  sim.run(2000);
+  follow(sim, 7007, 7001);
+  sim.run(1000);
+  return sim;
 }
 
 test.each(FEW_SEEDS)('seed %i: an orphan gets the replica with the smallest id, and its data', (seed) => {
-  const world = withOrphan(seed);
-  expect(world.runUntil(() => primaryOf(world, 7004, 7004) === idOf(7002), 9000)).toBe(true);
-  world.run(2000);
-  expect(storyOf(world)).toContain('7004  Migrating to orphaned master ‹7002›');
-  expect(storyOf(world)).not.toContain('7007  Migrating');
-  expect(world.copy(7004).writes.join('')).toBe('xy');
-  for (const port of [7001, 7002, 7003, 7006, 7007]) expect(primaryOf(world, port, 7004)).toBe(idOf(7002));
+  const sim = withOrphan(seed);
+  expect(sim.runUntil(() => primaryOf(sim, 7004, 7004) === idOf(7002), 9000)).toBe(true);
+  sim.run(2000);
+  expect(storyOf(sim)).toContain('7004  Migrating to orphaned master ‹7002›');
+  expect(storyOf(sim)).not.toContain('7007  Migrating');
+  expect(sim.copy(7004).writes.join('')).toBe('xy');
+  for (const port of [7001, 7002, 7003, 7006, 7007]) expect(primaryOf(sim, port, 7004)).toBe(idOf(7002));
 });
 
 test('story 11: a replica migrates to an orphaned primary', async () => {
-  const world = sixNodes(2);
-  follow(world, 7005, 7001);
-  world.run(3000);
-  follow(world, 7005, 7002);
-  follow(world, 7006, 7001); // 7003 let its replica go of its own will: nobody owes it another one
-  world.run(3000);
-  world.story.length = 0;
-  world.kill(7005);
-  world.runUntil(() => healthOf(world, 7004, 7005) === 'failed', 6000);
-  world.ask('who goes?', 7004, 7006);
-  world.run(7000);
-  await expect(storyOf(world)).toMatchFileSnapshot('../../stories/11-replica-migration.txt');
-  expect(storyOf(world)).toContain('7004  Migrating to orphaned master ‹7002›');
+  const sim = sixNodes(2);
+  follow(sim, 7005, 7001);
+  sim.run(3000);
+  follow(sim, 7005, 7002);
+  follow(sim, 7006, 7001); // 7003 let its replica go of its own will: nobody owes it another one
+  sim.run(3000);
+  sim.story.length = 0;
+  sim.kill(7005);
+  sim.runUntil(() => healthOf(sim, 7004, 7005) === 'failed', 6000);
+  sim.ask('who goes?', 7004, 7006);
+  sim.run(7000);
+  await expect(storyOf(sim)).toMatchFileSnapshot('../../stories/11-replica-migration.txt');
+  expect(storyOf(sim)).toContain('7004  Migrating to orphaned master ‹7002›');
 });
 
 test('where it is switched off nobody goes', () => {
-  const world = withOrphan(1, [7004, 7006, 7007]);
-  world.run(10_000);
-  expect(storyOf(world)).not.toContain('Migrating');
+  const sim = withOrphan(1, [7004, 7006, 7007]);
+  sim.run(10_000);
+  expect(storyOf(sim)).not.toContain('Migrating');
 });
 
 test('a dead replica with the smallest id holds nobody up', () => {
-  const world = withOrphan(3);
-  world.addNode(7008);
-  world.meet(7008, 7001);
-  world.run(2000);
-  follow(world, 7008, 7001);
-  world.kill(7004);
-  expect(world.runUntil(() => storyOf(world).includes('7007  Migrating to orphaned master ‹7002›'), 15_000)).toBe(true);
+  const sim = withOrphan(3);
+  sim.addNode(7008);
+  sim.meet(7008, 7001);
+  sim.run(2000);
+  follow(sim, 7008, 7001);
+  sim.kill(7004);
+  expect(sim.runUntil(() => storyOf(sim).includes('7007  Migrating to orphaned master ‹7002›'), 15_000)).toBe(true);
 });
 
 test('a replica with the smallest id that stays holds nobody up', () => {
-  const world = withOrphan(3, [7004]);
-  expect(world.runUntil(() => storyOf(world).includes('7007  Migrating to orphaned master ‹7002›'), 15_000)).toBe(true);
-  expect(storyOf(world)).not.toContain('7004  Migrating');
+  const sim = withOrphan(3, [7004]);
+  expect(sim.runUntil(() => storyOf(sim).includes('7007  Migrating to orphaned master ‹7002›'), 15_000)).toBe(true);
+  expect(storyOf(sim)).not.toContain('7004  Migrating');
 });

@@ -54,112 +54,112 @@ test.each<[string, ResyncFacts, string]>([
 });
 
 test.each(FEW_SEEDS)('seed %i: an empty restarted primary does not wipe its replica', (seed) => {
-  const world = sixNodes(seed);
-  for (const key of 'abc') expect(world.writeKey(7001, key)).toBe(true);
-  world.run(1000);
-  world.kill(7001);
-  world.run(200); // long before anybody suspects it
-  world.restart(7001);
-  expect(world.runUntil(() => world.cluster(7004).role === 'primary' && agree(world, SIX), 15_000)).toBe(true);
-  world.run(500);
-  expect(world.copy(7004).writes.join('')).toBe('abc');
-  expect(world.copy(7001).writes.join('')).toBe('abc'); // it has them back
-  expect(storyOf(world)).not.toContain('Marking node');
+  const sim = sixNodes(seed);
+  for (const key of 'abc') expect(sim.writeKey(7001, key)).toBe(true);
+  sim.run(1000);
+  sim.kill(7001);
+  sim.run(200); // long before anybody suspects it
+  sim.restart(7001);
+  expect(sim.runUntil(() => sim.cluster(7004).role === 'primary' && agree(sim, SIX), 15_000)).toBe(true);
+  sim.run(500);
+  expect(sim.copy(7004).writes.join('')).toBe('abc');
+  expect(sim.copy(7001).writes.join('')).toBe('abc'); // it has them back
+  expect(storyOf(sim)).not.toContain('Marking node');
 });
 
 test.each(FEW_SEEDS)('seed %i: an empty heir does not wipe the primary it replaced', (seed) => {
-  const world = sixNodes(seed);
-  for (const key of 'abc') expect(world.writeKey(7001, key)).toBe(true);
-  world.run(1000);
-  world.divide(
+  const sim = sixNodes(seed);
+  for (const key of 'abc') expect(sim.writeKey(7001, key)).toBe(true);
+  sim.run(1000);
+  sim.divide(
     [7001],
     SIX.filter((port) => port !== 7001),
   );
-  expect(world.runUntil(() => world.cluster(7004).role === 'primary', 15_000)).toBe(true);
-  expect(world.writeKey(7004, 'd')).toBe(true); // nobody else has it
-  world.run(1000);
-  world.kill(7004);
-  world.run(200);
-  world.heal();
-  expect(world.runUntil(() => world.cluster(7001).role === 'replica', 1000)).toBe(true);
-  world.restart(7004);
-  expect(world.runUntil(() => world.cluster(7001).role === 'primary' && agree(world, SIX), 15_000)).toBe(true);
-  world.run(500);
-  for (const port of [7001, 7004]) expect(world.copy(port).writes.join('')).toBe('abc');
+  expect(sim.runUntil(() => sim.cluster(7004).role === 'primary', 15_000)).toBe(true);
+  expect(sim.writeKey(7004, 'd')).toBe(true); // nobody else has it
+  sim.run(1000);
+  sim.kill(7004);
+  sim.run(200);
+  sim.heal();
+  expect(sim.runUntil(() => sim.cluster(7001).role === 'replica', 1000)).toBe(true);
+  sim.restart(7004);
+  expect(sim.runUntil(() => sim.cluster(7001).role === 'primary' && agree(sim, SIX), 15_000)).toBe(true);
+  sim.run(500);
+  for (const port of [7001, 7004]) expect(sim.copy(port).writes.join('')).toBe('abc');
 });
 
 test.each(FEW_SEEDS)('seed %i: what was deleted at the heir does not come back with the old primary', (seed) => {
-  const world = sixNodes(seed);
-  for (const key of 'abc') expect(world.writeKey(7001, key)).toBe(true);
-  world.run(1000);
-  world.divide(
+  const sim = sixNodes(seed);
+  for (const key of 'abc') expect(sim.writeKey(7001, key)).toBe(true);
+  sim.run(1000);
+  sim.divide(
     [7001],
     SIX.filter((port) => port !== 7001),
   );
-  expect(world.runUntil(() => world.cluster(7004).role === 'primary', 15_000)).toBe(true);
-  world.run(1000);
-  world.copy(7004).writes.length = 0; // DEL
-  world.run(1000);
-  world.kill(7004);
-  world.run(200);
-  world.heal();
-  expect(world.runUntil(() => world.cluster(7001).role === 'replica', 1000)).toBe(true);
-  world.restart(7004);
-  expect(world.runUntil(() => agree(world, SIX), 15_000)).toBe(true);
-  world.run(3000);
-  expect(world.cluster(7004).role).toBe('primary');
-  for (const port of [7001, 7004]) expect(world.copy(port).writes).toEqual([]);
+  expect(sim.runUntil(() => sim.cluster(7004).role === 'primary', 15_000)).toBe(true);
+  sim.run(1000);
+  sim.copy(7004).writes.length = 0; // DEL
+  sim.run(1000);
+  sim.kill(7004);
+  sim.run(200);
+  sim.heal();
+  expect(sim.runUntil(() => sim.cluster(7001).role === 'replica', 1000)).toBe(true);
+  sim.restart(7004);
+  expect(sim.runUntil(() => agree(sim, SIX), 15_000)).toBe(true);
+  sim.run(3000);
+  expect(sim.cluster(7004).role).toBe('primary');
+  for (const port of [7001, 7004]) expect(sim.copy(port).writes).toEqual([]);
 });
 
 test('story 13: a primary comes back without its data', async () => {
-  const world = sixNodes(2);
-  for (const key of 'abc') world.writeKey(7001, key);
-  world.run(1000);
-  world.story.length = 0;
-  world.kill(7001);
-  world.run(200);
-  world.restart(7001);
-  world.run(700);
-  world.ask('what now?', 7004);
-  world.run(2500);
-  world.note(7001, `has now: ${world.copy(7001).writes.join(' ')}`);
-  await expect(storyOf(world)).toMatchFileSnapshot('../../stories/13-an-empty-primary.txt');
+  const sim = sixNodes(2);
+  for (const key of 'abc') sim.writeKey(7001, key);
+  sim.run(1000);
+  sim.story.length = 0;
+  sim.kill(7001);
+  sim.run(200);
+  sim.restart(7001);
+  sim.run(700);
+  sim.ask('what now?', 7004);
+  sim.run(2500);
+  sim.note(7001, `has now: ${sim.copy(7001).writes.join(' ')}`);
+  await expect(storyOf(sim)).toMatchFileSnapshot('../../stories/13-an-empty-primary.txt');
 });
 
 test('of two replicas the one with more data is elected, and the other one follows it', () => {
-  const world = sixNodes(5);
-  follow(world, 7005, 7001);
-  world.writeKey(7001, 'a');
-  world.run(2000);
-  world.copy(7005).held = true;
-  world.writeKey(7001, 'b');
-  world.run(1500);
-  world.kill(7001);
-  world.restart(7001);
-  world.copy(7005).held = false;
-  expect(world.runUntil(() => world.cluster(7004).role === 'primary' && agree(world, SIX), 15_000)).toBe(true);
-  world.run(1000);
-  for (const port of [7001, 7004, 7005]) expect(world.copy(port).writes.join('')).toBe('ab');
+  const sim = sixNodes(5);
+  follow(sim, 7005, 7001);
+  sim.writeKey(7001, 'a');
+  sim.run(2000);
+  sim.copy(7005).held = true;
+  sim.writeKey(7001, 'b');
+  sim.run(1500);
+  sim.kill(7001);
+  sim.restart(7001);
+  sim.copy(7005).held = false;
+  expect(sim.runUntil(() => sim.cluster(7004).role === 'primary' && agree(sim, SIX), 15_000)).toBe(true);
+  sim.run(1000);
+  for (const port of [7001, 7004, 7005]) expect(sim.copy(port).writes.join('')).toBe('ab');
 });
 
 test('an operator who wants the emptiness says REPLICATE once more', () => {
-  const world = sixNodes(6);
-  world.writeKey(7001, 'a');
-  world.run(1000);
-  world.kill(7001);
-  world.restart(7001);
-  follow(world, 7004, 7001);
-  world.run(5000);
-  expect(world.cluster(7004).role).toBe('replica');
-  expect(world.copy(7004).writes).toEqual([]);
+  const sim = sixNodes(6);
+  sim.writeKey(7001, 'a');
+  sim.run(1000);
+  sim.kill(7001);
+  sim.restart(7001);
+  follow(sim, 7004, 7001);
+  sim.run(5000);
+  expect(sim.cluster(7004).role).toBe('replica');
+  expect(sim.copy(7004).writes).toEqual([]);
 });
 
 test('a FLUSHALL that a replica missed is not a loss', () => {
-  const world = sixNodes(7);
-  world.writeKey(7001, 'a');
-  world.run(1000);
-  world.copy(7001).writes.length = 0; // the same history goes on
-  world.run(3000);
-  expect(world.cluster(7004).role).toBe('replica');
-  expect(world.copy(7004).writes).toEqual([]);
+  const sim = sixNodes(7);
+  sim.writeKey(7001, 'a');
+  sim.run(1000);
+  sim.copy(7001).writes.length = 0; // the same history goes on
+  sim.run(3000);
+  expect(sim.cluster(7004).role).toBe('replica');
+  expect(sim.copy(7004).writes).toEqual([]);
 });

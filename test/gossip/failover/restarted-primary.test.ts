@@ -15,11 +15,11 @@ test.each([
   ['agreed', false],
   ['forced', true],
 ] as const)('a failover that was %s goes on when the primary offers a new stream: %s', (how, goesOn) => {
-  const world = sixNodes(1);
-  const { facts } = world.cluster(7004);
-  world.divide([7004], [7002, 7003]); // votes are lacking so far
-  accept(world.order(7004, { name: 'FAILOVER', how }));
-  expect(world.runUntil(() => facts.manualFailover?.agreed === true, 1000)).toBe(true);
-  world.tell(7004, { kind: 'ResyncOffered', offer: NEW_STREAM });
+  const sim = sixNodes(1);
+  const { facts } = sim.cluster(7004);
+  sim.divide([7004], [7002, 7003]); // votes are lacking so far
+  accept(sim.order(7004, { name: 'FAILOVER', how }));
+  expect(sim.runUntil(() => facts.manualFailover?.agreed === true, 1000)).toBe(true);
+  sim.tell(7004, { kind: 'ResyncOffered', offer: NEW_STREAM });
   expect(facts.manualFailover !== null).toBe(goesOn);
 });

@@ -21,15 +21,15 @@ interface Times {
 
 /** 7002 dies; times count from then. */
 function lose7002(seed: number): Times {
-  const world = sixNodes(seed);
-  for (const port of [7001, 7002, 7003]) world.writeKey(port, 'k');
-  world.run(3000 + seed * 137);
-  const begun = world.now;
+  const sim = sixNodes(seed);
+  for (const port of [7001, 7002, 7003]) sim.writeKey(port, 'k');
+  sim.run(3000 + seed * 137);
+  const begun = sim.now;
   const suspicions = new Map<number, number>();
   const times: Times = { suspectedAt: 0, failedAt: 0, scheduledAt: 0, delayMs: 0, askedAt: 0, okAt: 0 };
-  world.onStep = (port, effects) => {
-    const now = world.now - begun;
-    if (port < 7004 && healthOf(world, port, 7002) !== 'ok' && !suspicions.has(port)) suspicions.set(port, now);
+  sim.onStep = (port, effects) => {
+    const now = sim.now - begun;
+    if (port < 7004 && healthOf(sim, port, 7002) !== 'ok' && !suspicions.has(port)) suspicions.set(port, now);
     for (const effect of effects) {
       if (effect.kind !== 'Log') continue;
       const delay = /^Start of election delayed for (\d+) /.exec(effect.text);
@@ -38,15 +38,15 @@ function lose7002(seed: number): Times {
       if (effect.text.startsWith('Starting a failover')) times.askedAt = now;
     }
   };
-  world.kill(7002);
-  while (!isServed(world) && world.now < begun + 20_000) world.run(1);
+  sim.kill(7002);
+  while (!isServed(sim) && sim.now < begun + 20_000) sim.run(1);
   times.suspectedAt = Math.max(...suspicions.values());
-  times.okAt = world.now - begun;
+  times.okAt = sim.now - begun;
   return times;
 }
 
-function isServed(world: World): boolean {
-  return LIVING.every((port) => isOk(world, port) && world.cluster(port).slots.ownerOf(8000) === idOf(7005));
+function isServed(sim: World): boolean {
+  return LIVING.every((port) => isOk(sim, port) && sim.cluster(port).slots.ownerOf(8000) === idOf(7005));
 }
 
 test.each(SEEDS)('seed %i: nobody waits for a heartbeat that comes by chance', (seed) => {
@@ -61,11 +61,11 @@ test.each(SEEDS)('seed %i: nobody waits for a heartbeat that comes by chance', (
 });
 
 test.each(SEEDS)('seed %i: a failover by order needs no tick where the data is complete', (seed) => {
-  const world = sixNodes(seed);
-  world.run(3000);
-  world.writeKey(7001, 'k'); // on its way when the order comes
-  const begun = world.now;
-  world.order(7004, { name: 'FAILOVER', how: 'agreed' });
-  while (world.cluster(7004).role !== 'primary' && world.now < begun + 5000) world.run(1);
-  expect(world.now - begun).toBeLessThanOrEqual(4 * ON_THE_WAY - TICK);
+  const sim = sixNodes(seed);
+  sim.run(3000);
+  sim.writeKey(7001, 'k'); // on its way when the order comes
+  const begun = sim.now;
+  sim.order(7004, { name: 'FAILOVER', how: 'agreed' });
+  while (sim.cluster(7004).role !== 'primary' && sim.now < begun + 5000) sim.run(1);
+  expect(sim.now - begun).toBeLessThanOrEqual(4 * ON_THE_WAY - TICK);
 });

@@ -9,8 +9,8 @@ import { defaultOptions, idOf, loneNode } from '../stage/lone-node.js';
 import type { World } from '../stage/mini-world.js';
 import { accept, agree, FEW_SEEDS, knows, PRIMARIES, sixNodes, SIX, storyOf, threePrimaries } from '../stage/scenes.js';
 
-const namesAt = (world: World, port: number) =>
-  world
+const namesAt = (sim: World, port: number) =>
+  sim
     .view(port)
     .nodes.filter((node) => !node.inHandshake)
     .map(({ id }) => id.slice(0, 4))
@@ -19,53 +19,53 @@ const namesAt = (world: World, port: number) =>
 test.each(FEW_SEEDS)(
   '14, seed %i: a node of another cluster at a known address merges nothing (redis #6174, #2472)',
   (seed) => {
-    const world = threePrimaries(seed);
-    for (const port of [7101, 7102]) world.addNode(port);
-    world.meet(7101, 7102);
-    world.run(2000);
-    world.kill(7003);
-    world.kill(7102);
-    world.restart(7102, { port: 7003, busPort: 17003 }); // the address of 7003, where 7001 and 7002 look for it
-    world.run(15_000);
-    for (const port of [7001, 7002]) expect(namesAt(world, port)).toEqual(['7001', '7002', '7003']);
-    for (const port of [7101, 7003]) expect(namesAt(world, port)).toEqual(['7101', '7102']);
+    const sim = threePrimaries(seed);
+    for (const port of [7101, 7102]) sim.addNode(port);
+    sim.meet(7101, 7102);
+    sim.run(2000);
+    sim.kill(7003);
+    sim.kill(7102);
+    sim.restart(7102, { port: 7003, busPort: 17003 }); // the address of 7003, where 7001 and 7002 look for it
+    sim.run(15_000);
+    for (const port of [7001, 7002]) expect(namesAt(sim, port)).toEqual(['7001', '7002', '7003']);
+    for (const port of [7101, 7003]) expect(namesAt(sim, port)).toEqual(['7101', '7102']);
   },
 );
 
 test.each(FEW_SEEDS)(
   '15, seed %i: a forgotten node stays away for a minute, and for good if all forgot it (redis #3948)',
   (seed) => {
-    const world = sixNodes(seed);
-    world.kill(7006);
-    accept(world.order(7001, { name: 'FORGET', nodeId: idOf(7006) }));
-    world.run(59_000); // the others gossip of it all the while
-    expect(namesAt(world, 7001)).not.toContain('7006');
+    const sim = sixNodes(seed);
+    sim.kill(7006);
+    accept(sim.order(7001, { name: 'FORGET', nodeId: idOf(7006) }));
+    sim.run(59_000); // the others gossip of it all the while
+    expect(namesAt(sim, 7001)).not.toContain('7006');
     const others = SIX.filter((port) => port !== 7006);
-    for (const port of others) world.order(port, { name: 'FORGET', nodeId: idOf(7006) });
-    world.run(90_000);
-    for (const port of others) expect(namesAt(world, port)).not.toContain('7006');
+    for (const port of others) sim.order(port, { name: 'FORGET', nodeId: idOf(7006) });
+    sim.run(90_000);
+    for (const port of others) expect(namesAt(sim, port)).not.toContain('7006');
   },
 );
 
 test('15: a node that lives and was forgotten by one alone is back after a minute (as in 7.0.15)', () => {
-  const world = threePrimaries(1);
-  accept(world.order(7001, { name: 'FORGET', nodeId: idOf(7003) }));
-  world.run(50_000);
-  expect(namesAt(world, 7001)).not.toContain('7003');
-  world.run(20_000);
-  expect(namesAt(world, 7001)).toContain('7003');
+  const sim = threePrimaries(1);
+  accept(sim.order(7001, { name: 'FORGET', nodeId: idOf(7003) }));
+  sim.run(50_000);
+  expect(namesAt(sim, 7001)).not.toContain('7003');
+  sim.run(20_000);
+  expect(namesAt(sim, 7001)).toContain('7003');
 });
 
 test('16: a node that is forgotten twice, and met in between (redis #12701)', () => {
-  const world = threePrimaries(2);
-  const forget = () => world.order(7001, { name: 'FORGET', nodeId: idOf(7003) });
+  const sim = threePrimaries(2);
+  const forget = () => sim.order(7001, { name: 'FORGET', nodeId: idOf(7003) });
   accept(forget());
   expect(forget()).toEqual({ ok: false, refusal: { why: 'node-unknown', nodeId: idOf(7003) } });
-  world.meet(7001, 7003);
-  expect(world.runUntil(() => knows(world, 7001, 3), 3000)).toBe(true); // an operator's MEET comes before the ban
+  sim.meet(7001, 7003);
+  expect(sim.runUntil(() => knows(sim, 7001, 3), 3000)).toBe(true); // an operator's MEET comes before the ban
   accept(forget());
-  world.run(1000);
-  expect(namesAt(world, 7001)).toEqual(['7001', '7002']);
+  sim.run(1000);
+  expect(namesAt(sim, 7001)).toEqual(['7001', '7002']);
 });
 
 test('18: a wall clock that is set back by an hour changes nothing (redis #6416)', () => {
@@ -96,33 +96,33 @@ test('18: a wall clock that is set back by an hour changes nothing (redis #6416)
 test.each(FEW_SEEDS)(
   '25, seed %i: a MEET whose links keep breaking is carried out in the end (valkey #461)',
   (seed) => {
-    const world = threePrimaries(seed);
-    world.addNode(7009);
-    world.linkBreakRate = 0.6;
+    const sim = threePrimaries(seed);
+    sim.addNode(7009);
+    sim.linkBreakRate = 0.6;
     for (let i = 0; i < 3; i++) {
-      world.meet(7001, 7009);
-      world.run(3000);
+      sim.meet(7001, 7009);
+      sim.run(3000);
     }
-    world.linkBreakRate = 0;
-    if (knows(world, 7001, 4) || knows(world, 7009, 4)) {
+    sim.linkBreakRate = 0;
+    if (knows(sim, 7001, 4) || knows(sim, 7009, 4)) {
       // Whoever knows the other one is known by it: nobody is half a member for long.
-      expect(world.runUntil(() => [...PRIMARIES, 7009].every((port) => knows(world, port, 4)), 15_000)).toBe(true);
+      expect(sim.runUntil(() => [...PRIMARIES, 7009].every((port) => knows(sim, port, 4)), 15_000)).toBe(true);
     }
   },
 );
 
 test.each(FEW_SEEDS)('25, seed %i: a node that answers, and does not know us, is met again', (seed) => {
-  const world = sixNodes(seed);
-  world.addNode(7009);
-  world.meet(7001, 7009);
-  expect(world.runUntil(() => knows(world, 7001, 7), 3000)).toBe(true);
-  accept(world.order(7009, { name: 'RESET', hard: false, holdsKeys: false })); // it gave up its side, soon after
-  expect(world.runUntil(() => knows(world, 7009, 7), 15_000)).toBe(true);
-  expect(storyOf(world)).toContain('7001  Sending MEET packet to node ‹7009› because there is no inbound link for it');
+  const sim = sixNodes(seed);
+  sim.addNode(7009);
+  sim.meet(7001, 7009);
+  expect(sim.runUntil(() => knows(sim, 7001, 7), 3000)).toBe(true);
+  accept(sim.order(7009, { name: 'RESET', hard: false, holdsKeys: false })); // it gave up its side, soon after
+  expect(sim.runUntil(() => knows(sim, 7009, 7), 15_000)).toBe(true);
+  expect(storyOf(sim)).toContain('7001  Sending MEET packet to node ‹7009› because there is no inbound link for it');
 });
 
 test('26: an extension that names its own sender as forgotten is carried past (valkey #4675)', () => {
-  const world = threePrimaries(4);
+  const sim = threePrimaries(4);
   const forgottenNode = {
     kind: 'unknown',
     type: 2,
@@ -149,14 +149,14 @@ test('26: an extension that names its own sender as forgotten is carried past (v
   };
   const decoded = decodePacket(encodePacket(packet));
   if (!decoded.ok) throw new Error(decoded.malformed.why);
-  const link = world
+  const link = sim
     .cluster(7001)
-    .describeLinks(world.clocks())
+    .describeLinks(sim.clocks())
     .find(({ nodeId, direction }) => {
       return nodeId === idOf(7002) && direction === 'from';
     });
-  world.tell(7001, { kind: 'Received', link: link!.link, packet: decoded.packet, byteCount: 2400 });
-  expect(storyOf(world)).toContain('Received unknown extension type 2');
-  expect(namesAt(world, 7001)).toEqual(['7001', '7002', '7003']);
-  expect(world.runUntil(() => agree(world, PRIMARIES), 5000)).toBe(true);
+  sim.tell(7001, { kind: 'Received', link: link!.link, packet: decoded.packet, byteCount: 2400 });
+  expect(storyOf(sim)).toContain('Received unknown extension type 2');
+  expect(namesAt(sim, 7001)).toEqual(['7001', '7002', '7003']);
+  expect(sim.runUntil(() => agree(sim, PRIMARIES), 5000)).toBe(true);
 });

@@ -70,22 +70,22 @@ test.each([
 });
 
 test('17: who hears of a shard answers as 7.0 does, and keeps replicas with their primaries', () => {
-  const world = sixNodes(6);
-  const before = JSON.stringify(SIX.map((port) => world.view(port).nodes.map(({ id, primaryId }) => [id, primaryId])));
+  const sim = sixNodes(6);
+  const before = JSON.stringify(SIX.map((port) => sim.view(port).nodes.map(({ id, primaryId }) => [id, primaryId])));
   const replica = { flags: FLAG.replica, primaryId: idOf(7001), currentEpoch: 6, configEpoch: 1 };
-  const ping = heartbeatOf(7004, 'PING', { ...replica, slots: world.cluster(7001).slots.bitmapOf(idOf(7001)) });
+  const ping = heartbeatOf(7004, 'PING', { ...replica, slots: sim.cluster(7001).slots.bitmapOf(idOf(7001)) });
   if (ping.type !== 'PING') throw new Error('a PING was asked for');
   ping.body.extensions.push({ kind: 'unknown', type: 3, bytes: Buffer.from(SHARD) });
-  world.onStep = (port, effects) => {
+  sim.onStep = (port, effects) => {
     const pongs = effects.flatMap((effect) => (effect.kind === 'Send' ? effect.packet : []));
     for (const pong of pongs) expect([port, typesOf(pong) ?? []]).toEqual([port, []]);
   };
-  for (const at of SIX.filter((port) => port !== 7004)) hear(world, at, decoded(encodePacket(ping)));
-  expect(storyOf(world)).toContain('7001  Received unknown extension type 3');
-  world.run(3000);
-  expect(JSON.stringify(SIX.map((port) => world.view(port).nodes.map(({ id, primaryId }) => [id, primaryId])))).toBe(
+  for (const at of SIX.filter((port) => port !== 7004)) hear(sim, at, decoded(encodePacket(ping)));
+  expect(storyOf(sim)).toContain('7001  Received unknown extension type 3');
+  sim.run(3000);
+  expect(JSON.stringify(SIX.map((port) => sim.view(port).nodes.map(({ id, primaryId }) => [id, primaryId])))).toBe(
     before,
   );
-  follow(world, 7004, 7002);
-  expect(world.runUntil(() => agree(world, SIX), 10_000)).toBe(true);
+  follow(sim, 7004, 7002);
+  expect(sim.runUntil(() => agree(sim, SIX), 10_000)).toBe(true);
 });

@@ -27,36 +27,36 @@ function oldWords(type: 'PING' | 'PONG', changes: Partial<Sender> = {}): Packet 
 test.each(FEW_SEEDS)(
   '9, seed %i: words of before a failover, heard after it, take nothing back (valkey #2811)',
   (seed) => {
-    const world = sixNodes(seed);
-    accept(world.order(7004, { name: 'FAILOVER', how: 'agreed' }));
-    world.run(4000);
-    expect(agree(world, SIX)).toBe(true);
-    world.story.length = 0;
+    const sim = sixNodes(seed);
+    accept(sim.order(7004, { name: 'FAILOVER', how: 'agreed' }));
+    sim.run(4000);
+    expect(agree(sim, SIX)).toBe(true);
+    sim.story.length = 0;
     for (const at of SIX.filter((port) => port !== 7001)) {
-      for (const type of ['PING', 'PONG'] as const) hear(world, at, oldWords(type));
-      expect(world.cluster(at).node(idOf(7001))?.role).toBe('replica');
-      expect(world.cluster(at).slots.ownerOf(0)).toBe(idOf(7004));
+      for (const type of ['PING', 'PONG'] as const) hear(sim, at, oldWords(type));
+      expect(sim.cluster(at).node(idOf(7001))?.role).toBe('replica');
+      expect(sim.cluster(at).slots.ownerOf(0)).toBe(idOf(7004));
     }
-    world.run(3000);
-    expect(agree(world, SIX)).toBe(true);
-    expect(storyOf(world)).not.toMatch(/Reconfiguring|sub-replica|ROLE/);
+    sim.run(3000);
+    expect(agree(sim, SIX)).toBe(true);
+    expect(storyOf(sim)).not.toMatch(/Reconfiguring|sub-replica|ROLE/);
   },
 );
 
 test.each(FEW_SEEDS)(
   '9, seed %i: what a winner said while it asked for votes, heard after its win, leaves no slot without an owner',
   (seed) => {
-    const world = sixNodes(seed);
-    accept(world.order(7004, { name: 'FAILOVER', how: 'agreed' }));
-    const hasWon = () => world.cluster(7002).node(idOf(7004))?.role === 'primary';
-    expect(world.runUntil(hasWon, 4000)).toBe(true);
+    const sim = sixNodes(seed);
+    accept(sim.order(7004, { name: 'FAILOVER', how: 'agreed' }));
+    const hasWon = () => sim.cluster(7002).node(idOf(7004))?.role === 'primary';
+    expect(sim.runUntil(hasWon, 4000)).toBe(true);
     const claim = { configEpoch: 1, slots: bitmapOf(slotsFrom(0, 5460)) };
     const asking = { ...claim, currentEpoch: 7, flags: FLAG.replica, primaryId: idOf(7001) };
-    for (const type of ['PING', 'PONG'] as const) hear(world, 7002, heartbeatOf(7004, type, asking));
+    for (const type of ['PING', 'PONG'] as const) hear(sim, 7002, heartbeatOf(7004, type, asking));
     expect(hasWon()).toBe(true);
-    expect(world.cluster(7002).slots.ownerOf(0)).toBe(idOf(7004));
-    world.run(NODE_TIMEOUT); // then it is no echo
-    hear(world, 7002, heartbeatOf(7004, 'PONG', asking));
+    expect(sim.cluster(7002).slots.ownerOf(0)).toBe(idOf(7004));
+    sim.run(NODE_TIMEOUT); // then it is no echo
+    hear(sim, 7002, heartbeatOf(7004, 'PONG', asking));
     expect(hasWon()).toBe(false);
   },
 );
@@ -64,21 +64,21 @@ test.each(FEW_SEEDS)(
 test.each(FEW_SEEDS)(
   '9, seed %i: links that break amid failovers leave no replica of a replica (valkey #3084)',
   (seed) => {
-    const world = twoReplicas(seed);
-    world.linkBreakRate = 0.1;
+    const sim = twoReplicas(seed);
+    sim.linkBreakRate = 0.1;
     for (const port of [7004, 7005, 7001]) {
-      world.order(port, { name: 'FAILOVER', how: 'forced' });
-      world.run(6000);
+      sim.order(port, { name: 'FAILOVER', how: 'forced' });
+      sim.run(6000);
     }
-    world.linkBreakRate = 0;
-    expect(world.runUntil(() => agree(world, SIX), 20_000)).toBe(true);
-    expectForest(world);
+    sim.linkBreakRate = 0;
+    expect(sim.runUntil(() => agree(sim, SIX), 20_000)).toBe(true);
+    expectForest(sim);
   },
 );
 
-function expectForest(world: World): void {
+function expectForest(sim: World): void {
   for (const port of SIX) {
-    const { nodes } = world.view(port);
+    const { nodes } = sim.view(port);
     for (const { primaryId } of nodes) {
       if (primaryId !== null) expect(nodes.find(({ id }) => id === primaryId)?.role).toBe('primary');
     }
@@ -88,27 +88,27 @@ function expectForest(world: World): void {
 test.each(FEW_SEEDS)(
   '10, seed %i: two TAKEOVERs at once, each in its own half, end without a circle (redis #11263)',
   (seed) => {
-    const world = twoReplicas(seed);
+    const sim = twoReplicas(seed);
     const half = [7004, 7002];
-    world.divide(
+    sim.divide(
       half,
       SIX.filter((port) => !half.includes(port)),
     );
-    accept(world.order(7004, { name: 'FAILOVER', how: 'takeover' }));
-    accept(world.order(7005, { name: 'FAILOVER', how: 'takeover' }));
-    world.run(500);
-    world.heal();
-    expect(world.runUntil(() => agree(world, SIX), 20_000)).toBe(true);
-    expectForest(world);
+    accept(sim.order(7004, { name: 'FAILOVER', how: 'takeover' }));
+    accept(sim.order(7005, { name: 'FAILOVER', how: 'takeover' }));
+    sim.run(500);
+    sim.heal();
+    expect(sim.runUntil(() => agree(sim, SIX), 20_000)).toBe(true);
+    expectForest(sim);
   },
 );
 
 test('10: a primary that says it follows its own replica stops nobody (valkey #609)', () => {
-  const world = sixNodes(5);
+  const sim = sixNodes(5);
   // 7004 follows 7001, which follows 7004.
-  hear(world, 7004, oldWords('PING', { primaryId: idOf(7004), flags: FLAG.replica, slots: bitmapOf([]) }));
-  world.run(100);
-  expect(world.cluster(7004).role).toBe('replica');
-  expect(world.runUntil(() => agree(world, SIX), 20_000)).toBe(true);
-  expectForest(world);
+  hear(sim, 7004, oldWords('PING', { primaryId: idOf(7004), flags: FLAG.replica, slots: bitmapOf([]) }));
+  sim.run(100);
+  expect(sim.cluster(7004).role).toBe('replica');
+  expect(sim.runUntil(() => agree(sim, SIX), 20_000)).toBe(true);
+  expectForest(sim);
 });

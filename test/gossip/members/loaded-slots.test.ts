@@ -26,19 +26,19 @@ test.each([
 });
 
 test('a primary adopts them, and says so in the words of Redis', () => {
-  const world = threePrimaries(1);
-  world.order(7001, { name: 'DELSLOTS', slots: [100] });
-  const effects = world.tell(7001, { kind: 'Loaded', populatedSlots: [5, 100, 16000] });
+  const sim = threePrimaries(1);
+  sim.order(7001, { name: 'DELSLOTS', slots: [100] });
+  const effects = sim.tell(7001, { kind: 'Loaded', populatedSlots: [5, 100, 16000] });
   expect(effects[0]).toMatchObject({ kind: 'Save', care: 'durable' });
-  expect(world.cluster(7001).slots.ownerOf(100)).toBe(idOf(7001));
-  expect(world.cluster(7001).moves.importingFrom(16000)).toBe(idOf(7003));
-  expect(storyOf(world)).toContain('I have keys for unassigned slot 100. Taking responsibility for it.');
-  expect(storyOf(world)).toContain(
+  expect(sim.cluster(7001).slots.ownerOf(100)).toBe(idOf(7001));
+  expect(sim.cluster(7001).moves.importingFrom(16000)).toBe(idOf(7003));
+  expect(storyOf(sim)).toContain('I have keys for unassigned slot 100. Taking responsibility for it.');
+  expect(storyOf(sim)).toContain(
     'I have keys for slot 16000, but the slot is assigned to another node. Setting it to importing state.',
   );
 });
 
 test('a replica does not', () => {
-  const world = sixNodes(1);
-  expect(world.tell(7004, { kind: 'Loaded', populatedSlots: [16000] })).toEqual([]);
+  const sim = sixNodes(1);
+  expect(sim.tell(7004, { kind: 'Loaded', populatedSlots: [16000] })).toEqual([]);
 });

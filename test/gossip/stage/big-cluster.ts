@@ -9,19 +9,19 @@ const FIRST_PRIMARY = 2000;
 const FIRST_REPLICA = 4000;
 
 export interface BigCluster {
-  world: World;
+  sim: World;
   primaries: number[];
   replicas: number[];
 }
 
 /** `shards` primaries 2000…, with the replicas 4000… in another order than that of ids. */
 export function bigCluster(seed: number, shards: number, nodeTimeoutMs: number): BigCluster {
-  const world = new World(seed, { nodeTimeoutMs });
+  const sim = new World(seed, { nodeTimeoutMs });
   const primaries = Array.from({ length: shards }, (_, i) => FIRST_PRIMARY + i);
   const replicas = primaries.map((_, i) => FIRST_REPLICA + i);
   const all = [...primaries, ...replicas];
-  for (const me of all) world.addSaved(me, rememberedBy(me, primaries, replicas));
-  return { world, primaries, replicas };
+  for (const me of all) sim.addSaved(me, rememberedBy(me, primaries, replicas));
+  return { sim, primaries, replicas };
 }
 
 function rememberedBy(me: number, primaries: number[], replicas: number[]): SavedCluster {

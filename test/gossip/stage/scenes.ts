@@ -29,47 +29,47 @@ export function slotsFrom(from: number, to: number): number[] {
 
 /** Three primaries, each with one replica, as redis-cli makes them. */
 export function sixNodes(seed: number, options: Partial<WorldOptions> = {}): World {
-  const world = new World(seed, { nodeTimeoutMs: NODE_TIMEOUT, ...options });
-  for (const port of SIX) world.addNode(port);
-  giveShares(world);
-  numberEpochs(world, SIX);
-  meetInAChain(world, SIX);
+  const sim = new World(seed, { nodeTimeoutMs: NODE_TIMEOUT, ...options });
+  for (const port of SIX) sim.addNode(port);
+  giveShares(sim);
+  numberEpochs(sim, SIX);
+  meetInAChain(sim, SIX);
   expect(
-    world.runUntil(() => SIX.every((port) => knows(world, port, 6)), 5000),
+    sim.runUntil(() => SIX.every((port) => knows(sim, port, 6)), 5000),
     'all know all',
   ).toBe(true);
-  for (const port of REPLICAS) follow(world, port, port - 3);
+  for (const port of REPLICAS) follow(sim, port, port - 3);
   expect(
-    world.runUntil(() => agree(world, SIX), 10_000),
+    sim.runUntil(() => agree(sim, SIX), 10_000),
     'all agree',
   ).toBe(true);
-  world.story.length = 0;
-  return world;
+  sim.story.length = 0;
+  return sim;
 }
 
 /** 7001 has two replicas: 7004, and 7005, which leaves 7002 for it. */
 export function twoReplicas(seed: number): World {
-  const world = sixNodes(seed);
-  follow(world, 7005, 7001);
-  world.run(1000);
-  return world;
+  const sim = sixNodes(seed);
+  follow(sim, 7005, 7001);
+  sim.run(1000);
+  return sim;
 }
 
-export function giveShares(world: World): void {
-  for (const { port, from, to } of SHARES) accept(world.order(port, { name: 'ADDSLOTS', slots: slotsFrom(from, to) }));
+export function giveShares(sim: World): void {
+  for (const { port, from, to } of SHARES) accept(sim.order(port, { name: 'ADDSLOTS', slots: slotsFrom(from, to) }));
 }
 
 /** As redis-cli does: so that nobody collides. */
-export function numberEpochs(world: World, ports: number[]): void {
-  for (const [i, port] of ports.entries()) accept(world.order(port, { name: 'SET-CONFIG-EPOCH', epoch: i + 1 }));
+export function numberEpochs(sim: World, ports: number[]): void {
+  for (const [i, port] of ports.entries()) accept(sim.order(port, { name: 'SET-CONFIG-EPOCH', epoch: i + 1 }));
 }
 
-export function follow(world: World, port: number, primary: number): void {
-  accept(world.order(port, { name: 'REPLICATE', nodeId: idOf(primary), holdsKeys: false }));
+export function follow(sim: World, port: number, primary: number): void {
+  accept(sim.order(port, { name: 'REPLICATE', nodeId: idOf(primary), holdsKeys: false }));
 }
 
-export function meetInAChain(world: World, ports: number[]): void {
-  for (let i = 1; i < ports.length; i++) world.meet(ports[i - 1]!, ports[i]!);
+export function meetInAChain(sim: World, ports: number[]): void {
+  for (let i = 1; i < ports.length; i++) sim.meet(ports[i - 1]!, ports[i]!);
 }
 
 export function accept(answer: OrderAnswer): void {
@@ -77,49 +77,49 @@ export function accept(answer: OrderAnswer): void {
 }
 
 /** Knows so many nodes by their true names. */
-export function knows(world: World, port: number, count: number): boolean {
-  return world.view(port).nodes.filter((node) => !node.inHandshake).length === count;
+export function knows(sim: World, port: number, count: number): boolean {
+  return sim.view(port).nodes.filter((node) => !node.inHandshake).length === count;
 }
 
 /** All are well, and all tell the same of slots, roles and epochs. */
-export function agree(world: World, ports: number[]): boolean {
-  if (!ports.every((port) => isOk(world, port))) return false;
-  const pictures = ports.map((port) => picture(world, port));
+export function agree(sim: World, ports: number[]): boolean {
+  if (!ports.every((port) => isOk(sim, port))) return false;
+  const pictures = ports.map((port) => picture(sim, port));
   return pictures.every((text) => text === pictures[0]);
 }
 
-export function isOk(world: World, port: number): boolean {
-  return world.cluster(port).health.state === 'ok';
+export function isOk(sim: World, port: number): boolean {
+  return sim.cluster(port).health.state === 'ok';
 }
 
 /** One node's view of all, without what is its own business. */
-export function picture(world: World, port: number): string {
-  const lines = world.view(port).nodes.map(({ id, role, primaryId, configEpoch, slots, health }) => {
+export function picture(sim: World, port: number): string {
+  const lines = sim.view(port).nodes.map(({ id, role, primaryId, configEpoch, slots, health }) => {
     const ranges = slots.map(({ from, to }) => `${from}-${to}`).join(' ');
     return `${id.slice(0, 4)} ${role} ${primaryId?.slice(0, 4) ?? '-'} ${configEpoch} ${health} ${ranges}`.trim();
   });
   return lines.sort().join('\n');
 }
 
-export function healthOf(world: World, observer: number, about: number): string {
-  return world.view(observer).nodes.find((node) => node.id === idOf(about))?.health ?? 'unknown';
+export function healthOf(sim: World, observer: number, about: number): string {
+  return sim.view(observer).nodes.find((node) => node.id === idOf(about))?.health ?? 'unknown';
 }
 
-export function storyOf(world: World): string {
-  return `${world.story.join('\n')}\n`;
+export function storyOf(sim: World): string {
+  return `${sim.story.join('\n')}\n`;
 }
 
 /** Three primaries and nobody to replace them. */
 export function threePrimaries(seed: number, options: Partial<WorldOptions> = {}): World {
-  const world = new World(seed, { nodeTimeoutMs: NODE_TIMEOUT, ...options });
-  for (const port of PRIMARIES) world.addNode(port);
-  giveShares(world);
-  numberEpochs(world, PRIMARIES);
-  meetInAChain(world, PRIMARIES);
+  const sim = new World(seed, { nodeTimeoutMs: NODE_TIMEOUT, ...options });
+  for (const port of PRIMARIES) sim.addNode(port);
+  giveShares(sim);
+  numberEpochs(sim, PRIMARIES);
+  meetInAChain(sim, PRIMARIES);
   expect(
-    world.runUntil(() => agree(world, PRIMARIES), 10_000),
+    sim.runUntil(() => agree(sim, PRIMARIES), 10_000),
     'all agree',
   ).toBe(true);
-  world.story.length = 0;
-  return world;
+  sim.story.length = 0;
+  return sim;
 }

@@ -31,9 +31,9 @@ export function heartbeatOf(port: number, type: 'PING' | 'PONG', changes: Partia
 }
 
 /** It arrives where such a packet would: an answer on the hearer's own link, anything else on the speaker's. */
-export function hear(world: World, at: number, packet: Packet): void {
+export function hear(sim: World, at: number, packet: Packet): void {
   const wanted = packet.type === 'PONG' ? 'to' : 'from';
-  const links = world.cluster(at).describeLinks(world.clocks());
+  const links = sim.cluster(at).describeLinks(sim.clocks());
   const found = links.find(({ nodeId, direction }) => nodeId === packet.sender.senderId && direction === wanted);
-  world.tell(at, { kind: 'Received', link: found!.link, packet, byteCount: 2256 });
+  sim.tell(at, { kind: 'Received', link: found!.link, packet, byteCount: 2256 });
 }

@@ -8,12 +8,12 @@ import { kindOf, recordOf } from '../../../src/keyspace/types/record.js';
 import { freeValue, newEntry, newParts, slice } from './helpers.js';
 import { tries } from '../../support/tries.js';
 
-function world(seed = 1) {
+function sim(seed = 1) {
   const parts = newParts(seed);
   return { ...parts, hash: parts.values.hashes, e: newEntry(parts.arena, HASH_PACK) };
 }
 
-type World = ReturnType<typeof world>;
+type World = ReturnType<typeof sim>;
 
 function contents({ hash, e }: World): Map<string, string> {
   const all = new Map<string, string>();
@@ -47,7 +47,7 @@ describe.each([
   test('agrees with a Map', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 120 }), (steps) => {
-        const w = world();
+        const w = sim();
         w.limits.hashMaxListpackEntries = entries;
         w.limits.hashMaxListpackValue = length;
         const model = new Map<string, string>();
@@ -75,12 +75,12 @@ describe.each([
 });
 
 test('it grows where redis says so', () => {
-  const w = world();
+  const w = sim();
   for (let n = 0; n < 512; n++) w.hash.set(w.e, slice(`f${n}`), slice('v'.repeat(64)));
   expect(kindOf(w.arena, w.e)).toBe(HASH_PACK);
   w.hash.set(w.e, slice('f512'), slice(''));
   expect(kindOf(w.arena, w.e)).toBe(HASH_TABLE);
-  const long = world();
+  const long = sim();
   long.hash.expect(long.e, 64);
   expect(kindOf(long.arena, long.e)).toBe(HASH_PACK);
   long.hash.expect(long.e, 65);
@@ -88,7 +88,7 @@ test('it grows where redis says so', () => {
 });
 
 test('long fields, and values around the 24 bits of the short form', () => {
-  const w = world();
+  const w = sim();
   const out = new Slice();
   const names = ['k'.repeat(254), 'k'.repeat(255), 'k'.repeat(256), 'k'.repeat(70_000)];
   for (const name of names) w.hash.set(w.e, slice(name), slice(name.slice(1)));
@@ -109,7 +109,7 @@ test.each([
   [20, 'small'],
   [3000, 'big'],
 ])('walks, scans and samples of %d fields (%s)', (n) => {
-  const w = world(7);
+  const w = sim(7);
   const names = Array.from({ length: n }, (_, i) => `field ${i}`);
   for (const name of names) w.hash.set(w.e, slice(name), slice(name));
   const seen = new Set<string>();
@@ -132,7 +132,7 @@ test.each([
 });
 
 test.each([[12], [600]])('random fields of %d are evenly drawn (seed 5)', (n) => {
-  const w = world(5);
+  const w = sim(5);
   for (let i = 0; i < n; i++) w.hash.set(w.e, slice(`f${i}`), slice('x'));
   if (n === 12) expect(kindOf(w.arena, w.e)).toBe(HASH_PACK);
   const drawn = new Map<string, number>();
@@ -148,7 +148,7 @@ test.each([[12], [600]])('random fields of %d are evenly drawn (seed 5)', (n) =>
 });
 
 test('nothing is left behind', () => {
-  const w = world();
+  const w = sim();
   const before = w.arena.used;
   for (const entries of [1000, 2]) {
     w.limits.hashMaxListpackEntries = entries;

@@ -22,7 +22,7 @@ interface World {
   model: string[];
 }
 
-function world(fill: number): World {
+function sim(fill: number): World {
   const { arena, limits, values } = newParts();
   limits.listMaxListpackSize = fill;
   return { arena, limits, values, list: values.lists, e: newEntry(arena, LIST), model: [] };
@@ -166,7 +166,7 @@ const STEPS: Step[] = [
 
 describe.each([-1, -2, -5, 1, 3, 128])('list-max-listpack-size %d', (fill) => {
   test.each(seeds(2))('random operations agree with an array (seed %d)', (seed) => {
-    const w = world(fill);
+    const w = sim(fill);
     const chance = seeded(seed * 100 + fill);
     const empty = w.arena.used;
     for (let n = 0; n < 250; n++) {
@@ -184,7 +184,7 @@ describe.each([-1, -2, -5, 1, 3, 128])('list-max-listpack-size %d', (fill) => {
 });
 
 test('elements of megabytes stand in nodes of their own', () => {
-  const w = world(-2);
+  const w = sim(-2);
   const big = 'y'.repeat(5 * 1024 * 1024);
   for (const value of ['a', big, 'b', big + big]) {
     w.list.push(w.e, RIGHT, slice(value));
@@ -201,7 +201,7 @@ test('elements of megabytes stand in nodes of their own', () => {
 });
 
 test('a node is full where redis says so', () => {
-  const w = world(-1);
+  const w = sim(-1);
   for (let n = 0; n < 100; n++) w.list.push(w.e, RIGHT, slice('x'.repeat(100)));
   const { nodes } = w.list.lists;
   const first = nodes.end(recordOf(w.arena, w.e), LEFT);
@@ -210,7 +210,7 @@ test('a node is full where redis says so', () => {
 });
 
 test('a queue that is pushed and popped stays small', () => {
-  const w = world(-2);
+  const w = sim(-2);
   for (let n = 0; n < 10; n++) w.list.push(w.e, RIGHT, slice('job'));
   for (let n = 0; n < 10_000; n++) {
     w.list.push(w.e, RIGHT, slice(`job ${n}`));
@@ -221,7 +221,7 @@ test('a queue that is pushed and popped stays small', () => {
 });
 
 test('a list that loses most of its elements gives their memory back', () => {
-  const w = world(-2);
+  const w = sim(-2);
   for (let n = 0; n < 20_000; n++) w.list.push(w.e, RIGHT, slice(n % 20 === 0 ? `stays ${n}` : 'goes'));
   const before = w.list.memory(recordOf(w.arena, w.e));
   expect(w.list.remove(w.e, slice('goes'), LEFT, 20_000)).toBe(19_000);
@@ -230,7 +230,7 @@ test('a list that loses most of its elements gives their memory back', () => {
 });
 
 test('a cursor walks both ways and a copy is equal', () => {
-  const w = world(2);
+  const w = sim(2);
   for (const value of ['a', '1', 'b', '2', 'c']) w.list.push(w.e, RIGHT, slice(value));
   const cursor = new ListCursor();
   const out = new Slice();
@@ -247,7 +247,7 @@ test('a cursor walks both ways and a copy is equal', () => {
 });
 
 test('a copy has the nodes of the list, however that has come to them', () => {
-  const w = world(4);
+  const w = sim(4);
   for (let n = 0; n < 40; n++) w.list.push(w.e, n % 3 === 0 ? LEFT : RIGHT, slice(`element ${n}`));
   w.list.trim(w.e, 3, 3);
   for (let n = 0; n < 6; n++) w.list.remove(w.e, slice(`element ${n * 5}`), LEFT, 1);

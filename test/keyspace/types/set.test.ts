@@ -8,13 +8,13 @@ import { SetCursor } from '../../../src/keyspace/types/set.js';
 import { Collected, freeValue, newEntry, newParts, slice } from './helpers.js';
 import { tries } from '../../support/tries.js';
 
-function world(seed = 1) {
+function sim(seed = 1) {
   const parts = newParts(seed);
   const { intsets, sets: set } = parts.values;
   return { ...parts, intsets, set, e: newEntry(parts.arena, SET_INTSET) };
 }
 
-type World = ReturnType<typeof world>;
+type World = ReturnType<typeof sim>;
 
 function contents({ set, e }: World): string[] {
   const all: string[] = [];
@@ -45,7 +45,7 @@ describe.each([
   test('agrees with a Set', () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(fc.constantFrom('add', 'add', 'delete'), values), { maxLength: 150 }), (steps) => {
-        const w = world();
+        const w = sim();
         w.limits.setMaxIntsetEntries = 60;
         const model = new Set<string>();
         for (const [what, text] of steps) {
@@ -77,14 +77,14 @@ test.each([
   [['1', '2147483648', '-7'],      8, 32],
   [['1', '-2147483649'],           8, 24],
 ])('integers %j are %d bytes wide, %d in all', (values, width, size) => {
-  const w = world();
+  const w = sim();
   for (const text of values) w.set.add(w.e, slice(text));
   expect(w.intsets.width(recordOf(w.arena, w.e))).toBe(width);
   expect(w.intsets.size(recordOf(w.arena, w.e))).toBe(size);
 });
 
 test('it grows where redis says so', () => {
-  const w = world();
+  const w = sim();
   for (let n = 0; n < 512; n++) w.set.add(w.e, slice(String(n)));
   expect(kindOf(w.arena, w.e)).toBe(SET_INTSET);
   w.set.add(w.e, slice('511'));
@@ -102,7 +102,7 @@ describe.each([
   ['big table', 5000, 'member '],
 ])('chance and scans: %s', (_, n, prefix) => {
   const filled = (): World => {
-    const w = world(9);
+    const w = sim(9);
     for (let k = 0; k < n; k++) w.set.add(w.e, slice(prefix + k));
     return w;
   };
@@ -155,7 +155,7 @@ describe.each([
 });
 
 test('nothing is left behind', () => {
-  const w = world();
+  const w = sim();
   const before = w.arena.used;
   for (const prefix of ['', 'm']) {
     const e = newEntry(w.arena, SET_INTSET);

@@ -10,13 +10,13 @@ import { ScoreDescent } from '../../../src/keyspace/types/structures/score-desce
 import { freeValue, newEntry, newParts, slice } from './helpers.js';
 import { seeds, tries } from '../../support/tries.js';
 
-function world(seed = 1) {
+function sim(seed = 1) {
   const parts = newParts(seed);
   const { tree, sortedSets: zset } = parts.values;
   return { ...parts, tree, zset, e: newEntry(parts.arena, ZSET_PACK) };
 }
 
-type World = ReturnType<typeof world>;
+type World = ReturnType<typeof sim>;
 type Pair = [member: string, score: number];
 
 function contents({ zset, e }: World, towards: typeof LEFT | typeof RIGHT): Pair[] {
@@ -80,7 +80,7 @@ describe.each([
   test('agrees with an array', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
-        const w = world();
+        const w = sim();
         w.limits.zsetMaxListpackEntries = entries;
         w.limits.zsetMaxListpackValue = kind === ZSET_PACK ? 1000 : 64;
         const { zset, e } = w;
@@ -118,7 +118,7 @@ describe.each([
   test('orders by bytes where scores are equal', () => {
     fc.assert(
       fc.property(fc.uniqueArray(fc.string({ unit: 'binary-ascii', maxLength: 9 }), { maxLength: 120 }), (names) => {
-        const w = world();
+        const w = sim();
         w.limits.zsetMaxListpackEntries = entries;
         for (const name of names) w.zset.put(w.e, slice(name), 0);
         checkAll(w, new Map(names.map((name) => [name, 0])), [0], [...names.slice(0, 5), '', 'a', 'zz']);
@@ -129,7 +129,7 @@ describe.each([
 });
 
 test.each(seeds(2))('a tree of thousands stays right while it grows and shrinks (seed %d)', (seed) => {
-  const w = world(seed);
+  const w = sim(seed);
   const { zset, e, chance } = w;
   const model = new Map<string, number>();
   const empty = w.arena.used;
@@ -166,7 +166,7 @@ test.each(seeds(2))('a tree of thousands stays right while it grows and shrinks 
 
 test('ascending and descending scores fill the nodes', () => {
   for (const sign of [1, -1]) {
-    const w = world();
+    const w = sim();
     for (let n = 0; n < 5000; n++) w.zset.put(w.e, slice(`m${n}`), sign * n);
     expect(w.tree.memory(recordOf(w.arena, w.e)) / 1024).toBeLessThan(sign > 0 ? 5000 / 84 + 5 : 5000 / 42 + 8);
     const expected = Array.from({ length: 5000 }, (_, n) => (sign > 0 ? n : n - 4999));
@@ -175,7 +175,7 @@ test('ascending and descending scores fill the nodes', () => {
 });
 
 test('members of all lengths around the short form', () => {
-  const w = world();
+  const w = sim();
   const model = new Map<string, number>();
   for (const n of [0, 1, 3, 4, 5, 63, 64, 65, 253, 254, 255, 256, 257, 70_000]) {
     for (const end of ['', 'a', '\u0000']) {
@@ -188,7 +188,7 @@ test('members of all lengths around the short form', () => {
 });
 
 test('it grows where redis says so', () => {
-  const w = world();
+  const w = sim();
   for (let n = 0; n < 128; n++) w.zset.put(w.e, slice('m'.repeat(61) + n), n);
   expect(kindOf(w.arena, w.e)).toBe(ZSET_PACK);
   w.zset.put(w.e, slice(`${'m'.repeat(61)}5`), 99);
@@ -199,7 +199,7 @@ test('it grows where redis says so', () => {
 
 test('minus nought is kept by trees and lost by packs, as in redis', () => {
   for (const entries of [0, 128]) {
-    const w = world();
+    const w = sim();
     w.limits.zsetMaxListpackEntries = entries;
     w.zset.put(w.e, slice('a'), -0);
     expect(Object.is(w.zset.score(w.e, slice('a')), -0)).toBe(entries === 0);
@@ -211,7 +211,7 @@ test.each([
   [100, 128],
   [2000, 128],
 ])('samples and scans of %d members', (n, entries) => {
-  const w = world(3);
+  const w = sim(3);
   w.limits.zsetMaxListpackEntries = entries;
   for (let k = 0; k < n; k++) w.zset.put(w.e, slice(`m${k}`), k % 10);
   for (const size of [0, 1, 20, n - 1, n]) {
@@ -233,7 +233,7 @@ test.each([
 describe('built from the highest member down', () => {
   /** Adds members as a file has them, which need not be in order. */
   function built(pairs: readonly Pair[]): World {
-    const parts = world();
+    const parts = sim();
     const w = { ...parts, e: newEntry(parts.arena, ZSET_TREE) };
     const { e, zset } = w;
     const descent = new ScoreDescent(w.tree);

@@ -22,11 +22,11 @@ interface Group {
 }
 type Groups = Map<string, Group>;
 
-function world() {
+function sim() {
   const parts = newParts(1);
   return { ...parts, groups: parts.values.streams.groups, e: newEntry(parts.arena, STREAM) };
 }
-type World = ReturnType<typeof world>;
+type World = ReturnType<typeof sim>;
 
 const inOrder = <T>(all: Map<string, T>): [string, T][] => [...all].sort(([a], [b]) => (a < b ? -1 : 1));
 const byId = (all: Map<bigint, Pending>): [bigint, Pending][] => [...all].sort(([a], [b]) => (a < b ? -1 : 1));
@@ -151,7 +151,7 @@ function apply(w: World, model: Groups, each: Step): void {
 test('groups agree with Maps, also copied, handed over and freed in slices', () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), fc.bigInt({ min: 0n, max: 1n << 71n }), (steps, from) => {
-      const w = world();
+      const w = sim();
       const before = w.arena.used;
       const model: Groups = new Map();
       for (const each of steps) apply(w, model, each);

@@ -9,12 +9,12 @@ import { StreamCursor } from '../../../src/keyspace/types/stream.js';
 import { freeValue, idOf, newEntry, newParts, numberOf, request } from './helpers.js';
 import { tries } from '../../support/tries.js';
 
-function world(seed = 1) {
+function sim(seed = 1) {
   const parts = newParts(seed);
   return { ...parts, streams: parts.values.streams, e: newEntry(parts.arena, STREAM) };
 }
 
-type World = ReturnType<typeof world>;
+type World = ReturnType<typeof sim>;
 interface Entry {
   readonly id: bigint;
   readonly words: readonly string[];
@@ -91,7 +91,7 @@ describe.each([
   test('agrees with an array', () => {
     fc.assert(
       fc.property(fc.array(step, { minLength: 1, maxLength: 60 }), (steps) => {
-        const w = world();
+        const w = sim();
         w.limits.streamNodeMaxBytes = bytes;
         w.limits.streamNodeMaxEntries = entries;
         const { streams, e } = w;
@@ -127,7 +127,7 @@ describe.each([
 });
 
 test.each([1, 2, 3])('thousands of nodes are trimmed, few or many at a time (seed %i)', (seed) => {
-  const w = world(seed);
+  const w = sim(seed);
   const { arena, chance, e, limits, streams } = w;
   const before = arena.used;
   limits.streamNodeMaxEntries = 2;

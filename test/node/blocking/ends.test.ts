@@ -206,22 +206,22 @@ describe('streams', () => {
   });
 
   test('a replica serves who waits there, too', () => {
-    const world = new LittleWorld(2, 1, 'cluster-enabled no', 'repl-diskless-sync-delay 0');
-    const [primary, replica] = [world.node(0), world.node(1)];
+    const sim = new LittleWorld(2, 1, 'cluster-enabled no', 'repl-diskless-sync-delay 0');
+    const [primary, replica] = [sim.node(0), sim.node(1)];
     replica.run('REPLICAOF', '127.0.0.1', String(primary.port));
-    world.pass(5000);
+    sim.pass(5000);
     const waiter = replica.connect();
     expect(waiter.run('XREAD', 'BLOCK', '0', 'STREAMS', 's', '$')).toBe('');
     primary.run('XADD', 's', '1-1', 'f', 'v');
-    world.pass(100);
+    sim.pass(100);
     expect(waiter.take()).toContain('$3\r\n1-1\r\n*2\r\n$1\r\nf\r\n$1\r\nv\r\n');
   });
 });
 
 describe('a change of role', () => {
   test('who waits is told, and its connection ends', () => {
-    const world = new LittleWorld(2, 1, 'cluster-enabled no', 'repl-diskless-sync-delay 0');
-    const [primary, other] = [world.node(0), world.node(1)];
+    const sim = new LittleWorld(2, 1, 'cluster-enabled no', 'repl-diskless-sync-delay 0');
+    const [primary, other] = [sim.node(0), sim.node(1)];
     const waiter = primary.connect();
     expect(waiter.run('BLPOP', 'k', '0')).toBe('');
     primary.run('REPLICAOF', '127.0.0.1', String(other.port));
@@ -234,46 +234,46 @@ describe('in a cluster', () => {
   const SLOT_OF_K = '7629';
 
   function pair(...conf: readonly string[]) {
-    const world = new LittleWorld(2, 3, 'cluster-node-timeout 2000', ...conf);
-    const [here, there] = [world.node(0), world.node(1)];
+    const sim = new LittleWorld(2, 3, 'cluster-node-timeout 2000', ...conf);
+    const [here, there] = [sim.node(0), sim.node(1)];
     here.run('CLUSTER', 'MEET', '127.0.0.1', String(there.port));
     here.run('CLUSTER', 'ADDSLOTSRANGE', '0', '10000');
     there.run('CLUSTER', 'ADDSLOTSRANGE', '10001', '16383');
-    world.pass(5000);
+    sim.pass(5000);
     const waiter = here.connect();
     expect(waiter.run('BLPOP', 'k', '0')).toBe('');
-    return { world, here, there, waiter };
+    return { world: sim, here, there, waiter };
   }
 
   test('who waits for a slot that is another one’s now is sent there', () => {
-    const { world, here, there, waiter } = pair();
+    const { world: sim, here, there, waiter } = pair();
     const reader = here.connect();
     expect(reader.run('XREAD', 'BLOCK', '0', 'STREAMS', 'k', '$')).toBe('');
     here.run('CLUSTER', 'SETSLOT', SLOT_OF_K, 'NODE', there.text('CLUSTER', 'MYID'));
-    world.pass(1000);
+    sim.pass(1000);
     expect(reader.take()).toBe(`-MOVED ${SLOT_OF_K} 127.0.0.1:${there.port}\r\n`);
     expect(waiter.take()).toBe(`-MOVED ${SLOT_OF_K} 127.0.0.1:${there.port}\r\n`);
     expect(waiter.run('PING')).toBe('+PONG\r\n');
   });
 
   test('a slot that is on its way is ours until it is not', () => {
-    const { world, here, there, waiter } = pair();
+    const { world: sim, here, there, waiter } = pair();
     here.run('CLUSTER', 'SETSLOT', SLOT_OF_K, 'MIGRATING', there.text('CLUSTER', 'MYID'));
-    world.pass(1000);
+    sim.pass(1000);
     expect(waiter.take()).toBe('');
   });
 
   test('a slot that is nobody’s', () => {
-    const { world, here, waiter } = pair('cluster-require-full-coverage no');
+    const { world: sim, here, waiter } = pair('cluster-require-full-coverage no');
     here.run('CLUSTER', 'DELSLOTS', SLOT_OF_K);
-    world.pass(1000);
+    sim.pass(1000);
     expect(waiter.take()).toBe('-CLUSTERDOWN Hash slot not served\r\n');
   });
 
   test('while the cluster is down', () => {
-    const { world, here, waiter } = pair('cluster-allow-reads-when-down yes');
+    const { world: sim, here, waiter } = pair('cluster-allow-reads-when-down yes');
     here.run('CLUSTER', 'DELSLOTS', '1');
-    world.pass(1000);
+    sim.pass(1000);
     expect(waiter.take()).toBe('-CLUSTERDOWN The cluster is down\r\n');
   });
 });

@@ -29,7 +29,7 @@ test.each([
   const stage = cluster(['cluster-node-timeout 4000', ...conf]);
   reuseAddress(stage, FOREVER_MS, power);
   stage.serves('7004', 10_000);
-  expect(stage.world.violation).toBeNull();
+  expect(stage.sim.violation).toBeNull();
   expect(stage.at('7004', 'GET', KEY_OF_7001)).toBe('$4 kept');
 });
 
@@ -42,7 +42,7 @@ test('until the failover, clients are told to retry and CLUSTER EXPLAIN gives th
   expect(stage.at('7003', 'CLUSTER', 'EXPLAIN')).toMatch(/ owner-no-address .* ailing .* no-address /);
   expect(stage.at('7003', 'CLUSTER', 'EXPLAIN', '3300')).toContain('owner-no-address');
   expect(stage.at('7004', 'INFO', 'replication')).toContain(`10.0.0.1:7001 is node ${found}, not the primary ${lost}`);
-  expect(stage.world.violation).toBeNull();
+  expect(stage.sim.violation).toBeNull();
 });
 
 test('two primaries that swap addresses within the node timeout are not failed over', () => {
@@ -50,7 +50,7 @@ test('two primaries that swap addresses within the node timeout are not failed o
   reuseAddress(stage, 2000);
   stage.pass(15_000);
   stage.allAgree(1000);
-  expect(stage.world.violation).toBeNull();
+  expect(stage.sim.violation).toBeNull();
   expect([stage.isPrimary('7001'), stage.isPrimary('7002')]).toEqual([true, true]);
   expect(stage.at('7004', 'INFO', 'replication')).toMatch(/master_host:10.0.0.2 .* master_link_status:up/);
 });

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { type ByteLink, FileError, type LogFile } from '../../../src/base/host.js';
 import type { Care, Effect } from '../../../src/gossip/turn.js';
 import { NodesFile } from '../../../src/node/cluster/nodes-file.js';
-import { type Consequences, type Links, Performer } from '../../../src/node/cluster/performer.js';
+import { type ClusterHooks, type Links, EffectRunner } from '../../../src/node/cluster/performer.js';
 import { loneNode } from '../../gossip/stage/lone-node.js';
 import { heartbeatOf } from '../../gossip/stage/words.js';
 import { TestHost } from '../../support/lone-node.js';
@@ -43,11 +43,11 @@ function performer({ path = 'nodes.conf', fails = 'nothing' } = {}) {
       note(`overwrite ${at}`);
       return open(at);
     },
-    syncFolder: (at: string) => note(`wait for folder ${at}`),
-    syncFolderBeside: (at: string, done: (error: FileError | null) => void) => later(`synced folder ${at}`, done),
+    syncDirectory: (at: string) => note(`wait for folder ${at}`),
+    syncDirectoryInBackground: (at: string, done: (error: FileError | null) => void) => later(`synced folder ${at}`, done),
   });
   const told = (what: string) => (): void => void diary.push(what);
-  const consequences: Consequences = {
+  const consequences: ClusterHooks = {
     roleChanged: told('role changed'),
     primaryVerified: told('primary verified'),
     slotsLost: told('slots lost'),
@@ -65,7 +65,7 @@ function performer({ path = 'nodes.conf', fails = 'nothing' } = {}) {
   const file = new NodesFile(host, path);
   host.files.lock(path);
   file.read();
-  const one = new Performer(host, file, consequences, links);
+  const one = new EffectRunner(host, file, consequences, links);
   return { one, host, diary, tick: () => one.tick(PATIENCE_MS) };
 }
 

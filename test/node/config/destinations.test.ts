@@ -8,7 +8,7 @@ import { parseCommandLine } from '../../../src/node/config/command-line.js';
 import { rewriteConfig } from '../../../src/node/config/rewrite.js';
 import { pagesWorld } from '../../../src/node/config/world.js';
 import { Stage } from '../../../src/sim/scenarios/stage.js';
-import { World } from '../../../src/sim/world/world.js';
+import { Simulation } from '../../../src/sim/world/world.js';
 import { LoneNode } from '../../support/lone-node.js';
 
 const POD_NAME = 'redis-cluster-0.redis-headless.prod.svc.cluster.local.x';
@@ -72,7 +72,7 @@ describe('CONFIG REWRITE writes a file that loads with the same value', () => {
 });
 
 test('a line break in a value does not start an INFO field', () => {
-  const machine = new World(1).addMachine(7001, ['cluster-enabled no']);
+  const machine = new Simulation(1).addMachine(7001, ['cluster-enabled no']);
   machine.boot();
   machine.command('REPLICAOF', 'a\r\nrole:master', '7000');
   expect(String(machine.command('INFO', 'replication'))).toContain('master_host:a  role:master\r\n');
@@ -98,15 +98,15 @@ describe('cluster-announce-ip', () => {
     const stage = new Stage({ seed: 1, primaries: 2, replicasEach: 0, conf: [`cluster-announce-ip ${value}`] });
     stage.kill('7001', 100);
     stage.pass(500);
-    expect(stage.world.violation).toBeNull();
+    expect(stage.sim.violation).toBeNull();
     expect(stage.at('7001', 'CLUSTER', 'NODES')).toContain('10.0.0.1:7001@17001 myself');
-    expect(stage.world.story.lines.join('\n')).toContain('cluster-announce-ip is ignored');
+    expect(stage.sim.story.lines.join('\n')).toContain('cluster-announce-ip is ignored');
   });
 });
 
 test('an address in nodes.conf that no packet can hold is dropped', () => {
   const stage = new Stage({ seed: 1, primaries: 3, replicasEach: 0 });
-  const nodesConf = Buffer.from(stage.world.machine('7001').disk.page('nodes.conf')!.bytes).toString();
+  const nodesConf = Buffer.from(stage.sim.machine('7001').disk.page('nodes.conf')!.bytes).toString();
   const saved = nodesConf.replaceAll(/10\.0\.0\.[13]/g, POD_NAME);
   const read = parseNodesConf(Buffer.from(saved));
   if (!read.ok) throw new Error(read.fault.why);
@@ -116,7 +116,7 @@ test('an address in nodes.conf that no packet can hold is dropped', () => {
 });
 
 test('CONFIG SET port changes the announced client port, but not the bus port', () => {
-  const machine = new World(1).addMachine(7001, []);
+  const machine = new Simulation(1).addMachine(7001, []);
   machine.boot();
   expect(String(machine.command('CONFIG', 'SET', 'port', '60000'))).toContain('must be 55535 or less');
   expect(String(machine.command('CONFIG', 'SET', 'port', '7100'))).toBe('+OK\r\n');

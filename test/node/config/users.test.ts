@@ -99,8 +99,8 @@ describe('the user default', () => {
 
 /** What ends a start with this file: the error of the configuration, or the lines of the log. */
 function refusalOf(conf: string, aclFile: string | null = null): string {
-  const world = pagesWorld((path) => (path === '/r.conf' ? Buffer.from(conf) : null));
-  const line = parseCommandLine(['/r.conf'], world);
+  const sim = pagesWorld((path) => (path === '/r.conf' ? Buffer.from(conf) : null));
+  const line = parseCommandLine(['/r.conf'], sim);
   if (!line.ok) return line.stderr;
   if (!line.run) throw new Error(line.print);
   const host = new TestHost();

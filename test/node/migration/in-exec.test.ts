@@ -347,14 +347,14 @@ describe('at a replica', () => {
 });
 
 test('a slot that moves: the EXEC is served, its key leaves, and the replica hears of it', () => {
-  const world = sixNodes(3);
-  const [source, target, replica] = [world.node(2), world.node(0), world.node(5)];
+  const sim = sixNodes(3);
+  const [source, target, replica] = [sim.node(2), sim.node(0), sim.node(5)];
   source.run('SET', 'foo', 'old');
   target.run('CLUSTER', 'SETSLOT', '12182', 'IMPORTING', source.text('CLUSTER', 'MYID'));
   source.run('CLUSTER', 'SETSLOT', '12182', 'MIGRATING', target.text('CLUSTER', 'MYID'));
   const client = source.connect();
   exec(client, 'SET foo new', `MIGRATE 127.0.0.1 ${target.port} foo 0 1000`, 'EXISTS foo');
-  world.pass(50);
+  sim.pass(50);
   expect(heard(client)).toBe('*3 +OK +OK :0');
   expect(client.say('GET foo')).toBe(`-ASK 12182 127.0.0.1:${target.port}\r\n`);
   target.run('ASKING');
@@ -365,14 +365,14 @@ test('a slot that moves: the EXEC is served, its key leaves, and the replica hea
 });
 
 test('a failover by hand in a cluster loses nothing of it', () => {
-  const world = sixNodes(3);
-  const [primary, replica] = [world.node(0), world.node(3)];
+  const sim = sixNodes(3);
+  const [primary, replica] = [sim.node(0), sim.node(3)];
   const client = primary.connect();
   client.say('SET {b}a here');
   exec(client, 'SET {b}b 1', 'MIGRATE 127.0.0.1 7000 {b}a 0 60000', 'INCR {b}b');
-  world.pass(100);
+  sim.pass(100);
   expect(replica.run('CLUSTER', 'FAILOVER')).toBe('+OK\r\n');
-  world.pass(3000);
+  sim.pass(3000);
   expect(heard(client)).toBe(`*3 +OK ${READING} :2`);
   expect(replica.run('GET', '{b}b')).toBe('$1\r\n2\r\n');
   expect(replica.run('ROLE')).toContain('master');

@@ -195,7 +195,7 @@ describe('a place in the stream of changes', () => {
     const { id, offset } = server.node.replication.history;
     const next = new ServerOn(server.pages, { conf: ['replicaof 127.0.0.1 6380'] });
     expect(next.node.replication.history).toMatchObject({ id, offset });
-    expect(next.node.replication.upstream.canResume).toBe(true);
+    expect(next.node.replication.primaryLink.canResume).toBe(true);
   });
 
   test('is not in a file without one', () => {

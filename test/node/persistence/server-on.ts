@@ -23,14 +23,14 @@ function failing(files: Files, fails: (step: string) => boolean, error: Error): 
     append: (path, bytes) => step(`append ${path}`, () => files.append(path, bytes)),
     sync: (path) => step(`sync ${path}`, () => files.sync(path)),
     rename: (from, to) => step(`rename ${from}`, () => files.rename(from, to)),
-    syncFolder: (path) => step(`sync folder ${path}`, () => files.syncFolder(path)),
-    syncFolderBeside: (path, done) => files.syncFolderBeside(path, done),
+    syncDirectory: (path) => step(`sync folder ${path}`, () => files.syncDirectory(path)),
+    syncDirectoryInBackground: (path, done) => files.syncDirectoryInBackground(path, done),
     overwrite: (path, bytes) => files.overwrite(path, bytes),
     changedMs: (path) => files.changedMs(path),
     remove: (path) => files.remove(path),
     truncate: (path, length) => step(`truncate ${path}`, () => files.truncate(path, length)),
-    hasFolder: (path) => files.hasFolder(path),
-    makeFolder: (path) => step(`make folder ${path}`, () => files.makeFolder(path)),
+    hasDirectory: (path) => files.hasDirectory(path),
+    makeDirectory: (path) => step(`make folder ${path}`, () => files.makeDirectory(path)),
     openLog: (path, how) => {
       if (fails(`open ${path}`)) throw error;
       const beside = (): FileError | null =>

@@ -246,7 +246,7 @@ describe('memory', () => {
     const { all, primary, replica } = pair();
     const fatal: string[] = [];
     replica.node.fatal = (reason) => void fatal.push(reason);
-    replica.node.engine.arena.supply.mayTake = () => false;
+    replica.node.engine.arena.pool.mayTake = () => false;
     for (let i = 0; i < 30 && fatal.length === 0; i++) {
       for (const command of commands)
         primary.run('DEBUG', 'REPLICATE', ...command.map((word) => word.replace('big', `big:${i}`)));

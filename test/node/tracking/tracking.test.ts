@@ -25,10 +25,10 @@ function figures(client: TestConnection): number[] {
 describe('what it costs', () => {
   test('nothing before somebody tracks, and nothing when the last client that has read is gone', () => {
     const server = new LoneNode('save ""');
-    const { engine, gate, tracking } = server.node;
+    const { engine, checks, tracking } = server.node;
     const other = server.connect();
     const isIdle = () =>
-      engine.observer === null && (gate.alert & ALERT.tracked) === 0 && tracking.readKeys.usedBytes === 0;
+      engine.observer === null && (checks.alert & ALERT.tracked) === 0 && tracking.readKeys.usedBytes === 0;
     expect(isIdle()).toBe(true);
     const [a, b] = [reader(server), reader(server)];
     a.say('MGET a b c');

@@ -164,9 +164,9 @@ function made(draws: readonly Draw[]): { server: Commander; changer: Changer } {
 }
 
 function expectNothingLeft({ engine }: Commander): void {
-  engine.spare();
+  engine.openTempDatabases();
   engine.flushAll();
-  engine.dropSpare();
+  engine.dropTempDatabases();
   while (engine.lazyFree.work(() => false));
   expect(engine.arena.used).toBe(0);
 }

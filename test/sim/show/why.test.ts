@@ -10,7 +10,7 @@ function sixNodes(seed: number): { stage: Stage; ask: (question: Question) => un
   const names = new Map(stage.machines.map(({ name }) => [stage.id(name), name]));
   const nameOf = (id: string): string => names.get(id) ?? 'somebody';
   const ask = (question: Question): unknown => {
-    const answer = answerTo(stage.world.machine(question.node), question, nameOf);
+    const answer = answerTo(stage.sim.machine(question.node), question, nameOf);
     expect(structuredClone(answer)).toEqual(answer);
     return answer && plain(answer.facts);
   };
@@ -44,7 +44,7 @@ test('a cluster that is well, by its names', () => {
 
 test('the order of the facts is that of CLUSTER EXPLAIN', () => {
   const { stage } = sixNodes(1);
-  const answer = answerTo(stage.world.machine('7001'), { about: 'slot', node: '7001', slot: 0 }, (id) => id);
+  const answer = answerTo(stage.sim.machine('7001'), { about: 'slot', node: '7001', slot: 0 }, (id) => id);
   expect(answer?.facts.map(({ name }) => name)).toEqual([
     'slot',
     'owner',
@@ -61,7 +61,7 @@ function loseFirst(stage: Stage): void {
   const id = stage.id('7001');
   stage.kill('7001', 60_000);
   stage.until('7001 has failed', () => stage.facts('7002').table.get(id)?.health === 'failed', 5000);
-  expect(stage.world.violation).toBeNull();
+  expect(stage.sim.violation).toBeNull();
 }
 
 test('a dead primary: why it is thought dead, and names inside of sentences', () => {
@@ -113,7 +113,7 @@ test('whoever asks changes nothing', () => {
         ask({ about: 'node', node, other: '7001' });
       }
     }
-    return stage.world.story.lines;
+    return stage.sim.story.lines;
   };
   expect(play(true)).toEqual(play(false));
 });

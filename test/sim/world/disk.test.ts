@@ -27,7 +27,7 @@ const SAVE: readonly ((files: DiskFiles, text: string) => void)[] = [
   (files, text) => files.write('conf.new', bytes(text)),
   (files) => files.sync('conf.new'),
   (files) => files.rename('conf.new', 'conf'),
-  (files) => files.syncFolder('.'),
+  (files) => files.syncDirectory('.'),
 ];
 
 function after(seed: number, steps: number): string | null {
@@ -58,7 +58,7 @@ describe('power fails', () => {
         const { disk, files } = machine(seed);
         files.write('a', bytes('a'.repeat(2000)));
         files.sync('a');
-        files.syncFolder('.');
+        files.syncDirectory('.');
         files.write('a', bytes('b'.repeat(2000)));
         disk.losePower();
         return read(files, 'a');

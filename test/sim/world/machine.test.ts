@@ -1,58 +1,58 @@
 /** A machine that stands still: what it was given meanwhile is done as soon as it goes on, and no later. */
 import { expect, test } from 'vitest';
 import type { Machine } from '../../../src/sim/world/machine.js';
-import { World } from '../../../src/sim/world/world.js';
+import { Simulation } from '../../../src/sim/world/world.js';
 
-function started(): { world: World; machine: Machine; works: () => boolean } {
-  const world = new World(1);
-  const machine = world.addMachine(7001, []);
+function started(): { sim: Simulation; machine: Machine; works: () => boolean } {
+  const sim = new Simulation(1);
+  const machine = sim.addMachine(7001, []);
   let events = 0;
-  world.watchers.push({ ran: () => void events++ });
+  sim.watchers.push({ ran: () => void events++ });
   machine.boot();
-  world.pass(1000);
+  sim.pass(1000);
   /** Its node ticks ten times a second. */
   const works = (): boolean => {
     const before = events;
-    world.pass(300);
+    sim.pass(300);
     return events > before;
   };
-  return { world, machine, works };
+  return { sim, machine, works };
 }
 
 test('a stall that is ended early is over', () => {
-  const { world, machine, works } = started();
+  const { sim, machine, works } = started();
   machine.pause(20_000);
   expect(works()).toBe(false);
   machine.resume();
   expect(works()).toBe(true);
   machine.pause(250);
-  world.pass(300);
+  sim.pass(300);
   expect(works()).toBe(true);
 });
 
 test('the stall of a process that was killed does not hold up the next one', () => {
-  const { world, machine, works } = started();
+  const { sim, machine, works } = started();
   machine.pause(20_000);
-  world.pass(300);
+  sim.pass(300);
   machine.kill('kill -9');
   machine.boot();
   expect(works()).toBe(true);
   machine.pause(250);
-  world.pass(300);
+  sim.pass(300);
   expect(works()).toBe(true);
 });
 
 test('a disk that gets well while a process waits for it is quick from then on', () => {
-  const { world, machine } = started();
+  const { sim, machine } = started();
   const { disk, life } = machine;
   disk.syncMs = 600;
-  disk.slowUntil = world.clock.now + 1000;
+  disk.slowUntil = sim.clock.now + 1000;
   machine.give(life!, () => {
     life!.files.write('a', Buffer.from('a'));
     for (let i = 0; i < 8; i++) life!.files.sync('a');
   });
-  world.pass(1100);
+  sim.pass(1100);
   expect(machine.isPaused).toBe(true);
-  world.pass(200);
+  sim.pass(200);
   expect(machine.isPaused).toBe(false);
 });

@@ -5,7 +5,7 @@
 import type { Handler } from '../../handler.js';
 
 /** Wraps a handler so that it sees expired keys, too. */
-export const amongDead =
+export const withExpiredKeys =
   (run: Handler): Handler =>
   (request, reply, db, session) =>
-    db.engine.amongDead(() => run(request, reply, db, session));
+    db.engine.withExpiredKeys(() => run(request, reply, db, session));

@@ -11,14 +11,14 @@ import type { Handler } from '../../handler.js';
 export const debugDropPackets: Handler = (request, reply, _db, session) => {
   const type = readInteger(request, 2, reply);
   if (Number.isNaN(type)) return;
-  session.node.clusterDoor?.dropPackets(type);
+  session.node.clusterApi?.dropPackets(type);
   reply.ok();
 };
 
 const DIRECTIONS = ['to', 'from', 'all'] as const;
 
 export const debugClusterLink: Handler = (request, reply, _db, session) => {
-  const { clusterDoor: cluster } = session.node;
+  const { clusterApi: cluster } = session.node;
   if (!request.is(2, 'kill')) return reply.error(ERRORS.SYNTAX);
   if (cluster === null) return reply.error('ERR Debug option only available for cluster mode enabled setup!');
   const id = request.text(4);

@@ -29,7 +29,7 @@ import { ScoreCursor } from '../../../keyspace/types/sorted-set.js';
 import { StreamCursor } from '../../../keyspace/types/stream.js';
 import { StreamId } from '../../../keyspace/types/stream-id.js';
 import { ListCursor } from '../../../keyspace/types/structures/quicklist.js';
-import { amongDead } from './among-dead.js';
+import { withExpiredKeys } from './among-dead.js';
 
 const MORTAL = Buffer.from('!!expire!!');
 
@@ -131,7 +131,7 @@ function addStream(digest: Digest, db: Database, e: number): void {
   }
 }
 
-export const debugDigest = amongDead((_request, reply, db) => {
+export const debugDigest = withExpiredKeys((_request, reply, db) => {
   const { engine } = db;
   const all = new Digest();
   for (let i = 0; i < engine.databaseCount; i++) {
@@ -148,7 +148,7 @@ export const debugDigest = amongDead((_request, reply, db) => {
   reply.simple(all.toString());
 });
 
-export const debugDigestValue = amongDead((request, reply, db) => {
+export const debugDigestValue = withExpiredKeys((request, reply, db) => {
   reply.arrayHeader(request.argc - 2);
   for (let i = 2; i < request.argc; i++) {
     const digest = new Digest();

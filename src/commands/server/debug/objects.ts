@@ -11,7 +11,7 @@ import { RIGHT, LEFT } from '../../../keyspace/types/door.js';
 import { LISTPACK_FRAME } from '../../../keyspace/types/structures/listpack.js';
 import { readInteger } from '../../arguments.js';
 import type { Handler } from '../../handler.js';
-import { amongDead } from './among-dead.js';
+import { withExpiredKeys } from './among-dead.js';
 import { encodingOf, refcountOf } from '../../keys/object.js';
 import { chainsOf, describeChains } from './chains.js';
 
@@ -19,7 +19,7 @@ const LRU_CLOCK_MASK = 0xffffff;
 /** The bytes that a DUMP payload adds to a value: type, RDB version and checksum. */
 const PAYLOAD_FRAME = 11;
 
-export const debugObject = amongDead((request, reply, db, session) => {
+export const debugObject = withExpiredKeys((request, reply, db, session) => {
   const e = db.peek(request, 2);
   if (e === NONE) return reply.error(ERRORS.NO_KEY);
   const { engine } = db;

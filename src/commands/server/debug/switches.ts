@@ -11,7 +11,7 @@ import { readAtLeast } from '../../arguments.js';
 import type { Handler } from '../../handler.js';
 
 /** The node interface for the DEBUG commands. */
-export interface DebugDoor {
+export interface DebugApi {
   /** Blocks the whole process for `ms` milliseconds. */
   block(ms: number): void;
   /** Whether expired keys are deleted in the background, without being accessed. */
@@ -69,7 +69,7 @@ export const debugLog: Handler = (request, reply, _db, session) => {
 const REWRITE_FAILED = 'ERR Rewriting config file: ';
 
 export const debugConfigRewrite: Handler = (_request, reply, _db, session) => {
-  const wrong = session.node.configDoor.rewrite('all');
+  const wrong = session.node.configApi.rewrite('all');
   if (wrong === null) return reply.ok();
   const why = wrong.startsWith(REWRITE_FAILED) ? wrong.slice(REWRITE_FAILED.length) : wrong;
   reply.error(`ERR CONFIG-REWRITE-FORCE-ALL failed: ${why}`);

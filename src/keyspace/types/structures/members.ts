@@ -164,8 +164,8 @@ export class Members {
     this.arena.free(m);
   }
 
-  random(t: number, chance: () => number): number {
-    return this.tables.random(t, chance);
+  random(t: number, random: () => number): number {
+    return this.tables.random(t, random);
   }
 
   // ---- walking -------------------------------------------------------------
@@ -213,10 +213,10 @@ export class Members {
 
   /** Visits n different members, for few of many: draws until so many are found. A draw looks at some ten places of the
    *  table until it meets a member; eight draws side by side are no quicker. */
-  draw(t: number, n: number, chance: () => number, visit: (m: number) => void): void {
+  draw(t: number, n: number, random: () => number, visit: (m: number) => void): void {
     const drawn = new IntegerSet(n);
     while (drawn.size < n) {
-      const m = this.random(t, chance);
+      const m = this.random(t, random);
       if (drawn.add(m)) visit(m);
     }
   }

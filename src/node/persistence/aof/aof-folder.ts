@@ -96,9 +96,9 @@ export class AofFolder {
     const { appenddirname } = node.config;
     const { files } = node.host;
     try {
-      if (files.hasFolder(appenddirname)) return true;
-      files.makeFolder(appenddirname);
-      files.syncFolder(HERE);
+      if (files.hasDirectory(appenddirname)) return true;
+      files.makeDirectory(appenddirname);
+      files.syncDirectory(HERE);
       return true;
     } catch (error) {
       node.log('warning', `Can't open or create append-only dir ${appenddirname}: ${messageOf(error)}`);
@@ -129,7 +129,7 @@ export class AofFolder {
       complaint = (why) => `Error trying to rename the temporary AOF manifest file ${temp} into ${name}: ${why}`;
       files.rename(this.pathOf(temp), this.pathOf(name));
       complaint = (why) => `Fail to fsync AOF directory ${this.pathOf(name)}: ${why}.`;
-      files.syncFolder(node.config.appenddirname);
+      files.syncDirectory(node.config.appenddirname);
     } catch (error) {
       node.log('warning', complaint(messageOf(error)));
       return false;

@@ -36,7 +36,7 @@ function upgrade(node: Node, { folder }: Aof): boolean {
   const oldFile = files.size(name) !== null;
   const found = {
     oldFile,
-    folder: files.hasFolder(config.appenddirname),
+    folder: files.hasDirectory(config.appenddirname),
     oldFileInFolder: oldFile && files.size(folder.pathOf(name)) !== null,
   };
   if (!needsUpgrade(folder.manifest, name, found)) return true;

@@ -11,7 +11,7 @@
  * Bases are made by rewriting.ts; at the start loading.ts reads what is there.
  */
 import { type LogFile, messageOf, writeDurably } from '../../../base/host.js';
-import type { AofDoor, RewriteAnswer } from '../../../commands/server/saving.js';
+import type { AofApi, RewriteAnswer } from '../../../commands/server/saving.js';
 import { lastIncr, tempIncrName, withNewBase, withNewIncr } from '../../../persistence/aof/manifest.js';
 import type { Node } from '../../node.js';
 import { loadAtOnce } from '../load.js';
@@ -26,7 +26,7 @@ import { Rewriting } from './rewriting.js';
 const TRIES = 10;
 const SECOND_MS = 1000;
 
-export class Aof implements AofDoor {
+export class Aof implements AofApi {
   state: 'off' | 'waiting' | 'on' = 'off';
   /**
    * True while the append-only file is being loaded: nothing is written to it, no client is notified, and nothing
@@ -41,7 +41,7 @@ export class Aof implements AofDoor {
     this.folder = new AofFolder(node);
     this.log = new AppendLog(node, () => node.storage.saving.isBusy);
     this.rewriting = new Rewriting(node, this);
-    node.config.onAct('appendonly', () => this.followConfig());
+    node.config.onAct('appendonly', () => this.applyConfig());
     node.config.onAct('aof-gc', () => {
       this.folder.removeHistory();
       return null;
@@ -53,7 +53,7 @@ export class Aof implements AofDoor {
     return this.state === 'off' ? null : this.log.trouble;
   }
 
-  private followConfig(): string | null {
+  private applyConfig(): string | null {
     const { appendonly } = this.node.config;
     if (!appendonly && this.state !== 'off') this.stop();
     else if (appendonly && this.state === 'off' && !this.begin()) return 'Unable to turn on AOF. Check server logs.';

@@ -159,8 +159,8 @@ export class AppendLog {
   append(bytes: Uint8Array, from: number, to: number, view: DataView): void {
     if (this.node.config.aofTimestampEnabled) this.annotate();
     this.add(bytes, from, to, view);
-    const { outbox, host } = this.node;
-    outbox.before = this.flushInTurn;
+    const { replyQueue, host } = this.node;
+    replyQueue.before = this.flushInTurn;
     if (this.isArmed) return;
     this.isArmed = true;
     host.endOfTurn(this.endOfTurn); // there may be no reply at all
@@ -191,7 +191,7 @@ export class AppendLog {
 
   private readonly endOfTurn = (): void => {
     this.isArmed = false;
-    this.node.outbox.prepare();
+    this.node.replyQueue.prepare();
   };
 
   private readonly flushInTurn = (): void => this.flush();

@@ -147,13 +147,13 @@ export class FileLoad {
     const limit = node.config.keyLoadDelay > 0 ? 1 : COMMANDS_AT_ONCE;
     let unknown: string | null = null;
     let n = 0;
-    engine.spareDead(true);
+    engine.suspendExpiry(true);
     for (; n < limit && unknown === null && replayer.guard.unapplied === null; n++) {
       const request = reader.next();
       if (request === null) break;
       unknown = replayer.run(request);
     }
-    engine.spareDead(false);
+    engine.suspendExpiry(false);
     this.commands += n;
     if (unknown !== null) return this.unknown(unknown);
     if (replayer.guard.unapplied !== null) return this.unapplied(replayer.guard.unapplied);

@@ -4,7 +4,7 @@
  */
 import { type Migration, migrateSlots } from '../../../slots/slot-migration.js';
 import type { Machine } from '../../world/machine.js';
-import type { World } from '../../world/world.js';
+import type { Simulation } from '../../world/world.js';
 import { requestsIn } from '../packet/request-fields.js';
 import type { ClientPicture, SlotRange } from '../terms.js';
 import { Courier } from './courier.js';
@@ -28,10 +28,10 @@ export class Carrier {
   private isBusy = false;
 
   constructor(
-    world: World,
+    sim: Simulation,
     private readonly events: { readonly onChange: () => void; readonly onRefusal: (refusal: string) => void },
   ) {
-    this.courier = new Courier(world, NAME, '10.0.8.1');
+    this.courier = new Courier(sim, NAME, '10.0.8.1');
   }
 
   /** Moves slots after those that it moves already. */

@@ -3,7 +3,7 @@
  * promised to the users is looked after once a second.
  */
 import type { Machine } from '../../world/machine.js';
-import type { World } from '../../world/world.js';
+import type { Simulation } from '../../world/world.js';
 import type { Film } from '../film/film.js';
 import type { SlotRange } from '../terms.js';
 import { Carrier } from './carrier.js';
@@ -22,23 +22,23 @@ export class Company {
   private readonly promises: Promises;
 
   constructor(
-    private readonly world: World,
+    private readonly sim: Simulation,
     private readonly film: Film,
   ) {
     const onChange = (): void => this.show();
-    this.promises = new Promises(world);
-    this.visitor = new Visitor(world, VISITOR, {
+    this.promises = new Promises(sim);
+    this.visitor = new Visitor(sim, VISITOR, {
       onChange,
       onAnswer: (answer) => film.mark('answer', VISITOR, film.readable(answer)),
       nameAt: this.nameAt,
     });
-    this.carrier = new Carrier(world, { onChange, onRefusal: (refusal) => film.mark('refusal', null, refusal) });
+    this.carrier = new Carrier(sim, { onChange, onRefusal: (refusal) => film.mark('refusal', null, refusal) });
   }
 
   /** Users that are too many end after their present request. */
   resize(count: number): void {
     this.count = count;
-    while (this.users.length < count) this.users.push(new User(this.world, this.users.length + 1, this.events));
+    while (this.users.length < count) this.users.push(new User(this.sim, this.users.length + 1, this.events));
     for (const [i, user] of this.users.entries())
       if (i < count) user.start();
       else user.stop();
@@ -65,12 +65,12 @@ export class Company {
   }
 
   private readonly nameAt = (place: string): string =>
-    this.world.machines.find((machine) => placeOf(machine) === place)?.name ?? place;
+    this.sim.machines.find((machine) => placeOf(machine) === place)?.name ?? place;
 
   private readonly events: UserEvents = {
     onChange: () => this.show(),
     onAcknowledged: (client, key, value, place) => this.promises.keep(client, key, value, place),
-    places: () => this.world.running.filter(isMember).map(placeOf),
+    places: () => this.sim.running.filter(isMember).map(placeOf),
     nameAt: this.nameAt,
   };
 

@@ -7,7 +7,7 @@
 import { encodeRequest } from '../../../resp/reply-reader.js';
 import type { End } from '../../world/end.js';
 import type { Party } from '../../world/network.js';
-import type { World } from '../../world/world.js';
+import type { Simulation } from '../../world/world.js';
 import { CliReader } from '../hand/cli-reader.js';
 
 /** An answer as redis-cli shows it; null: none came. */
@@ -30,7 +30,7 @@ export class Courier implements Party {
   private readonly lines = new Map<string, Line>();
 
   constructor(
-    private readonly world: World,
+    private readonly sim: Simulation,
     readonly name: string,
     readonly address: string,
   ) {}
@@ -65,7 +65,7 @@ export class Courier implements Party {
     line.reader.asked(words.map(String));
     line.waiting.push(answer);
     line.end.write(encodeRequest(words));
-    this.world.clock.after(PATIENCE_MS, () => {
+    this.sim.clock.after(PATIENCE_MS, () => {
       if (!isAnswered) line.end.close();
     });
   }
@@ -73,7 +73,7 @@ export class Courier implements Party {
   private open(place: string): Line {
     const colon = place.lastIndexOf(':');
     const address = { host: place.slice(0, colon), port: Number(place.slice(colon + 1)) };
-    const end = this.world.network.connect(this, address, {
+    const end = this.sim.network.connect(this, address, {
       onUp: () => {},
       onBytes: (bytes) => {
         for (const answer of line.reader.read(Buffer.from(bytes))) line.waiting.shift()?.(answer);

@@ -9,7 +9,7 @@
 import { keySlot } from '../../../slots/key-slot.js';
 import { readDirectly } from '../../rules/found.js';
 import type { Machine } from '../../world/machine.js';
-import type { World } from '../../world/world.js';
+import type { Simulation } from '../../world/world.js';
 
 interface Promised {
   readonly client: string;
@@ -31,10 +31,10 @@ export interface Loss {
 export class Promises {
   private readonly promised = new Map<string, Promised>();
 
-  constructor(private readonly world: World) {}
+  constructor(private readonly sim: Simulation) {}
 
   keep(client: string, key: string, value: number, place: string): void {
-    const holder = this.world.machines.find(({ address, port }) => `${address}:${port}` === place);
+    const holder = this.sim.machines.find(({ address, port }) => `${address}:${port}` === place);
     if (holder === undefined) return;
     const known = this.promised.get(key);
     if (known === undefined) {
@@ -48,7 +48,7 @@ export class Promises {
 
   /** Looks for all of them, and forgets those that are gone. */
   check(): Loss[] {
-    const owners = this.world.running.filter(serves).sort((a, b) => epochOf(b) - epochOf(a));
+    const owners = this.sim.running.filter(serves).sort((a, b) => epochOf(b) - epochOf(a));
     return [...this.promised.values()].flatMap((promised) => this.lossOf(promised, owners));
   }
 

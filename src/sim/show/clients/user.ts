@@ -5,7 +5,7 @@
  */
 import { keySlot } from '../../../slots/key-slot.js';
 import { Random } from '../../random.js';
-import type { World } from '../../world/world.js';
+import type { Simulation } from '../../world/world.js';
 import type { ClientPicture } from '../terms.js';
 import { Courier } from './courier.js';
 
@@ -32,13 +32,13 @@ export class User {
   private isBusy = false;
 
   constructor(
-    private readonly world: World,
+    private readonly sim: Simulation,
     private readonly number: number,
     private readonly events: UserEvents,
   ) {
     this.name = `client-${number}`;
-    this.courier = new Courier(world, this.name, `10.0.9.${number}`);
-    this.dice = new Random(world.seed, 300 + number);
+    this.courier = new Courier(sim, this.name, `10.0.9.${number}`);
+    this.dice = new Random(sim.seed, 300 + number);
     this.picture = { name: this.name, request: '', node: '', answer: null, acknowledged: 0, refused: 0, lost: 0 };
   }
 
@@ -57,7 +57,7 @@ export class User {
 
   private think(): void {
     this.isBusy = this.isActive;
-    if (this.isActive) this.world.clock.after(this.dice.between(...THINK_MS), () => this.act());
+    if (this.isActive) this.sim.clock.after(this.dice.between(...THINK_MS), () => this.act());
     else this.courier.leave();
   }
 

@@ -2,7 +2,7 @@
  * Visitor: somebody with `redis-cli -c`, who sends single requests and follows redirections. Several requests go one
  * after the other, as one would type them.
  */
-import type { World } from '../../world/world.js';
+import type { Simulation } from '../../world/world.js';
 import type { ClientPicture } from '../terms.js';
 import { Courier } from './courier.js';
 
@@ -25,11 +25,11 @@ export class Visitor {
   private isBusy = false;
 
   constructor(
-    world: World,
+    sim: Simulation,
     readonly name: string,
     private readonly events: VisitorEvents,
   ) {
-    this.courier = new Courier(world, name, '10.0.7.1');
+    this.courier = new Courier(sim, name, '10.0.7.1');
   }
 
   visit(visit: Visit): void {

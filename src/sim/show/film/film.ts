@@ -8,7 +8,7 @@
 import { displayText } from '../../../base/text.js';
 import type { LogLevel } from '../../../base/host.js';
 import type { Machine } from '../../world/machine.js';
-import type { Watcher, World } from '../../world/world.js';
+import type { Watcher, Simulation } from '../../world/world.js';
 import { Flights } from './flights.js';
 import { portraitOf } from './portrait.js';
 import type { ClientPicture, Mark, MarkKind, NodePicture, Picture, WayPicture } from '../terms.js';
@@ -27,11 +27,11 @@ export class Film implements Watcher {
 
   /** `now` is the moment of the show: negative as long as the cluster is being formed. */
   constructor(
-    world: World,
+    sim: Simulation,
     private readonly now: () => number,
   ) {
-    world.watchers.push(this);
-    this.flights = new Flights(world.network, now, (name) => world.machines.some((machine) => machine.name === name));
+    sim.watchers.push(this);
+    this.flights = new Flights(sim.network, now, (name) => sim.machines.some((machine) => machine.name === name));
   }
 
   picture(atMs: number): Picture {

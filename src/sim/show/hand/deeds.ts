@@ -4,7 +4,7 @@
  */
 import { splitArguments } from '../../../base/quoting.js';
 import type { Machine } from '../../world/machine.js';
-import type { World } from '../../world/world.js';
+import type { Simulation } from '../../world/world.js';
 import { MAX_NODES } from '../link.js';
 import { Cables } from './cables.js';
 import { excessOf } from '../bounds.js';
@@ -22,20 +22,20 @@ export class Hand {
   private readonly sessions = new Map<Machine, Session>();
 
   constructor(
-    private readonly world: World,
+    private readonly sim: Simulation,
     private readonly film: Film,
     private readonly company: Company,
     private readonly addMachine: () => Machine,
   ) {
-    this.cables = new Cables(world.network);
-    world.watchers.push({ ran: (machine) => this.listen(machine) });
+    this.cables = new Cables(sim.network);
+    sim.watchers.push({ ran: (machine) => this.listen(machine) });
   }
 
   do(deed: Deed): void {
     this.film.mark('deed', 'node' in deed ? deed.node : null, describeDeed(deed));
     const refusal = excessOf(deed) ?? this.perform(deed);
     if (refusal !== null) this.film.mark('refusal', 'node' in deed ? deed.node : null, refusal);
-    for (const machine of this.world.machines) this.film.see(machine);
+    for (const machine of this.sim.machines) this.film.see(machine);
   }
 
   private perform(deed: Deed): Refusal {
@@ -63,10 +63,8 @@ export class Hand {
 
   /** Starts a machine, and lets it meet the cluster as `redis-cli --cluster add-node` does. */
   private add(): Refusal {
-    const member = this.world.running.find(
-      ({ node }) => (node?.membership?.cluster.facts.slots.assignedCount ?? 0) > 0,
-    );
-    if (this.world.machines.length >= MAX_NODES) return `there are ${MAX_NODES} nodes: that is enough`;
+    const member = this.sim.running.find(({ node }) => (node?.membership?.cluster.facts.slots.assignedCount ?? 0) > 0);
+    if (this.sim.machines.length >= MAX_NODES) return `there are ${MAX_NODES} nodes: that is enough`;
     if (member === undefined) return 'there is no cluster that it could meet';
     return order(this.addMachine(), 'CLUSTER', 'MEET', member.address, String(member.port));
   }
@@ -89,7 +87,7 @@ export class Hand {
   }
 
   private machine(name: string): Machine | undefined {
-    return this.world.machines.find((machine) => machine.name === name);
+    return this.sim.machines.find((machine) => machine.name === name);
   }
 
   private changeWays(from: readonly string[], to: readonly string[], change: Parameters<Cables['change']>[2]): Refusal {

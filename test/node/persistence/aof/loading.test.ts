@@ -11,7 +11,7 @@ const TWO_INCRS = 'file appendonly.aof.1.incr.aof seq 1 type i\nfile appendonly.
 
 function diskWith(pages: Readonly<Record<string, string>>): Disk {
   const disk = new Disk(new Random(1, 1));
-  if (Object.keys(pages).some((path) => path.startsWith('appendonlydir/'))) disk.makeFolder('appendonlydir');
+  if (Object.keys(pages).some((path) => path.startsWith('appendonlydir/'))) disk.makeDirectory('appendonlydir');
   for (const [path, text] of Object.entries(pages)) disk.replace(path, Buffer.from(text, 'latin1'));
   return disk;
 }

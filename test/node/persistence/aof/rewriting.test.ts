@@ -2,7 +2,7 @@
  * How the append-only file is begun anew: its files, its figures, and what becomes of a rewrite that fails.
  */
 import { describe, expect, test } from 'vitest';
-import type { FileWriter, WriterEnd, WriterOrder } from '../../../../src/base/host.js';
+import type { FileWriter, WriterEnd, WriterOptions } from '../../../../src/base/host.js';
 import { RewriteLimit } from '../../../../src/node/persistence/aof/rewrite-limit.js';
 import { INCR, type LogServer, MANIFEST, serverWithLog, textOf, written } from './server-with-log.js';
 
@@ -129,7 +129,7 @@ describe('by itself', () => {
     const { host, disk } = server;
     const path = 'temp-rewriteaof-bg-99.aof';
     Object.assign(host, {
-      startWriter: (_order: WriterOrder, ended: (end: WriterEnd) => void): FileWriter => ({
+      startWriter: (_order: WriterOptions, ended: (end: WriterEnd) => void): FileWriter => ({
         pid: 99,
         path,
         write: (bytes) => disk.append(path, bytes),
@@ -221,8 +221,8 @@ describe('CONFIG SET appendonly', () => {
   test('yes, where no folder can be made: the answer says so', () => {
     const server = serverWithLog(['appendonly no']);
     const { files } = server.host;
-    files.hasFolder = () => false;
-    files.makeFolder = () => files.readPart('no such file', 0, 1);
+    files.hasDirectory = () => false;
+    files.makeDirectory = () => files.readPart('no such file', 0, 1);
     expect(server.say('CONFIG SET appendonly yes')).toBe(
       "-ERR CONFIG SET failed (possibly related to argument 'appendonly') - Unable to turn on AOF. Check server logs.\r\n",
     );
@@ -243,7 +243,7 @@ test.each<[string, string]>([
   const connection = server.connect();
   const bytes = Buffer.from(written('CONFIG SET appendonly no') + written(line)); // both in one turn
   host.lookMicros = 200_000; // and everything takes long
-  if (connection.client !== null) node.received(connection.client, bytes.copy(node.intake.shared));
+  if (connection.client !== null) node.received(connection.client, bytes.copy(node.requestHandler.shared));
   expect(node.engine.mustSweep).toBe(true);
   host.lookMicros = 0;
   host.finishTurn();
