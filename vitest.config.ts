@@ -1,7 +1,7 @@
 import { defineConfig } from 'vitest/config';
 
 /**
- * Two projects: `unit` runs in this process, mostly on virtual time; `world` builds `dist/` and starts real processes.
+ * Two projects: `unit` runs in this process, mostly on virtual time; `e2e` builds `dist/` and starts real processes.
  * `test/support/tries.ts` sets the sizes of randomized tests.
  */
 
@@ -26,7 +26,7 @@ export default defineConfig({
           ...shared,
           name: 'unit',
           include: ['test/**/*.test.ts'],
-          exclude: ['test/world/**', 'test/conformance/**'],
+          exclude: ['test/e2e/**', 'test/conformance/**'],
           setupFiles: ['test/support/tries.ts'],
           pool: 'threads',
           // No module of `src/` keeps state, so files share loaded and JIT-compiled modules. This halves the CPU time.
@@ -34,7 +34,7 @@ export default defineConfig({
         },
       },
       {
-        test: { ...shared, name: 'world', include: ['test/world/**/*.test.ts'], globalSetup: ['test/world/build.ts'] },
+        test: { ...shared, name: 'e2e', include: ['test/e2e/**/*.test.ts'], globalSetup: ['test/e2e/build.ts'] },
       },
     ],
   },

@@ -6,7 +6,7 @@
  * One value of 512 MiB goes in, comes out, comes out nine times in one reply; then a hundred clients ask for 10 MB each
  * and read nothing. What counts is that memory follows what is really held, and comes back: `after` is some seconds
  * later. The first touch of fresh memory is slow on virtual machines, so times of the first round say little. Ours is
- * started as `npm start` starts it, with glibc told to give buffers back (src/kit/launch.ts).
+ * started as `npm start` starts it, with glibc told to give buffers back (src/tools/launch.ts).
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Client } from '../test/support/client.mjs';
@@ -33,7 +33,7 @@ function row(what, ms, pid) {
   );
 }
 
-/** What src/kit/launch.ts gives its nodes. */
+/** What src/tools/launch.ts gives its nodes. */
 process.env.MALLOC_ARENA_MAX = '1';
 process.env.MALLOC_MMAP_THRESHOLD_ = '131072';
 

@@ -55,7 +55,7 @@ function nodesConf(machines, me) {
 }
 
 async function nodes(count) {
-  const { World } = await tsImport('../src/sim/world/world.ts', import.meta.url);
+  const { World } = await tsImport('../src/sim/simulation/simulation.ts', import.meta.url);
   const before = process.memoryUsage.rss();
   const world = new World(1);
   const machines = Array.from({ length: count }, (_, i) => world.addMachine(7001 + i, []));

@@ -1,6 +1,6 @@
 /**
  * `import { startServer, startCluster } from 'sextet'`, and `require('sextet')`.
- * The types are those of src/embed/public.d.ts, the code is that of src/embed/start.ts and src/embed/apart/start.ts.
+ * The types are those of src/embed/public.d.ts, the code is that of src/embed/start.ts and src/embed/subprocess/start.ts.
  */
 const { join } = require('node:path');
 const { loadBundle } = require('../bin/run-bundle.js');

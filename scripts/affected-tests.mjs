@@ -9,17 +9,14 @@ import { join, posix } from 'node:path';
 
 /** In units of one in-process test file, which takes about a second. */
 const BUDGET = 24;
-const costOf = (test) => (/^test\/(world|sim)\//.test(test) ? 4 : 1);
+const costOf = (test) => (/^test\/(e2e|sim)\//.test(test) ? 4 : 1);
 
 /** Dependencies that no import shows: [dependent files, what they run or read]. */
 const HIDDEN_DEPENDENCIES = [
-  [
-    /^test\/world\/.*\.test\.ts$/,
-    /^(src\/embed\/start\.ts|src\/cli\/main\.ts|bin\/|lib\/|scripts\/build|package\.json)/,
-  ],
-  [/^test\/world\/lab\/.*\.test\.ts$/, /^src\/lab\//],
-  [/^test\/style\/.*\.test\.ts$/, /^(src|test|bench|scripts|lib)\//],
-  [/^test\/docs\/.*\.test\.ts$|\/readme\.test\.ts$/, /\.md$/],
+  [/^test\/e2e\/.*\.test\.ts$/, /^(src\/embed\/start\.ts|src\/cli\/main\.ts|bin\/|lib\/|scripts\/build|package\.json)/],
+  [/^test\/e2e\/lab\/.*\.test\.ts$/, /^src\/lab\//],
+  [/^test\/lint\/.*\.test\.ts$/, /^(src|test|bench|scripts|lib)\//],
+  [/^test\/lint\/.*\.test\.ts$|\/readme\.test\.ts$/, /\.md$/],
   [/\.test\.ts$/, /^(vitest\.config\.ts|package-lock\.json|test\/support\/tries\.ts)$/],
 ];
 

@@ -136,13 +136,13 @@ export const PARTS = [
     ci: [2, 60, '--only bullmq,redlock,rq,cluster'],
   }),
   part('browser', 'the lab in Chromium', `SEXTET_BROWSER=1 ${VITEST}`, {
-    ci: [2, 60, 'test/world/lab/page'],
-    long: ['test/world/lab/ test/world/toolbox/lab'],
+    ci: [2, 60, 'test/e2e/lab/page'],
+    long: ['test/e2e/lab/ test/e2e/toolbox/lab'],
   }),
 
   part('reference-servers', 'the launcher starts Valkey and Redis 8 (downloads them)', js('servers.mjs')),
-  part('mutations-unit', 'the unit tests catch each seeded fault', 'test/proof/faults.mjs'),
-  part('mutations-sim', 'the simulator catches each seeded fault', 'test/sim/mutations.mjs'),
+  part('mutations-unit', 'the unit tests catch each seeded fault', 'test/mutation/faults.mjs'),
+  part('mutations-sim', 'the simulator catches each seeded fault', 'test/mutation/mutations.mjs'),
   part('allocations', 'commands allocate nothing on the JavaScript heap', 'bench/allocations.mjs'),
   part('platform-wine', 'smoke test with Node for Windows under Wine', 'test/platforms/smoke.mjs wine'),
   part('platform-newest-node', 'smoke test with the newest Node', 'test/platforms/smoke.mjs newest-node'),

@@ -8,7 +8,7 @@
  * command table says are keys.
  */
 import { Glob } from '../base/glob.js';
-import type { Lack } from '../commands/acl/door.js';
+import type { Lack } from '../commands/acl/api.js';
 import { findKeysFrom, type KeyPlaces } from '../commands/keys.js';
 import { FLAG, KEY_FLAG } from '../commands/row.js';
 import type { Command } from '../commands/table.js';

@@ -8,7 +8,7 @@
  */
 import { splitArguments } from '../base/quoting.js';
 import { sha256 } from '../base/sha256.js';
-import type { Lack, UserFacts } from '../commands/acl/door.js';
+import type { Lack, UserFacts } from '../commands/acl/api.js';
 import { AllowedCommands } from './allowed-commands.js';
 import type { CommandCatalog } from './command-book.js';
 import { lowerCase, RULE_ERRORS, type RuleError } from './rule-error.js';

@@ -5,9 +5,9 @@
  * guessed: an unknown option, a malformed number or a word too many end with exit code 2.
  */
 import { type ParseArgsConfig, parseArgs } from 'node:util';
-import { parseSetting, type Setting } from '../kit/redis-conf.js';
-import type { TlsWishes } from '../kit/tls/secure.js';
-import { UserError } from '../kit/trouble.js';
+import { parseSetting, type Setting } from '../tools/redis-conf.js';
+import type { TlsWishes } from '../tools/tls/secure.js';
+import { UserError } from '../tools/trouble.js';
 
 /** A mistake in the arguments: exit code 2. */
 export class UsageError extends Error {

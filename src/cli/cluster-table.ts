@@ -2,10 +2,10 @@
  * The table of a cluster, the same wherever one is shown: the primaries in the order of their slots, each followed by
  * its replicas, and at the end the nodes that do not answer.
  */
-import type { Member } from '../kit/folder.js';
-import { LOCALHOST } from '../kit/ports.js';
-import { formatRanges } from '../kit/plan.js';
-import type { NodeLine } from '../kit/topology.js';
+import type { Member } from '../tools/folder.js';
+import { LOCALHOST } from '../tools/ports.js';
+import { formatRanges } from '../tools/plan.js';
+import type { NodeLine } from '../tools/topology.js';
 import type { Cell, Terminal } from './terminal.js';
 
 /** A row of the table: `line` is null for a node that does not answer. */

@@ -8,16 +8,16 @@
  *
  * Exit code 0: nothing is wrong, though there may be hints.
  */
-import { diagnose } from '../kit/doctor/diagnose.js';
-import type { Door } from '../kit/doctor/door.js';
-import { type Finding, wrong } from '../kit/doctor/finding.js';
-import type { Patient } from '../kit/doctor/patient.js';
-import { visitAll } from '../kit/doctor/visit.js';
-import { ClusterFolder, type Description } from '../kit/folder.js';
-import { LOCALHOST } from '../kit/ports.js';
-import { isRunning, lookAround } from '../kit/running/sightings.js';
-import { counted, UserError } from '../kit/trouble.js';
-import { pause } from '../kit/wait.js';
+import { diagnose } from '../tools/doctor/diagnose.js';
+import type { Door } from '../tools/doctor/door.js';
+import { type Finding, wrong } from '../tools/doctor/finding.js';
+import type { Patient } from '../tools/doctor/patient.js';
+import { visitAll } from '../tools/doctor/visit.js';
+import { ClusterFolder, type Description } from '../tools/folder.js';
+import { LOCALHOST } from '../tools/ports.js';
+import { isRunning, lookAround } from '../tools/running/sightings.js';
+import { counted, UserError } from '../tools/trouble.js';
+import { pause } from '../tools/wait.js';
 import { type CliOptions, UsageError } from './arguments.js';
 import { deskOf, typed } from './cluster/typed.js';
 import { doorsOf } from './doors.js';

@@ -6,10 +6,10 @@
  *
  * A word with a password in it is never repeated, whatever is wrong with it.
  */
-import type { ClientAddress } from '../kit/connection.js';
-import type { Door, Key } from '../kit/doctor/door.js';
-import { LOCALHOST } from '../kit/ports.js';
-import { tlsOf } from '../kit/tls/secure.js';
+import type { ClientAddress } from '../tools/connection.js';
+import type { Door, Key } from '../tools/doctor/door.js';
+import { LOCALHOST } from '../tools/ports.js';
+import { tlsOf } from '../tools/tls/secure.js';
 import { type CliOptions, UsageError } from './arguments.js';
 
 const ADDRESS = /^(?:([^@/]+):)?(\d{1,5})$/;

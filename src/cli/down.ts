@@ -2,10 +2,10 @@
  * `sextet down`: stops what runs of a folder, whoever started it. The data stays.
  * A `sextet up` that is in front of these nodes sees them go, and ends as well.
  */
-import { ClusterFolder } from '../kit/folder.js';
-import { endOrphans, orphansOf } from '../kit/running/orphans.js';
-import { bringDown, isRunning, lookAround } from '../kit/running/sightings.js';
-import { counted, UserError } from '../kit/trouble.js';
+import { ClusterFolder } from '../tools/folder.js';
+import { endOrphans, orphansOf } from '../tools/running/orphans.js';
+import { bringDown, isRunning, lookAround } from '../tools/running/sightings.js';
+import { counted, UserError } from '../tools/trouble.js';
 import type { CliOptions } from './arguments.js';
 import type { Terminal } from './terminal.js';
 

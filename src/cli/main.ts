@@ -4,7 +4,7 @@
  * The commands are a table; each is a file beside this one, gets the parsed arguments, and returns the exit code. An
  * error that people can put right is shown as its sentence alone; a bug of this program keeps its stack.
  */
-import { UserError } from '../kit/trouble.js';
+import { UserError } from '../tools/trouble.js';
 import { type CommandName, describeOptions, parseArguments, type CliOptions, UsageError } from './arguments.js';
 import { runCheckAof } from './aof/check-aof.js';
 import { runCheckRdb } from './rdb/check-rdb.js';
@@ -18,7 +18,7 @@ import { runStatus } from './status.js';
 import { Terminal } from './terminal.js';
 import { runUp } from './up.js';
 
-export { apart } from '../embed/apart/start.js';
+export { apart } from '../embed/subprocess/start.js';
 
 declare const SEXTET_VERSION: string; // put in by the build
 

@@ -3,12 +3,12 @@
  *
  *      12.345  7004  asks for votes in epoch 7
  */
-import { UserError } from '../kit/trouble.js';
+import { UserError } from '../tools/trouble.js';
 import { compileLua } from '../server/lua-module.js';
 import { LESSONS } from '../sim/lessons/table.js';
-import { readLink } from '../sim/show/link.js';
-import { Show } from '../sim/show/show.js';
-import type { Mark, Plot } from '../sim/show/terms.js';
+import { readLink } from '../sim/playback/link.js';
+import { Show } from '../sim/playback/show.js';
+import type { Mark, Plot } from '../sim/playback/terms.js';
 import { UsageError } from './arguments.js';
 import type { Terminal } from './terminal.js';
 

@@ -2,13 +2,13 @@
  * `sextet status`: the nodes that run, their roles, and whether they all agree; for people as a table, for programs as
  * JSON. The exit code is 0 if all is well.
  */
-import { ClusterFolder } from '../kit/folder.js';
-import { type ManagedNode, verdictOf } from '../kit/manager.js';
-import { LOCALHOST } from '../kit/ports.js';
-import { SLOT_COUNT } from '../kit/plan.js';
-import { orphansOf } from '../kit/running/orphans.js';
-import { lookAround } from '../kit/running/sightings.js';
-import { counted, firstFew, UserError } from '../kit/trouble.js';
+import { ClusterFolder } from '../tools/folder.js';
+import { type ManagedNode, verdictOf } from '../tools/manager.js';
+import { LOCALHOST } from '../tools/ports.js';
+import { SLOT_COUNT } from '../tools/plan.js';
+import { orphansOf } from '../tools/running/orphans.js';
+import { lookAround } from '../tools/running/sightings.js';
+import { counted, firstFew, UserError } from '../tools/trouble.js';
 import type { CliOptions } from './arguments.js';
 import { type Desk, deskOf, typed } from './cluster/typed.js';
 import { watch } from './cluster/watch.js';

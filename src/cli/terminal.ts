@@ -5,7 +5,7 @@
  * Output quotes servers, clients and files, so control characters are escaped in everything that is written.
  */
 import { escapeControls } from '../base/text.js';
-import type { Progress } from '../kit/manager.js';
+import type { Progress } from '../tools/manager.js';
 import { padTo, widthOf } from './text-width.js';
 
 /**

@@ -6,18 +6,18 @@
  *    nodes run in the background       ─▶ we do
  *    nothing runs                      ─▶ a start
  */
-import { bringUp, completeDetached, type RunningCluster } from '../kit/cluster.js';
-import { ClusterFolder } from '../kit/folder.js';
-import { type ServerCommand, serverCommand } from '../kit/launch.js';
-import type { Progress } from '../kit/manager.js';
-import { PRIMARIES_FOR_FAILOVER } from '../kit/plan.js';
-import { startAnywhere } from '../kit/ports.js';
-import { inQuotes, type Setting } from '../kit/redis-conf.js';
-import { askTender, claimFolder, type FolderClaim, type Tender } from '../kit/running/folder-claim.js';
-import { endOrphans, orphansOf } from '../kit/running/orphans.js';
-import { bringDown, isRunning, lookAround } from '../kit/running/sightings.js';
-import { counted, UserError } from '../kit/trouble.js';
-import { pause } from '../kit/wait.js';
+import { bringUp, completeDetached, type RunningCluster } from '../tools/cluster.js';
+import { ClusterFolder } from '../tools/folder.js';
+import { type ServerCommand, serverCommand } from '../tools/launch.js';
+import type { Progress } from '../tools/manager.js';
+import { PRIMARIES_FOR_FAILOVER } from '../tools/plan.js';
+import { startAnywhere } from '../tools/ports.js';
+import { inQuotes, type Setting } from '../tools/redis-conf.js';
+import { askTender, claimFolder, type FolderClaim, type Tender } from '../tools/running/folder-claim.js';
+import { endOrphans, orphansOf } from '../tools/running/orphans.js';
+import { bringDown, isRunning, lookAround } from '../tools/running/sightings.js';
+import { counted, UserError } from '../tools/trouble.js';
+import { pause } from '../tools/wait.js';
 import type { CliOptions } from './arguments.js';
 import { Front } from './cluster/front.js';
 import { catchStopSignals, whenParentGoes } from './cluster/stop-request.js';

@@ -12,22 +12,22 @@
  * is a module-level function and allocates nothing on the hot path.
  */
 import type { LogLevel } from '../base/host.js';
-import type { Database } from '../keyspace/keyspace.js';
+import type { Database } from '../keyspace/database.js';
 import type { Engine } from '../keyspace/engine.js';
 import type { Dumps } from '../persistence/dump.js';
 import type { Request } from '../resp/request.js';
 import type { ReplyWriter } from '../resp/writer.js';
-import type { AclApi } from './acl/door.js';
-import type { ClusterApi } from './cluster/door.js';
-import type { AuthApi } from './connection/access-door.js';
-import type { ClientsApi } from './connection/client-door.js';
-import type { TrackingApi, TrackingState } from './connection/tracking-door.js';
-import type { MigrationApi } from './migration/door.js';
-import type { PubSubApi } from './pubsub/door.js';
-import type { ReplicationApi } from './replication/door.js';
-import type { ScriptingApi } from './scripts/door.js';
+import type { AclApi } from './acl/api.js';
+import type { ClusterApi } from './cluster/api.js';
+import type { AuthApi } from './connection/auth-api.js';
+import type { ClientsApi } from './connection/client-api.js';
+import type { TrackingApi, TrackingState } from './connection/tracking-api.js';
+import type { MigrationApi } from './migration/api.js';
+import type { PubSubApi } from './pubsub/api.js';
+import type { ReplicationApi } from './replication/api.js';
+import type { ScriptingApi } from './scripts/api.js';
 import type { ConfigApi } from './server/config.js';
-import type { ServerApi } from './server/door.js';
+import type { ServerApi } from './server/api.js';
 import type { CommandTable } from './table.js';
 import type { Wait } from './waiting.js';
 

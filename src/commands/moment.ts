@@ -6,7 +6,7 @@
  */
 import type { ArgsBuilder } from '../keyspace/changes.js';
 import { EVENT } from '../keyspace/events.js';
-import type { Database } from '../keyspace/keyspace.js';
+import type { Database } from '../keyspace/database.js';
 import type { Request } from '../resp/request.js';
 import { int64At } from './arguments.js';
 

@@ -15,7 +15,7 @@
 import { ERRORS } from '../base/errors.js';
 import { parseDouble } from '../base/numbers.js';
 import { NONE, type ValueType, WRONG } from '../keyspace/entry.js';
-import type { Database } from '../keyspace/keyspace.js';
+import type { Database } from '../keyspace/database.js';
 import type { Request } from '../resp/request.js';
 import type { ReplyWriter } from '../resp/writer.js';
 import { type End, LEFT, RIGHT } from '../keyspace/types/door.js';

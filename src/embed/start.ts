@@ -4,9 +4,9 @@
  * The promises are in public.d.ts. `main` is the program `sextet-server`: both are in one bundle, dist/server.cjs.
  */
 import { RealHost } from '../server/real-host.js';
-import { EmbeddedCluster } from './inside/cluster.js';
-import { EmbeddedServer } from './inside/server.js';
-import { Time } from './inside/time.js';
+import { EmbeddedCluster } from './in-process/cluster.js';
+import { EmbeddedServer } from './in-process/server.js';
+import { Time } from './in-process/time.js';
 import type * as promised from './public.js';
 import { whole } from './whole.js';
 

@@ -12,12 +12,12 @@ import { SlotMap } from '../slots/slot-map.js';
 import type { SlotRange } from '../slots/slot-set.js';
 import { SlotMoves } from '../slots/slot-moves.js';
 import { clearSlot } from '../slots/slot-set.js';
-import type { DataKind, Election, ReplicationHalt } from './election.js';
+import type { DataKind, Election, ReplicationHalt } from './failover/election.js';
 import type { ClusterHealth } from './members/coverage.js';
 import type { BusAddress, LinkId, Millis, Node, NodeId } from './node-table.js';
 import { NEVER, NodeTable, newNode } from './node-table.js';
-import { MESSAGES, type MessageName } from './packet-layout.js';
-import type { VoteVerdict } from './vote.js';
+import { MESSAGES, type MessageName } from './bus/packet-layout.js';
+import type { VoteVerdict } from './failover/vote.js';
 
 /** The part of the configuration that the core uses. CONFIG SET gives a new one by the event `Configured`. */
 export interface ClusterOptions {

@@ -17,13 +17,13 @@ import { migrateIfNeeded, noteOrphans } from './failover/replica-migration.js';
 import { noteEmptied, onResyncOffered } from './failover/rescue.js';
 import { onVoteRequest } from './failover/voter.js';
 import { greet, packetFrom } from './heartbeat.js';
-import { hearHeartbeat, hearSender } from './hearing.js';
+import { hearHeartbeat, hearSender } from './process-heartbeat.js';
 import { verifyPrimary } from './members/addresses.js';
 import { hearFail } from './members/failure.js';
 import { reviewHealth } from './members/health.js';
 import { acceptLink, onLinkCongested, onLinkDown, sendTo } from './members/links.js';
 import { adoptLoadedSlots } from './members/loaded-slots.js';
-import { patrol } from './members/patrol.js';
+import { patrol } from './members/cron.js';
 import { followWhenPossible } from './members/roles.js';
 import { noteStall } from './members/stall.js';
 import type { LinkId, Node, NodeId, SavedCluster } from './node-table.js';
@@ -39,7 +39,7 @@ import {
   viewLinks,
   viewNode,
 } from './operator/views.js';
-import { describeMalformed, type Packet } from './packet-codec.js';
+import { describeMalformed, type Packet } from './bus/packet-codec.js';
 import { restore } from './members/restore.js';
 import { hearUpdate, noticeSubReplica } from './slot-claims.js';
 import { type Clocks, type Effect, type Event, type Replicated, Turn } from './turn.js';

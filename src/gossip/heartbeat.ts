@@ -12,8 +12,8 @@ import type { ClusterState, LinkRecord } from './cluster-state.js';
 import { sendBack, sendTo } from './members/links.js';
 import type { Node } from './node-table.js';
 import { flagsOf, NEVER } from './node-table.js';
-import type { BodyOf, GossipEntry, Packet, PacketOf, PingExtension, Sender } from './packet-codec.js';
-import { MESSAGE_FLAG, type MessageName, STATE } from './packet-layout.js';
+import type { BodyOf, GossipEntry, Packet, PacketOf, PingExtension, Sender } from './bus/packet-codec.js';
+import { MESSAGE_FLAG, type MessageName, STATE } from './bus/packet-layout.js';
 import type { Turn } from './turn.js';
 
 const GOSSIP_SHARE = 1 / 10;

@@ -18,7 +18,7 @@
 
 import type { SlotMove } from '../slots/slot-moves.js';
 import type { SlotRange } from '../slots/slot-set.js';
-import { FLAG } from './packet-layout.js';
+import { FLAG } from './bus/packet-layout.js';
 
 export type NodeId = string;
 export type Millis = number;

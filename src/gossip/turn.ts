@@ -14,12 +14,12 @@
  * Events and effects are plain data, so that a run can be recorded and replayed.
  */
 
-import type { ReplicationHalt } from './election.js';
+import type { ReplicationHalt } from './failover/election.js';
 import type { ClusterOptions } from './cluster-state.js';
 import type { ResyncOffer, ResyncVerdict } from './failover/rescue.js';
 import type { LinkId, Millis, NodeId, SavedCluster } from './node-table.js';
 import type { Order, OrderAnswer } from './operator/order.js';
-import type { Malformed, Packet } from './packet-codec.js';
+import type { Malformed, Packet } from './bus/packet-codec.js';
 
 /** Timeouts run by the first, which never goes back; the seconds in packets and files come from the second. */
 export interface Clocks {

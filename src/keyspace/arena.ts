@@ -33,7 +33,7 @@ import {
   PAGE_BYTES,
   SMALL_MAX,
 } from './memory/size-classes.js';
-import { NO_ADDRESSES, NO_MEMORY, OutOfMemoryError, SEG_BYTES, SegmentPool } from './memory/supply.js';
+import { NO_ADDRESSES, NO_MEMORY, OutOfMemoryError, SEG_BYTES, SegmentPool } from './memory/segment-pool.js';
 
 const SEG_SHIFT = 21,
   SEG_MASK = 0x1fffff,

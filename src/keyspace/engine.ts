@@ -9,17 +9,17 @@
 import { Slice } from '../base/slice.js';
 import { Arena } from './arena.js';
 import type { Changes } from './changes.js';
-import { Database, NO_SNAPSHOT } from './keyspace.js';
+import { Database, NO_SNAPSHOT } from './database.js';
 import { EMITTED } from './entry.js';
 import { EVENT, type KeyObserver } from './events.js';
 import { KeyHasher } from './hash.js';
-import { SnapshotScan, type SnapshotGuard } from './marks.js';
+import { SnapshotScan, type SnapshotGuard } from './snapshot-scan.js';
 import { ReadAhead } from './read-ahead.js';
-import { LazyFree } from './upkeep/lazy-free.js';
+import { LazyFree } from './maintenance/lazy-free.js';
 import { NumberList } from './scratch.js';
 import { TableOps } from './slot-table.js';
 import { TypeValues } from './types/values.js';
-import { Usage, type UsageKind } from './upkeep/usage.js';
+import { Usage, type UsageKind } from './maintenance/usage.js';
 
 export interface EngineOptions {
   readonly databaseCount: number;

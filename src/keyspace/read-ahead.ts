@@ -16,7 +16,7 @@ import { BATCH } from '../resp/reader.js';
 import type { Request } from '../resp/request.js';
 import type { Engine } from './engine.js';
 import { HASH, hasMembers, LENS, NEXT, NONE, SEG_MASK, SEG_SHIFT } from './entry.js';
-import type { Database } from './keyspace.js';
+import type { Database } from './database.js';
 
 /**
  * Whether argument 1 of a command is a key, and whether the command may make it. `declared`: its keys stand behind

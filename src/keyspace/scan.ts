@@ -9,7 +9,7 @@
  * The keys that a step finds are gathered first and looked at afterwards, by the caller: looking may remove an expired
  * key, and a table that shrinks under a walk would lead it astray.
  */
-import { GROUP_SHIFT, type Database } from './keyspace.js';
+import { GROUP_SHIFT, type Database } from './database.js';
 import { SLOT_COUNT } from '../slots/slot-set.js';
 import { NONE } from './entry.js';
 import { NumberList } from './scratch.js';

@@ -5,7 +5,7 @@
  * `NoRoom`, which the dispatcher turns into an OOM error. `Array`, `Set` and even `TypedArray.prototype.sort` with a
  * comparator use the heap.
  */
-import { NO_MEMORY, OutOfMemoryError } from './memory/supply.js';
+import { NO_MEMORY, OutOfMemoryError } from './memory/segment-pool.js';
 
 const INITIAL_CAPACITY = 8;
 /** Runs up to this length are sorted by insertion. */

@@ -4,8 +4,8 @@
  *
  *   server ──▶ views, as events ──▶ look()          act(), once the user has agreed; ask() ──▶ POST ──▶ server
  */
-import { deedText } from '../sim/show/link.js';
-import type { Answer, Deed, Mark, PacketPicture, Plot, Question, View } from '../sim/show/terms.js';
+import { deedText } from '../sim/playback/link.js';
+import type { Answer, Deed, Mark, PacketPicture, Plot, Question, View } from '../sim/playback/terms.js';
 import type { Abilities, Spectacle } from './spectacle.js';
 
 const FRAGMENT = /^#live=([0-9a-f]+)$/;

@@ -2,8 +2,8 @@
  * The worker's half of the bridge: calls in, outcomes out. An error in a call is its outcome, in words; the show goes
  * on as it was.
  */
-import type { Props } from '../sim/show/play.js';
-import { Show } from '../sim/show/show.js';
+import type { Props } from '../sim/playback/play.js';
+import { Show } from '../sim/playback/show.js';
 import type { Call, Outcome } from './worker-spectacle.js';
 
 export class ShowHost {

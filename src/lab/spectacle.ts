@@ -2,7 +2,7 @@
  * A show as the page has it, wherever it runs: in a worker of this tab, or at the other end of a connection to real
  * servers. The page knows nothing else of either.
  */
-import type { Answer, Deed, DeedKind, PacketPicture, Plot, Question, View } from '../sim/show/terms.js';
+import type { Answer, Deed, DeedKind, PacketPicture, Plot, Question, View } from '../sim/playback/terms.js';
 
 export interface Abilities {
   /** Whether there is another moment than now. */

@@ -3,7 +3,7 @@
  *
  *   page ──▶ { id, method, args } ──▶ worker        page ◀── { id, result } or { id, problem } ◀── worker
  */
-import type { Deed, Plot, Question } from '../sim/show/terms.js';
+import type { Deed, Plot, Question } from '../sim/playback/terms.js';
 import type { Abilities, Spectacle } from './spectacle.js';
 
 type Methods = Omit<Spectacle, 'abilities'>;

@@ -3,7 +3,7 @@
  * the page looks.
  */
 import { LESSONS } from '../sim/lessons/table.js';
-import { luaFrom } from '../sim/show/lua.js';
+import { luaFrom } from '../sim/playback/lua.js';
 import { ShowHost } from './show-host.js';
 import type { Call } from './worker-spectacle.js';
 

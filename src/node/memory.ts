@@ -8,12 +8,12 @@
  */
 import type { Host } from '../base/host.js';
 import type { Engine } from '../keyspace/engine.js';
-import { DIRECTORY_BYTES } from '../keyspace/keyspace.js';
-import { Eviction } from '../keyspace/upkeep/eviction.js';
-import { Expiry } from '../keyspace/upkeep/expiry.js';
-import type { Client } from './client.js';
-import type { Clients } from './clients.js';
-import type { Config } from './config.js';
+import { DIRECTORY_BYTES } from '../keyspace/database.js';
+import { Eviction } from '../keyspace/maintenance/eviction.js';
+import { Expiry } from '../keyspace/maintenance/expiry.js';
+import type { Client } from './connections/client.js';
+import type { Clients } from './connections/clients.js';
+import type { Config } from './config/config.js';
 import { ExpiryCycle } from './time/expiry-cycle.js';
 
 /** Memory that a server without keys and clients counts: tables of commands and directives, the shared buffers. */

@@ -10,7 +10,7 @@
 import type { Slice } from '../base/slice.js';
 import type { Engine } from '../keyspace/engine.js';
 import { NONE } from '../keyspace/entry.js';
-import type { Database } from '../keyspace/keyspace.js';
+import type { Database } from '../keyspace/database.js';
 import type { Libraries } from './functions/libraries.js';
 import { readPayload, writeLibrary } from './functions/library-form.js';
 import { ELEMENTS, ValueBuilder } from './rdb-builder.js';

@@ -7,7 +7,7 @@
  * to another writer, and from there over here by `append`. HOT. `e` is the entry of a key.
  */
 import type { Kind } from '../keyspace/entry.js';
-import type { Database } from '../keyspace/keyspace.js';
+import type { Database } from '../keyspace/database.js';
 import type { TypeValues } from '../keyspace/types/values.js';
 import type { StreamForm } from './streams/stream-form.js';
 

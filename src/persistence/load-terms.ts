@@ -2,7 +2,7 @@
  * The options and results of loading an RDB file: where the keys go, whether expired ones are dropped, how far each
  * feed got.
  */
-import type { Database } from '../keyspace/keyspace.js';
+import type { Database } from '../keyspace/database.js';
 
 /** The databases that receive the keys. */
 export interface LoadTarget {

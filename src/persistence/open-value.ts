@@ -14,7 +14,7 @@
  */
 import type { Engine } from '../keyspace/engine.js';
 import { HASH, type Kind, NONE, SEG_MASK, SEG_SHIFT } from '../keyspace/entry.js';
-import type { Database } from '../keyspace/keyspace.js';
+import type { Database } from '../keyspace/database.js';
 import { IntegerSet } from '../keyspace/scratch.js';
 import { reverse } from '../keyspace/types/structures/buckets.js';
 import { kindOf } from '../keyspace/types/record.js';

@@ -27,7 +27,7 @@ import {
   ZSET_PACK,
   ZSET_TREE,
 } from '../keyspace/entry.js';
-import type { Database } from '../keyspace/keyspace.js';
+import type { Database } from '../keyspace/database.js';
 import { RIGHT } from '../keyspace/types/door.js';
 import { INTSET_HEADER } from '../keyspace/types/structures/intset.js';
 import { checkListpack, LISTPACK_FRAME, LISTPACK_HEADER, readEntry } from '../keyspace/types/structures/listpack.js';

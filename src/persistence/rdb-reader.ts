@@ -11,10 +11,10 @@
  * HOT. `r` is what a step gave: OK to go on, or one of the codes of rdb-input.ts.
  */
 import { quote } from '../base/quoting.js';
-import type { Database } from '../keyspace/keyspace.js';
+import type { Database } from '../keyspace/database.js';
 import { NO_EXPIRY, NONE } from '../keyspace/entry.js';
 import type { Engine } from '../keyspace/engine.js';
-import { BulkInserter } from '../keyspace/hang-many.js';
+import { BulkInserter } from '../keyspace/bulk-inserter.js';
 import { Libraries } from './functions/libraries.js';
 import { readCode } from './functions/library-form.js';
 import { describeDatabase, type Fed, type LoadOptions, type LoadTarget } from './load-terms.js';

@@ -24,7 +24,7 @@ import {
   ZSET_PACK,
   ZSET_TREE,
 } from '../keyspace/entry.js';
-import type { Database } from '../keyspace/keyspace.js';
+import type { Database } from '../keyspace/database.js';
 import { LEFT, RIGHT } from '../keyspace/types/door.js';
 import { readEntry } from '../keyspace/types/structures/listpack.js';
 import { TableCursor } from '../keyspace/types/structures/members.js';

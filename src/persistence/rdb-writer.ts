@@ -6,7 +6,7 @@
  */
 import { viewOf } from '../base/bytes.js';
 import { EXTRA, type Kind, KIND_MASK, KIND_SHIFT } from '../keyspace/entry.js';
-import type { Database } from '../keyspace/keyspace.js';
+import type { Database } from '../keyspace/database.js';
 import type { TypeValues } from '../keyspace/types/values.js';
 import { writeLibrary } from './functions/library-form.js';
 import { type EntryPieces, type KeyWriter, OPEN_ABOVE } from './key-writer.js';

@@ -9,7 +9,7 @@
  *                                                                  stream node by node (streams/open-stream.ts)
  *
  * The moment is that of the constructor: the snapshot has exactly the keys that the engine holds then, with expired
- * ones that no client has met, as Redis writes them. Which keys are emitted is one bit of each (keyspace/marks.ts);
+ * ones that no client has met, as Redis writes them. Which keys are emitted is one bit of each (keyspace/snapshot-scan.ts);
  * keys come in no order, and a SELECTDB stands wherever the database changes. SWAPDB and flushes exchange whole
  * databases: the snapshot follows the keys, not the index.
  *
@@ -18,10 +18,10 @@
  * they are taken.
  */
 import Denque from 'denque';
-import type { Database } from '../keyspace/keyspace.js';
+import type { Database } from '../keyspace/database.js';
 import type { Engine } from '../keyspace/engine.js';
 import { hasMembers, type Kind, NONE, STREAM } from '../keyspace/entry.js';
-import type { SnapshotScan, SnapshotGuard, SnapshotProgress } from '../keyspace/marks.js';
+import type { SnapshotScan, SnapshotGuard, SnapshotProgress } from '../keyspace/snapshot-scan.js';
 import { bucketsFor, OpenMembers, type OpenValue, OpenValues } from './open-value.js';
 import { OpenStream } from './streams/open-stream.js';
 import type { EntryPieces, KeyWriter } from './key-writer.js';

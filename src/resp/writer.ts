@@ -4,7 +4,7 @@
  *   buf  |replies of A|replies of B|+OK\r\n$5\r\nhello\r\n:17\r\n......|
  *                                  ^from                        ^pos
  *
- * Before `from` lie replies that wait for the end of the turn (node/outbox.ts keeps whose they are), behind it the
+ * Before `from` lie replies that wait for the end of the turn (node/connections/reply-queue.ts keeps whose they are), behind it the
  * replies to the current read. One client is served to its end before the next one starts, so one buffer is enough.
  *
  * Replies that outgrow it are not moved to a bigger one again and again: what is written is set aside as a whole

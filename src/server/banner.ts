@@ -3,7 +3,7 @@
  *
  * The picture is shown on a terminal, or always with `always-show-logo yes`. Tools wait for its ` PID: n`.
  */
-import type { Config } from '../node/config.js';
+import type { Config } from '../node/config/config.js';
 import type { Log } from './logger.js';
 
 export const VERSION = '7.0.15';

@@ -7,7 +7,7 @@
 import { spawn } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { decodeText } from '../base/text.js';
-import type { Config } from '../node/config.js';
+import type { Config } from '../node/config/config.js';
 import type { Log } from './logger.js';
 
 const MARK = 'SEXTET_IN_BACKGROUND';

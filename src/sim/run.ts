@@ -16,9 +16,9 @@ import { watchRules } from './rules/all.js';
 import type { DataWatch } from './rules/data.js';
 import { checkQuiet } from './rules/quiet.js';
 import { confFor, NODE_TIMEOUT_MS, type Outline } from './setting.js';
-import { addMachines, agree, formCluster, pictureOf, type Shape } from './world/formation.js';
-import type { Machine } from './world/machine.js';
-import { type Violation, Simulation } from './world/world.js';
+import { addMachines, agree, formCluster, pictureOf, type Shape } from './simulation/formation.js';
+import type { Machine } from './simulation/machine.js';
+import { type Violation, Simulation } from './simulation/simulation.js';
 
 export interface RunOptions extends Outline {
   /** Faults to use instead of those that the seed would draw. */

@@ -3,7 +3,7 @@
  */
 import { expect, test } from 'vitest';
 import { parseCommandLine } from '../../src/node/config/command-line.js';
-import { pagesWorld } from '../../src/node/config/world.js';
+import { pagesWorld } from '../../src/node/config/env.js';
 import { Node } from '../../src/node/node.js';
 import { LoneNode } from '../support/lone-node.js';
 

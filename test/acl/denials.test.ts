@@ -4,7 +4,7 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, test } from 'vitest';
-import { Denials } from '../../src/node/access/denials.js';
+import { Denials } from '../../src/node/acl/denials.js';
 import { LoneNode } from '../support/lone-node.js';
 
 const MEGABYTE = 1 << 20;

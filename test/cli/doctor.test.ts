@@ -1,6 +1,6 @@
 /**
- * Whom `sextet doctor` goes to. What it finds there is in test/kit/doctor*.test.ts, and before real servers in
- * test/world/doctor.test.ts.
+ * Whom `sextet doctor` goes to. What it finds there is in test/tools/doctor*.test.ts, and before real servers in
+ * test/e2e/doctor.test.ts.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parseArguments } from '../../src/cli/arguments.js';
 import { runDoctor } from '../../src/cli/doctor.js';
-import { ClusterFolder } from '../../src/kit/folder.js';
-import { closeServers, serve } from '../kit/little-server.js';
+import { ClusterFolder } from '../../src/tools/folder.js';
+import { closeServers, serve } from '../tools/little-server.js';
 import { Terminal } from '../../src/cli/terminal.js';
 import { Paper } from './paper.js';
 

@@ -9,7 +9,7 @@ import { runCheckRdb } from '../../src/cli/rdb/check-rdb.js';
 import { walk } from '../../src/cli/file-walk.js';
 import { runRdb } from '../../src/cli/rdb/rdb.js';
 import { Terminal } from '../../src/cli/terminal.js';
-import { UserError } from '../../src/kit/trouble.js';
+import { UserError } from '../../src/tools/trouble.js';
 import { goldenFile, handMade } from '../persistence/files.js';
 import { Nobody, Paper } from './paper.js';
 

@@ -5,8 +5,8 @@ import { commandFor, runSim } from '../../src/cli/sim.js';
 import { ShowHost } from '../../src/lab/show-host.js';
 import { compileLua } from '../../src/server/lua-module.js';
 import { LESSONS } from '../../src/sim/lessons/table.js';
-import { linkOf } from '../../src/sim/show/link.js';
-import type { Plot } from '../../src/sim/show/terms.js';
+import { linkOf } from '../../src/sim/playback/link.js';
+import type { Plot } from '../../src/sim/playback/terms.js';
 import { Terminal } from '../../src/cli/terminal.js';
 import { Nobody, Paper } from './paper.js';
 

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { clusterTable } from '../../src/cli/cluster-table.js';
 import { Terminal, wantsColour } from '../../src/cli/terminal.js';
-import { parseView } from '../../src/kit/topology.js';
+import { parseView } from '../../src/tools/topology.js';
 import { Paper } from './paper.js';
 
 const [A, B, C] = ['a', 'b', 'c'].map((letter) => letter.repeat(40)) as [string, string, string];

@@ -8,7 +8,7 @@
  * redis-server 7.0.15 in test/golden/cluster went through it, too.
  */
 import { wrongArity } from '../../src/base/errors.js';
-import type { ClusterApi } from '../../src/commands/cluster/door.js';
+import type { ClusterApi } from '../../src/commands/cluster/api.js';
 import { GROUPS } from '../../src/commands/groups.js';
 import type { NodeApi, Session } from '../../src/commands/handler.js';
 import { CommandTable, UNKNOWN_SUBCOMMAND } from '../../src/commands/table.js';

@@ -2,8 +2,8 @@
 
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { encodePacket, decodePacket, type Packet } from '../../src/gossip/packet-codec.js';
-import { FLAG } from '../../src/gossip/packet-layout.js';
+import { encodePacket, decodePacket, type Packet } from '../../src/gossip/bus/packet-codec.js';
+import { FLAG } from '../../src/gossip/bus/packet-layout.js';
 import { bitmapOf } from '../../src/slots/slot-set.js';
 import { ClusterBench } from './cluster-bench.js';
 

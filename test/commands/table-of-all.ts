@@ -7,7 +7,7 @@ import { GROUPS } from '../../src/commands/groups.js';
 import type { Handler, Session } from '../../src/commands/handler.js';
 import type { Row } from '../../src/commands/row.js';
 import { type Command, CommandTable } from '../../src/commands/table.js';
-import type { Database } from '../../src/keyspace/keyspace.js';
+import type { Database } from '../../src/keyspace/database.js';
 import { Request } from '../../src/resp/request.js';
 import { ReplyWriter } from '../../src/resp/writer.js';
 import { printRawReply, readRawReply } from './raw-reply.js';

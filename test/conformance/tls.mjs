@@ -1,6 +1,6 @@
 /**
  * `--tls` of the proofs: all servers speak TLS with each other, on the bus, for replication and for MIGRATE. Clients
- * come in without it as well, so that the same checks hold; those at the other port are in `test/world/tls`.
+ * come in without it as well, so that the same checks hold; those at the other port are in `test/e2e/tls`.
  *
  *   port          clients, as ever                tls-port    another one, which nodes tell each other
  *   port + 10000  the bus, as redis-cli expects it, though it belongs to the tls-port by itself
@@ -16,7 +16,7 @@ export const clientOptions = [];
 
 /** Makes a certificate that goes with this process: the directives of a server that has it, and a client's options. */
 export async function makeCredentials() {
-  const { certify, makeAuthority } = await tsImport('../../src/kit/tls/certificates.ts', import.meta.url);
+  const { certify, makeAuthority } = await tsImport('../../src/tools/tls/certificates.ts', import.meta.url);
   const authority = makeAuthority('proof', Date.now(), 2);
   const { certificate, key } = certify(authority, 'node', ['127.0.0.1'], Date.now(), 2);
   const folder = mkdtempSync(join(tmpdir(), 'sextet-tls-'));

@@ -2,8 +2,8 @@
 import { Redis } from 'ioredis';
 import { afterEach, expect, test } from 'vitest';
 import { startServer } from '../../src/embed/start.js';
-import type { EmbeddedServer } from '../../src/embed/inside/server.js';
-import { nextTurn } from '../../src/embed/inside/time.js';
+import type { EmbeddedServer } from '../../src/embed/in-process/server.js';
+import { nextTurn } from '../../src/embed/in-process/time.js';
 import type { Server, ServerOptions } from '../../src/embed/public.js';
 
 const servers: Server[] = [];

@@ -1,7 +1,7 @@
 /** Truth table of the candidate: a replica whose primary failed, and what each single change does to it. */
 
 import { expect, test } from 'vitest';
-import { type Candidacy, complaintOf, type Election, judgeCandidacy } from '../../src/gossip/election.js';
+import { type Candidacy, complaintOf, type Election, judgeCandidacy } from '../../src/gossip/failover/election.js';
 import type { Health } from '../../src/gossip/node-table.js';
 
 const NOW = 100_000;

@@ -2,8 +2,8 @@
 
 import { expect, test } from 'vitest';
 import type { Cluster } from '../../src/gossip/cluster.js';
-import type { GossipEntry, Packet, Sender } from '../../src/gossip/packet-codec.js';
-import { FLAG, MESSAGE_FLAG } from '../../src/gossip/packet-layout.js';
+import type { GossipEntry, Packet, Sender } from '../../src/gossip/bus/packet-codec.js';
+import { FLAG, MESSAGE_FLAG } from '../../src/gossip/bus/packet-layout.js';
 import type { Effect } from '../../src/gossip/turn.js';
 import { bitmapOf, emptyBitmap } from '../../src/slots/slot-set.js';
 import { idOf } from './stage/lone-node.js';

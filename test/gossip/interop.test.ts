@@ -7,7 +7,7 @@ import { expect, test } from 'vitest';
 import { Cluster } from '../../src/gossip/cluster.js';
 import type { ClusterOptions } from '../../src/gossip/cluster-state.js';
 import type { NodeId, SavedCluster, SavedNode } from '../../src/gossip/node-table.js';
-import type { Packet } from '../../src/gossip/packet-codec.js';
+import type { Packet } from '../../src/gossip/bus/packet-codec.js';
 import type { Clocks, Effect } from '../../src/gossip/turn.js';
 import { goldenPacket } from './wire/golden-packets.js';
 

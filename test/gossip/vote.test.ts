@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { NEVER } from '../../src/gossip/node-table.js';
-import { type Ballot, decideVote, describeRefusal, type VoteRefusal } from '../../src/gossip/vote.js';
+import { type Ballot, decideVote, describeRefusal, type VoteRefusal } from '../../src/gossip/failover/vote.js';
 
 /** Granted as it stands. Each row below spoils it in one way. */
 const FAIR: Ballot = {

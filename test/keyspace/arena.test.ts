@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Arena } from '../../src/keyspace/arena.js';
-import { OutOfMemoryError } from '../../src/keyspace/memory/supply.js';
+import { OutOfMemoryError } from '../../src/keyspace/memory/segment-pool.js';
 import { tries } from '../support/tries.js';
 
 const KIB = 1024;

@@ -4,8 +4,8 @@
 import { expect, test } from 'vitest';
 import { viewOf } from '../../src/base/bytes.js';
 import { NO_EXPIRY, NONE, STRING } from '../../src/keyspace/entry.js';
-import { BulkInserter } from '../../src/keyspace/hang-many.js';
-import type { Database } from '../../src/keyspace/keyspace.js';
+import { BulkInserter } from '../../src/keyspace/bulk-inserter.js';
+import type { Database } from '../../src/keyspace/database.js';
 import { seeded } from '../golden/chance.mjs';
 import { Commander } from '../support/commander.js';
 

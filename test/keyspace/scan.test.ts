@@ -5,7 +5,7 @@
 import { describe, expect, test } from 'vitest';
 import { Engine } from '../../src/keyspace/engine.js';
 import { NO_EXPIRY, NONE } from '../../src/keyspace/entry.js';
-import type { Database } from '../../src/keyspace/keyspace.js';
+import type { Database } from '../../src/keyspace/database.js';
 import { buryDead, eachKey, KeyScan, keysOfSlot, randomKey } from '../../src/keyspace/scan.js';
 import { Request } from '../../src/resp/request.js';
 import { keySlot } from '../../src/slots/key-slot.js';

@@ -1,7 +1,7 @@
 /** The off-heap list, set and sort, compared with Array and Set. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { OutOfMemoryError } from '../../src/keyspace/memory/supply.js';
+import { OutOfMemoryError } from '../../src/keyspace/memory/segment-pool.js';
 import { allocate, IntegerSet, indexes, NumberList, stableSort } from '../../src/keyspace/scratch.js';
 
 test('NumberList keeps its numbers while it grows', () => {

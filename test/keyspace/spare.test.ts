@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Engine } from '../../src/keyspace/engine.js';
 import { NO_EXPIRY } from '../../src/keyspace/entry.js';
-import type { Database } from '../../src/keyspace/keyspace.js';
+import type { Database } from '../../src/keyspace/database.js';
 import { Request } from '../../src/resp/request.js';
 import { Commander } from '../support/commander.js';
 import { LoneNode } from '../support/lone-node.js';

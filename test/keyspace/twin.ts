@@ -4,7 +4,7 @@
  * Keys and values are latin1 texts here, one character a byte.
  */
 import { expect } from 'vitest';
-import { GROUP_SHIFT, type Database } from '../../src/keyspace/keyspace.js';
+import { GROUP_SHIFT, type Database } from '../../src/keyspace/database.js';
 import { SLOT_COUNT } from '../../src/slots/slot-set.js';
 import { setInteger } from '../../src/commands/strings/counters.js';
 import { Engine } from '../../src/keyspace/engine.js';

@@ -8,8 +8,8 @@ import { absolutePath, parseCommandLine } from '../../src/node/config/command-li
 import { expandTitle, procTitle } from '../../src/node/config/proc-title.js';
 import { rewriteConfig } from '../../src/node/config/rewrite.js';
 import { startRefusal, unservedWarnings } from '../../src/node/config/unserved.js';
-import { pagesWorld } from '../../src/node/config/world.js';
-import { Config } from '../../src/node/config.js';
+import { pagesWorld } from '../../src/node/config/env.js';
+import { Config } from '../../src/node/config/config.js';
 import { tries } from '../support/tries.js';
 
 const RIGHTS = { isLocal: false, isLoading: false };

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { type Addressee, ReplyQueue, type ReplyLink } from '../../src/node/outbox.js';
+import { type Addressee, ReplyQueue, type ReplyLink } from '../../src/node/connections/reply-queue.js';
 import { BASE_SIZE, ReplyWriter } from '../../src/resp/writer.js';
 import { tries } from '../support/tries.js';
 

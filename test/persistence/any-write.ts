@@ -10,8 +10,8 @@ import fc from 'fast-check';
 import { NO_EXPIRY } from '../../src/keyspace/entry.js';
 import { Request } from '../../src/resp/request.js';
 import { keySlot } from '../../src/slots/key-slot.js';
-import { Eviction } from '../../src/keyspace/upkeep/eviction.js';
-import { Expiry } from '../../src/keyspace/upkeep/expiry.js';
+import { Eviction } from '../../src/keyspace/maintenance/eviction.js';
+import { Expiry } from '../../src/keyspace/maintenance/expiry.js';
 import { type Commander, START_MS } from '../support/commander.js';
 
 export interface Draw {

@@ -4,7 +4,7 @@
  */
 import type { Engine } from '../../src/keyspace/engine.js';
 import { STRING_EMBSTR } from '../../src/keyspace/entry.js';
-import type { Database } from '../../src/keyspace/keyspace.js';
+import type { Database } from '../../src/keyspace/database.js';
 import type { EntryPieces } from '../../src/persistence/key-writer.js';
 import { RdbWriter } from '../../src/persistence/rdb-writer.js';
 import type { StreamForm } from '../../src/persistence/streams/stream-form.js';

@@ -12,7 +12,7 @@ interface Reading {
   error: string;
 }
 
-/** A client's side of node/intake.ts: the shared parser, and a parser of its own while a request is incomplete. */
+/** A client's side of node/connections/request-handler.ts: the shared parser, and a parser of its own while a request is incomplete. */
 class Client {
   readonly reading: Reading = { requests: [], error: '' };
   private readonly shared: RequestParser;

@@ -1,7 +1,7 @@
 /** Faults: from the moment in which a world is healed nothing goes wrong any more, whatever was still to last. */
 import { expect, test } from 'vitest';
 import { Performer } from '../../src/sim/faults/perform.js';
-import { Simulation } from '../../src/sim/world/world.js';
+import { Simulation } from '../../src/sim/simulation/simulation.js';
 
 test('healing ends what is not over yet', () => {
   const sim = new Simulation(1);

@@ -10,7 +10,7 @@
  */
 import { ERRORS, wrongArity } from '../../src/base/errors.js';
 import { GROUPS } from '../../src/commands/groups.js';
-import type { ServerApi } from '../../src/commands/server/door.js';
+import type { ServerApi } from '../../src/commands/server/api.js';
 import type { SavingApi } from '../../src/commands/server/saving.js';
 import type { NodeApi, Session } from '../../src/commands/handler.js';
 import { CommandTable } from '../../src/commands/table.js';

@@ -8,10 +8,10 @@
  *   server.log                                         → ['notice: …']
  */
 import type { ByteLink, Files, Host, LinkEvents, LogLevel, StreamAddress, Timer } from '../../src/base/host.js';
-import { MemoryFiles } from '../../src/embed/inside/memory-files.js';
-import type { Client, Connection } from '../../src/node/client.js';
+import { MemoryFiles } from '../../src/embed/in-process/memory-files.js';
+import type { Client, Connection } from '../../src/node/connections/client.js';
 import { parseCommandLine } from '../../src/node/config/command-line.js';
-import { pagesWorld } from '../../src/node/config/world.js';
+import { pagesWorld } from '../../src/node/config/env.js';
 import { Node } from '../../src/node/node.js';
 import { encodeRequest } from '../../src/resp/reply-reader.js';
 import { seeded } from '../golden/chance.mjs';

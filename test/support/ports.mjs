@@ -12,7 +12,7 @@ import { createServer } from 'node:net';
 export const BUS_PORT_OFFSET = 10_000;
 
 /**
- * The bus ports are 22700 to 23999: above the range of `src/kit/ports.ts`, and below the ports of the official suite
+ * The bus ports are 22700 to 23999: above the range of `src/tools/ports.ts`, and below the ports of the official suite
  * (24000 and up) and the ephemeral range.
  */
 const FIRST_PORT = 12_700;

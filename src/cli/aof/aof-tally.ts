@@ -2,7 +2,7 @@
  * Statistics of append-only files: how many commands of each kind, for which database, and how many bytes they take. A
  * SELECT counts for the database that it selects; in front of the first one the database is unknown.
  */
-import type { Request } from '../../kit/aof-file.js';
+import type { Request } from '../../tools/aof-file.js';
 import { printable, printableBytes } from '../key-text.js';
 import type { Cell, Terminal } from '../terminal.js';
 

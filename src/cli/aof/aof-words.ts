@@ -3,7 +3,7 @@
  *
  *   0x              1f: Expected \r\n, got: 6162          the offset, then what was there
  */
-import type { AofDamage } from '../../kit/aof-file.js';
+import type { AofDamage } from '../../tools/aof-file.js';
 import { printableBytes } from '../key-text.js';
 
 /** The longest integer of C. */

@@ -20,7 +20,7 @@ import {
   otherKindOf,
   readManifest,
   sizeOf,
-} from '../../kit/aof-file.js';
+} from '../../tools/aof-file.js';
 import { type CliOptions, UsageError } from '../arguments.js';
 import { sayRdb } from '../rdb/check-rdb.js';
 import { fileOf, walk } from '../file-walk.js';

@@ -2,11 +2,11 @@
  * `sextet up` while its cluster runs: reports what happens to the nodes, restarts those that another command asks for,
  * and stops all of them at the end.
  */
-import type { RunningCluster } from '../../kit/cluster.js';
-import type { Member } from '../../kit/folder.js';
-import { describeEnding, LAST_WORDS, type NodeProcess } from '../../kit/launch.js';
-import { type Succession, successionOf } from '../../kit/running/succession.js';
-import { counted } from '../../kit/trouble.js';
+import type { RunningCluster } from '../../tools/cluster.js';
+import type { Member } from '../../tools/folder.js';
+import { describeEnding, LAST_WORDS, type NodeProcess } from '../../tools/launch.js';
+import { type Succession, successionOf } from '../../tools/running/succession.js';
+import { counted } from '../../tools/trouble.js';
 import type { Terminal } from '../terminal.js';
 
 /** Delays the answer until this process ends: then whoever asked can use the folder. */

@@ -3,8 +3,8 @@
  *
  *    redis-cli -c -p 7000 --tls --cacert sextet-data/tls/ca.crt
  */
-import type { RunningCluster } from '../../kit/cluster.js';
-import { authorityIn } from '../../kit/tls/local.js';
+import type { RunningCluster } from '../../tools/cluster.js';
+import { authorityIn } from '../../tools/tls/local.js';
 import { quoted, shortest } from './typed.js';
 
 /** A line, and a comment that says whose it is where that is not plain. */

@@ -4,8 +4,8 @@
  *    a terminal   the whole view, drawn anew when something changes, on a screen of its own; the last one stays
  *    a pipe       a line for each thing that changes, with its time; with --json an object for each change
  */
-import { formatRanges, SLOT_COUNT } from '../../kit/plan.js';
-import { pause } from '../../kit/wait.js';
+import { formatRanges, SLOT_COUNT } from '../../tools/plan.js';
+import { pause } from '../../tools/wait.js';
 import { nameOf, type Shown } from '../cluster-table.js';
 import type { Status } from '../status.js';
 import type { Terminal } from '../terminal.js';

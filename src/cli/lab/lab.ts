@@ -7,10 +7,10 @@
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { whoHolds } from '../../kit/port-owner.js';
-import { UserError } from '../../kit/trouble.js';
-import { Watch } from '../../kit/watch/watch.js';
-import { readLink } from '../../sim/show/link.js';
+import { whoHolds } from '../../tools/port-owner.js';
+import { UserError } from '../../tools/trouble.js';
+import { Watch } from '../../tools/watch/watch.js';
+import { readLink } from '../../sim/playback/link.js';
 import { type CliOptions, UsageError } from '../arguments.js';
 import { deskOf, quoted, shortest } from '../cluster/typed.js';
 import { catchStopSignals, whenParentGoes } from '../cluster/stop-request.js';

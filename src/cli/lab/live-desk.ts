@@ -10,10 +10,10 @@
  */
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { UserError } from '../../kit/trouble.js';
-import type { Watch } from '../../kit/watch/watch.js';
-import { readDeed } from '../../sim/show/link.js';
-import type { Question } from '../../sim/show/terms.js';
+import { UserError } from '../../tools/trouble.js';
+import type { Watch } from '../../tools/watch/watch.js';
+import { readDeed } from '../../sim/playback/link.js';
+import type { Question } from '../../sim/playback/terms.js';
 import { type Annex, refuse } from './page-server.js';
 
 const LONGEST_ORDER = 100_000;

@@ -7,7 +7,7 @@
  *
  * The file is only read.
  */
-import { describeType, type RdbDamage, RdbFile } from '../../kit/rdb/rdb-file.js';
+import { describeType, type RdbDamage, RdbFile } from '../../tools/rdb/rdb-file.js';
 import type { CliOptions } from '../arguments.js';
 import { fileOf, walk } from '../file-walk.js';
 import { printable, printableBytes, shownKey } from '../key-text.js';

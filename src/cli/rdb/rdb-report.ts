@@ -3,7 +3,7 @@
  *
  *   what kinds of keys there are · the largest keys · names that begin alike · when keys die · the largest slots
  */
-import type { RdbKey, RdbListener } from '../../kit/rdb/rdb-file.js';
+import type { RdbKey, RdbListener } from '../../tools/rdb/rdb-file.js';
 import { headOf, shownKey } from '../key-text.js';
 import { allInRedis, LIFETIMES, type Sum, Tally, tallyTable, weightOf } from './rdb-tally.js';
 import type { Cell, Terminal } from '../terminal.js';

@@ -4,8 +4,8 @@
  * Its size does not depend on the number of keys: beginnings of names are counted one by one up to a bound, and the
  * rest together.
  */
-import { SLOT_COUNT } from '../../kit/plan.js';
-import type { RdbKey } from '../../kit/rdb/rdb-file.js';
+import { SLOT_COUNT } from '../../tools/plan.js';
+import type { RdbKey } from '../../tools/rdb/rdb-file.js';
 import type { Cell, Terminal } from '../terminal.js';
 
 export interface Sum {

@@ -9,7 +9,7 @@
  * (an estimate for what modules wrote: `estimated`), `bytes` what the key takes in the file, `length` the
  * bytes of a string or the elements of everything else. A damaged file is listed up to the damage; the exit code is 1.
  */
-import { isNotRead, RdbFile, type RdbKey } from '../../kit/rdb/rdb-file.js';
+import { isNotRead, RdbFile, type RdbKey } from '../../tools/rdb/rdb-file.js';
 import { type CliOptions, UsageError } from '../arguments.js';
 import { fileOf, walk } from '../file-walk.js';
 import { csvKey, jsonKey, jsonText, printable } from '../key-text.js';

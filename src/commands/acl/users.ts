@@ -4,7 +4,7 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { textsFrom } from '../arguments.js';
 import type { Handler } from '../handler.js';
-import type { Lack, SelectorFacts } from './door.js';
+import type { Lack, SelectorFacts } from './api.js';
 
 export const aclSetUser: Handler = (request, reply, _db, session) => {
   const wrong = session.node.acl.set(request.text(2), textsFrom(request, 3));

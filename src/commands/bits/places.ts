@@ -5,7 +5,7 @@
  *   string   1 0 0 0 0 0 0 0 | 0 1 …        SETBIT k 0 1 · SETBIT k 9 1
  */
 import { ERRORS } from '../../base/errors.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import { STRING_RAW, NONE } from '../../keyspace/entry.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';

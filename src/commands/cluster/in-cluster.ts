@@ -4,7 +4,7 @@
  * Outside cluster mode, all these commands return the same error, even CLUSTER HELP.
  */
 import { ERRORS, quotedLast, wrongSubcommand } from '../../base/errors.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import type { Order, OrderAnswer } from '../../gossip/operator/order.js';
 import { describeOrderRefusal } from '../../gossip/operator/order.js';
 import type { Request } from '../../resp/request.js';
@@ -12,7 +12,7 @@ import type { ReplyWriter } from '../../resp/writer.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
 import { integerAt } from '../arguments.js';
 import type { Handler, Session } from '../handler.js';
-import type { ClusterApi } from './door.js';
+import type { ClusterApi } from './api.js';
 
 /** The arguments of a cluster command handler. */
 export interface ClusterCall {

@@ -4,7 +4,7 @@ import type { NodeView } from '../../gossip/operator/views.js';
 import { flagsOfNode, formatNodeLine, type NodeLine } from '../../gossip/text/node-line.js';
 import { clientPort } from '../../slots/endpoint.js';
 import type { Handler } from '../handler.js';
-import type { LinkReport } from './door.js';
+import type { LinkReport } from './api.js';
 import { type ClusterCall, inCluster } from './in-cluster.js';
 
 export const myId: Handler = inCluster(({ reply, cluster }) => reply.bulkText(cluster.myId));

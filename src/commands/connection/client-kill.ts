@@ -11,7 +11,7 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { integerAt } from '../arguments.js';
 import type { Handler, Session } from '../handler.js';
-import { ANYBODY, type ClientFilter } from './client-door.js';
+import { ANYBODY, type ClientFilter } from './client-api.js';
 import { kindAt } from './client-list.js';
 
 interface Order extends ClientFilter {

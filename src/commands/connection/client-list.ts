@@ -3,7 +3,7 @@ import { brokenClientFact, ERRORS, unknownClientFact, unknownClientType } from '
 import type { Request } from '../../resp/request.js';
 import { integerAt } from '../arguments.js';
 import type { Handler } from '../handler.js';
-import { ANYBODY, type ClientFilter, type ClientKind } from './client-door.js';
+import { ANYBODY, type ClientFilter, type ClientKind } from './client-api.js';
 import { isPrintable, setName } from './login.js';
 
 export const clientId: Handler = (_request, reply, _db, session) => {

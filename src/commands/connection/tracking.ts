@@ -10,7 +10,7 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { integerAt } from '../arguments.js';
 import type { Handler, Session } from '../handler.js';
-import type { TrackingOptions, TrackingState } from './tracking-door.js';
+import type { TrackingOptions, TrackingState } from './tracking-api.js';
 
 interface Draft extends TrackingOptions {
   hearsAll: boolean;

@@ -5,7 +5,7 @@
  */
 import { ERRORS, invalidPosition } from '../../base/errors.js';
 import { parseDouble } from '../../base/numbers.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { readDouble } from '../arguments.js';

@@ -11,7 +11,7 @@
  */
 import { ERRORS, needsOneOf } from '../../base/errors.js';
 import { NONE } from '../../keyspace/entry.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { readInteger } from '../arguments.js';

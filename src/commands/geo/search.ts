@@ -8,7 +8,7 @@
 import { Slice } from '../../base/slice.js';
 import { NONE, TYPE_ZSET, WRONG, ZSET_PACK, ZSET_TREE } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import { indexes, NumberList, stableSort } from '../../keyspace/scratch.js';
 import { RIGHT } from '../../keyspace/types/door.js';
 import { FROM } from '../../keyspace/types/sorted-set.js';

@@ -10,7 +10,7 @@ import { addInt64, parseInt64, parseInteger } from '../../base/numbers.js';
 import type { Slice } from '../../base/slice.js';
 import { HASH_PACK, NONE, TYPE_HASH, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { int64At, readInteger } from '../arguments.js';

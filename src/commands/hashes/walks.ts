@@ -6,7 +6,7 @@
 import { ERRORS } from '../../base/errors.js';
 import type { Slice } from '../../base/slice.js';
 import { NONE, TYPE_HASH, WRONG } from '../../keyspace/entry.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import { Copies } from '../../keyspace/types/copies.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';

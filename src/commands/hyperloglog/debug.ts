@@ -6,7 +6,7 @@
 import { ERRORS, unknownPfdebug } from '../../base/errors.js';
 import { viewOf } from '../../base/bytes.js';
 import { NONE, STRING_RAW, TYPE_STRING, WRONG } from '../../keyspace/entry.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { DENSE, Draft, ENCODING_AT, HEADER_BYTES } from './draft.js';

@@ -6,7 +6,7 @@
 import { ERRORS } from '../../base/errors.js';
 import { NONE, STRING_RAW, TYPE_STRING, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { CARDINALITY_AT, DAMAGED, HEADER_BYTES, STALE, STALE_AT } from './draft.js';

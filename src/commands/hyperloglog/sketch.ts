@@ -7,7 +7,7 @@
 import { copyBytes } from '../../base/bytes.js';
 import { ERRORS } from '../../base/errors.js';
 import { NONE, STRING_RAW, WRONG } from '../../keyspace/entry.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { DENSE, DENSE_BYTES, Draft, ENCODING_AT, HEADER_BYTES, SPARSE } from './draft.js';

@@ -11,7 +11,7 @@ import { ERRORS, invalidExpire, unsupportedOption } from '../../base/errors.js';
 import { INT64_MAX } from '../../base/numbers.js';
 import { NO_EXPIRY, NONE } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { readInteger } from '../arguments.js';

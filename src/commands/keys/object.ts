@@ -7,7 +7,7 @@
 import { ERRORS } from '../../base/errors.js';
 import { parseInt64, parseInteger } from '../../base/numbers.js';
 import { KINDS, NONE, STRING, STRING_EMBSTR, STRING_RAW } from '../../keyspace/entry.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 

@@ -9,7 +9,7 @@
 import { copyBytes, viewOf } from '../../base/bytes.js';
 import { Slice } from '../../base/slice.js';
 import { NONE, TYPE_HASH, TYPE_STRING } from '../../keyspace/entry.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { Copies, roomFor } from '../../keyspace/types/copies.js';

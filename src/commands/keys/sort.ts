@@ -10,7 +10,7 @@
 import { ERRORS } from '../../base/errors.js';
 import { LIST, NONE, TYPE_LIST, TYPE_SET, TYPE_ZSET, ZSET_PACK } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import { RIGHT } from '../../keyspace/types/door.js';
 import { Slice } from '../../base/slice.js';
 import type { Request } from '../../resp/request.js';

@@ -5,7 +5,7 @@
  */
 import type { Glob } from '../../base/glob.js';
 import { NONE, TYPE_NAMES } from '../../keyspace/entry.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import { buryDead, eachKey, KeyScan, randomKey } from '../../keyspace/scan.js';
 import { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';

@@ -9,7 +9,7 @@
 import { ERRORS, wrongArity } from '../../base/errors.js';
 import { LIST, NONE, TYPE_LIST, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import { type End, LEFT, RIGHT } from '../../keyspace/types/door.js';
 import type { Request } from '../../resp/request.js';
 import { HEADER_ROOM, type ReplyWriter } from '../../resp/writer.js';

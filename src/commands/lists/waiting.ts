@@ -1,6 +1,6 @@
 /** BLPOP, BRPOP, BLMPOP, BLMOVE and BRPOPLPUSH. The code shared with sorted sets is in ../blocking.ts. */
 import { NONE, TYPE_LIST, WRONG } from '../../keyspace/entry.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import { type End, LEFT, RIGHT } from '../../keyspace/types/door.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';

@@ -8,12 +8,12 @@
  */
 import { ERRORS } from '../../base/errors.js';
 import { NONE } from '../../keyspace/entry.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { readInteger } from '../arguments.js';
 import type { Handler } from '../handler.js';
-import type { MigrateOptions, Outcome } from './door.js';
+import type { MigrateOptions, Outcome } from './api.js';
 
 const KEY = 3;
 const DATABASE = 4;

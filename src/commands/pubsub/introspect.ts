@@ -8,7 +8,7 @@ import { wrongSubcommand } from '../../base/errors.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import type { Handler, Session } from '../handler.js';
-import type { TopicKind } from './door.js';
+import type { TopicKind } from './api.js';
 
 export const pubsubChannels: Handler = (request, reply, _db, session) => listTopics('channel', request, reply, session);
 

@@ -10,7 +10,7 @@
 import { ERRORS } from '../../base/errors.js';
 import type { Request } from '../../resp/request.js';
 import type { Handler, Session } from '../handler.js';
-import type { TopicKind } from './door.js';
+import type { TopicKind } from './api.js';
 
 function subscribeAll(kind: TopicKind, request: Request, session: Session): void {
   for (let i = 1; i < request.argc; i++) session.node.pubsub.subscribe(kind, request.text(i), session);

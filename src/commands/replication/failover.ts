@@ -8,7 +8,7 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { readInteger } from '../arguments.js';
 import type { Handler } from '../handler.js';
-import type { FailoverOptions } from './door.js';
+import type { FailoverOptions } from './api.js';
 
 export const failover: Handler = (request, reply, _db, session) => {
   const { node } = session;

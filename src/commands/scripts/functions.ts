@@ -8,7 +8,7 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { globOf } from '../cursor.js';
 import type { Handler } from '../handler.js';
-import type { FunctionFacts, RunningProgram } from './door.js';
+import type { FunctionFacts, RunningProgram } from './api.js';
 import { SCRIPT_FLAG } from '../../scripting/shebang.js';
 
 const FIRST_KEY = 3;

@@ -5,7 +5,7 @@
  */
 import { ERRORS } from '../../base/errors.js';
 import { Glob } from '../../base/glob.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { writeDocs, writeInfo, writeKeyFlags } from '../docs.js';

@@ -1,6 +1,6 @@
 /** The CONFIG subcommands. The node defines and validates the directives. Names and values are byte strings. */
 import { ERRORS } from '../../base/errors.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { textsFrom } from '../arguments.js';

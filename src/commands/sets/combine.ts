@@ -7,7 +7,7 @@ import { ERRORS } from '../../base/errors.js';
 import type { Slice } from '../../base/slice.js';
 import { NONE, SET_INTSET, TYPE_SET, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { readAtLeast } from '../arguments.js';

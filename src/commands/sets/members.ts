@@ -6,7 +6,7 @@
 import { Slice } from '../../base/slice.js';
 import { NONE, SET_INTSET, TYPE_SET, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import { Copies } from '../../keyspace/types/copies.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';

@@ -12,7 +12,7 @@ import { ERRORS } from '../../base/errors.js';
 import { parseDouble } from '../../base/numbers.js';
 import { NONE, TYPE_ZSET, WRONG, ZSET_PACK } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import { ADDED, SAME, UPDATED } from '../../keyspace/types/sorted-set.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';

@@ -16,7 +16,7 @@ import { compareBytes } from '../../base/bytes.js';
 import { parseBound } from '../../base/numbers.js';
 import type { Slice } from '../../base/slice.js';
 import { ZSET_PACK } from '../../keyspace/entry.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import { type End, LEFT, RIGHT } from '../../keyspace/types/door.js';
 import { BEHIND, type Bound, FROM } from '../../keyspace/types/sorted-set.js';
 import type { Request } from '../../resp/request.js';

@@ -8,7 +8,7 @@
  */
 import { ZSET_TREE } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import type { Slice } from '../../base/slice.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';

@@ -7,7 +7,7 @@ import { formatScore } from '../../base/numbers.js';
 import type { Slice } from '../../base/slice.js';
 import { NONE, TYPE_ZSET, WRONG, ZSET_PACK } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import { NumberList } from '../../keyspace/scratch.js';
 import { Copies } from '../../keyspace/types/copies.js';
 import type { Request } from '../../resp/request.js';

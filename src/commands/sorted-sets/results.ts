@@ -4,7 +4,7 @@
  * A draft is in no table: the caller stores it (keyspace.ts) or frees it.
  */
 import { ZSET_PACK } from '../../keyspace/entry.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import { LEFT, RIGHT } from '../../keyspace/types/door.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 

@@ -12,7 +12,7 @@ import { ERRORS, wrongArity } from '../../base/errors.js';
 import { NONE, STREAM, TYPE_STREAM, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { ArgsBuilder } from '../../keyspace/changes.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import { LEFT } from '../../keyspace/types/door.js';
 import type { StreamId } from '../../keyspace/types/stream-id.js';
 import type { Request } from '../../resp/request.js';

@@ -6,7 +6,7 @@
 import { ERRORS, noGroupAt, wrongSubcommand } from '../../base/errors.js';
 import { NONE, STREAM, TYPE_STREAM, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import type { StreamId } from '../../keyspace/types/stream-id.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';

@@ -7,7 +7,7 @@
  * HOT. bench: XADD, XRANGE
  */
 import { ERRORS } from '../../base/errors.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import type { StreamId } from '../../keyspace/types/stream-id.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';

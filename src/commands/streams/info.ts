@@ -8,7 +8,7 @@
  */
 import { ERRORS, noGroupAt, wrongSubcommand } from '../../base/errors.js';
 import { NONE, TYPE_STREAM, WRONG } from '../../keyspace/entry.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import { type End, LEFT, RIGHT } from '../../keyspace/types/door.js';
 import type { StreamId } from '../../keyspace/types/stream-id.js';
 import type { Request } from '../../resp/request.js';

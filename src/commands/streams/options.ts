@@ -8,7 +8,7 @@
  * measure already, so a limit in it counts for nothing.
  */
 import { ERRORS } from '../../base/errors.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import { StreamId } from '../../keyspace/types/stream-id.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';

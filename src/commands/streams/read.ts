@@ -9,7 +9,7 @@
  */
 import { ERRORS } from '../../base/errors.js';
 import { NONE, TYPE_STREAM, WRONG } from '../../keyspace/entry.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import { RIGHT } from '../../keyspace/types/door.js';
 import { StreamId } from '../../keyspace/types/stream-id.js';
 import type { Request } from '../../resp/request.js';

@@ -11,7 +11,7 @@ import { addLongDouble, formatLongDouble, type LongDouble, parseLongDouble } fro
 import { addInt64, parseInt64, parseInteger } from '../../base/numbers.js';
 import { NONE, STRING, STRING_EMBSTR, TYPE_STRING, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { int64At, readInteger } from '../arguments.js';

@@ -6,7 +6,7 @@
 import { ERRORS } from '../../base/errors.js';
 import { NO_EXPIRY, NONE, TYPE_STRING, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { int64At, integerAt } from '../arguments.js';

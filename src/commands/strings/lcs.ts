@@ -9,7 +9,7 @@
  */
 import { ERRORS } from '../../base/errors.js';
 import { NONE, STRING_EMBSTR } from '../../keyspace/entry.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { readInteger } from '../arguments.js';

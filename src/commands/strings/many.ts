@@ -9,7 +9,7 @@
 import { wrongArity } from '../../base/errors.js';
 import { NO_EXPIRY, NONE, STRING_EMBSTR } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import { BATCH } from '../../resp/reader.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';

@@ -8,7 +8,7 @@
 import { ERRORS } from '../../base/errors.js';
 import { NO_EXPIRY, NONE, TYPE_STRING, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { dieAtOnce, tellMoment } from '../moment.js';

@@ -6,12 +6,12 @@
  */
 
 import type { ClusterState } from '../cluster-state.js';
-import { type Candidacy, complaintOf, ELECTION, judgeCandidacy, type NotPromoted } from '../election.js';
+import { type Candidacy, complaintOf, ELECTION, judgeCandidacy, type NotPromoted } from './election.js';
 import { packetFrom, tell } from '../heartbeat.js';
 import { reviewHealth } from '../members/health.js';
 import { sendTo } from '../members/links.js';
 import type { Millis, Node } from '../node-table.js';
-import { MESSAGE_FLAG } from '../packet-layout.js';
+import { MESSAGE_FLAG } from '../bus/packet-layout.js';
 import type { Turn } from '../turn.js';
 import { endManualFailover } from './manual-failover.js';
 

@@ -18,7 +18,7 @@ import type { ClusterState } from '../cluster-state.js';
 import { packetFrom, ping } from '../heartbeat.js';
 import { sendTo } from '../members/links.js';
 import type { Node } from '../node-table.js';
-import { MESSAGE_FLAG } from '../packet-layout.js';
+import { MESSAGE_FLAG } from '../bus/packet-layout.js';
 import type { Turn } from '../turn.js';
 
 const MANUAL_FAILOVER = {

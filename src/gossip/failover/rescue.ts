@@ -29,7 +29,7 @@
  */
 
 import type { ClusterState } from '../cluster-state.js';
-import type { DataKind } from '../election.js';
+import type { DataKind } from './election.js';
 import type { NodeId } from '../node-table.js';
 import type { Turn } from '../turn.js';
 import { giveUpAtNewStream } from './manual-failover.js';

@@ -11,10 +11,10 @@ import { packetFrom, updatePacket } from '../heartbeat.js';
 import { sendTo } from '../members/links.js';
 import { noteProgress } from './candidate.js';
 import type { Millis, Node } from '../node-table.js';
-import type { Packet } from '../packet-codec.js';
-import { MESSAGE_FLAG } from '../packet-layout.js';
+import type { Packet } from '../bus/packet-codec.js';
+import { MESSAGE_FLAG } from '../bus/packet-layout.js';
 import type { Turn } from '../turn.js';
-import { type Ballot, decideVote, describeRefusal, type VoteRefusal } from '../vote.js';
+import { type Ballot, decideVote, describeRefusal, type VoteRefusal } from './vote.js';
 
 export function onVoteRequest(state: ClusterState, candidate: Node, packet: Packet, turn: Turn): void {
   if (candidate.primaryId !== state.me.primaryId) noteProgress(state, turn);

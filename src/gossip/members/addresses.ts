@@ -11,7 +11,7 @@
 import type { ClusterState, LinkRecord } from '../cluster-state.js';
 import { ping } from '../heartbeat.js';
 import type { Node } from '../node-table.js';
-import type { Packet } from '../packet-codec.js';
+import type { Packet } from '../bus/packet-codec.js';
 import type { Turn } from '../turn.js';
 import { closeLink } from './links.js';
 

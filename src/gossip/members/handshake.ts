@@ -14,8 +14,8 @@
 import { type ClusterState, type LinkRecord, randomId } from '../cluster-state.js';
 import type { BusAddress, Node } from '../node-table.js';
 import { newNode, roleOf } from '../node-table.js';
-import type { GossipEntry, Packet } from '../packet-codec.js';
-import { FLAG } from '../packet-layout.js';
+import type { GossipEntry, Packet } from '../bus/packet-codec.js';
+import { FLAG } from '../bus/packet-layout.js';
 import type { Turn } from '../turn.js';
 import { closeLinksOf } from './links.js';
 

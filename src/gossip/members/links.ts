@@ -12,7 +12,7 @@
 import type { ClusterState, LinkRecord } from '../cluster-state.js';
 import type { LinkId, Node } from '../node-table.js';
 import { NEVER } from '../node-table.js';
-import type { Packet } from '../packet-codec.js';
+import type { Packet } from '../bus/packet-codec.js';
 import type { Turn } from '../turn.js';
 
 /** Every node with an address has a link of ours, or is getting one. */

@@ -9,7 +9,7 @@ import { announcedAddress, type ClusterOptions, ClusterState } from '../cluster-
 import { highestEpoch } from '../epochs.js';
 import type { Millis, NodeId, SavedCluster, SavedNode } from '../node-table.js';
 import { newNode } from '../node-table.js';
-import { IP_FIELD_SIZE } from '../packet-layout.js';
+import { IP_FIELD_SIZE } from '../bus/packet-layout.js';
 
 export function restore(saved: SavedCluster, options: ClusterOptions, random: () => number, now: Millis): ClusterState {
   const myself = saved.nodes.find((node) => node.myself);

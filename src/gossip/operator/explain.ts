@@ -8,7 +8,7 @@
  */
 
 import type { ClusterState, VoteRecord } from '../cluster-state.js';
-import { describeNotPromoted, type Judgement, judgeCandidacy, type NotPromoted } from '../election.js';
+import { describeNotPromoted, type Judgement, judgeCandidacy, type NotPromoted } from '../failover/election.js';
 import { candidacy } from '../failover/candidate.js';
 import { describeNotMigrating, judgeMigration, migration, type NotMigrating } from '../failover/replica-migration.js';
 import { describeRescue } from '../failover/rescue.js';
@@ -16,7 +16,7 @@ import { describeNotServing, type NotServing } from '../members/coverage.js';
 import { silenceOf } from '../members/failure.js';
 import type { Millis, Node, NodeId } from '../node-table.js';
 import { NEVER } from '../node-table.js';
-import { describeRefusal, type VoteRefusal } from '../vote.js';
+import { describeRefusal, type VoteRefusal } from '../failover/vote.js';
 
 /** A part of an explanation. A map keeps the order of its fields. */
 export type Told = string | number | null | readonly Told[] | Map<string, Told>;

@@ -8,7 +8,7 @@ import type { SlotMove } from '../../slots/slot-moves.js';
 import type { ClusterState } from '../cluster-state.js';
 import type { ClusterHealth } from '../members/coverage.js';
 import type { LinkId, Millis, Node, NodeId, SavedCluster, SavedNode } from '../node-table.js';
-import { MESSAGES } from '../packet-layout.js';
+import { MESSAGES } from '../bus/packet-layout.js';
 import type { Turn } from '../turn.js';
 
 export interface NodeView extends SavedNode {

@@ -8,8 +8,8 @@ import type { SlotMove } from '../../slots/slot-moves.js';
 import { SLOT_COUNT, type SlotRange } from '../../slots/slot-set.js';
 import { FLAG_WORDS, NO_FLAGS } from './node-line.js';
 import type { BusAddress, Health, NodeId, Role, SavedNode } from '../node-table.js';
-import { FLAG } from '../packet-layout.js';
-import { isAddressText, isNodeId } from '../wire/malformed.js';
+import { FLAG } from '../bus/packet-layout.js';
+import { isAddressText, isNodeId } from '../bus/malformed.js';
 
 export type LineFault =
   | { why: 'too-few-fields'; count: number }

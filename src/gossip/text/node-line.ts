@@ -7,7 +7,7 @@
  */
 
 import type { NodeId, SavedNode } from '../node-table.js';
-import { FLAG } from '../packet-layout.js';
+import { FLAG } from '../bus/packet-layout.js';
 import type { SlotMove } from '../../slots/slot-moves.js';
 import type { SlotRange } from '../../slots/slot-set.js';
 import { formatRanges } from '../../slots/slot-set.js';

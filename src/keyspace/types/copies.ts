@@ -11,7 +11,7 @@
 import { copyBytes, tryBuffer, viewOf } from '../../base/bytes.js';
 import { parseWeight } from '../../base/numbers.js';
 import type { Slice } from '../../base/slice.js';
-import { NO_MEMORY, OutOfMemoryError } from '../memory/supply.js';
+import { NO_MEMORY, OutOfMemoryError } from '../memory/segment-pool.js';
 import { allocate } from '../scratch.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 

@@ -2,7 +2,7 @@
  * The address of the page holds the run and its moment, so that whoever gets it sees the same. It follows when time
  * stands, and a new one that is put there opens.
  */
-import { linkOf, readLink } from '../../sim/show/link.js';
+import { linkOf, readLink } from '../../sim/playback/link.js';
 import { FIRST_PLOT, type Lab } from './lab.js';
 
 /** Browsers allow some hundred changes in half a minute. */

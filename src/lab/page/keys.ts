@@ -2,7 +2,7 @@
  * Keys for everything that one does often. The table is also what `?` shows. A key that is typed into a field belongs
  * to the field, and one with Ctrl, Alt or Meta to the browser.
  */
-import type { Deed } from '../../sim/show/terms.js';
+import type { Deed } from '../../sim/playback/terms.js';
 import type { Lab } from './lab.js';
 import { BACK_MS } from './time/moment.js';
 

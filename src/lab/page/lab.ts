@@ -2,7 +2,17 @@
  * All that the page shows, and all that one can do on it: the run, its moment, what mattered so far, what is selected.
  * Parts of the page read it and call it; whenever it changes, the page is drawn anew.
  */
-import type { Deed, DeedKind, Look, Mark, MarkKind, NodePicture, Picture, Plot, View } from '../../sim/show/terms.js';
+import type {
+  Deed,
+  DeedKind,
+  Look,
+  Mark,
+  MarkKind,
+  NodePicture,
+  Picture,
+  Plot,
+  View,
+} from '../../sim/playback/terms.js';
 import type { Spectacle } from '../spectacle.js';
 import { Player } from './time/player.js';
 

@@ -5,34 +5,34 @@
  * The types of the core say which reasons there are: a row too few or too many does not compile. Where the
  * specification is silent, the row says so and names the passage that comes nearest.
  */
-import type { Reasons } from '../../sim/show/why.js';
+import type { Reasons } from '../../sim/playback/why.js';
 
 /** Functions that decide, with the files that have them. */
 export const DECIDERS = {
   completeHandshake: 'src/gossip/members/handshake.ts',
   decideRedirect: 'src/slots/redirect.ts',
-  decideVote: 'src/gossip/vote.ts',
+  decideVote: 'src/gossip/failover/vote.ts',
   denyVote: 'src/gossip/failover/voter.ts',
   failIfQuorum: 'src/gossip/members/failure.ts',
   hearAnswer: 'src/gossip/members/failure.ts',
   hearFail: 'src/gossip/members/failure.ts',
   hindranceOf: 'src/gossip/operator/explain.ts',
   isMissed: 'src/gossip/members/health.ts',
-  judgeCandidacy: 'src/gossip/election.ts',
+  judgeCandidacy: 'src/gossip/failover/election.ts',
   judgeClaim: 'src/gossip/slot-claims.ts',
   judgeHealth: 'src/gossip/members/coverage.ts',
   judgeMigration: 'src/gossip/failover/replica-migration.ts',
   judgeMove: 'src/slots/redirect.ts',
-  judgeStart: 'src/gossip/election.ts',
-  judgeVotes: 'src/gossip/election.ts',
+  judgeStart: 'src/gossip/failover/election.ts',
+  judgeVotes: 'src/gossip/failover/election.ts',
   loseAddress: 'src/gossip/members/addresses.ts',
-  patrol: 'src/gossip/members/patrol.ts',
+  patrol: 'src/gossip/members/cron.ts',
   reasonOfSilence: 'src/gossip/operator/explain.ts',
   refusalWhenDown: 'src/slots/redirect.ts',
   reviewHealth: 'src/gossip/members/health.ts',
   scheduleElection: 'src/gossip/failover/candidate.ts',
   silenceOf: 'src/gossip/members/failure.ts',
-  unfitness: 'src/gossip/election.ts',
+  unfitness: 'src/gossip/failover/election.ts',
 } as const;
 
 export type Decider = keyof typeof DECIDERS;

@@ -6,18 +6,18 @@
  */
 import type { Session } from '../../commands/handler.js';
 import type { DebugApi } from '../../commands/server/debug/switches.js';
-import type { Clock, ServerApi } from '../../commands/server/door.js';
+import type { Clock, ServerApi } from '../../commands/server/api.js';
 import type { FedReplica, FeedState, Role } from '../../commands/server/facts.js';
 import type { LatencyApi } from '../../commands/server/latency.js';
 import type { SlowLogApi } from '../../commands/server/slowlog.js';
 import type { FollowState } from '../../replication/replica.js';
-import type { Client } from '../client.js';
+import type { Client } from '../connections/client.js';
 import type { Node } from '../node.js';
 import type { Libraries } from '../../persistence/functions/libraries.js';
 import type { Aof } from '../persistence/aof/aof.js';
 import type { Saving } from '../persistence/saving.js';
 import { infoText } from './info.js';
-import { NodeMemory } from './memory-door.js';
+import { NodeMemory } from './memory-api.js';
 import { OomScore } from './oom-score.js';
 import { Rate } from './rates.js';
 import { Shutdown } from './shutdown.js';

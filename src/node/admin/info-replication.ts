@@ -6,7 +6,7 @@
  */
 import type { FeedState } from '../../commands/server/facts.js';
 import { type Feed, lagSeconds } from '../../replication/primary.js';
-import type { Client } from '../client.js';
+import type { Client } from '../connections/client.js';
 import type { Node } from '../node.js';
 import type { Field } from './info.js';
 

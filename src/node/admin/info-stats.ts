@@ -7,7 +7,7 @@
 import type { Node } from '../node.js';
 import type { Administration } from './administration.js';
 import type { Aof } from '../persistence/aof/aof.js';
-import type { Loading } from '../replication/sync-intake.js';
+import type { Loading } from '../replication/sync-loader.js';
 import type { Field } from './info.js';
 
 const NO_SNAPSHOT = { keys: 0, keysAtBegin: 0, peakBytes: 0 };

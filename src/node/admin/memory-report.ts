@@ -10,7 +10,7 @@
  * for replicas that lag.
  */
 import { HEADER_BYTES } from '../../keyspace/entry.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import type { Node } from '../node.js';
 
 /** Size of the expiry time in an entry. */

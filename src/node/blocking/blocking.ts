@@ -19,12 +19,12 @@
 import { copyOf } from '../../base/bytes.js';
 import { ERRORS } from '../../base/errors.js';
 import type { Timer } from '../../base/host.js';
-import { ALERT } from '../../commands/gate.js';
+import { ALERT } from '../../commands/command-checks.js';
 import type { KeyWait, Wait } from '../../commands/waiting.js';
 import { TYPE_STREAM } from '../../keyspace/entry.js';
 import type { Request } from '../../resp/request.js';
 import { BASE_SIZE, ReplyWriter } from '../../resp/writer.js';
-import type { Client } from '../client.js';
+import type { Client } from '../connections/client.js';
 import type { Node } from '../node.js';
 import { afterSilence } from '../time/silence.js';
 import { type AwaitedKey, NO_TYPE } from './awaited-keys.js';

@@ -13,13 +13,13 @@ import type { ResyncOffer } from '../../gossip/failover/rescue.js';
 import type { LinkId } from '../../gossip/node-table.js';
 import { describeConfFault } from '../../gossip/nodes-conf.js';
 import type { Order, OrderAnswer } from '../../gossip/operator/order.js';
-import { decodePacket, LastHeader, typeNumberOf } from '../../gossip/packet-codec.js';
-import { describeBroken, PacketSplitter } from '../../gossip/packet-splitter.js';
+import { decodePacket, LastHeader, typeNumberOf } from '../../gossip/bus/packet-codec.js';
+import { describeBroken, PacketSplitter } from '../../gossip/bus/packet-splitter.js';
 import type { Clocks, Effect, Event, Replicated } from '../../gossip/turn.js';
-import type { Config } from '../config.js';
+import type { Config } from '../config/config.js';
 import { busPortOf, checkAnnounceIp, isAnnounceable, mainPortOf } from '../config/announced.js';
 import { NodesFile } from './nodes-file.js';
-import { type ClusterHooks, EffectRunner } from './performer.js';
+import { type ClusterHooks, EffectRunner } from './effect-runner.js';
 
 /** Memory of a link with nothing in it: as much as that of a client. */
 const LINK_BYTES = 2048;

@@ -24,8 +24,8 @@ import {
   type KeyedRequest,
   type SlotView,
 } from '../../slots/redirect.js';
-import { type Client, transportOf } from '../client.js';
-import type { Config } from '../config.js';
+import { type Client, transportOf } from '../connections/client.js';
+import type { Config } from '../config/config.js';
 
 export class Redirector implements SlotView<NodeId> {
   private readonly tally = new KeyTally();

@@ -4,8 +4,8 @@
  * CONFIG SET refuses a value that does not fit. A configuration file may still have a bad `cluster-announce-ip`,
  * because earlier releases started with one: the node logs a warning and announces no address.
  */
-import { IP_FIELD_SIZE } from '../../gossip/packet-layout.js';
-import { isAddressText } from '../../gossip/wire/malformed.js';
+import { IP_FIELD_SIZE } from '../../gossip/bus/packet-layout.js';
+import { isAddressText } from '../../gossip/bus/malformed.js';
 import type { ConfigFields } from './fields.js';
 
 /** Distance of the bus port from the client port. */

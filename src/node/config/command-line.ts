@@ -8,11 +8,11 @@
  * --bind` gives port the value "--bind", and fails. Only `--save` may go without one, which means no snapshots.
  */
 import { byteString } from '../../base/text.js';
-import { Config } from '../config.js';
+import { Config } from './config.js';
 import { ConfigLoader, type LoadFailure } from './load.js';
 import { quote, splitArguments } from './setting.js';
 import { trim } from '../../base/quoting.js';
-import type { ConfigEnv } from './world.js';
+import type { ConfigEnv } from './env.js';
 
 /** `notes` are warnings for the log, to be written when it is open. */
 export type CommandLine =

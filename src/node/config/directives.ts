@@ -4,7 +4,7 @@
  * This file also has the checks of a value beyond its kind: file names without a path, host names of certain letters,
  * templates that expand.
  */
-import { ALIASES, DIRECTIVES, type DirectiveRow } from '../config-table.js';
+import { ALIASES, DIRECTIVES, type DirectiveRow } from './table.js';
 import { NumberSetting, OneOf, SomeOf, Text, YesNo } from './kinds.js';
 import { expandTitle } from './proc-title.js';
 import type { Directive, Reading, Setting } from './setting.js';

@@ -4,7 +4,7 @@
  * Names and types follow from the table: a row ['hz', 'signed', …] makes a field `hz: number`, a row of words a field
  * of just these words. Only the types of special directives are written out here.
  */
-import type { DIRECTIVES } from '../config-table.js';
+import type { DIRECTIVES } from './table.js';
 
 type Row = (typeof DIRECTIVES)[number];
 

@@ -5,7 +5,7 @@
  * Error texts are those of Redis. A number is kept exactly, as a bigint: CONFIG GET must give back all 64 bits. What
  * the program reads, `field()`, is a plain number, exact up to 2^53: beyond anything that is counted here.
  */
-import type { DirectiveRow, Kind, Range } from '../config-table.js';
+import type { DirectiveRow, Kind, Range } from './table.js';
 import { memory, octal, roundMemory, wholeNumber } from './numbers.js';
 import { cText, type Line, quote, type Reading, refused, type Setting, type Taken, taken } from './setting.js';
 

@@ -12,13 +12,13 @@
  */
 import { byteString, decodeText } from '../../base/text.js';
 import { trim } from '../../base/quoting.js';
-import { Declarations } from '../access/start.js';
-import type { Config } from '../config.js';
+import { Declarations } from '../acl/start.js';
+import type { Config } from './config.js';
 import { hintFor, isVariable } from './file/hints.js';
 import { asMeant, beforeValue, isUtf8, type LookAlike, lookAlikes } from './file/look-alikes.js';
 import { cText, splitArguments } from './setting.js';
 import { textOf } from './file/text.js';
-import type { ConfigEnv } from './world.js';
+import type { ConfigEnv } from './env.js';
 
 /** `stderr` goes there, `log` is a warning for the log; one of them is empty. The process exits with 1. */
 export interface LoadFailure {

@@ -13,7 +13,7 @@
  */
 import { trim } from '../../base/quoting.js';
 import { type Files, messageOf, replaceFile } from '../../base/host.js';
-import type { Config } from '../config.js';
+import type { Config } from './config.js';
 import { OTHER_LINES } from './file/hints.js';
 import { asMeant, beforeValue, lookAlikes } from './file/look-alikes.js';
 import { cText, type Line, splitArguments } from './setting.js';

@@ -9,7 +9,7 @@
  *                                   └── field()  what the program reads as `config.x`
  */
 import { quote as quoteBytes, splitArguments as splitBytes } from '../../base/quoting.js';
-import type { Act, DirectiveRow } from '../config-table.js';
+import type { Act, DirectiveRow } from './table.js';
 
 /**
  * The result of setting a value. `changed` is false if it had that value already: then the node has nothing to do.

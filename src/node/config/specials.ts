@@ -5,7 +5,7 @@
  *   notify-keyspace-events KEA    oom-score-adj-values 0 200 800   dir path
  *   latency-tracking-info-percentiles 50 99.9    client-output-buffer-limit class hard soft seconds …
  */
-import type { DirectiveRow } from '../config-table.js';
+import type { DirectiveRow } from './table.js';
 import type { ClientClass, OutputLimit, SavePoint, SpecialFields } from './fields.js';
 import { decimal, looseNumber, memory, roundMemory, shortDecimal } from './numbers.js';
 import { cText, type Line, quote, type Reading, refused, type Setting, type Taken, taken } from './setting.js';

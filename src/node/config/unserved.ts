@@ -3,7 +3,7 @@
  * start and where CONFIG SET sets one, so that no operator relies on what is not there. A row goes when its feature
  * comes.
  */
-import type { Config } from '../config.js';
+import type { Config } from './config.js';
 
 type Row = readonly [name: string, isSet: (config: Config) => boolean, effect: string];
 

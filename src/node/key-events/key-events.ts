@@ -12,7 +12,7 @@
 import type { Engine } from '../../keyspace/engine.js';
 import { EVENT, type KeyObserver, LEAVES_VALUE } from '../../keyspace/events.js';
 import { LONGEST_TEXT, type Request } from '../../resp/request.js';
-import type { Client } from '../client.js';
+import type { Client } from '../connections/client.js';
 import { AwaitedKeys } from '../blocking/awaited-keys.js';
 import { Notifications, type Publisher } from '../pubsub/notifications.js';
 import { OwnMortals } from './own-mortals.js';

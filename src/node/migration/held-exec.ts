@@ -13,9 +13,9 @@
  * its end at once: that is the order in which redis would see them. Its client may leave; the rest is still run.
  */
 import type { OpenUnit } from '../../commands/propagation.js';
-import { ALERT } from '../../commands/gate.js';
+import { ALERT } from '../../commands/command-checks.js';
 import type { Request } from '../../resp/request.js';
-import type { Client } from '../client.js';
+import type { Client } from '../connections/client.js';
 import type { Node } from '../node.js';
 
 export class HeldExec {

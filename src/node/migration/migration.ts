@@ -21,14 +21,14 @@
  */
 import { byteString } from '../../base/text.js';
 import type { Timer } from '../../base/host.js';
-import type { MigrateOptions, MigrationApi, Outcome } from '../../commands/migration/door.js';
+import type { MigrateOptions, MigrationApi, Outcome } from '../../commands/migration/api.js';
 import type { Session } from '../../commands/handler.js';
 import { NONE, NO_EXPIRY } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import type { Request } from '../../resp/request.js';
-import type { Client } from '../client.js';
+import type { Client } from '../connections/client.js';
 import type { Node } from '../node.js';
 import { afterSilence } from '../time/silence.js';
 import { HeldExec } from './held-exec.js';

@@ -4,7 +4,7 @@
  *
  * INFO persistence shows the last one: keys loaded, keys dropped because their time had come.
  */
-import { OutOfMemoryError } from '../../keyspace/memory/supply.js';
+import { OutOfMemoryError } from '../../keyspace/memory/segment-pool.js';
 import type { Fed, LoadOptions, LoadTarget } from '../../persistence/load-terms.js';
 import { RdbLoader } from '../../persistence/rdb-reader.js';
 import type { Node } from '../node.js';

@@ -6,10 +6,10 @@
  *   anything wrong with it ──▶ the log says what, and the process ends: the file stays as it is
  */
 import { FileError } from '../../base/host.js';
-import { OutOfMemoryError } from '../../keyspace/memory/supply.js';
+import { OutOfMemoryError } from '../../keyspace/memory/segment-pool.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
 import type { Node } from '../node.js';
-import type { Loading } from '../replication/sync-intake.js';
+import type { Loading } from '../replication/sync-loader.js';
 import { AofLoad, findLog } from './aof/aof-load.js';
 import { describeShortage } from './key-load.js';
 import { type Load, LOAD_SLICE_MS, PART_BYTES } from './load.js';

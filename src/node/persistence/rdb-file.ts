@@ -8,7 +8,7 @@
  */
 import { REDIS_VERSION } from '../../base/version.js';
 import { discardFile, messageOf, writeDurably } from '../../base/host.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import { eachKey } from '../../keyspace/scan.js';
 import type { KeyWriter } from '../../persistence/key-writer.js';
 import { RdbWriter } from '../../persistence/rdb-writer.js';

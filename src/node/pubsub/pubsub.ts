@@ -9,9 +9,9 @@
  */
 import { Glob } from '../../base/glob.js';
 import type { Session } from '../../commands/handler.js';
-import type { PubSubApi, TopicKind } from '../../commands/pubsub/door.js';
+import type { PubSubApi, TopicKind } from '../../commands/pubsub/api.js';
 import type { Request } from '../../resp/request.js';
-import type { Client } from '../client.js';
+import type { Client } from '../connections/client.js';
 import { Book } from './book.js';
 import { confirmation, Frame } from './frames.js';
 import { ShardSlots, type ShardView } from './shard-slots.js';

@@ -8,8 +8,8 @@
  * While a client's script runs, the output buffer holds the replies that Lua is about to read. Messages for that client
  * wait in the outbox, and `writeQueuedPushes` puts them before the script's reply.
  */
-import type { Client } from '../client.js';
-import { UNLIMITED_BYTES } from '../clients.js';
+import type { Client } from '../connections/client.js';
+import { UNLIMITED_BYTES } from '../connections/clients.js';
 import type { Node } from '../node.js';
 import type { Reach, Surroundings } from './pubsub.js';
 import type { ShardView } from './shard-slots.js';

@@ -5,12 +5,12 @@
  *                          └─ the last one has it ─▶ the file of the last save, where this server saves at all
  */
 import { FileError, messageOf } from '../../base/host.js';
-import type { Client } from '../client.js';
+import type { Client } from '../connections/client.js';
 import type { Node } from '../node.js';
 import { type Aux, discard, writerFor } from '../persistence/rdb-file.js';
 import { type FileEnd, SnapshotFile } from '../persistence/snapshot-file.js';
 import { FullSync, LINK_BYTES, RETRY_MS } from './full-sync.js';
-import { keepsFiles, syncFileName } from './spool.js';
+import { keepsFiles, syncFileName } from './temp-rdb-file.js';
 
 const PART_BYTES = 128 * 1024;
 /** How long a file is sent without letting others run. */

@@ -5,7 +5,7 @@
  *   file-sync.ts     made into a file, which goes to each at its own speed
  */
 import type { Timer } from '../../base/host.js';
-import type { Client } from '../client.js';
+import type { Client } from '../connections/client.js';
 import type { Node } from '../node.js';
 
 /** Bytes that may wait in a link before it counts as full. A full link is looked at again after RETRY_MS. */

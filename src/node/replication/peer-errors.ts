@@ -6,7 +6,7 @@
  * replica. Redis logs it as critical; a replica may be told to stop rather than go on (propagation-error-behavior).
  */
 import type { Request } from '../../resp/request.js';
-import type { Client } from '../client.js';
+import type { Client } from '../connections/client.js';
 import type { Node } from '../node.js';
 
 const MOST_LOGGED = 4096;

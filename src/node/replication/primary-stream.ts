@@ -13,7 +13,7 @@ import { FLAG } from '../../commands/row.js';
 import { Backlog } from '../../replication/backlog.js';
 import { PROTOCOL_ERROR, RequestParser } from '../../resp/reader.js';
 import type { Request } from '../../resp/request.js';
-import type { Client, Connection } from '../client.js';
+import type { Client, Connection } from '../connections/client.js';
 import type { Node } from '../node.js';
 import { ApplyGuard, type UnappliedWrite } from './apply-guard.js';
 import { errorToPeer } from './peer-errors.js';

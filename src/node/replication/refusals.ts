@@ -12,7 +12,7 @@
  */
 import { cannotLog, ERRORS } from '../../base/errors.js';
 import { FLAG } from '../../commands/row.js';
-import type { Client } from '../client.js';
+import type { Client } from '../connections/client.js';
 import type { Node } from '../node.js';
 
 /** Flags of a command. For EXEC: those of all its commands together, and those that at least one of them lacks. */

@@ -7,7 +7,7 @@
  * Replicas are clients that said PSYNC: `client.feed` is their state as replicas.
  */
 import { countAcks, countGood, type Feed, judgeSilence, lowestPlace } from '../../replication/primary.js';
-import type { Client } from '../client.js';
+import type { Client } from '../connections/client.js';
 import type { Node } from '../node.js';
 
 /** Bytes that may wait in a link. More would only take memory; less, and a fast link runs dry within a millisecond. */

@@ -16,13 +16,13 @@ import type { Replicated } from '../../gossip/turn.js';
 import { Backlog } from '../../replication/backlog.js';
 import { History } from '../../replication/history.js';
 import { WaitList } from '../../replication/wait.js';
-import type { Client } from '../client.js';
+import type { Client } from '../connections/client.js';
 import type { Node } from '../node.js';
-import { Handover } from './handover.js';
+import { Handover } from './failover.js';
 import { Replicas } from './replicas.js';
-import { SyncScheduler } from './sync-desk.js';
-import type { Loading } from './sync-intake.js';
-import { PrimaryLink } from './upstream.js';
+import { SyncScheduler } from './sync-scheduler.js';
+import type { Loading } from './sync-loader.js';
+import { PrimaryLink } from './primary-link.js';
 
 const ID_DIGITS = 40;
 const SECOND_MS = 1000;

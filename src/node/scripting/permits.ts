@@ -5,7 +5,7 @@
  * by one.
  */
 import { cannotLog, ERRORS } from '../../base/errors.js';
-import type { ScriptCall } from '../../commands/scripts/door.js';
+import type { ScriptCall } from '../../commands/scripts/api.js';
 import { SCRIPT_FLAG, UNDECLARED } from '../../scripting/shebang.js';
 import type { Node } from '../node.js';
 import { hasGoodReplicas } from '../replication/refusals.js';

@@ -13,7 +13,7 @@
  * of what the script writes, and with a script of our primary or of a file, behind which the next command stands.
  */
 import { AUDIENCE } from '../../commands/audience.js';
-import type { KillCommand, RunningProgram, ScriptCall, ScriptingApi } from '../../commands/scripts/door.js';
+import type { KillCommand, RunningProgram, ScriptCall, ScriptingApi } from '../../commands/scripts/api.js';
 import type { Session } from '../../commands/handler.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
@@ -22,7 +22,7 @@ import { cString } from '../../scripting/to-reply.js';
 import { Chance } from '../../scripting/chance.js';
 import { digestOf, NOT_COMPILED, type Program, type Script, ScriptCache } from '../../scripting/script-cache.js';
 import { readShebang, SCRIPT_FLAG, UNDECLARED } from '../../scripting/shebang.js';
-import type { Client } from '../client.js';
+import type { Client } from '../connections/client.js';
 import type { Node } from '../node.js';
 import { writeQueuedPushes } from '../pubsub/surroundings.js';
 import { pushArguments, ScriptArguments } from './arguments.js';

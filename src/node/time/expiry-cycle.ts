@@ -7,7 +7,7 @@
  * A slice lasts a millisecond. Behind a long turn of clients it lasts longer, so that no load starves expiry.
  */
 import type { Host } from '../../base/host.js';
-import type { Expiry } from '../../keyspace/upkeep/expiry.js';
+import type { Expiry } from '../../keyspace/maintenance/expiry.js';
 
 const SLICE_MS = 1;
 /** A quarter of the time, and a little more for each step of effort. */

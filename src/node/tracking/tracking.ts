@@ -12,13 +12,13 @@
  * them hears of it as of a change.
  */
 import { copyOf } from '../../base/bytes.js';
-import type { TrackingApi, TrackingOptions } from '../../commands/connection/tracking-door.js';
+import type { TrackingApi, TrackingOptions } from '../../commands/connection/tracking-api.js';
 import type { Session } from '../../commands/handler.js';
 import { findKeys, KeyPlaces } from '../../commands/keys.js';
 import { CATEGORY, FLAG } from '../../commands/row.js';
 import { ReadKeys } from '../../keyspace/tracking/read-keys.js';
 import type { Request } from '../../resp/request.js';
-import type { Client } from '../client.js';
+import type { Client } from '../connections/client.js';
 import type { Node } from '../node.js';
 import { arrayOf } from '../pubsub/frames.js';
 import { NodeSurroundings } from '../pubsub/surroundings.js';

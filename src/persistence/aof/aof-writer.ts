@@ -11,7 +11,7 @@
  */
 import { Slice } from '../../base/slice.js';
 import { HASH_TABLE, type Kind, TYPE_OF_KIND, ZSET_TREE } from '../../keyspace/entry.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import type { TypeValues } from '../../keyspace/types/values.js';
 import { ReplyWriter } from '../../resp/writer.js';
 import { type EntryPieces, type KeyWriter, OPEN_ABOVE } from '../key-writer.js';

@@ -20,7 +20,7 @@ import {
   TYPE_ZSET,
   type ValueType,
 } from '../../keyspace/entry.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import { RIGHT } from '../../keyspace/types/door.js';
 import { HashCursor } from '../../keyspace/types/hash.js';
 import { ListCursor } from '../../keyspace/types/list.js';

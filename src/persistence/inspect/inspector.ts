@@ -7,7 +7,7 @@
  * one value. Data of modules cannot be loaded, but have a known form: they are skipped and reported
  * by name. Keys that occur twice in the file are not found: that would mean to remember all of them.
  */
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import { Engine } from '../../keyspace/engine.js';
 import { NO_EXPIRY } from '../../keyspace/entry.js';
 import { readLibrary } from '../functions/library.js';

@@ -15,7 +15,7 @@ import { viewOf } from '../../base/bytes.js';
 import { Slice } from '../../base/slice.js';
 import type { Engine } from '../../keyspace/engine.js';
 import { NONE, STREAM } from '../../keyspace/entry.js';
-import type { Database } from '../../keyspace/keyspace.js';
+import type { Database } from '../../keyspace/database.js';
 import { IntegerSet } from '../../keyspace/scratch.js';
 import type { StreamType } from '../../keyspace/types/stream.js';
 import { StreamId } from '../../keyspace/types/stream-id.js';

@@ -7,7 +7,7 @@
  *                                                          cannot ──▶ an error, and the old ones come back
  */
 import type { Server } from 'node:net';
-import type { Config } from '../../node/config.js';
+import type { Config } from '../../node/config/config.js';
 import { listenAtOnce, listenOn } from './listeners.js';
 
 /** A port for clients: there are two, without and with TLS. */

@@ -11,7 +11,7 @@ import { isIP, type Server } from 'node:net';
 import { dirname } from 'node:path';
 import { getSystemErrorName } from 'node:util';
 import { byteString, decodeText } from '../../base/text.js';
-import type { Config } from '../../node/config.js';
+import type { Config } from '../../node/config/config.js';
 
 export type Listening = { ok: true; servers: Server[] } | { ok: false; line: string };
 

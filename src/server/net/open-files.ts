@@ -9,7 +9,7 @@
  */
 import { readFileSync } from 'node:fs';
 import type { LogLevel } from '../../base/host.js';
-import type { Config } from '../../node/config.js';
+import type { Config } from '../../node/config/config.js';
 
 /** Descriptors that a server needs beside its clients: files, listeners, the cluster bus. */
 const RESERVED = 32;

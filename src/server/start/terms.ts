@@ -1,6 +1,6 @@
 /**
  * The agreement between a launcher and the servers that it starts: a variable, and a word on a line. `launcher.ts`
- * beside this file follows it, `src/kit/launch.ts` is the other side.
+ * beside this file follows it, `src/tools/launch.ts` is the other side.
  */
 
 /** Tells a server that it is a node of ours: its folder. */

@@ -11,7 +11,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { SecureContextOptions } from 'node:tls';
 import { decodeText } from '../../base/text.js';
-import type { Config } from '../../node/config.js';
+import type { Config } from '../../node/config/config.js';
 import { asFileError } from '../file-error.js';
 
 export interface Credentials {

@@ -8,7 +8,7 @@
  */
 import type { Socket } from 'node:net';
 import type * as tls from 'node:tls';
-import type { Config } from '../../node/config.js';
+import type { Config } from '../../node/config/config.js';
 import { UNVERIFIED, whyBroken } from '../net/broken.js';
 import type { Place } from '../net/bus-links.js';
 import { type Credentials, readCredentials, TlsRefusal } from './credentials.js';

@@ -9,9 +9,9 @@
  */
 import { Random } from '../random.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
-import type { End } from '../world/end.js';
-import type { Party } from '../world/network.js';
-import type { Simulation } from '../world/world.js';
+import type { End } from '../simulation/end.js';
+import type { Party } from '../simulation/network.js';
+import type { Simulation } from '../simulation/simulation.js';
 import { type Key, type KeyKind, type Ledger, MORTAL_MS, type Place, TAGS, type Write } from './ledger.js';
 import { Talk } from './talk.js';
 

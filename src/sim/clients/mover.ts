@@ -11,11 +11,11 @@
  */
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import { type Migration, type MigrationPlan, migrateCommand, migrateSlots } from '../../slots/slot-migration.js';
-import type { End } from '../world/end.js';
-import type { Machine } from '../world/machine.js';
+import type { End } from '../simulation/end.js';
+import type { Machine } from '../simulation/machine.js';
 import { readDirectly } from '../rules/found.js';
-import type { Party } from '../world/network.js';
-import type { Simulation } from '../world/world.js';
+import type { Party } from '../simulation/network.js';
+import type { Simulation } from '../simulation/simulation.js';
 import { isIn, type Key, type Ledger, newestIn } from './ledger.js';
 import { Talk } from './talk.js';
 

@@ -3,8 +3,8 @@
  * The real client's reader of replies, so that the wire is tried too.
  */
 import { encodeRequest, type Reply, ReplyReader } from '../../resp/reply-reader.js';
-import type { End } from '../world/end.js';
-import type { Network, Party } from '../world/network.js';
+import type { End } from '../simulation/end.js';
+import type { Network, Party } from '../simulation/network.js';
 import type { Write } from './ledger.js';
 
 /** null: the connection ended before an answer came. */

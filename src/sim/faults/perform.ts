@@ -3,10 +3,10 @@
  *
  * It also acts as the supervisor of the machines: a process that has died, for whatever reason, is started again.
  */
-import type { Disk } from '../world/disk.js';
-import type { Life } from '../world/life.js';
-import type { Machine } from '../world/machine.js';
-import type { Watcher, Simulation } from '../world/world.js';
+import type { Disk } from '../simulation/disk.js';
+import type { Life } from '../simulation/life.js';
+import type { Machine } from '../simulation/machine.js';
+import type { Watcher, Simulation } from '../simulation/simulation.js';
 import { describeFault, type Fault } from './fault.js';
 
 const RESTART_MS = 700;

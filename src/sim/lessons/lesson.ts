@@ -6,7 +6,7 @@
  *
  * Conditions look at the picture alone, ten times a second of virtual time, so a lesson runs the same way everywhere.
  */
-import type { Deed, Picture, Plot } from '../show/terms.js';
+import type { Deed, Picture, Plot } from '../playback/terms.js';
 
 export interface Scene {
   /** Two or three short sentences: what happens now, and where to look. */

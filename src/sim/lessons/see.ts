@@ -2,7 +2,7 @@
  * The parts that scenes are made of: the cluster they begin with, deeds that many lessons do, and what the picture must
  * show for the next scene.
  */
-import type { Deed, NodePicture, Picture } from '../show/terms.js';
+import type { Deed, NodePicture, Picture } from '../playback/terms.js';
 import type { Lesson, Scene } from './lesson.js';
 
 /** A cluster of three primaries, 7001 to 7003. With a replica each, 7004 follows 7001, 7005 follows 7002, and so on. */

@@ -2,7 +2,7 @@
  * A replica that is not needed where it is moves to a primary that has none. Which one moves is chance or rank, so the
  * texts do not name it.
  */
-import type { NodePicture, Picture } from '../show/terms.js';
+import type { NodePicture, Picture } from '../playback/terms.js';
 import type { Lesson } from './lesson.js';
 import { allServe, nodeOf, THREE, until, visit } from './see.js';
 

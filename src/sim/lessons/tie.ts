@@ -2,7 +2,7 @@
  * Two replicas ask for votes in one epoch, and split them. That is chance: about one seed in five has it. If other
  * dice take it away from this one, take the next that has it.
  */
-import type { Picture } from '../show/terms.js';
+import type { Picture } from '../playback/terms.js';
 import type { Lesson } from './lesson.js';
 import { GLANCE, leads, nodeOf, THREE, until } from './see.js';
 

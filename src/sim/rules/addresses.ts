@@ -1,8 +1,8 @@
 /** Rules about addresses that change or are reused: parts of rules 16 and 37 of the promises. */
-import type { End } from '../world/end.js';
-import { Life } from '../world/life.js';
-import type { Machine } from '../world/machine.js';
-import type { Watcher, Simulation } from '../world/world.js';
+import type { End } from '../simulation/end.js';
+import { Life } from '../simulation/life.js';
+import type { Machine } from '../simulation/machine.js';
+import type { Watcher, Simulation } from '../simulation/simulation.js';
 
 const PSYNC = Buffer.from('\r\nPSYNC\r\n');
 

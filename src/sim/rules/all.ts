@@ -4,7 +4,7 @@
  */
 import type { Ledger } from '../clients/ledger.js';
 import type { Mover } from '../clients/mover.js';
-import type { Simulation } from '../world/world.js';
+import type { Simulation } from '../simulation/simulation.js';
 import { SyncsFromItsPrimary } from './addresses.js';
 import { emptinessIsNotCopied, FreshestGoesFirst } from './candidates.js';
 import { CoreWatch, type StepRule } from './core-step.js';

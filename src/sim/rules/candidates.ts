@@ -5,8 +5,8 @@
  *   scheduled ──½ s──┬── 1 s for each fellow replica that tells of more data ──▶ may ask for votes
  *                    └ an order of the operator asks at once
  */
-import type { Election } from '../../gossip/election.js';
-import type { Machine } from '../world/machine.js';
+import type { Election } from '../../gossip/failover/election.js';
+import type { Machine } from '../simulation/machine.js';
 import type { CoreStep } from './core-step.js';
 
 const SETTLE_MS = 500;

@@ -5,11 +5,11 @@
  */
 import type { ClusterState } from '../../gossip/cluster-state.js';
 import type { Health, Node, NodeId, Role } from '../../gossip/node-table.js';
-import type { Packet } from '../../gossip/packet-codec.js';
+import type { Packet } from '../../gossip/bus/packet-codec.js';
 import type { Effect, Event } from '../../gossip/turn.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
-import type { Machine } from '../world/machine.js';
-import type { Watcher, Simulation } from '../world/world.js';
+import type { Machine } from '../simulation/machine.js';
+import type { Watcher, Simulation } from '../simulation/simulation.js';
 
 /** A node as the observing one knew it. */
 export interface Sighting {

@@ -11,9 +11,9 @@ import type { Node } from '../../node/node.js';
 import { isIn, type Key, type Ledger, MORTAL_MS, whyInvented, type Write } from '../clients/ledger.js';
 import { writeBehind } from '../clients/talk.js';
 import type { Mover } from '../clients/mover.js';
-import type { End } from '../world/end.js';
-import type { Machine } from '../world/machine.js';
-import type { Watcher, Simulation } from '../world/world.js';
+import type { End } from '../simulation/end.js';
+import type { Machine } from '../simulation/machine.js';
+import type { Watcher, Simulation } from '../simulation/simulation.js';
 import { readDirectly } from './found.js';
 
 /** The end of an excuse that a replica can take back. */

@@ -9,9 +9,9 @@
  */
 import type { Event } from '../../gossip/turn.js';
 import { isIn, type Ledger, type Write } from '../clients/ledger.js';
-import type { Life } from '../world/life.js';
-import type { Machine } from '../world/machine.js';
-import type { Watcher, Simulation } from '../world/world.js';
+import type { Life } from '../simulation/life.js';
+import type { Machine } from '../simulation/machine.js';
+import type { Watcher, Simulation } from '../simulation/simulation.js';
 import { readDirectly } from './found.js';
 
 const EVERYSEC_MS = 2000;

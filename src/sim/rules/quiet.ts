@@ -5,12 +5,12 @@
  *   replicas are in step, with equal data · a name is kept for life, and only true names are kept
  */
 import type { Cluster } from '../../gossip/cluster.js';
-import { unfitness } from '../../gossip/election.js';
+import { unfitness } from '../../gossip/failover/election.js';
 import { candidacy } from '../../gossip/failover/candidate.js';
 import type { Node } from '../../node/node.js';
 import type { Ledger } from '../clients/ledger.js';
-import type { Machine } from '../world/machine.js';
-import type { Watcher, Simulation } from '../world/world.js';
+import type { Machine } from '../simulation/machine.js';
+import type { Watcher, Simulation } from '../simulation/simulation.js';
 import { staleAddress } from './addresses.js';
 import { readDirectly } from './found.js';
 

@@ -6,14 +6,14 @@
  */
 import type { Event } from '../../gossip/turn.js';
 import type { NodeId } from '../../gossip/node-table.js';
-import type { Packet } from '../../gossip/packet-codec.js';
-import { FLAG } from '../../gossip/packet-layout.js';
+import type { Packet } from '../../gossip/bus/packet-codec.js';
+import { FLAG } from '../../gossip/bus/packet-layout.js';
 import type { Node } from '../../node/node.js';
 import type { Write } from '../clients/ledger.js';
 import { writeBehind } from '../clients/talk.js';
-import type { End } from '../world/end.js';
-import type { Machine } from '../world/machine.js';
-import type { Watcher, Simulation } from '../world/world.js';
+import type { End } from '../simulation/end.js';
+import type { Machine } from '../simulation/machine.js';
+import type { Watcher, Simulation } from '../simulation/simulation.js';
 
 const SLACK_MS = 200;
 /** Gossip of a pong that is further ahead than this is not believed. */

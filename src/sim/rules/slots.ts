@@ -4,8 +4,8 @@
  *   nobody claims it (any longer) · a newer claim · an operator's order · my own promotion · its owner is gone
  */
 import type { Effect, Event } from '../../gossip/turn.js';
-import type { Machine } from '../world/machine.js';
-import type { Watcher, Simulation } from '../world/world.js';
+import type { Machine } from '../simulation/machine.js';
+import type { Watcher, Simulation } from '../simulation/simulation.js';
 import { type CoreStep, isPromotion, packetOf, type SlotChange } from './core-step.js';
 
 export function slotsMoveForAReason(step: CoreStep): string | null {

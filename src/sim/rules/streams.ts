@@ -7,10 +7,10 @@
  */
 import type { Backlog } from '../../replication/backlog.js';
 import type { History } from '../../replication/history.js';
-import { Life } from '../world/life.js';
-import type { End } from '../world/end.js';
-import type { Machine } from '../world/machine.js';
-import type { Watcher, Simulation } from '../world/world.js';
+import { Life } from '../simulation/life.js';
+import type { End } from '../simulation/end.js';
+import type { Machine } from '../simulation/machine.js';
+import type { Watcher, Simulation } from '../simulation/simulation.js';
 
 const CONTINUE = Buffer.from('+CONTINUE');
 

@@ -5,8 +5,8 @@
 import type { Effect } from '../../gossip/turn.js';
 import type { Node } from '../../node/node.js';
 import type { History } from '../../replication/history.js';
-import type { Machine } from '../world/machine.js';
-import type { Watcher, Simulation } from '../world/world.js';
+import type { Machine } from '../simulation/machine.js';
+import type { Watcher, Simulation } from '../simulation/simulation.js';
 
 const RULE = '41: no write is skipped';
 

@@ -4,13 +4,13 @@
  */
 import { parseNodesConf } from '../../gossip/nodes-conf.js';
 import type { NodeId, SavedCluster } from '../../gossip/node-table.js';
-import { decodePacket, type PacketOf } from '../../gossip/packet-codec.js';
-import { MESSAGE_FLAG, MESSAGES } from '../../gossip/packet-layout.js';
+import { decodePacket, type PacketOf } from '../../gossip/bus/packet-codec.js';
+import { MESSAGE_FLAG, MESSAGES } from '../../gossip/bus/packet-layout.js';
 import { slotsIn } from '../../slots/slot-set.js';
 import { LOG_ENDINGS, statesBehind } from '../../node/cluster/state-record.js';
-import type { Machine } from '../world/machine.js';
-import { isPacket, typeOf } from '../world/story.js';
-import type { Watcher, Simulation } from '../world/world.js';
+import type { Machine } from '../simulation/machine.js';
+import { isPacket, typeOf } from '../simulation/story.js';
+import type { Watcher, Simulation } from '../simulation/simulation.js';
 import { type CoreStep, isPromotion, packetOf } from './core-step.js';
 
 const CONF = 'nodes.conf';

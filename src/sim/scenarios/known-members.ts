@@ -2,9 +2,9 @@
  * Bugs that Redis or Valkey had with membership and with nodes.conf, as scenarios (see known-bug.ts). Which nodes are
  * in the table depends on which were heard, and on what the disk kept.
  */
-import type { Machine } from '../world/machine.js';
+import type { Machine } from '../simulation/machine.js';
 import { CONF } from '../setting.js';
-import { addMachines, formCluster } from '../world/formation.js';
+import { addMachines, formCluster } from '../simulation/formation.js';
 import type { KnownBug } from './known-bug.js';
 import { EXTENSION_OF_7_2, type Stage } from './stage.js';
 

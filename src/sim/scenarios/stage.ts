@@ -13,12 +13,12 @@ import { Mover } from '../clients/mover.js';
 import { Performer } from '../faults/perform.js';
 import { CONF, NODE_TIMEOUT_MS } from '../setting.js';
 import { watchRules } from '../rules/all.js';
-import { addMachines, agree, formCluster, type Shape } from '../world/formation.js';
+import { addMachines, agree, formCluster, type Shape } from '../simulation/formation.js';
 import type { ClusterState } from '../../gossip/cluster-state.js';
-import { decodePacket, encodePacket } from '../../gossip/packet-codec.js';
+import { decodePacket, encodePacket } from '../../gossip/bus/packet-codec.js';
 import type { Fault } from '../faults/fault.js';
-import type { Machine } from '../world/machine.js';
-import { Simulation } from '../world/world.js';
+import type { Machine } from '../simulation/machine.js';
+import { Simulation } from '../simulation/simulation.js';
 
 export interface Setting {
   readonly seed: number;

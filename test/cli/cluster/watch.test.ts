@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { changesIn } from '../../../src/cli/cluster/watch.js';
 import type { Status } from '../../../src/cli/status.js';
-import { parseView } from '../../../src/kit/topology.js';
+import { parseView } from '../../../src/tools/topology.js';
 
 const [A, B] = ['a', 'b'].map((letter) => letter.repeat(40)) as [string, string];
 

@@ -1,6 +1,6 @@
 /** A browser of a few lines, which has the page of a running cluster open; what it hears is kept as it came. */
 import { type Ear, LiveSpectacle } from '../../../src/lab/live-spectacle.js';
-import type { Mark, Plot } from '../../../src/sim/show/terms.js';
+import type { Mark, Plot } from '../../../src/sim/playback/terms.js';
 
 const PLOT: Plot = { seed: 1, primaries: 3, replicasEach: 1, loners: 0, clients: 0, conf: [], lesson: null, steps: [] };
 

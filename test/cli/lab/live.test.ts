@@ -2,8 +2,8 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { LiveDesk } from '../../../src/cli/lab/live-desk.js';
 import { PageServer } from '../../../src/cli/lab/page-server.js';
-import { Watch } from '../../../src/kit/watch/watch.js';
-import { closeServers, serve } from '../../kit/little-server.js';
+import { Watch } from '../../../src/tools/watch/watch.js';
+import { closeServers, serve } from '../../tools/little-server.js';
 import { JSON_TYPE, marksUntil, openLive, post } from './little-browser.js';
 
 const [ONE, TWO] = ['1'.repeat(40), '2'.repeat(40)];

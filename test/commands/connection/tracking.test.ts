@@ -4,7 +4,7 @@
 import { expect, test } from 'vitest';
 import { ERRORS, prefixesOverlap } from '../../../src/base/errors.js';
 import { judgeTracking } from '../../../src/commands/connection/tracking.js';
-import type { TrackingOptions, TrackingState } from '../../../src/commands/connection/tracking-door.js';
+import type { TrackingOptions, TrackingState } from '../../../src/commands/connection/tracking-api.js';
 
 const PLAIN: TrackingOptions = {
   hearsAll: false,

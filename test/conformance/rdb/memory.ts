@@ -9,7 +9,7 @@
  */
 import { join } from 'node:path';
 import { allInRedis, Tally } from '../../../src/cli/rdb/rdb-tally.js';
-import { RdbFile, type RdbKey } from '../../../src/kit/rdb/rdb-file.js';
+import { RdbFile, type RdbKey } from '../../../src/tools/rdb/rdb-file.js';
 import { seeded } from '../../golden/chance.mjs';
 import { printTotals } from '../slice.mjs';
 import { dropFolder, randomCommands, scratchFolder, withRealServer } from './real.js';

@@ -4,7 +4,7 @@
  * Three tables: values for CONFIG SET, made from the rows of our own table so that a wrong limit in it shows; files for
  * CONFIG REWRITE; files and command lines for the start.
  */
-import { DIRECTIVES, type DirectiveRow } from '../../../src/node/config-table.js';
+import { DIRECTIVES, type DirectiveRow } from '../../../src/node/config/table.js';
 
 /** Texts that are wrong, or odd, for every directive. */
 const ODD = ['', ' ', 'maybe', 'YES', 'No', '1 2', '-1', '007', '+5', '1.5', '0x10', '99999999999999999999', 'a b c'];

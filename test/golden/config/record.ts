@@ -16,8 +16,8 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { Config } from '../../../src/node/config.js';
-import { pagesWorld } from '../../../src/node/config/world.js';
+import { Config } from '../../../src/node/config/config.js';
+import { pagesWorld } from '../../../src/node/config/env.js';
 import { Client } from '../../support/client.mjs';
 import { freePort } from '../../support/launcher.mjs';
 import { decodeTagged } from '../../support/resp.mjs';

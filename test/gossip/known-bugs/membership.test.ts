@@ -2,8 +2,8 @@
 
 import { expect, test } from 'vitest';
 import { Cluster } from '../../../src/gossip/cluster.js';
-import { decodePacket, encodePacket, type Packet } from '../../../src/gossip/packet-codec.js';
-import { FLAG } from '../../../src/gossip/packet-layout.js';
+import { decodePacket, encodePacket, type Packet } from '../../../src/gossip/bus/packet-codec.js';
+import { FLAG } from '../../../src/gossip/bus/packet-layout.js';
 import { emptyBitmap } from '../../../src/slots/slot-set.js';
 import { defaultOptions, idOf, loneNode } from '../stage/lone-node.js';
 import type { World } from '../stage/mini-world.js';

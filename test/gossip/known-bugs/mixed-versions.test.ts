@@ -7,8 +7,8 @@
  * byte. A whole cluster of both is scenario `redis-12604` of the simulator.
  */
 import { expect, test } from 'vitest';
-import { decodePacket, encodePacket, type Packet } from '../../../src/gossip/packet-codec.js';
-import { FLAG } from '../../../src/gossip/packet-layout.js';
+import { decodePacket, encodePacket, type Packet } from '../../../src/gossip/bus/packet-codec.js';
+import { FLAG } from '../../../src/gossip/bus/packet-layout.js';
 import { idOf } from '../stage/lone-node.js';
 import { agree, follow, SIX, sixNodes, storyOf } from '../stage/scenes.js';
 import { hear, heartbeatOf } from '../stage/words.js';

@@ -1,8 +1,8 @@
 /** Known bugs about packets that come late, and about who follows whom: the number is that of the list of reports. */
 
 import { expect, test } from 'vitest';
-import type { Packet, Sender } from '../../../src/gossip/packet-codec.js';
-import { FLAG } from '../../../src/gossip/packet-layout.js';
+import type { Packet, Sender } from '../../../src/gossip/bus/packet-codec.js';
+import { FLAG } from '../../../src/gossip/bus/packet-layout.js';
 import { bitmapOf } from '../../../src/slots/slot-set.js';
 import { idOf } from '../stage/lone-node.js';
 import type { World } from '../stage/mini-world.js';

@@ -3,7 +3,7 @@
 import type { Cluster } from '../../../src/gossip/cluster.js';
 import type { ClusterOptions } from '../../../src/gossip/cluster-state.js';
 import type { LinkId, Millis, SavedCluster } from '../../../src/gossip/node-table.js';
-import { PacketSplitter } from '../../../src/gossip/packet-splitter.js';
+import { PacketSplitter } from '../../../src/gossip/bus/packet-splitter.js';
 import type { Copy } from './copy.js';
 
 /** One direction of a TCP connection. */

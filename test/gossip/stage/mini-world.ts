@@ -15,7 +15,7 @@ import type { ClusterOptions } from '../../../src/gossip/cluster-state.js';
 import type { LinkId, Millis, SavedCluster } from '../../../src/gossip/node-table.js';
 import type { Order, OrderAnswer } from '../../../src/gossip/operator/order.js';
 import type { ClusterView } from '../../../src/gossip/operator/views.js';
-import { encodePacket, type Packet } from '../../../src/gossip/packet-codec.js';
+import { encodePacket, type Packet } from '../../../src/gossip/bus/packet-codec.js';
 import type { Clocks, Effect, Event } from '../../../src/gossip/turn.js';
 import { Agenda, seededRandom } from './agenda.js';
 import { Copy } from './copy.js';

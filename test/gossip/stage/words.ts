@@ -1,7 +1,7 @@
 /** Words put into the mouth of a node: heartbeats that it did not send, or sent long ago. */
 
-import type { Packet, Sender } from '../../../src/gossip/packet-codec.js';
-import { FLAG } from '../../../src/gossip/packet-layout.js';
+import type { Packet, Sender } from '../../../src/gossip/bus/packet-codec.js';
+import { FLAG } from '../../../src/gossip/bus/packet-layout.js';
 import { emptyBitmap } from '../../../src/slots/slot-set.js';
 import { idOf } from './lone-node.js';
 import type { World } from './mini-world.js';

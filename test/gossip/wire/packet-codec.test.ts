@@ -10,8 +10,8 @@ import {
   LastHeader,
   type Packet,
   type Sender,
-} from '../../../src/gossip/packet-codec.js';
-import * as layout from '../../../src/gossip/packet-layout.js';
+} from '../../../src/gossip/bus/packet-codec.js';
+import * as layout from '../../../src/gossip/bus/packet-layout.js';
 import { decoded, GOLDEN, goldenBytes, goldenPacket, readGolden } from './golden-packets.js';
 import { tries } from '../../support/tries.js';
 

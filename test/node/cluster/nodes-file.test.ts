@@ -6,7 +6,7 @@ import type { SavedCluster } from '../../../src/gossip/node-table.js';
 import { formatNodesConf, parseNodesConf } from '../../../src/gossip/nodes-conf.js';
 import { NodesFile } from '../../../src/node/cluster/nodes-file.js';
 import { Random } from '../../../src/sim/random.js';
-import { Disk, DiskFiles } from '../../../src/sim/world/disk.js';
+import { Disk, DiskFiles } from '../../../src/sim/simulation/disk.js';
 import { loneNode } from '../../gossip/stage/lone-node.js';
 import { LoneNode, TestHost } from '../../support/lone-node.js';
 

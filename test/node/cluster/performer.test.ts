@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { type ByteLink, FileError, type LogFile } from '../../../src/base/host.js';
 import type { Care, Effect } from '../../../src/gossip/turn.js';
 import { NodesFile } from '../../../src/node/cluster/nodes-file.js';
-import { type ClusterHooks, type Links, EffectRunner } from '../../../src/node/cluster/performer.js';
+import { type ClusterHooks, type Links, EffectRunner } from '../../../src/node/cluster/effect-runner.js';
 import { loneNode } from '../../gossip/stage/lone-node.js';
 import { heartbeatOf } from '../../gossip/stage/words.js';
 import { TestHost } from '../../support/lone-node.js';
@@ -44,7 +44,8 @@ function performer({ path = 'nodes.conf', fails = 'nothing' } = {}) {
       return open(at);
     },
     syncDirectory: (at: string) => note(`wait for folder ${at}`),
-    syncDirectoryInBackground: (at: string, done: (error: FileError | null) => void) => later(`synced folder ${at}`, done),
+    syncDirectoryInBackground: (at: string, done: (error: FileError | null) => void) =>
+      later(`synced folder ${at}`, done),
   });
   const told = (what: string) => (): void => void diary.push(what);
   const consequences: ClusterHooks = {

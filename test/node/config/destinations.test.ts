@@ -2,13 +2,13 @@
 import { describe, expect, test } from 'vitest';
 import { restore } from '../../../src/gossip/members/restore.js';
 import { parseNodesConf } from '../../../src/gossip/nodes-conf.js';
-import type { Config } from '../../../src/node/config.js';
-import { DIRECTIVES } from '../../../src/node/config-table.js';
+import type { Config } from '../../../src/node/config/config.js';
+import { DIRECTIVES } from '../../../src/node/config/table.js';
 import { parseCommandLine } from '../../../src/node/config/command-line.js';
 import { rewriteConfig } from '../../../src/node/config/rewrite.js';
-import { pagesWorld } from '../../../src/node/config/world.js';
+import { pagesWorld } from '../../../src/node/config/env.js';
 import { Stage } from '../../../src/sim/scenarios/stage.js';
-import { Simulation } from '../../../src/sim/world/world.js';
+import { Simulation } from '../../../src/sim/simulation/simulation.js';
 import { LoneNode } from '../../support/lone-node.js';
 
 const POD_NAME = 'redis-cluster-0.redis-headless.prod.svc.cluster.local.x';

@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { parseCommandLine } from '../../../src/node/config/command-line.js';
 import { rewriteConfig } from '../../../src/node/config/rewrite.js';
 import { textOf } from '../../../src/node/config/file/text.js';
-import { pagesWorld } from '../../../src/node/config/world.js';
+import { pagesWorld } from '../../../src/node/config/env.js';
 
 const started = (file: string | Uint8Array, ...argv: string[]) =>
   parseCommandLine(

@@ -3,9 +3,9 @@
  * redis-server 7.0.15 with the same file, but where a test says otherwise.
  */
 import { describe, expect, test } from 'vitest';
-import { isCommandName } from '../../../src/node/access/command-names.js';
+import { isCommandName } from '../../../src/node/acl/command-names.js';
 import { parseCommandLine } from '../../../src/node/config/command-line.js';
-import { pagesWorld } from '../../../src/node/config/world.js';
+import { pagesWorld } from '../../../src/node/config/env.js';
 import { Node } from '../../../src/node/node.js';
 import { LoneNode, TestHost } from '../../support/lone-node.js';
 

@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { Random } from '../../../src/sim/random.js';
-import { Disk, DiskFiles } from '../../../src/sim/world/disk.js';
+import { Disk, DiskFiles } from '../../../src/sim/simulation/disk.js';
 import { tries } from '../../support/tries.js';
 import { type Pages, ServerOn } from './server-on.js';
 

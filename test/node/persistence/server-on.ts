@@ -1,7 +1,7 @@
 /**
  * A lone node on files that are there already: what a restart finds.
  */
-import { TO_NOBODY } from '../../../src/embed/inside/host.js';
+import { TO_NOBODY } from '../../../src/embed/in-process/host.js';
 import { FileError, type Files, type LogFile } from '../../../src/base/host.js';
 import type { Node } from '../../../src/node/node.js';
 import { nodeOn, TestConnection, TestHost } from '../../support/lone-node.js';

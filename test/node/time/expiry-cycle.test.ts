@@ -1,6 +1,6 @@
 /** Active expiry has the time that it has in Redis, in slices. Here each look at the clock takes a quarter of a ms. */
 import { expect, test } from 'vitest';
-import { Expiry } from '../../../src/keyspace/upkeep/expiry.js';
+import { Expiry } from '../../../src/keyspace/maintenance/expiry.js';
 import { ExpiryCycle } from '../../../src/node/time/expiry-cycle.js';
 import { Commander } from '../../support/commander.js';
 

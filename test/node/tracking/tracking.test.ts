@@ -2,7 +2,7 @@
  * Client-side caching within a whole node: what it costs, its limit, and where it is better than 7.0.15.
  */
 import { describe, expect, test } from 'vitest';
-import { ALERT } from '../../../src/commands/gate.js';
+import { ALERT } from '../../../src/commands/command-checks.js';
 import { keySlot } from '../../../src/slots/key-slot.js';
 import { LoneNode, type TestConnection } from '../../support/lone-node.js';
 

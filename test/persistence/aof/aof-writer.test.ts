@@ -5,7 +5,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { HASH_TABLE, SET_TABLE, STRING_EMBSTR, ZSET_TREE } from '../../../src/keyspace/entry.js';
-import type { Database } from '../../../src/keyspace/keyspace.js';
+import type { Database } from '../../../src/keyspace/database.js';
 import { eachKey } from '../../../src/keyspace/scan.js';
 import { AofWriter, timestampAnnotation } from '../../../src/persistence/aof/aof-writer.js';
 import type { KeyWriter } from '../../../src/persistence/key-writer.js';

@@ -5,7 +5,7 @@
 import { describe, expect, test, vi } from 'vitest';
 import { type FoundKey, RdbInspector, type Visitor } from '../../../src/persistence/inspect/inspector.js';
 import { RdbInput } from '../../../src/persistence/rdb-input.js';
-import type { Database } from '../../../src/keyspace/keyspace.js';
+import type { Database } from '../../../src/keyspace/database.js';
 import { feedAll, goldenFile, handMade } from '../files.js';
 
 const KEY_A = [0, 1, 97, 1, 120]; // the string x under the key a

@@ -4,7 +4,7 @@
  *   1-1 a=1 b=2, 2-0 c=3 │ last 2-0 first 1-1 deleted 0-0 added 2 │ group workers 2-0 2 [1-1 alice 1700000000000 1] …
  */
 import { Slice } from '../../../src/base/slice.js';
-import type { Database } from '../../../src/keyspace/keyspace.js';
+import type { Database } from '../../../src/keyspace/database.js';
 import { RIGHT } from '../../../src/keyspace/types/door.js';
 import { StreamCursor } from '../../../src/keyspace/types/stream.js';
 import { PendingCursor } from '../../../src/keyspace/types/stream-groups.js';

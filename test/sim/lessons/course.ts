@@ -3,8 +3,8 @@
  */
 import type { Lesson } from '../../../src/sim/lessons/lesson.js';
 import { LESSONS } from '../../../src/sim/lessons/table.js';
-import { Show } from '../../../src/sim/show/show.js';
-import type { Deed, Mark, MarkKind, NodePicture, Picture } from '../../../src/sim/show/terms.js';
+import { Show } from '../../../src/sim/playback/show.js';
+import type { Deed, Mark, MarkKind, NodePicture, Picture } from '../../../src/sim/playback/terms.js';
 
 const BEAT_MS = 100;
 

@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { LESSONS } from '../../../src/sim/lessons/table.js';
 import { join, split, type } from '../../../src/sim/lessons/see.js';
-import type { Deed, Picture } from '../../../src/sim/show/terms.js';
+import type { Deed, Picture } from '../../../src/sim/playback/terms.js';
 import { Course } from './course.js';
 
 const TEACHING = readFileSync(new URL('../../../docs/TEACHING.md', import.meta.url), 'utf8');

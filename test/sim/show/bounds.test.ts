@@ -1,8 +1,8 @@
 /** Plots of strangers: what cannot be played is refused in words, and whatever is done in a run, it goes on. */
 import { expect, it, test } from 'vitest';
 import { Random } from '../../../src/sim/random.js';
-import { Show } from '../../../src/sim/show/show.js';
-import type { Deed, Plot } from '../../../src/sim/show/terms.js';
+import { Show } from '../../../src/sim/playback/show.js';
+import type { Deed, Plot } from '../../../src/sim/playback/terms.js';
 import { seeds } from '../../support/tries.js';
 
 const PROPS = { lessons: [], lua: null };

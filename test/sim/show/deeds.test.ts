@@ -1,7 +1,7 @@
 /** Each deed does what it says, in the world, and one that makes no sense is refused in words. */
 import { describe, expect, it } from 'vitest';
-import { Show } from '../../../src/sim/show/show.js';
-import type { Deed, Mark, NodePicture, Plot } from '../../../src/sim/show/terms.js';
+import { Show } from '../../../src/sim/playback/show.js';
+import type { Deed, Mark, NodePicture, Plot } from '../../../src/sim/playback/terms.js';
 
 const PLOT: Plot = { seed: 3, primaries: 3, replicasEach: 0, loners: 0, clients: 0, conf: [], lesson: null, steps: [] };
 

@@ -1,8 +1,8 @@
 /** Links to a run: what is sent is what is seen, whatever it is; and what strangers send does no harm. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { linkOf, readLink } from '../../../src/sim/show/link.js';
-import type { Deed, Plot } from '../../../src/sim/show/terms.js';
+import { linkOf, readLink } from '../../../src/sim/playback/link.js';
+import type { Deed, Plot } from '../../../src/sim/playback/terms.js';
 import { tries } from '../../support/tries.js';
 
 const PLOT: Plot = {

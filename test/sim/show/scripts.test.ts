@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { compileLua } from '../../../src/server/lua-module.js';
 import { THREE } from '../../../src/sim/lessons/see.js';
-import { Show } from '../../../src/sim/show/show.js';
+import { Show } from '../../../src/sim/playback/show.js';
 
 it('an endless script makes its node busy, and can be killed', () => {
   const show = new Show({ ...THREE, lesson: null, steps: [] }, { lessons: [], lua: compileLua() });

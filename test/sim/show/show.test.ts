@@ -1,7 +1,7 @@
 /** A run is looked at, gone back in and touched: the same plot gives the same run, a deed another future. */
 import { expect, test } from 'vitest';
-import { Show } from '../../../src/sim/show/show.js';
-import type { Plot } from '../../../src/sim/show/terms.js';
+import { Show } from '../../../src/sim/playback/show.js';
+import type { Plot } from '../../../src/sim/playback/terms.js';
 
 const PLOT: Plot = { seed: 7, primaries: 3, replicasEach: 1, loners: 0, clients: 0, conf: [], lesson: null, steps: [] };
 const PROPS = { lessons: [], lua: null };

@@ -1,8 +1,8 @@
 /** What a node answers to "why", in a small world; and that asking leaves no trace in it. */
 import { expect, test } from 'vitest';
 import { Stage } from '../../../src/sim/scenarios/stage.js';
-import type { Fact, Question } from '../../../src/sim/show/terms.js';
-import { answerTo } from '../../../src/sim/show/why.js';
+import type { Fact, Question } from '../../../src/sim/playback/terms.js';
+import { answerTo } from '../../../src/sim/playback/why.js';
 
 /** Six nodes; names are known even of the dead. */
 function sixNodes(seed: number): { stage: Stage; ask: (question: Question) => unknown } {

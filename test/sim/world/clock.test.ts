@@ -1,7 +1,7 @@
 /** Virtual time: order is all there is. */
 import { expect, test } from 'vitest';
 import { Random } from '../../../src/sim/random.js';
-import { Clock } from '../../../src/sim/world/clock.js';
+import { Clock } from '../../../src/sim/simulation/clock.js';
 
 const never = (): boolean => false;
 

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { FileError } from '../../../src/base/host.js';
 import { Random } from '../../../src/sim/random.js';
-import { Disk, DiskFiles } from '../../../src/sim/world/disk.js';
+import { Disk, DiskFiles } from '../../../src/sim/simulation/disk.js';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
 

@@ -1,7 +1,7 @@
 /** A machine that stands still: what it was given meanwhile is done as soon as it goes on, and no later. */
 import { expect, test } from 'vitest';
-import type { Machine } from '../../../src/sim/world/machine.js';
-import { Simulation } from '../../../src/sim/world/world.js';
+import type { Machine } from '../../../src/sim/simulation/machine.js';
+import { Simulation } from '../../../src/sim/simulation/simulation.js';
 
 function started(): { sim: Simulation; machine: Machine; works: () => boolean } {
   const sim = new Simulation(1);

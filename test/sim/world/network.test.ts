@@ -1,9 +1,9 @@
 /** The network: streams keep their order, links overtake each other, cuts hold back and lose nothing. */
 import { describe, expect, test } from 'vitest';
 import { Random } from '../../../src/sim/random.js';
-import { Clock } from '../../../src/sim/world/clock.js';
-import type { End } from '../../../src/sim/world/end.js';
-import { Network, type Party } from '../../../src/sim/world/network.js';
+import { Clock } from '../../../src/sim/simulation/clock.js';
+import type { End } from '../../../src/sim/simulation/end.js';
+import { Network, type Party } from '../../../src/sim/simulation/network.js';
 
 class Person implements Party {
   readonly aheadMs = 0;

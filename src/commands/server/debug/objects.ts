@@ -6,7 +6,7 @@
 import { ERRORS } from '../../../base/errors.js';
 import { hasMembers, LIST, NONE } from '../../../keyspace/entry.js';
 import { SLOT_COUNT } from '../../../slots/slot-set.js';
-import type { Database } from '../../../keyspace/keyspace.js';
+import type { Database } from '../../../keyspace/database.js';
 import { RIGHT, LEFT } from '../../../keyspace/types/door.js';
 import { LISTPACK_FRAME } from '../../../keyspace/types/structures/listpack.js';
 import { readInteger } from '../../arguments.js';

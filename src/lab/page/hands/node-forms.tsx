@@ -4,7 +4,7 @@
  */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { NodePicture, SlotRange } from '../../../sim/show/terms.js';
+import type { NodePicture, SlotRange } from '../../../sim/playback/terms.js';
 import type { Lab } from '../lab.js';
 
 // biome-ignore format: a table

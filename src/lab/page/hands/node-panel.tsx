@@ -3,7 +3,7 @@
  * shown.
  */
 import type { JSX } from 'preact';
-import type { Deed, NodePicture } from '../../../sim/show/terms.js';
+import type { Deed, NodePicture } from '../../../sim/playback/terms.js';
 import type { Lab } from '../lab.js';
 import { Panel } from '../panel.js';
 import { Why } from '../read/why.js';

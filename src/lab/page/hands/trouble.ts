@@ -2,7 +2,7 @@
  * Troubles of a picture, in words, and the deeds that end it. Ways that are cut are told as the groups of nodes that
  * cannot reach each other: a net split in two halves is one trouble, not eighteen.
  */
-import type { Deed, NodePicture, Picture, WayPicture } from '../../../sim/show/terms.js';
+import type { Deed, NodePicture, Picture, WayPicture } from '../../../sim/playback/terms.js';
 
 export interface Trouble {
   readonly words: string;

@@ -4,7 +4,7 @@
  */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Deed } from '../../../sim/show/terms.js';
+import type { Deed } from '../../../sim/playback/terms.js';
 import type { Lab } from '../lab.js';
 import { Panel } from '../panel.js';
 

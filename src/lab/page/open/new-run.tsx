@@ -4,7 +4,7 @@
  */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Plot } from '../../../sim/show/terms.js';
+import type { Plot } from '../../../sim/playback/terms.js';
 import { Dialog } from '../dialog.js';
 import type { Lab } from '../lab.js';
 

@@ -4,7 +4,7 @@
  */
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { linkOf } from '../../../sim/show/link.js';
+import { linkOf } from '../../../sim/playback/link.js';
 import { Dialog } from '../dialog.js';
 import type { Lab } from '../lab.js';
 

@@ -3,7 +3,7 @@
  * that do not apply are left out. docs/EXPLAIN.md says what each of them means.
  */
 import type { JSX } from 'preact';
-import type { Answer, Fact, Question } from '../../../sim/show/terms.js';
+import type { Answer, Fact, Question } from '../../../sim/playback/terms.js';
 import type { Subject } from '../../rules/reasons.js';
 import { RuleOf } from './rule.js';
 

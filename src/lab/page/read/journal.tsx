@@ -4,7 +4,7 @@
  */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Mark } from '../../../sim/show/terms.js';
+import type { Mark } from '../../../sim/playback/terms.js';
 import type { Lab } from '../lab.js';
 import { momentText } from '../time/moment.js';
 import { sentenceOf, TOLD } from './sentence.js';

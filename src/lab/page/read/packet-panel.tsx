@@ -4,7 +4,7 @@
  */
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import type { PacketField, PacketPicture } from '../../../sim/show/terms.js';
+import type { PacketField, PacketPicture } from '../../../sim/playback/terms.js';
 import type { Lab } from '../lab.js';
 import { Panel } from '../panel.js';
 import { Shape } from '../stage/legend.js';

@@ -4,7 +4,7 @@
  */
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import type { Answer, Question } from '../../../sim/show/terms.js';
+import type { Answer, Question } from '../../../sim/playback/terms.js';
 import { useInSight } from '../in-sight.js';
 import type { Lab } from '../lab.js';
 import { momentText } from '../time/moment.js';

@@ -3,7 +3,7 @@
  * acknowledged and is gone is what a cluster must answer for, so it stands out.
  */
 import type { JSX } from 'preact';
-import type { ClientPicture } from '../../../sim/show/terms.js';
+import type { ClientPicture } from '../../../sim/playback/terms.js';
 import type { Point } from './places.js';
 
 export function ClientCard({ client, place }: { client: ClientPicture; place: Point }): JSX.Element {

@@ -2,7 +2,7 @@
  * Draws what moves: the ring of slots, the net, what nodes think of each other, and everything that flies. Nothing here
  * decides; a frame takes about a millisecond, so that a small machine keeps up with its screen.
  */
-import type { Flight, Look, NodePicture, Picture, WayPicture } from '../../../sim/show/terms.js';
+import type { Flight, Look, NodePicture, Picture, WayPicture } from '../../../sim/playback/terms.js';
 import { LOOK_OF, LOOKS } from './looks.js';
 import { type Arc, arcsOf } from './owners.js';
 import { angleOf, between, edgeOf, grown, onOval, type Places, type Point, SLOTS } from './places.js';

@@ -2,7 +2,7 @@
  * How each kind of packet is drawn: a shape of its own, and the colour of its family. The same path serves the canvas
  * and the legend; its middle is 0,0 and it is some twelve pixels wide.
  */
-import type { Look } from '../../../sim/show/terms.js';
+import type { Look } from '../../../sim/playback/terms.js';
 
 export interface LookRow {
   readonly look: Look;

@@ -3,7 +3,7 @@
  * hears the same.
  */
 import type { JSX } from 'preact';
-import type { NodePicture } from '../../../sim/show/terms.js';
+import type { NodePicture } from '../../../sim/playback/terms.js';
 import type { Lab } from '../lab.js';
 import { slotCount } from './owners.js';
 import type { Point } from './places.js';

@@ -2,7 +2,7 @@
  * Owners of the slots, by the nodes' own word: the ring as arcs, each with no, one or several of them. Two nodes that
  * do not know of each other may both hold the same slots for theirs; then the arc has both.
  */
-import type { NodePicture } from '../../../sim/show/terms.js';
+import type { NodePicture } from '../../../sim/playback/terms.js';
 import { SLOTS } from './places.js';
 
 export interface Arc {

@@ -4,7 +4,7 @@
  */
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import type { Deed } from '../../../sim/show/terms.js';
+import type { Deed } from '../../../sim/playback/terms.js';
 import type { Lab, Selected } from '../lab.js';
 import { ClientCard } from './client-card.js';
 import { coloursOf, type Frame, Painter, placeOf } from './draw.js';

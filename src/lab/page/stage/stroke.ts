@@ -2,7 +2,7 @@
  * A stroke over the stage as deeds: each link that it crosses is cut, both ways. Nodes that lose the same partners
  * share one deed, so a stroke right through the ring is two of them.
  */
-import type { Deed } from '../../../sim/show/terms.js';
+import type { Deed } from '../../../sim/playback/terms.js';
 import { doCross, type Point } from './places.js';
 
 export function cutsOf(nodes: ReadonlyMap<string, Point>, from: Point, to: Point): Deed[] {

@@ -7,7 +7,7 @@
  * Time passes only as far as there are pictures: where the simulator is slower than the pace, time is slower, too. One
  * request is on its way at a time, so that answers come in order and a new wish replaces one that was not sent yet.
  */
-import type { Flight, Picture, View } from '../../../sim/show/terms.js';
+import type { Flight, Picture, View } from '../../../sim/playback/terms.js';
 
 /** Virtual time over real time: a packet takes 30 to 90 ms, a failover some seconds. */
 export const PACES = [0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10];

@@ -3,7 +3,7 @@
  * moment keeps its place for a while.
  */
 import type { JSX } from 'preact';
-import type { Mark } from '../../../sim/show/terms.js';
+import type { Mark } from '../../../sim/playback/terms.js';
 import { type Lab, MATTERS } from '../lab.js';
 import { momentText } from './moment.js';
 

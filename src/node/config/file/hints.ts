@@ -3,7 +3,7 @@
  * hands. '' where there is nothing to say.
  */
 import { nearest } from './nearest.js';
-import type { Config } from '../../config.js';
+import type { Config } from '../config.js';
 import type { LookAlike } from './look-alikes.js';
 import { cText, splitArguments } from '../setting.js';
 

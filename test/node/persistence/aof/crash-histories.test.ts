@@ -6,7 +6,7 @@
  */
 import { afterAll, expect, test } from 'vitest';
 import { Random } from '../../../../src/sim/random.js';
-import { Disk } from '../../../../src/sim/world/disk.js';
+import { Disk } from '../../../../src/sim/simulation/disk.js';
 import type { TestConnection } from '../../../support/lone-node.js';
 import { tries } from '../../../support/tries.js';
 import { Life, numberAt, startsOn } from './one-life.js';

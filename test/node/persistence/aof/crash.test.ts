@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { Random } from '../../../../src/sim/random.js';
-import { Disk } from '../../../../src/sim/world/disk.js';
+import { Disk } from '../../../../src/sim/simulation/disk.js';
 import { tries } from '../../../support/tries.js';
 import { Life, numberAt, startsOn } from './one-life.js';
 import type { LogServer } from './server-with-log.js';

@@ -3,7 +3,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { Random } from '../../../../src/sim/random.js';
-import { Disk } from '../../../../src/sim/world/disk.js';
+import { Disk } from '../../../../src/sim/simulation/disk.js';
 import { INCR, type LogServer, MANIFEST, serverWithLog, textOf, written } from './server-with-log.js';
 
 const SECOND = 'appendonlydir/appendonly.aof.2.incr.aof';

@@ -2,7 +2,7 @@
  * A server with an append-only file that dies at one of its I/O steps, and the start on what it leaves.
  */
 import { expect } from 'vitest';
-import type { Disk } from '../../../../src/sim/world/disk.js';
+import type { Disk } from '../../../../src/sim/simulation/disk.js';
 import { type LogServer, serverWithLog } from './server-with-log.js';
 
 class Death extends Error {}

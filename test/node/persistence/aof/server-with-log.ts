@@ -3,7 +3,7 @@
  * is noted in order.
  */
 import { Random } from '../../../../src/sim/random.js';
-import { Disk, DiskFiles } from '../../../../src/sim/world/disk.js';
+import { Disk, DiskFiles } from '../../../../src/sim/simulation/disk.js';
 import type { TestConnection } from '../../../support/lone-node.js';
 import { ServerOn } from '../server-on.js';
 

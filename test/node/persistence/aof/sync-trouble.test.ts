@@ -4,7 +4,7 @@
 import { describe, expect, test } from 'vitest';
 import { FileError } from '../../../../src/base/host.js';
 import { Random } from '../../../../src/sim/random.js';
-import { Disk } from '../../../../src/sim/world/disk.js';
+import { Disk } from '../../../../src/sim/simulation/disk.js';
 import { ServerOn } from '../server-on.js';
 import { serverWithLog } from './server-with-log.js';
 

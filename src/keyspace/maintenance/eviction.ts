@@ -1,0 +1,187 @@
+/**
+ * maxmemory: which key goes when there is no room.
+ *
+ *   a few keys from a random place on ──▶ pool of the sixteen stalest seen ──▶ the stalest that still exists goes
+ *
+ * The pool lives from call to call, so that a handful of samples a time comes near to true LRU, LFU or TTL order. It
+ * knows a key by its slot, hash and address: one that has moved since was written since, and is passed over. The
+ * random policies draw lots among the samples.
+ *
+ * HOT: a cache that is full evicts for each write. `t` is a slot's table, `e` an entry. bench: --parts roles
+ */
+import { SLOT_COUNT } from '../../slots/slot-set.js';
+import type { Engine } from '../engine.js';
+import { EXTRA, HASH, NEXT, NONE, SEG_MASK, SEG_SHIFT } from '../entry.js';
+import { EVENT } from '../events.js';
+import type { Database } from '../database.js';
+import { buryDead, nextSlot, randomSlot } from '../scan.js';
+
+const POOL_SIZE = 16;
+/** Share of all keys that chance puts into no slot of a big database. */
+const CROWDED_SHARE = 1 / 1024;
+
+export type Policy =
+  | 'noeviction'
+  | 'allkeys-lru'
+  | 'allkeys-lfu'
+  | 'allkeys-random'
+  | 'volatile-lru'
+  | 'volatile-lfu'
+  | 'volatile-random'
+  | 'volatile-ttl';
+
+class Candidate {
+  staleness = 0;
+  database = 0;
+  slot = 0;
+  hash = 0;
+  entry = NONE;
+}
+
+export class Eviction {
+  policy: Policy = 'noeviction';
+  /** maxmemory-samples. */
+  samples = 5;
+  /** The first `pooled` of these count, the stalest last. */
+  private readonly pool = Array.from({ length: POOL_SIZE }, () => new Candidate());
+  private pooled = 0;
+  private nextDatabase = 0;
+  private volatileOnly = false;
+  private byChance = false;
+
+  constructor(private readonly engine: Engine) {}
+
+  /** Removes one key. False where the policy has none to give. */
+  evictOne(lazily: boolean): boolean {
+    if (this.policy === 'noeviction') return false;
+    this.volatileOnly = this.policy.startsWith('volatile');
+    this.byChance = this.policy === 'allkeys-random' || this.policy === 'volatile-random';
+    while (this.byChance ? this.sampleNext() : this.sampleAll())
+      while (this.pooled > 0) {
+        const candidate = this.pool[--this.pooled];
+        const db = this.engine.database(candidate.database);
+        if (!this.isThere(db, candidate) || !this.mayGo(db, candidate.entry)) continue;
+        this.evict(db, candidate.entry, lazily);
+        return true;
+      }
+    return false;
+  }
+
+  private evict(db: Database, e: number, lazily: boolean): void {
+    // An observer that looks at a dead key would remove it under our hands.
+    if (this.engine.mayExpire && buryDead(db, e)) return void this.engine.lazyFree.settle();
+    const { lazyFree, observer, stopwatch } = this.engine;
+    this.engine.evictedKeys++;
+    observer?.keyChanged(db.index, db.bytes(e), db.keyOffset(e), db.keyLength(e), EVENT.evicted);
+    db.propagateDeletion(e, lazily);
+    stopwatch?.start();
+    if (lazily) db.removeLazily(e);
+    else {
+      db.remove(e);
+      lazyFree.settle();
+    }
+    stopwatch?.stop('eviction-del');
+  }
+
+  private mayGo(db: Database, e: number): boolean {
+    return !this.volatileOnly || (db.meta(e) & EXTRA) !== 0;
+  }
+
+  private isThere(db: Database, { slot, hash, entry }: Candidate): boolean {
+    let e = db.size === 0 ? NONE : this.engine.tables.firstOf(db.slotTable(slot), hash);
+    while (e !== NONE && e !== entry) e = this.wordOf(e, NEXT);
+    return e !== NONE && this.wordOf(e, HASH) === hash;
+  }
+
+  private wordOf(e: number, word: number): number {
+    return this.engine.arena.i32[e >>> SEG_SHIFT][((e & SEG_MASK) << 1) + word];
+  }
+
+  // ── samples: false where there is nothing to choose from ──────────────────
+
+  private sampleAll(): boolean {
+    let any = false;
+    for (let i = 0; i < this.engine.databaseCount; i++) if (this.sample(this.engine.database(i))) any = true;
+    return any;
+  }
+
+  /** Fills the pool anew, from the database whose turn it is. */
+  private sampleNext(): boolean {
+    const { databaseCount } = this.engine;
+    this.forgetPool();
+    for (let i = 0; i < databaseCount; i++)
+      if (this.sample(this.engine.database(this.nextDatabase++ % databaseCount))) return true;
+    return false;
+  }
+
+  private sample(db: Database): boolean {
+    const count = this.volatileOnly ? db.volatileCount : db.size;
+    if (count === 0) return false;
+    for (let left = Math.min(this.samples, count); left > 0; ) {
+      const slot = randomSlot(db);
+      // Keys that a hash tag has crowded into a slot may be all alike: one stands for the rest, unless all are wanted.
+      const isCrowded = left < count && db.keysInSlot(slot) > db.size * CROWDED_SHARE;
+      left -= this.sampleNeighbours(db, slot, isCrowded ? 1 : left);
+    }
+    return true;
+  }
+
+  /** Considers keys that their hashes have made neighbours, and returns how many: to draw each takes far longer. */
+  private sampleNeighbours(db: Database, first: number, enough: number): number {
+    for (let slot = first, skipped = this.engine.random(), seen = 0; ; skipped = 0) {
+      if (!this.volatileOnly || db.volatileInSlot[slot] > 0) seen += this.sampleSlot(db, slot, skipped, enough - seen);
+      if (seen >= enough) return seen;
+      slot = nextSlot(db, slot);
+      if (slot === SLOT_COUNT) slot = nextSlot(db, -1);
+    }
+  }
+
+  /** Considers whole buckets behind a share of them that is skipped, until it has enough keys; returns how many. */
+  private sampleSlot(db: Database, slot: number, skipped: number, enough: number): number {
+    const { tables } = this.engine;
+    const t = db.slotTable(slot);
+    const buckets = tables.bucketCount(t);
+    let seen = 0;
+    for (let bucket = Math.floor(skipped * buckets); bucket < buckets && seen < enough; bucket++)
+      for (let e = tables.bucketHead(t, bucket); e !== NONE; e = this.wordOf(e, NEXT)) {
+        if (!this.mayGo(db, e)) continue;
+        this.consider(db, slot, e);
+        seen++;
+      }
+    return seen;
+  }
+
+  // ── the pool ──────────────────────────────────────────────────────────────
+
+  private consider(db: Database, slot: number, e: number): void {
+    const staleness = this.stalenessOf(db, e);
+    const { pool, pooled } = this;
+    if (pooled === POOL_SIZE && staleness <= pool[0].staleness) return;
+    let at = 0;
+    while (at < pooled && pool[at].entry !== e) at++;
+    if (at === POOL_SIZE)
+      at = 0; // the freshest gives way
+    else if (at === pooled) this.pooled++;
+    const candidate = pool[at];
+    for (; at > 0 && pool[at - 1].staleness > staleness; at--) pool[at] = pool[at - 1];
+    for (; at + 1 < this.pooled && pool[at + 1].staleness < staleness; at++) pool[at] = pool[at + 1];
+    pool[at] = candidate;
+    candidate.staleness = staleness;
+    candidate.database = db.index;
+    candidate.slot = slot;
+    candidate.hash = this.wordOf(e, HASH);
+    candidate.entry = e;
+  }
+
+  private stalenessOf(db: Database, e: number): number {
+    if (this.byChance) return this.engine.random();
+    if (this.policy === 'volatile-ttl') return -db.expireAt(e);
+    const { usageClock, usage, now } = this.engine;
+    return usageClock.staleness(usage, db.meta(e) & ~0xff, now);
+  }
+
+  /** The policy changed: what the pool holds was ordered by another one. */
+  forgetPool(): void {
+    this.pooled = 0;
+  }
+}

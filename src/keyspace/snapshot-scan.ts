@@ -1,0 +1,167 @@
+/**
+ * Tracks the keys that a snapshot has yet to emit, with one bit per entry and a scan that finds the unmarked ones.
+ *
+ *   start     Every database flips its `mark`, which unmarks all its keys without writing to them.
+ *   running   An emitted key is marked. A new key is marked when it is linked, as it is not part of the snapshot.
+ *             Before an unmarked key is modified, deleted or moved, the guard emits it.
+ *   end       All keys are marked again. After an abort, `Engine.sweepSome` continues the scan to mark the rest.
+ *
+ * The scan misses no key. Unlinking an entry notifies the guard first, and a replacement entry inherits the mark, so an
+ * unmarked key has been in its table since the start. The reverse-binary cursor (slot-table.ts) returns every such key
+ * however buckets split and merge. A key that is visited twice is already marked the second time. A database is
+ * identified by its index at the start, which follows its keys through SWAPDB and flushes.
+ *
+ * The sweep after an abort needs no guard: a value that moves to another key is linked as a new, marked entry.
+ */
+import { SLOT_COUNT } from '../slots/slot-set.js';
+import { cursorBehind, halfOf } from './types/structures/buckets.js';
+import { NO_SNAPSHOT, type Database } from './database.js';
+import type { Engine } from './engine.js';
+import { EMITTED, type Kind, META, NEXT, NONE, SEG_MASK, SEG_SHIFT } from './entry.js';
+import { nextSlot } from './scan.js';
+
+/** The number of cursor positions per step. Each covers one or two buckets. */
+const BATCH = 128;
+/** The last word of a 64-byte entry, which is usually in a second cache line. */
+const LAST_WORD = 15;
+
+export interface SnapshotProgress {
+  readonly keys: number;
+  readonly keysAtBegin: number;
+  /** The number of keys emitted ahead of the scan because they were about to be modified. */
+  readonly keysAhead: number;
+  /** The highest `heldBytes` so far. */
+  readonly peakBytes: number;
+}
+
+/** A running snapshot, as the keyspace sees it. */
+export interface SnapshotGuard {
+  /** Bytes buffered outside the arena: keys that have been serialized but not yet consumed. */
+  readonly heldBytes: number;
+  readonly progress: SnapshotProgress;
+  /** Emits a key that is about to be modified, unless it was emitted already. The entry does not move. */
+  willChange(db: Database, e: number): void;
+  /** Called when the record of a collection has moved. */
+  recordMoved(from: number, to: number): void;
+  /**
+   * Called before an unlinked entry is freed. Returns true if the guard still needs the entry and will free it later.
+   */
+  keeps(e: number, kind: Kind, record: number): boolean;
+}
+
+/**
+ * A cursor over all keys that advances by batches of buckets. The chains of a batch are followed in parallel, so that
+ * the CPU overlaps their cache misses (read-ahead.ts). HOT. bench: saving
+ */
+export class SnapshotScan {
+  /** The entries of the last batch that the snapshot has not emitted yet. Valid until the next write. */
+  readonly found: number[] = [];
+  /** The used length of `found`. Truncating the array would reallocate it for every batch. */
+  foundCount = 0;
+  /** The number of cursor positions in the last batch, as a measure of its cost. */
+  positionCount = 0;
+  /** Keeps the loads from being optimised away. */
+  touched = 0;
+  /** The database of the last batch, and its index when the snapshot started. */
+  database: Database;
+  index = 0;
+  private slot = -1;
+  private cursor = 0;
+  private lastSlot = -1;
+  private lastCursor = 0;
+  /** The current entry of each chain in the batch. */
+  private readonly chains = new Int32Array(2 * BATCH);
+
+  constructor(private readonly engine: Engine) {
+    this.database = engine.database(0);
+  }
+
+  /** Advances to the next batch. Returns false at the end. */
+  next(): boolean {
+    this.foundCount = 0;
+    while (!this.seekKeys()) if (!this.nextDatabase()) return false;
+    const { database, slot } = this;
+    this.lastSlot = slot;
+    this.lastCursor = this.cursor;
+    let left = this.takeHeads(database.slotTable(slot));
+    while (left > 0) left = this.followChains(left);
+    if (this.cursor === 0) this.slot = nextSlot(database, slot);
+    return true;
+  }
+
+  /** Advances the cursor by one batch in table `t`. Returns the number of non-empty buckets in it. */
+  private takeHeads(t: number): number {
+    const { chains } = this;
+    const { tables } = this.engine;
+    const n = tables.bucketCount(t);
+    const half = halfOf(n);
+    let { cursor } = this;
+    let count = 0;
+    let positions = 0;
+    do {
+      for (let b = cursor & (half - 1); b < n; b += half)
+        count += +((chains[count] = tables.bucketHead(t, b)) !== NONE);
+      cursor = cursorBehind(cursor, half);
+    } while (++positions < BATCH && cursor !== 0);
+    this.cursor = cursor;
+    this.positionCount = positions;
+    return count;
+  }
+
+  /** Advances each chain by one entry. Returns the number of chains that continue. */
+  private followChains(count: number): number {
+    const { chains, found } = this;
+    const { i32 } = this.engine.arena;
+    const { mark } = this.database;
+    let touched = 0;
+    // No branch depends on a loaded value, because a misprediction would discard the loads in flight.
+    for (let k = 0; k < count; k++) {
+      const w = i32[chains[k] >>> SEG_SHIFT];
+      const i = (chains[k] & SEG_MASK) << 1;
+      touched ^= w[i + NEXT] ^ w[Math.min(i + LAST_WORD, w.length - 1)];
+    }
+    this.touched = touched;
+    let { foundCount } = this;
+    let left = 0;
+    for (let k = 0; k < count; k++) {
+      const e = chains[k];
+      const w = i32[e >>> SEG_SHIFT];
+      const i = (e & SEG_MASK) << 1;
+      found[foundCount] = e;
+      foundCount += +((w[i + META] & EMITTED) !== mark);
+      left += +((chains[left] = w[i + NEXT]) !== NONE);
+    }
+    this.foundCount = foundCount;
+    return left;
+  }
+
+  /** Rewinds to the start of the last batch, when not all of its keys could be emitted. */
+  rewind(): void {
+    this.slot = this.lastSlot;
+    this.cursor = this.lastCursor;
+  }
+
+  /** Moves to the next slot with keys if the current one has none. Returns false at the end of the database. */
+  private seekKeys(): boolean {
+    if (this.database.snapshotIndex !== this.index) {
+      const holder = this.engine.holderOf(this.index);
+      if (holder === null) return false;
+      this.database = holder;
+    }
+    if (this.slot >= 0 && this.slot < SLOT_COUNT && this.database.keysInSlot(this.slot) > 0) return true;
+    if (this.slot < SLOT_COUNT) this.slot = nextSlot(this.database, this.slot);
+    this.cursor = 0;
+    return this.slot < SLOT_COUNT;
+  }
+
+  private nextDatabase(): boolean {
+    const { lazyFree } = this.engine;
+    if (this.database.snapshotIndex === this.index) this.database.snapshotIndex = NO_SNAPSHOT;
+    if (lazyFree.retired.hasWork) lazyFree.onWork();
+    if (this.index + 1 >= this.engine.databaseCount) return false;
+    this.index++;
+    this.slot = -1;
+    this.cursor = 0;
+    return true;
+  }
+}

@@ -1,0 +1,149 @@
+/**
+ * The door of the node: who may come in as which user, and what the user of a connection may do.
+ *
+ *   request ─▶ client.mayDoAll? ─ yes: nobody asks further (all clients, where no user was made)
+ *                     └ no ─▶ refusal: null, or the error; what is refused stands in ACL LOG
+ *
+ * A queued command is asked about twice, by MULTI and by EXEC: rights may have changed in between. So are those of a
+ * script, and of a client that waited.
+ */
+import type { LogLevel } from '../../base/host.js';
+import { CommandCatalog } from '../../acl/command-book.js';
+import { type Case, caseOf } from '../../acl/selector.js';
+import type { Origin } from '../../acl/user.js';
+import type { Users } from '../../acl/users.js';
+import type { Denial, Lack } from '../../commands/acl/api.js';
+import type { AuthApi } from '../../commands/connection/auth-api.js';
+import type { Session } from '../../commands/handler.js';
+import { KeyPlaces } from '../../commands/keys.js';
+import type { Request } from '../../resp/request.js';
+import type { Client } from '../connections/client.js';
+import type { Node } from '../node.js';
+import { Denials } from './denials.js';
+import { openUsers } from './start.js';
+
+const NOT_IN_EXEC: Readonly<Record<Lack, string>> = {
+  command: 'no permission to execute the command or subcommand',
+  key: 'no permission to touch the specified keys',
+  channel: 'no permission to access one of the channels used as arguments',
+};
+
+const NOT_IN_SCRIPT: Readonly<Record<Lack, string>> = {
+  command: "can't run this command or subcommand",
+  key: "can't access at least one of the keys mentioned in the command arguments",
+  channel: "can't publish to the channel mentioned in the command",
+};
+
+export class Access implements AuthApi {
+  readonly users: Users;
+  readonly denials: Denials;
+  readonly origin: Origin;
+  /** The reason why the server must not start, or null. */
+  readonly refusal: readonly string[] | null;
+  readonly notes: readonly (readonly [level: LogLevel, text: string])[];
+  private readonly keys = new KeyPlaces();
+
+  constructor(private readonly node: Node) {
+    const { config, host, table } = node;
+    this.origin = {
+      book: new CommandCatalog(
+        () => table.commands,
+        (text) => node.log('warning', text),
+      ),
+      get opensChannels() {
+        return config.aclPubsubDefault === 'allchannels';
+      },
+    };
+    this.denials = new Denials(config);
+    const { users, refusal, notes } = openUsers(config, host.files, this.origin);
+    this.users = users;
+    this.refusal = refusal;
+    this.notes = notes;
+    config.onChange((names) => {
+      if (names.includes('requirepass')) users.default.setPassword(config.requirepass);
+    });
+  }
+
+  get hasPassword(): boolean {
+    return !this.users.default.noPassword;
+  }
+
+  /** Whether a new connection has to log in. */
+  get mustLogIn(): boolean {
+    return this.users.default.mustLogIn;
+  }
+
+  logIn(session: Session, request: Request, name: string, password: string): boolean {
+    const user = this.users.find(name);
+    const client = session as Client;
+    if (user?.admits(password) === true) {
+      client.become(user, true);
+      return true;
+    }
+    this.note(client, request, { reason: 'auth', context: contextOf(client), object: request.text(0), user: name });
+    return false;
+  }
+
+  // ── rights ────────────────────────────────────────────────────────────────
+
+  /** The error for a request that the user of this client may not make. */
+  refusalOf(request: Request, client: Client): string | null {
+    const lack = this.lackOf(request, client, contextOf(client));
+    if (lack === null) return null;
+    if (lack !== 'command')
+      return `NOPERM this user has no permissions to access one of the ${lack}s used as arguments`;
+    const { name } = this.node.table.commands[request.command]!;
+    return `NOPERM this user has no permissions to run the '${name}' command`;
+  }
+
+  /** Runs a command that was allowed when MULTI queued it, if it still is. */
+  runQueued(request: Request, client: Client): void {
+    const { dispatcher, out } = this.node;
+    const lack = client.mayDoAll ? null : this.lackOf(request, client, 'multi');
+    if (lack === null) return dispatcher.call(request, client);
+    const refusal =
+      'NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. ' +
+      `This command is no longer allowed for the following reason: ${NOT_IN_EXEC[lack]}`;
+    dispatcher.erredElsewhere(refusal);
+    if (client.replies !== 'off') out.raw(`-${refusal}\r\n`);
+  }
+
+  /** The error for a command of a script, which has the rights of its caller. */
+  refusalInScript(request: Request, caller: Client): string | null {
+    const lack = this.lackOf(request, caller, 'lua');
+    return lack === null ? null : `ERR The user executing the script ${NOT_IN_SCRIPT[lack]}`;
+  }
+
+  /** Whether a client may make a request that nobody is about to run. */
+  mayRun(request: Request, id: number, { user }: Client): boolean {
+    return user === null || user.judge(this.caseOf(request, id, 0)) === null;
+  }
+
+  readsAllKeys(request: Request, { user }: Client): boolean {
+    return user === null || user.readsAllKeysBy(this.caseOf(request, request.command, 0));
+  }
+
+  caseOf(request: Request, id: number, from: number): Case {
+    return caseOf(this.node.table.commands[id]!, request, from, this.keys);
+  }
+
+  private lackOf(request: Request, client: Client, context: Denial['context']): Lack | null {
+    const { user } = client;
+    if (user === null) return null;
+    const asked = this.caseOf(request, request.command, 0);
+    const reason = user.judge(asked);
+    if (reason === null) return null;
+    const object = reason === 'command' ? asked.command.name : request.text(asked.refused);
+    this.note(client, request, { reason, context, object, user: user.name });
+    return reason;
+  }
+
+  private note(client: Client, request: Request, what: Omit<Denial, 'at' | 'client' | 'count'>): void {
+    const { host, clientsApi } = this.node;
+    this.denials.note({ ...what, at: host.wallMs(), client: clientsApi.describe(client, request) });
+  }
+}
+
+function contextOf(client: Client): Denial['context'] {
+  return client.transaction !== null || client.inExec ? 'multi' : 'toplevel';
+}

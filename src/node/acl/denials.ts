@@ -1,0 +1,57 @@
+/**
+ * ACL LOG: what was refused, the latest first.
+ *
+ * The same once more within a minute is counted, not listed again.
+ */
+import type { Denial } from '../../commands/acl/api.js';
+import type { Config } from '../config/config.js';
+
+const ONCE_MORE_MS = 60_000;
+/** Entries among which the same is looked for. */
+const LOOKED_AT = 10;
+/** Anybody may be refused for a key of many megabytes, or call its connection so: this much of a text is kept. */
+const TEXT_MAX = 1024;
+
+/** Copies the beginning: a mere slice of a text keeps all of it in memory. */
+function beginningOf(text: string): string {
+  return text.length <= TEXT_MAX ? text : Buffer.from(text.slice(0, TEXT_MAX), 'latin1').toString('latin1');
+}
+
+export class Denials {
+  readonly name = 'ACL log';
+  private entries: Denial[] = [];
+
+  constructor(private readonly config: Config) {}
+
+  get all(): readonly Denial[] {
+    return this.entries;
+  }
+
+  get heapBytes(): number {
+    return this.entries.reduce((sum, { object, user, client }) => sum + object.length + user.length + client.length, 0);
+  }
+
+  note(denial: Omit<Denial, 'count'>): void {
+    const { object, user, client } = denial;
+    const entry = {
+      ...denial,
+      object: beginningOf(object),
+      user: beginningOf(user),
+      client: beginningOf(client),
+    };
+    const like = this.entries.slice(0, LOOKED_AT).findIndex((each) => isSame(each, entry));
+    const [before] = like < 0 ? [] : this.entries.splice(like, 1);
+    this.entries.unshift({ ...entry, count: (before?.count ?? 0) + 1 });
+    const { acllogMaxLen } = this.config;
+    if (this.entries.length > acllogMaxLen) this.entries.length = acllogMaxLen;
+  }
+
+  clear(): void {
+    this.entries = [];
+  }
+}
+
+function isSame(a: Denial, b: Omit<Denial, 'count'>): boolean {
+  if (a.reason !== b.reason || a.context !== b.context || Math.abs(a.at - b.at) > ONCE_MORE_MS) return false;
+  return a.object === b.object && a.user === b.user;
+}

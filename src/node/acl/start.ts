@@ -1,0 +1,130 @@
+/**
+ * The users of the start: those of `user` lines, or of the file that `aclfile` names.
+ *
+ *   requirepass ──────────┐
+ *   user default on >… ───┼──▶ the user `default`: every client that does not log in as another
+ *   aclfile: user … ──────┘
+ *   user alice on >… ─────────▶ alice
+ */
+import { readAclFile } from '../../acl/acl-file.js';
+import { CommandCatalog } from '../../acl/command-book.js';
+import { hasBlank, RULE_ERRORS } from '../../acl/rule-error.js';
+import { joinSelectors, type Origin, User } from '../../acl/user.js';
+import { DEFAULT, Users } from '../../acl/users.js';
+import { type Files, type LogLevel, messageOf } from '../../base/host.js';
+import { GROUPS } from '../../commands/groups.js';
+import { commandsOf } from '../../commands/table.js';
+import type { Config } from '../config/config.js';
+import { linesOf } from '../config/file/text.js';
+import { cText } from '../config/setting.js';
+
+type Line = readonly [level: LogLevel, text: string];
+
+/** `refusal`: the server must not start. `notes` are for the log. */
+export interface Opening {
+  readonly users: Users;
+  readonly refusal: readonly string[] | null;
+  readonly notes: readonly Line[];
+}
+
+// ── user lines ──────────────────────────────────────────────────────────────
+
+/** Says nothing: the node will take the same rules, and has a log. */
+const SILENT = (): void => {};
+
+/** Checks the `user` lines of a configuration while it is read, when there is no node yet. */
+export class Declarations {
+  private origin: Origin | null = null;
+
+  constructor(private readonly config: Config) {}
+
+  /** Finds the error in a line, in Redis' words and with the word that Redis names. */
+  wrongIn(args: readonly string[]): string | null {
+    const words = ['user', ...args];
+    const wrong = (at: number, why: string): string => `Error in user declaration '${cText(words[at]!)}': ${why}`;
+    if (this.config.users.some(([name]) => name === args[0])) return wrong(1, RULE_ERRORS.twice);
+    if (hasBlank(args[0]!)) return wrong(1, 'Spaces not allowed in ACL usernames');
+    const { rules, open } = joinSelectors(args.slice(1));
+    if (open >= 0) return wrong(open, RULE_ERRORS.unknown);
+    this.origin ??= { book: new CommandCatalog(() => commandsOf(GROUPS), SILENT), opensChannels: false };
+    const user = new User(args[0]!, this.origin);
+    for (const [i, rule] of rules.entries()) {
+      const error = user.apply(rule, this.origin);
+      if (error === RULE_ERRORS.unknown) return `Error in user declaration '${cText(rule)}': ${error}`; // no module has it
+      if (error !== null) return wrong(i, error);
+    }
+    return null;
+  }
+}
+
+function fromLines(config: Config, origin: Origin): Opening {
+  const users: User[] = [];
+  const notes: Line[] = [];
+  for (const [name, ...words] of config.users) {
+    const user = new User(name!, origin);
+    if (name === DEFAULT) user.apply('reset', origin);
+    for (const rule of joinSelectors(words).rules) {
+      const wrong = user.apply(rule, origin); // a line above acl-pubsub-default, which has changed what it means
+      if (wrong === null) continue;
+      return refused(origin, `Error loading ACL rule '${rule}' for the user named '${name}': ${wrong}`, STOPPED);
+    }
+    users.push(user);
+    if (!user.enabled) notes.push(['notice', `The user '${name}' is disabled ${NO_ON}`]);
+  }
+  return settled(config, new Users(origin, users), notes);
+}
+
+const STOPPED = 'Critical error while loading ACLs. Exiting.';
+const NO_ON = "(there is no 'on' modifier in the user description). Make sure this is not a configuration error.";
+
+// ── both ────────────────────────────────────────────────────────────────────
+
+export function openUsers(config: Config, files: Pick<Files, 'read'>, origin: Origin): Opening {
+  if (config.aclfile === '') return fromLines(config, origin);
+  if (config.users.length > 0) return refused(origin, USERS_TWICE);
+  const users = readUsers(config, files, origin);
+  if (typeof users === 'string') return refused(origin, `Aborting Redis startup because of ACL errors: ${users}`);
+  return settled(config, users, []);
+}
+
+const USERS_TWICE =
+  'Configuring Redis with users defined in redis.conf and at the same setting an ACL file path is invalid. ' +
+  'This setup is very likely to lead to configuration errors and security holes, please define either an ACL ' +
+  'file or declare users directly in your redis.conf, but not both.';
+
+function refused(origin: Origin, ...refusal: string[]): Opening {
+  return { users: new Users(origin, [new User(DEFAULT, origin)]), refusal, notes: [] };
+}
+
+/** The users of the ACL file, or all that is wrong with it. */
+export function readUsers({ aclfile }: Config, files: Pick<Files, 'read'>, origin: Origin): Users | string {
+  const wrong = (why: string): string => `Error loading ACLs, opening file '${aclfile}': ${why}`;
+  try {
+    const bytes = files.read(aclfile);
+    return bytes === null ? wrong('No such file or directory') : readAclFile(linesOf(bytes), aclfile, origin);
+  } catch (error) {
+    return wrong(messageOf(error));
+  }
+}
+
+/**
+ * Settles the user `default` from what the file says of it and from requirepass. In Redis `nopass` makes requirepass
+ * void, and CONFIG REWRITE appends such a line to every file: an operator who writes a password into that file later
+ * would have a server that is open to all.
+ */
+export function heedRequirePass({ requirepass }: Config, users: Users): string | null {
+  if (requirepass === '' || users.default.hasPassword(requirepass)) return null;
+  if (!users.default.noPassword)
+    return "WARNING: requirepass does not count: the passwords of 'default' are those that its own line gives it.";
+  users.default.setPassword(requirepass);
+  return "WARNING: requirepass counts, though the user 'default' is said to need no password.";
+}
+
+function settled(config: Config, users: Users, notes: Line[]): Opening {
+  const isSaid = config.aclfile !== '' || config.users.some(([name]) => name === DEFAULT);
+  const note = heedRequirePass(config, users);
+  if (note !== null && isSaid) notes.push(['warning', note]);
+  if (!users.all().some((user) => user.enabled && (user.noPassword || user.digests.size > 0)))
+    notes.push(['warning', 'WARNING: nobody can log in at all: every user is off or has no password.']);
+  return { users, refusal: null, notes };
+}

@@ -1,0 +1,117 @@
+/**
+ * Users as ACL changes them, and what that means for their connections.
+ *
+ *   SETUSER ─▶ rights change at once; who listens to a channel that is closed to it now is cut off
+ *   DELUSER ─▶ all connections of the user end, the one that asks behind its reply
+ *   LOAD    ─▶ the same for all users but `default`, even those that the file has again: as in Redis
+ */
+import { hasBlank } from '../../acl/rule-error.js';
+import type { User } from '../../acl/user.js';
+import { replaceFile } from '../../base/host.js';
+import type { AclApi, Denial, Lack, UserFacts } from '../../commands/acl/api.js';
+import type { Session } from '../../commands/handler.js';
+import type { Request } from '../../resp/request.js';
+import type { Client } from '../connections/client.js';
+import type { Node } from '../node.js';
+import { heedRequirePass, readUsers } from './start.js';
+
+const NO_FILE =
+  'This Redis instance is not configured to use an ACL file. You may want to specify users via the ACL SETUSER ' +
+  'command and then issue a CONFIG REWRITE (assuming you have a Redis configuration file set) in order to store ' +
+  'users in the Redis configuration.';
+const NOT_SAVED = 'There was an error trying to save the ACLs. Please check the server logs for more information';
+
+export class UserList implements AclApi {
+  constructor(private readonly node: Node) {}
+
+  all(): readonly User[] {
+    return this.node.access.users.all();
+  }
+
+  find(name: string): User | null {
+    return this.node.access.users.find(name);
+  }
+
+  userOf(session: Session): User | null {
+    return (session as Client).user;
+  }
+
+  set(name: string, rules: readonly string[]): string | null {
+    if (hasBlank(name)) return "Usernames can't contain spaces or null characters";
+    const { users } = this.node.access;
+    const draft = users.draft(name, rules);
+    if (typeof draft === 'string') return draft;
+    const before = users.find(name);
+    if (before !== null) this.cutOffListeners(before, draft);
+    users.keep(draft);
+    this.node.clients.followAccess();
+    return null;
+  }
+
+  private cutOffListeners(user: User, draft: User): void {
+    if (!user.hasChannels) return; // as in Redis, even if a client has listened since before it logged in
+    const { clients, pubsub } = this.node;
+    for (const client of [...clients.all.values()]) {
+      if (client.user !== user || !client.isSubscribed) continue;
+      if (!pubsub.heardBy(client).every(({ kind, topic }) => draft.allowsChannel(topic, kind === 'pattern')))
+        this.node.drop(client);
+    }
+  }
+
+  remove(names: readonly string[], session: Session): number {
+    const gone = names.map((name) => this.node.access.users.remove(name)).filter((user) => user !== null);
+    this.endConnectionsOf(gone, session);
+    return gone.length;
+  }
+
+  private endConnectionsOf(users: readonly User[], session: Session): void {
+    for (const client of [...this.node.clients.all.values()]) {
+      if (client.user === null || !users.includes(client.user)) continue;
+      client.become(this.node.access.users.default, false);
+      if (client === session) client.closeAfterReply();
+      else this.node.drop(client);
+    }
+  }
+
+  load(session: Session): string | null {
+    const { access, config, host, clients } = this.node;
+    if (config.aclfile === '') return NO_FILE;
+    const read = readUsers(config, host.files, access.origin);
+    if (typeof read === 'string') return read;
+    const note = heedRequirePass(config, read);
+    if (note !== null) this.node.log('warning', note);
+    this.endConnectionsOf(access.users.replaceBy(read), session);
+    clients.followAccess();
+    return null;
+  }
+
+  save(): string | null {
+    const { access, config, host } = this.node;
+    if (config.aclfile === '') return NO_FILE;
+    const path = config.aclfile;
+    const text = Buffer.from(access.users.text(), 'latin1');
+    const wrong = replaceFile(host.files, path, `${path}.tmp-${host.process.pid}`, text);
+    if (wrong === null) return null;
+    this.node.log('warning', `Writing ACL file for ACL SAVE: ${wrong}`);
+    return NOT_SAVED;
+  }
+
+  lackOf(user: UserFacts, request: Request, from: number): { lack: Lack; at: number } | null {
+    const { access, table } = this.node;
+    const asked = access.caseOf(request, table.findAt(request, from), from);
+    const lack = (user as User).judge(asked);
+    return lack === null ? null : { lack, at: asked.refused };
+  }
+
+  denials(): readonly Denial[] {
+    return this.node.access.denials.all;
+  }
+
+  forgetDenials(): void {
+    this.node.access.denials.clear();
+  }
+
+  wallMs(): number {
+    return this.node.host.wallMs();
+  }
+}

@@ -1,0 +1,97 @@
+/**
+ * CLUSTER as clients reach it: what the core knows, with what only the host and the configuration know.
+ *
+ * The one fulfilment of `ClusterDoor`; it decides nothing.
+ */
+import type { ClusterApi, LinkReport } from '../../commands/cluster/api.js';
+import type { Session } from '../../commands/handler.js';
+import type { NodeId } from '../../gossip/node-table.js';
+import type { ExplainSubject, Told } from '../../gossip/operator/explain.js';
+import type { Order, OrderAnswer } from '../../gossip/operator/order.js';
+import type { ClusterView } from '../../gossip/operator/views.js';
+import type { EndpointType } from '../../slots/endpoint.js';
+import type { SlotMap } from '../../slots/slot-map.js';
+import { type Client, transportOf } from '../connections/client.js';
+import type { Config } from '../config/config.js';
+import type { Membership } from './membership.js';
+
+/** Directives without the prefix `cluster-` that the core uses. */
+const ALSO_USED = ['port', 'tls-port', 'tls-cluster', 'repl-ping-replica-period'];
+
+/** Tells the core of changes of the directives that concern it. */
+export function followClusterConfig(config: Config, membership: Membership): void {
+  for (const act of ['cluster-flags', 'cluster-hostname', 'cluster-ip', 'cluster-ports'] as const)
+    config.onAct(act, () => {
+      membership.reconfigure();
+      return null;
+    });
+  config.onChange((names) => {
+    if (names.some((name) => name.startsWith('cluster-') || ALSO_USED.includes(name))) membership.reconfigure();
+  });
+}
+
+export class NodeCluster implements ClusterApi {
+  constructor(
+    private readonly membership: Membership,
+    private readonly config: Config,
+    private readonly endWait: (session: Session) => void,
+  ) {}
+
+  get myId(): NodeId {
+    return this.membership.cluster.myId;
+  }
+  get role(): 'primary' | 'replica' {
+    return this.membership.cluster.role;
+  }
+  get slots(): SlotMap {
+    return this.membership.cluster.slots;
+  }
+  get preferredEndpoint(): EndpointType {
+    return this.config.clusterPreferredEndpointType;
+  }
+
+  get usesTls(): boolean {
+    return this.config.tlsCluster;
+  }
+
+  transportOf(session: Session): 'plain' | 'tls' {
+    return transportOf(session as Client);
+  }
+
+  describe(): ClusterView {
+    return this.membership.cluster.describeCluster(this.membership.clocks);
+  }
+
+  failureReportCount(id: string): number | null {
+    return this.membership.cluster.failureReportCount(id, this.membership.clocks);
+  }
+
+  links(): LinkReport[] {
+    const links = this.membership.cluster.describeLinks(this.membership.clocks);
+    return links.map((link) => ({ ...link, queuedBytes: this.membership.queuedBytes(link.link) }));
+  }
+
+  explain(subject: ExplainSubject): Told {
+    return this.membership.cluster.explainSubject(subject, this.membership.clocks);
+  }
+
+  give(order: Order): OrderAnswer {
+    return this.membership.order(order);
+  }
+
+  isConfirmedLater(session: Session): boolean {
+    const { membership } = this;
+    if (session.inExec) membership.keepNow(); // it has one answer, and that one cannot wait
+    return membership.isConfirmedLater(() => this.endWait(session));
+  }
+
+  dropPackets(type: number): void {
+    this.membership.droppedType = type;
+  }
+
+  killLinks(nodeId: NodeId, direction: 'to' | 'from' | 'all'): void {
+    for (const link of this.links())
+      if (link.nodeId === nodeId && (direction === 'all' || link.direction === direction))
+        this.membership.cut(link.link);
+  }
+}

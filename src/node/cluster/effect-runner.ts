@@ -1,0 +1,202 @@
+/**
+ * Does what the cluster core decided, one effect after the other, in the order the core gave them.
+ *
+ *    Save, durable ──▶ nodes-file.ts ──synced by a thread──▶ what waits is sent
+ *    Send ──────────▶ waits, while a durable Save before it is not on disk
+ *
+ * So a vote is never sent before it is kept, and only those wait for the disk whom it concerns: other nodes, clients
+ * that gave an order that Redis answers behind its sync, and writers at a node that has just become a primary.
+ */
+import { type ByteLink, FileError, type Host } from '../../base/host.js';
+import type { LinkId } from '../../gossip/node-table.js';
+import { encodePacket } from '../../gossip/bus/packet-codec.js';
+import type { Effect } from '../../gossip/turn.js';
+import type { NodesFile } from './nodes-file.js';
+
+/** Effects of the cluster's decisions on the rest of the node. */
+export interface ClusterHooks {
+  roleChanged(primary: { id: string; ip: string; port: number } | null): void;
+  /** The primary has answered at the address that replication is connected to. */
+  primaryVerified(): void;
+  slotsLost(slots: readonly number[]): void;
+  keysOutdated(): void;
+  writesPaused(untilMs: number): void;
+  writesResumed(): void;
+  /** The core must be told at once what replication knows. */
+  offsetWanted(): void;
+  published(channel: Uint8Array, message: Uint8Array, sharded: boolean): void;
+  /** A step is done: slots may have other owners, nodes other roles. */
+  stepDone(): void;
+  /** True while this node is a primary and that is not on disk yet: no client may write before it is. */
+  unkept(isUnkept: boolean): void;
+  /** The cluster's memory cannot be kept: the node must not go on. */
+  saveFailed(reason: string): void;
+}
+
+export interface Links {
+  connect(id: LinkId, ip: string, busPort: number): void;
+  close(id: LinkId): void;
+  linkOf(id: LinkId): ByteLink | null;
+}
+
+interface HeldSend {
+  readonly sinceMs: number;
+  /** Number of the state that must be on disk before. */
+  readonly state: number;
+  readonly links: readonly LinkId[];
+  readonly bytes: Uint8Array;
+}
+
+/** Bytes of held messages beyond which the node waits for a disk that hangs. */
+const MOST_HELD_BYTES = 16 << 20;
+
+export class EffectRunner {
+  /** Number of the newest state that others rely on. */
+  private needed = 0;
+  private held: HeldSend[] = [];
+  private heldBytes = 0;
+  private isUnkept = false;
+  /** Functions to be called when all is on disk. */
+  private waiters: (() => void)[] = [];
+
+  constructor(
+    private readonly host: Host,
+    private readonly file: NodesFile,
+    private readonly hooks: ClusterHooks,
+    private readonly links: Links,
+  ) {
+    file.onKept = () => this.release();
+    file.onFailed = (reason) => hooks.saveFailed(reason);
+  }
+
+  perform(effects: readonly Effect[]): void {
+    for (const effect of effects) this.performOne(effect);
+    this.hooks.stepDone();
+  }
+
+  private performOne(effect: Effect): void {
+    const { hooks, host, links } = this;
+    switch (effect.kind) {
+      case 'Save':
+        return this.save(effect);
+      case 'Send':
+        if (effect.packet.body.kind === 'publish') this.gather(effect.links);
+        return this.send(effect.links, encodePacket(effect.packet));
+      case 'Connect':
+        return links.connect(effect.link, effect.ip, effect.busPort);
+      case 'CloseLink':
+        return links.close(effect.link);
+      case 'Log':
+        return host.log.log(effect.level, effect.text);
+      case 'RoleChanged':
+        hooks.roleChanged(effect.role === 'replica' ? effect.primary : null);
+        if (effect.role === 'primary' && !this.isKept) this.setUnkept(true);
+        return;
+      case 'PrimaryVerified':
+        return hooks.primaryVerified();
+      case 'SlotsLost':
+        return hooks.slotsLost(effect.slots);
+      case 'KeysOutdated':
+        return hooks.keysOutdated();
+      case 'Answer':
+      case 'Resync':
+        return; // the part that gave the order, or was offered the sync, looks for it
+      case 'StateChanged':
+        return; // the redirector looks at the state for each command
+      case 'WritesPaused':
+        return hooks.writesPaused(effect.untilMs);
+      case 'WritesResumed':
+        return hooks.writesResumed();
+      case 'OffsetWanted':
+        return hooks.offsetWanted();
+      case 'Published':
+        return hooks.published(effect.channel, effect.message, effect.sharded);
+      default:
+        return effect satisfies never;
+    }
+  }
+
+  private save({ care, state }: Extract<Effect, { kind: 'Save' }>): void {
+    const { file } = this;
+    if (care === 'soon') return file.writeSoon(state);
+    this.attempt(() => {
+      if (care === 'written') file.write(state);
+      else this.needed = file.saveDurably(state);
+    });
+  }
+
+  // ── what waits for the disk ───────────────────────────────────────────────
+
+  /** True if all that others rely on is on disk. */
+  get isKept(): boolean {
+    return this.file.keptUpTo >= this.needed;
+  }
+
+  /** Calls `run` once all is on disk. */
+  whenKept(run: () => void): void {
+    this.waiters.push(run);
+  }
+
+  private send(links: readonly LinkId[], bytes: Uint8Array): void {
+    if (this.isKept) return this.write(links, bytes);
+    this.held.push({ sinceMs: this.host.monotonicMs(), state: this.needed, links, bytes });
+    this.heldBytes += bytes.length;
+    if (this.heldBytes > MOST_HELD_BYTES) this.keepNow();
+  }
+
+  private gather(links: readonly LinkId[]): void {
+    for (const id of links) this.links.linkOf(id)?.gather?.();
+  }
+
+  private write(links: readonly LinkId[], bytes: Uint8Array): void {
+    for (const id of links) this.links.linkOf(id)?.write(bytes);
+  }
+
+  /** Waits for the disk at once. */
+  keepNow(): void {
+    this.attempt(() => this.file.keepNow());
+  }
+
+  private release(): void {
+    const { held, file } = this;
+    let count = 0;
+    while (count < held.length && (held[count] as HeldSend).state <= file.keptUpTo) count++;
+    for (const { links, bytes } of held.splice(0, count)) {
+      this.heldBytes -= bytes.length;
+      this.gather(links);
+      this.write(links, bytes);
+    }
+    if (!this.isKept) return;
+    this.setUnkept(false);
+    for (const run of this.waiters.splice(0)) run();
+  }
+
+  private setUnkept(isUnkept: boolean): void {
+    if (this.isUnkept === isUnkept) return;
+    this.isUnkept = isUnkept;
+    this.hooks.unkept(isUnkept);
+  }
+
+  /**
+   * Puts saved states in place. A node that could send nothing for `mostSilentMs` because of its disk stops and waits
+   * for it, as Redis does: others may replace it.
+   */
+  tick(mostSilentMs: number): void {
+    this.attempt(() => this.file.tick());
+    const [oldest] = this.held;
+    if (oldest !== undefined && this.host.monotonicMs() - oldest.sinceMs > mostSilentMs) this.keepNow();
+  }
+
+  finish(): void {
+    this.attempt(() => this.file.finish());
+  }
+
+  private attempt(run: () => void): void {
+    try {
+      run();
+    } catch (error) {
+      if (!(error instanceof FileError)) throw error;
+      this.hooks.saveFailed(error.message);
+    }
+  }
+}

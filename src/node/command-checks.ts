@@ -1,0 +1,218 @@
+/**
+ * The node's part of the checks before a command runs: memory, pauses, protected commands, the cluster.
+ *
+ * Each sets its bit of `alert` while it has something to say, so that otherwise none is asked.
+ */
+import { ALERT, type CommandChecks } from '../commands/command-checks.js';
+import { FLAG } from '../commands/row.js';
+import type { Request } from '../resp/request.js';
+import { SCRIPT_FLAG } from '../scripting/shebang.js';
+import type { Client } from './connections/client.js';
+import { isLocal } from './connections/clients.js';
+import type { Node } from './node.js';
+import { refusal } from './replication/refusals.js';
+
+/**
+ * Causes of a pause: CLIENT PAUSE, a primary that hands over or waits for its replicas to end, keys that are on their
+ * way, a new primary whose claim is not on disk.
+ */
+export type PauseCause = 'command' | 'failover' | 'shutdown' | 'migrate' | 'claim';
+
+interface Pause {
+  readonly kind: 'all' | 'writes';
+  readonly until: number;
+}
+
+export class NodeCommandChecks implements CommandChecks<Client> {
+  alert = 0;
+  latencyTracking = true;
+  /** Which commands wait, and until when (monotonic ms). Each cause ends its own pause. */
+  private readonly pauses = new Map<PauseCause, Pause>();
+  private readonly waiting: Client[] = [];
+  /** True while an EXEC is not over: its pause holds monitors and replicas back as well, which no other pause does. */
+  isAmidExec = false;
+  /** True if no room could be made for the last request. Its scripts go by that: nothing is evicted amid an EXEC. */
+  wasFull = false;
+
+  constructor(private readonly node: Node) {}
+
+  set(bit: keyof typeof ALERT, on: boolean): void {
+    this.alert = on ? this.alert | ALERT[bit] : this.alert & ~ALERT[bit];
+  }
+
+  monotonicMs(): number {
+    return this.node.host.monotonicMs();
+  }
+
+  timePassed(nowMs: number, inExec: boolean): void {
+    this.node.noteTime(nowMs, inExec);
+  }
+
+  userRefusal(request: Request, client: Client): string | null {
+    const flags = this.node.table.flags[request.command] ?? 0;
+    if (!client.authenticated && (flags & FLAG.NO_AUTH) === 0) return 'NOAUTH Authentication required.';
+    if (client.transaction !== null && (flags & FLAG.NO_MULTI) !== 0) return null; // which is refused to everybody
+    return this.node.access.refusalOf(request, client);
+  }
+
+  redirect(request: Request, id: number, client: Client): string | null {
+    return this.node.redirector?.redirect(request, id, client) ?? null;
+  }
+
+  /** Makes room for a command. Clients are evicted before keys, and nothing is evicted in a pause. */
+  haveMemory(bytes: number, client: Client): boolean {
+    const { clientEviction, requestHandler, memory } = this.node;
+    clientEviction.relieve(requestHandler.served);
+    if (this.pause === null) {
+      this.wasFull = !memory.makeRoom();
+      if (this.wasFull) return false;
+    }
+    this.node.tracking.tellNow(client); // of keys that were evicted: what it reads next is newer
+    return memory.hasRoomFor(bytes) || client.fromPrimary;
+  }
+
+  haveHeap(bytes: number): boolean {
+    const hasRoom = this.node.host.process.heap?.hasRoomFor(bytes) ?? true;
+    if (hasRoom) this.set('heap', false);
+    return hasRoom;
+  }
+
+  cannotObey(command: string, why: string): void {
+    this.node.fatal(`No memory for the command '${command}' of our primary: ${why}`);
+  }
+
+  took(request: Request, id: number, client: Client, micros: number): void {
+    this.node.diagnosis.took(request, id, client, micros);
+  }
+
+  feedMonitors(request: Request, client: Client): void {
+    this.node.diagnosis.ran(request, client);
+  }
+
+  hold(request: Request, client: Client, mark: number): void {
+    this.node.migration.hold(request, client, mark);
+  }
+
+  hasRun(request: Request, client: Client): void {
+    if ((this.alert & ALERT.monitored) !== 0) this.feedMonitors(request, client);
+    if ((this.alert & ALERT.tracked) !== 0) this.node.tracking.hasRun(request, client);
+  }
+
+  limitTracking(client: Client): void {
+    this.node.tracking.keepLimit();
+    this.node.tracking.tellNow(client);
+  }
+
+  commandOver(id: number, client: Client): void {
+    this.node.tracking.commandOver(id, client);
+    if ((this.alert & ALERT.ready) !== 0) this.node.blocking.serveReady();
+  }
+
+  httpSpoken(client: Client): void {
+    this.node.clientLimits.httpSpoken(client);
+  }
+
+  /** The refusal that follows from the node's role; EXEC is judged by all commands that it would run. */
+  roleRefusal(request: Request, id: number, client: Client): string | null {
+    const queued = this.node.table.commands[id]?.name === 'exec' ? (client.transaction?.queued ?? []) : [];
+    let all = this.flagsOf(request);
+    let lacks = ~all;
+    for (const each of queued) {
+      const flags = this.flagsOf(each);
+      all |= flags;
+      lacks |= ~flags;
+    }
+    return refusal(this.node, id, { flags: all, lacks }, client);
+  }
+
+  wouldRun(flags: number, request: Request, client: Client): boolean {
+    const isExec = this.node.table.commands[request.command]?.name === 'exec';
+    const all = isExec ? (client.transaction?.queued ?? []) : [request];
+    return all.some((each) => (this.flagsOf(each) & flags) !== 0);
+  }
+
+  /** The flags of a command. A script that declares what it does is judged by that, as if it were a command itself. */
+  private flagsOf(request: Request): number {
+    const flags = this.node.table.flags[request.command] ?? 0;
+    const declared = this.node.scripting.declaredBy(request);
+    if (declared === null) return flags;
+    const writes = (declared & SCRIPT_FLAG['no-writes']) === 0 ? FLAG.WRITE : 0;
+    const takesMemory = writes !== 0 && (declared & SCRIPT_FLAG['allow-oom']) === 0 ? FLAG.DENYOOM : 0;
+    const isForStale = (declared & SCRIPT_FLAG['allow-stale']) !== 0 ? FLAG.STALE : 0;
+    return (flags & ~(FLAG.WRITE | FLAG.MAY_REPLICATE | FLAG.STALE)) | writes | takesMemory | isForStale;
+  }
+
+  protectedRefusal(name: string, client: Client): string | null {
+    const top = name.split('|', 1)[0] ?? name;
+    const option = top === 'debug' ? 'enable-debug-command' : 'enable-module-command';
+    const { enableDebugCommand, enableModuleCommand } = this.node.config;
+    const allowed = top === 'debug' ? enableDebugCommand : enableModuleCommand;
+    if (allowed === 'yes' || (allowed === 'local' && isLocal(client))) return null;
+    return (
+      `ERR ${top.toUpperCase()} command not allowed. If the ${option} option is set to "local", you can run it from a ` +
+      'local connection, otherwise you need to set this option in the configuration file, and then restart the server.'
+    );
+  }
+
+  // ── CLIENT PAUSE ──────────────────────────────────────────────────────────
+
+  /** All current pauses as one: the strictest kind and the latest end. */
+  get pause(): Pause | null {
+    const now = this.monotonicMs();
+    let running: Pause | null = null;
+    for (const pause of this.pauses.values()) if (pause.until > now) running = stricter(running, pause);
+    return running;
+  }
+
+  isPausedFor(cause: PauseCause): boolean {
+    const pause = this.pauses.get(cause);
+    return pause !== undefined && pause.until > this.monotonicMs();
+  }
+
+  /** Pauses clients. A pause never gets weaker or shorter by another one of the same cause. */
+  pauseClients(cause: PauseCause, kind: Pause['kind'], untilMs: number): void {
+    this.pauses.set(cause, stricter(this.pauses.get(cause) ?? null, { kind, until: untilMs }));
+    this.set('paused', true);
+  }
+
+  /**
+   * Ends a pause and returns the clients that waited, in order. The caller resumes them; those that another pause
+   * concerns will wait again.
+   */
+  endPause(cause: PauseCause): Client[] {
+    this.pauses.delete(cause);
+    this.set('paused', this.pauses.size > 0);
+    return this.waiting.splice(0);
+  }
+
+  /** The causes of pauses that ran out without being ended. */
+  pausesRanOut(): PauseCause[] {
+    const now = this.monotonicMs();
+    return [...this.pauses].filter(([, pause]) => pause.until <= now).map(([cause]) => cause);
+  }
+
+  postpone(request: Request, client: Client): boolean {
+    const { pause } = this;
+    if (pause === null || ((client.monitor || client.isReplica) && !this.isAmidExec)) return false;
+    if (this.node.scripting.busyReply !== null) return false; // what may not run beside the script was refused
+    if (pause.kind === 'writes' && !this.wouldRun(FLAG.WRITE | FLAG.MAY_REPLICATE, request, client)) return false;
+    client.waiting = client.postponed = true;
+    this.waiting.push(client);
+    return true;
+  }
+
+  get waitingCount(): number {
+    return this.waiting.length;
+  }
+
+  /** Forgets a client that waited and is gone. */
+  forget(client: Client): void {
+    const at = this.waiting.indexOf(client);
+    if (at >= 0) this.waiting.splice(at, 1);
+  }
+}
+
+function stricter(a: Pause | null, b: Pause): Pause {
+  if (a === null) return b;
+  return { kind: a.kind === 'all' ? 'all' : b.kind, until: Math.max(a.until, b.until) };
+}

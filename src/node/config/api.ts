@@ -1,0 +1,61 @@
+/**
+ * CONFIG as clients reach it: `Config`, with what it does not know itself: the client that asks, the files of the
+ * machine, and the log.
+ */
+import type { Files, LogLevel } from '../../base/host.js';
+import type { Session } from '../../commands/handler.js';
+import type { ConfigApi } from '../../commands/server/config.js';
+import type { Config } from './config.js';
+import { rewriteConfigFile } from './rewrite.js';
+import { unservedWarnings } from './unserved.js';
+
+/** The node, as far as its configuration needs it. */
+export interface ConfigSurroundings {
+  readonly files: Files;
+  /** The users of CONFIG REWRITE, a line each. */
+  users(): readonly string[];
+  log(level: LogLevel, text: string): void;
+  isLocal(session: Session): boolean;
+  isLoading(): boolean;
+  resetStatistics(): void;
+}
+
+export class NodeConfig implements ConfigApi {
+  constructor(
+    private readonly config: Config,
+    private readonly around: ConfigSurroundings,
+  ) {}
+
+  show(patterns: readonly string[]): [name: string, value: string][] {
+    return this.config.show(patterns);
+  }
+
+  change(texts: readonly string[], session: Session): string | null {
+    const rights = { isLocal: this.around.isLocal(session), isLoading: this.around.isLoading() };
+    const warned = new Set(unservedWarnings(this.config));
+    const change = this.config.change(texts, rights);
+    for (const line of change.log) this.around.log('warning', line);
+    for (const line of unservedWarnings(this.config)) if (!warned.has(line)) this.around.log('warning', line);
+    return change.ok ? null : change.error;
+  }
+
+  rewrite(what: 'changed' | 'all'): string | null {
+    if (this.config.file === null) return 'ERR The server is running without a config file';
+    const options = { users: this.around.users(), force: what === 'all' };
+    const wrong = rewriteConfigFile(this.around.files, this.config, options);
+    if (wrong === null) {
+      this.around.log('warning', 'CONFIG REWRITE executed with success.');
+      return null;
+    }
+    this.around.log('warning', `CONFIG REWRITE failed: ${wrong}`);
+    return `ERR Rewriting config file: ${wrong}`;
+  }
+
+  resetStatistics(): void {
+    this.around.resetStatistics();
+  }
+
+  isSecret(name: string): boolean {
+    return this.config.isSecret(name);
+  }
+}

@@ -1,0 +1,119 @@
+/**
+ * Film of a run: all that was to be seen, moment by moment, and what mattered. The world runs once; whoever goes back
+ * looks at the film.
+ *
+ *   after each event ──▶ portrait of that node ──▶ another one than before? ──▶ the picture changes, and maybe a mark
+ *   bytes ──▶ Flights
+ */
+import { displayText } from '../../../base/text.js';
+import type { LogLevel } from '../../../base/host.js';
+import type { Machine } from '../../simulation/machine.js';
+import type { Watcher, Simulation } from '../../simulation/simulation.js';
+import { Flights } from './flights.js';
+import { portraitOf } from './portrait.js';
+import type { ClientPicture, Mark, MarkKind, NodePicture, Picture, WayPicture } from '../terms.js';
+import { Timeline } from './timeline.js';
+import { turnsBetween } from './turns.js';
+
+const ID = /[0-9a-f]{40}/g;
+
+export class Film implements Watcher {
+  readonly marks: Mark[] = [];
+  readonly flights: Flights;
+  private readonly clients = new Timeline<readonly ClientPicture[]>([]);
+  private readonly ways = new Timeline<readonly WayPicture[]>([]);
+  private readonly nodes = new Timeline<readonly NodePicture[]>([]);
+  private readonly names = new Map<string, string>();
+
+  /** `now` is the moment of the show: negative as long as the cluster is being formed. */
+  constructor(
+    sim: Simulation,
+    private readonly now: () => number,
+  ) {
+    sim.watchers.push(this);
+    this.flights = new Flights(sim.network, now, (name) => sim.machines.some((machine) => machine.name === name));
+  }
+
+  picture(atMs: number): Picture {
+    return {
+      atMs,
+      nodes: this.nodes.at(atMs),
+      clients: this.clients.at(atMs),
+      flights: this.flights.at(atMs),
+      ways: this.ways.at(atMs),
+    };
+  }
+
+  /** The name of the node that has this id, as `‹7002›`; what is no node's id stays as it is. */
+  readable(text: string): string {
+    return text.replace(ID, (id) => (this.names.has(id) ? `‹${this.names.get(id)}›` : id));
+  }
+
+  /** Ids of nodes where a text has their names in `‹7002›`. */
+  withIds(text: string): string {
+    return text.replace(/‹(\w+)›/g, (whole, name) => this.nodes.last.find((node) => node.name === name)?.id ?? whole);
+  }
+
+  /** Names as they are, in place of the ids of nodes. */
+  readonly named = (text: string): string => text.replace(ID, (id) => this.nameOf(id));
+
+  readonly nameOf = (id: string): string => this.names.get(id) ?? id;
+
+  mark(kind: MarkKind, who: string | null, text: string): void {
+    if (this.now() >= 0) this.marks.push({ atMs: this.now(), kind, who, text });
+  }
+
+  // ── Watcher ───────────────────────────────────────────────────────────────
+
+  logged(machine: Machine, level: LogLevel, text: string): void {
+    if (level === 'notice' || level === 'warning') this.mark('log', machine.name, this.readable(displayText(text)));
+  }
+
+  booted(machine: Machine): void {
+    const id = machine.node?.membership?.cluster.myId;
+    if (id !== undefined) this.names.set(id, machine.name);
+  }
+
+  died(machine: Machine): void {
+    this.see(machine);
+  }
+
+  ran(machine: Machine): void {
+    this.see(machine);
+  }
+
+  /** Looks at a machine: something may have changed there. */
+  see(machine: Machine): void {
+    const all = this.nodes.last;
+    const before = all[machine.index] ?? null;
+    const after = portraitOf(machine, before, this.nameOf);
+    if (after === before) return;
+    if (before !== null) for (const turn of turnsBetween(before, after, all)) this.mark('turn', machine.name, turn);
+    const pictures = [...all];
+    pictures[machine.index] = after;
+    this.nodes.put(this.now(), pictures);
+  }
+
+  clientsAre(pictures: readonly ClientPicture[]): void {
+    this.clients.put(this.now(), pictures);
+  }
+
+  hasClient(wanted: string): boolean {
+    return this.clients.last.some(({ name }) => name === wanted);
+  }
+
+  waysAre(ailing: readonly WayPicture[]): void {
+    this.ways.put(this.now(), ailing);
+  }
+
+  // ── the next thing ────────────────────────────────────────────────────────
+
+  /** The next moment at which something happens, as far as is known; infinite if nothing does. */
+  next(afterMs: number, what: 'event' | 'heartbeat'): number {
+    if (what === 'heartbeat')
+      return this.flights.nextDeparture(afterMs, ({ look }) => look === 'ping') ?? Number.POSITIVE_INFINITY;
+    const mark = this.marks.find(({ atMs }) => atMs > afterMs)?.atMs ?? Number.POSITIVE_INFINITY;
+    const departure = this.flights.nextDeparture(afterMs, () => true) ?? Number.POSITIVE_INFINITY;
+    return Math.min(mark, departure, this.flights.nextArrival(afterMs));
+  }
+}

@@ -1,0 +1,98 @@
+/**
+ * A node by its own word, as a picture has it. As long as nothing has changed it is the same object, so that ten
+ * minutes of a cluster take little memory.
+ *
+ *   Machine ──▶ portraitOf ──▶ NodePicture ──▶ turnsBetween(before, after): what belongs on the line of time
+ */
+import { type ClusterHealth, describeNotServing } from '../../../gossip/members/coverage.js';
+import type { ClusterState } from '../../../gossip/cluster-state.js';
+import type { NodeId } from '../../../gossip/node-table.js';
+import type { Machine } from '../../simulation/machine.js';
+import type { NodePicture } from '../terms.js';
+
+export type NameOf = (id: NodeId) => string;
+
+type Election = NodePicture['election'];
+
+/** Returns `before` if it still holds. */
+export function portraitOf(machine: Machine, before: NodePicture | null, nameOf: NameOf): NodePicture {
+  const facts = machine.node?.membership?.cluster.facts;
+  const after = facts === undefined ? silent(machine, before) : speaking(machine, facts, nameOf);
+  return before !== null && isSame(before, after) ? before : after;
+}
+
+/** A dead node says nothing; that it had an id is known. */
+function silent(machine: Machine, before: NodePicture | null): NodePicture {
+  return {
+    name: machine.name,
+    id: before?.id ?? '',
+    life: 'dead',
+    role: null,
+    primary: null,
+    state: 'fail',
+    why: null,
+    currentEpoch: 0,
+    configEpoch: 0,
+    slots: [],
+    offset: 0,
+    keys: 0,
+    knows: [],
+    suspects: [],
+    failed: [],
+    election: null,
+    ...surroundings(machine),
+  };
+}
+
+function surroundings({ wallErrorMs, disk }: Machine): Pick<NodePicture, 'clockErrorMs' | 'diskIsFull'> {
+  return { clockErrorMs: wallErrorMs, diskIsFull: disk.isFull };
+}
+
+function speaking(machine: Machine, facts: Readonly<ClusterState>, nameOf: NameOf): NodePicture {
+  const { me, health, table } = facts;
+  const others = table.members();
+  const isReplica = me.role === 'replica';
+  return {
+    name: machine.name,
+    id: me.id,
+    life: machine.isPaused ? 'paused' : 'runs',
+    role: isReplica ? 'replica' : 'primary',
+    primary: isReplica && me.primaryId !== null ? nameOf(me.primaryId) : null,
+    state: health.state,
+    why: whyOf(health, nameOf),
+    currentEpoch: facts.currentEpoch,
+    configEpoch: me.configEpoch,
+    slots: rangesOf(facts),
+    offset: me.replOffset,
+    keys: machine.node?.engine.size ?? 0,
+    knows: others.map(({ id }) => nameOf(id)),
+    suspects: others.filter((node) => node.health === 'suspected').map(({ id }) => nameOf(id)),
+    failed: others.filter((node) => node.health === 'failed').map(({ id }) => nameOf(id)),
+    election: electionOf(facts),
+    ...surroundings(machine),
+  };
+}
+
+function whyOf(health: ClusterHealth, nameOf: NameOf): string | null {
+  if (health.state === 'ok') return null;
+  return describeNotServing('nodeId' in health ? { ...health, nodeId: nameOf(health.nodeId) } : health);
+}
+
+function rangesOf({ slots, me }: Readonly<ClusterState>): NodePicture['slots'] {
+  return slots.rangesOf(me.id).map(({ from, to }) => [from, to] as const);
+}
+
+function electionOf(facts: Readonly<ClusterState>): Election {
+  const { election } = facts;
+  if (election === null || election.epoch === null) return null;
+  return { epoch: election.epoch, votes: election.votes.size, needed: facts.quorum() };
+}
+
+/** Compares plain data. Done after each event: no lists of names and values are made. */
+function isSame(a: unknown, b: unknown): boolean {
+  if (a === b) return true;
+  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false;
+  if (Array.isArray(a) && a.length !== (b as unknown[]).length) return false;
+  for (const name in a) if (!isSame(a[name as never], b[name as never])) return false;
+  return true;
+}

@@ -1,0 +1,34 @@
+/**
+ * The ways between all that send and receive, and what is wrong with them. The network counts cuts; here a way is cut
+ * or it is not, as a hand sees it.
+ */
+import type { Network } from '../../simulation/network.js';
+import type { WayPicture } from '../terms.js';
+
+type Trouble = Omit<WayPicture, 'from' | 'to'>;
+
+const WELL: Trouble = { isCut: false, delayMs: 0, lossShare: 0 };
+
+export class Cables {
+  private readonly ways = new Map<string, WayPicture>();
+
+  constructor(private readonly network: Network) {}
+
+  /** Ways on which something is wrong. */
+  get ailing(): WayPicture[] {
+    return [...this.ways.values()];
+  }
+
+  change(from: string, to: string, change: Partial<Trouble>): void {
+    const way = `${from}>${to}`;
+    const before = this.ways.get(way) ?? { from, to, ...WELL };
+    const after = { ...before, ...change };
+    if (after.isCut && !before.isCut) this.network.cut(from, to);
+    if (!after.isCut && before.isCut) this.network.heal(from, to);
+    this.network.delay(from, to, after.delayMs);
+    this.network.lose(from, to, after.lossShare);
+    const isWell = !after.isCut && after.delayMs === 0 && after.lossShare === 0;
+    if (isWell) this.ways.delete(way);
+    else this.ways.set(way, after);
+  }
+}

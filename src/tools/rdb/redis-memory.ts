@@ -1,0 +1,135 @@
+/**
+ * The memory that a key takes in redis-server 7.0, as its MEMORY USAGE with SAMPLES 0 counts it: 64 bits, jemalloc.
+ *
+ *   table entry + key + object │ string: beside its object up to 44 bytes, else in a block of its own
+ *                              │ listpack, intset: one block          list: a head, and nodes with a block each
+ *                              │ set, hash: a table, and an entry and blocks for each member
+ *                              │ sorted set: the same, and a tower of links for each member
+ *
+ * Each block takes what jemalloc has for its size. How high the towers of a sorted set are is chance in Redis: here it
+ * is their average. Checked against Debian's server by test/conformance/rdb/memory.ts: sums of sorted sets are 0.1 %
+ * off, and those of hashes with long values 0.3 %, since Redis may still have two tables for one. All else is exact.
+ * Redis itself only estimates streams (stream-memory.ts).
+ */
+import { encodingOf } from '../../commands/keys/object.js';
+import { Slice } from '../../base/slice.js';
+import {
+  HASH_PACK,
+  HASH_TABLE,
+  type Kind,
+  LIST,
+  SET_INTSET,
+  SET_TABLE,
+  STREAM,
+  STRING,
+  STRING_EMBSTR,
+  STRING_RAW,
+  ZSET_PACK,
+  ZSET_TREE,
+} from '../../keyspace/entry.js';
+import type { Database } from '../../keyspace/database.js';
+import { LISTPACK_FRAME } from '../../keyspace/types/structures/listpack.js';
+import { TableCursor } from '../../keyspace/types/structures/members.js';
+import type { TypeValues } from '../../keyspace/types/values.js';
+import type { Content } from '../../persistence/inspect/foreign-value.js';
+import { RIGHT } from '../../keyspace/types/door.js';
+import { blockBytes } from './jemalloc.js';
+import { StreamMemory } from './stream-memory.js';
+
+const OBJECT = 16;
+const TABLE_ENTRY = 24;
+const POINTER = 8;
+const TABLE = 56;
+const LEAST_BUCKETS = 4;
+const LIST_HEAD = 40;
+const LIST_NODE = 40;
+/** A sorted set: its table and list, and the first tower, which has all levels. */
+const SORTED_SET = 16 + 32 + 640;
+/** A tower: its member, score and the link back, and 16 bytes a level. Each further level has a quarter of them. */
+const TOWER = 24;
+const LEVEL = 16;
+const LEVELS = [1, 2, 3, 4, 5, 6, 7, 8];
+const NEXT_LEVEL = 1 / 4;
+
+/** Around each text of a value that is not built here. */
+const AROUND_TEXT = 16;
+
+/** Header and final zero of a text, by its length. */
+function textBytes(length: number): number {
+  if (length < 1 << 5) return blockBytes(length + 2);
+  if (length < 1 << 8) return blockBytes(length + 4);
+  return blockBytes(length + (length < 1 << 16 ? 6 : 10));
+}
+
+const AVERAGE_TOWER = LEVELS.reduce(
+  (sum, n) => sum + blockBytes(TOWER + LEVEL * n) * NEXT_LEVEL ** (n - 1) * (1 - NEXT_LEVEL),
+  0,
+);
+
+function tableBytes(count: number): number {
+  return TABLE + POINTER * Math.max(LEAST_BUCKETS, 2 ** Math.ceil(Math.log2(count)));
+}
+
+export class RedisMemory {
+  private readonly one = new Slice();
+  private readonly table = new TableCursor();
+  private readonly streams = new StreamMemory();
+  private readonly valueBytes: Record<Kind, (db: Database, e: number) => number> = {
+    [STRING]: stringBytes,
+    [STRING_RAW]: stringBytes,
+    [STRING_EMBSTR]: stringBytes,
+    [LIST]: (db, e) => this.listBytes(db.engine.values, db.record(e)),
+    [SET_INTSET]: (db, e) => blockBytes(db.engine.values.intsets.size(db.record(e))),
+    [SET_TABLE]: (db, e) => this.memberBytes(db.engine.values, SET_TABLE, db.record(e)),
+    [HASH_PACK]: listpackBytes,
+    [HASH_TABLE]: (db, e) => this.memberBytes(db.engine.values, HASH_TABLE, db.record(e)),
+    [ZSET_PACK]: listpackBytes,
+    [ZSET_TREE]: (db, e) => this.memberBytes(db.engine.values, ZSET_TREE, db.record(e)),
+    [STREAM]: (db, e) => this.streams.of(db.engine.values.streams, e),
+  };
+
+  of(db: Database, e: number): number {
+    return TABLE_ENTRY + textBytes(db.keyLength(e)) + OBJECT + this.valueBytes[db.kind(e)](db, e);
+  }
+
+  /** Estimates a key whose value is not built here: its content, and what Redis adds to each part of it. */
+  estimate(keyLength: number, { bytes, texts }: Readonly<Content>): number {
+    return TABLE_ENTRY + textBytes(keyLength) + OBJECT + bytes + AROUND_TEXT * texts;
+  }
+
+  private listBytes({ lists }: TypeValues, r: number): number {
+    const { nodes } = lists.lists;
+    let sum = LIST_HEAD;
+    for (let node = nodes.end(r, 0); node !== 0; node = nodes.beside(node, RIGHT))
+      sum += LIST_NODE + blockBytes(nodes.bytes(node) + LISTPACK_FRAME);
+    return sum;
+  }
+
+  private memberBytes({ members }: TypeValues, kind: Kind, r: number): number {
+    const { one, table } = this;
+    const count = members.count(r);
+    let sum = tableBytes(count) + count * TABLE_ENTRY;
+    if (kind === ZSET_TREE) sum += SORTED_SET + count * AVERAGE_TOWER;
+    members.start(table);
+    for (let m = members.next(r, table); m !== 0; m = members.next(r, table)) {
+      members.key(m, one);
+      sum += textBytes(one.len);
+      if (kind !== HASH_TABLE) continue;
+      members.value(m, one);
+      sum += textBytes(one.len);
+    }
+    return Math.round(sum);
+  }
+}
+
+/** Memory of a string beside its object: a short one in the same block, an integer in the object itself. */
+function stringBytes(db: Database, e: number): number {
+  const encoding = encodingOf(db, e);
+  const length = db.valueLength(e);
+  if (encoding === 'int') return 0;
+  return encoding === 'embstr' ? blockBytes(OBJECT + length + 4) - OBJECT : textBytes(length);
+}
+
+function listpackBytes(db: Database, e: number): number {
+  return blockBytes(db.engine.values.packs.size(db.record(e)));
+}

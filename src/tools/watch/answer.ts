@@ -1,0 +1,46 @@
+/**
+ * The answer of a running node to a question: CLUSTER EXPLAIN, which gives reasons; of Redis, which has no such
+ * command, what it tells of the same subject.
+ */
+import { type Reply, ReplyError } from '../../resp/reply-reader.js';
+import type { Answer, Fact, Question } from '../../sim/playback/terms.js';
+import type { Contact, Told } from './contact.js';
+import { factsIn } from './explained.js';
+import type { NameOf } from './names.js';
+import { at } from './orders.js';
+
+export async function answerOf(
+  { door, sight }: Contact,
+  question: Question,
+  otherId: string | null,
+  nameOf: NameOf,
+): Promise<Answer | null> {
+  const subject = question.about === 'slot' ? question.slot : otherId;
+  const reply: Reply = await at(door, (connection) =>
+    subject === null ? connection.ask('CLUSTER', 'EXPLAIN') : connection.ask('CLUSTER', 'EXPLAIN', subject),
+  );
+  if (!(reply instanceof ReplyError)) return { question, facts: factsIn(reply, nameOf) };
+  return sight.kind === 'told' ? { question, facts: factsOfRedis(sight, subject, nameOf) } : null;
+}
+
+function factsOfRedis({ view, cluster }: Told, subject: string | number | null, nameOf: NameOf): Fact[] {
+  if (subject === null) return [...cluster].map(([name, value]) => ({ name, value }));
+  const lines = [...view.lines.values()];
+  if (typeof subject === 'number') {
+    const owner = lines.find(({ slots }) => slots.some(({ from, to }) => from <= subject && subject <= to));
+    return [
+      { name: 'slot', value: subject },
+      { name: 'owner', value: owner === undefined ? null : nameOf(owner.id) },
+    ];
+  }
+  const line = view.lines.get(subject);
+  if (line === undefined) return [];
+  return [
+    { name: 'node', value: nameOf(line.id) },
+    { name: 'role', value: line.role },
+    { name: 'primary', value: line.primaryId && nameOf(line.primaryId) },
+    { name: 'flags', value: line.flags },
+    { name: 'link', value: line.linked ? 'connected' : 'disconnected' },
+    { name: 'config-epoch', value: line.configEpoch },
+  ];
+}

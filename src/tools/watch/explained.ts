@@ -1,0 +1,52 @@
+/**
+ * CLUSTER EXPLAIN as it comes over RESP2, where a map is a list of names and values in turn:
+ *
+ *   ["state", "fail", "failover", ["quorum", 2]]  ──▶  state: fail, failover: { quorum: 2 }
+ */
+import type { Fact } from '../../sim/playback/terms.js';
+import { type Reply, textOf } from '../../resp/reply-reader.js';
+import type { NameOf } from './names.js';
+
+/** Fields that are a list of ids, not a map. */
+const ID_LISTS = ['granted-by'];
+
+export function factsIn(reply: Reply, nameOf: NameOf): Fact[] {
+  if (!Array.isArray(reply)) return [];
+  return reply.flatMap((item, i) => {
+    const name = i % 2 === 0 ? textOf(item) : null;
+    return name === null ? [] : [{ name, value: plain(name, reply[i + 1] ?? null, nameOf) }];
+  });
+}
+
+function plain(name: string, reply: Reply, nameOf: NameOf): Fact['value'] {
+  if (typeof reply === 'number') return reply;
+  if (Buffer.isBuffer(reply)) return readable(reply.toString(), nameOf);
+  if (!Array.isArray(reply)) return null;
+  if (reply.length === 0) return [];
+  if (ID_LISTS.includes(name)) return reply.map((item) => readable(textOf(item) ?? '', nameOf));
+  return Array.isArray(reply[0]) ? reply.map((item) => factsIn(item, nameOf)) : [factsIn(reply, nameOf)];
+}
+
+/** Ids stand alone, and inside of sentences. */
+export function readable(text: string, nameOf: NameOf): string {
+  return text.replace(/\b[0-9a-f]{40}\b/g, nameOf);
+}
+
+function field(reply: Reply, name: string): Reply {
+  if (!Array.isArray(reply)) return null;
+  const at = reply.findIndex((item, i) => i % 2 === 0 && textOf(item) === name);
+  return at < 0 ? null : (reply[at + 1] ?? null);
+}
+
+export function reasonIn(explained: Reply, nameOf: NameOf): string | null {
+  const words = textOf(field(explained, 'words'));
+  return words && readable(words, nameOf);
+}
+
+/** The votes that the node asks for just now. */
+export function electionIn(explained: Reply): { epoch: number; votes: number; needed: number } | null {
+  const failover = field(explained, 'failover');
+  const [epoch, needed, granted] = ['election-epoch', 'quorum', 'granted-by'].map((name) => field(failover, name));
+  if (typeof epoch !== 'number' || typeof needed !== 'number' || !Array.isArray(granted)) return null;
+  return { epoch, votes: granted.length, needed };
+}

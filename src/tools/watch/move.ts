@@ -1,0 +1,53 @@
+/**
+ * Moves slots with their keys between running nodes, as `redis-cli --cluster reshard` does it. Each slot is served all
+ * the time, and one that could not be moved whole stays open: `redis-cli --cluster fix` ends it.
+ */
+import type { SlotRange } from '../../sim/playback/terms.js';
+import { type Migration, migrateSlots } from '../../slots/slot-migration.js';
+import type { ClientAddress, Connection } from '../connection.js';
+import type { Door, Key } from '../doctor/door.js';
+import { at, order } from './orders.js';
+
+export interface Party {
+  readonly id: string;
+  readonly door: Door;
+  /** Address by which the nodes know it. */
+  readonly announced: ClientAddress;
+}
+
+const KEYS_AT_ONCE = 100;
+const MIGRATE_MS = 10_000;
+
+export function moveSlots(from: Party, to: Party, [first, last]: SlotRange): Promise<void> {
+  const plan = {
+    sourceId: from.id,
+    targetId: to.id,
+    target: to.announced,
+    batchSize: KEYS_AT_ONCE,
+    timeoutMs: MIGRATE_MS,
+    auth: loginOf(to.door.key),
+  };
+  return at(from.door, (source) =>
+    at(to.door, async (target) => {
+      for (let slot = first; slot <= last; slot++)
+        await runMigration(migrateSlots({ ...plan, slots: [slot] }), { source, target });
+    }),
+  );
+}
+
+async function runMigration(migration: Migration<Buffer>, nodes: Record<'source' | 'target', Connection>) {
+  for (let next = migration.next(); !next.done; ) {
+    const { kind, node, commands } = next.value;
+    let keys: Buffer[] | undefined;
+    for (const args of commands) {
+      const reply = await order(nodes[node], ...args);
+      if (kind === 'list-keys') keys = Array.isArray(reply) ? reply.filter((key) => Buffer.isBuffer(key)) : [];
+    }
+    next = migration.next(keys);
+  }
+}
+
+function loginOf({ user, password }: Key): string[] {
+  if (password === null) return [];
+  return user === null ? ['AUTH', password] : ['AUTH2', user, password];
+}

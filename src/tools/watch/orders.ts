@@ -1,0 +1,86 @@
+/**
+ * Orders to a running node, each over a connection of its own: what somebody types does not disturb the looks, and
+ * leaves nothing behind. What a node refuses is a `Trouble` in its words, without anything secret.
+ */
+import { splitArguments } from '../../base/quoting.js';
+import { type Reply, ReplyError } from '../../resp/reply-reader.js';
+import { CliReader } from '../../sim/playback/hand/cli-reader.js';
+import { type ClientAddress, Connection, withoutArguments } from '../connection.js';
+import { describeAccess } from '../doctor/access.js';
+import { ANSWER_MS, type Door } from '../doctor/door.js';
+import { fromHere, placeOf } from '../doctor/patient.js';
+import { UserError } from '../trouble.js';
+import { within } from '../wait.js';
+import { enter } from './contact.js';
+
+export async function at<T>(door: Door, work: (connection: Connection) => Promise<T>): Promise<T> {
+  const connection = await enter(door);
+  if (!(connection instanceof Connection)) {
+    const [what, remedy] = describeAccess(connection);
+    throw new UserError(`${placeOf(door.address)} ${what}: ${remedy}`);
+  }
+  try {
+    return await work(connection);
+  } finally {
+    connection.close();
+  }
+}
+
+export async function order(connection: Connection, ...words: (string | number | Uint8Array)[]): Promise<Reply> {
+  const reply = await connection.ask(...words);
+  if (reply instanceof ReplyError) throw new UserError(withoutArguments(reply));
+  return reply;
+}
+
+/** Ends a node without a last save. It has no answer to that but the end of the connection. */
+export function end(door: Door): Promise<void> {
+  return at(door, async (connection) => {
+    const refused = await connection.ask('SHUTDOWN', 'NOSAVE').catch(() => null);
+    if (refused instanceof ReplyError) throw new UserError(refused.text);
+  });
+}
+
+/** The words of a line as redis-cli reads it. */
+function wordsOf(line: string): Buffer[] {
+  const words = splitArguments(Buffer.from(line));
+  if (words === null || words.length === 0) throw new UserError('Invalid argument(s)');
+  return words;
+}
+
+/** Types a line at a node, and returns the answer as redis-cli shows it. */
+export function type(door: Door, line: string): Promise<string> {
+  return at(door, async (connection) => (await say(connection, wordsOf(line), false)).shown);
+}
+
+/** Sends a line, follows redirections, and returns all that was answered on the way. */
+export async function visit(door: Door, line: string): Promise<string[]> {
+  const answers: string[] = [];
+  let [next, isAsking] = [door, false];
+  for (let hops = 0; hops < MOST_HOPS; hops++) {
+    const { reply, shown } = await at(next, (connection) => say(connection, wordsOf(line), isAsking));
+    const to = reply instanceof ReplyError ? redirection(reply, next.address) : null;
+    if (to === null) return [...answers, shown];
+    answers.push(`-> Redirected to slot [${to.slot}] located at ${placeOf(to.address)}`);
+    [next, isAsking] = [{ ...next, address: to.address }, to.isAsking];
+  }
+  return [...answers, '(error) Too many redirections'];
+}
+
+const MOST_HOPS = 16;
+
+function redirection({ text }: ReplyError, teller: ClientAddress) {
+  const [, code, slot, host = '', port] = /^(MOVED|ASK) (\d+) (.*):(\d+)$/.exec(text) ?? [];
+  if (code === undefined) return null;
+  const address = fromHere({ host: host || teller.host, port: Number(port) }, teller);
+  return { address, slot, isAsking: code === 'ASK' };
+}
+
+async function say(connection: Connection, words: readonly Buffer[], isAsking: boolean) {
+  if (isAsking) await order(connection, 'ASKING');
+  const reader = new CliReader();
+  const answers: string[] = [];
+  reader.asked(words.map(String));
+  connection.onBytes = (bytes) => answers.push(...reader.read(bytes));
+  const reply = await within(ANSWER_MS, connection.ask(...words));
+  return { reply, shown: answers[0] ?? `(no answer within ${ANSWER_MS / 1000} s)` };
+}

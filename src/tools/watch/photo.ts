@@ -1,0 +1,97 @@
+/**
+ * A picture of a running cluster, from what each node has said in the same round.
+ *
+ * A node is taken at its own word. One that says nothing is shown as it was; one that does not let us in, as the others
+ * see it.
+ */
+import { count, field } from '../doctor/patient.js';
+import type { NodeLine } from '../topology.js';
+import type { NodePicture } from '../../sim/playback/terms.js';
+import { electionIn, reasonIn } from './explained.js';
+import type { Contact, Told } from './contact.js';
+import type { NameOf } from './names.js';
+
+/** Answers take a while: less than this is no error of a clock. */
+const CLOCK_GRAIN_MS = 500;
+
+export function photographed(
+  contacts: readonly Contact[],
+  before: readonly NodePicture[],
+  nameOf: NameOf,
+): NodePicture[] {
+  return contacts.flatMap(({ id, sight }) => {
+    if (id === null) return [];
+    if (sight.kind === 'told') return [speaking(sight, nameOf)];
+    const earlier = before.find((node) => node.id === id);
+    if (sight.kind === 'gone') return [{ ...NOTHING, id, name: nameOf(id), life: 'dead' } as const];
+    if (sight.kind === 'silent') return [{ ...NOTHING, ...earlier, id, name: nameOf(id), life: 'paused' } as const];
+    const line = contacts.map((other) => lineOf(other, id)).find((one) => one !== null);
+    return line ? [byHearsay(line, nameOf)] : [];
+  });
+}
+
+const NOTHING: Omit<NodePicture, 'id' | 'name' | 'life'> = {
+  role: null,
+  primary: null,
+  state: 'fail',
+  why: null,
+  currentEpoch: 0,
+  configEpoch: 0,
+  slots: [],
+  offset: 0,
+  keys: 0,
+  knows: [],
+  suspects: [],
+  failed: [],
+  election: null,
+  clockErrorMs: 0,
+  diskIsFull: false,
+};
+
+function lineOf({ sight }: Contact, id: string): NodeLine | null {
+  return (sight.kind === 'told' && sight.view.lines.get(id)) || null;
+}
+
+function byHearsay(line: NodeLine, nameOf: NameOf): NodePicture {
+  return {
+    ...NOTHING,
+    id: line.id,
+    name: nameOf(line.id),
+    life: line.flags.includes('fail') ? 'dead' : 'runs',
+    role: line.role,
+    primary: line.primaryId && nameOf(line.primaryId),
+    state: 'ok',
+    configEpoch: line.configEpoch,
+    slots: line.slots.map(({ from, to }) => [from, to]),
+  };
+}
+
+function speaking({ view, cluster, info, aheadMs, explained }: Told, nameOf: NameOf): NodePicture {
+  const others = [...view.lines.values()].filter(({ id }) => id !== view.viewer);
+  const named = (flag: string) => others.filter(({ flags }) => flags.includes(flag)).map(({ id }) => nameOf(id));
+  const me = view.lines.get(view.viewer) as NodeLine;
+  const isServing = field(cluster, 'cluster_state') === 'ok';
+  return {
+    ...byHearsay(me, nameOf),
+    life: 'runs',
+    state: isServing ? 'ok' : 'fail',
+    why: isServing ? null : (reasonIn(explained, nameOf) ?? reasonOf(cluster)),
+    currentEpoch: count(cluster, 'cluster_current_epoch'),
+    configEpoch: count(cluster, 'cluster_my_epoch'),
+    offset: count(info, 'master_repl_offset'),
+    keys: Number(/keys=(\d+)/.exec(field(info, 'db0'))?.[1] ?? 0),
+    knows: others.filter(({ flags }) => !flags.includes('handshake')).map(({ id }) => nameOf(id)),
+    suspects: named('fail?'),
+    failed: named('fail'),
+    election: electionIn(explained),
+    clockErrorMs: Math.round(aheadMs / CLOCK_GRAIN_MS) * CLOCK_GRAIN_MS,
+    diskIsFull: ['aof_last_write_status', 'rdb_last_bgsave_status'].some((name) => field(info, name) === 'err'),
+  };
+}
+
+/** The reason for CLUSTERDOWN as far as Redis tells it. */
+function reasonOf(cluster: Told['cluster']): string {
+  const [assigned, failed] = [count(cluster, 'cluster_slots_assigned'), count(cluster, 'cluster_slots_fail')];
+  if (assigned < 16_384) return `${16_384 - assigned} slots have no owner`;
+  return failed > 0 ? `the owner of ${failed} slots has failed` : 'it has no majority, or has just come back';
+}

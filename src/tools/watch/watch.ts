@@ -1,0 +1,229 @@
+/**
+ * A running cluster as pictures and marks, for as long as somebody looks; and what one may do to it.
+ *
+ *   first node ──▶ all that it knows ──▶ a look at each, once a second ──▶ Picture, and Marks of what has changed
+ *
+ * A look is three commands, and CLUSTER EXPLAIN where something is wrong and the node has it. There are four looks a
+ * second while things happen. While nobody watches, nothing is sent. No node's configuration is touched.
+ */
+import { describeDeed } from '../../sim/playback/hand/deeds.js';
+import type { Answer, Deed, Mark, MarkKind, NodePicture, Question, View } from '../../sim/playback/terms.js';
+import { turnsBetween } from '../../sim/playback/film/turns.js';
+import type { ClientAddress } from '../connection.js';
+import { describeAccess } from '../doctor/access.js';
+import type { Door } from '../doctor/door.js';
+import { fromHere, placeOf } from '../doctor/patient.js';
+import type { NodeLine } from '../topology.js';
+import { UserError } from '../trouble.js';
+import { pause } from '../wait.js';
+import { answerOf } from './answer.js';
+import { Contact } from './contact.js';
+import { moveSlots } from './move.js';
+import { type NameOf, namesFor } from './names.js';
+import { at, end, order, type, visit } from './orders.js';
+import { photographed } from './photo.js';
+
+const CALM_MS = 1_000;
+const BUSY_MS = 250;
+/** Longer than it takes, with the usual timeout, from a silence to a failure and to an election. */
+const BUSY_FOR_MS = 20_000;
+const MOST_MARKS = 2_000;
+/** Lines with a password in them are not repeated. */
+const SECRET = /\b(auth2?|requirepass|masterauth|setuser|\w*-pass)\b/i;
+
+export type Listener = (view: View) => void;
+
+export class Watch {
+  private readonly beganAt = performance.now();
+  private readonly listeners = new Set<Listener>();
+  private contacts: Contact[];
+  private nodes: readonly NodePicture[] = [];
+  private marks: readonly Mark[] = [];
+  private nameOf: NameOf = String;
+  private isLooking = false;
+  private isClosed = false;
+
+  private constructor(doors: readonly Door[]) {
+    this.contacts = doors.map((door) => new Contact(door, null));
+  }
+
+  /** Looks once; none of these servers may be without a cluster, and one must let us in. */
+  static async begin(doors: readonly Door[]): Promise<Watch> {
+    const watch = new Watch(doors);
+    await watch.look();
+    const closed = watch.contacts.map(({ door, sight }) => ({ place: placeOf(door.address), sight }));
+    if (watch.nodes.length > 0) return watch;
+    watch.close();
+    const [first] = closed;
+    if (first === undefined || !('access' in first.sight)) throw new UserError(`${first?.place} does not answer`);
+    const { access } = first.sight;
+    const isAlone = access.kind === 'refused' && access.text.includes('cluster support disabled');
+    if (isAlone) throw new UserError(`${first.place} is no node of a cluster`);
+    const [what, remedy] = describeAccess(access);
+    throw new UserError(`${first.place} ${what}: ${remedy}`);
+  }
+
+  /** Passes each new view on, at first one with all marks, until the returned function is called. */
+  listen(listener: Listener): () => void {
+    this.listeners.add(listener);
+    listener(this.viewWith(this.marks));
+    void this.keepLooking();
+    return () => this.listeners.delete(listener);
+  }
+
+  close(): void {
+    this.isClosed = true;
+    this.listeners.clear();
+    for (const contact of this.contacts) contact.close();
+  }
+
+  private get now(): number {
+    return Math.floor(performance.now() - this.beganAt);
+  }
+
+  private viewWith(marks: readonly Mark[]): View {
+    const atMs = this.now;
+    return { picture: { atMs, nodes: this.nodes, clients: [], flights: [], ways: [] }, marks, knownUntilMs: atMs };
+  }
+
+  // ── looks ─────────────────────────────────────────────────────────────────
+
+  private async keepLooking(): Promise<void> {
+    if (this.isLooking) return;
+    this.isLooking = true;
+    while (this.listeners.size > 0) {
+      const happenedAt = this.marks.at(-1)?.atMs ?? Number.NEGATIVE_INFINITY;
+      await pause(this.now - happenedAt < BUSY_FOR_MS ? BUSY_MS : CALM_MS);
+      if (this.listeners.size > 0) await this.look();
+    }
+    for (const { keyEvents } of this.contacts) keyEvents.rest();
+    this.isLooking = false;
+  }
+
+  private async look(): Promise<void> {
+    await Promise.all(this.contacts.map((contact) => contact.look()));
+    if (this.isClosed) return;
+    if (this.meetOthers()) return this.look();
+    this.nameOf = namesFor(this.addresses());
+    const before = this.nodes;
+    this.nodes = photographed(this.contacts, before, this.nameOf);
+    this.tell(...this.turnsSince(before), ...this.keyEvents());
+  }
+
+  private keyEvents(): Mark[] {
+    if (this.listeners.size === 0) return [];
+    return this.contacts.flatMap(({ id, sight, keyEvents }) =>
+      id === null || sight.kind !== 'told'
+        ? []
+        : keyEvents.take().map((text) => this.mark('log', this.nameOf(id), text)),
+    );
+  }
+
+  /** Keeps one contact for each node that anybody knows. True if there are new ones. */
+  private meetOthers(): boolean {
+    const lines = this.lines();
+    const isKnown = ({ id, sight }: Contact) => sight.kind === 'told' || id === null || lines.has(id);
+    const byId = new Map<string | null, Contact>();
+    for (const contact of this.contacts) {
+      if (isKnown(contact) && !(contact.id !== null && byId.has(contact.id))) byId.set(contact.id, contact);
+      else contact.close();
+    }
+    const fresh = [...lines.values()].filter(({ line }) => !byId.has(line.id));
+    this.contacts = [...byId.values(), ...fresh.map(({ line, door }) => new Contact(door, line.id))];
+    return fresh.length > 0;
+  }
+
+  /** Members in the views of all, with the door that leads to them from here. */
+  private lines(): Map<string, { line: NodeLine; door: Door }> {
+    const found = new Map<string, { line: NodeLine; door: Door }>();
+    for (const { sight, door } of this.contacts) {
+      for (const line of sight.kind === 'told' ? sight.view.lines.values() : []) {
+        const isReachable = line.host !== '' && !line.flags.includes('noaddr') && !line.flags.includes('handshake');
+        const address = fromHere(line, door.address);
+        if (isReachable && !found.has(line.id)) found.set(line.id, { line, door: { address, key: door.key } });
+      }
+    }
+    return found;
+  }
+
+  private addresses(): Map<string, ClientAddress> {
+    return new Map(this.contacts.flatMap(({ id, door }) => (id === null ? [] : [[id, door.address]])));
+  }
+
+  private turnsSince(before: readonly NodePicture[]): Mark[] {
+    return this.nodes.flatMap((node, i) => {
+      const earlier = before.find(({ id }) => id === node.id);
+      const others = [...this.nodes.slice(0, i), ...before];
+      return earlier === undefined
+        ? []
+        : turnsBetween(earlier, node, others).map((text) => this.mark('turn', node.name, text));
+    });
+  }
+
+  private mark(kind: MarkKind, who: string | null, text: string): Mark {
+    return { atMs: this.now, kind, who, text };
+  }
+
+  /** Keyspace events are not kept: they would push out what mattered, and keep the looks frequent. */
+  private tell(...marks: readonly Mark[]): void {
+    this.marks = [...this.marks, ...marks.filter(({ kind }) => kind !== 'log')].slice(-MOST_MARKS);
+    for (const listener of this.listeners) listener(this.viewWith(marks));
+  }
+
+  // ── deeds and questions ───────────────────────────────────────────────────
+
+  /** Does something to the cluster. A refusal is a mark, as in a simulated one. */
+  async act(deed: Deed): Promise<void> {
+    const who = 'node' in deed ? deed.node : null;
+    const isSecret = 'line' in deed && SECRET.test(deed.line);
+    const shown = isSecret ? { ...deed, line: '…' } : deed;
+    if (shown.kind === 'type') this.tell(this.mark('typed', who, shown.line));
+    else this.tell(this.mark('deed', who, describeDeed(shown)));
+    try {
+      for (const answer of await this.perform(deed)) this.tell(this.mark('answer', who, answer));
+    } catch (error) {
+      if (!(error instanceof UserError)) throw error;
+      this.tell(this.mark('refusal', who, error.message));
+    }
+  }
+
+  private async perform(deed: Deed): Promise<readonly string[]> {
+    switch (deed.kind) {
+      case 'kill':
+        await end(this.contact(deed.node).door);
+        return [];
+      case 'failover': {
+        const how = deed.how === 'PLAIN' ? [] : [deed.how];
+        await at(this.contact(deed.node).door, (connection) => order(connection, 'CLUSTER', 'FAILOVER', ...how));
+        return [];
+      }
+      case 'move':
+        await moveSlots(this.party(deed.from), this.party(deed.to), deed.slots);
+        return [];
+      case 'type':
+        return [await type(this.contact(deed.node).door, deed.line)];
+      case 'visit':
+        return visit(this.contact(deed.node).door, deed.line);
+      default:
+        throw new UserError('this cannot be done to a cluster that really runs');
+    }
+  }
+
+  async ask(question: Question): Promise<Answer | null> {
+    const otherId = question.about === 'node' ? this.contact(question.other).id : null;
+    return answerOf(this.contact(question.node), question, otherId, this.nameOf);
+  }
+
+  private contact(name: string): Contact {
+    const found = this.contacts.find(({ id }) => id !== null && this.nameOf(id) === name);
+    if (found === undefined) throw new UserError(`there is no node ${name}`);
+    return found;
+  }
+
+  private party(name: string) {
+    const { id, door } = this.contact(name);
+    const line = this.lines().get(id ?? '')?.line;
+    if (line === undefined) throw new UserError(`${name} is not known to the others`);
+    return { id: line.id, door, announced: line };
+  }
+}

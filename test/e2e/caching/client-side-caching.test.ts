@@ -1,0 +1,113 @@
+/**
+ * Clients that keep copies of keys, against six processes of ours: node-redis with its own cache in RESP3, ioredis and
+ * Debian's redis-py in RESP2, where a second connection hears what has changed.
+ */
+import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { Redis } from 'ioredis';
+import { BasicPooledClientSideCache, createCluster } from 'redis';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { until } from '../../../src/tools/wait.js';
+import { type SixProcesses, startSixProcesses } from '../six-processes.js';
+
+/** Debian's own Python has Debian's packages. */
+const PYTHON = '/usr/bin/python3';
+const REDIS_PY = '/usr/lib/python3/dist-packages/redis/cluster.py';
+const CHANNEL = '__redis__:invalidate';
+/** Its slot is 12182, of the third primary. */
+const KEY = 'foo';
+const SOON = { everyMs: 20, atMostMs: 20_000 };
+
+let six: SixProcesses;
+
+beforeAll(async () => {
+  six = await startSixProcesses();
+});
+
+afterAll(() => six.stop());
+
+const open = (i = 2): Redis => new Redis(six.ports[i] ?? 0, '127.0.0.1', { retryStrategy: () => null });
+
+async function openCaching(cache: BasicPooledClientSideCache) {
+  const url = `redis://127.0.0.1:${six.ports[0]}`;
+  const client = createCluster({ rootNodes: [{ url }], RESP: 3, clientSideCache: cache });
+  client.on('error', () => {}); // a connection that is closed on purpose
+  await client.connect();
+  return client;
+}
+
+test('node-redis: its cluster client answers from its cache until somebody changes a key', async () => {
+  const cache = new BasicPooledClientSideCache();
+  const client = await openCaching(cache);
+  const other = open();
+  const keys = Array.from({ length: 50 }, (_, i) => `copied:${i}`);
+  for (const value of ['old', 'new']) {
+    await Promise.all(keys.map((key) => client.set(key, value)));
+    const areAll = async () => (await Promise.all(keys.map((key) => client.get(key)))).every((got) => got === value);
+    expect(await until(async () => ((await areAll()) ? true : null), SOON)).toBe(true);
+  }
+  const { hitCount } = cache.stats();
+  expect(await client.get('copied:1')).toBe('new');
+  expect(cache.stats().hitCount).toBe(hitCount + 1);
+  await other.set(KEY, '1');
+  expect(await client.get(KEY)).toBe('1');
+  await other.set(KEY, '2');
+  expect(await until(async () => ((await client.get(KEY)) === '2' ? true : null), SOON)).toBe(true);
+  client.destroy();
+  other.disconnect();
+});
+
+test('ioredis: one connection reads, another one hears what is old', async () => {
+  const [reader, listener, writer] = [open(), open(), open()];
+  const heard: string[] = [];
+  const id = await listener.client('ID');
+  await listener.subscribe(CHANNEL);
+  listener.on('message', (channel, keys) => heard.push(`${channel} ${keys}`));
+  await reader.client('TRACKING', 'ON', 'REDIRECT', id);
+  await reader.get(KEY);
+  await writer.set(KEY, 'changed');
+  expect(await until(async () => heard[0] ?? null, SOON)).toBe(`${CHANNEL} ${KEY}`);
+  for (const client of [reader, listener, writer]) client.disconnect();
+});
+
+test.skipIf(!existsSync(REDIS_PY))('redis-py: the same', async () => {
+  const program = join(import.meta.dirname, 'redis-py.py');
+  const { stdout } = await promisify(execFile)(PYTHON, [program, String(six.ports[2]), KEY]);
+  expect(stdout).toBe(`[b'${KEY}'] None\n`);
+});
+
+test('node-redis: a stream is read from its cache until somebody adds to it', async () => {
+  const cache = new BasicPooledClientSideCache();
+  const client = await openCaching(cache);
+  const other = open();
+  const key = `{${KEY}}:stream`;
+  const entries = [{ id: '1-1', message: { n: '1' } }];
+  await other.xadd(key, '1-1', 'n', '1');
+  for (const hits of [0, 2]) {
+    expect([await client.xRange(key, '-', '+'), await client.xLen(key)]).toEqual([entries, 1]);
+    expect(cache.stats().hitCount).toBe(hits);
+  }
+  await other.xadd(key, '1-2', 'n', '2');
+  expect(await until(async () => ((await client.xLen(key)) === 2 ? true : null), SOON)).toBe(true);
+  expect(await client.xRange(key, '-', '+')).toEqual([...entries, { id: '1-2', message: { n: '2' } }]);
+  client.destroy();
+  other.disconnect();
+});
+
+test('node-redis: after a failover it hears of changes from the old primary, then from the new one', async () => {
+  const client = await openCaching(new BasicPooledClientSideCache());
+  const heir = open(5);
+  await client.set(KEY, 'before');
+  expect(await client.get(KEY)).toBe('before');
+  expect(await heir.call('CLUSTER', 'FAILOVER')).toBe('OK');
+  const isPrimary = async () => ((await heir.info('replication')).includes('role:master') ? true : null);
+  expect(await until(isPrimary, SOON)).toBe(true);
+  for (const value of ['by the new primary', 'and again']) {
+    await heir.set(KEY, value);
+    expect(await until(async () => ((await client.get(KEY)) === value ? true : null), SOON)).toBe(true);
+  }
+  client.destroy();
+  heir.disconnect();
+});

@@ -1,0 +1,126 @@
+/**
+ * New certificates for a cluster at work: a hundred clients write and read without a pause, and none of them notices,
+ * nor do the nodes among each other. Who comes next is shown the new one.
+ */
+import { X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { connect } from 'node:tls';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { Connection } from '../../src/tools/connection.js';
+import { certify, makeAuthority } from '../../src/tools/tls/certificates.js';
+import type { NodeLine } from '../../src/tools/topology.js';
+import type { Reply } from '../../src/resp/reply-reader.js';
+import { keySlot } from '../../src/slots/key-slot.js';
+import { type SixProcesses, startSixProcesses } from './six-processes.js';
+
+const CLIENTS = 100;
+const DAYS = 2;
+const authority = makeAuthority('cluster', Date.now(), DAYS);
+
+let folder = '';
+let six: SixProcesses;
+const open: Connection[] = [];
+
+beforeAll(async () => {
+  folder = mkdtempSync(join(tmpdir(), 'sextet-renewed-'));
+  writeFileSync(file('ca.crt'), authority.certificate);
+  layCertificate('first');
+  six = await startSixProcesses(
+    ['tls-ca-cert-file', file('ca.crt')],
+    ['tls-cert-file', file('first.crt')],
+    ['tls-key-file', file('first.key')],
+    ['tls-cluster', 'yes'],
+    ['tls-replication', 'yes'],
+    ['cluster-node-timeout', '60000'], // a machine with much to do drops no link
+  );
+});
+
+afterAll(async () => {
+  for (const connection of open) connection.close();
+  await six.stop();
+  rmSync(folder, { recursive: true });
+});
+
+const file = (name: string): string => join(folder, name);
+
+/** Puts a new certificate and its key into files of this name, and returns its fingerprint. */
+function layCertificate(name: string): string {
+  const { certificate, key } = certify(authority, name, ['127.0.0.1'], Date.now(), DAYS);
+  writeFileSync(file(`${name}.crt`), certificate);
+  writeFileSync(file(`${name}.key`), key);
+  return new X509Certificate(certificate).fingerprint256;
+}
+
+async function enter(port: number): Promise<Connection> {
+  const connection = await Connection.open({ host: '127.0.0.1', port }, six.cluster.login);
+  open.push(connection);
+  return connection;
+}
+
+/** Fingerprint of what a node shows to those who come now. */
+async function shownAt(port: number): Promise<string> {
+  const socket = connect({ port, host: '127.0.0.1', secureContext: six.cluster.login.tls!.context });
+  await once(socket, 'secureConnect');
+  const { fingerprint256 } = socket.getPeerCertificate();
+  socket.destroy();
+  return fingerprint256;
+}
+
+/** A client with a counter of its own, at the node that has it. */
+class Counter {
+  private count = 0;
+
+  private constructor(
+    private readonly key: string,
+    private readonly connection: Connection,
+  ) {}
+
+  static async open(key: string, nodes: readonly NodeLine[]): Promise<Counter> {
+    const slot = keySlot(Buffer.from(key), 0, key.length);
+    const owner = nodes.find(({ slots }) => slots.some(({ from, to }) => from <= slot && slot <= to));
+    return new Counter(key, await enter(owner!.port));
+  }
+
+  /** Each request is answered, and was done once. */
+  async countUntil(isOver: () => boolean): Promise<void> {
+    do {
+      expect(await this.connection.order('INCR', this.key)).toBe(++this.count);
+      expect(await this.connection.text('GET', this.key)).toBe(String(this.count));
+    } while (!isOver());
+  }
+}
+
+/** Links of the bus that a node opened before this moment and still has, and how often replicas came to it. */
+async function tiesOf(node: Connection, beforeMs: number): Promise<string[]> {
+  const links = (await node.order('CLUSTER', 'LINKS')) as Reply[][];
+  const old = links.filter(([, direction, , , , createdMs]) => `${direction}` === 'to' && Number(createdMs) < beforeMs);
+  const stats = await node.text('INFO', 'stats');
+  return [...old.map(([, , , id]) => `${id}`).sort(), ...(stats.match(/^sync_.*\d/gm) ?? [])];
+}
+
+test('certificates are replaced again and again, and nobody is disturbed', async () => {
+  const members = [...six.cluster.topology.members.values()];
+  const nodes = await Promise.all(six.ports.map(enter));
+  const begunAt = Date.now();
+  const tiesNow = () => Promise.all(nodes.map((node) => tiesOf(node, begunAt)));
+  const ties = await tiesNow();
+  const counters = await Promise.all(Array.from({ length: CLIENTS }, (_, i) => Counter.open(`counter:${i}`, members)));
+
+  const replace = async (name: string): Promise<void> => {
+    const fingerprint = layCertificate(name);
+    const change = ['tls-cert-file', file(`${name}.crt`), 'tls-key-file', file(`${name}.key`)];
+    for (const node of nodes) expect(await node.text('CONFIG', 'SET', ...change)).toBe('OK');
+    expect(await Promise.all(six.ports.map(shownAt))).toEqual(six.ports.map(() => fingerprint));
+  };
+  for (const name of ['second', 'third', 'third', 'first']) {
+    // also in the same files, as programs renew them
+    let isReplaced = false;
+    const counting = counters.map((counter) => counter.countUntil(() => isReplaced));
+    await Promise.all([...counting, replace(name).finally(() => void (isReplaced = true))]);
+  }
+  await Promise.all(counters.map((counter) => counter.countUntil(() => true)));
+  expect(await tiesNow()).toEqual(ties);
+});

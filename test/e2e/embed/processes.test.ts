@@ -1,0 +1,142 @@
+/** Servers and clusters whose nodes have processes of their own: what is the same, what is refused, and their end. */
+import { execFileSync, spawn } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { basename, join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { Redis } from 'ioredis';
+import { expect, onTestFinished, test } from 'vitest';
+import type * as promised from '../../../src/embed/public.js';
+import { isAlive } from '../../../src/tools/launch.js';
+import { until } from '../../../src/tools/wait.js';
+
+const LIBRARY = join(import.meta.dirname, '..', '..', '..', 'lib', 'sextet.cjs');
+const { startCluster, startServer }: typeof promised = createRequire(import.meta.url)(LIBRARY);
+const isolation = 'process';
+const onPosix = test.skipIf(process.platform === 'win32');
+const PATIENCE = { everyMs: 20, atMostMs: 60_000 };
+
+async function pidOf(server: promised.Server): Promise<number> {
+  return Number(/process_id:(\d+)/.exec(String(await server.command('INFO', 'server')))?.[1]);
+}
+
+async function folderOf(server: promised.Server): Promise<string> {
+  return String(((await server.command('CONFIG', 'GET', 'dir')) as string[])[1]);
+}
+
+test('a server has the same calls, and leaves nothing when it is closed', async () => {
+  const server = await startServer({ isolation, config: { requirepass: 's' }, data: { k: 'v', queue: ['a', 'b'] } });
+  onTestFinished(() => server.close());
+  const [pid, folder] = [await pidOf(server), await folderOf(server)];
+  expect(pid).not.toBe(process.pid);
+  const said = await server.monitor();
+  const client = new Redis(server.port, { password: 's' });
+  await client.set('other', 1);
+  await client.client('KILL', 'ID', String(await server.command('CLIENT', 'ID')));
+  expect(await until(async () => server.command('PING').catch(() => null), PATIENCE)).toBe('PONG'); // by another way
+  client.disconnect();
+  expect(await until(async () => said.find((line) => line.includes('other')) ?? null, PATIENCE)).toBe(
+    '"set" "other" "1"',
+  );
+  await expect(server.command('INCR', 'queue')).rejects.toThrow('WRONGTYPE');
+  await server.restart();
+  expect(await server.command('LRANGE', 'queue', 0, -1)).toEqual(['a', 'b']);
+  await server.clear();
+  await server.command('SET', 'k', 'lost');
+  server.kill();
+  expect(server.isRunning).toBe(false);
+  await expect(server.command('PING')).rejects.toThrow('does not run');
+  await server.restart();
+  expect(await server.command('GET', 'k')).toBe('v');
+  await expect(server.command('SHUTDOWN', 'NOSAVE')).rejects.toThrow('the server has ended');
+  expect(server.isRunning).toBe(false);
+  await server.close();
+  expect([isAlive(pid), existsSync(folder)]).toEqual([false, false]);
+  expect(server.log.filter((line) => line.includes('Ready to accept connections'))).toHaveLength(3);
+});
+
+onPosix('a primary stops, and its replica takes over; a slot moves', async () => {
+  const cluster = await startCluster({ isolation, replicas: 1, config: { 'cluster-node-timeout': 3000 } });
+  onTestFinished(() => cluster.close());
+  await cluster.fill({ k: 'v', '{cart}:1': 'apple' });
+  const first = cluster.primaryOf('k');
+  const [heir = first] = cluster.replicasOf(first);
+  first.pause();
+  await cluster.settle();
+  expect(cluster.primaryOf('k')).toBe(heir);
+  first.resume();
+  await cluster.settle();
+  expect(first.role).toBe('replica');
+  await cluster.failover(first);
+  expect([cluster.primaryOf('k'), await first.command('GET', 'k')]).toEqual([first, 'v']);
+  const to = cluster.nodes.find((node) => node.role === 'primary' && node !== cluster.primaryOf('{cart}')) ?? first;
+  await cluster.moveSlot('{cart}', to);
+  expect(await cluster.primaryOf('{cart}').command('GET', '{cart}:1')).toBe('apple');
+  expect(cluster.primaryOf('{cart}')).toBe(to);
+  await expect(cluster.advance(1)).rejects.toThrow('its time is that of the machine');
+  expect(() => cluster.partition([first])).toThrow("partition cannot be had with isolation: 'process'");
+});
+
+test('what cannot be had is refused', async () => {
+  const shut = startServer({ isolation, config: { user: 'default off' } });
+  const isGivenUp = expect(shut).rejects.toThrow('does not answer'); // which takes twenty seconds
+  const server = await startServer({ isolation });
+  onTestFinished(() => server.close());
+  await expect(server.advance(1)).rejects.toThrow("advance cannot be had with isolation: 'process'");
+  expect(() => server.disturb('GET', {})).toThrow('its commands are its own');
+  await expect(startServer({ isolation, config: { 'max-memory': 1 } })).rejects.toThrow(/max-memory 1'\nBad directive/);
+  for (const config of [{}, { requirepass: 's' }])
+    await expect(startServer({ isolation, port: server.port, config })).rejects.toThrow('Address already in use');
+  await expect(startServer({ isolation: 'thread' as 'process' })).rejects.toThrow("'none' or 'process', not 'thread'");
+  await isGivenUp;
+});
+
+test('one that was killed leaves nothing, though nobody closes it', () => {
+  const killed = `require(process.argv[1]).startServer({ isolation: 'process' }).then(async (server) => {
+    console.log((await server.command('CONFIG', 'GET', 'dir'))[1]);
+    server.kill();
+  });`;
+  const folder = execFileSync(process.execPath, ['-e', killed, '--', LIBRARY], { encoding: 'utf8' }).trim();
+  expect([basename(folder).slice(0, 7), existsSync(folder)]).toEqual(['sextet-', false]);
+});
+
+/** Leaves a server open that runs, and one that was stopped. */
+const FORGETFUL = `
+const { startServer } = require(process.argv[1]);
+(async () => {
+  const servers = [await startServer({ isolation: 'process' }), await startServer({ isolation: 'process' })];
+  for (const server of servers) {
+    const [, pid] = /process_id:(\\d+)/.exec(await server.command('INFO', 'server'));
+    console.log(pid + ' ' + (await server.command('CONFIG', 'GET', 'dir'))[1]);
+  }
+  servers[1].pause();
+  console.log('done');
+  if (process.argv[2] === 'stay') setInterval(() => {}, 1000);
+})();`;
+
+onPosix.each(['end', 'stay'])('servers end with the process that started them, which is to %s', async (how) => {
+  const child = spawn(process.execPath, ['-e', FORGETFUL, '--', LIBRARY, how], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  const ended = new Promise((resolve) => child.once('exit', (code, signal) => resolve(code ?? signal)));
+  const servers: string[][] = [];
+  for await (const line of createInterface(child.stdout)) {
+    if (line !== 'done') servers.push(line.split(' '));
+    else if (how === 'stay') child.kill('SIGKILL');
+  }
+  expect([await ended, servers.length]).toEqual([how === 'stay' ? 'SIGKILL' : 0, 2]);
+  const areGone = (): boolean => servers.every(([pid, folder = '']) => !isAlive(Number(pid)) && !existsSync(folder));
+  expect(await until(async () => areGone() || null, PATIENCE)).toBe(true);
+});
+
+test('a cluster tells of a failover that nobody waits for', async () => {
+  const cluster = await startCluster({ isolation, primaries: 1, replicas: 1, data: { k: 'v' } });
+  onTestFinished(() => cluster.close());
+  const [from, to] = cluster.nodes;
+  await from?.command('WAIT', 1, 0);
+  const told = new Promise((resolve) => cluster.on('failover', (event) => resolve([event.from.id, event.to.id])));
+  await to?.command('CLUSTER', 'FAILOVER', 'TAKEOVER');
+  expect(await told).toEqual([from?.id, to?.id]);
+  await cluster.waitFor('ok');
+  expect([...(await cluster.primaryOf('k').keys())]).toEqual([['k', 'string']]);
+});

@@ -1,0 +1,65 @@
+/**
+ * What tests do on the page, and what they compare it with. Things are found as a screen reader finds them, by role and
+ * name; a wait is for something to be seen, never for a time.
+ */
+import type { Locator, Page } from 'playwright-core';
+import { afterAll, afterEach, beforeAll, describe, expect } from 'vitest';
+import { compileLua } from '../../../src/server/lua-module.js';
+import { LESSONS } from '../../../src/sim/lessons/table.js';
+import { readLink } from '../../../src/sim/playback/link.js';
+import { Show } from '../../../src/sim/playback/show.js';
+import type { Plot } from '../../../src/sim/playback/terms.js';
+import { browserPath, LabBrowser } from './browser.js';
+
+/** Tests that share a browser. Each fails if the page has complained. */
+export function inBrowser(title: string, tests: (lab: () => LabBrowser) => void): void {
+  const without = browserPath ? '' : ' (skipped: set SEXTET_BROWSER=1)';
+  describe.skipIf(browserPath === undefined)(title + without, () => {
+    let lab: LabBrowser;
+    beforeAll(async () => {
+      lab = await LabBrowser.start();
+    });
+    afterEach(() => expect(lab.complaints.splice(0)).toEqual([]));
+    afterAll(() => lab?.stop());
+    tests(() => lab);
+  });
+}
+
+export const node = (page: Page, name: string, words = ''): Locator =>
+  page.getByRole('button', { name: new RegExp(`^Node ${name}: .*${words}`) });
+
+export const button = (page: Page, name: string): Locator => page.getByRole('button', { name, exact: true });
+
+export const moment = (page: Page, text: string): Locator => page.getByRole('timer').getByText(text, { exact: true });
+
+export async function press(page: Page, ...keys: readonly string[]): Promise<void> {
+  for (const key of keys) await page.keyboard.press(key);
+}
+
+/** Puts a link into the address from within: a navigation from outside would race with the page's own writing there. */
+export async function follow(page: Page, link: string): Promise<void> {
+  await page.evaluate(`location.hash = ${JSON.stringify(link)}`);
+}
+
+export async function shared(page: Page): Promise<{ link: string; checksum: string }> {
+  await press(page, 'Escape', 's');
+  const checksum = await page.getByLabel('Checksum').filter({ hasNotText: '…' }).innerText();
+  const link = await page.getByRole('textbox', { name: 'Link' }).inputValue();
+  await press(page, 'Escape');
+  await page.locator('dialog').waitFor({ state: 'detached' });
+  return { link, checksum };
+}
+
+export function underNode(plot: Plot): Show {
+  return new Show(plot, { lessons: LESSONS, lua: compileLua() });
+}
+
+/** Expects that the link of the page gives the same run under Node, byte for byte. Returns its plot. */
+export async function expectSameUnderNode(page: Page): Promise<Plot> {
+  const { link, checksum } = await shared(page);
+  const read = readLink(link);
+  if ('wrong' in read) throw new Error(read.wrong);
+  expect(checksum).toMatch(/^[0-9a-f]{8}$/);
+  expect(checksum, link).toBe(underNode(read.plot).checksum(read.atMs));
+  return read.plot;
+}

@@ -1,0 +1,86 @@
+/**
+ * Whole runs in a browser: each lesson to its end, ten seeds, commands of each group. The nodes have another engine and
+ * other buffers there, and must send the same bytes at the same moments as under Node.
+ */
+import type { Page } from 'playwright-core';
+import { beforeAll, expect, test } from 'vitest';
+import { THREE } from '../../../src/sim/lessons/see.js';
+import { LESSONS } from '../../../src/sim/lessons/table.js';
+import { linkOf } from '../../../src/sim/playback/link.js';
+import type { Plot, Step } from '../../../src/sim/playback/terms.js';
+import { button, expectSameUnderNode, follow, inBrowser, moment, press, underNode } from './gestures.js';
+
+const SIX: Plot = { ...THREE, replicasEach: 1, clients: 2, lesson: null, steps: [] };
+
+const TROUBLES: readonly Step[] = [
+  { atMs: 200, deed: { kind: 'lose', from: '7002', to: '7003', share: 0.1 } },
+  { atMs: 1000, deed: { kind: 'kill', node: '7001' } },
+  { atMs: 7000, deed: { kind: 'start', node: '7001' } },
+];
+
+/** No more than the console shows. */
+const LINES = [
+  'SET {b}s grüß',
+  'GET {b}s',
+  'INCRBYFLOAT {b}f 1.5e3',
+  'HSET {b}h a 1',
+  'RPUSH {b}l 3 1 2',
+  'SORT {b}l',
+  'ZINCRBY {b}z 0.1 a',
+  'XADD {b}x * a 1',
+  'PFADD {b}p a b c',
+  'GEOADD {b}g 13.4 52.5 Berlin',
+  'BITFIELD {b}b INCRBY i64 0 -5',
+  'DUMP {b}x',
+  `EVAL "return cjson.encode({redis.call('incr', KEYS[1])})" 1 {b}n`,
+  `FUNCTION LOAD "#!lua name=l\\nredis.register_function('f', function() return 7 end)"`,
+  'FCALL f 0',
+  'ACL SETUSER ada on >secret',
+  'CONFIG SET appendonly yes',
+  'CLUSTER SHARDS',
+];
+
+inBrowser('a run on the page', (lab) => {
+  let page: Page;
+  beforeAll(async () => {
+    page = await lab().open();
+    await press(page, ...'++++++');
+  });
+
+  test.each(LESSONS)('the lesson $name waits at each scene, and ends with its task', async (lesson) => {
+    await press(page, 'l');
+    await button(page, `${lesson.title} ${lesson.shows}`).press('Enter');
+    const told = page.getByRole('region', { name: `Lesson: ${lesson.title}` });
+    for (const { text } of lesson.scenes) {
+      await told.getByText(text).waitFor();
+      await button(page, 'Go on').press('Enter');
+    }
+    await told.getByText(lesson.task).waitFor();
+    expect(await expectSameUnderNode(page)).toMatchObject({ lesson: lesson.name });
+  });
+
+  test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])('seed %i has the checksum that it has under Node', async (seed) => {
+    const plot = { ...SIX, seed, steps: TROUBLES };
+    const atMs = 10_000 + seed; // by its moment one sees that this run has replaced the last one
+    await follow(page, linkOf(plot, atMs));
+    await moment(page, `${(atMs / 1000).toFixed(3)} s`).waitFor();
+    expect(await expectSameUnderNode(page)).toEqual(plot);
+  });
+
+  test('commands of each group, scripts too, are answered as under Node', async () => {
+    const plot: Plot = {
+      ...SIX,
+      steps: LINES.map((line) => ({ atMs: 0, deed: { kind: 'type', node: '7001', line } })),
+    };
+    const answers = underNode(plot)
+      .look(999)
+      .marks.flatMap(({ kind, text }) => (kind === 'answer' ? [text] : []));
+    expect(answers.filter((text) => !text.startsWith('(error)'))).toHaveLength(LINES.length);
+    await follow(page, linkOf(plot, 999));
+    await page.getByText('7001> CLUSTER SHARDS').waitFor();
+    await press(page, '1');
+    await page.getByRole('log').waitFor();
+    expect(await page.getByRole('log').locator('.answer').allTextContents()).toEqual(answers);
+    await expectSameUnderNode(page);
+  });
+});

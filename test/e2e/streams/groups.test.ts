@@ -1,0 +1,139 @@
+/**
+ * Streams and their groups as three clients use them against six processes of ours: ioredis, node-redis and Debian's
+ * redis-py. Each finds the node of a stream by itself, shares the entries out, takes over what another consumer left
+ * undone, and waits for an entry that somebody else adds.
+ */
+import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { Cluster } from 'ioredis';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { until } from '../../../src/tools/wait.js';
+import { connectNodeRedis, type NodeRedis } from '../clients/node-redis.js';
+import { type SixProcesses, startSixProcesses } from '../six-processes.js';
+
+/** Debian's own Python has Debian's packages. */
+const PYTHON = '/usr/bin/python3';
+const REDIS_PY = '/usr/lib/python3/dist-packages/redis/cluster.py';
+const SOON = { everyMs: 20, atMostMs: 20_000 };
+
+let six: SixProcesses;
+/** Adds what the others wait for. */
+let other: Cluster;
+
+const openCluster = (): Cluster => {
+  const client = new Cluster([{ host: '127.0.0.1', port: six.ports[0]! }], { clusterRetryStrategy: () => null });
+  client.on('error', () => {}); // the commands tell it, too
+  return client;
+};
+
+beforeAll(async () => {
+  six = await startSixProcesses();
+  other = openCluster();
+});
+
+afterAll(async () => {
+  other.disconnect();
+  await six.stop();
+});
+
+/** Adds an entry as soon as some client is blocked. */
+async function wake(key: string, id: string): Promise<void> {
+  const isAwaited = async () => {
+    const infos = await Promise.all(other.nodes('master').map((node) => node.info('clients')));
+    return infos.some((info) => info.includes('blocked_clients:1')) ? true : null;
+  };
+  expect(await until(isAwaited, SOON)).toBe(true);
+  expect(await other.xadd(key, id, 'n', id)).toBe(id);
+}
+
+describe('ioredis', () => {
+  const KEY = 'ioredis:orders';
+  const entry = (id: string) => [id, ['n', id]];
+  let client: Cluster;
+
+  beforeAll(() => {
+    client = openCluster();
+  });
+
+  afterAll(() => client.disconnect());
+
+  test('a group shares a stream out, and one consumer takes over from another', async () => {
+    const take = (consumer: string) => client.xreadgroup('GROUP', 'shop', consumer, 'COUNT', 2, 'STREAMS', KEY, '>');
+    expect(await client.xgroup('CREATE', KEY, 'shop', '$', 'MKSTREAM')).toBe('OK');
+    await expect(client.xgroup('CREATE', KEY, 'shop', '$')).rejects.toThrow('BUSYGROUP');
+    for (const id of ['1-1', '1-2', '1-3']) expect(await client.xadd(KEY, id, 'n', id)).toBe(id);
+    expect(await take('ann')).toEqual([[KEY, [entry('1-1'), entry('1-2')]]]);
+    expect(await take('bob')).toEqual([[KEY, [entry('1-3')]]]);
+    expect(await take('bob')).toBe(null);
+    expect(await client.xack(KEY, 'shop', '1-1', '1-9')).toBe(1);
+    const shares = ['ann', 'bob'].map((name) => [name, '1']);
+    expect(await client.xpending(KEY, 'shop')).toEqual([2, '1-2', '1-3', shares]);
+    const claimed = await client.xautoclaim(KEY, 'shop', 'bob', 0, '-', 'COUNT', 1);
+    expect(claimed).toEqual(['1-3', [entry('1-2')], []]);
+    expect(await client.xpending(KEY, 'shop', '-', '+', 1)).toEqual([['1-2', 'bob', expect.any(Number), 2]]);
+    const group = { name: 'shop', consumers: 2, pending: 2, 'last-delivered-id': '1-3', 'entries-read': 3, lag: 0 };
+    expect(await client.xinfo('GROUPS', KEY)).toEqual([Object.entries(group).flat()]);
+  });
+
+  test('who waits, alone or in a group, has the next entry at once', async () => {
+    const alone = client.xread('BLOCK', 0, 'STREAMS', KEY, '$');
+    await wake(KEY, '2-1');
+    expect(await alone).toEqual([[KEY, [entry('2-1')]]]);
+    expect(await client.xgroup('SETID', KEY, 'shop', '$')).toBe('OK');
+    const inGroup = client.xreadgroup('GROUP', 'shop', 'ann', 'BLOCK', 0, 'STREAMS', KEY, '>');
+    await wake(KEY, '2-2');
+    expect(await inGroup).toEqual([[KEY, [entry('2-2')]]]);
+  });
+});
+
+describe('node-redis', () => {
+  const KEY = 'node-redis:orders';
+  const entry = (id: string) => ({ id, message: { n: id } });
+  let client: NodeRedis;
+
+  beforeAll(async () => {
+    client = await connectNodeRedis(six.ports[4]);
+  });
+
+  afterAll(() => client.destroy());
+
+  test('a group shares a stream out, and one consumer takes over from another', async () => {
+    const take = (consumer: string) => client.xReadGroup('shop', consumer, { key: KEY, id: '>' }, { COUNT: 2 });
+    expect(await client.xGroupCreate(KEY, 'shop', '$', { MKSTREAM: true })).toBe('OK');
+    await expect(client.xGroupCreate(KEY, 'shop', '$')).rejects.toThrow('BUSYGROUP');
+    for (const id of ['1-1', '1-2', '1-3']) expect(await client.xAdd(KEY, id, { n: id })).toBe(id);
+    expect(await take('ann')).toEqual([{ name: KEY, messages: [entry('1-1'), entry('1-2')] }]);
+    expect(await take('bob')).toEqual([{ name: KEY, messages: [entry('1-3')] }]);
+    expect(await take('bob')).toBe(null);
+    expect(await client.xAck(KEY, 'shop', ['1-1', '1-9'])).toBe(1);
+    const consumers = ['ann', 'bob'].map((name) => ({ name, deliveriesCounter: 1 }));
+    expect(await client.xPending(KEY, 'shop')).toEqual({ pending: 2, firstId: '1-2', lastId: '1-3', consumers });
+    const claimed = await client.xAutoClaim(KEY, 'shop', 'bob', 0, '-', { COUNT: 1 });
+    expect(claimed).toEqual({ nextId: '1-3', messages: [entry('1-2')], deletedMessages: [] });
+    const [first] = await client.xPendingRange(KEY, 'shop', '-', '+', 1);
+    expect(first).toMatchObject({ id: '1-2', consumer: 'bob', deliveriesCounter: 2 });
+    const group = { name: 'shop', consumers: 2, pending: 2, 'last-delivered-id': '1-3', 'entries-read': 3, lag: 0 };
+    expect(await client.xInfoGroups(KEY)).toEqual([group]);
+    expect(await client.xInfoStream(KEY)).toMatchObject({ length: 3, groups: 1, 'last-entry': entry('1-3') });
+  });
+
+  test('who waits, alone or in a group, has the next entry at once', async () => {
+    const alone = client.xRead({ key: KEY, id: '$' }, { BLOCK: 0 });
+    await wake(KEY, '2-1');
+    expect(await alone).toEqual([{ name: KEY, messages: [entry('2-1')] }]);
+    expect(await client.xGroupSetId(KEY, 'shop', '$')).toBe('OK');
+    const inGroup = client.xReadGroup('shop', 'ann', { key: KEY, id: '>' }, { BLOCK: 0 });
+    await wake(KEY, '2-2');
+    expect(await inGroup).toEqual([{ name: KEY, messages: [entry('2-2')] }]);
+  });
+});
+
+test.skipIf(!existsSync(REDIS_PY))('redis-py: the same', async () => {
+  const KEY = 'redis-py:orders';
+  const program = join(import.meta.dirname, 'redis-py.py');
+  const running = promisify(execFile)(PYTHON, [program, String(six.ports[3]), KEY]);
+  const [{ stdout }] = await Promise.all([running, wake(KEY, '2-1').then(() => wake(KEY, '2-2'))]);
+  expect(stdout).toBe(`[[b'${KEY}', [(b'2-2', {b'n': b'2-2'})]]]\n`);
+});

@@ -1,0 +1,162 @@
+/** `sextet lab --port`: a cluster of processes, ours and Redis' own, as the page sees it and gives it orders. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { chromium } from 'playwright-core';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { bringUp, type RunningCluster } from '../../../src/tools/cluster.js';
+import { Connection } from '../../../src/tools/connection.js';
+import { ClusterFolder } from '../../../src/tools/folder.js';
+import { serverCommand } from '../../../src/tools/launch.js';
+import { startAnywhere } from '../../../src/tools/ports.js';
+import { until } from '../../../src/tools/wait.js';
+import { marksUntil, openLive } from '../../cli/lab/little-browser.js';
+import { browserPath } from '../lab/browser.js';
+import { freePort } from '../../support/launcher.mjs';
+import { ROOT } from '../six-processes.js';
+
+/** Windows cannot deliver a signal to a child: it kills it. */
+const EXIT_CODE_AFTER_SIGINT = process.platform === 'win32' ? null : 0;
+const PASSWORD = 'open-sesame';
+const REDIS = '/usr/bin/redis-server';
+const PATIENCE = { everyMs: 50, atMostMs: 60_000 };
+
+let above: string;
+
+beforeAll(() => {
+  above = mkdtempSync(join(tmpdir(), 'sextet-lab-'));
+});
+
+afterAll(() => rmSync(above, { recursive: true, force: true }));
+
+interface Lab {
+  /** Address of the desk for a running cluster. */
+  readonly live: string;
+  readonly shown: string;
+  /** Ctrl-C; resolves to the exit code. */
+  end(): Promise<number | null>;
+}
+
+async function startLab(...args: readonly string[]): Promise<Lab> {
+  const lab = spawn(process.execPath, [join(ROOT, 'bin', 'sextet.js'), 'lab', '--no-open', ...args]);
+  let shown = '';
+  await new Promise<void>((resolve, reject) => {
+    lab.stderr.on('data', (bytes) => reject(new Error(String(bytes))));
+    lab.stdout.on('data', (bytes) => {
+      shown += String(bytes);
+      if (shown.includes('Ctrl-C')) resolve();
+    });
+  });
+  const [, address, key] = /(http:\S+)#live=(\w+)/.exec(shown) ?? [];
+  return { live: `${address}live?key=${key}`, shown, end: () => endOf(lab, 'SIGINT') };
+}
+
+async function endOf(process: ChildProcess, signal: NodeJS.Signals): Promise<number | null> {
+  const ended = once(process, 'exit');
+  process.kill(signal);
+  return (await ended)[0];
+}
+
+async function startThree(name: string): Promise<RunningCluster> {
+  const folder = new ClusterFolder(join(above, name));
+  const settings = [['requirepass', PASSWORD] as const, ['masterauth', PASSWORD] as const];
+  const wishes = {
+    nodes: 3,
+    replicas: 0,
+    port: startAnywhere(Math.random()),
+    settings,
+    server: serverCommand(ROOT, {}),
+  };
+  return bringUp(folder, wishes, { step: () => {}, note: () => {} }, new AbortController().signal);
+}
+
+test('three nodes of ours: slots move with their keys, and a node ends', async () => {
+  const cluster = await startThree('orders');
+  try {
+    const [first = '', second = '', third = ''] = cluster.processes.map(({ member }) => String(member.port));
+    const lab = await startLab('--port', first, '--password', PASSWORD);
+    const { spectacle, heard, leave } = await openLive(lab.live, () => true);
+    expect((await spectacle.look()).picture.nodes).toMatchObject(Array(3).fill({ life: 'runs', state: 'ok' }));
+    await spectacle.act(0, { kind: 'visit', node: third, line: 'SET {06S} here' }); // slot 0
+    await spectacle.act(0, { kind: 'move', from: first, to: second, slots: [0, 3] });
+    await spectacle.act(0, { kind: 'visit', node: second, line: 'GET {06S}' });
+    await spectacle.act(0, { kind: 'kill', node: third });
+    const marks = await marksUntil(spectacle, ({ text }) => text === 'is gone');
+    expect(marks).toContain(`answer ${third}: -> Redirected to slot [0] located at 127.0.0.1:${first}`);
+    expect(marks).toContain(`answer ${second}: "here"`);
+    expect(marks).toContain(`turn ${third}: is gone`);
+    const { nodes } = (await spectacle.look()).picture;
+    expect(nodes.find(({ name }) => name === second)?.slots[0]).toEqual([0, 3]);
+    expect(await spectacle.ask(0, { about: 'slot', node: first, slot: 0 })).toMatchObject({
+      facts: expect.arrayContaining([{ name: 'owner', value: second }]),
+    });
+    leave();
+    expect(await lab.end()).toBe(EXIT_CODE_AFTER_SIGINT);
+    expect(lab.shown + heard.join()).not.toContain(PASSWORD);
+  } finally {
+    await cluster.stop();
+  }
+});
+
+/** Sets twenty keys of slot 0, as soon as the lab listens to that node. */
+async function writeOnceWatched(port: number): Promise<void> {
+  const client = await Connection.open({ host: '127.0.0.1', port }, { password: PASSWORD, tls: null });
+  await client.order('CONFIG', 'SET', 'notify-keyspace-events', 'EA');
+  await expect.poll(() => client.order('PUBSUB', 'NUMPAT'), { timeout: 60_000 }).toBe(1);
+  await client.order('MSET', ...Array.from({ length: 20 }, (_, i) => [`{06S}${i}`, 'x']).flat());
+  client.close();
+}
+
+test.skipIf(browserPath === undefined)('the page in a browser: keyspace events; it asks, and a node ends', async () => {
+  const cluster = await startThree('page');
+  const browser = await chromium.launch({ executablePath: browserPath ?? '', args: ['--no-sandbox'] });
+  try {
+    const [first = '', second = ''] = cluster.processes.map(({ member }) => String(member.port));
+    const lab = await startLab('--port', first, '--password', PASSWORD);
+    const page = await browser.newPage();
+    page.setDefaultTimeout(60_000);
+    const heard: string[] = [];
+    page.on('console', (message) => heard.push(message.text()));
+    page.on('dialog', (dialog) => {
+      heard.push(dialog.message());
+      void dialog.accept();
+    });
+    await page.goto(/http:\S+/.exec(lab.shown)?.[0] ?? '');
+    await page.getByLabel('with keyspace events').check();
+    await writeOnceWatched(Number(first));
+    await page.getByText(`${first} set {06S}9`).waitFor();
+    await page.getByText(`${first} has more events than are shown`).waitFor();
+    await page.getByRole('button', { name: new RegExp(`^Node ${second}: primary`) }).click();
+    await page.getByRole('button', { name: 'Kill', exact: true }).click();
+    await page.getByRole('button', { name: new RegExp(`^Node ${second}: .*dead`) }).waitFor();
+    expect(heard).toEqual([expect.stringContaining(`End ${second} for real?`)]);
+    expect(await lab.end()).toBe(EXIT_CODE_AFTER_SIGINT);
+  } finally {
+    await browser.close();
+    await cluster.stop();
+  }
+});
+
+test.skipIf(!existsSync(REDIS))('a redis-server: the same, as far as it tells', async () => {
+  const port = await freePort();
+  const bus = await freePort();
+  const settings = ['--port', port, '--cluster-port', bus, '--cluster-enabled', 'yes', '--dir', above, '--save', ''];
+  const redis = spawn(REDIS, ['--bind', '127.0.0.1', ...settings.map(String)], { stdio: 'ignore' });
+  try {
+    const address = { host: '127.0.0.1', port };
+    const connection = await until(() => Connection.open(address, null).catch(() => null), PATIENCE);
+    await connection?.order('CLUSTER', 'ADDSLOTSRANGE', 0, 16_383);
+    const lab = await startLab(`127.0.0.1:${port}`);
+    const { spectacle, leave } = await openLive(lab.live, () => true);
+    await marksUntil(spectacle, ({ text }) => text === 'serves');
+    await spectacle.act(0, { kind: 'type', node: String(port), line: 'SET a 1' });
+    expect(await marksUntil(spectacle, ({ kind }) => kind === 'answer')).toContain(`answer ${port}: OK`);
+    leave();
+    connection?.close();
+    expect(await lab.end()).toBe(EXIT_CODE_AFTER_SIGINT);
+  } finally {
+    await endOf(redis, 'SIGKILL');
+  }
+});

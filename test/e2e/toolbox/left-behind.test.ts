@@ -1,0 +1,124 @@
+/**
+ * What is left when nobody could tidy up: a launcher or its parent that was killed, a folder that was removed, one node
+ * of a cluster in the background.
+ */
+import { type ChildProcess, spawnSync } from 'node:child_process';
+import { cpSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { isAlive } from '../../../src/tools/launch.js';
+import { until } from '../../../src/tools/wait.js';
+import { ENVIRONMENT, isWindows, ROOT, Running, Toolbox, TOOLBOX } from './toolbox.js';
+
+const toolbox = new Toolbox();
+const onPosix = test.skipIf(isWindows);
+const SMALL = ['--port', '0', '--nodes', '3', '--replicas', '0'];
+const PATIENCE = { everyMs: 50, atMostMs: 20_000 };
+
+function pidsOf(): number[] {
+  return toolbox.status().nodes.map(({ pid }) => pid!);
+}
+
+/** Names nobody when all have gone. */
+function left(pids: readonly number[]): Promise<readonly number[] | null> {
+  return until(async () => (pids.some(isAlive) ? null : []), PATIENCE);
+}
+
+function kill(child: ChildProcess): void {
+  child.kill('SIGKILL');
+}
+
+onPosix('a launcher that is killed takes its nodes along, and the next one finds all in order', async () => {
+  const front = await toolbox.up(...SMALL);
+  const pids = pidsOf();
+  kill(front.child);
+  const next = await toolbox.up(); // at once: some of them still run
+  expect(next.out).toContain('The cluster is back');
+  expect(pids.filter(isAlive)).toEqual([]);
+  kill(next.child);
+  expect(await left(pidsOf())).toEqual([]);
+});
+
+onPosix('so does one whose parent is killed', async () => {
+  const words = [process.execPath, TOOLBOX, 'up', '--dir', toolbox.dir].map((word) => `'${word}'`).join(' ');
+  const shell = new Running('/bin/sh', ['-c', `${words}; true`]);
+  await shell.says('stops all nodes');
+  const pids = pidsOf();
+  kill(shell.child);
+  expect(await left(pids)).toEqual([]);
+});
+
+onPosix('nodes whose folder was removed are known, and ended', () => {
+  const start = () => toolbox.run('up', ...SMALL, '--detach', '--config', 'save=""');
+  expect(start().code).toBe(0);
+  const before = pidsOf();
+  rmSync(toolbox.dir, { recursive: true });
+  expect(toolbox.run('status')).toMatchObject({
+    code: 1,
+    err: expect.stringMatching(/was removed, but \d nodes? runs? on/),
+  });
+  expect(start()).toMatchObject({ code: 0, err: expect.stringContaining('ending them') });
+  expect(before.filter(isAlive)).toEqual([]);
+
+  const after = pidsOf();
+  rmSync(toolbox.dir, { recursive: true });
+  expect(toolbox.run('down')).toMatchObject({ code: 0, out: expect.stringContaining('whose folder was removed') });
+  expect(after.filter(isAlive)).toEqual([]);
+});
+
+onPosix('nor does a launcher in front of them keep the folder', async () => {
+  const front = await toolbox.up(...SMALL);
+  rmSync(toolbox.dir, { recursive: true });
+  const next = await toolbox.up(...SMALL);
+  expect(next.out).toContain('The cluster is ready');
+  expect(await front.ended).toBe(1);
+  next.child.kill('SIGINT');
+  expect(await next.ended).toBe(0);
+});
+
+onPosix('what is missing of a cluster in the background comes back there', () => {
+  expect(toolbox.run('up', ...SMALL, '--detach').code).toBe(0);
+  const [first, ...others] = toolbox.status().nodes;
+  process.kill(first!.pid!, 'SIGKILL');
+  expect(toolbox.run('up')).toMatchObject({ code: 0, err: expect.stringContaining('Started node-1 again') });
+  const [back, ...same] = toolbox.status().nodes;
+  expect(back).toMatchObject({ id: first!.id, slots: first!.slots });
+  expect(same).toEqual(others);
+});
+
+onPosix('a copy of a folder is not the cluster that runs from the original', () => {
+  expect(toolbox.run('up', ...SMALL, '--detach').code).toBe(0);
+  const copy = toolbox.another('copy');
+  cpSync(toolbox.dir, copy, { recursive: true });
+  expect(toolbox.run('down', '--dir', copy).out).toContain('Nothing runs from');
+  expect(toolbox.status().state).toBe('ok');
+});
+
+onPosix('the redis.conf of a node is that node, from any folder', () => {
+  expect(toolbox.run('up', ...SMALL, '--detach').code).toBe(0);
+  const [, second] = toolbox.status().nodes;
+  process.kill(second!.pid!, 'SIGKILL');
+  const server = join(ROOT, 'bin', 'sextet-server.js');
+  const conf = join(toolbox.dir, 'node-2', 'redis.conf');
+  const options = ['--daemonize', 'yes', '--logfile', 'by-hand.log'];
+  spawnSync(process.execPath, [server, conf, ...options], { cwd: tmpdir(), env: ENVIRONMENT });
+  return until(async () => (toolbox.status().nodes[1]?.id === second!.id ? true : null), PATIENCE).then((found) => {
+    expect(found).toBe(true);
+    expect(toolbox.run('down').out).toContain('Stopped 3 nodes');
+  });
+});
+
+onPosix('one whose folder is gone, too, is replaced, and forgotten by the others', () => {
+  toolbox.dir = toolbox.another('replaced');
+  expect(toolbox.run('up', '--port', '0', '--nodes', '2', '--detach').code).toBe(0);
+  const [primary, replica] = toolbox.status().nodes;
+  process.kill(replica!.pid!, 'SIGKILL');
+  rmSync(join(toolbox.dir, 'node-2'), { recursive: true });
+  expect(toolbox.run('up').code).toBe(0);
+  const after = toolbox.status();
+  expect(after).toMatchObject({ state: 'ok', problems: [] });
+  expect(after.nodes[0]).toEqual(primary);
+  expect(after.nodes[1]).toMatchObject({ role: 'replica', primary: 'node-1', port: replica!.port });
+  expect(after.nodes[1]!.id).not.toBe(replica!.id);
+});

@@ -1,0 +1,87 @@
+/**
+ * The package as others get it: packed, installed in an empty folder without a network, and run from there. And what is
+ * said where the programs were never built.
+ */
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { Connection } from '../../../src/tools/connection.js';
+import { LONG } from '../../support/tries.js';
+import { freePort } from '../../support/launcher.mjs';
+import { projectWithSextet, run } from './installed.js';
+import { ROOT, Running } from './toolbox.js';
+
+let above = '';
+let installed = '';
+
+beforeAll(() => {
+  above = mkdtempSync(join(tmpdir(), 'sextet-package-'));
+  installed = join(projectWithSextet(above), 'node_modules', 'sextet');
+});
+
+afterAll(() => rmSync(above, { recursive: true, force: true }));
+
+test('it needs no other package, and holds no path of this machine', () => {
+  expect(readdirSync(join(installed, '..')).filter((name) => !name.startsWith('.'))).toEqual(['sextet']);
+  expect(readdirSync(installed).sort()).toEqual(['LICENSE', 'README.md', 'bin', 'dist', 'docs', 'lib', 'package.json']);
+  for (const entry of readdirSync(installed, { recursive: true, withFileTypes: true })) {
+    if (!entry.isFile()) continue;
+    const bytes = readFileSync(join(entry.parentPath, entry.name));
+    for (const path of [ROOT, above]) expect(`${entry.name} ${bytes.includes(path)}`).toMatch(/ false$/);
+  }
+});
+
+test('it has the licences of all that is in its programs', () => {
+  const licences = readFileSync(join(installed, 'dist', 'LICENSES.txt'), 'utf8');
+  const inside = new Set<string>();
+  for (const name of ['server.cjs', 'cli.cjs']) {
+    const text = readFileSync(join(installed, 'dist', name), 'utf8');
+    for (const [, one = ''] of text.matchAll(/^\s*\/\/ node_modules\/((?:@[^/]+\/)?[^/\n]+)\//gm)) inside.add(one);
+  }
+  expect([...inside]).toEqual(expect.arrayContaining(['denque', 'pino', 'redis-parser']));
+  for (const name of [...inside, 'wasmoon-lua5.1']) expect(licences).toContain(`\n${name} `);
+  expect(licences).toContain('Copyright (C) 1994-2012 Lua.org, PUC-Rio.\n\nPermission is hereby granted');
+});
+
+test('its server runs, and scripts in it', async () => {
+  const port = await freePort();
+  const program = join(installed, 'bin', 'sextet-server.js');
+  const server = new Running(process.execPath, [program, '--port', String(port), '--save', ''], { cwd: above });
+  await server.says('Ready to accept connections');
+  const client = await Connection.open({ host: '127.0.0.1', port }, null);
+  expect(await client.ask('EVAL', 'return 1', 0)).toBe(1);
+  client.close();
+  server.child.kill();
+  expect(await server.ended).toBe(0);
+});
+
+test('its library is also found where it lay once', () => {
+  const same = "console.log(require('sextet/lib/index.cjs') === require('sextet'))";
+  expect(run(join(installed, '..', '..'), process.execPath, '-e', same).out).toBe('true\n');
+});
+
+/** As npm does for a git URL: it clones, installs what the build needs, and packs. The second step is left out. */
+test.runIf(LONG)('a clone of its repository builds it while it is packed', () => {
+  const clone = join(above, 'clone');
+  expect(run(above, 'git', 'clone', '--quiet', ROOT, clone)).toMatchObject({ code: 0 });
+  symlinkSync(join(ROOT, 'node_modules'), join(clone, 'node_modules'), 'junction');
+  const { code, out } = run(clone, 'npm', 'pack', '--json', '--offline');
+  expect(code).toBe(0);
+  for (const name of ['server.cjs', 'cli.cjs', 'lua51.wasm', 'index.d.cts']) expect(out).toContain(`"dist/${name}"`);
+});
+
+test('without its programs it says in one line how to get them', () => {
+  const bare = join(above, 'bare');
+  for (const folder of ['bin', 'scripts']) cpSync(join(ROOT, folder), join(bare, folder), { recursive: true });
+  const started = run(above, process.execPath, join(bare, 'bin', 'sextet.js'), 'up');
+  expect(started.err).toBe(`sextet: dist/cli.cjs is missing: run "npm ci --include=dev" in ${bare}\n`);
+  expect(started.code).toBe(1);
+  cpSync(join(ROOT, 'package.json'), join(bare, 'package.json'));
+  const built = run(bare, process.execPath, join(bare, 'scripts', 'build.mjs'));
+  expect(built.err).toMatch(/^build: esbuild is not installed, .*: run "npm ci --include=dev" in .*\n$/);
+  expect(built.code).toBe(1);
+  rmSync(join(bare, 'scripts'), { recursive: true });
+  const fromGit = run(above, process.execPath, join(bare, 'bin', 'sextet-server.js'));
+  expect(fromGit.err).toMatch(/^sextet: dist\/server.cjs is missing: .* without --ignore-scripts\n$/);
+});

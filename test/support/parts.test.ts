@@ -1,0 +1,110 @@
+/** The scripts behind the test tiers: a failing, silent or hanging runner must never count as a pass. */
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { affectedTests } from '../../scripts/affected-tests.mjs';
+import { runParts, selectParts } from '../../scripts/part-runner.mjs';
+import { PARTS } from '../parts.mjs';
+
+const ROOT = join(import.meta.dirname, '..', '..');
+
+function directoryWith(files: Record<string, string>): string {
+  const dir = mkdtempSync(join(tmpdir(), 'sextet-parts-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(dir, path)), { recursive: true });
+    writeFileSync(join(dir, path), text);
+  }
+  return dir;
+}
+
+describe('the runner of parts', () => {
+  async function run(programs: readonly string[], limitSeconds = 200) {
+    const cwd = directoryWith(Object.fromEntries(programs.map((text, i) => [`${i}.cjs`, text])));
+    const parts = [{ name: 'part', about: '', long: programs.map((_, i) => `COUNT=7 ${i}.cjs`) }];
+    const lines: string[] = [];
+    const print = (line: string) => lines.push(line);
+    const totals = await runParts(parts, { ci: false, cwd, logDirectory: cwd, print, limitSeconds });
+    return { ...totals, output: lines.join('\n') };
+  }
+
+  test.each([
+    ['the last summary', "console.log('9 passed, 9 failed\\n' + process.env.COUNT + ' passed, 0 failed')", 7, 0],
+    ['a summary of vitest', "console.log('      Tests  2 failed | 40 passed (42)'); process.exitCode = 1", 40, 2],
+    ['failures with exit code 0', "console.log('3 passed, 2 failed')", 3, 2],
+    ['a crash after the summary', "console.log('3 passed, 0 failed'); process.exitCode = 1", 3, 1],
+    ['a run of no test', "console.log('0 passed, 0 failed')", 0, 1],
+  ])('counts %s', async (_, program, passed, failed) => {
+    expect(await run([program])).toMatchObject({ passed, failed });
+  });
+
+  test('a silent command fails, and does not inherit the summary of the previous one', async () => {
+    const result = await run(["console.log('3 passed, 0 failed')", '']);
+    expect(result).toMatchObject({ passed: 3, failed: 1, output: expect.stringContaining('ran no test') });
+  });
+
+  test('a command that hangs is ended and fails', async () => {
+    const result = await run(['setInterval(() => {}, 1000)'], 0.05);
+    expect(result).toMatchObject({ failed: 1, output: expect.stringContaining('timed out') });
+  });
+
+  test('a name selects a part or a group, and an unknown name is an error', () => {
+    const parts = [{ name: 'rdb-fuzz' }, { name: 'rdb-memory' }, { name: 'browser' }];
+    expect(selectParts(parts, ['rdb'])).toEqual(parts.slice(0, 2));
+    expect(selectParts(parts, ['browser'])).toEqual(parts.slice(2));
+    expect(() => selectParts(parts, ['rd'])).toThrow('No such part: rd');
+  });
+});
+
+describe('the table of parts', () => {
+  const commands = PARTS.flatMap(({ long, ci }) => [...long, ...(ci?.commands ?? [])]);
+  const programs = new Set(commands.map((command) => /\S+\.(mjs|ts)/.exec(command)![0]));
+
+  test('names programs that exist', () => {
+    expect([...programs].filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
+  });
+
+  test('has every runner under test/conformance', () => {
+    // The first is run by `official-external`. The others only measure.
+    const exempt = ['cluster/run.mjs', 'replication/measure.mjs', 'replication/stalls.mjs'];
+    const files = readdirSync(join(ROOT, 'test/conformance'), { recursive: true, encoding: 'utf8' })
+      .map((path) => path.replaceAll('\\', '/'))
+      .filter((path) => /\.(mjs|ts)$/.test(path) && !path.includes('node_modules') && !exempt.includes(path))
+      .map((path) => `test/conformance/${path}`);
+    // A runner shows its own command line in its header.
+    const runners = files.filter((path) => readFileSync(join(ROOT, path), 'utf8').includes(` ${path}`));
+    expect(runners.length).toBeGreaterThan(20);
+    expect(runners.filter((path) => !programs.has(path))).toEqual([]);
+  });
+});
+
+describe('the tests affected by a change', () => {
+  const PROJECT = {
+    'src/a.ts': '',
+    'src/embed/start.ts': "import { a } from '../a.js';",
+    'test/direct.test.ts': "import { a } from '../src/a.js';",
+    'test/types.test.ts': "import type { A } from '../src/a.js';",
+    'test/reader.test.ts': "read('golden/' + name);",
+    'test/golden/reply.txt': '',
+    'test/e2e/spawns.test.ts': '',
+  };
+  const affectedBy = (path: string, files: Record<string, string> = PROJECT) =>
+    affectedTests([path], Object.keys(files), directoryWith(files));
+
+  test('include those that import it and those that spawn dist/', () => {
+    const selected = ['test/direct.test.ts', 'test/e2e/spawns.test.ts'];
+    expect(affectedBy('src/a.ts')).toEqual({ selected, deferred: [] });
+  });
+
+  test('include those that read a data file', () => {
+    expect(affectedBy('test/golden/reply.txt').selected).toEqual(['test/reader.test.ts']);
+  });
+
+  test('are deferred beyond the budget, the most distant first', () => {
+    const many = Array.from({ length: 50 }, (_, i) => [`test/${i}.test.ts`, PROJECT['test/direct.test.ts']]);
+    const { selected, deferred } = affectedBy('src/a.ts', { ...PROJECT, ...Object.fromEntries(many) });
+    expect(selected.length + deferred.length).toBe(52);
+    expect(deferred.at(-1)).toBe('test/e2e/spawns.test.ts');
+  });
+});

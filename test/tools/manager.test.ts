@@ -1,0 +1,44 @@
+/** When a cluster counts as up: nodes that say what a script has in store for them, look after look. */
+import { expect, test } from 'vitest';
+import { formCluster, type ManagedNode } from '../../src/tools/manager.js';
+
+const A = 'a'.repeat(40);
+const B = 'b'.repeat(40);
+const MADE_UP = 'f'.repeat(40);
+const SHAPE = { nodes: 2, replicas: 0 };
+
+const handshakeWith = (port: number) => `${MADE_UP} 127.0.0.1:${port}@${port + 10000} handshake - 0 0 0 connected\n`;
+
+/** A node of a cluster that agrees; `extra` is a further line of its CLUSTER NODES, by the number of the look. */
+function nodeOf(id: string, port: number, extra = (_look: number) => '') {
+  const flagOf = (other: string) => (other === id ? 'myself,master' : 'master');
+  const lines = [
+    `${A} 127.0.0.1:7000@17000 ${flagOf(A)} - 0 0 1 connected 0-8191\n`,
+    `${B} 127.0.0.1:7001@17001 ${flagOf(B)} - 0 0 2 connected 8192-16383\n`,
+  ];
+  const node = { name: `node-${port}`, port, looks: 0, connection: { text } };
+  async function text(_cluster: string, what: string): Promise<string> {
+    return what === 'INFO' ? 'cluster_state:ok\r\n' : lines.join('') + extra(++node.looks);
+  }
+  return node as typeof node & ManagedNode;
+}
+
+async function stepsOf(...nodes: ManagedNode[]) {
+  const steps: string[] = [];
+  await formCluster(nodes, SHAPE, { step: (text) => steps.push(text), note: (text) => steps.push(text) });
+  return [...new Set(steps)];
+}
+
+test('a member that is introduced once more is listed twice, and the cluster is not up before that is over', async () => {
+  const first = nodeOf(A, 7000, (look) => (look < 5 ? handshakeWith(7001) : ''));
+  expect(await stepsOf(first, nodeOf(B, 7001))).toEqual([
+    'waiting until all agree',
+    'waiting until all agree: 7000 is still shaking hands with 7001',
+  ]);
+  expect(first.looks).toBe(5);
+});
+
+test('a handshake with a stranger holds nothing up', async () => {
+  const first = nodeOf(A, 7000, () => handshakeWith(7999));
+  expect(await stepsOf(first, nodeOf(B, 7001))).toEqual(['waiting until all agree']);
+});

@@ -1,0 +1,48 @@
+/** What keys take in redis-server: as its MEMORY USAGE said of the golden files (test/golden/rdb/record-memory.mjs). */
+import { readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { expect, test } from 'vitest';
+import { RdbFile } from '../../src/tools/rdb/rdb-file.js';
+import { blockBytes } from '../../src/tools/rdb/jemalloc.js';
+
+const golden = (name: string): URL => new URL(`../golden/rdb/${name}`, import.meta.url);
+
+async function reckoned(name: string): Promise<Map<string, number>> {
+  const found = new Map<string, number>();
+  const file = new RdbFile(fileURLToPath(golden(name)), {
+    key: ({ database, key, redisMemory }) => found.set(`${database} ${Buffer.from(key)}`, redisMemory),
+    note: () => {},
+  });
+  while (await file.step());
+  return found;
+}
+
+/** The links of a sorted set are as many as chance wants; hashes with a long value may have two tables for a while. */
+const BY_CHANCE = /zset|hash/;
+
+test.each([
+  ['seven.rdb', 'memory.txt', 24],
+  ['streams.rdb', 'memory-of-streams.txt', 6],
+])('each key of %s', async (name, usages, count) => {
+  const found = await reckoned(name);
+  const lines = readFileSync(golden(usages), 'utf8').trim().split('\n');
+  expect(lines).toHaveLength(count);
+  for (const line of lines) {
+    const [database, key, usage] = line.split(' ');
+    const memory = found.get(`${database} ${key}`) ?? 0;
+    const most = BY_CHANCE.test(key ?? '') ? 0.05 : 0;
+    expect(Math.abs(memory / Number(usage) - 1), `${line}, not ${memory}`).toBeLessThanOrEqual(most);
+  }
+});
+
+test.each([
+  [1, 8],
+  [9, 16],
+  [128, 128],
+  [129, 160],
+  [321, 384],
+  [4097, 5120],
+  [40_961, 49_152],
+])('%i bytes are a block of %i', (bytes, block) => {
+  expect(blockBytes(bytes)).toBe(block);
+});
