@@ -1,11 +1,11 @@
 /**
- * Bytes in typed arrays: views, copies, comparisons, digits.
+ * Helpers for bytes in typed arrays: views, copies, comparisons and decimal digits.
  *
- * HOT. Every function works in place on (array, offset, length) and allocates nothing, except where a head says so.
+ * HOT. Every function works in place on (array, offset, length) and allocates nothing, unless its comment says so.
  * bench: SET, GET
  */
 
-/** The length up to which a loop of four bytes a step beats the fixed cost of a native copy. */
+/** Below this length, a loop that copies four bytes at a time is faster than a native copy with its fixed cost. */
 const NATIVE_COPY_FROM = 192;
 
 /** A DataView of the same bytes, for unaligned 16- and 32-bit access. Allocates. */
@@ -13,7 +13,7 @@ export function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-/** Memory for n bytes, whatever is in it; null where the system has none, or no buffer is that long. Allocates. */
+/** Allocates `n` uninitialized bytes. Returns null if memory is exhausted or `n` exceeds the maximum buffer length. */
 export function tryBuffer(n: number): Buffer | null {
   try {
     return Buffer.allocUnsafeSlow(n);
@@ -23,12 +23,12 @@ export function tryBuffer(n: number): Buffer | null {
 }
 
 /**
- * From this length on, as of CLUSTER NODES and INFO, text is written natively: a loop over its letters is slow until V8
- * has optimised it, and few clients ask so often.
+ * Strings of at least this length, such as the replies of CLUSTER NODES and INFO, are written natively. A loop is slow
+ * until V8 has optimised it, and these commands are rarely called often enough for that.
  */
 const NATIVE_WRITE_FROM = 128;
 
-/** Writes text of one byte a letter at p; returns the offset after it. */
+/** Writes a Latin-1 string at offset `p` and returns the offset after it. */
 export function writeLatin1(dst: Buffer, p: number, text: string): number {
   const n = text.length;
   if (n >= NATIVE_WRITE_FROM) return p + dst.write(text, p, 'latin1');
@@ -55,7 +55,7 @@ export function copyBytes(
   for (let k = n & 3; k > 0; k--) dst[d++] = src[s++];
 }
 
-/** A copy of n bytes. Buffer.from takes five times as long for a few of them. */
+/** Returns a copy of `n` bytes. For short ranges this is five times faster than `Buffer.from`. */
 export function copyOf(u8: Uint8Array, at: number, n: number): Buffer {
   const copy = Buffer.allocUnsafe(n);
   if (n >= NATIVE_COPY_FROM) copy.set(u8.subarray(at, at + n));
@@ -68,7 +68,7 @@ export function sameBytes(a: Uint8Array, aAt: number, b: Uint8Array, bAt: number
   return true;
 }
 
-/** memcmp, then the length: below zero, zero or above, as `a` sorts before, with or after `b`. */
+/** Compares like `memcmp`, then by length. The result is negative, zero or positive. */
 export function compareBytes(
   a: Uint8Array,
   aAt: number,
@@ -85,7 +85,7 @@ export function compareBytes(
   return aLen - bLen;
 }
 
-/** The number of characters of a safe integer in decimal, with its sign. */
+/** The length of a safe integer in decimal, including the sign. */
 export function decimalLength(n: number): number {
   if (n < 0) return 1 + decimalLength(-n);
   if (n < 10) return 1;
@@ -110,13 +110,13 @@ export function writeDigits(dst: Uint8Array, p: number, n: number): number {
   }
   let i = stop - 1;
   while (n > 0x7fffffff) {
-    const q = Math.floor(n / 10); // above int32 the division is one of doubles
+    const q = Math.floor(n / 10); // above int32, use floating-point division
     dst[i--] = 48 + (n - q * 10);
     n = q;
   }
   let k = n | 0;
   while (k >= 100) {
-    const q = (k / 100) | 0; // two digits a step: half as many divisions wait for each other
+    const q = (k / 100) | 0; // two digits per step halves the chain of dependent divisions
     const pair = k - q * 100;
     const ten = (pair / 10) | 0;
     dst[i--] = 48 + (pair - ten * 10);

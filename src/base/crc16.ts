@@ -1,12 +1,12 @@
 /**
- * CRC16 as Redis Cluster uses it: XMODEM, polynomial 0x1021, starting at zero, no reflection. "123456789" gives 0x31C3.
+ * The CRC16 of Redis Cluster: XMODEM, polynomial 0x1021, initial value 0, not reflected. "123456789" gives 0x31C3.
  *
- * HOT where a key has a hash tag; other keys are hashed and slotted in one pass by `keyspace/hash.ts`.
+ * HOT for keys with a hash tag. For other keys, `keyspace/hash.ts` computes the hash and the slot in one pass.
  */
 
 const POLYNOMIAL = 0x1021;
 
-/** TABLE[b]: the CRC of the one byte b. */
+/** TABLE[b] is the CRC of the single byte b. */
 const TABLE = new Uint16Array(256);
 for (let b = 0; b < 256; b++) {
   let crc = b << 8;

@@ -1,11 +1,11 @@
 /**
- * CRC64 as RDB files and DUMP payloads carry it: the Jones polynomial 0xad93d23594c935a9, reflected, starting at zero.
+ * The CRC64 of RDB files and DUMP payloads: Jones polynomial 0xad93d23594c935a9, reflected, initial value 0.
  * "123456789" gives 0xe9c6d914c4b8d9ca.
  *
- * Numbers have no 64 bits, so a CRC is two halves, and the tables are pairs: TABLE[2i] is the high half, TABLE[2i + 1]
- * the low one. Eight tables of 256 pairs take eight bytes a step.
+ * JavaScript numbers cannot hold 64 bits, so a CRC is two 32-bit halves: TABLE[2i] is the high half and TABLE[2i + 1]
+ * the low half. Eight tables of 256 pairs process eight bytes per step (slicing-by-8).
  *
- * HOT: every byte of a snapshot, going out or coming in, passes here. 0.7 GB/s.
+ * HOT: every byte of a snapshot that is saved or loaded passes through here. 0.7 GB/s.
  */
 
 /** The polynomial with its bits in reverse order. */
@@ -14,7 +14,7 @@ const POLYNOMIAL_LO = 0xac4bc9b5;
 const TABLE_WORDS = 512;
 const STEP = 8;
 
-/** TABLE[k * 512 + 2b] and the word behind it: the CRC of byte b followed by k zero bytes. */
+/** TABLE[k * 512 + 2b] and the next word hold the CRC of byte b followed by k zero bytes. */
 const TABLE = makeTable();
 
 function makeTable(): Int32Array {
@@ -52,7 +52,7 @@ export class Crc64 {
     this.hi = this.lo = 0;
   }
 
-  /** Goes on with n bytes at `off`; `view` is the same memory. */
+  /** Adds `n` bytes at `off` to the checksum. `view` must cover the same memory as `u8`. */
   update(u8: Uint8Array, view: DataView, off: number, n: number): void {
     const t = TABLE;
     let { hi, lo } = this;
@@ -86,7 +86,7 @@ export class Crc64 {
     view.setInt32(at + 4, this.hi, true);
   }
 
-  /** Whether the eight bytes at a place are this CRC. */
+  /** Returns true if the eight bytes at offset `at` equal this CRC. */
   isAt(view: DataView, at: number): boolean {
     return view.getInt32(at, true) === (this.lo | 0) && view.getInt32(at + 4, true) === (this.hi | 0);
   }

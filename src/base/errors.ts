@@ -1,19 +1,20 @@
 /**
- * Every error text that clients see, to the letter of Redis 7.0.15, without the leading '-'.
+ * The error replies of commands, without the leading '-'. Those that Redis 7.0.15 also has match it byte for byte.
  *
- * ERRORS are the fixed ones; the functions below them fill in a name or a number. Texts that only one command has stand
- * here, too: to find the origin of an error that a client reported, search this file.
+ * `ERRORS` holds the fixed texts, and the functions below it build those that contain a name or a number. Texts used by
+ * a single command are here too, so that a reported error can be found by searching this file.
  */
 /* literal table */
 
 /**
- * Characters that an error repeats of a name, and of all arguments together, after an unknown command or sub-command.
+ * The error for an unknown command or subcommand echoes at most this many characters of the name, and as many of the
+ * arguments.
  */
 const ECHO_MAX = 128;
 
 // biome-ignore format: a table
 export const ERRORS = {
-  // said by many commands
+  // used by many commands
   WRONGTYPE:            'WRONGTYPE Operation against a key holding the wrong kind of value',
   SYNTAX:               'ERR syntax error',
   BIT_OFFSET:           'ERR bit offset is not an integer or out of range',
@@ -59,14 +60,14 @@ export const ERRORS = {
   LIMIT_NEGATIVE:       "ERR LIMIT can't be negative",
   NUMKEYS_POSITIVE:     'ERR numkeys should be greater than 0',
   TOO_MANY_NUMKEYS:     "ERR Number of keys can't be greater than number of args",
-  // strings, and counters inside of hashes
+  // strings, and counters in hashes
   INCR_OVERFLOW:        'ERR increment or decrement would overflow',
   DECR_OVERFLOW:        'ERR decrement would overflow',
   INCR_NOT_FINITE:      'ERR increment would produce NaN or Infinity',
   STRING_TOO_LONG:      'ERR string exceeds maximum allowed size (proto-max-bulk-len)',
   OFFSET_OUT_OF_RANGE:  'ERR offset is out of range',
   OUT_OF_MEMORY:        "OOM command not allowed when used memory > 'maxmemory'.",
-  STUMBLED:             'ERR Insufficient memory, or a mistake of the server: its log says more',
+  STUMBLED:             'ERR Insufficient memory or internal server error. Check the server log.',
   LCS_NO_MEMORY:        'ERR Insufficient memory, failed allocating transient memory for LCS',
   HEAP_FULL:            'OOM command not allowed because the JavaScript heap has no room for it. Send fewer arguments, remove unused scripts or ACL users, or raise --max-old-space-size.',
   TEXT_TOO_LONG:        'ERR a name or an option is longer than 16 MiB',
@@ -137,7 +138,7 @@ export const ERRORS = {
   XREAD_NOACK:          'ERR The NOACK option is only supported by XREADGROUP. You called XREAD instead.',
   XREAD_NEW:            'ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.',
   XREADGROUP_ALONE:     'ERR Missing GROUP option for XREADGROUP',
-  // groups of streams
+  // consumer groups
   XGROUP_WITHOUT_KEY:   'ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to use the MKSTREAM option to create an empty stream automatically.',
   ENTRIESREAD_NEGATIVE: 'ERR value for ENTRIESREAD must be positive or -1',
   BUSYGROUP:            'BUSYGROUP Consumer Group name already exists',
@@ -178,7 +179,7 @@ export const ERRORS = {
   CACHING_UNTRACKED:    'ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT mode enabled',
   CACHING_YES:          'ERR CLIENT CACHING YES is only valid when tracking is enabled in OPTIN mode.',
   CACHING_NO:           'ERR CLIENT CACHING NO is only valid when tracking is enabled in OPTOUT mode.',
-  // the cluster
+  // cluster
   CLUSTER_DISABLED:     'ERR This instance has cluster support disabled',
   INVALID_SLOT:         'ERR Invalid or out of range slot',
   INVALID_SLOT_COUNT:   'ERR Invalid slot',
@@ -194,7 +195,7 @@ export const ERRORS = {
   PACKED_THRESHOLD:     'ERR argument must be a memory value bigger than 1 and smaller than 4gb',
   DEBUG_DATABASE:       'ERR Out of range database',
   NO_HASH_TABLE:        'ERR The value stored at the specified key is not represented using an hash table',
-  // the slow log and monitors
+  // SLOWLOG and MONITOR
   SLOWLOG_COUNT:        'ERR count should be greater than or equal to -1',
   MONITOR_IN_EXEC:      "ERR MONITOR isn't allowed for DENY BLOCKING client",
   // pub/sub
@@ -237,25 +238,25 @@ export const ERRORS = {
   SCORES_WITH_BYLEX:    'ERR syntax error, WITHSCORES not supported in combination with BYLEX',
 } as const;
 
-/** Words of a client inside an error: up to a zero byte, as C prints them. */
+/** Truncates a client's argument at the first NUL byte, as Redis does when it formats an error. */
 export function quoted(text: string): string {
   const end = text.indexOf('\0');
   return end < 0 ? text : text.slice(0, end);
 }
 
-/** Words of a client at the end of an error: line ends behind them are dropped, not turned into spaces. */
+/** Like `quoted`, for an argument at the end of an error. Trailing CR and LF are removed, not replaced by spaces. */
 export function quotedLast(text: string): string {
   let end = quoted(text).length;
   while (end > 0 && (text[end - 1] === '\r' || text[end - 1] === '\n')) end--;
   return text.slice(0, end);
 }
 
-/** The error for changes that cannot be written into the append-only file; the reason is that of the system. */
+/** The error for write commands after an AOF write has failed. `reason` is the operating system's message. */
 export function cannotLog(reason: string): string {
   return `MISCONF Errors writing to the AOF file: ${reason}`;
 }
 
-/** `command` as its row names it: 'set', 'config|get'. */
+/** `command` is the full name from the command table, such as 'set' or 'config|get'. */
 export function wrongArity(command: string): string {
   return `ERR wrong number of arguments for '${command}' command`;
 }
@@ -276,12 +277,11 @@ export function unknownSubcommand(container: string, subcommand: string): string
   return `ERR unknown subcommand '${quoted(subcommand).slice(0, ECHO_MAX)}'. Try ${container} HELP.`;
 }
 
-/** The error of PFDEBUG for a word that it does not know. */
 export function unknownPfdebug(subcommand: string): string {
   return `ERR Unknown PFDEBUG subcommand '${quoted(subcommand)}'`;
 }
 
-/** The error for an unknown command. It repeats as many `args` as fit into ECHO_MAX characters. */
+/** The error for an unknown command. It echoes as many `args` as fit into ECHO_MAX characters. */
 export function unknownCommand(name: string, args: Iterable<string>): string {
   let said = '';
   for (const arg of args) {
@@ -291,34 +291,34 @@ export function unknownCommand(name: string, args: Iterable<string>): string {
   return `ERR unknown command '${quoted(name).slice(0, ECHO_MAX)}', with args beginning with: ${said}`;
 }
 
-/** The error for a subscribed client that speaks RESP2. `command` as its row names it. */
+/** The error for a command that a subscribed RESP2 client may not run. `command` is the name from the command table. */
 export function notInSubscribedMode(command: string): string {
   const allowed = '(P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET';
   return `ERR Can't execute '${command}': only ${allowed} are allowed in this context`;
 }
 
-/** The error for a position beyond the map. */
+/** The error for coordinates outside the range that a geohash can encode. */
 export function invalidPosition(longitude: number, latitude: number): string {
   return `ERR invalid longitude,latitude pair ${sixPlaces(longitude)},${sixPlaces(latitude)}`;
 }
 
-/** A number as printf's %f makes it. */
+/** Formats a number like printf's %f. */
 function sixPlaces(x: number): string {
   if (!Number.isFinite(x)) return x > 0 ? 'inf' : '-inf';
   return Math.abs(x) < 1e21 ? x.toFixed(6) : `${BigInt(x)}.000000`;
 }
 
-/** The error of XPENDING, XCLAIM and XAUTOCLAIM where the key, or the group in it, is not there. */
+/** The error of XPENDING, XCLAIM and XAUTOCLAIM when the key or the consumer group does not exist. */
 export function noGroup(key: string, group: string): string {
   return `NOGROUP No such key '${quoted(key)}' or consumer group '${quoted(group)}'`;
 }
 
-/** The same of XREADGROUP. */
+/** The error of XREADGROUP when the key or the consumer group does not exist. */
 export function noGroupToRead(key: string, group: string): string {
   return `${noGroup(key, group)} in XREADGROUP with GROUP option`;
 }
 
-/** The error of XGROUP and XINFO for a stream without the group. */
+/** The error of XGROUP and XINFO when the stream exists but the consumer group does not. */
 export function noGroupAt(group: string, key: string): string {
   return `NOGROUP No such consumer group '${quoted(group)}' for key name '${quoted(key)}'`;
 }
@@ -327,17 +327,17 @@ export function unknownClaimOption(option: string): string {
   return `ERR Unrecognized XCLAIM option '${quoted(option)}'`;
 }
 
-/** The error of GEOSEARCH where it is not said around what to search, or how far. */
+/** The error of GEOSEARCH when the center or the shape of the search area is missing. */
 export function needsOneOf(options: string, command: string): string {
   return `ERR exactly one of ${options} can be specified for ${quotedLast(command)}`;
 }
 
-/** The error of XREAD and XREADGROUP; `command` as the script wrote it. */
+/** The error of XREAD and XREADGROUP with BLOCK in a script. `command` is spelled as in the script. */
 export function blockInScript(command: string): string {
   return `ERR ${quoted(command)} command is not allowed with BLOCK option from scripts`;
 }
 
-/** The error of ZUNION and its kin without keys. */
+/** The error of ZUNION and related commands when numkeys is less than 1. */
 export function needsInputKey(command: string): string {
   return `ERR at least 1 input key is needed for '${command}' command`;
 }
@@ -346,7 +346,7 @@ export function unknownClientType(name: string): string {
   return `ERR Unknown client type '${quoted(name)}'`;
 }
 
-/** The error for two prefixes of CLIENT TRACKING that would tell of the same key. */
+/** The error of CLIENT TRACKING when one prefix starts with another, so that both would match the same key. */
 export function prefixesOverlap(prefix: string, which: 'an existing' | 'another provided', other: string): string {
   return (
     `ERR Prefix '${quoted(prefix)}' overlaps with ${which} prefix '${quoted(other)}'. ` +
@@ -354,12 +354,12 @@ export function prefixesOverlap(prefix: string, which: 'an existing' | 'another 
   );
 }
 
-/** The error of CLIENT SETINFO for an option that it does not know, as it came. */
+/** The error of CLIENT SETINFO for an unknown attribute. */
 export function unknownClientFact(option: string): string {
   return `ERR Unrecognized option '${quoted(option)}'`;
 }
 
-/** The error of CLIENT SETINFO for a value that would break the lines of CLIENT LIST. */
+/** The error of CLIENT SETINFO for a value that would break the format of CLIENT LIST. */
 export function brokenClientFact(option: string): string {
   return `ERR ${option} cannot contain spaces, newlines or special characters.`;
 }
@@ -368,14 +368,13 @@ export function noSuchUser(name: string): string {
   return `ERR No such user '${quoted(name)}'`;
 }
 
-/** The error of LATENCY GRAPH without samples. */
 export function noLatencySamples(event: string): string {
   return `ERR No samples available for event '${quoted(event)}'`;
 }
 
 /**
- * The error for a sub-command that exists, but not with so many arguments. `container` in capitals, the other as it
- * came.
+ * The error for a subcommand with invalid arguments (`addReplySubcommandSyntaxError`). `container` is in upper case;
+ * `subcommand` is spelled as the client sent it.
  */
 export function wrongSubcommand(container: string, subcommand: string): string {
   const said = quoted(subcommand).slice(0, ECHO_MAX);

@@ -1,16 +1,16 @@
 /**
- * Patterns of KEYS, SCAN, PSUBSCRIBE, CONFIG GET: `h?llo`, `h*llo`, `h[ae]llo`, `h[^a-c]llo`, `\*`.
+ * Glob patterns for KEYS, SCAN, PSUBSCRIBE and CONFIG GET: `h?llo`, `h*llo`, `h[ae]llo`, `h[^a-c]llo`, `\*`.
  *
- *    pattern  u s e r : * : n a m e        a mismatch goes back to the last '*' and lets it take one byte more;
- *    text     u s e r : 1 2 : n a m e      an earlier '*' never has to: whatever it could gain, the last one can
+ *    pattern  u s e r : * : n a m e        On a mismatch, backtrack to the last '*' and let it match one more byte.
+ *    text     u s e r : 1 2 : n a m e      Earlier stars need no retry: the last one can match whatever they could.
  *                       ▔▔▔
  *
- * So the time is at most pattern × text, and nothing recurses. The oddities are those of Redis, because users see them:
- * a lone '*' does not match the empty text, a pattern of more than a thousand '*' matches nothing, a class that is not
- * closed ends with the pattern, an escaped letter in a class keeps its case, and bytes above 127 are below zero in a
- * range.
+ * Matching takes O(pattern × text) time and does not recurse. It reproduces the quirks of Redis' `stringmatchlen`,
+ * because users can observe them: a lone '*' does not match the empty string, a pattern with more than 1000 stars
+ * matches nothing, an unclosed class ends with the pattern, an escaped character in a class is case-sensitive, and
+ * bytes above 127 are negative in a range.
  *
- * HOT for KEYS and SCAN: nothing is allocated by `matches`.
+ * HOT for KEYS and SCAN: `matches` does not allocate.
  */
 
 const STAR = 0x2a;
@@ -21,12 +21,12 @@ const NOT = 0x5e; //     ^
 const DASH = 0x2d;
 const ESCAPE = 0x5c; //  \
 
-/** Redis counts the depth of its recursion, and gives up. */
+/** Redis gives up at this recursion depth. */
 const STARS_MAX = 1000;
 
 export class Glob {
   private readonly anyCase: boolean;
-  /** The place behind the element of the pattern that was compared last. */
+  /** The pattern offset after the element that was compared last. */
   private next = 0;
 
   constructor(
@@ -40,10 +40,10 @@ export class Glob {
     const { pattern } = this;
     const end = at + length;
     if (length === 0) return pattern.length === 0;
-    let p = 0; // place in the pattern
-    let t = at; // place in the text
-    let starNext = -1; // what follows the last '*', −1 before there was one
-    let starTook = 0; // and up to where that '*' has eaten the text
+    let p = 0; // offset in the pattern
+    let t = at; // offset in the text
+    let starNext = -1; // pattern offset after the last '*', or −1 if there was none
+    let starTook = 0; // text offset up to which that '*' has matched
     let stars = 0;
     for (;;) {
       if (p < pattern.length && t < end) {
@@ -72,7 +72,7 @@ export class Glob {
     return p;
   }
 
-  /** Compares one byte with the element at p, and leaves in `next` where the element ends. */
+  /** Matches one byte against the pattern element at `p`, and sets `next` to the end of the element. */
   private takes(p: number, byte: number): boolean {
     const { pattern } = this;
     switch (pattern[p]) {
@@ -109,7 +109,7 @@ export class Glob {
     return found !== negated;
   }
 
-  /** The ends change places before they change case: so does Redis, and `[Z-a]` is empty in any case. */
+  /** Like Redis, this orders the bounds before it folds their case, so a case-insensitive `[Z-a]` matches nothing. */
   private rangeTakes(from: number, to: number, c: number): boolean {
     const low = Math.min(from, to);
     const high = Math.max(from, to);
@@ -123,12 +123,12 @@ function lower(byte: number): number {
   return byte >= 65 && byte <= 90 ? byte + 32 : byte;
 }
 
-/** A byte as the C char it is on x86. */
+/** Converts a byte to a C `char`, which is signed on x86. */
 function signed(byte: number): number {
   return (byte << 24) >> 24;
 }
 
-/** tolower() of a signed char in glibc: of those below zero only −1 stays so. */
+/** glibc's `tolower()` for a signed char. Negative values other than −1 become unsigned. */
 function lowerSigned(c: number): number {
   return c < -1 ? c + 256 : lower(c);
 }

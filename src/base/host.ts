@@ -1,37 +1,38 @@
 /**
- * All of the world that a node may touch. `server/` has the real one; tests and the simulator have one in virtual time.
+ * The interface through which a node uses the operating system. `server/` has the real implementation; tests and the
+ * simulator use one with a virtual clock.
  *
- *            ┌──────────────────────────── Host ───────────────────────────┐
- *   Node ──▶ │ clocks · chance · timers · byte links · files · log · facts │
- *            └─────────────────────────────────────────────────────────────┘
+ *            ┌─────────────────────────────── Host ───────────────────────────────┐
+ *   Node ──▶ │ clocks · random · timers · byte links · files · log · process info │
+ *            └────────────────────────────────────────────────────────────────────┘
  *
- * Nothing here is asynchronous in the sense of a promise: a link reports by callbacks, a file is written when the
- * call returns. That keeps the order of a node's effects in the node's own hands.
+ * No method returns a promise: links report through callbacks, and file operations are synchronous. The node therefore
+ * controls the order of its effects.
  *
  * Paths, host names and log messages are byte strings (`text.ts`). The Host decodes them.
  */
 
 export interface Host {
-  /** Milliseconds since some moment, never going back: timeouts and failure detection. May have a fraction. */
+  /** A monotonic clock in milliseconds, for timeouts and failure detection. May be fractional. */
   monotonicMs(): number;
-  /** Milliseconds since 1970: expiry, LASTSAVE, and the seconds in bus packets. Whole. */
+  /** The Unix time in whole milliseconds, for expiry, LASTSAVE and the timestamps in bus packets. */
   wallMs(): number;
-  /** A random number in [0, 1). Seeded in a simulated world. */
+  /** A random number in [0, 1). Seeded in a simulation. */
   random(): number;
-  /** Runs once, after everything that is ready to be read in this turn of the event loop has been read. */
+  /** Calls `run` once, after all pending input of this event-loop iteration has been read. */
   endOfTurn(run: () => void): void;
   after(ms: number, run: () => void): Timer;
   every(ms: number, run: () => void): Timer;
-  /** Opens a byte stream to a peer. The link may be written to at once; bytes leave when it is up. */
+  /** Opens a connection to a peer. The link accepts writes immediately and sends them once it is connected. */
   connect(address: StreamAddress, events: LinkEvents): ByteLink;
   readonly files: Files;
-  /** Starts what writes a new file beside us; null, or absent, where that is impossible. Throws `FileError`. */
+  /** Starts a background writer for a new file. Absent, or returns null, if that is unsupported. Throws `FileError`. */
   readonly startWriter?: (what: WriterOptions, ended: (end: WriterEnd) => void) => FileWriter | null;
-  /** Stock Lua 5.1, compiled when it is first asked for. */
+  /** The WebAssembly build of stock Lua 5.1, compiled on first use. */
   luaModule(): WasmModule;
   readonly log: LogSink;
   readonly process: ProcessInfo;
-  /** Absent where the operating system has no such scores. */
+  /** Absent if the operating system has no OOM scores. */
   readonly oomScores?: OomScores;
 }
 
@@ -42,9 +43,9 @@ export interface Timer {
 export interface StreamAddress {
   readonly host: string;
   readonly port: number;
-  /** The local address to connect from, if one is wanted and this machine has it: bind-source-addr. */
+  /** The local address to connect from (bind-source-addr). Ignored if this machine does not have it. */
   readonly from?: string;
-  /** True if the link is to be encrypted. */
+  /** True to connect with TLS. */
   readonly isSecure?: boolean;
 }
 
@@ -52,118 +53,121 @@ export interface LinkEvents {
   onUp(): void;
   /** The bytes are only valid during the call. */
   onBytes(bytes: Uint8Array): void;
-  /** Called once, when either side has closed the link, for any reason; nothing follows. */
+  /** Called once when either side has closed the link, for any reason. No further events follow. */
   onDown(reason: string): void;
 }
 
-/** Our end of a byte stream. */
+/** The local end of a connection. */
 export interface ByteLink {
   /** Queues a copy of these bytes. */
   write(bytes: Uint8Array): void;
-  /** Keeps what is written until the end of this turn, and sends it together: each write wakes the other end. */
+  /** Buffers writes until the end of this event-loop iteration, so that the peer is woken only once. */
   gather?(): void;
-  /** Bytes that were written and that the system has not taken yet. */
+  /** The number of written bytes that the operating system has not accepted yet. */
   queuedBytes(): number;
-  /** Closes at once and drops queued bytes. `onDown` follows. */
+  /** Closes the link immediately and discards queued bytes. `onDown` is called afterwards. */
   close(): void;
-  /** Stops reading, so that the other end has to wait; a byte or two may still come. */
+  /** Stops reading, to apply backpressure to the peer. Data that is already buffered may still arrive. */
   pauseReading(): void;
   resumeReading(): void;
-  /** Address of the other end, `''` where unknown. */
+  /** The peer's address, or `''` if unknown. */
   readonly remoteHost: string;
   readonly remotePort: number;
-  /** Our own address as the other end reached it, `''` where unknown. */
+  /** The local address of this connection, or `''` if unknown. */
   readonly localHost: string;
   readonly localPort: number;
 }
 
 /**
- * Files as a crash sees them: what was not synced may be lost, what was not renamed never happened.
+ * The file system, with explicit durability: a crash may lose anything that has not been synced.
  *
- * Systems report an error of writing back only once, to the process that has the file open then, and later syncs
- * succeed. Bytes that must be durable are therefore written and synced by one `LogFile`, or by `writeDurably`; `write`
- * and `sync` by themselves open the file anew, and are for bytes that may be lost.
+ * The operating system reports a write-back error only once, to a process that has the file open at that time, and
+ * later syncs succeed. Data that must be durable is therefore written and synced through one `AppendFile`, or with
+ * `writeDurably`. `write` and `sync` each reopen the file, so they are only for data that may be lost.
  */
 export interface Files {
-  /** The bytes of a file, or null where there is none. Throws `FileError` for anything else. */
+  /** Returns the contents of a file, or null if it does not exist. Throws `FileError` for any other error. */
   read(path: string): Uint8Array | null;
-  /** Up to `length` bytes of a file from an offset on; fewer at its end. */
+  /** Reads `length` bytes from `offset`, or fewer if the file ends first. */
   readPart(path: string, offset: number, length: number): Uint8Array;
-  /** The size of a file in bytes, or null where there is none. */
+  /** The size of a file in bytes, or null if it does not exist. */
   size(path: string): number | null;
   /** Creates or replaces a file. Not durable before `sync`. */
   write(path: string, bytes: Uint8Array): void;
-  /** Adds to the end of a file, which is made if need be. Not durable before `sync`. */
+  /** Appends to a file, creating it if necessary. Not durable before `sync`. */
   append(path: string, bytes: Uint8Array): void;
-  /** Writes other bytes into a file in place, which is made if need be: its links, mounts and locks stay. A crash
-   *  leaves the old bytes, the new ones or blocks of both; where there is no room nothing is changed. It is still open,
-   *  to be synced and closed. */
+  /**
+   * Overwrites a file in place, creating it if necessary, so that its links, mounts and locks are preserved. A crash
+   * may leave the old contents, the new contents or blocks of both. If the disk is full, the file is unchanged. The
+   * caller must sync and close the returned file.
+   */
   overwrite(path: string, bytes: Uint8Array): LogFile;
   sync(path: string): void;
-  /** The time at which a file was changed, in ms since 1970; null where there is none. */
+  /** The modification time of a file as a Unix timestamp in ms, or null if it does not exist. */
   changedMs(path: string): number | null;
   rename(from: string, to: string): void;
-  /** Cuts a file to this length. Not durable before `sync`. */
+  /** Truncates a file to `length` bytes. Not durable before `sync`. */
   truncate(path: string, length: number): void;
-  /** Opens a file that grows at its end: a new one, or what there is. */
+  /** Opens a file for appending. 'new' discards any existing contents; 'append' keeps them. */
   openLog(path: string, how: 'new' | 'append'): LogFile;
   hasDirectory(path: string): boolean;
   makeDirectory(path: string): void;
-  /** Makes creations, renames and removals in a folder durable, where the file system knows how. */
+  /** Makes creations, renames and removals in a directory durable, if the file system supports it. */
   syncDirectory(path: string): void;
-  /** Makes changes in a folder durable in the background; `done` is called in a later turn. */
+  /** Like `syncDirectory`, but in the background. `done` is called in a later event-loop iteration. */
   syncDirectoryInBackground(path: string, done: (error: FileError | null) => void): void;
-  /** Removes a file. Where there is none, nothing happens. */
+  /** Removes a file. Does nothing if it does not exist. */
   remove(path: string): void;
-  /** Takes the lock of a file for this process, and makes the file if need be; false where another process holds it.
-   *  Released at the end. Throws a FileError where no file can be there. */
+  /**
+   * Locks a file until the process exits, creating the file if necessary. Returns false if another process holds the
+   * lock. Throws `FileError` if the file cannot be created.
+   */
   lock(path: string): boolean;
 }
 
-/** A file that stays open and grows at its end. */
+/** An open file that is written by appending. */
 export interface LogFile {
-  /** Adds as many of the bytes as the disk takes, and says how many; throws `FileError` where it takes none. */
+  /** Appends as many bytes as possible and returns their number. Throws `FileError` if none could be written. */
   append(bytes: Uint8Array): number;
   truncate(length: number): void;
-  /** Makes all added bytes durable before it returns. Once it has failed, it always fails. */
+  /** Makes all appended bytes durable before it returns. After one failure, every later call fails too. */
   sync(): void;
-  /** Makes all added bytes durable in the background, once at a time; `done` is called in a later turn. */
+  /** Like `sync`, but in the background and one at a time. `done` is called in a later event-loop iteration. */
   syncBeside(done: (error: FileError | null) => void): void;
-  /** Closes the file. A sync that is under way is finished before. */
+  /** Closes the file after any sync in progress has finished. */
   close(): void;
 }
 
 /**
- * A file that is written beside us, so that a slow disk holds up nothing else: by a process, which ends with ours at
- * the latest, or by threads. The file counts only once `ended` has reported success.
+ * Writes a file in the background, so that a slow disk does not block the server. The work is done by threads or by a
+ * child process that does not outlive the server. The file is valid only after `ended` has reported success.
  */
 export interface FileWriter {
-  /** The process that writes: ours, where threads do. */
+  /** The pid of the child process, or of the server itself if threads are used. */
   readonly pid: number;
   readonly path: string;
   /** Queues a copy of these bytes. */
   write(bytes: Uint8Array): void;
   queuedBytes(): number;
-  /** Ends the file: it is made durable, then the writer ends. */
+  /** Writes the queued bytes, syncs the file and ends the writer. */
   finish(): void;
-  /** Ends the writer at once; `ended` is not called any more. */
+  /** Stops the writer immediately. `ended` is not called afterwards. */
   kill(): void;
 }
 
 export interface WriterOptions {
-  /** The name of the file, by the process that writes it. */
+  /** Returns the file name for the pid of the writer. */
   nameOf(pid: number): string;
-  /** True if the file is synced now and then while it is written, so that the sync at its end does not take long. */
+  /** True to sync periodically while writing, which keeps the final sync short. */
   readonly syncsAlong: boolean;
 }
 
-/** The ways in which a writer ends. */
 export type WriterEnd =
   | { readonly kind: 'done' }
   | { readonly kind: 'killed'; readonly signal: number }
   | { readonly kind: 'failed'; readonly step: 'write' | 'fsync'; readonly reason: string };
 
-/** An error of the operating system, in its own words: `ENOENT`, 'No such file or directory'. */
+/** An operating system error with its code and message, such as `ENOENT` and 'No such file or directory'. */
 export class FileError extends Error {
   constructor(
     readonly code: string,
@@ -177,7 +181,7 @@ export function appendWhole(file: LogFile, bytes: Uint8Array): void {
   for (let at = 0; at < bytes.length; ) at += file.append(bytes.subarray(at));
 }
 
-/** Writes a file that is whole and durable when this returns; `fill` may add it piece by piece. */
+/** Writes and syncs a new file. `fill` supplies the contents, in any number of chunks. */
 export function writeDurably(files: Files, path: string, fill: (put: (bytes: Uint8Array) => void) => void): void {
   const file = files.openLog(path, 'new');
   try {
@@ -189,8 +193,8 @@ export function writeDurably(files: Files, path: string, fill: (put: (bytes: Uin
 }
 
 /**
- * Puts new bytes in the place of a file, so that a crash leaves either the old ones or the new ones. `temporary` is a
- * name beside it. Null, or why not in the words of the system: then nothing has changed.
+ * Replaces a file atomically, so that a crash leaves either the old or the new contents. `temporary` must be in the
+ * same directory. Returns null on success, or the operating system's error message.
  */
 export function replaceFile(files: Files, path: string, temporary: string, bytes: Uint8Array): string | null {
   try {
@@ -210,7 +214,7 @@ function folderOf(path: string): string {
   return end === 0 ? path.slice(0, 1) : path.slice(0, end);
 }
 
-/** Removes a file that is not needed after a failure. Where that is impossible the file stays, and does no harm. */
+/** Removes a leftover file after a failure. File errors are ignored, because the file does no harm. */
 export function discardFile(files: Files, path: string): void {
   try {
     files.remove(path);
@@ -219,7 +223,7 @@ export function discardFile(files: Files, path: string): void {
   }
 }
 
-/** The operating system's words for an error. Anything else that was thrown is a bug of ours, and is thrown again. */
+/** Returns the message of a `FileError`. Any other error is a bug and is rethrown. */
 export function messageOf(error: unknown): string {
   if (!(error instanceof FileError)) throw error;
   return error.message;
@@ -231,7 +235,7 @@ export interface LogSink {
   log(level: LogLevel, text: string): void;
 }
 
-/** The scores by which Linux chooses a process to kill when memory runs out: oom_score_adj. Both throw `FileError`. */
+/** Linux's oom_score_adj, which guides the OOM killer. Both methods throw `FileError`. */
 export interface OomScores {
   read(pid: number): number;
   write(pid: number, score: number): void;
@@ -246,7 +250,7 @@ export interface Heap {
   hasRoomFor(bytes: number): boolean;
 }
 
-/** Facts about the process, for INFO and MEMORY. A simulated world makes the figures up. */
+/** Information about the process, for INFO and MEMORY. The simulator supplies fake values. */
 export interface ProcessInfo {
   readonly pid: number;
   readonly executable: string;
@@ -255,18 +259,18 @@ export interface ProcessInfo {
   readonly archBits: number;
   readonly runId: string;
   rssBytes(): number;
-  /** The JavaScript heap; absent where its size is unknown. */
+  /** The JavaScript heap. Absent if its size is unknown. */
   readonly heap?: Heap;
-  /** Whether the system would give so many bytes more; absent where it sets no limit. */
+  /** Returns true if the operating system would grant this many more bytes. Absent if there is no limit. */
   readonly mayTake?: ((bytes: number) => boolean) | undefined;
-  /** Bytes of all memory of the machine, and of what nobody uses. */
+  /** The total and free memory of the machine, in bytes. */
   totalMemoryBytes(): number;
   freeMemoryBytes(): number;
-  /** Seconds of CPU used so far: by this process in user and system mode, and by its children. */
+  /** The user and system CPU time of this process and of its children, in seconds. */
   cpu(): { user: number; system: number; childrenUser: number; childrenSystem: number };
 }
 
-// Node has all of WebAssembly, but its types come with those of browsers, which would let the code believe in a window.
+// TypeScript ships the WebAssembly types only with the DOM library, which would also declare browser globals.
 declare global {
   namespace WebAssembly {
     class Module {
@@ -290,5 +294,5 @@ declare global {
   }
 }
 
-/** Compiled code: the same module makes any number of instances. */
+/** A compiled module, which can be instantiated any number of times. */
 export type WasmModule = WebAssembly.Module;

@@ -1,27 +1,27 @@
 /**
- * The long double of C on x86-64: what INCRBYFLOAT and HINCRBYFLOAT compute with, and GEOPOS prints.
+ * Emulates C's `long double` on x86-64, which Redis uses for INCRBYFLOAT, HINCRBYFLOAT and the output of GEOPOS.
  *
- *   value = ± m × 2^e      m < 2^64, e ≥ −16445        80 bits there, a BigInt and a number here
+ *   value = ± m × 2^e      m < 2^64, e ≥ −16445        80 bits in C, a BigInt and a number here
  *
- * 64 bits of mantissa hold most decimals of people closely enough that the 17 places which Redis prints ("%.17Lf",
- * then without the zeros at the end) look as they were typed: 0.1 + 0.2 gives 0.3. Doubles would not do, so the sum
- * is computed exactly and rounded once, as the processor does it. COLD: BigInts and strings.
+ * Redis prints 17 decimal places ("%.17Lf") and strips trailing zeros. With a 64-bit mantissa most decimal inputs then
+ * print as they were typed: 0.1 + 0.2 gives 0.3. Doubles are not precise enough for that, so the sum is computed
+ * exactly and rounded once, as the FPU does. COLD: uses BigInts and strings.
  */
 import { type NumberForm, readForm } from './number-form.js';
 import { isSpace, shiftHalfEven } from './numbers.js';
 
 const MANTISSA_BITS = 64;
-/** Exponents of the last bit: of the smallest number, and of the greatest. */
+/** The exponent of the lowest mantissa bit in the smallest and in the largest number. */
 const MIN_EXPONENT = -16_445;
 const MAX_EXPONENT = 16_320;
-/** Decimal exponents beyond this are out of range at either end, however many digits stand in front. */
+/** A decimal exponent of greater magnitude overflows or underflows, whatever the digits are. */
 const MAX_DECIMAL_EXPONENT = 12_000;
-/** The longest text that Redis reads as a long double. */
+/** The size of the buffer in Redis' `string2ld`. The input must be shorter. */
 const MAX_TEXT = 5 * 1024;
 const PLACES = 17;
 const SCALE = 10n ** BigInt(PLACES);
 
-/** m carries the sign; `infinite` is that of an infinite value, else 0. */
+/** `m` carries the sign. `infinite` is the sign of an infinite value, or 0 for a finite one. */
 export interface LongDouble {
   readonly m: bigint;
   readonly e: number;
@@ -32,7 +32,7 @@ const INFINITE: LongDouble = { m: 0n, e: 0, infinite: 1 };
 const MINUS_INFINITE: LongDouble = { m: 0n, e: 0, infinite: -1 };
 const NOUGHT: LongDouble = { m: 0n, e: 0, infinite: 0 };
 
-/** The number that C's `strtold` reads, if the whole text is one and lies in range; else null. */
+/** Parses like C's `strtold`. Returns null unless the whole input is a number and is in range. */
 export function parseLongDouble(u8: Uint8Array, off: number, len: number): LongDouble | null {
   if (len === 0 || len >= MAX_TEXT || isSpace(u8[off])) return null;
   const form = readForm(Buffer.from(u8.buffer, u8.byteOffset + off, len).toString('latin1'));
@@ -56,14 +56,14 @@ function fromDecimal(form: NumberForm): LongDouble {
   if (exponent > MAX_DECIMAL_EXPONENT) return INFINITE;
   if (exponent < -MAX_DECIMAL_EXPONENT) return NOUGHT;
   if (exponent >= 0) return rounded(m * 10n ** BigInt(exponent), 0, false);
-  // Enough bits for the quotient, and one more that tells whether there is a remainder.
+  // Scale so that the quotient has enough bits. The remainder becomes the sticky bit.
   const divisor = 10n ** BigInt(-exponent);
   const shift = Math.max(0, bitLength(divisor) - bitLength(m) + MANTISSA_BITS + 2);
   const scaled = m << BigInt(shift);
   return rounded(scaled / divisor, -shift, scaled % divisor !== 0n);
 }
 
-/** m × 2^e to 64 bits, half to even; `more` says that something smaller than the last bit was cut off before. */
+/** Rounds m × 2^e to 64 bits, ties to even. `sticky` is true if nonzero bits below `m` were already dropped. */
 function rounded(m: bigint, e: number, more: boolean): LongDouble {
   if (m === 0n) return NOUGHT;
   const negative = m < 0n;
@@ -83,7 +83,7 @@ function bitLength(m: bigint): number {
   return m === 0n ? 0 : m.toString(2).length;
 }
 
-/** a + b; null where C's result is infinite or not a number. */
+/** Returns a + b, or null if the result is infinite or NaN. */
 export function addLongDouble(a: LongDouble, b: LongDouble): LongDouble | null {
   if (a.infinite !== 0 || b.infinite !== 0) return null;
   const e = Math.min(a.e, b.e);
@@ -92,7 +92,7 @@ export function addLongDouble(a: LongDouble, b: LongDouble): LongDouble | null {
   return x.infinite === 0 ? x : null;
 }
 
-/** %.17Lf without the zeros at its end: how results and coordinates are printed. */
+/** Formats like %.17Lf and strips trailing zeros (`ld2string` with LD_STR_HUMAN). */
 export function formatLongDouble(x: LongDouble): string {
   if (x.infinite !== 0) return x.infinite > 0 ? 'inf' : '-inf';
   const negative = x.m < 0n;
@@ -107,7 +107,7 @@ export function formatLongDouble(x: LongDouble): string {
   return negative ? `-${text}` : text;
 }
 
-/** A double in the same form. */
+/** Like `formatLongDouble`, for a double. */
 export function formatHuman(x: number): string {
   if (!Number.isFinite(x)) return x > 0 ? 'inf' : '-inf';
   if (Number.isSafeInteger(x)) return String(x);

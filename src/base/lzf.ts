@@ -1,14 +1,14 @@
 /**
- * LZF, the compression of strings in RDB files: the same choices as in the C library, so the same bytes come out.
+ * LZF compression for strings in RDB files. It makes the same choices as liblzf, so the output is identical.
  *
- *   000LLLLL  L+1 bytes                     so many bytes as they are: 1 to 32
- *   LLLooooo oooooooo                       L+2 bytes from o+1 bytes back: 3 to 8
- *   111ooooo LLLLLLLL oooooooo              L+9 bytes from o+1 bytes back: 9 to 264
+ *   000LLLLL  L+1 bytes                     a literal run of 1 to 32 bytes
+ *   LLLooooo oooooooo                       copy L+2 bytes (3 to 8) from o+1 bytes back
+ *   111ooooo LLLLLLLL oooooooo              copy L+9 bytes (9 to 264) from o+1 bytes back
  *
- * The compressor remembers where each three bytes stood last, by a hash of them. Its table is never cleared: places
- * count on from call to call, and those before the current text count as empty.
+ * A hash table maps each three-byte sequence to its most recent position. The table is not cleared between calls:
+ * positions keep increasing, and entries from before the current input are treated as empty.
  *
- * HOT. `p` runs through the text, `q` through the result, `run` counts the literals gathered before q.
+ * HOT. `p` is the input offset, `q` the output offset, and `run` the number of pending literals before `q`.
  */
 import { viewOf } from './bytes.js';
 
@@ -18,24 +18,24 @@ const MAX_RUN = 32;
 const MAX_DISTANCE = 1 << 13;
 const MAX_MATCH = 264;
 const UNBOUNDED = 16;
-/** Places start again here, well before they leave 31 bits. */
+/** Positions restart from zero at this value, well before they overflow 31 bits. */
 const LAST_PLACE = 1 << 30;
 
-/** The most that n compressed bytes can become: three of them make 264. */
+/** The maximum expansion ratio: three compressed bytes decompress to at most 264. */
 export const LZF_MOST = 88;
 
 const NO_BYTES = new Uint8Array(0);
 const NO_PLACES = new Int32Array(0);
 
 export class LzfCompressor {
-  /** The result of the last call: `out[0..]`. */
+  /** The output of the last call, starting at offset 0. */
   out: Uint8Array = NO_BYTES;
   outView = viewOf(NO_BYTES);
-  /** Made when it is needed: many a writer never packs anything. */
+  /** Allocated on first use, because many writers never compress anything. */
   private table = NO_PLACES;
   private base = 0;
 
-  /** Compresses n bytes at `off` into `out`; 0 if the result would take more than `most` bytes. */
+  /** Compresses `n` bytes at `off` into `out`. Returns the length, or 0 if it would exceed `maxLength`. */
   compress(src: Uint8Array, view: DataView, off: number, n: number, most: number): number {
     if (n === 0 || most <= 0) return 0;
     if (this.table === NO_PLACES) this.table = new Int32Array(1 << HASH_BITS);
@@ -54,7 +54,7 @@ export class LzfCompressor {
 
   private squeeze(src: Uint8Array, view: DataView, off: number, n: number, most: number): number {
     const { table, out } = this;
-    /** A place in the table is that in the text plus this. */
+    /** Added to an input offset to get the position stored in the table. */
     const bias = this.base - off;
     const end = off + n;
     let p = off;
@@ -77,7 +77,7 @@ export class LzfCompressor {
         q++;
         p += length;
         if (p >= end - 2) break;
-        // The last two places of the match are remembered, the others are not: so it is fast.
+        // For speed, only the last two positions of a match are added to the table.
         for (let r = p - 2; r < p; r++) {
           const at = (src[r] << 16) | (src[r + 1] << 8) | src[r + 2];
           table[((at >> 8) - at * 5) & HASH_MASK] = r + bias;
@@ -102,10 +102,10 @@ function sameThree(src: Uint8Array, a: number, b: number): boolean {
   return src[a] === src[b] && src[a + 1] === src[b + 1] && src[a + 2] === src[b + 2];
 }
 
-/** The number of bytes from p on that repeat those from ref on; the first three are known to. */
+/** The length of the match between `p` and `ref`. The first three bytes are known to be equal. */
 function matchLength(view: DataView, ref: number, p: number, end: number): number {
   const bound = Math.min(end - p - 2, MAX_MATCH);
-  // C compares so many without a look at the bound, and may so pass it by two.
+  // liblzf's unrolled loop compares this many bytes without checking the bound, and can exceed it by two.
   const most = bound > UNBOUNDED ? Math.max(bound, UNBOUNDED + 3) : bound;
   let length = 3;
   while (length + 4 <= most && view.getInt32(ref + length, true) === view.getInt32(p + length, true)) length += 4;
@@ -124,7 +124,7 @@ function writeMatch(out: Uint8Array, q: number, back: number, length: number): n
   return q;
 }
 
-/** The last bytes, which nothing repeats. */
+/** Writes the remaining input as literals and returns the output length. */
 function finish(src: Uint8Array, p: number, end: number, out: Uint8Array, q: number, run: number): number {
   while (p < end) {
     run++;
@@ -140,7 +140,9 @@ function finish(src: Uint8Array, p: number, end: number, out: Uint8Array, q: num
   return q;
 }
 
-/** Unpacks n bytes into exactly `length` ones at the start of `out`; false if they do not make so many. */
+/**
+ * Decompresses `n` bytes into `out`. Returns false if the input is corrupt or does not yield exactly `length` bytes.
+ */
 export function lzfDecompress(src: Uint8Array, off: number, n: number, out: Uint8Array, length: number): boolean {
   const end = off + n;
   let p = off;

@@ -1,12 +1,12 @@
 /**
- * The texts that C's strtod and strtold take for a number, taken apart.
+ * Splits a number in the syntax of C's `strtod` and `strtold` into its parts.
  *
  *   "-12.5e3"   → decimal  negative  digits "125"  places 1  exponent 3
  *   "0x1.8p4"   → hex                digits "18"   places 1  exponent 4     exponents of hex numbers are powers of 2
  *   "+Infinity" → infinite
  *
- * Both digits and dots are optional, except that one digit must be there; C's `strtod` also knows "nan", which all
- * callers refuse. COLD.
+ * The dot is optional, and at least one digit is required. `strtod` also accepts "nan", but every caller rejects it, so
+ * it is not recognised here. COLD.
  */
 
 export interface NumberForm {
@@ -14,9 +14,9 @@ export interface NumberForm {
   readonly negative: boolean;
   /** All digits, without the dot. */
   readonly digits: string;
-  /** The number of digits behind the dot. */
+  /** The number of digits after the dot. */
   readonly places: number;
-  /** The exponent behind e or p, at most a million either way: no range reaches so far. */
+  /** The exponent after `e` or `p`, clamped to ±1,000,000, which is far outside any floating-point range. */
   readonly exponent: number;
   /** True if all digits are 0. */
   readonly nought: boolean;
@@ -24,7 +24,7 @@ export interface NumberForm {
 
 const MAX_EXPONENT = 1_000_000;
 
-/** Takes a text apart that is a number from its first character to its last; else null. */
+/** Returns the parts of a number, or null unless the whole string is a number. */
 export function readForm(text: string): NumberForm | null {
   const lower = text.toLowerCase();
   const negative = lower[0] === '-';
@@ -55,7 +55,9 @@ function readDigits(text: string, shape: 'decimal' | 'hex', negative: boolean): 
   return { shape, negative, digits: whole + fraction, places: fraction.length, exponent, nought };
 }
 
-/** Reads the exponent: 0 for an empty text, null for anything but a mark, a sign and digits. */
+/**
+ * Parses the exponent suffix. Returns 0 for an empty string, and null unless it is `mark`, an optional sign and digits.
+ */
 function readExponent(text: string, mark: string): number | null {
   if (text === '') return 0;
   if (text[0] !== mark) return null;

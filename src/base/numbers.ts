@@ -1,14 +1,14 @@
 /**
- * Numbers as Redis reads and prints them: integers of 64 bits, doubles as C's strtod takes them and %.17g gives them.
+ * Parses and formats numbers as Redis does: 64-bit integers, and doubles with `strtod` and %.17g.
  *
  *   parseInteger    "-12"            → -12        canonical only: no "+", no leading zero, no "-0", no space
- *                   "9007199254740993" → Infinity  fits 64 bits but no double: ask parseInt64 for the BigInt
+ *                   "9007199254740993" → Infinity  fits in 64 bits but not in a double: use parseInt64
  *                   "1.5"            → NaN
- *   parseDouble     "3.0e3" "-inf" "0x1p4" ".5"   → a number; NaN refuses ("nan", " 1", "1 ", "", "1e400", "1e-400")
+ *   parseDouble     "3.0e3" "-inf" "0x1p4" ".5"   → a number; NaN if invalid ("nan", " 1", "1 ", "", "1e400", "1e-400")
  *   formatScore     0.1              → 0.10000000000000001
  *
- * HOT up to fifteen digits; the rest may make strings and BigInts. All functions read `len` bytes of `u8` from `off`
- * on. bench: INCR, ZADD
+ * HOT for up to 15 digits; longer input may allocate strings and BigInts. Each parser reads `len` bytes of `u8` at
+ * `off`. bench: INCR, ZADD
  */
 import { sameBytes } from './bytes.js';
 import { type NumberForm, readForm } from './number-form.js';
@@ -17,23 +17,23 @@ const MINUS = 45;
 const PLUS = 43;
 const DOT = 46;
 const ZERO = 48;
-/** Integers of up to this many digits are exact in a double, and so is each step on the way to them. */
+/** Integers of up to this many digits are exact in a double, as are all intermediate results of parsing them. */
 const SAFE_DIGITS = 15;
 /** -9223372036854775808 has 20 characters. */
 const INT64_CHARS = 20;
 export const INT64_MAX = 2n ** 63n - 1n;
 const INT64_MIN = -(2n ** 63n);
-/** From this many digits on %.17g prints an exponent. */
+/** %.17g switches to scientific notation at this decimal exponent. */
 const SCORE_DIGITS = 17;
 
-/** The most common bounds: no string is made of them. */
+/** The most common range bounds, matched without allocating a string. */
 const [LOWEST, HIGHEST] = [Buffer.from('-inf'), Buffer.from('+inf')];
 
 const POWERS_OF_TEN = Float64Array.from({ length: SAFE_DIGITS + 8 }, (_, i) => 10 ** i);
 
 // ── integers ────────────────────────────────────────────────────────────────
 
-/** A canonical 64-bit integer; ±Infinity if a double may not hold it exactly, NaN if it is none. */
+/** Parses a canonical 64-bit integer. Returns ±Infinity if it is not a safe integer, and NaN if it is invalid. */
 export function parseInteger(u8: Uint8Array, off: number, len: number): number {
   if (len === 0 || len > INT64_CHARS) return Number.NaN;
   const negative = u8[off] === MINUS;
@@ -59,7 +59,7 @@ function parseLongInteger(u8: Uint8Array, off: number, len: number): number {
   return n > 0 ? Number.POSITIVE_INFINITY : Number.NEGATIVE_INFINITY;
 }
 
-/** A canonical 64-bit integer, exact over all 64 bits; null if it is none. */
+/** Parses a canonical 64-bit integer exactly. Returns null if it is invalid. */
 export function parseInt64(u8: Uint8Array, off: number, len: number): bigint | null {
   if (len <= SAFE_DIGITS) {
     const short = parseInteger(u8, off, len);
@@ -77,7 +77,7 @@ export function parseInt64(u8: Uint8Array, off: number, len: number): bigint | n
   return n >= INT64_MIN && n <= INT64_MAX ? n : null;
 }
 
-/** a + b, or null where 64 bits do not hold it. */
+/** Returns a + b, or null on 64-bit overflow. */
 export function addInt64(a: bigint, b: bigint): bigint | null {
   const sum = a + b;
   return sum >= INT64_MIN && sum <= INT64_MAX ? sum : null;
@@ -85,14 +85,14 @@ export function addInt64(a: bigint, b: bigint): bigint | null {
 
 // ── doubles ─────────────────────────────────────────────────────────────────
 
-/** A double as C's `strtod` reads it, if the whole text is one and lies in range; else NaN. "nan" is refused, too. */
+/** Parses like C's `strtod`. Returns NaN unless the whole input is a number and is in range. Rejects "nan". */
 export function parseDouble(u8: Uint8Array, off: number, len: number): number {
   const x = parsePlainDecimal(u8, off, len);
   if (!Number.isNaN(x) || len === 0 || isSpace(u8[off])) return x;
   return parseRareDouble(textOf(u8, off, len));
 }
 
-/** A bound of ZRANGEBYSCORE: strtod again, but spaces may stand in front, nothing at all is 0, and 1e999 is inf. */
+/** Parses a ZRANGEBYSCORE bound. Unlike `parseDouble`, it allows leading spaces, reads "" as 0 and 1e999 as inf. */
 export function parseBound(u8: Uint8Array, off: number, len: number): number {
   const x = parsePlainDecimal(u8, off, len);
   if (!Number.isNaN(x)) return x;
@@ -101,14 +101,14 @@ export function parseBound(u8: Uint8Array, off: number, len: number): number {
   let p = off;
   while (p < off + len && isSpace(u8[p])) p++;
   let n = 0;
-  while (p + n < off + len && u8[p + n] !== 0) n++; // to C the text ends at its first NUL
+  while (p + n < off + len && u8[p + n] !== 0) n++; // a C string ends at the first NUL
   if (n === 0) return p === off ? 0 : Number.NaN;
   const text = textOf(u8, p, n);
   const form = readForm(text);
   return form === null ? Number.NaN : doubleOf(text, form);
 }
 
-/** A weight of SORT: like a bound, but it has to lie in the range of normal doubles. */
+/** Parses a SORT weight. Like `parseBound`, but rejects overflow, underflow and subnormal values. */
 export function parseWeight(u8: Uint8Array, off: number, len: number): number {
   const x = parsePlainDecimal(u8, off, len);
   if (!Number.isNaN(x)) return x;
@@ -121,7 +121,7 @@ export function parseWeight(u8: Uint8Array, off: number, len: number): number {
   return rare !== 0 && Math.abs(rare) < 2 ** -1022 ? Number.NaN : rare;
 }
 
-/** Digits with or without a dot, at most fifteen: both parts are exact doubles, so the one division rounds right. */
+/** The fast path for up to 15 digits and an optional dot. Both operands are exact, so the division rounds correctly. */
 function parsePlainDecimal(u8: Uint8Array, off: number, len: number): number {
   let p = off;
   const end = off + len;
@@ -149,7 +149,7 @@ function parseRareDouble(text: string): number {
   const form = readForm(text);
   if (form === null) return Number.NaN;
   const x = doubleOf(text, form);
-  // Out of range is refused at both ends: infinite, or nought although a digit is not.
+  // Reject overflow to infinity, and underflow of a nonzero number to zero.
   const inRange = form.shape === 'infinite' || (Number.isFinite(x) && (x !== 0 || form.nought));
   return inRange ? x : Number.NaN;
 }
@@ -186,13 +186,13 @@ export function shiftHalfEven(m: bigint, bits: number): bigint {
   return rest > half || (rest === half && (q & 1n) === 1n) ? q + 1n : q;
 }
 
-// ── printing ────────────────────────────────────────────────────────────────
+// ── formatting ──────────────────────────────────────────────────────────────
 
-/** A double as C prints it with %.17g: scores, and all doubles in RESP3. */
+/** Formats a double like C's %.17g. Used for scores and for all RESP3 doubles. */
 export function formatScore(x: number): string {
   if (Number.isSafeInteger(x)) return Object.is(x, -0) ? '-0' : String(x);
   if (!Number.isFinite(x)) return x > 0 ? 'inf' : x < 0 ? '-inf' : 'nan';
-  // At most six places behind nine digits: all of them, as JavaScript prints them in a fifth of the time.
+  // With at most nine integer and six fractional digits, `String` is exact and five times faster.
   if (Number.isSafeInteger(x * 64) && Math.abs(x) < 1e9) return String(x);
   const scientific = x.toExponential(SCORE_DIGITS - 1);
   const at = scientific.indexOf('e');
@@ -208,8 +208,9 @@ export function formatScore(x: number): string {
 }
 
 /**
- * JavaScript rounds a tie of the 17th digit up, C to even. A tie has exactly 18 digits and ends in 5, so `places` of
- * them stand behind the dot; and a double with exactly so many decimal places has exactly so many binary ones.
+ * Corrects the 17th digit on a tie, which JavaScript rounds up and C rounds to even. A tie has exactly 18 significant
+ * digits and ends in 5, with `places` of them after the dot. A double with exactly that many decimal places also has
+ * exactly that many binary places.
  */
 function halfToEven(x: number, exponent: number, digits: string): string {
   const places = SCORE_DIGITS - exponent;
@@ -230,12 +231,12 @@ function textOf(u8: Uint8Array, off: number, len: number): string {
   return Buffer.from(u8.buffer, u8.byteOffset + off, len).toString('latin1');
 }
 
-/** C's isspace: tab to carriage return, and the blank. */
+/** C's `isspace`: a space, or a character from tab to carriage return. */
 export function isSpace(byte: number): boolean {
   return byte === 32 || (byte >= 9 && byte <= 13);
 }
 
-/** Estimates the sum over `count` things from the `sum` over the `seen` of them that were looked at. */
+/** Extrapolates the `sum` over a sample of `sampled` items to all `count` items. */
 export function ofAll(sum: number, seen: number, count: number): number {
   return seen === 0 ? 0 : Math.round((sum / seen) * count);
 }

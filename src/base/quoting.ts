@@ -1,11 +1,11 @@
 /**
- * Lines of arguments, as config files, inline requests and nodes.conf have them.
+ * Splits and quotes argument lines, as used in config files, inline commands and nodes.conf (`sdssplitargs`).
  *
- *    set "a b" c              words are parted by blanks
- *    "\x00\n\"" 'a\'b'        double quotes know escapes, single quotes only \'
- *    foo"bar baz"             a quote may open inside a word; behind the closing one the word ends, or the line is bad
+ *    set "a b" c              arguments are separated by whitespace
+ *    "\x00\n\"" 'a\'b'        double quotes support escapes; single quotes support only \'
+ *    foo"bar baz"             a quote may open inside an argument, but the closing quote must end it
  *
- * `quote` writes what `splitArguments` reads. A zero byte ends the line, as it does for Redis.
+ * `splitArguments` reads back what `quote` writes. As in Redis, a NUL byte ends the line.
  */
 import { isSpace } from './numbers.js';
 
@@ -14,7 +14,7 @@ const SINGLE = 0x27;
 const BACKSLASH = 0x5c;
 const LETTER_X = 0x78;
 
-/** \n \r \t \b \a: letter → byte. */
+/** Maps the letter of each escape (\n \r \t \b \a) to its byte. */
 const ESCAPES = new Map([
   [0x6e, 0x0a],
   [0x72, 0x0d],
@@ -25,7 +25,7 @@ const ESCAPES = new Map([
 
 const ESCAPED = new Map([...ESCAPES].map(([letter, byte]) => [byte, letter]));
 
-/** Text without blanks, tabs and line ends around it. */
+/** Removes leading and trailing spaces, tabs, CR and LF. */
 export function trim(line: string): string {
   let [from, to] = [0, line.length];
   const isBlank = (at: number) => ' \t\r\n'.includes(line[at]!);
@@ -34,11 +34,11 @@ export function trim(line: string): string {
   return line.slice(from, to);
 }
 
-/** The words of a line, each in memory of its own; null where quotes are not balanced or not followed by a blank. */
+/** Splits a line into copies of its arguments. Returns null if a quote is unbalanced or does not end its argument. */
 export function splitArguments(line: Uint8Array): Buffer[] | null {
   const zero = line.indexOf(0);
   const end = zero < 0 ? line.length : zero;
-  const word = Buffer.alloc(end); // no word is longer than the line
+  const word = Buffer.alloc(end); // no argument is longer than the line
   const words: Buffer[] = [];
   for (let at = 0; ; ) {
     while (at < end && isSpace(line[at])) at++;
@@ -60,7 +60,7 @@ class WordScanner {
     private readonly word: Buffer,
   ) {}
 
-  /** Reads one word; false where its quotes are wrong. */
+  /** Reads one argument. Returns false if its quoting is invalid. */
   scan(): boolean {
     for (; this.at < this.end; this.at++) {
       const byte = this.line[this.at];
@@ -72,7 +72,7 @@ class WordScanner {
     return true;
   }
 
-  /** Reads a quoted word from its opening quote to behind the closing one, where the word must end. */
+  /** Reads from an opening quote through the closing one, which must end the argument. */
   private scanQuoted(readEscape: () => boolean, quote: number): boolean {
     for (this.at++; this.at < this.end; this.at++) {
       const byte = this.line[this.at];
@@ -113,28 +113,28 @@ class WordScanner {
   }
 }
 
-/** The length of each byte between double quotes: as itself, `\n` or `\x00`. */
+/** The encoded length of each byte inside double quotes: 1 for itself, 2 for `\n`, 4 for `\x00`. */
 const QUOTED_BYTES = Uint8Array.from({ length: 256 }, (_, byte) => {
   if (byte === BACKSLASH || byte === DOUBLE || ESCAPED.has(byte)) return 2;
   return isPrintable(byte) ? 1 : 4;
 });
 const HEX = Buffer.from('0123456789abcdef');
 
-/** Puts bytes in double quotes, with escapes for all that do not print. */
+/** Encloses bytes in double quotes and escapes the non-printable ones (`sdscatrepr`). */
 export function quote(bytes: Uint8Array): string {
   const quoted = Buffer.allocUnsafe(quotedLength(bytes, 0, bytes.length));
   writeQuoted(quoted, 0, bytes, 0, bytes.length);
   return quoted.toString('latin1');
 }
 
-/** The length of n bytes from `off` on with their quotes. */
+/** The length that `writeQuoted` produces for `n` bytes at `off`, including the quotes. */
 export function quotedLength(src: Uint8Array, off: number, n: number): number {
   let length = 2;
   for (let i = off; i < off + n; i++) length += QUOTED_BYTES[src[i]];
   return length;
 }
 
-/** Writes n bytes from `off` on, quoted, at p; returns the place behind them. */
+/** Writes `n` bytes at `off` in quoted form to offset `p`, and returns the offset after them. */
 export function writeQuoted(dst: Uint8Array, p: number, src: Uint8Array, off: number, n: number): number {
   dst[p++] = DOUBLE;
   for (let i = off; i < off + n; i++) {
@@ -151,7 +151,7 @@ export function writeQuoted(dst: Uint8Array, p: number, src: Uint8Array, off: nu
   return p;
 }
 
-/** Would the bytes, written as they are, be read back as something else? The empty word needs quotes, too. */
+/** Returns true if the bytes must be quoted to be read back unchanged. The empty string needs quotes too. */
 export function needsQuotes(bytes: Uint8Array): boolean {
   if (bytes.length === 0) return true;
   return bytes.some((byte) => byte === BACKSLASH || byte === DOUBLE || !isPrintable(byte) || isSpace(byte));
@@ -161,12 +161,12 @@ function isPrintable(byte: number): boolean {
   return byte >= 0x20 && byte <= 0x7e;
 }
 
-/** Vertical tab and form feed part words, but do not end one: Redis has two lists of blanks. */
+/** As in Redis, vertical tab and form feed are skipped between arguments but do not end one. */
 function endsWord(byte: number): boolean {
   return byte === 0x20 || byte === 0x0a || byte === 0x0d || byte === 0x09;
 }
 
-/** The value of a hexadecimal digit. For other bytes it is below −15 × 16, so that no sum of two digits hides it. */
+/** The value of a hex digit. Other bytes give a value below −15 × 16, so that a pair containing one is negative. */
 function hexDigit(byte: number): number {
   if (byte >= 0x30 && byte <= 0x39) return byte - 0x30;
   const letter = byte | 0x20;

@@ -1,22 +1,22 @@
 /**
- * SHA-1, for DEBUG DIGEST and the names of scripts: it only identifies bytes, and protects nothing.
+ * SHA-1, for DEBUG DIGEST and script hashes. It is used only for identification, not for security.
  *
- *   message ▸ padded to blocks of 64 bytes ▸ 80 words of schedule each ▸ 80 rounds over five words ▸ 20 bytes
+ *   message ▸ padded to 64-byte blocks ▸ an 80-word schedule per block ▸ 80 rounds over five words ▸ 20 bytes
  *
- * All calls share their working memory: a digest of two million keys takes fourteen million of them.
+ * All calls share their working memory, because a digest of two million keys makes fourteen million calls.
  */
 
 const BLOCK = 64;
-/** A one bit, zeros and the length in eight bytes follow the message. */
+/** The padding is a one bit, zeros, and the message length in this many bytes. */
 const LENGTH_BYTES = 8;
 const START = [0x67452301, 0xefcdab89, 0x98badcfe, 0x10325476, 0xc3d2e1f0];
 
 const state = new Int32Array(5);
 const words = new Int32Array(80);
-/** The end of the message, in one block or two. */
+/** The end of the message with its padding: one or two blocks. */
 const tail = new Uint8Array(2 * BLOCK);
 
-/** The 20 bytes of the digest. */
+/** Returns the 20-byte digest. */
 export function sha1(message: Uint8Array): Buffer {
   const { length } = message;
   const whole = length - (length % BLOCK);
@@ -55,7 +55,7 @@ function schedule(bytes: Uint8Array, at: number): void {
   }
 }
 
-/** Mixes a block into the state. Each sum is cut to 32 bits at once, so that V8 keeps it as an integer. */
+/** Mixes a block into the state. Each sum is truncated to 32 bits, so that V8 keeps it as an integer. */
 function mix(bytes: Uint8Array, at: number): void {
   schedule(bytes, at);
   let a = state[0];
@@ -66,7 +66,7 @@ function mix(bytes: Uint8Array, at: number): void {
   for (let i = 0; i < 80; i++) {
     let next = (((a << 5) | (a >>> 27)) + e) | 0;
     next = (next + words[i]) | 0;
-    // each quarter of the rounds has its function and its constant: the roots of 2, 3, 5 and 10, in 30 bits
+    // Each group of 20 rounds has its own function and constant (2^30 times the square root of 2, 3, 5 and 10).
     if (i < 20) next = (next + ((b & c) | (~b & d)) + 0x5a827999) | 0;
     else if (i < 40) next = (next + (b ^ c ^ d) + 0x6ed9eba1) | 0;
     else if (i < 60) next = (next + ((b & c) | (b & d) | (c & d)) - 0x70e44324) | 0;

@@ -1,9 +1,10 @@
 /**
- * SHA-256, for passwords in user lines: they are kept and compared as digests.
+ * SHA-256, for ACL passwords, which are stored and compared as digests.
  *
- *   message ▸ padded to blocks of 64 bytes ▸ 64 words of schedule each ▸ 64 rounds over eight words ▸ 32 bytes
+ *   message ▸ padded to 64-byte blocks ▸ a 64-word schedule per block ▸ 64 rounds over eight words ▸ 32 bytes
  *
- * The constants are the fractions of the square and cube roots of the first primes, and are worked out from these.
+ * The constants are computed from their definition: the fractional parts of the square and cube roots of the first
+ * primes.
  */
 
 const BLOCK = 64;
@@ -14,7 +15,7 @@ function firstPrimes(count: number): number[] {
   return primes;
 }
 
-/** The first 32 bits behind the point. */
+/** The first 32 bits of the fractional part. */
 const fraction = (x: number): number => ((x - Math.floor(x)) * 0x1_0000_0000) | 0;
 
 const PRIMES = firstPrimes(64);
@@ -23,7 +24,7 @@ const ROUNDS = PRIMES.map((prime) => fraction(Math.cbrt(prime)));
 
 const turn = (x: number, by: number): number => (x >>> by) | (x << (32 - by));
 
-/** The message, a bit, zeros, and its length in bits. */
+/** Pads the message with a one bit, zeros and its length in bits. */
 function padded(message: Uint8Array): DataView {
   const length = Math.ceil((message.length + 9) / BLOCK) * BLOCK;
   const bytes = new Uint8Array(length);
@@ -58,7 +59,7 @@ function mix(state: Int32Array, words: Int32Array): void {
   for (let i = 0; i < 8; i++) state[i] += round[i];
 }
 
-/** 64 hexadecimal digits. */
+/** Returns the digest as 64 hex digits. */
 export function sha256(message: Uint8Array): string {
   const view = padded(message);
   const state = Int32Array.from(START);

@@ -1,13 +1,12 @@
 /**
- * A slice: a number of bytes at a place in memory that something else owns, or a short text of its own.
+ * A slice is a reusable reference to a range of bytes in another buffer, or to a short string in its own buffer.
  *
  *   u8    | ........... off [ len bytes ] ........... |      view = the same memory as a DataView
  *
- * Arguments go into the keyspace and elements come out of it as slices. Each is made once, and set again and again: an
- * operation fills the slice it is given, nothing is allocated. Numbers that are stored as numbers become digits in the
- * slice's own 32 bytes.
+ * Arguments are passed to the keyspace, and elements are returned from it, as slices. An operation fills the slice that
+ * it is given, so nothing is allocated. Values that are stored as integers are formatted into the slice's own 32 bytes.
  *
- * HOT. A slice is good until the next write to what it looks into. bench: HSET, LRANGE
+ * HOT. A slice is valid until the next write to the memory that it refers to. bench: HSET, LRANGE
  */
 import { copyOf, sameBytes, viewOf, writeDigits } from './bytes.js';
 
@@ -20,7 +19,7 @@ export interface Arguments {
   readonly view: DataView;
   readonly off: Int32Array;
   readonly len: Int32Array;
-  /** The argument that was hashed ahead as a member, 0 if none, and its hash. */
+  /** The index of the argument whose member hash was precomputed (0 if none), and that hash. */
   readonly memberArg: number;
   readonly memberHash: number;
 }
@@ -30,7 +29,7 @@ export class Slice {
   view: DataView;
   off = 0;
   len = 0;
-  /** Whether `hash` is that of these bytes already. */
+  /** True if `hash` already holds the hash of these bytes. */
   hashed = false;
   hash = 0;
   private readonly own = new Uint8Array(OWN_BYTES);
@@ -50,7 +49,7 @@ export class Slice {
     return this;
   }
 
-  /** Looks at argument i of a request. */
+  /** Points the slice at argument `i` of a request. */
   argument(request: Arguments, i: number): this {
     this.set(request.buf, request.view, request.off[i], request.len[i]);
     this.hashed = i === request.memberArg;
@@ -58,19 +57,19 @@ export class Slice {
     return this;
   }
 
-  /** Points to the same bytes as another slice; digits of its own are copied. */
+  /** Points the slice at the same bytes as `other`. Bytes in the other slice's own buffer are copied. */
   same(other: Slice): this {
     if (other.u8 !== other.own) return this.set(other.u8, other.view, other.off, other.len);
     this.own.set(other.own);
     return this.set(this.own, this.ownView, other.off, other.len);
   }
 
-  /** The decimal digits of a safe integer. */
+  /** Sets the slice to the decimal digits of a safe integer. */
   integer(n: number): this {
     return this.set(this.own, this.ownView, 0, writeDigits(this.own, 0, n));
   }
 
-  /** The decimal digits of a 64-bit integer in two's complement; beyond 2^53 through a BigInt. */
+  /** Sets the slice to the decimal digits of a signed 64-bit integer. Allocates a BigInt beyond 2^53. */
   int64(hi: number, lo: number): this {
     const n = (hi | 0) * TWO_32 + (lo >>> 0);
     return Number.isSafeInteger(n)
@@ -78,7 +77,7 @@ export class Slice {
       : this.text(((BigInt(hi | 0) << 32n) | BigInt(lo >>> 0)).toString());
   }
 
-  /** ASCII text; up to 32 characters lie in the slice itself, more allocate. */
+  /** Sets the slice to an ASCII string. Allocates if the string is longer than 32 characters. */
   text(text: string): this {
     const fits = text.length <= OWN_BYTES;
     const u8 = fits ? this.own : new Uint8Array(text.length);
@@ -90,17 +89,16 @@ export class Slice {
     return this.len === other.len && sameBytes(this.u8, this.off, other.u8, other.off, this.len);
   }
 
-  /** A copy of the bytes. */
   copy(): Buffer {
     return copyOf(this.u8, this.off, this.len);
   }
 
-  /** The bytes as latin1 text: for rare paths only. */
+  /** Decodes the bytes as Latin-1. Allocates, so avoid it on the hot path. */
   toString(): string {
     return Buffer.from(this.u8.buffer, this.u8.byteOffset + this.off, this.len).toString('latin1');
   }
 
-  /** Makes a slice over given bytes: for tests, and texts that are made once. */
+  /** Creates a slice over the given bytes. For tests and constants. */
   static of(bytes: Uint8Array | string): Slice {
     const u8 = typeof bytes === 'string' ? Buffer.from(bytes, 'utf8') : bytes;
     return new Slice().set(u8, viewOf(u8), 0, u8.length);

@@ -1,9 +1,9 @@
 /**
- * The versions of this server and of the Redis that it is compatible with.
+ * The version of sextet, and the Redis version that it is compatible with.
  *
- * Clients and tools look at the Redis version and treat the server as that one; people look at both.
+ * Clients and tools use the Redis version to decide which features are available.
  */
 
 export const REDIS_VERSION = '7.0.15';
-/** The version in package.json: a test compares them. */
+/** A test checks that this matches package.json. */
 export const SEXTET_VERSION = '0.1.0';

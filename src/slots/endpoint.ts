@@ -1,8 +1,9 @@
 /**
- * How clients are told to reach a node: in MOVED and ASK, in CLUSTER SLOTS and SHARDS.
+ * Chooses the endpoint that clients are given for a node in MOVED, ASK, CLUSTER SLOTS and CLUSTER SHARDS.
  *
- * `cluster-preferred-endpoint-type` chooses between address, host name and nothing. Nothing means: the host you are
- * connected to, at this other port; it is for nodes behind one address that they do not know themselves.
+ * `cluster-preferred-endpoint-type` selects the IP address, the hostname or an unknown endpoint. With an unknown
+ * endpoint the client reuses the host that it is connected to, with the new port. This suits nodes behind a load
+ * balancer whose address they do not know.
  */
 
 export type EndpointType = 'ip' | 'hostname' | 'unknown-endpoint';
@@ -12,13 +13,13 @@ export interface Endpoint {
   port: number;
 }
 
-/** The addresses of a node, as far as they matter here. `plainPort` is 0 where `port` is the one without TLS. */
+/** The addresses of a node. `plainPort` is 0 if `port` is already the non-TLS port. */
 export interface Reachable {
   readonly address: { readonly ip: string; readonly port: number; readonly plainPort: number };
   readonly hostname: string;
 }
 
-/** '' for nothing, as MOVED prints it; '?' where a host name is preferred and the node has none. */
+/** Returns '' for an unknown endpoint, as in MOVED, and '?' if a hostname is preferred but the node has none. */
 export function preferredHost(node: Reachable, preferred: EndpointType): string {
   switch (preferred) {
     case 'ip':
@@ -30,7 +31,7 @@ export function preferredHost(node: Reachable, preferred: EndpointType): string 
   }
 }
 
-/** A client without TLS in a cluster with it is sent to the plain ports. */
+/** In a TLS cluster, a non-TLS client is redirected to the non-TLS port. */
 export function clientPort(node: Reachable, transport: 'plain' | 'tls'): number {
   const { port, plainPort } = node.address;
   return transport === 'plain' && plainPort !== 0 ? plainPort : port;

@@ -1,11 +1,11 @@
 /**
- * The slot of a key: CRC16 of its bytes, modulo 16,384.
+ * Computes the hash slot of a key: its CRC16 modulo 16,384 (`keyHashSlot`).
  *
- *    user:{42}:name        only what is between the first '{' and the next '}' counts,
- *          ▔▔              so that keys can be kept together
- *    {}:name  {42:name     nothing between them, or no '}': the whole key counts
+ *    user:{42}:name        Only the hash tag, between the first '{' and the next '}', is hashed,
+ *          ▔▔              so that related keys can share a slot.
+ *    {}:name  {42:name     If the tag is empty or unclosed, the whole key is hashed.
  *
- * HOT. bench: SET, GET (keys of MULTI, and of commands with several keys)
+ * HOT. bench: SET, GET (keys in MULTI and in multi-key commands)
  */
 
 import { crc16 } from '../base/crc16.js';
@@ -24,7 +24,7 @@ export function keySlot(bytes: Uint8Array, at: number, length: number): number {
   return crc16(bytes, at, length) % SLOT_COUNT;
 }
 
-/** `end` where there is none. A loop: keys are short, and the native search does not stop at `end`. */
+/** Returns `end` if the byte is not found. The native `indexOf` is not used because it would search past `end`. */
 function indexOf(bytes: Uint8Array, wanted: number, from: number, end: number): number {
   let i = from;
   while (i < end && bytes[i] !== wanted) i++;

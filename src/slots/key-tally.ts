@@ -1,9 +1,9 @@
 /**
- * Gathers the keys of a request, or of all commands of a transaction, into the facts that a redirection needs.
+ * Summarises the keys of a request, or of a whole transaction, for the redirection decision.
  *
  *    reset ─▶ add(key) ─▶ add(key) ─▶ …     slot · otherSlot · severalKeys
  *
- * HOT. One object for all requests of a node; it holds on to the bytes of the first key only until the next `reset`.
+ * HOT. A node reuses one instance for all requests. It references the bytes of the first key until the next `reset`.
  * bench: MSET
  */
 
@@ -13,11 +13,11 @@ import { keySlot } from './key-slot.js';
 const NOTHING = new Uint8Array(0);
 
 export class KeyTally {
-  /** Slot of the first key, −1 before there is one. */
+  /** The slot of the first key, or −1 if no key was added. */
   slot = -1;
-  /** The first slot that differs from it, −1 while there is none. */
+  /** The first slot that differs from `slot`, or −1 if there is none. */
   otherSlot = -1;
-  /** Two different keys or more. */
+  /** True if there are at least two different keys. */
   severalKeys = false;
   private first: Uint8Array = NOTHING;
   private firstAt = 0;

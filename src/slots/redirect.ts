@@ -1,36 +1,36 @@
 /**
- * May this node serve a request, and if not, who does? The verdict is a value with its reason.
+ * Decides whether this node serves a request or redirects it, and returns the reason (`getNodeByQuery`).
  *
  *    no keys ─────────────────────────────▶ serve
  *    slot of the first key has no owner ──▶ slot-unbound
  *    keys in several slots ───────────────▶ cross-slot
- *    the cluster is down ─────────────────▶ cluster-down, read-only-when-down    (as far as configured)
- *    slot is migrating, keys are gone ────▶ ask; some here, some gone: try-again
- *    slot is importing, client is asking ─▶ serve; several keys, some not here: try-again
- *    replica, client reads only ──────────▶ serve, if its primary owns the slot
- *    mine ▶ serve · another's ────────────▶ moved
+ *    the cluster is down ─────────────────▶ cluster-down, read-only-when-down (depending on the config)
+ *    slot is migrating, keys are missing ─▶ ask; try-again if only some are missing
+ *    slot is importing, after ASKING ─────▶ serve; try-again if there are several keys and some are missing
+ *    read on a replica, after READONLY ───▶ serve, if its primary owns the slot
+ *    otherwise ───────────────────────────▶ serve if this node owns the slot, else moved
  *
- * The order is that of Redis 7.0.15, and matters: a request across slots is refused as such also while the cluster is
- * down. Nearly every request is settled by two bytes, `isMine` and `isMoving`, before any of this is asked.
+ * The checks run in the same order as in Redis 7.0.15. For example, a cross-slot request gets CROSSSLOT even while the
+ * cluster is down. Most requests never get here, because the fast path checks `isMine` and `isMoving` first.
  */
 
 import type { Endpoint } from './endpoint.js';
 
-/** The facts of a request that matter here. In MULTI they are those of all queued commands together. */
+/** The properties of a request that the decision uses. In MULTI they cover all queued commands. */
 export interface KeyedRequest {
-  /** Slot of the first key, null where there is no key (then nothing else counts). */
+  /** The slot of the first key. Null if there are no keys, in which case the other fields are ignored. */
   slot: number | null;
-  /** The first slot that differs from it, null where all keys agree. */
+  /** The first slot that differs from `slot`, or null if all keys are in one slot. */
   otherSlot: number | null;
-  /** Two different keys or more. */
+  /** True if there are at least two different keys. */
   severalKeys: boolean;
-  /** Counts the keys of the request that are here, and those that are not. Asked only while the slot is moving. */
+  /** Counts the keys that exist on this node and those that do not. Called only for a migrating or importing slot. */
   countKeys(): { here: number; missing: number };
-  /** SSUBSCRIBE and its kin carry channels, which are never "here"; MIGRATE moves the keys of a moving slot itself. */
+  /** Shard channels (SSUBSCRIBE etc.) are not looked up as keys. MIGRATE is always served in an open slot. */
   kind: 'ordinary' | 'shard-channel' | 'migrate';
-  /** The command itself writes. EXEC does not, whatever is queued: the queue was judged command by command. */
+  /** True for a write command. False for EXEC, because each queued command was already checked. */
   writes: boolean;
-  /** True if the command writes, or is an EXEC with a queued command that does. */
+  /** True for a write command, and for an EXEC with a queued write command. */
   writesAnything: boolean;
   /** True after ASKING, or a command that implies it (RESTORE-ASKING). */
   asking: boolean;
@@ -38,7 +38,7 @@ export interface KeyedRequest {
   readsFromReplicas: boolean;
 }
 
-/** The facts of this node on which the verdict depends. */
+/** The cluster state that the decision uses, as this node sees it. */
 export interface SlotView<Owner> {
   readonly me: Owner;
   /** The primary that this node replicates, null for a primary. */
@@ -86,7 +86,7 @@ function refusalWhenDown<Owner>(
   return request.writes ? 'read-only-when-down' : null;
 }
 
-/** The verdict for a slot that is being migrated or imported; null where that changes nothing. */
+/** Decides for a migrating or importing slot. Returns null if the normal ownership rules apply. */
 function judgeMove<Owner>(
   request: KeyedRequest,
   slot: number,
@@ -101,7 +101,7 @@ function judgeMove<Owner>(
   const tryAgain = { serve: false, why: 'try-again', slot, here, missing } as const;
   if (target !== null) {
     if (missing === 0) return null;
-    if (here === 0 && target === view.me) return null; // migrates to itself: redis redirects no client
+    if (here === 0 && target === view.me) return null; // migrating to itself: Redis does not redirect
     return here > 0 ? tryAgain : { serve: false, why: 'ask', slot, to: target };
   }
   if (!request.asking) return null;
@@ -115,13 +115,13 @@ function replicaServes<Owner>(request: KeyedRequest, owner: Owner, view: SlotVie
   return request.readsFromReplicas || request.kind === 'shard-channel';
 }
 
-/** Decides whether a client that waits for keys of this slot (BLPOP and its kin) may keep waiting here. */
+/** Decides whether a client that is blocked on keys of this slot (BLPOP etc.) may stay blocked on this node. */
 export function decideBlockedRedirect<Owner>(
   slot: number,
   canReadHere: boolean,
   view: SlotView<Owner>,
 ): Redirect<Owner> {
-  // Reads are not excepted here as they are above: what unblocks a client is a write, and none may come.
+  // Unlike above, reads get no exception: only a write can unblock the client, and writes are refused.
   if (view.state !== 'ok') return { serve: false, why: 'cluster-down', slot };
   const owner = view.ownerOf(slot);
   const served = owner === view.me || (canReadHere && owner !== null && owner === view.primary);
@@ -133,7 +133,7 @@ export type Refusal<Owner> = Exclude<Redirect<Owner>, { serve: true }>;
 
 const SLOT_NOT_SERVED = 'CLUSTERDOWN Hash slot not served';
 
-/** The error reply, without its leading '-'. `endpointOf` says how this client reaches a node. */
+/** Returns the error reply, without the leading '-'. `endpointOf` gives a node's address for this client. */
 export function describeRedirect<Owner>(refusal: Refusal<Owner>, endpointOf: (owner: Owner) => Endpoint): string {
   switch (refusal.why) {
     case 'ask':

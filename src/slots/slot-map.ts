@@ -1,15 +1,14 @@
 /**
- * The owner of each slot.
+ * Maps each hash slot to its owner.
  *
- * It is kept in three forms, because it is asked in three ways: by slot for redirections, by owner for heartbeats and
- * tables, and as one byte a slot for the only question of every command, `isMine`. Whoever writes one writes all
- * three, so they cannot disagree.
+ * The map is stored in three forms: by slot for redirections, by owner for heartbeats and CLUSTER NODES, and as one
+ * byte per slot for `isMine`, which runs for every command. Every update changes all three together.
  *
- *    assign(7, b)     owners  │a│a│a│a│a│a│a│b│…    one owner a slot, or null
- *                     holdings  a → 01111111… 7     bitmap and count
- *                     mine    │1│1│1│1│1│1│1│0│…    if I am a
+ *    assign(7, b)     owners  │a│a│a│a│a│a│a│b│…    the owner of each slot, or null
+ *                     byOwner   a → 01111111… 7     bitmap and count
+ *                     mine    │1│1│1│1│1│1│1│0│…    if this node is a
  *
- * An owner is whatever names a node, compared by identity: the gossip core has node ids here.
+ * An owner is any value that identifies a node, compared with `===`. The gossip core uses node IDs.
  */
 
 import {
@@ -26,9 +25,9 @@ import {
 interface Holding {
   readonly bitmap: Uint8Array;
   count: number;
-  /** Ranges of the bitmap, kept because nodes.conf needs them again and again; null while they are not known. */
+  /** The ranges of the bitmap, cached for writing nodes.conf. Null until computed. */
   ranges: readonly SlotRange[] | null;
-  /** A copy of the bitmap, kept because each packet needs one; null while there is none. */
+  /** A copy of the bitmap, cached for outgoing packets. Null until computed. */
   copy: Uint8Array | null;
 }
 
@@ -43,10 +42,7 @@ export class SlotMap<Owner = string> {
 
   constructor(private me: Owner) {}
 
-  /**
-   * A number that grows with every change of an owner: compare it to know whether something derived from the map is
-   * outdated.
-   */
+  /** Increases with every change of ownership. Use it to invalidate data derived from the map. */
   get version(): number {
     return this.changes;
   }
@@ -60,7 +56,7 @@ export class SlotMap<Owner = string> {
     return [...this.holdings.keys()];
   }
 
-  /** HOT: asked once a command. */
+  /** HOT: called for every command. */
   isMine(slot: number): boolean {
     return this.mine[slot] === 1;
   }
@@ -73,18 +69,18 @@ export class SlotMap<Owner = string> {
     return this.holdings.get(owner)?.count ?? 0;
   }
 
-  /** The slots of an owner: a view of the map itself, to be read before the next change, or copied. */
+  /** The live bitmap of an owner's slots. Copy it if it is needed after the next change. */
   bitmapOf(owner: Owner): Uint8Array {
     return this.holdings.get(owner)?.bitmap ?? NO_SLOTS;
   }
 
-  /** The slots of an owner as they are now: to be read at any time, and never changed. */
+  /** A copy of an owner's bitmap that later changes do not affect. It is shared, so do not modify it. */
   snapshotOf(owner: Owner): Uint8Array {
     const holding = this.holdings.get(owner);
     return holding === undefined ? NO_SLOTS : (holding.copy ??= holding.bitmap.slice());
   }
 
-  /** Ascending; a copy, so that the slots may change hands meanwhile. */
+  /** An owner's slots in ascending order. The array is a copy, so slots may be reassigned while iterating. */
   slotsOf(owner: Owner): number[] {
     return [...slotsIn(this.bitmapOf(owner))];
   }
@@ -96,7 +92,7 @@ export class SlotMap<Owner = string> {
   }
 
   assign(slot: number, owner: Owner | null): void {
-    if (!(slot >= 0 && slot < SLOT_COUNT)) throw new Error(`there is no slot ${slot}`);
+    if (!(slot >= 0 && slot < SLOT_COUNT)) throw new Error(`slot ${slot} is out of range`);
     const before = this.ownerOf(slot);
     if (before === owner) return;
     if (before !== null) this.take(slot, before);
@@ -106,7 +102,7 @@ export class SlotMap<Owner = string> {
     this.changes++;
   }
 
-  /** Gives an owner a range of slots that nobody has, in one go: a node that starts has 16,384 to note. */
+  /** Assigns a range of unassigned slots in one step, which speeds up loading all 16,384 at startup. */
   assignFree(range: SlotRange, owner: Owner): void {
     const { from, to } = range;
     const holding = this.holdingToChange(owner);
@@ -118,12 +114,12 @@ export class SlotMap<Owner = string> {
     this.changes++;
   }
 
-  /** Moves all slots of one owner to another, or to none. */
+  /** Moves all slots of one owner to another, or unassigns them if `to` is null. */
   moveAll(from: Owner, to: Owner | null): void {
     for (const slot of this.slotsOf(from)) this.assign(slot, to);
   }
 
-  /** Gives an owner another id: after a handshake, and for ourselves at a hard reset. */
+  /** Changes the ID of an owner: after a handshake, or for this node after CLUSTER RESET HARD. */
   rename(from: Owner, to: Owner): void {
     this.moveAll(from, to);
     if (from === this.me) this.becomeOwner(to);

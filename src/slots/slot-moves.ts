@@ -1,11 +1,11 @@
 /**
- * Slots on their way: which of ours are migrating to another node, and which we are importing.
+ * Tracks the slots that this node is migrating to another node or importing from one.
  *
  *    source: migrating slot 7 to B            target: importing slot 7 from A
- *    has the key: serve  ──────────────▶      asked with ASKING: serve
- *    has it not:  ASK B                       else: MOVED to A, which still owns the slot
+ *    key exists:  serve  ──────────────▶      after ASKING: serve
+ *    key missing: ASK B                       otherwise: MOVED to A, which still owns the slot
  *
- * Each side knows only its own half; CLUSTER SETSLOT writes it, a change of owner ends it.
+ * Each node stores only its own side. CLUSTER SETSLOT sets the state, and a change of owner clears it.
  */
 
 import { SLOT_COUNT } from './slot-set.js';
@@ -20,7 +20,7 @@ export class SlotMoves<Owner = string> {
   private readonly sources = new Map<number, Owner>();
   private readonly moving = new Uint8Array(SLOT_COUNT);
 
-  /** HOT: asked once a command. */
+  /** HOT: called for every command. */
   isMoving(slot: number): boolean {
     return this.moving[slot] === 1;
   }
@@ -47,7 +47,7 @@ export class SlotMoves<Owner = string> {
     this.note(slot);
   }
 
-  /** Neither migrating nor importing any more. */
+  /** Clears the migrating and importing state of a slot. */
   close(slot: number): void {
     this.targets.delete(slot);
     this.sources.delete(slot);
@@ -60,7 +60,7 @@ export class SlotMoves<Owner = string> {
     this.moving.fill(0);
   }
 
-  /** Ascending. */
+  /** The migrating slots in ascending order. */
   migrations(): SlotMove<Owner>[] {
     return sorted(this.targets);
   }
@@ -69,7 +69,9 @@ export class SlotMoves<Owner = string> {
     return sorted(this.sources);
   }
 
-  /** Node ids change, and nodes are forgotten: then `to` is null. */
+  /**
+   * Updates the entries for a node whose ID has changed. If `to` is null, the node was forgotten and they are removed.
+   */
   rename(from: Owner, to: Owner | null): void {
     for (const { slot } of this.migrations().filter((move) => move.with === from)) this.migrate(slot, to);
     for (const { slot } of this.imports().filter((move) => move.with === from)) this.import(slot, to);

@@ -1,12 +1,11 @@
 /**
- * Sets of slots as bitmaps of 2,048 bytes, the form in which packets carry them.
+ * Sets of slots as 2,048-byte bitmaps, the format used in cluster bus packets.
  *
  *    slot   0 1 2 3 4 5 6 7 │ 8 9 …        slot s is bit s & 7 of byte s >> 3, the lowest bit first
  *    bit    0 1 2 3 4 5 6 7 │ 0 1 …
  *    byte          0        │    1
  *
- * A bitmap is a plain Uint8Array, so that it goes into a packet as it is. Who owns what is kept by slot-map.ts, the
- * only writer of the bitmaps that mean something.
+ * A bitmap is a plain Uint8Array, so it can be copied into a packet directly. Slot ownership is tracked in slot-map.ts.
  */
 
 export const SLOT_COUNT = 16384;
@@ -16,7 +15,7 @@ const WORD_COUNT = BITMAP_SIZE / WORD_SIZE;
 /** A word whose slots are all in the set. */
 const FULL_WORD = -1;
 
-/** A range of slots; both ends belong to it. */
+/** An inclusive range of slots. */
 export interface SlotRange {
   from: number;
   to: number;
@@ -26,7 +25,7 @@ export function emptyBitmap(): Uint8Array {
   return new Uint8Array(BITMAP_SIZE);
 }
 
-/** The memory of a bitmap in steps of 32 slots, to pass over what is of no interest. Their order is the machine's. */
+/** Views a bitmap as 32-bit words in native byte order, to skip 32 slots at a time. */
 function wordsOf(bitmap: Uint8Array): Int32Array {
   const { buffer, byteOffset } = bitmap.byteOffset % WORD_SIZE === 0 ? bitmap : new Uint8Array(bitmap);
   return new Int32Array(buffer, byteOffset, WORD_COUNT);
@@ -46,7 +45,7 @@ export function setSlot(bitmap: Uint8Array, slot: number): void {
   bitmap[slot >> 3]! |= 1 << (slot & 7);
 }
 
-/** Sets a range of slots: those at its ends one by one, the rest by bytes. */
+/** Adds a range of slots: bit by bit at both ends, and whole bytes in between. */
 export function setRange(bitmap: Uint8Array, { from, to }: SlotRange): void {
   let end = to + 1;
   while (from < end && (from & 7) !== 0) setSlot(bitmap, from++);
@@ -58,7 +57,7 @@ export function clearSlot(bitmap: Uint8Array, slot: number): void {
   bitmap[slot >> 3]! &= ~(1 << (slot & 7));
 }
 
-/** The slots in a bitmap, ascending. Most nodes own a few long runs: empty bytes are skipped whole. */
+/** Yields the slots of a bitmap in ascending order. */
 export function* slotsIn(bitmap: Uint8Array): Generator<number> {
   for (let byte = 0; byte < BITMAP_SIZE; byte++) {
     const bits = bitmap[byte]!;
@@ -66,7 +65,7 @@ export function* slotsIn(bitmap: Uint8Array): Generator<number> {
   }
 }
 
-/** The slots that are in one of two bitmaps and not in the other, ascending. */
+/** The slots that are in exactly one of two bitmaps, in ascending order. */
 export function differingSlots(a: Uint8Array, b: Uint8Array): number[] {
   const slots: number[] = [];
   const [inA, inB] = [wordsOf(a), wordsOf(b)];
@@ -78,7 +77,7 @@ export function differingSlots(a: Uint8Array, b: Uint8Array): number[] {
   return slots;
 }
 
-/** The first slot that is in both bitmaps and not among those left out; SLOT_COUNT where there is none. */
+/** Returns the first slot that is in both bitmaps and not in `excluded`, or SLOT_COUNT if there is none. */
 export function firstCommonSlot(a: Uint8Array, b: Uint8Array, leftOut: ReadonlySet<number>): number {
   const [inA, inB] = [wordsOf(a), wordsOf(b)];
   for (let word = 0; word < WORD_COUNT; word++) {
@@ -95,10 +94,10 @@ export function countSlots(bitmap: Uint8Array): number {
   return count;
 }
 
-/** The runs of neighbouring slots, ascending. Words inside a run, or outside of all, are skipped whole. */
+/** The ranges of consecutive slots, in ascending order. Words that contain no range boundary are skipped. */
 export function rangesIn(bitmap: Uint8Array): SlotRange[] {
   const ranges: SlotRange[] = [];
-  let from = -1; // where the open run began
+  let from = -1; // the start of the current range
   const words = wordsOf(bitmap);
   for (let word = 0; word < WORD_COUNT; word++) {
     if (words[word] === (from < 0 ? 0 : FULL_WORD)) continue;
@@ -114,7 +113,7 @@ export function rangesIn(bitmap: Uint8Array): SlotRange[] {
   return ranges;
 }
 
-/** Ranges in the form of CLUSTER NODES and nodes.conf: `0-5460 5462`. */
+/** Formats ranges as in CLUSTER NODES and nodes.conf: `0-5460 5462`. */
 export function formatRanges(ranges: readonly SlotRange[]): string {
   return ranges.map(({ from, to }) => (from === to ? `${from}` : `${from}-${to}`)).join(' ');
 }
@@ -123,7 +122,7 @@ export function sameBitmap(a: Uint8Array, b: Uint8Array): boolean {
   return Buffer.compare(a, b) === 0;
 }
 
-/** The cut of redis-cli --cluster create, so that clusters of both look alike: fractions are carried, then rounded. */
+/** Divides the slots among primaries with the same rounding as `redis-cli --cluster create`. */
 export function divideSlots(primaries: number): SlotRange[] {
   const share = SLOT_COUNT / primaries;
   const ranges: SlotRange[] = [];
