@@ -1,12 +1,6 @@
 /**
- * `sextet doctor`: looks at servers that run, ours or Redis', as an experienced operator would, and says in plain lines
- * what is wrong and what to do about it. It only asks; nothing is changed.
- *
- *   sextet doctor                      the cluster of the folder (sextet-data)
- *   sextet doctor --port 7000          one of this machine, and all that it knows
- *   sextet doctor 10.0.0.1:7000 …      the same, of other machines; or rediss://user:password@host:port
- *
- * Exit code 0: nothing is wrong, though there may be hints.
+ * `sextet doctor`: inspects running sextet or Redis servers, and reports problems with a suggested fix for each. It
+ * never changes anything on a server. The exit code is 0 if there are no problems, even if there are hints.
  */
 import { diagnose } from '../tools/doctor/diagnose.js';
 import type { Door } from '../tools/doctor/door.js';
@@ -24,7 +18,10 @@ import { doorsOf } from './doors.js';
 import { printable } from './key-text.js';
 import type { Terminal } from './terminal.js';
 
-/** Long enough for gossip to tell all nodes what has just changed: what is gone then was no illness. */
+/**
+ * The delay before problems are checked again. Gossip spreads a recent change within this time, so transient problems
+ * are not reported.
+ */
 const SECOND_LOOK_MS = 1_500;
 
 interface Report {
@@ -40,13 +37,13 @@ export async function runDoctor(told: CliOptions, terminal: Terminal, root: stri
 
 async function look(told: CliOptions, terminal: Terminal, root: string): Promise<Report> {
   const { doors, others, key } = doorsOf(told);
-  if (others.length > 1) throw new UsageError(`doctor takes one folder, not ${others.join(' and ')}`);
+  if (others.length > 1) throw new UsageError(`expected one directory, got ${others.join(' and ')}`);
   if (doors.length > 0 && others.length === 0) return examine(doors, terminal);
   const folder = new ClusterFolder(others[0] ?? told.dir);
   const description = folder.describe();
   if (!description) {
     throw new UserError(
-      `There is no cluster in ${folder.shown}: name a folder, --port 7000, or an address as 10.0.0.1:7000`,
+      `No cluster found in ${folder.shown}. Specify a directory, a port (--port 7000) or an address (10.0.0.1:7000).`,
     );
   }
   const { password, tls } = folder.loginOf(description);
@@ -60,8 +57,8 @@ async function look(told: CliOptions, terminal: Terminal, root: string): Promise
 }
 
 /**
- * Whether no node of the cluster runs. If something answers at one of their ports, and is no other node, it may be one
- * of them.
+ * True if no node of the cluster is running. A server on one of the cluster's ports that refuses the connection's
+ * credentials cannot be identified, so it counts as running.
  */
 async function isDown(folder: ClusterFolder, description: Description, members: readonly Door[]): Promise<boolean> {
   const sightings = await lookAround(folder, description);
@@ -72,19 +69,19 @@ async function isDown(folder: ClusterFolder, description: Description, members: 
 }
 
 function downIn(folder: ClusterFolder, { members }: Description, root: string): Finding {
-  const nodes = members.length === 1 ? 'its node does not run' : `none of its ${members.length} nodes runs`;
-  const remedy = `"${typed(deskOf(root), 'up', folder.path)}" brings it back with its data`;
+  const nodes = members.length === 1 ? 'its node is not running' : `none of its ${members.length} nodes is running`;
+  const remedy = `run "${typed(deskOf(root), 'up', folder.path)}" to restart it with its data`;
   return { ...wrong(`the cluster in ${folder.shown} is down: ${nodes}`, remedy), at: [] };
 }
 
 async function examine(from: readonly Door[], terminal: Terminal): Promise<Report> {
   const progress = terminal.progress();
   try {
-    progress.step('asking the nodes');
+    progress.step('querying the nodes');
     let patients = await visitAll(from);
     let findings = diagnose(patients);
     if (findings.some(({ rank }) => rank === 'wrong')) {
-      progress.step('looking again');
+      progress.step('checking again');
       await pause(SECOND_LOOK_MS);
       patients = await visitAll(from);
       findings = diagnose(patients);
@@ -103,13 +100,13 @@ function asText(findings: readonly Finding[], patients: readonly Patient[], term
     const subject = at.length === 0 ? '' : `${terminal.paint('bold', printable(listOf(at)))} `;
     return [
       `\n  ${terminal.paint(colour, mark)} ${subject}${printable(what)}`,
-      `    ${terminal.paint('dim', `do: ${printable(remedy)}`)}`,
+      `    ${terminal.paint('dim', `fix: ${printable(remedy)}`)}`,
     ];
   });
   const wrong = findings.filter(({ rank }) => rank === 'wrong').length;
   const hints = findings.length - wrong;
-  const looked = patients.length === 0 ? '' : `${counted(patients.length, 'server', 'servers')} looked at: `;
-  const verdict = wrong === 0 ? 'nothing is wrong' : `${counted(wrong, 'thing is', 'things are')} wrong`;
+  const looked = patients.length === 0 ? '' : `${counted(patients.length, 'server', 'servers')} checked: `;
+  const verdict = wrong === 0 ? 'no problems found' : `${counted(wrong, 'problem', 'problems')} found`;
   const also = hints === 0 ? '' : `, ${counted(hints, 'hint', 'hints')}`;
   const mark = terminal.paint(wrong === 0 ? 'green' : 'red', '●');
   return [`\n  ${mark} ${looked}${verdict}${also}`, ...lines].join('\n');

@@ -1,10 +1,10 @@
 /**
- * Addresses for `sextet doctor`, from words and options.
+ * Parses the server addresses and connection options of `sextet doctor` and `sextet lab`.
  *
- *   7000   10.0.0.1:7000   [::1]:7000                    with --user, --password and --tls
- *   redis://user:password@host:7000   rediss://host      with their own, as redis-cli -u reads them; rediss is TLS
+ *   7000   10.0.0.1:7000   [::1]:7000                    use --user, --password and --tls
+ *   redis://user:password@host:7000   rediss://host      as for `redis-cli -u`; rediss means TLS
  *
- * A word with a password in it is never repeated, whatever is wrong with it.
+ * Error messages never include an argument that may contain a password.
  */
 import type { ClientAddress } from '../tools/connection.js';
 import type { Door, Key } from '../tools/doctor/door.js';
@@ -16,7 +16,7 @@ const ADDRESS = /^(?:([^@/]+):)?(\d{1,5})$/;
 const URL = /^(rediss?):\/\/(?:(.*)@)?(\[[^\]]*\]|[^:/?]*)(?::(\d+))?(?:[/?].*)?$/is;
 const USUAL_PORT = '6379';
 
-/** The doors that are named by address, and the words that are none. */
+/** Splits the positional arguments into server endpoints and other arguments. */
 export function doorsOf(told: CliOptions): { doors: Door[]; others: string[]; key: Key } {
   const key = keyOf(told);
   const doors: Door[] = [];
@@ -26,11 +26,12 @@ export function doorsOf(told: CliOptions): { doors: Door[]; others: string[]; ke
     if (door) doors.push(door);
     else others.push(word);
   }
-  if (told.port) doors.push({ address: { host: LOCALHOST, port: told.port }, key }); // 0 is for `up`: any
+  // SEXTET_PORT=0 means "any port" for `up`
+  if (told.port) doors.push({ address: { host: LOCALHOST, port: told.port }, key });
   return { doors, others, key };
 }
 
-/** The login from the options. A certificate among them turns on TLS. */
+/** Returns the credentials given by options. Any TLS option implies --tls. */
 function keyOf({ user, password, tls, tlsWishes }: CliOptions): Key {
   const isMeant = tls || Object.values(tlsWishes).some((wish) => wish !== null && wish !== false);
   return { user, password, tls: isMeant ? tlsOf(tlsWishes) : null };
@@ -41,7 +42,8 @@ function doorOf(word: string, { tlsWishes }: CliOptions, key: Key): Door | null 
   if (port !== undefined) return { address: addressOf(host, port), key };
   const [, scheme, login, name, ownPort = USUAL_PORT] = URL.exec(word) ?? [];
   if (scheme === undefined) {
-    if (/:.*@|:\/\//s.test(word)) throw new UsageError('an address is host:port or redis://user:password@host:port');
+    if (/:.*@|:\/\//s.test(word))
+      throw new UsageError('invalid address: expected host:port or redis://user:password@host:port');
     return null;
   }
   const tls = scheme.toLowerCase() === 'rediss' ? (key.tls ?? tlsOf(tlsWishes)) : key.tls;
@@ -50,11 +52,12 @@ function doorOf(word: string, { tlsWishes }: CliOptions, key: Key): Door | null 
 
 function addressOf(host: string, digits: string): ClientAddress {
   const port = Number(digits);
-  if (port < 1 || port > 65_535) throw new UsageError(`${host}:${digits} has no port from 1 to 65535`);
+  if (port < 1 || port > 65_535)
+    throw new UsageError(`invalid address ${host}:${digits}: the port must be between 1 and 65535`);
   return { host: host.replace(/^\[(.*)\]$/, '$1'), port };
 }
 
-/** The login in an address: `user:password`, `:password`, or a password alone. */
+/** Parses the credentials of a URL: `user:password`, `:password` or `password`. */
 function loginOf(login: string | undefined): Partial<Key> {
   if (login === undefined) return {};
   const colon = login.indexOf(':');
@@ -65,6 +68,6 @@ function plain(text: string): string {
   try {
     return decodeURIComponent(text);
   } catch {
-    throw new UsageError('a % in the user or password of an address is written %25');
+    throw new UsageError('invalid address: write % as %25 in a user name or password');
   }
 }

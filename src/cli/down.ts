@@ -1,6 +1,6 @@
 /**
- * `sextet down`: stops what runs of a folder, whoever started it. The data stays.
- * A `sextet up` that is in front of these nodes sees them go, and ends as well.
+ * `sextet down`: stops the nodes of a cluster directory, regardless of which process started them, and keeps the data.
+ * A `sextet up` that runs these nodes in the foreground exits when they have stopped.
  */
 import { ClusterFolder } from '../tools/folder.js';
 import { endOrphans, orphansOf } from '../tools/running/orphans.js';
@@ -14,19 +14,19 @@ export async function runDown(told: CliOptions, terminal: Terminal): Promise<num
   const orphans = await orphansOf(folder.path);
   await endOrphans(orphans);
   if (orphans.length > 0) {
-    terminal.say(`Ended ${counted(orphans.length, 'node', 'nodes')} whose folder was removed.`);
+    terminal.say(`Stopped ${counted(orphans.length, 'node', 'nodes')} whose directory was removed.`);
   }
   const description = folder.describe();
   if (!description && orphans.length > 0) return 0;
-  if (!description) throw new UserError(`There is no cluster in ${folder.shown}; --dir names another folder`);
+  if (!description) throw new UserError(`No cluster found in ${folder.shown}. Use --dir to specify another directory.`);
   const sightings = await lookAround(folder, description);
   const count = sightings.filter(isRunning).length;
   const byForce = await bringDown(folder, description, sightings);
   terminal.say(
     count === 0
-      ? `Nothing runs from ${folder.shown}.`
-      : `Stopped ${counted(count, 'node', 'nodes')}. The data stays in ${folder.shown}.`,
+      ? `No nodes are running in ${folder.shown}.`
+      : `Stopped ${counted(count, 'node', 'nodes')}. The data is kept in ${folder.shown}.`,
   );
-  for (const name of byForce) terminal.note(`${name} did not stop by itself and was ended; its log tells more.`);
+  for (const name of byForce) terminal.note(`${name} did not shut down and was killed. See its log for details.`);
   return byForce.length === 0 ? 0 : 1;
 }

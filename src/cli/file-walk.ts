@@ -1,13 +1,9 @@
-/**
- * Commands that look through a file: they find it, and read all of it as long as there is a reader for their output.
- *
- *   step ▸ let others have their turn ▸ step ▸ …        until the file ends, or the reader is gone
- */
+/** Helpers for the commands that read one RDB or AOF file. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { type CliOptions, UsageError } from './arguments.js';
 import type { Terminal } from './terminal.js';
 
-/** A file that is looked through in steps. */
+/** A file that is read incrementally. `step` returns false at the end. */
 interface Steps {
   step(): boolean | Promise<boolean>;
   close(): void;
@@ -15,14 +11,14 @@ interface Steps {
 
 export function fileOf({ words }: CliOptions): string {
   const [path, ...others] = words;
-  if (path === undefined) throw new UsageError('it needs the name of a file');
-  if (others.length > 0) throw new UsageError(`one file at a time, not also "${others[0]}"`);
+  if (path === undefined) throw new UsageError('missing file argument');
+  if (others.length > 0) throw new UsageError(`expected one file, got the extra argument "${others[0]}"`);
   return path;
 }
 
 /**
- * Looks through a file step by step. Between two steps it is noticed if the reader of our output has gone (`sextet rdb
- * FILE --csv | head`). False if the rest of the file was left out: then nothing can be said about it.
+ * Reads a file to its end and closes it. Yields to the event loop between steps, so that a closed stdout (`sextet rdb
+ * FILE --csv | head`) stops the scan. Returns false if the scan stopped early.
  */
 export async function walk(file: Steps, terminal: Terminal): Promise<boolean> {
   let more = await file.step();

@@ -1,26 +1,25 @@
 /**
- * Names of keys in what the toolbox prints: any bytes, in a form that neither breaks a table nor a program that reads
- * it, nor reaches the terminal as a command. Letters of UTF-8 are shown as they are; what does not print, or only
- * changes how others are shown (controls, marks of direction, blanks without width), is escaped, and so are bytes that
- * are no UTF-8. Each name is told from each other one, and can be typed into redis-cli, in double quotes.
+ * Formats key names, which are arbitrary bytes, so that they cannot break a table or a parser or control the terminal.
+ * Printable UTF-8 characters are shown unchanged. Control characters, bidirectional marks, zero-width spaces and
+ * invalid UTF-8 are escaped. The result is unambiguous and can be pasted into redis-cli between double quotes.
  *
- *   JSON    "key": "größe"                       where the bytes are UTF-8
- *           "key": null, "keyBase64": "/wA="     where they are not
- *   CSV     "größe ""a"" \xff"                   escapes of redis, then quotes of CSV
- *   tables  größe\xff                            escapes of redis, cut where it is long
+ *   JSON    "key": "größe"                       valid UTF-8
+ *           "key": null, "keyBase64": "/wA="     any other bytes
+ *   CSV     "größe ""a"" \xff"                   Redis escapes, then CSV quoting
+ *   tables  größe\xff                            Redis escapes, truncated if too long
  */
 import { quote } from '../base/quoting.js';
 import { widthOf } from './text-width.js';
 
 const UTF_8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const CUT_MARK = '…';
-/** Characters that begin a formula in a spreadsheet, in full width too. */
+/** Characters that start a spreadsheet formula, including their full-width forms. */
 const FORMULA_BEGINS = new Set('=+-@＝＋－＠');
-/** The most bytes of a letter. */
+/** The maximum length of a UTF-8 sequence. */
 const LETTER_BYTES = 4;
 const CONTINUES = 0x80;
 
-/** Letters, digits, signs, and the mark that asks for an emoji in colour. U+FFFD stands for bytes that were lost. */
+/** Matches a printable character. U+FFFD is excluded because it replaces invalid bytes. */
 const PRINTS = /^(?![\ufffd\p{C}\p{Z}\p{Default_Ignorable_Code_Point}])./u;
 const COLOUR = '\ufe0f';
 
@@ -28,22 +27,20 @@ function prints(letter: string): boolean {
   return letter === ' ' || letter === COLOUR || PRINTS.test(letter);
 }
 
-/** The members of a JSON object that name a key. */
+/** Returns the JSON properties for a key name. */
 export function jsonKey(key: Uint8Array): string {
   const text = asText(key);
   if (text !== null) return `"key":${jsonText(text)}`;
   return `"key":null,"keyBase64":"${Buffer.from(key.buffer, key.byteOffset, key.length).toString('base64')}"`;
 }
 
-/**
- * Escapes characters that JSON leaves as they are, but that terminals or line readers act on: the value stays the same.
- */
+/** Like `JSON.stringify`, but also escapes the non-ASCII characters that terminals or line readers interpret. */
 export function jsonText(text: string): string {
   const json = JSON.stringify(text);
   return isAscii(json) ? json : json.replace(/[^\x20-\x7e]/gu, (letter) => (prints(letter) ? letter : units(letter)));
 }
 
-/** A text of ours that contains names, without anything that would move the cursor. */
+/** Escapes the non-printable characters of a message, which may contain key or file names. */
 export function printable(text: string): string {
   if (isAscii(text)) return text;
   return text.replace(/[^\x20-\x7e]/gu, (letter) => {
@@ -52,7 +49,7 @@ export function printable(text: string): string {
   });
 }
 
-/** Text from a file, as latin1: letters where it is UTF-8, else escaped bytes. */
+/** Formats bytes given as a latin1 string: as text if they are valid UTF-8, otherwise with hex escapes. */
 export function printableBytes(latin1: string): string {
   if (isAscii(latin1)) return latin1;
   const text = asText(Buffer.from(latin1, 'latin1'));
@@ -81,7 +78,7 @@ function asText(bytes: Uint8Array): string | null {
   }
 }
 
-/** A cell that contains a key. If the key would begin a formula, its first letter is escaped, which means the same. */
+/** Formats a key as a CSV cell. A first character that would start a spreadsheet formula is hex-escaped. */
 export function csvKey(key: Uint8Array): string {
   const text = escaped(key);
   const [first = ''] = text;
@@ -93,12 +90,12 @@ function hexOf(letter: string): string {
   return Array.from(Buffer.from(letter), hex).join('');
 }
 
-/** The beginning of a key that `shownKey` needs to show so many columns, and to see that there is more. */
+/** Returns a prefix of the key that is long enough for `formatKey` to fill `columns` and detect truncation. */
 export function headOf(key: Uint8Array, columns: number): Uint8Array {
   return key.subarray(0, LETTER_BYTES * (columns + 2));
 }
 
-/** A key, cut after a whole letter or escape where it is wider than so many columns. */
+/** Formats a key for a table. A key wider than `columns` is truncated after a complete character or escape. */
 export function shownKey(key: Uint8Array, columns: number): string {
   const head = headOf(key, columns);
   let text = '';
@@ -114,7 +111,7 @@ export function shownKey(key: Uint8Array, columns: number): string {
   return head.length < key.length ? text + CUT_MARK : text;
 }
 
-/** A key as redis-cli shows bytes, without the quotes around it, so that quotes within need no escape. */
+/** Escapes a key as redis-cli does, but without the surrounding quotes, so inner quotes are not escaped. */
 function escaped(key: Uint8Array): string {
   if (key.every((byte) => byte < CONTINUES)) return quoted(key);
   let text = '';
@@ -130,7 +127,7 @@ function quoted(bytes: Uint8Array): string {
   return quote(bytes).slice(1, -1).replaceAll('\\"', '"');
 }
 
-/** The length of the letter that begins here; one where none does. */
+/** Returns the length of the UTF-8 sequence that starts at `at`, or 1 if the byte does not start one. */
 function letterBytes(key: Uint8Array, at: number): number {
   const first = key[at] ?? 0;
   if (first < 0xc2 || first > 0xf4) return 1;

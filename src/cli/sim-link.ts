@@ -1,7 +1,6 @@
 /**
- * `sextet sim LINK`: the run of a link from the lab, told until its moment. The page shows the same checksum there.
- *
- *      12.345  7004  asks for votes in epoch 7
+ * `sextet sim LINK`: replays a lab link up to its timestamp, and prints the events and the checksum that the lab shows
+ * at that time.
  */
 import { UserError } from '../tools/trouble.js';
 import { compileLua } from '../server/lua-module.js';
@@ -12,7 +11,7 @@ import type { Mark, Plot } from '../sim/playback/terms.js';
 import { UsageError } from './arguments.js';
 import type { Terminal } from './terminal.js';
 
-/** No story has such a name. */
+/** Distinguishes a lab link from the name of a scenario. */
 export function isLink(word: string): boolean {
   return /#|^v\d+\//.test(word);
 }
@@ -24,7 +23,7 @@ export function tellLink(link: string, terminal: Terminal): number {
   const show = play(plot);
   const marks = show.look(atMs).marks.filter((mark) => mark.atMs <= atMs);
   for (const mark of marks) terminal.say(lineOf(mark, plot));
-  terminal.say(`\nseed ${plot.seed}, ${atMs / 1000} s after the beginning: checksum ${show.checksum(atMs)}`);
+  terminal.say(`\nseed ${plot.seed}, ${atMs / 1000} s after the start: checksum ${show.checksum(atMs)}`);
   return 0;
 }
 
@@ -32,7 +31,7 @@ function play(plot: Plot): Show {
   try {
     return new Show(plot, { lessons: LESSONS, lua: compileLua() });
   } catch (error) {
-    throw new UserError(`The run of this link cannot begin: ${error instanceof Error ? error.message : error}`);
+    throw new UserError(`Cannot start the simulation of this link: ${error instanceof Error ? error.message : error}`);
   }
 }
 

@@ -1,11 +1,6 @@
 /**
- * `sextet sim`: worlds made from a seed, run and judged; and stories that such a world tells.
- *
- *   sextet sim                     200 seeds; each that breaks a rule with its story and its fewest faults
- *   sextet sim --seed 4711         the story of one
- *   sextet sim story               what stories there are
- *   sextet sim story failover      a numbered scenario, as text
- *   sextet sim LINK                a run of the lab, until the moment of its link
+ * `sextet sim`: runs seeded cluster simulations with injected faults and checks their invariants. It also prints the
+ * trace of a single seed, a named scenario (`sim story`) or a lab link.
  */
 import { describeFaults, type Outcome, type RunOptions, run } from '../sim/run.js';
 import { KNOWN_BUGS, type Scenario, SCENARIOS, tellScenario } from '../sim/scenarios/table.js';
@@ -19,7 +14,7 @@ const SEEDS = 200;
 const PROGRESS_EVERY = 50;
 const LAST_LINES = 60;
 const MINUTE = 60_000;
-/** The fewest primaries of a world: two have no majority without each other. */
+/** With fewer primaries, the failure of one leaves no majority. */
 const FEWEST_PRIMARIES = 3;
 
 export async function runSim(told: CliOptions, terminal: Terminal): Promise<number> {
@@ -27,30 +22,30 @@ export async function runSim(told: CliOptions, terminal: Terminal): Promise<numb
   const [word, name, ...more] = words;
   if (word !== undefined && isLink(word)) return tellLink(onlyLink(told), terminal);
   if (word !== undefined && word !== 'story') throw new UsageError(strangeWord(word));
-  if (more.length > 0) throw new UsageError(`one story at a time: what is "${more.join(' ')}"`);
+  if (more.length > 0) throw new UsageError(`expected one scenario, got the extra argument "${more.join(' ')}"`);
   if (word === 'story') {
     const extra = [['seed', seed] as const, ['from', from] as const, ['minutes', minutes] as const];
     for (const [option, value] of extra)
-      if (value !== null) throw new UsageError(`a story is always the same, and takes no --${option}`);
+      if (value !== null) throw new UsageError(`--${option} cannot be used with "sim story"`);
     return tellStory(name, terminal);
   }
   const optionsFor = optionsOf(told);
-  if (seed !== null && from !== null) throw new UsageError('--seed is one world, --from is the first of many');
+  if (seed !== null && from !== null) throw new UsageError('--seed and --from cannot be used together');
   if (seed !== null) return tellRun({ ...optionsFor(seed), isTold: true }, terminal);
   const plan = { optionsFor, commandFor: (one: number) => `${terminal.program} ${commandFor(one, told)}` };
   return runSeeds(plan, from ?? 1, seeds ?? SEEDS, terminal);
 }
 
-/** A link says all there is to say of its run. */
+/** Returns the link argument. A link defines its whole simulation, so options that would change it are errors. */
 function onlyLink({ words, seed, from, minutes }: CliOptions): string {
   const [link = '', ...more] = words;
-  if (more.length > 0) throw new UsageError(`one link at a time: what is "${more.join(' ')}"`);
+  if (more.length > 0) throw new UsageError(`expected one link, got the extra argument "${more.join(' ')}"`);
   const given = Object.entries({ seed, from, minutes }).find(([, value]) => value !== null);
-  if (given) throw new UsageError(`a link says all of its run, and takes no --${given[0]}`);
+  if (given) throw new UsageError(`--${given[0]} cannot be used with a link`);
   return link;
 }
 
-/** The arguments of `sextet` that show the whole story of a single world out of many. */
+/** Returns the `sextet` arguments that rerun one seed with the same options and print its full trace. */
 export function commandFor(seed: number, told: Pick<CliOptions, 'nodes' | 'replicas' | 'minutes'>): string {
   const shape = (['nodes', 'replicas', 'minutes'] as const).filter((name) => told[name] !== null);
   return ['sim --seed', seed, ...shape.map((name) => `--${name} ${told[name]}`)].join(' ');
@@ -58,9 +53,9 @@ export function commandFor(seed: number, told: Pick<CliOptions, 'nodes' | 'repli
 
 function strangeWord(word: string): string {
   const isNumber = Number.isInteger(Number(word));
-  if (isNumber) return `sim has nothing called "${word}"; a world is --seed ${word}`;
+  if (isNumber) return `unknown argument "${word}"; to run one seed, use --seed ${word}`;
   const isStory = storyOf(word) !== undefined;
-  return `sim has nothing called "${word}"${isStory ? `; a story is told by "sim story ${word}"` : ''}`;
+  return `unknown argument "${word}"${isStory ? `; to run that scenario, use "sim story ${word}"` : ''}`;
 }
 
 type OptionsFor = (seed: number) => RunOptions;
@@ -70,7 +65,7 @@ interface Plan {
   readonly commandFor: (seed: number) => string;
 }
 
-/** The options of a world: those that the user has not given are drawn from the seed. */
+/** Returns the simulation options for each seed. Options that the user did not give are derived from the seed. */
 function optionsOf({ nodes, replicas, minutes }: CliOptions): OptionsFor {
   const told = nodes === null ? null : shapeOf(nodes, replicas ?? USUAL.replicasEach);
   return (seed) => {
@@ -87,11 +82,11 @@ function shapeOf(nodes: number, replicasEach: number): Pick<RunOptions, 'primari
   if (Number.isInteger(primaries) && primaries >= FEWEST_PRIMARIES) return { primaries, replicasEach };
   const next = Math.max(FEWEST_PRIMARIES, Math.ceil(primaries)) * each;
   const share = replicasEach === 1 ? 'a replica' : `${replicasEach} replicas`;
-  throw new UsageError(`${nodes} nodes are not three or more primaries with ${share} each; ${next} would be`);
+  throw new UsageError(`${nodes} nodes cannot form three or more primaries with ${share} each; try --nodes ${next}`);
 }
 
 function runSeeds(plan: Plan, from: number, count: number, terminal: Terminal): number {
-  if (from + count - 1 > MAX_SEED) throw new UsageError(`there is no seed beyond ${MAX_SEED}`);
+  if (from + count - 1 > MAX_SEED) throw new UsageError(`the range of seeds exceeds the maximum seed, ${MAX_SEED}`);
   const failed: number[] = [];
   const sums = { virtualMs: 0, acknowledged: 0, replicated: 0, excused: 0 };
   for (let seed = from; seed < from + count && !terminal.isGone; seed++) {
@@ -104,7 +99,7 @@ function runSeeds(plan: Plan, from: number, count: number, terminal: Terminal): 
     if (outcome.violation !== null) {
       failed.push(seed);
       report(shrink(options, outcome), options, terminal);
-      terminal.say(`all of it, with every fault: ${plan.commandFor(seed)}\n`);
+      terminal.say(`full trace with all faults: ${plan.commandFor(seed)}\n`);
     }
     if ((seed - from + 1) % PROGRESS_EVERY === 0) terminal.note(`${seed - from + 1} of ${count} seeds`);
   }
@@ -112,7 +107,7 @@ function runSeeds(plan: Plan, from: number, count: number, terminal: Terminal): 
   terminal.say(
     `${seedsOf(count)}, ${minutes} minutes of virtual time, node timeout ${NODE_TIMEOUT_MS} ms: ` +
       `${sums.acknowledged} writes acknowledged, ${sums.replicated} of them on all replicas, ${sums.excused} lost as ` +
-      `asynchronous replication may lose them, ${seedsOf(failed.length)} broke a rule${failed.length > 0 ? ': ' : ''}` +
+      `asynchronous replication allows, ${seedsOf(failed.length)} failed${failed.length > 0 ? ': ' : ''}` +
       failed.join(' '),
   );
   return failed.length === 0 ? 0 : 1;
@@ -122,12 +117,12 @@ function seedsOf(count: number): string {
   return count === 1 ? '1 seed' : `${count} seeds`;
 }
 
-/** Shows the broken rule, the fewest faults that break it, and the end of the story. */
+/** Prints the violated invariant, the minimized list of faults, and the end of the trace. */
 function report({ seed, faults }: Outcome, options: RunOptions, terminal: Terminal): void {
   const told = run({ ...options, seed, faults, isTold: true });
   terminal.say(`seed ${seed}: ${describeViolation(told)}`);
-  terminal.say(`the fewest faults for it:\n${describeFaults(faults).join('\n')}`);
-  terminal.say(`the end of the story:\n${told.story.slice(-LAST_LINES).join('\n')}`);
+  terminal.say(`minimal faults:\n${describeFaults(faults).join('\n')}`);
+  terminal.say(`end of the trace:\n${told.story.slice(-LAST_LINES).join('\n')}`);
 }
 
 function tellRun(options: RunOptions, terminal: Terminal): number {
@@ -138,17 +133,17 @@ function tellRun(options: RunOptions, terminal: Terminal): number {
 }
 
 function describeViolation({ violation }: Outcome): string {
-  return violation === null ? 'all rules hold' : `rule ${violation.rule}: ${violation.what}`;
+  return violation === null ? 'all invariants hold' : `invariant ${violation.rule} violated: ${violation.what}`;
 }
 
 function tellStory(name: string | undefined, terminal: Terminal): number {
   if (name === undefined) {
-    terminal.say(`Stories:\n${listOf(SCENARIOS)}\n\nBugs that others had, and what becomes of them here:`);
-    terminal.say(`${listOf(KNOWN_BUGS)}\n\n"${terminal.program} sim story failover" tells the first one.`);
+    terminal.say(`Scenarios:\n${listOf(SCENARIOS)}\n\nScenarios that replay known bugs of other implementations:`);
+    terminal.say(`${listOf(KNOWN_BUGS)}\n\nTo run one: "${terminal.program} sim story failover"`);
     return 0;
   }
   const scenario = storyOf(name);
-  if (scenario === undefined) throw new UsageError(`there is no story "${name}"; "sim story" lists all`);
+  if (scenario === undefined) throw new UsageError(`unknown scenario "${name}"; run "sim story" to list them`);
   const { lines, isBroken } = tellScenario(scenario);
   terminal.say(lines.join('\n'));
   return isBroken ? 1 : 0;

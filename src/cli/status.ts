@@ -1,6 +1,6 @@
 /**
- * `sextet status`: the nodes that run, their roles, and whether they all agree; for people as a table, for programs as
- * JSON. The exit code is 0 if all is well.
+ * `sextet status`: shows the nodes of a cluster directory, their roles and whether they agree on the topology, as a
+ * table or as JSON. The exit code is 0 if the cluster is healthy.
  */
 import { ClusterFolder } from '../tools/folder.js';
 import { type ManagedNode, verdictOf } from '../tools/manager.js';
@@ -19,7 +19,7 @@ export interface Status {
   readonly dir: string;
   readonly state: 'ok' | 'degraded' | 'down';
   readonly slotsCovered: number;
-  /** Everything that is not as it should be, in words. */
+  /** A description of each problem. Empty if the cluster is healthy. */
   readonly problems: readonly string[];
   readonly nodes: readonly Shown[];
 }
@@ -61,8 +61,8 @@ async function lookAt(folder: ClusterFolder, desk: Desk): Promise<Status> {
     const absent = nodes.filter(({ line }) => line === null).map(({ member }) => member);
     const strangers = topology.strangers.filter(({ port }) => !absent.some((member) => member.port === port));
     const problems = [
-      ...absent.map(({ name, port }) => `${name} on port ${port} does not run`),
-      ...strangers.map(({ host, port }) => `a node at ${host}:${port} is not of this folder`),
+      ...absent.map(({ name, port }) => `${name} on port ${port} is not running`),
+      ...strangers.map(({ host, port }) => `the node at ${host}:${port} does not belong to this directory`),
       ...open,
     ];
     const state = answering.length === 0 ? 'down' : problems.length === 0 ? 'ok' : 'degraded';
@@ -75,15 +75,15 @@ async function lookAt(folder: ClusterFolder, desk: Desk): Promise<Status> {
 async function whyNothingIsThere(folder: ClusterFolder, desk: Desk): Promise<string> {
   const orphans = await orphansOf(folder.path);
   if (orphans.length === 0) {
-    return `There is no cluster in ${folder.shown}: "${typed(desk, 'up', folder.path)}" makes one, --dir names another folder`;
+    return `No cluster found in ${folder.shown}. Run "${typed(desk, 'up', folder.path)}" to create one, or use --dir to specify another directory.`;
   }
-  const nodes = counted(orphans.length, 'node runs', 'nodes run');
-  return `${folder.shown} was removed, but ${nodes} on: "${typed(desk, 'down', folder.path)}" ends what is left`;
+  const nodes = counted(orphans.length, 'node is', 'nodes are');
+  return `${folder.shown} was removed, but ${nodes} still running. Run "${typed(desk, 'down', folder.path)}" to clean up.`;
 }
 
 function asText(status: Status, terminal: Terminal, desk: Desk, folder: ClusterFolder): string {
   const up = typed(desk, 'up', folder.path);
-  if (status.state === 'down') return `The cluster in ${status.dir} is down; "${up}" brings it back.`;
+  if (status.state === 'down') return `The cluster in ${status.dir} is down. Run "${up}" to restart it.`;
   const well = status.state === 'ok';
   const mark = terminal.paint(well ? 'green' : 'yellow', '●');
   const parts = [
@@ -91,7 +91,7 @@ function asText(status: Status, terminal: Terminal, desk: Desk, folder: ClusterF
     clusterTable(terminal, status.nodes),
   ];
   if (!well) parts.push(`\n${firstFew(status.problems)}`);
-  if (status.nodes.some(({ line }) => line === null)) parts.push(`\n  "${up}" starts what is missing.`);
+  if (status.nodes.some(({ line }) => line === null)) parts.push(`\n  Run "${up}" to restart the stopped nodes.`);
   return parts.join('\n');
 }
 

@@ -1,16 +1,16 @@
 /**
- * Output for people: answers on stdout, progress on stderr. Colour and motion only where a terminal shows them, so that
- * a log file or a pipe gets plain lines.
+ * Writes the CLI's output: results to stdout, progress and errors to stderr. Colors and animation are used only on a
+ * TTY, so a log file or a pipe gets plain lines.
  *
- * Output quotes servers, clients and files, so control characters are escaped in everything that is written.
+ * Output can contain text from servers, clients and files, so all control characters are escaped.
  */
 import { escapeControls } from '../base/text.js';
 import type { Progress } from '../tools/manager.js';
 import { padTo, widthOf } from './text-width.js';
 
 /**
- * ANSI's codes for on and off. Not util.styleText, which also checks the terminal itself, differently in each version
- * of Node.
+ * ANSI codes that turn each style on and off. `util.styleText` is not used because its own TTY detection differs
+ * between Node.js versions.
  */
 const STYLES = {
   bold: [1, 22],
@@ -24,7 +24,7 @@ type Style = keyof typeof STYLES;
 
 const STYLE_CODE = new RegExp(`(\x1b\\[(?:${Object.values(STYLES).flat().join('|')})m)`);
 
-/** The part of a process' streams that is used. */
+/** The subset of `process.stdout` that this module uses. */
 export interface Stream {
   write(text: string): unknown;
   readonly isTTY?: boolean;
@@ -38,7 +38,7 @@ const FRAME_MS = 80;
 const CLEAR_LINE = '\r\x1b[2K';
 
 export class Terminal {
-  /** True once an answer could not be written: the reader is gone. The streams of a process are never `destroyed`. */
+  /** True after a write to stdout has failed, as with EPIPE. `process.stdout.destroyed` never becomes true. */
   isGone = false;
   private readonly colourful: boolean;
 
@@ -46,29 +46,29 @@ export class Terminal {
     private readonly out: Stream,
     private readonly err: Stream,
     environment: NodeJS.ProcessEnv,
-    /** The command by which people call this program, for texts that advise one. */
+    /** The command that starts this program in the user's shell, for use in suggestions. */
     readonly program = 'sextet',
   ) {
     this.colourful = wantsColour(out, environment);
     out.on?.('error', () => (this.isGone = true));
   }
 
-  /** Writes an answer. */
+  /** Writes a line to stdout. */
   say(text = ''): void {
     this.out.write(`${this.escape(text)}\n`);
   }
 
-  /** Writes something beside the answer: a warning, an error. */
+  /** Writes a line to stderr. */
   note(text: string): void {
     this.err.write(`${this.escape(text)}\n`);
   }
 
-  /** True if output can be drawn over. */
+  /** True if stdout is a TTY, whose content can be redrawn. */
   get isLive(): boolean {
     return this.out.isTTY === true;
   }
 
-  /** Opens an empty screen beside the current one, without a cursor. */
+  /** Switches to the alternate screen and hides the cursor. */
   openScreen(): void {
     this.out.write('\x1b[?1049h\x1b[?25l');
   }
@@ -77,7 +77,7 @@ export class Terminal {
     this.out.write(`\x1b[H\x1b[2J${this.escape(text)}`);
   }
 
-  /** Brings back the screen that `openScreen` has covered. */
+  /** Returns to the normal screen and shows the cursor. */
   closeScreen(): void {
     this.out.write('\x1b[?25h\x1b[?1049l');
   }
@@ -88,7 +88,7 @@ export class Terminal {
     return `\x1b[${on}m${text}\x1b[${off}m`;
   }
 
-  /** Columns as wide as their widest cell. */
+  /** Formats a table. Each column is as wide as its widest cell. */
   table(head: readonly string[], rows: readonly (readonly Cell[])[]): string {
     const widths = head.map((title, i) => Math.max(widthOf(title), ...rows.map((row) => widthOf(textOf(row[i])))));
     const headLine = layOut(head, widths, (_cell, padded) => this.paint('dim', padded));
@@ -96,7 +96,7 @@ export class Terminal {
     return [headLine, ...lines].join('\n');
   }
 
-  /** Shows progress. End it by `done`, whatever happens in between. */
+  /** Starts a progress indicator. The caller must call `done`, also after an error. */
   progress(): ShownProgress {
     return this.err.isTTY ? new Spinner(this.err) : new PlainProgress(this.err);
   }
@@ -119,7 +119,7 @@ export interface ShownProgress extends Progress {
   done(): void;
 }
 
-/** https://no-color.org: any text in NO_COLOR means no. */
+/** Follows https://no-color.org: any non-empty NO_COLOR disables colors. */
 export function wantsColour(out: Stream, environment: NodeJS.ProcessEnv): boolean {
   if (environment.NO_COLOR) return false;
   if (environment.FORCE_COLOR) return environment.FORCE_COLOR !== '0';
@@ -141,7 +141,7 @@ function textOf(cell: Cell | undefined): string {
   return typeof cell === 'string' ? cell : (cell?.text ?? '');
 }
 
-/** A single line that turns while something goes on, and leaves nothing on the screen. */
+/** A one-line spinner that is erased when the work is done. */
 class Spinner implements ShownProgress {
   private text = '';
   private frame = 0;
@@ -175,7 +175,7 @@ class Spinner implements ShownProgress {
   }
 }
 
-/** Progress as plain lines, one a step; text after a colon is left out, since it changes too often for a log. */
+/** Prints one line per step. The details after a colon are omitted because they change too often for a log. */
 class PlainProgress implements ShownProgress {
   private last = '';
 

@@ -1,17 +1,17 @@
 /**
- * How many columns of a terminal a text takes: East Asian letters and emoji take two, marks over a letter none.
+ * Measures text in terminal columns: East Asian characters and emoji take two, combining marks none.
  *
- * Terminals differ in rare cases (emoji that are joined, flags); a table is then a column off, and no more.
+ * Terminals disagree on joined emoji and flags. The only effect is a misaligned table column.
  */
 
 // biome-ignore format: a table
 const WIDE: readonly (readonly [from: number, to: number])[] = [
-  [0x1100, 0x115f],   // Hangul, the beginnings of syllables
+  [0x1100, 0x115f],   // Hangul Jamo initial consonants
   [0x2e80, 0x303e],   // radicals, punctuation
   [0x3041, 0xa4cf],   // Kana, Han, Yi
   [0xa960, 0xa97f],   // Hangul
   [0xac00, 0xd7a3],
-  [0xf900, 0xfaff],   // Han, for compatibility
+  [0xf900, 0xfaff],   // CJK compatibility ideographs
   [0xfe30, 0xfe6f],
   [0xff01, 0xff60],   // full width forms
   [0xffe0, 0xffe6],
@@ -35,7 +35,7 @@ function widthOfLetter(letter: string): number {
   return WIDE.some(([from, to]) => code >= from && code <= to) || EMOJI.test(letter) ? 2 : 1;
 }
 
-/** Filled up with blanks to a width. */
+/** Pads `text` with spaces to `width` columns. */
 export function padTo(text: string, width: number): string {
   return text + ' '.repeat(Math.max(0, width - widthOf(text)));
 }

@@ -1,10 +1,10 @@
 /**
- * `sextet up`: a cluster in front of you. Claims the folder, brings the nodes up, shows them, and stays until Ctrl-C or
- * until the last node has gone.
+ * `sextet up`: claims a cluster directory, starts its nodes and prints them. Without --detach it keeps running until
+ * Ctrl-C or until the last node has exited.
  *
- *    another launcher tends the folder ─▶ it brings back what is missing
- *    nodes run in the background       ─▶ we do
- *    nothing runs                      ─▶ a start
+ *    another `sextet up` owns the directory ─▶ ask that process to restart the stopped nodes
+ *    nodes are running detached             ─▶ restart the stopped nodes
+ *    no node is running                     ─▶ start the cluster
  */
 import { bringUp, completeDetached, type RunningCluster } from '../tools/cluster.js';
 import { ClusterFolder } from '../tools/folder.js';
@@ -72,7 +72,9 @@ async function start(
   const command = (name: string) => terminal.paint('bold', typed(deskOf(root), name, folder.path));
   if (told.detach) {
     cluster.detach();
-    terminal.say(`\n  The nodes run on. ${command('down')} stops them, ${command('status')} looks at them.`);
+    terminal.say(
+      `\n  The nodes are running in the background. Use ${command('status')} to check them and ${command('down')} to stop them.`,
+    );
     return 0;
   }
   terminal.say(`\n  ${terminal.paint('bold', 'Ctrl-C')} stops all nodes.`);
@@ -81,12 +83,12 @@ async function start(
   return front.stay();
 }
 
-/** The lines of redis.conf that were asked for, the password among them. */
+/** Returns the redis.conf directives given by --config and --password. */
 function settingsOf({ settings, password }: CliOptions): readonly Setting[] {
   return password === null ? settings : [...settings, ['requirepass', inQuotes(password)]];
 }
 
-const PARENT_HAS_GONE = 'Who started this has gone, and without --detach the nodes go as well.';
+const PARENT_HAS_GONE = 'The parent process has exited. Use --detach to keep the nodes running in this case.';
 
 function serverOf(root: string): ServerCommand {
   return serverCommand(root, process.env);
@@ -101,34 +103,34 @@ async function withProgress<T>(terminal: Terminal, work: (progress: Progress) =>
   }
 }
 
-/** "Remove the folder to start anew" is what people are told, and do while the nodes run. */
+/** Stops nodes whose directory was removed. Users remove it to start over, sometimes while the nodes are running. */
 async function clearOrphans(folder: ClusterFolder, progress: Progress): Promise<void> {
   const orphans = await orphansOf(folder.path);
   if (orphans.length === 0) return;
   progress.note(
-    `${folder.shown} was removed while ${counted(orphans.length, 'node', 'nodes')} ran from it: ending them.`,
+    `${folder.shown} was removed while its nodes were running. Stopping ${counted(orphans.length, 'node', 'nodes')}.`,
   );
   await endOrphans(orphans);
 }
 
-/** The time after which a start says that it waits for another one. Alone it takes a second. */
+/** How long to wait for another `sextet up` before printing a message about it. */
 const SILENT_WAIT_MS = 300;
 
-/** The folder is ours, or the launcher that tends it has done what we came for. */
+/** Claims the directory. If another `sextet up` owns it, asks that process to restart any stopped nodes instead. */
 async function claimOrAsk(folder: ClusterFolder, progress: Progress): Promise<FolderClaim | Tender> {
   let timer: NodeJS.Timeout | undefined;
   const tellLater = (pid: number) => {
-    timer ??= setTimeout(() => progress.step(`another "sextet up" (pid ${pid}) is at it: waiting`), SILENT_WAIT_MS);
+    timer ??= setTimeout(() => progress.step(`waiting for another "sextet up" (pid ${pid})`), SILENT_WAIT_MS);
   };
   try {
     for (let looks = 1; ; looks++) {
       const claim = await claimFolder(folder.path);
       if (claim !== null) return claim;
-      const isEmpty = folder.describe() === null; // not begun yet, or removed: then that launcher is about to end
+      const isEmpty = folder.describe() === null; // not created yet, or removed and its owner is about to exit
       const tender = isEmpty && looks < LOOKS_AT_EMPTY ? null : await askTender(folder.path, tellLater);
       if (tender?.trouble) throw new UserError(tender.trouble);
       if (tender?.broughtBack) return tender;
-      await pause(LOOK_AGAIN_MS); // it has gone, and left the folder to us or to another one
+      await pause(LOOK_AGAIN_MS); // the owner has exited, so try to claim the directory again
     }
   } finally {
     clearTimeout(timer);
@@ -139,8 +141,9 @@ const LOOK_AGAIN_MS = 20;
 const LOOKS_AT_EMPTY = 500;
 
 /**
- * Nodes that run without a launcher. Of a cluster in the background, those that are missing are started, and named;
- * what a killed launcher left is on its way out, and is waited for. Null when nothing runs.
+ * Handles nodes that run without a `sextet up` process. For a detached cluster, restarts the stopped nodes and returns
+ * their names. Nodes left by a killed foreground `sextet up` are stopped. Returns null if no node is running
+ * afterwards.
  */
 async function completeOthers(
   folder: ClusterFolder,
@@ -152,7 +155,7 @@ async function completeOthers(
   const sightings = await lookAround(folder, description);
   const wasInFront = folder.running()?.detached === false;
   if (wasInFront || !sightings.some(isRunning)) {
-    if (sightings.some(isRunning)) progress.step('waiting for the nodes of a "sextet up" that was killed to end');
+    if (sightings.some(isRunning)) progress.step('waiting for the nodes of a killed "sextet up" to exit');
     await bringDown(folder, description, sightings);
     return null;
   }
@@ -172,13 +175,13 @@ async function alreadyRuns(
   const folder = new ClusterFolder(told.dir);
   const down = typed(deskOf(root), 'down', folder.path);
   if (broughtBack.length > 0) {
-    terminal.note(`Started ${broughtBack.join(', ')} again beside the nodes that run; "${down}" stops all.`);
+    terminal.note(`Restarted ${broughtBack.join(', ')}. Run "${down}" to stop the cluster.`);
     return runStatus(told, terminal, root);
   }
-  const inFront = launcher === null ? '' : `, in front of pid ${launcher}`;
-  terminal.note(`A cluster already runs from ${folder.shown}${inFront}; "${down}" stops it.`);
+  const inFront = launcher === null ? '' : ` (in the foreground, pid ${launcher})`;
+  terminal.note(`A cluster is already running in ${folder.shown}${inFront}. Run "${down}" to stop it.`);
   const code = await runStatus(told, terminal, root);
-  return told.detach ? code : 1; // with --detach that is what the user wanted
+  return told.detach ? code : 1; // with --detach, a running cluster is the requested result
 }
 
 function show(cluster: RunningCluster, tookMs: number, terminal: Terminal, here: string): void {
@@ -187,7 +190,7 @@ function show(cluster: RunningCluster, tookMs: number, terminal: Terminal, here:
   const shown = cluster.processes.map(({ member, pid }) => ({ member, pid, line: lines.get(member.port) ?? null }));
   const primaries = shown.filter(({ line }) => line?.role === 'primary').length;
   const what = `${counted(members.length, 'node', 'nodes')}, ${counted(primaries, 'primary', 'primaries')}, all 16384 slots`;
-  const news = cluster.isNew ? 'ready' : 'back';
+  const news = cluster.isNew ? 'ready' : 'running again';
   terminal.say(
     `\n  ${terminal.paint('green', '●')} ${terminal.paint('bold', `The cluster is ${news}`)}: ${what}, ${(tookMs / 1000).toFixed(2)} s\n`,
   );
@@ -197,7 +200,7 @@ function show(cluster: RunningCluster, tookMs: number, terminal: Terminal, here:
   terminal.say(`\n  Data and logs are in ${cluster.folder.shown}.`);
   if (primaries < PRIMARIES_FOR_FAILOVER) {
     terminal.note(
-      `With fewer than ${PRIMARIES_FOR_FAILOVER} primaries nothing fails over by itself: a failed one leaves no majority.`,
+      `Automatic failover needs at least ${PRIMARIES_FOR_FAILOVER} primaries: with fewer, one failure leaves no majority.`,
     );
   }
 }

@@ -1,4 +1,4 @@
-/** `sextet check-aof`: what it prints of files that are sound or damaged, and what it leaves of them. */
+/** Tests the output of `sextet check-aof` for valid and corrupt files, and how it truncates them. */
 import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -21,11 +21,11 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 interface Outcome {
   readonly code: number;
   readonly lines: string[];
-  /** What the file looks like afterwards. */
+  /** Returns the content of a file after the check. */
   left(name: string): string;
 }
 
-/** Writes the files, and checks the first of them; the folder in what is printed is FOLDER. */
+/** Writes the files and checks the first one. The temporary directory is replaced with DIR in the output. */
 async function check(files: Record<string, string | Uint8Array>, args: string[] = [], answer = 'y'): Promise<Outcome> {
   for (const [name, bytes] of Object.entries(files)) writeFileSync(join(folder, name), bytes);
   const [out, err] = [new Paper(false), new Paper(false)];
@@ -35,7 +35,7 @@ async function check(files: Record<string, string | Uint8Array>, args: string[] 
     return Promise.resolve(answer);
   };
   const code = await checkAof(parseArguments('check-aof', [...args, path], {}), new Terminal(out, err, {}), ask);
-  const lines = out.text.replaceAll(folder, 'FOLDER').split('\n').slice(0, -1);
+  const lines = out.text.replaceAll(folder, 'DIR').split('\n').slice(0, -1);
   return { code, lines, left: (name) => readFileSync(join(folder, name), 'latin1') };
 }
 
@@ -44,23 +44,23 @@ const STAMPED = aof('#TS:100', 'SET k v', '#TS:200', 'SET k w', '#TS:300', 'DEL 
 
 const MANIFEST = 'file base seq 1 type b\nfile one seq 1 type i\nfile two seq 2 type i\n';
 
-/** A key of 256 KiB for an RDB file. */
+/** Encodes an RDB string key with a 256 KiB value. */
 const longKey = (_: unknown, i: number): string => `\x00\x01${i}\x80\x00\x04\x00\x00${'v'.repeat(1 << 18)}`;
 
-/** What is said, without the table. */
+/** Returns the output without the table of commands. */
 const said = ({ lines }: Outcome): string[] => (lines.includes('') ? lines.slice(0, lines.indexOf('')) : lines);
 
-describe('one file', () => {
-  test('that is sound, and what stands in it', async () => {
+describe('a single file', () => {
+  test('a valid file passes and its commands are counted', async () => {
     const commands = ['SELECT 0', 'set k v', 'MULTI', 'SET a b', 'EXEC', 'SELECT 3', 'DEL k'];
     const { code, lines } = await check({ log: aof(...commands) });
     expect(code).toBe(0);
     expect(lines).toEqual([
       'Start checking Old-Style AOF',
-      'AOF analyzed: filename=FOLDER/log, size=149, ok_up_to=149, ok_up_to_line=36, diff=0',
-      'AOF FOLDER/log is valid',
+      'AOF analyzed: filename=DIR/log, size=149, ok_up_to=149, ok_up_to_line=36, diff=0',
+      'AOF DIR/log is valid',
       '',
-      '  file  database  command  times  bytes',
+      '  file  database  command  count  bytes',
       '  log   0         SELECT   1      23',
       '  log   0         SET      2      54',
       '  log   0         MULTI    1      15',
@@ -70,23 +70,23 @@ describe('one file', () => {
     ]);
   });
 
-  test('that is empty', async () => {
+  test('an empty file passes', async () => {
     const outcome = await check({ log: '' });
-    expect(outcome).toMatchObject({ code: 0, lines: ['Start checking Old-Style AOF', 'AOF FOLDER/log is empty'] });
+    expect(outcome).toMatchObject({ code: 0, lines: ['Start checking Old-Style AOF', 'AOF DIR/log is empty'] });
   });
 
-  test('that is no log', async () => {
+  test('a file that is not an AOF fails with a format error', async () => {
     const outcome = await check({ log: 'hello\n' });
     expect(outcome.code).toBe(1);
     expect(outcome.lines).toEqual([
       'Start checking Old-Style AOF',
-      'AOF FOLDER/log format error',
-      'AOF analyzed: filename=FOLDER/log, size=6, ok_up_to=0, ok_up_to_line=1, diff=6',
-      'AOF FOLDER/log is not valid. Use the --fix option to try fixing it.',
+      'AOF DIR/log format error',
+      'AOF analyzed: filename=DIR/log, size=6, ok_up_to=0, ok_up_to_line=1, diff=6',
+      'AOF DIR/log is not valid. Use the --fix option to try fixing it.',
     ]);
   });
 
-  test('that is not there', async () => {
+  test('a missing file or a directory cannot be opened', async () => {
     await expect(check({})).rejects.toThrow(UserError);
     await expect(check({})).rejects.toThrow(/^Cannot open file .*missing: No such file or directory$/);
     const aFolder = parseArguments('check-aof', [folder], {});
@@ -94,19 +94,19 @@ describe('one file', () => {
     await expect(reading).rejects.toThrow(/^Cannot open file .*: Is a directory$/);
   });
 
-  test('that begins with an RDB file', async () => {
+  test('an RDB preamble is checked before the commands', async () => {
     const rdb = handMade('\xfe\x00', '\x00\x01k\x01v');
     const outcome = await check({ log: Buffer.concat([rdb, Buffer.from(GOOD)]) });
     expect(outcome.code).toBe(0);
     expect(outcome.lines).toContain('RDB preamble is OK, proceeding with AOF tail...');
     expect(outcome.lines).toContain('[info] 1 keys read');
-    expect(outcome.lines).toContain('AOF FOLDER/log is valid');
+    expect(outcome.lines).toContain('AOF DIR/log is valid');
     const broken = await check({ log: Buffer.concat([rdb.subarray(0, 12), Buffer.from(GOOD)]) });
     expect(broken.code).toBe(1);
     expect(broken.lines).toContain('RDB preamble of AOF file is not sane, aborting.');
   });
 
-  test('that is written on meanwhile: it counts as it was', () => {
+  test('data appended during the check is ignored', () => {
     const path = join(folder, 'log');
     writeFileSync(path, GOOD);
     const seen: string[] = [];
@@ -124,7 +124,7 @@ describe('one file', () => {
     ]);
   });
 
-  test('whose names of commands are no names', async () => {
+  test('arbitrary command names are escaped and the table size is limited', async () => {
     const odd = Array.from({ length: 300 }, (_, i) => aof(`\x1b[31m${i}`)).join('');
     const { lines } = await check({ log: Buffer.from(odd, 'latin1') });
     expect(lines.join('')).not.toContain('\x1b');
@@ -135,24 +135,24 @@ describe('one file', () => {
 
 describe('--fix', () => {
   const TORN = `${GOOD}${aof('MULTI', 'SET k w')}*2\r\n$3\r\n`;
-  test.each(['y', 'Y', 'yes'])('cuts a file in front of what is broken, after %s', async (answer) => {
+  test.each(['y', 'Y', 'yes'])('truncates before an incomplete transaction when the answer is %s', async (answer) => {
     const outcome = await check({ log: `${GOOD}${aof('MULTI')}*` }, ['--fix'], answer);
     expect(outcome.code).toBe(0);
     expect(outcome.left('log')).toBe(GOOD);
   });
 
-  test('says what it does', async () => {
+  test('prints the same messages as redis-check-aof', async () => {
     const outcome = await check({ log: TORN }, ['--fix']);
     expect(said(outcome)).toEqual([
       'Start checking Old-Style AOF',
       '0x              64: Expected to read 5 bytes, got 0 bytes',
-      'AOF analyzed: filename=FOLDER/log, size=100, ok_up_to=50, ok_up_to_line=25, diff=50',
-      'This will shrink the AOF FOLDER/log from 100 bytes, with 50 bytes, to 50 bytes',
-      'Continue? [y/N]: Successfully truncated AOF FOLDER/log',
+      'AOF analyzed: filename=DIR/log, size=100, ok_up_to=50, ok_up_to_line=25, diff=50',
+      'This will shrink the AOF DIR/log from 100 bytes, with 50 bytes, to 50 bytes',
+      'Continue? [y/N]: Successfully truncated AOF DIR/log',
     ]);
   });
 
-  test.each(['', 'n', 'no', ' y'])('leaves it as it is after "%s"', async (answer) => {
+  test.each(['', 'n', 'no', ' y'])('leaves the file unchanged when the answer is "%s"', async (answer) => {
     const outcome = await check({ log: TORN }, ['--fix'], answer);
     expect(outcome.code).toBe(1);
     expect(said(outcome).at(-1)).toBe('Continue? [y/N]: Aborting...');
@@ -161,9 +161,9 @@ describe('--fix', () => {
 
   // biome-ignore format: a table
   test.each([
-    ['a file of commands',            ''],
-    ['one that begins with an RDB',   handMade('\xfe\x00', ...Array.from({ length: 9 }, longKey)).toString('latin1')],
-  ])('where nobody listens any more, a sound file is left as it is: %s', async (_, head) => {
+    ['a RESP file',                   ''],
+    ['a file with an RDB preamble',   handMade('\xfe\x00', ...Array.from({ length: 9 }, longKey)).toString('latin1')],
+  ])('does not truncate a valid file when stdout is closed during the check: %s', async (_, head) => {
     const path = join(folder, 'log');
     const log = Buffer.from(`${head}${GOOD.repeat(50_000)}`, 'latin1');
     writeFileSync(path, log);
@@ -173,22 +173,22 @@ describe('--fix', () => {
     expect(readFileSync(path).equals(log)).toBe(true);
   });
 
-  test('what is no log is named, and never emptied', async () => {
+  test('reports a gzip file as such and does not truncate it', async () => {
     const packed = gzipSync(GOOD);
     const outcome = await check({ log: packed }, ['--fix']);
     expect(said(outcome).at(-1)).toMatch(
-      /^FOLDER\/log is packed with gzip\. To unpack it: .* Nothing of it can be mended/,
+      /^DIR\/log is packed with gzip\. To unpack it: .* It cannot be repaired/,
     );
     expect([outcome.code, outcome.left('log')]).toEqual([1, packed.toString('latin1')]);
   });
 
-  test('a sound file is not asked about', async () => {
-    expect(said(await check({ log: GOOD }, ['--fix'])).at(-1)).toBe('AOF FOLDER/log is valid');
+  test('does not prompt for a valid file', async () => {
+    expect(said(await check({ log: GOOD }, ['--fix'])).at(-1)).toBe('AOF DIR/log is valid');
   });
 });
 
 describe('a manifest', () => {
-  test('with all its files', async () => {
+  test('every file in the manifest is checked', async () => {
     const outcome = await check({ manifest: MANIFEST, base: GOOD, one: '', two: GOOD });
     expect(outcome.code).toBe(0);
     expect(said(outcome)).toEqual([
@@ -204,7 +204,7 @@ describe('a manifest', () => {
     ]);
   });
 
-  test('whose last file is torn', async () => {
+  test('--fix truncates an incomplete last file', async () => {
     const outcome = await check({ manifest: MANIFEST, base: GOOD, one: GOOD, two: `${GOOD}*` }, ['--fix']);
     expect(outcome.code).toBe(0);
     expect(outcome.left('two')).toBe(GOOD);
@@ -214,14 +214,14 @@ describe('a manifest', () => {
     ]);
   });
 
-  test('whose other files are torn: they are never cut', async () => {
+  test('--fix refuses to truncate any file but the last', async () => {
     const outcome = await check({ manifest: MANIFEST, base: GOOD, one: `${GOOD}*`, two: GOOD }, ['--fix']);
     expect(outcome.code).toBe(1);
     expect(outcome.left('one')).toBe(`${GOOD}*`);
     expect(said(outcome).at(-1)).toBe('Failed to truncate AOF one because it is not the last file');
   });
 
-  test('that is wrong', async () => {
+  test('an invalid manifest line is reported with its line number', async () => {
     const outcome = await check({ manifest: 'file a seq 1 type x\n' });
     expect(outcome.code).toBe(1);
     expect(outcome.lines.filter((line) => line !== '')).toEqual([
@@ -233,7 +233,7 @@ describe('a manifest', () => {
     ]);
   });
 
-  test('is known by its first line, not by what stands in a value', async () => {
+  test('a manifest is detected by its first non-comment line, not by the word "file" in a value', async () => {
     const outcome = await check({ log: aof('SET k file') });
     expect(said(outcome)[0]).toBe('Start checking Old-Style AOF');
     const behindComment = await check({ manifest: `# a comment\n${MANIFEST}`, base: GOOD, one: GOOD, two: GOOD });
@@ -241,7 +241,7 @@ describe('a manifest', () => {
   });
 });
 
-test('a transaction that ends between two lines of a command lacks its EXEC', async () => {
+test('EOF between two lines of a command reports the missing EXEC only inside a transaction', async () => {
   const outcome = await check({ log: `${GOOD}${aof('MULTI')}*3\r\n` });
   const at = (GOOD.length + aof('MULTI').length + 4).toString(16).padStart(16);
   expect(said(outcome)).toContain(`0x${at}: Reached EOF before reading EXEC for MULTI`);
@@ -254,10 +254,10 @@ describe('--truncate-to-timestamp', () => {
 
   // biome-ignore format: a table
   test.each<[string, number, number, number, string]>([
-    ['everything is older',   300, 0, STAMPED.length, 'AOF FOLDER/log is valid'],
-    ['some of it is older',   199, 0, second,         'Successfully truncated AOF FOLDER/log to timestamp 199'],
-    ['just as old',           200, 0, third,          'Successfully truncated AOF FOLDER/log to timestamp 200'],
-    ['nothing is older',      99,  1, STAMPED.length, 'AOF FOLDER/log has nothing before timestamp 99, aborting...'],
+    ['keeps a file with only older commands', 300, 0, STAMPED.length, 'AOF DIR/log is valid'],
+    ['truncates at the first later timestamp', 199, 0, second,         'Successfully truncated AOF DIR/log to timestamp 199'],
+    ['keeps commands at the exact timestamp', 200, 0, third,          'Successfully truncated AOF DIR/log to timestamp 200'],
+    ['fails if every command is later', 99,  1, STAMPED.length, 'AOF DIR/log has nothing before timestamp 99, aborting...'],
   ])('%s', async (_, seconds, code, bytes, words) => {
     const outcome = await check({ log: STAMPED }, until(seconds));
     expect(outcome.code).toBe(code);
@@ -265,21 +265,21 @@ describe('--truncate-to-timestamp', () => {
     expect(said(outcome).at(-1)).toBe(words);
   });
 
-  test('an annotation that cannot be read', async () => {
+  test('fails on an invalid timestamp annotation', async () => {
     const outcome = await check({ log: `${GOOD}#TS:x\r\n` }, until(1));
     expect([outcome.code, said(outcome).at(-1)]).toEqual([1, 'Invalid timestamp annotation']);
   });
 
-  test('only the last file is cut', async () => {
+  test('refuses to truncate any file but the last', async () => {
     const outcome = await check({ manifest: MANIFEST, base: GOOD, one: STAMPED, two: STAMPED }, until(150));
     expect(outcome.code).toBe(1);
     expect(outcome.left('one')).toBe(STAMPED);
     expect(said(outcome).at(-2)).toBe(
-      `Failed to truncate AOF FOLDER/one to timestamp 150 to offset ${second} because it is not the last file.`,
+      `Failed to truncate AOF DIR/one to timestamp 150 to offset ${second} because it is not the last file.`,
     );
   });
 
-  test('not together with --fix', async () => {
+  test('cannot be combined with --fix', async () => {
     await expect(check({ log: GOOD }, ['--fix', ...until(1)])).rejects.toThrow(UsageError);
   });
 });
@@ -303,7 +303,7 @@ test.each<[Damage, string | null]>([
   [{ why: 'truncated', missing: 'line', found: [13, 0] }, 'Expected \\r\\n, got: 0d00'],
   [{ why: 'truncated', missing: 'line', found: null }, null],
   [{ why: 'no-record', found: 0x68 }, 'AOF log format error'],
-])('%o', (damage, words) => {
+])('formats the AOF error %o', (damage, words) => {
   const described = describeDamage({ ...damage, at: 31 }, { name: 'log', path: '/log', isInMulti: false });
   if (damage.why === 'no-record') expect(described).toBe(words);
   else expect(described).toBe(words === null ? null : `0x              1f: ${words}`);

@@ -1,6 +1,6 @@
 /**
- * Whom `sextet doctor` goes to. What it finds there is in test/tools/doctor*.test.ts, and before real servers in
- * test/e2e/doctor.test.ts.
+ * Tests how `sextet doctor` selects servers and prints results. The checks themselves are tested in test/tools/doctor,
+ * and against real processes in test/e2e.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -25,28 +25,28 @@ function doctorOn(paper: Paper, environment: NodeJS.ProcessEnv, ...args: readonl
 }
 
 test.each([
-  ['nobody is named', {}, [], 'There is no cluster in'],
-  ['any port is that of `up`', { SEXTET_PORT: '0' }, [], 'There is no cluster in'],
-  ['two folders', {}, ['a', 'b'], 'doctor takes one folder, not a and b'],
-  ['no port', {}, ['127.0.0.1:0'], '127.0.0.1:0 has no port from 1 to 65535'],
-])('%s', async (_, environment, args, text) => {
+  ['no target and no cluster directory', {}, [], 'No cluster found in'],
+  ['SEXTET_PORT=0 and no cluster directory', { SEXTET_PORT: '0' }, [], 'No cluster found in'],
+  ['two directories', {}, ['a', 'b'], 'expected one directory, got a and b'],
+  ['port 0 in an address', {}, ['127.0.0.1:0'], '127.0.0.1:0: the port must be between 1 and 65535'],
+])('doctor fails with %s', async (_, environment, args, text) => {
   await expect(doctor({ SEXTET_DIR, ...environment }, ...args)).rejects.toThrow(text);
 });
 
-test('a cluster of a folder that is down, and how it comes back', async () => {
+test('doctor reports a stopped cluster and the command that restarts it', async () => {
   const { port } = await serve(() => null);
   closeServers();
   const folder = new ClusterFolder(mkdtempSync(join(tmpdir(), 'sextet-down-')));
   folder.prepare({ replicas: 0, members: [{ name: 'node-1', port }] }, [['requirepass', 'secret']]);
   const paper = new Paper(false);
   expect(await doctorOn(paper, {}, folder.path)).toBe(1);
-  expect(paper.text).toContain(`the cluster in ${folder.shown} is down: its node does not run`);
-  expect(paper.text).toMatch(/do: ".* up --dir .*" brings it back with its data/);
+  expect(paper.text).toContain(`the cluster in ${folder.shown} is down: its node is not running`);
+  expect(paper.text).toMatch(/fix: run ".* up --dir .*" to restart it with its data/);
   expect(paper.text).not.toContain('secret');
   rmSync(folder.path, { recursive: true });
 });
 
-test('a password is not shown by a server that has another name for AUTH', async () => {
+test('doctor does not print the password when a server echoes it in an AUTH error', async () => {
   const refusal = "-ERR unknown command 'AUTH', with args beginning with: 'joe' 'secret' \r\n";
   const { port } = await serve(() => refusal);
   const paper = new Paper(false);
@@ -56,7 +56,7 @@ test('a password is not shown by a server that has another name for AUTH', async
   closeServers();
 });
 
-test('escape sequences from a server are shown as text, and keep their value in JSON', async () => {
+test('doctor escapes terminal control sequences from a server, and preserves them in JSON values', async () => {
   const { port } = await serve(() => '-ERR \x1b[2J\x1b[31m\xc2\x9b\r\n');
   const [text, json] = [new Paper(true), new Paper(true)];
   await Promise.all([doctorOn(text, {}, `127.0.0.1:${port}`), doctorOn(json, {}, '--json', `127.0.0.1:${port}`)]);

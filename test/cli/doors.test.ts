@@ -1,4 +1,4 @@
-/** Where the doctor is sent by a word, and what is said of a word that leads nowhere: never its password. */
+/** Tests address parsing for `doctor` and `lab`, and that errors never include a password. */
 import { expect, test } from 'vitest';
 import { parseArguments } from '../../src/cli/arguments.js';
 import { doorsOf } from '../../src/cli/doors.js';
@@ -24,12 +24,14 @@ test.each<[string[], string]>([
   [['rediss://db?family=6'], 'db 6379 - - known names'],
   [['db:7000', '--tls'], 'db 7000 - - known names'],
   [['db:7000', '--insecure'], 'db 7000 - - anybody'],
-  [['a folder', '--port', '7000'], '127.0.0.1 7000 - - -, a folder'],
-])('%j', (args, expected) => expect(asText(...args)).toBe(expected));
+  [['my data', '--port', '7000'], '127.0.0.1 7000 - - -, my data'],
+])('parses %j', (args, expected) => expect(asText(...args)).toBe(expected));
 
 test.each([
-  ['redis://joe:secret@db:70000', 'db:70000 has no port from 1 to 65535'],
-  ['joe:secret@db:7000', 'an address is host:port or redis://user:password@host:port'],
-  ['http://joe:secret@db:7000', 'an address is host:port or redis://user:password@host:port'],
-  ['redis://joe:secret%@db:7000', 'a % in the user or password of an address is written %25'],
-])('%s', (word, expected) => expect(() => asText(word)).toThrow(new RegExp(`^${expected}$`)));
+  ['redis://joe:secret@db:70000', 'invalid address db:70000: the port must be between 1 and 65535'],
+  ['joe:secret@db:7000', 'invalid address: expected host:port or redis://user:password@host:port'],
+  ['http://joe:secret@db:7000', 'invalid address: expected host:port or redis://user:password@host:port'],
+  ['redis://joe:secret%@db:7000', 'invalid address: write % as %25 in a user name or password'],
+])('rejects %s without printing the password', (word, expected) =>
+  expect(() => asText(word)).toThrow(new RegExp(`^${expected}$`)),
+);

@@ -1,4 +1,4 @@
-/** Names of keys as the toolbox prints them: any bytes, told from each other one, and nothing a terminal acts on. */
+/** Tests that key names are printed unambiguously and without characters that a terminal interprets. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { splitArguments } from '../../src/base/quoting.js';
@@ -13,13 +13,13 @@ const bytes = fc.oneof(
   fc.string({ unit: 'binary' }).map((text) => new Uint8Array(Buffer.from(text))),
   fc.string({ unit: 'grapheme' }).map((text) => new Uint8Array(Buffer.from(text))),
 );
-/** Controls, what only changes how others are shown, and blanks that are none. */
+/** Control characters, bidirectional marks, and zero-width or non-breaking spaces. */
 const ACTS = /[^\P{C}]|[\u2028\u2029\u00a0\u200b-\u200f\u202a-\u202e\u2066-\u2069]/u;
 
 const typed = (text: string): Buffer | undefined =>
   splitArguments(Buffer.from(`"${text.replaceAll('"', '\\"')}"`))?.[0];
 
-test('JSON gives them back, and is one line of what prints', () => {
+test('jsonKey round-trips any key as one line of printable characters', () => {
   fc.assert(
     fc.property(bytes, (key) => {
       const text = `{${jsonKey(key)}}`;
@@ -31,7 +31,7 @@ test('JSON gives them back, and is one line of what prints', () => {
   );
 });
 
-test('CSV gives them back, and no cell begins a formula', () => {
+test('csvKey round-trips any key and never starts a spreadsheet formula', () => {
   fc.assert(
     fc.property(bytes, (key) => {
       const cell = csvKey(key);
@@ -45,7 +45,7 @@ test('CSV gives them back, and no cell begins a formula', () => {
   );
 });
 
-test('tables give them back where nothing is cut', () => {
+test('formatKey round-trips any key that is not truncated', () => {
   fc.assert(
     fc.property(bytes, (key) => {
       const text = shownKey(key, 1000);
@@ -58,26 +58,26 @@ test('tables give them back where nothing is cut', () => {
 
 // biome-ignore format: a table
 test.each<[string, string | number[], string]>([
-  ['letters',               'größe:日本語:❤️',           'größe:日本語:❤️'],
-  ['a mark of direction',   'a\u202eb',                'a\\xe2\\x80\\xaeb'],
-  ['a blank of no width',   'a\u200bb',                'a\\xe2\\x80\\x8bb'],
+  ['printable UTF-8',       'größe:日本語:❤️',           'größe:日本語:❤️'],
+  ['a bidirectional mark',  'a\u202eb',                'a\\xe2\\x80\\xaeb'],
+  ['a zero-width space',    'a\u200bb',                'a\\xe2\\x80\\x8bb'],
   ['a no-break space',      'a\u00a0b',                'a\\xc2\\xa0b'],
-  ['a control of C1',       'a\u009b2Jb',              'a\\xc2\\x9b2Jb'],
-  ['an escape',             '\x1b[2J',                 '\\x1b[2J'],
-  ['letters of latin1',     [0xfc, 0x62],              '\\xfcb'],
-  ['a letter cut in half',  [0x61, 0xe6, 0x97],        'a\\xe6\\x97'],
-  ['half a pair',           [0xed, 0xa0, 0x80],        '\\xed\\xa0\\x80'],
-  ['a letter written long', [0xe0, 0x81, 0x81],        '\\xe0\\x81\\x81'],
-])('%s', (_, key, shown) => {
+  ['a C1 control',          'a\u009b2Jb',              'a\\xc2\\x9b2Jb'],
+  ['an escape sequence',    '\x1b[2J',                 '\\x1b[2J'],
+  ['latin1 text',           [0xfc, 0x62],              '\\xfcb'],
+  ['truncated UTF-8',       [0x61, 0xe6, 0x97],        'a\\xe6\\x97'],
+  ['a lone surrogate',      [0xed, 0xa0, 0x80],        '\\xed\\xa0\\x80'],
+  ['an overlong encoding',  [0xe0, 0x81, 0x81],        '\\xe0\\x81\\x81'],
+])('formatKey handles %s', (_, key, shown) => {
   expect(shownKey(Buffer.from(key as string), 60)).toBe(shown);
 });
 
-describe('texts with names in them', () => {
-  test('letters are shown, the rest has an escape', () => {
+describe('messages that contain names', () => {
+  test('printable keeps printable characters and escapes the rest', () => {
     expect(printable('a\x1b[\xe9~\u65e5\u202e')).toBe('a\\x1b[\xe9~\u65e5\\u202e');
   });
 
-  test('what a file brought along is UTF-8 or bytes', () => {
+  test('printableBytes decodes valid UTF-8 and escapes other bytes', () => {
     const latin1 = Buffer.from('größe\x1b').toString('latin1');
     expect([printableBytes(latin1), printableBytes('gr\xf6')]).toEqual(['größe\\x1b', 'gr\\xf6']);
   });
@@ -92,11 +92,11 @@ describe('tables', () => {
     ['日本語', 6, '日本語'],
     ['日本語', 5, '日本…'],
     ['e\u0301'.repeat(9), 4, `${'e\u0301'.repeat(4)}…`],
-  ])('%j is cut behind %i columns', (key, columns, shown) => {
+  ])('formatKey fits %j into %i columns', (key, columns, shown) => {
     expect(shownKey(Buffer.from(key), columns)).toBe(shown);
   });
 
-  test('columns stand under each other, however wide the letters are', () => {
+  test('columns stay aligned with wide and combining characters', () => {
     const rows = ['ab', '日本', 'é́', '🚀x'].map((name) => [name, '|']);
     const lines = new Terminal(new Paper(false), new Paper(false), {}).table(['name', 'x'], rows).split('\n');
     expect(lines.slice(1).map((line) => widthOf(line.slice(0, line.indexOf('|'))))).toEqual([8, 8, 8, 8]);

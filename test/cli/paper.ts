@@ -1,10 +1,7 @@
-/**
- * What a command of the toolbox prints to: `new Terminal(new Paper(false), …)`, and `paper.text` is what it printed.
- */
+/** An output stream for `Terminal` that collects everything written in `text`. */
 export class Paper {
   text = '';
 
-  /** Whether it is a terminal. */
   constructor(readonly isTTY: boolean) {}
 
   write(text: string): void {
@@ -12,7 +9,7 @@ export class Paper {
   }
 }
 
-/** A pipe whose reader is gone: each write ends in an error, as EPIPE does. */
+/** A pipe whose reader has exited. Every write emits an error, as with EPIPE. */
 export class Nobody {
   private fail = (): void => {};
 

@@ -1,4 +1,4 @@
-/** `sextet check-rdb` and `sextet rdb`: what they print of files that are sound, damaged, and full of odd keys. */
+/** Tests the output of `sextet check-rdb` and `sextet rdb` for valid, corrupt and unusual files. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -16,7 +16,7 @@ import { Nobody, Paper } from './paper.js';
 const folder = mkdtempSync(join(tmpdir(), 'rdb-cli-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-/** Runs a command over these bytes, as a file; its name in what is printed is FILE. */
+/** Writes `bytes` to a file and runs the command on it. The path is replaced with FILE in the output. */
 async function run(command: 'check-rdb' | 'rdb', bytes: Uint8Array, ...args: string[]) {
   const path = join(folder, 'dump.rdb');
   writeFileSync(path, bytes);
@@ -29,7 +29,7 @@ async function run(command: 'check-rdb' | 'rdb', bytes: Uint8Array, ...args: str
 const seven = goldenFile('seven.rdb').bytes;
 
 describe('check-rdb', () => {
-  test('a sound file, in the words of redis-check-rdb, and what it holds', async () => {
+  test('prints the output of redis-check-rdb and a table of keys for a valid file', async () => {
     const { code, lines } = await run('check-rdb', goldenFile('strange.rdb').bytes);
     expect(code).toBe(0);
     expect(lines).toEqual([
@@ -47,17 +47,17 @@ describe('check-rdb', () => {
       '[info] 4 keys read',
       '[info] 1 expires',
       '[info] 0 already expired',
-      '[info] 1 libraries of functions',
-      '[info] 1 keys are in other databases than 0, and a cluster has no other',
+      '[info] 1 function libraries',
+      '[info] 1 keys are in databases other than 0, which cluster mode does not support',
       '',
-      '  database  type    encoding  form in the file  keys  expiring  length  bytes  memory  in redis',
-      '  0         stream  stream    stream-v2         2     1         2       256    712     3732',
-      '  0         string  int       string            1     0         1       10     24      48',
-      '  9         string  int       string            1     0         1       9      24      48',
+      '  database  type    encoding  rdb type   keys  expiring  length  bytes  memory  in redis',
+      '  0         stream  stream    stream-v2  2     1         2       256    712     3732',
+      '  0         string  int       string     1     0         1       10     24      48',
+      '  9         string  int       string     1     0         1       9      24      48',
     ]);
   });
 
-  test('a file that was cut off', async () => {
+  test('reports the offset and key at which a truncated file ends', async () => {
     const { code, lines } = await run('check-rdb', seven.subarray(0, 5000));
     expect(code).toBe(1);
     expect(lines.slice(7, 15)).toEqual([
@@ -66,7 +66,7 @@ describe('check-rdb', () => {
       '[additional info] While doing: read-object-value',
       "[additional info] Reading key 'bigset'",
       '[additional info] Reading type 2 (set-hashtable)',
-      '[additional info] All before offset 4983, where this key begins, was read',
+      '[additional info] This key starts at offset 4983; all earlier data was read',
       '[info] 11 keys read',
       '[info] 1 expires',
     ]);
@@ -74,18 +74,18 @@ describe('check-rdb', () => {
 
   // biome-ignore format: a table
   test.each<[string, Uint8Array, string[]]>([
-    ['nothing',           Buffer.alloc(0),                  ['[offset 0] Unexpected EOF reading RDB file', 'start']],
-    ['no RDB file',       Buffer.from('RUBIS0010 and more'), ['[offset 0] Wrong signature trying to load DB from file', 'start']],
+    ['an empty file',     Buffer.alloc(0),                  ['[offset 0] Unexpected EOF reading RDB file', 'start']],
+    ['a wrong signature', Buffer.from('RUBIS0010 and more'), ['[offset 0] Wrong signature trying to load DB from file', 'start']],
     ['a later version',   Buffer.from('REDIS0099'),         ["[offset 0] Can't handle RDB format version 99", 'start']],
     ['a wrong checksum',  turned(seven, seven.length - 1),  [`[offset ${seven.length - 8}] RDB CRC error`, 'check-sum']],
-    ['a broken value',    handMade([16, 2, 10, 98, 1, 2]),  ["[offset 15] Hash listpack integrity check failed. (key '\\nb' in DB 0, type 16)", 'read-object-value']],
-  ])('%s', async (_, bytes, [damage, doing]) => {
+    ['a corrupt value',   handMade([16, 2, 10, 98, 1, 2]),  ["[offset 15] Hash listpack integrity check failed. (key '\\nb' in DB 0, type 16)", 'read-object-value']],
+  ])('reports %s', async (_, bytes, [damage, doing]) => {
     const { code, lines } = await run('check-rdb', bytes);
     const at = lines.indexOf('--- RDB ERROR DETECTED ---');
     expect([code, lines.slice(at + 1, at + 3)]).toEqual([1, [damage, `[additional info] While doing: ${doing}`]]);
   });
 
-  test('what is odd, but no damage', async () => {
+  test('accepts empty keys, expired keys, a disabled checksum and trailing bytes', async () => {
     const file = Buffer.concat([
       handMade([250, 1, 27, 1, 97], [2, 1, 98, 0], [253, 1, 0, 0, 0, 0, 1, 97, 1, 98]),
       Buffer.from('PING'),
@@ -98,25 +98,25 @@ describe('check-rdb', () => {
         '[offset 37] RDB file was saved with checksum disabled: no check performed.',
         '[info] 1 keys read',
         '[info] 1 already expired',
-        '[info] 1 empty keys, which loading leaves out',
-        '[info] 4 bytes behind the end of the RDB file',
+        '[info] 1 empty keys, which are skipped on load',
+        '[info] 4 bytes after the end of the RDB file',
       ]),
     ]);
   });
 });
 
-describe('a file that is packed with gzip', () => {
-  test('is looked through as it is', async () => {
+describe('a gzip-compressed file', () => {
+  test('gives the same results as the uncompressed file', async () => {
     const { code, lines } = await run('check-rdb', gzipSync(seven));
     const plain = (await run('check-rdb', seven)).lines;
-    expect([code, lines.filter((line) => !line.includes('packed with gzip'))]).toEqual([0, plain]);
+    expect([code, lines.filter((line) => !line.includes('compressed with gzip'))]).toEqual([0, plain]);
     expect((await run('rdb', gzipSync(seven), '--json')).lines).toHaveLength(26);
   });
 
   test.each<[string, Uint8Array]>([
-    ['cut off', gzipSync(seven).subarray(0, 3000)],
-    ['turned', turned(gzipSync(seven), 3000)],
-  ])('%s is damage, told where it is met', async (_, bytes) => {
+    ['truncated', gzipSync(seven).subarray(0, 3000)],
+    ['a bit is flipped', turned(gzipSync(seven), 3000)],
+  ])('is reported as corrupt, with an offset, if %s', async (_, bytes) => {
     const { code, lines } = await run('check-rdb', bytes);
     expect([code, lines.join('\n')]).toEqual([
       1,
@@ -125,13 +125,13 @@ describe('a file that is packed with gzip', () => {
   });
 });
 
-test('check-rdb: what stands behind the end is counted, however much it is', async () => {
+test('check-rdb counts megabytes of trailing bytes', async () => {
   const { code, lines } = await run('check-rdb', Buffer.concat([handMade([0, 1, 97, 1, 98]), Buffer.alloc(3 << 20)]));
-  expect([code, lines.at(-1)]).toEqual([0, `[info] ${3 << 20} bytes behind the end of the RDB file`]);
+  expect([code, lines.at(-1)]).toEqual([0, `[info] ${3 << 20} bytes after the end of the RDB file`]);
 });
 
 describe('rdb', () => {
-  test('--json: an object a line', async () => {
+  test('--json prints one object per key', async () => {
     const { code, lines } = await run('rdb', goldenFile('strange.rdb').bytes, '--json');
     expect(code).toBe(0);
     expect(lines.map((line) => JSON.parse(line)).slice(0, 3)).toMatchObject([
@@ -163,19 +163,19 @@ describe('rdb', () => {
     ]);
   });
 
-  test('--stats: libraries of functions are counted', async () => {
+  test('--stats counts function libraries', async () => {
     const { lines } = await run('rdb', goldenFile('libraries.rdb').bytes, '--stats');
     expect(lines[0]).toMatch(/^2 keys, /);
-    expect(lines.at(-1)).toBe('libraries of functions: 3');
+    expect(lines.at(-1)).toBe('Function libraries: 3');
   });
 
-  test('--json: how often keys were used', async () => {
+  test('--json includes the LFU frequency', async () => {
     const { lines } = await run('rdb', goldenFile('lfu.rdb').bytes, '--json');
     expect(lines).toHaveLength(26);
     expect(lines.every((line) => JSON.parse(line).frequency >= 5)).toBe(true);
   });
 
-  test('--csv: names, then a line a key', async () => {
+  test('--csv prints a header and one line per key', async () => {
     const { lines } = await run('rdb', handMade([254, 3], [0, 3, 61, 34, 255, 1, 98]), '--csv');
     expect(lines).toEqual([
       'database,slot,type,encoding,form,length,bytes,memory,expireAt,idleSeconds,frequency,offset,key,redisMemory,estimated',
@@ -183,17 +183,17 @@ describe('rdb', () => {
     ]);
   });
 
-  test('--stats: the kinds of keys, the largest, and what makes them many', async () => {
+  test('--stats prints the totals, all sections and the largest keys', async () => {
     const { code, lines } = await run('rdb', seven, '--top', '2');
-    expect([code, lines[0]]).toEqual([0, '26 keys, 19035 bytes in the file, 73232 in memory; 3 expire, 0 have']);
+    expect([code, lines[0]]).toEqual([0, '26 keys, 19035 bytes in the file, 73232 bytes in memory; 3 with a TTL, 0 already expired']);
     expect(lines.filter((line) => !line.startsWith(' ') && line !== '').slice(1)).toEqual([
-      'about 108270 in redis-server 7.0, its tables included',
-      'the largest keys',
-      'by the beginning of the name',
-      'by when they expire',
-      'the largest slots',
+      'about 108270 bytes in redis-server 7.0, including its hash tables',
+      'Largest keys',
+      'By key prefix',
+      'By expiry time',
+      'Largest slots',
     ]);
-    const at = lines.indexOf('the largest keys');
+    const at = lines.indexOf('Largest keys');
     expect(lines.slice(at + 2, at + 5)).toEqual([
       '  21720   32296     6500   600     set   hashtable  0         9875   bigset',
       '  18472   11952     4573   900     list  quicklist  0         13388  longlist',
@@ -201,10 +201,10 @@ describe('rdb', () => {
     ]);
   });
 
-  test('--stats: names are counted by what stands before the first colon', async () => {
+  test('--stats groups keys by the prefix up to the first colon', async () => {
     const keys = ['user:1', 'user:2', 'cart:1', 'none'].map((key) => [0, key.length, ...Buffer.from(key), 1, 120]);
     const { lines } = await run('rdb', handMade(...keys));
-    const at = lines.indexOf('by the beginning of the name');
+    const at = lines.indexOf('By key prefix');
     expect(lines.slice(at + 2, at + 5)).toEqual([
       expect.stringContaining('50.0 %  2     user:'),
       expect.stringContaining('25.0 %  1     cart:'),
@@ -212,40 +212,40 @@ describe('rdb', () => {
     ]);
   });
 
-  test('--stats of nothing', async () => {
+  test('--stats prints only the totals for a file without keys', async () => {
     expect((await run('rdb', handMade())).lines).toEqual([
-      '0 keys, 0 bytes in the file, 0 in memory; 0 expire, 0 have',
+      '0 keys, 0 bytes in the file, 0 bytes in memory; 0 with a TTL, 0 already expired',
     ]);
   });
 
-  test('a damaged file is listed up to the damage', async () => {
+  test('a corrupt file is listed up to the corruption', async () => {
     const { code, lines, notes } = await run('rdb', seven.subarray(0, 5000), '--json');
     expect([code, lines.length]).toEqual([1, 11]);
-    expect(notes).toContain('damaged at offset 5000: Unexpected EOF reading RDB file');
+    expect(notes).toContain('corrupt at offset 5000: Unexpected EOF reading RDB file');
   });
 
-  test('a file of another kind is not called damaged', async () => {
+  test('a file of another format is identified and not reported as corrupt', async () => {
     const { code, notes } = await run('rdb', Buffer.from('*1\r\n$4\r\nPING\r\n'), '--csv');
     expect(code).toBe(1);
     expect(notes).toContain('is an append-only file, no dump: "sextet check-aof" reads it');
     expect((await run('rdb', Buffer.alloc(0))).notes).toContain('is empty: where it was saved or copied');
     expect((await run('rdb', Buffer.from('GIF89a and pixels'))).notes).toContain(
-      'begins neither with REDIS nor with VALKEY',
+      'does not start with REDIS or VALKEY',
     );
   });
 
-  test('told wrongly', async () => {
+  test('rejects conflicting formats, a wrong number of arguments and a missing file', async () => {
     await expect(run('rdb', seven, '--json', '--csv')).rejects.toThrow(UsageError);
-    await expect(run('rdb', seven, 'other.rdb')).rejects.toThrow('one file at a time');
+    await expect(run('rdb', seven, 'other.rdb')).rejects.toThrow('expected one file');
     const nowhere = parseArguments('rdb', [join(folder, 'nowhere.rdb')], {});
     await expect(runRdb(nowhere, new Terminal(new Paper(false), new Paper(false), {}))).rejects.toThrow(UserError);
     await expect(
       runRdb(parseArguments('rdb', [], {}), new Terminal(new Paper(false), new Paper(false), {})),
-    ).rejects.toThrow('it needs the name of a file');
+    ).rejects.toThrow('missing file argument');
   });
 });
 
-test('where nobody reads any more it is left off, and the file is closed', async () => {
+test('scanFile stops and closes the file when stdout is closed', async () => {
   const seen: string[] = [];
   const steps = {
     step(): boolean {

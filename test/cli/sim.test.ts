@@ -1,4 +1,4 @@
-/** `sextet sim`: what it runs, what it tells, and what it says to those who tell it wrongly. */
+/** Tests the modes, output and usage errors of `sextet sim`. */
 import { describe, expect, test } from 'vitest';
 import { parseArguments, UsageError } from '../../src/cli/arguments.js';
 import { commandFor, runSim } from '../../src/cli/sim.js';
@@ -28,33 +28,33 @@ async function sim(...args: string[]) {
 }
 
 describe('sim', () => {
-  test('some seeds, in one sentence', async () => {
+  test('--seeds prints a one-line summary', async () => {
     const { code, text } = await sim('--seeds', '1', '--from', '4294967295');
     expect(code).toBe(0);
-    expect(text).toMatch(/^1 seed, [\d.]+ minutes of virtual time, .* 0 seeds broke a rule\n$/);
+    expect(text).toMatch(/^1 seed, [\d.]+ minutes of virtual time, .* 0 seeds failed\n$/);
   });
 
-  test('one world, whole, in the shape that was asked for', async () => {
+  test('--seed prints the trace of a cluster of the requested size', async () => {
     const { code, text } = await sim('--seed', '5', '--nodes', '4', '--replicas', '0');
     expect(code).toBe(0);
-    expect(text).toMatch(/\nseed 5: all rules hold \(checksum [0-9a-f]+\)\n$/);
+    expect(text).toMatch(/\nseed 5: all invariants hold \(checksum [0-9a-f]+\)\n$/);
     expect(text).toContain('7004  ');
     expect(text).not.toContain('7005  ');
   });
 
-  test('nobody reads any more: no world is begun for him', async () => {
+  test('no simulation starts after stdout is closed', async () => {
     const terminal = new Terminal(new Nobody(), new Paper(false), {});
     terminal.say('gone');
     expect(await runSim(parseArguments('sim', ['--seeds', '4294967295'], {}), terminal)).toBe(0);
   });
 
-  test('one of many worlds is told again in its own shape', () => {
+  test('the command that reruns a seed includes the cluster size options', () => {
     const told = parseArguments('sim', ['--nodes', '9', '--replicas', '2', '--seeds', '50'], {});
     expect(commandFor(4711, told)).toBe('sim --seed 4711 --nodes 9 --replicas 2');
     expect(commandFor(4711, parseArguments('sim', [], {}))).toBe('sim --seed 4711');
   });
 
-  test('what stories there are', async () => {
+  test('"sim story" lists the scenarios', async () => {
     const { code, text } = await sim('story');
     expect(code).toBe(0);
     expect(text).toContain('  failover           A primary dies, and its replica takes over.\n');
@@ -62,13 +62,13 @@ describe('sim', () => {
     expect(text).toContain('"sextet sim story failover"');
   });
 
-  test('a story', async () => {
+  test('"sim story failover" runs the scenario', async () => {
     const { code, text } = await sim('story', 'failover');
     expect(code).toBe(0);
     expect(text).toMatch(/^A primary dies, and its replica takes over\.\n/);
   });
 
-  test('the run of a link, with the checksum that the page has', async () => {
+  test('a lab link replays with the same checksum as in the lab', async () => {
     const deed = { kind: 'type', node: '7002', line: 'CLUSTER INFO' } as const;
     const plot: Plot = { ...GROUND, lesson: 'election', steps: [{ atMs: 500, deed }] };
     const page = new ShowHost({ lessons: LESSONS, lua: compileLua() });
@@ -82,31 +82,31 @@ describe('sim', () => {
     expect(checksum).toEqual({ id: 2, result: /checksum ([0-9a-f]{8})\n$/.exec(text)?.[1] });
   });
 
-  test('a link to a run that cannot be', async () => {
+  test('a link with an invalid directive fails with an explanation', async () => {
     const link = linkOf({ ...GROUND, conf: ['no-such-directive 1'] }, 0);
-    await expect(sim(link)).rejects.toThrow('The run of this link cannot begin: ');
+    await expect(sim(link)).rejects.toThrow('Cannot start the simulation of this link: ');
   });
 
   // biome-ignore format: a table
   test.each([
-    // told                                    what it says
-    ['222',                                    'sim has nothing called "222"; a world is --seed 222'],
-    ['failover',                               'sim has nothing called "failover"; a story is told by "sim story failover"'],
-    ['stories',                                'sim has nothing called "stories"'],
-    ['story nope',                             'there is no story "nope"; "sim story" lists all'],
-    ['story failover split-brain',             'one story at a time: what is "split-brain"'],
-    ['story failover --seed 3',                'a story is always the same, and takes no --seed'],
-    ['story failover --minutes 3',             'a story is always the same, and takes no --minutes'],
+    // arguments                               error message
+    ['222',                                    'unknown argument "222"; to run one seed, use --seed 222'],
+    ['failover',                               'unknown argument "failover"; to run that scenario, use "sim story failover"'],
+    ['stories',                                'unknown argument "stories"'],
+    ['story nope',                             'unknown scenario "nope"; run "sim story" to list them'],
+    ['story failover split-brain',             'expected one scenario, got the extra argument "split-brain"'],
+    ['story failover --seed 3',                '--seed cannot be used with "sim story"'],
+    ['story failover --minutes 3',             '--minutes cannot be used with "sim story"'],
     ['v1/seed=1',                              'This link cannot be read: it does not say primaries'],
-    ['v1/seed=1 v1/seed=2',                    'one link at a time: what is "v1/seed=2"'],
-    ['v1/seed=1 --seed 2',                     'a link says all of its run, and takes no --seed'],
-    ['--seed 3 --from 1',                      '--seed is one world, --from is the first of many'],
-    ['--seeds 2 --from 4294967295',            'there is no seed beyond 4294967295'],
-    ['--nodes 2',                              '2 nodes are not three or more primaries with a replica each; 6 would be'],
-    ['--nodes 7',                              '7 nodes are not three or more primaries with a replica each; 8 would be'],
-    ['--nodes 8 --replicas 2',                 '8 nodes are not three or more primaries with 2 replicas each; 9 would be'],
-    ['--nodes 2 --replicas 0',                 '2 nodes are not three or more primaries with 0 replicas each; 3 would be'],
-  ])('%s', async (args, words) => {
+    ['v1/seed=1 v1/seed=2',                    'expected one link, got the extra argument "v1/seed=2"'],
+    ['v1/seed=1 --seed 2',                     '--seed cannot be used with a link'],
+    ['--seed 3 --from 1',                      '--seed and --from cannot be used together'],
+    ['--seeds 2 --from 4294967295',            'the range of seeds exceeds the maximum seed, 4294967295'],
+    ['--nodes 2',                              '2 nodes cannot form three or more primaries with a replica each; try --nodes 6'],
+    ['--nodes 7',                              '7 nodes cannot form three or more primaries with a replica each; try --nodes 8'],
+    ['--nodes 8 --replicas 2',                 '8 nodes cannot form three or more primaries with 2 replicas each; try --nodes 9'],
+    ['--nodes 2 --replicas 0',                 '2 nodes cannot form three or more primaries with 0 replicas each; try --nodes 3'],
+  ])('rejects %s', async (args, words) => {
     await expect(sim(...args.split(' '))).rejects.toThrow(new UsageError(words));
   });
 });

@@ -1,4 +1,4 @@
-/** Tables, colours and progress, as they arrive at a terminal and at a pipe. */
+/** Tests tables, colors and progress output on a TTY and in a pipe. */
 import { expect, test } from 'vitest';
 import { clusterTable } from '../../src/cli/cluster-table.js';
 import { Terminal, wantsColour } from '../../src/cli/terminal.js';
@@ -19,7 +19,7 @@ const shown = [A, B, C].map((id, i) => ({
   line: view.lines.get(id) ?? null,
 }));
 
-test('a table of a cluster: by slots, each replica under its primary, who does not answer last', () => {
+test('clusterTable sorts by slot, puts replicas under their primary and unreachable nodes last', () => {
   const terminal = new Terminal(new Paper(false), new Paper(false), {});
   const silent = { member: { name: 'node-4', port: 7003 }, pid: null, line: null };
   expect(`\n${clusterTable(terminal, [silent, ...shown])}\n`).toBe(`
@@ -27,11 +27,11 @@ test('a table of a cluster: by slots, each replica under its primary, who does n
   node-3  127.0.0.1:7002  primary            0-100 200-8191  cccccccc  102
   node-2  127.0.0.1:7001  replica of node-3                  bbbbbbbb  101
   node-1  127.0.0.1:7000  primary            8192-16383      aaaaaaaa  100
-  node-4  127.0.0.1:7003  does not answer
+  node-4  127.0.0.1:7003  unreachable
 `);
 });
 
-test('colours do not move the columns', () => {
+test('colors do not affect column alignment', () => {
   const plain = new Terminal(new Paper(false), new Paper(false), {});
   const colourful = new Terminal(new Paper(true), new Paper(false), {});
   const painted = clusterTable(colourful, shown);
@@ -47,11 +47,11 @@ test.each<[string, boolean, NodeJS.ProcessEnv, boolean]>([
   ['an empty NO_COLOR', true, { NO_COLOR: '' }, true],
   ['a pipe and FORCE_COLOR', false, { FORCE_COLOR: '1' }, true],
   ['a terminal and FORCE_COLOR=0', true, { FORCE_COLOR: '0' }, false],
-])('colour: %s', (_, isTTY, environment, expected) => {
+])('color detection: %s', (_, isTTY, environment, expected) => {
   expect(wantsColour(new Paper(isTTY), environment)).toBe(expected);
 });
 
-test('progress in a pipe: one line a step, without what changes in it', () => {
+test('progress in a pipe prints one line per step, without the changing details', () => {
   const err = new Paper(false);
   const progress = new Terminal(new Paper(false), err, {}).progress();
   progress.step('starting 6 nodes');
@@ -62,7 +62,7 @@ test('progress in a pipe: one line a step, without what changes in it', () => {
   expect(err.text).toBe('starting 6 nodes\nwaiting\nPort 7000 is taken.\n');
 });
 
-test('progress on a terminal: one line that is gone at the end, notes stay', () => {
+test('progress on a TTY erases the spinner at the end and keeps notes', () => {
   const err = new Paper(true);
   const progress = new Terminal(new Paper(false), err, {}).progress();
   progress.step('starting');
@@ -72,7 +72,7 @@ test('progress on a terminal: one line that is gone at the end, notes stay', () 
   expect(err.text).toBe(`${CLEAR}⠙ starting${CLEAR}Port 7000 is taken.\n${CLEAR}⠹ starting${CLEAR}`);
 });
 
-test.each([false, true])('control characters are escaped in every output (colour: %s)', (isTTY) => {
+test.each([false, true])('control characters are escaped in all output (color: %s)', (isTTY) => {
   const paper = new Paper(isTTY);
   const terminal = new Terminal(paper, paper, {});
   const text = 'é\x1b]0;title\x07\r\x9b';

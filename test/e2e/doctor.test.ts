@@ -1,6 +1,6 @@
 /**
- * `sextet doctor` before a real cluster whose replicas cannot log in: all slots are served, every node answers, and no
- * failover would work. The cure that it names is done, and then nothing is wrong.
+ * Runs `sextet doctor` against a real cluster with a wrong masterauth. Every node responds and all slots are served,
+ * but the replicas cannot sync, so no failover would work.
  */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
@@ -33,7 +33,7 @@ function doctor(...args: readonly string[]): Promise<Told> {
   });
 }
 
-/** One order, to all nodes. */
+/** Sends a command to every node. */
 async function tellAll(...words: [string, ...string[]]): Promise<void> {
   for (const port of six.ports) {
     const node = new Redis(port, '127.0.0.1', { password: PASSWORD });
@@ -42,23 +42,23 @@ async function tellAll(...words: [string, ...string[]]): Promise<void> {
   }
 }
 
-test('a wrong masterauth is named with its cure, and the cure helps', async () => {
+test('doctor reports a wrong masterauth, and its suggested fix resolves the problem', async () => {
   const folder = six.cluster.folder.path;
   const ill = await doctor(folder);
-  expect(ill.out).toContain('6 servers looked at');
+  expect(ill.out).toContain('6 servers checked');
   expect(ill.out).toContain('its masterauth is not the requirepass of');
   for (const replica of six.ports.slice(3)) {
     expect(ill.out).toMatch(new RegExp(`127.0.0.1:${replica}\\S* cannot copy its primary .*invalid username-password`));
   }
-  expect(ill.out).toContain('do: its masterauth is wrong: CONFIG SET masterauth <the requirepass of its primary>');
+  expect(ill.out).toContain('fix: its masterauth is wrong: CONFIG SET masterauth <the requirepass of its primary>');
   expect(ill.code).toBe(1);
   await tellAll('CONFIG', 'SET', 'masterauth', PASSWORD);
   let healed = await doctor(folder);
-  while (healed.code !== 0) healed = await doctor(folder); // a replica tries again each second
-  expect(healed.out).toContain('6 servers looked at: nothing is wrong');
+  while (healed.code !== 0) healed = await doctor(folder); // a replica reconnects once a second
+  expect(healed.out).toContain('6 servers checked: no problems found');
 });
 
-test('asked by a port, it needs the password, and finds all nodes from one', async () => {
+test('doctor --port requires the password, and reports no problems with it', async () => {
   const port = String(six.ports[0]);
   const locked = await doctor('--port', port);
   expect(locked.out).toContain(`127.0.0.1:${port} asks for a password`);
@@ -68,7 +68,7 @@ test('asked by a port, it needs the password, and finds all nodes from one', asy
   expect(findings.code).toBe(0);
 });
 
-test('told wrongly, it says so', async () => {
+test('doctor exits with 2 for an invalid address and with 1 for a missing directory', async () => {
   expect((await doctor('127.0.0.1:99999')).code).toBe(2);
   expect((await doctor('no such folder')).code).toBe(1);
 });

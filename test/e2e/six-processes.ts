@@ -1,8 +1,4 @@
-/**
- * Six processes of ours that form one cluster, as `sextet up` starts them, for one file of tests.
- *
- * Ports and folder are free ones, and both are given back at the end.
- */
+/** Starts a cluster of six sextet processes as `sextet up` does, on free ports and in a temporary directory. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,12 +13,12 @@ const QUIET = { step: () => {}, note: () => {} };
 
 export interface SixProcesses {
   readonly cluster: RunningCluster;
-  /** Client ports: the first three are those of primaries. */
+  /** The client ports. The first three belong to the primaries. */
   readonly ports: readonly number[];
   stop(): Promise<void>;
 }
 
-/** With lines of redis.conf beside those that `sextet up` writes. */
+/** `settings` are added to the redis.conf that `sextet up` writes. */
 export async function startSixProcesses(...settings: readonly Setting[]): Promise<SixProcesses> {
   const above = mkdtempSync(join(tmpdir(), 'sextet-six-'));
   const folder = new ClusterFolder(join(above, 'data'));
@@ -35,7 +31,7 @@ export async function startSixProcesses(...settings: readonly Setting[]): Promis
     async stop() {
       const byForce = await cluster.stop();
       rmSync(above, { recursive: true, force: true });
-      if (byForce.length > 0) throw new Error(`had to be ended by force: ${byForce.join(', ')}`);
+      if (byForce.length > 0) throw new Error(`These nodes had to be killed: ${byForce.join(', ')}`);
     },
   };
 }

@@ -1,7 +1,4 @@
-/**
- * `sextet up` as a person uses it: six processes in front, keys through a client, Ctrl-C, and the same cluster again.
- * The programs are those of `bin/`.
- */
+/** Runs `sextet up` through `bin/` with real node processes: start, use, stop and restart. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster } from 'ioredis';
@@ -12,7 +9,7 @@ import { isWindows, Toolbox } from './toolbox/toolbox.js';
 const toolbox = new Toolbox();
 const onPosix = test.skipIf(isWindows);
 
-onPosix('six nodes come up, keep keys, go with Ctrl-C, and come back as the same nodes', async () => {
+onPosix('up starts six nodes that serve keys, stops them on Ctrl-C, and restarts them with the same IDs', async () => {
   const first = await toolbox.up('--port', '0');
   expect(first.out).toContain('The cluster is ready: 6 nodes, 3 primaries, all 16384 slots');
   const before = toolbox.status();
@@ -33,21 +30,21 @@ onPosix('six nodes come up, keep keys, go with Ctrl-C, and come back as the same
   expect(existsSync(join(toolbox.dir, 'running.json'))).toBe(false);
 
   const second = await toolbox.up();
-  expect(second.out).toContain('The cluster is back');
+  expect(second.out).toContain('The cluster is running again');
   const after = toolbox.status();
   expect(after.state).toBe('ok');
   expect(after.nodes.map(({ id, port }) => ({ id, port }))).toEqual(before.nodes.map(({ id, port }) => ({ id, port })));
 
-  expect(toolbox.run('up')).toMatchObject({ code: 1, err: expect.stringContaining('already runs') });
+  expect(toolbox.run('up')).toMatchObject({ code: 1, err: expect.stringContaining('already running') });
   expect(toolbox.run('down')).toMatchObject({ code: 0, out: expect.stringContaining('Stopped 6 nodes') });
-  expect(await second.ended).toBe(0); // it has seen all of them shut down
+  expect(await second.ended).toBe(0); // the foreground process exits when all nodes have shut down
   expect(toolbox.run('status').code).toBe(1);
 });
 
-/** Through a client that finds its way by itself, from one node. */
+/** Writes and reads keys with a cluster client that discovers the topology from one node. */
 async function writeAndReadKeys(port: number, count: number): Promise<void> {
   const cluster = new Cluster([{ host: '127.0.0.1', port }], { clusterRetryStrategy: () => null });
-  cluster.on('error', () => {}); // the commands tell it, too
+  cluster.on('error', () => {}); // failed commands reject with the same errors
   try {
     const keys = Array.from({ length: count }, (_, i) => `key:${i}`);
     expect(await Promise.all(keys.map((key) => cluster.set(key, `value of ${key}`)))).toEqual(Array(count).fill('OK'));
@@ -58,12 +55,12 @@ async function writeAndReadKeys(port: number, count: number): Promise<void> {
   }
 }
 
-onPosix('a node that dies: who took over, what starts it again, and that it is back', async () => {
+onPosix('up reports a killed node and its failover, and a second up restarts the node', async () => {
   const front = await toolbox.up('--port', '0');
   const [victim] = toolbox.status().nodes;
   process.kill(victim!.pid!, 'SIGKILL');
-  await front.says(`node-1 on port ${victim!.port} ended (signal SIGKILL). "`);
-  expect(front.err).not.toContain('Its last lines');
+  await front.says(`node-1 on port ${victim!.port} exited (signal SIGKILL). Run "`);
+  expect(front.err).not.toContain('Last lines of its log');
   expect(toolbox.status()).toMatchObject({
     state: 'degraded',
     problems: expect.arrayContaining([expect.stringContaining('node-1')]),
@@ -71,18 +68,18 @@ onPosix('a node that dies: who took over, what starts it again, and that it is b
   await front.says(`took over slots 0-5460 of node-1.`);
 
   const again = toolbox.run('up');
-  expect(again).toMatchObject({ code: 0, err: expect.stringContaining('Started node-1 again') });
-  await front.says('node-1 is back.');
+  expect(again).toMatchObject({ code: 0, err: expect.stringContaining('Restarted node-1') });
+  await front.says('Restarted node-1.');
   const after = toolbox.status();
   expect(after).toMatchObject({ state: 'ok', problems: [] });
   expect(after.nodes[0]).toMatchObject({ id: victim!.id, port: victim!.port, role: 'replica' });
 
   front.child.kill('SIGTERM');
   expect(await front.ended).toBe(1);
-  expect(after.nodes.filter(({ pid }) => isAlive(pid!))).toEqual([]); // the one that is back, too
+  expect(after.nodes.filter(({ pid }) => isAlive(pid!))).toEqual([]); // including the restarted node
 });
 
-test('in the background, on the ports that are free, with a password', () => {
+test('up --detach starts a password-protected cluster on free ports', () => {
   toolbox.dir = toolbox.another('detached');
   const started = toolbox.run(
     'up',
@@ -98,11 +95,11 @@ test('in the background, on the ports that are free, with a password', () => {
   );
   expect(started).toMatchObject({ code: 0, out: expect.stringContaining('--askpass') });
   expect(toolbox.status()).toMatchObject({ state: 'ok', slotsCovered: 16384 });
-  expect(toolbox.run('up', '--detach').code).toBe(0); // there already
+  expect(toolbox.run('up', '--detach').code).toBe(0); // already running
   expect(toolbox.run('down').code).toBe(0);
 });
 
-test('a mistyped setting leaves nothing behind', () => {
+test('up fails on an unknown directive and leaves no directory behind', () => {
   toolbox.dir = toolbox.another('mistyped');
   const started = toolbox.run('up', '--port', '0', '--config', 'maxmory=64mb', '--detach');
   expect(started.code).toBe(1);
@@ -110,7 +107,7 @@ test('a mistyped setting leaves nothing behind', () => {
   expect(existsSync(toolbox.dir)).toBe(false);
 });
 
-test('the log of a node opens in the words of redis, with nothing before them', () => {
+test('the log of a node starts with the Redis startup line', () => {
   toolbox.dir = toolbox.another('one');
   toolbox.run('up', '--port', '0', '--nodes', '1', '--replicas', '0', '--detach');
   toolbox.run('down');

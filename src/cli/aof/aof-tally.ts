@@ -1,13 +1,13 @@
 /**
- * Statistics of append-only files: how many commands of each kind, for which database, and how many bytes they take. A
- * SELECT counts for the database that it selects; in front of the first one the database is unknown.
+ * Counts the commands in append-only files and their bytes, by file, database and command name. A SELECT counts toward
+ * the database that it selects. The database is unknown before the first SELECT.
  */
 import type { Request } from '../../tools/aof-file.js';
 import { printable, printableBytes } from '../key-text.js';
 import type { Cell, Terminal } from '../terminal.js';
 
-const HEAD = ['file', 'database', 'command', 'times', 'bytes'];
-/** The most rows of the table: in a file that is no log, each command may be a different one. */
+const HEAD = ['file', 'database', 'command', 'count', 'bytes'];
+/** Limits the rows of the table. In a file that is not an AOF, every command name may be different. */
 const MOST_KINDS = 200;
 const NAME_CHARS = 32;
 
@@ -24,7 +24,7 @@ export class AofTally {
   private file = '';
   private database = '-';
 
-  /** Begins a file. Each selects its databases anew. */
+  /** Starts a new file. The selected database does not carry over from the previous file. */
   begin(file: string): void {
     this.file = file;
     this.database = '-';
@@ -49,7 +49,7 @@ export class AofTally {
     return sum;
   }
 
-  /** The table of all commands; null where there was none. */
+  /** Returns the table of commands, or null if no command was read. */
   table(terminal: Terminal): string | null {
     const rows = [...this.sums.values()].map(({ file, database, command, times, bytes }): Cell[] => [
       file,

@@ -1,12 +1,12 @@
 /**
- * Descriptions of damage in an append-only file, in the words of redis-check-aof where it has any.
+ * Formats AOF corruption errors, using the messages of redis-check-aof where it has one.
  *
- *   0x              1f: Expected \r\n, got: 6162          the offset, then what was there
+ *   0x              1f: Expected \r\n, got: 6162          the offset, then the error
  */
 import type { AofDamage } from '../../tools/aof-file.js';
 import { printableBytes } from '../key-text.js';
 
-/** The longest integer of C. */
+/** C's LONG_MAX, at which `strtol` saturates. */
 const LONG_MAX = 0x7fff_ffff_ffff_ffffn;
 
 const NO_EXEC = 'Reached EOF before reading EXEC for MULTI';
@@ -14,12 +14,13 @@ const NO_EXEC = 'Reached EOF before reading EXEC for MULTI';
 export interface Damaged {
   readonly name: string;
   readonly path: string;
-  /** True if a transaction is open where the file ends. */
+  /** True if the file ends inside a transaction. */
   readonly isInMulti: boolean;
 }
 
 /**
- * Describes a damage. Null where redis-check-aof only tells how far the file is sound: it ends in front of an argument.
+ * Returns the error message for corrupt data. Returns null if the file ends just before an argument, because
+ * redis-check-aof then reports only the length of the valid part.
  */
 export function describeDamage(damage: AofDamage, part: Damaged): string | null {
   if (damage.why === 'no-record') return `AOF ${part.name} format error`;
@@ -56,7 +57,7 @@ function missingWords(damage: Extract<AofDamage, { why: 'truncated' }>, isInMult
       return `Expected to read ${damage.expected} bytes, got ${damage.got} bytes`;
     case 'line':
       if (damage.found !== null) return lineEndWords(damage.found);
-      return isInMulti ? NO_EXEC : null; // redis-check-aof has no words for an end between two lines
+      return isInMulti ? NO_EXEC : null; // redis-check-aof prints nothing for EOF between two lines
   }
 }
 
@@ -64,7 +65,7 @@ function lineEndWords(found: readonly [number, number]): string {
   return `Expected \\r\\n, got: ${found.map(signedHex).join('')}`;
 }
 
-/** A byte as C prints a signed char by %02x: from 0x80 on it is a negative number of 32 bits. */
+/** Formats a byte as C's `%02x` formats a signed char: values from 0x80 are sign-extended to 32 bits. */
 function signedHex(byte: number): string {
   return byte < 0x80 ? byte.toString(16).padStart(2, '0') : `ffffff${byte.toString(16)}`;
 }

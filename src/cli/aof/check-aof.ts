@@ -1,12 +1,8 @@
 /**
- * `sextet check-aof FILE`: the commands in an append-only file, or in all files of a manifest, and the first damage.
+ * `sextet check-aof`: validates an append-only file, or all files of a manifest, and can truncate a corrupt tail.
  *
- *   sextet check-aof appendonlydir/appendonly.aof.manifest
- *   sextet check-aof --fix FILE                             asks, then cuts the last file behind its sound part
- *   sextet check-aof --truncate-to-timestamp SECONDS FILE   cuts what was written later (aof-timestamp-enabled)
- *
- * Lines, words and exit codes are those of redis-check-aof: 0 sound, empty or mended, 1 anything else. A base in RDB
- * form is looked through as by check-rdb. At the end stands a table of the commands that were found.
+ * The output and exit codes match redis-check-aof: 0 if the file is valid, empty or was repaired, otherwise 1. An RDB
+ * preamble is checked as by `check-rdb`. A table of the commands in the file follows the output.
  */
 import { basename, dirname, join } from 'node:path';
 import { createInterface } from 'node:readline/promises';
@@ -29,14 +25,14 @@ import type { Terminal } from '../terminal.js';
 import { AofTally } from './aof-tally.js';
 import { describeDamage } from './aof-words.js';
 
-/** Asks a question, and returns the line that is typed; an empty one where there is no terminal. */
+/** Prompts the user and returns the line entered, or an empty string if stdin is closed. */
 type Ask = (question: string) => Promise<string>;
 
-/** The result for a file; with `failed` the reason has been printed already. */
+/** The result of checking one file. For `failed`, the reason has already been printed. */
 type Verdict = 'sound' | 'empty' | 'cut' | 'cut-to-timestamp' | 'failed';
 
 interface Part {
-  /** The name in messages, and the path. */
+  /** The name to use in messages. */
   readonly name: string;
   readonly path: string;
   readonly isLast: boolean;
@@ -48,7 +44,7 @@ export function runCheckAof(told: CliOptions, terminal: Terminal): Promise<numbe
 
 export async function checkAof(told: CliOptions, terminal: Terminal, ask: Ask): Promise<number> {
   const path = fileOf(told);
-  if (told.fix && told.until !== null) throw new UsageError('either --fix or --truncate-to-timestamp');
+  if (told.fix && told.until !== null) throw new UsageError('--fix and --truncate-to-timestamp cannot be used together');
   const check = new Check(terminal, ask, told.fix, told.until);
   const isSound = kindOfFile(path) === 'manifest' ? await check.manifest(path) : await check.oldStyle(path);
   const table = check.tally.table(terminal);
@@ -63,7 +59,7 @@ async function askAtTerminal(question: string): Promise<string> {
   return '';
 }
 
-/** A timestamp that is too late, and the offset of its annotation. */
+/** The offset of a timestamp annotation that is past the limit or cannot be parsed. */
 interface Cut {
   readonly at: number;
   readonly why: 'later' | 'unreadable';
@@ -76,7 +72,7 @@ class Check {
     private readonly terminal: Terminal,
     private readonly ask: Ask,
     private readonly fixes: boolean,
-    /** The latest moment that is kept, in seconds. */
+    /** The value of --truncate-to-timestamp: the latest Unix time to keep, in seconds. */
     private readonly until: number | null,
   ) {}
 
@@ -117,7 +113,7 @@ class Check {
     return this.tell(`BASE AOF ${part.name}`, part.name, await this.one(part, form));
   }
 
-  /** Checks a single file, from the time before manifests. */
+  /** Checks a single-file AOF, the format used before Redis 7.0. */
   async oldStyle(path: string): Promise<boolean> {
     this.say('Start checking Old-Style AOF');
     const form = kindOfFile(path) === 'rdb' ? 'rdb' : 'commands';
@@ -157,10 +153,10 @@ class Check {
     });
     const isWhole = await walk(file, this.terminal);
     if (cut !== null) return this.cutToTimestamp(part, cut);
-    return isWhole ? this.judge(part, file) : 'failed'; // a file that was not read to its end is never cut
+    return isWhole ? this.judge(part, file) : 'failed'; // never truncate a file that was only partly read
   }
 
-  /** The place at which to cut the file; null as long as everything behind the annotation stays. */
+  /** Returns where to truncate the file, or null if the commands after this annotation are kept. */
   private cutAt(text: string, at: number): Cut | null {
     if (this.until === null || !text.startsWith('#TS:')) return null;
     const seconds = /^#TS:\s*([+-]?\d+)\r$/.exec(text)?.[1];
@@ -196,7 +192,8 @@ class Check {
     this.say(`AOF analyzed: filename=${part.name}, ${facts}`);
     if (lost === 0) return 'sound';
     const other = soundUpTo === 0 ? otherKindOf(part.path) : null;
-    if (other !== null) return this.failed(`${other} Nothing of it can be mended.`); // --fix would empty it
+    // --fix would truncate a file of another format to zero bytes.
+    if (other !== null) return this.failed(`${other} It cannot be repaired.`);
     if (this.fixes) return this.fix(part, bytes, soundUpTo);
     return this.failed(`AOF ${part.name} is not valid. Use the --fix option to try fixing it.`);
   }

@@ -1,6 +1,6 @@
 /**
- * `sextet up` while its cluster runs: reports what happens to the nodes, restarts those that another command asks for,
- * and stops all of them at the end.
+ * Supervises the cluster while `sextet up` runs in the foreground: reports node exits and failovers, restarts nodes
+ * when another `sextet up` requests it, and stops all nodes on exit.
  */
 import type { RunningCluster } from '../../tools/cluster.js';
 import type { Member } from '../../tools/folder.js';
@@ -9,7 +9,7 @@ import { type Succession, successionOf } from '../../tools/running/succession.js
 import { counted } from '../../tools/trouble.js';
 import type { Terminal } from '../terminal.js';
 
-/** Delays the answer until this process ends: then whoever asked can use the folder. */
+/** Never resolves. The requesting process waits until this one exits, and can then claim the directory. */
 const UNTIL_WE_END = new Promise<never>(() => {});
 
 export class Front {
@@ -21,11 +21,11 @@ export class Front {
     private readonly cluster: RunningCluster,
     private readonly terminal: Terminal,
     private readonly signal: AbortSignal,
-    /** The command that starts a node again, as it can be typed. */
+    /** The shell command that restarts a stopped node. */
     private readonly remedy: string,
   ) {}
 
-  /** Waits until the user asks for the end, or no node is left. Returns the exit code. */
+  /** Waits for a stop request or for the last node to exit, then stops the cluster. Returns the exit code. */
   async stay(): Promise<number> {
     const { cluster, terminal, signal } = this;
     const empty = new Promise<void>((resolve) => (this.allGone = resolve));
@@ -34,18 +34,18 @@ export class Front {
     if (typeof signal.reason === 'string') terminal.note(`\n${signal.reason}`);
     if (signal.aborted) terminal.note(`\nStopping ${counted(this.running().length, 'node', 'nodes')}`);
     const byForce = await cluster.stop();
-    for (const name of byForce) terminal.note(`${name} did not stop by itself and was ended; its log tells more.`);
+    for (const name of byForce) terminal.note(`${name} did not shut down and was killed. See its log for details.`);
     return this.failures + byForce.length === 0 ? 0 : 1;
   }
 
-  /** Restarts the nodes that have ended, and returns their names. Requests are served one after the other. */
+  /** Restarts the nodes that have exited and returns their names. Concurrent calls run one at a time. */
   bringBack(): Promise<readonly string[]> {
     const done = this.bringingBack.then(async () => {
       if (this.signal.aborted || this.running().length === 0) await UNTIL_WE_END;
       const back = await this.cluster.bringBack({ step: () => {}, note: () => {} });
       for (const node of back) void this.watch(node);
       const names = back.map(({ member }) => member.name);
-      if (names.length > 0) this.terminal.note(`${names.join(', ')} ${names.length === 1 ? 'is' : 'are'} back.`);
+      if (names.length > 0) this.terminal.note(`Restarted ${names.join(', ')}.`);
       return names;
     });
     this.bringingBack = done.catch(() => {});
@@ -62,13 +62,13 @@ export class Front {
     if (code !== 0) this.failures++;
     const who = `${node.member.name} on port ${node.member.port}`;
     if (code === 0) this.terminal.note(`${who} was shut down.`);
-    else this.terminal.note(`${who} ended (${describeEnding({ code, signal })}). ${this.remedy} starts it again.`);
-    // a killed node could not log why: its last lines would tell how it began
-    if (code !== 0 && signal !== 'SIGKILL') this.terminal.note(`Its last lines:\n${node.lastWords(LAST_WORDS)}`);
+    else this.terminal.note(`${who} exited (${describeEnding({ code, signal })}). Run ${this.remedy} to restart it.`);
+    // After SIGKILL the log has no reason for the exit; its tail would only show the startup lines.
+    if (code !== 0 && signal !== 'SIGKILL') this.terminal.note(`Last lines of its log:\n${node.lastWords(LAST_WORDS)}`);
     if (this.running().length === 0) return this.allGone();
     const succession = await successionOf(node.member, () => this.running(), this.cluster.login);
     if (succession === null || this.signal.aborted || this.running().length === 0) return;
-    if (code === 0 && succession.kind !== 'taken-over') return; // the others may be shutting down, too
+    if (code === 0 && succession.kind !== 'taken-over') return; // the other nodes may be shutting down too
     this.terminal.note(describeSuccession(node.member, succession));
   }
 }
@@ -78,9 +78,9 @@ function describeSuccession({ name }: Member, succession: Succession): string {
     case 'taken-over':
       return `${succession.by.name} on port ${succession.by.port} took over slots ${succession.slots} of ${name}.`;
     case 'no-heir':
-      return `${name} had no replica: nobody serves slots ${succession.slots}.`;
+      return `${name} had no replica, so no node serves slots ${succession.slots}.`;
     case 'was-replica':
-      return `${name} was a replica${succession.primary ? ` of ${succession.primary.name}` : ''}: no slot is affected.`;
+      return `${name} was a replica${succession.primary ? ` of ${succession.primary.name}` : ''}, so no slots are affected.`;
   }
 }
 

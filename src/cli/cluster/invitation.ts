@@ -1,5 +1,5 @@
 /**
- * How clients come to a cluster, as lines that can be typed as they stand: shown when it is up.
+ * Builds the connection examples that `sextet up` prints for common clients. Each can be copied and run unchanged.
  *
  *    redis-cli -c -p 7000 --tls --cacert sextet-data/tls/ca.crt
  */
@@ -7,10 +7,10 @@ import type { RunningCluster } from '../../tools/cluster.js';
 import { authorityIn } from '../../tools/tls/local.js';
 import { quoted, shortest } from './typed.js';
 
-/** A line, and a comment that says whose it is where that is not plain. */
+/** A line of code and an optional comment that names the client library. */
 export type Way = readonly [line: string, comment: string];
 
-/** `here`: the folder in which they are typed. */
+/** File paths in the examples are relative to `cwd` where possible. */
 export function waysIn({ description, folder, login }: RunningCluster, here: string): readonly Way[] {
   const port = description.members[0]?.port;
   const isLocked = login.password !== null;
@@ -26,7 +26,7 @@ export function waysIn({ description, folder, login }: RunningCluster, here: str
   const defaults = `{ ${password}socket: { tls: true, ca } }`;
   return [
     [`redis-cli -c -p ${port} --tls --cacert ${quoted(authority)}${isLocked ? ' --askpass' : ''}`, ''],
-    [`const ca = readFileSync(${JSON.stringify(authority)})`, '// for the next two'],
+    [`const ca = readFileSync(${JSON.stringify(authority)})`, '// used by the next two lines'],
     [
       `new Redis.Cluster([{ host: '127.0.0.1', port: ${port} }], { redisOptions: { ${password}tls: { ca } } })`,
       '// ioredis',

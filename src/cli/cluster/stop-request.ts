@@ -1,15 +1,15 @@
 /**
- * Reasons to end a command that stays in the foreground: a signal, or the end of the process that started it. A test
- * runner that is killed, or an `npm start`, cannot pass a signal on.
+ * Detects when a foreground command should stop: on a signal, or when its parent process exits. The second case is
+ * needed because a killed test runner or `npm start` cannot forward a signal.
  */
 import { readFileSync } from 'node:fs';
 
 const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGBREAK'] as const;
-/** npm passes a Ctrl-C on that the terminal has already delivered; a person needs longer to press it again. */
+/** npm forwards a Ctrl-C that the terminal has already delivered. Signals this close together count as one. */
 const SAME_KEYPRESS_MS = 500;
 const LOOK_AT_PARENT_MS = 500;
 
-/** The first signal asks for an orderly stop, a second one ends everything at once. */
+/** The first signal aborts the returned controller for a graceful stop. A second signal exits immediately. */
 export function catchStopSignals(): AbortController {
   const controller = new AbortController();
   let askedAt = 0;
@@ -23,10 +23,10 @@ export function catchStopSignals(): AbortController {
   return controller;
 }
 
-/** Calls back when the process that started this one has ended. */
+/** Calls `callback` when the parent process has exited. */
 export function whenParentGoes(callBack: () => void): void {
   const before = parents();
-  if (before.length === 0) return; // it ended before we looked: we were put into the background
+  if (before.length === 0) return; // the parent has already exited, so this process runs in the background
   const timer = setInterval(() => {
     if (parents().join() === before.join()) return;
     clearInterval(timer);
@@ -36,11 +36,12 @@ export function whenParentGoes(callBack: () => void): void {
 }
 
 /**
- * The processes above this one whose end is ours. If its parent ends, a process gets another one.
+ * Returns the PIDs of the ancestors whose exit should stop this process. An exit shows as a change in this list,
+ * because an orphaned process is reparented.
  *
- *     test runner ─▶ npm ─▶ sh ─▶ this        all three
- *     a shell     ─▶ npm ─▶ sh ─▶ this        npm and its shell: `npx sextet up &` outlives the script it stands in
- *     anything    ─▶ this                     that one
+ *     test runner ─▶ npm ─▶ sh ─▶ sextet      all three
+ *     shell       ─▶ npm ─▶ sh ─▶ sextet      npm and sh, so that `npx sextet up &` outlives its script
+ *     any process ─▶ sextet                   that process
  */
 function parents(): number[] {
   const found: number[] = [];
@@ -62,6 +63,6 @@ function lookUp(pid: number): { name: string; parent: number } {
     const end = stat.lastIndexOf(')');
     return { name: stat.slice(stat.indexOf('(') + 1, end), parent: Number(stat.slice(end + 2).split(' ')[1]) };
   } catch {
-    return { name: '', parent: 0 }; // no /proc: only the nearest one is watched
+    return { name: '', parent: 0 }; // without /proc, only the direct parent is watched
   }
 }

@@ -1,19 +1,20 @@
 /**
- * Commands in the form in which the user can type them: `sextet down` where there is a `sextet`, `npx sextet down` in a
- * project that has it, else by the path of the program; with `--dir` where the folder is not the usual one.
+ * Formats the commands that messages suggest, so that they work in the user's shell: `sextet down` if it is on PATH,
+ * `npx sextet down` in a project that depends on it, otherwise `node path/to/sextet.js down`. Adds `--dir` for a
+ * directory other than the default.
  *
- * npm changes both for what it runs: PATH has the programs of the project, and the current folder is that of
- * package.json. The terminal behind it knows nothing of that.
+ * npm adds the project's binaries to PATH and changes to the directory of package.json. The user's shell has neither
+ * change, so both are undone here.
  */
 import { existsSync, realpathSync } from 'node:fs';
 import { delimiter, dirname, isAbsolute, join, relative, resolve } from 'node:path';
 import { DEFAULT_DIR } from '../arguments.js';
 
-/** The place where the user types. */
+/** The shell from which the user started this program. */
 export interface Desk {
   readonly here: string;
   readonly environment: NodeJS.ProcessEnv;
-  /** The folder of this package. */
+  /** The root directory of this package. */
   readonly root: string;
 }
 
@@ -21,12 +22,12 @@ export function deskOf(root: string): Desk {
   return { here: whereTyped(process.cwd(), process.env), environment: process.env, root };
 }
 
-/** `npm start` runs in the folder of package.json, and notes where it was typed. */
+/** Returns the user's working directory. `npm start` runs in the directory of package.json and sets INIT_CWD. */
 export function whereTyped(current: string, { npm_package_json, INIT_CWD }: NodeJS.ProcessEnv): string {
   return INIT_CWD && npm_package_json && dirname(npm_package_json) === current ? INIT_CWD : current;
 }
 
-/** `typed(desk, 'down', folder.path)`: "npx sextet down --dir 'my data'". */
+/** Formats a subcommand for a cluster directory, for example `npx sextet down --dir 'my data'`. */
 export function typed(desk: Desk, command: string, folder: string): string {
   const isUsual = !desk.environment.SEXTET_DIR && resolve(desk.here, DEFAULT_DIR) === folder;
   const dir = isUsual ? '' : ` --dir ${quoted(shortest(folder, desk.here))}`;
@@ -44,7 +45,7 @@ export function program(desk: Desk): string {
   return `node ${quoted(shortest(bin, desk.here))}`;
 }
 
-/** Folders that npm puts in front of PATH for what it runs. */
+/** True for the directories that npm prepends to PATH when it runs a script. */
 function isOfNpm(folder: string): boolean {
   return /[\\/](node_modules[\\/]\.bin|node-gyp-bin)[\\/]?$/.test(folder);
 }
@@ -54,20 +55,20 @@ function leadsTo(link: string, program: string): boolean {
   return existsSync(link) && realpathSync(link) === realpathSync(program);
 }
 
-/** The folder of the project, found as npm does: the nearest one with a package.json or with packages. */
+/** Finds the project root as npm does: the nearest directory that contains package.json or node_modules. */
 function projectAt(folder: string): string | null {
   if (existsSync(join(folder, 'package.json')) || existsSync(join(folder, 'node_modules'))) return folder;
   return dirname(folder) === folder ? null : projectAt(dirname(folder));
 }
 
-/** A path as one would type it in a folder. */
+/** Returns `path` relative to `cwd` if it is inside `cwd`, otherwise unchanged. */
 export function shortest(path: string, here: string): string {
   const fromHere = relative(here, path);
   if (fromHere === '') return '.';
   return fromHere.startsWith('..') || isAbsolute(fromHere) ? path : fromHere;
 }
 
-/** Quotes a word for a shell of the system. */
+/** Quotes an argument for the platform's shell, if it needs quoting. */
 export function quoted(word: string): string {
   if (/^[\w@%+=:,./\\-]+$/.test(word) && (process.platform === 'win32' || !word.includes('\\'))) return word;
   return process.platform === 'win32' ? `"${word}"` : `'${word.replaceAll("'", "'\\''")}'`;

@@ -1,8 +1,9 @@
 /**
- * `sextet status --watch`: the same view for as long as somebody looks at it.
+ * `sextet status --watch`: polls the cluster status and prints changes.
  *
- *    a terminal   the whole view, drawn anew when something changes, on a screen of its own; the last one stays
- *    a pipe       a line for each thing that changes, with its time; with --json an object for each change
+ *    terminal   redraws the full view on the alternate screen, and prints the last view on exit
+ *    pipe       prints a timestamped line for each change
+ *    --json     prints a JSON object for each change
  */
 import { formatRanges, SLOT_COUNT } from '../../tools/plan.js';
 import { pause } from '../../tools/wait.js';
@@ -13,26 +14,26 @@ import { catchStopSignals } from './stop-request.js';
 
 export interface Views {
   whole(status: Status): string;
-  /** Null if it was not asked for. */
+  /** Null without --json. */
   readonly json: ((status: Status) => string) | null;
 }
 
 const LOOK_EVERY_MS = 500;
 
-/** Shows the status until Ctrl-C. Returns the last one. */
+/** Shows the status until Ctrl-C, and returns the last status. */
 export async function watch(look: () => Promise<Status>, terminal: Terminal, views: Views): Promise<Status> {
   const { signal } = catchStopSignals();
   const aborted = new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }));
   const isLive = terminal.isLive && views.json === null;
   let before: Status | null = null;
   let shown = '';
-  let last = await look(); // says what is wrong before anything is drawn
+  let last = await look(); // throws before the screen is switched if there is no cluster
   if (isLive) terminal.openScreen();
   try {
     while (!signal.aborted && !terminal.isGone) {
       const text = views.json?.(last) ?? views.whole(last);
       if (text !== shown) {
-        if (isLive) terminal.redraw(`${text}\n\n  Ctrl-C ends this view; the nodes run on.`);
+        if (isLive) terminal.redraw(`${text}\n\n  Press Ctrl-C to stop watching. The nodes keep running.`);
         else terminal.say(views.json ? text : changesIn(last, before).join('\n'));
         shown = text;
         before = last;
@@ -47,7 +48,7 @@ export async function watch(look: () => Promise<Status>, terminal: Terminal, vie
   return last;
 }
 
-/** The state and each node that is not as it was; at first, all of them. */
+/** Returns the status lines that differ from `before`, each with a timestamp. Returns all lines if `before` is null. */
 export function changesIn(status: Status, before: Status | null): string[] {
   const nodes = linesOf(status);
   const earlier = before === null ? [] : linesOf(before);
@@ -64,7 +65,7 @@ function linesOf(status: Status): string[] {
 
 function describe({ member, line }: Shown, all: readonly Shown[]): string {
   const who = `${member.name} on port ${member.port}:`;
-  if (line === null) return `${who} does not answer`;
+  if (line === null) return `${who} unreachable`;
   if (line.role === 'replica') return `${who} replica of ${nameOf(line.primaryId, all)}`;
   return `${who} primary of ${line.slots.length === 0 ? 'no slots' : formatRanges(line.slots)}`;
 }

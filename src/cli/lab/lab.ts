@@ -1,9 +1,6 @@
 /**
- * `sextet lab`: the page on which one sees a cluster think, served from this machine until Ctrl-C.
- *
- *   sextet lab                     a cluster in the browser, on virtual time
- *   sextet lab LINK                the same at the moment of a link
- *   sextet lab --port 7000         a cluster that really runs; also of other machines, as `doctor` takes them
+ * `sextet lab`: serves the lab on 127.0.0.1 until Ctrl-C. The page simulates a cluster in the browser or, given an
+ * address, shows a running cluster.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -22,7 +19,7 @@ import { PageServer } from './page-server.js';
 
 export async function runLab(told: CliOptions, terminal: Terminal, root: string): Promise<number> {
   const { doors, others } = doorsOf(told);
-  if (doors.length > 0 && others.length > 0) throw new UsageError(`"${others.join(' ')}" is no address`);
+  if (doors.length > 0 && others.length > 0) throw new UsageError(`"${others.join(' ')}" is not an address`);
   const link = fragmentOf(others);
   const folder = join(root, 'dist', 'lab');
   if (!existsSync(join(folder, 'index.html'))) throw new UserError(howToBuild(root));
@@ -32,9 +29,9 @@ export async function runLab(told: CliOptions, terminal: Terminal, root: string)
   const address = `${await listen(server, told.pagePort ?? 0)}${desk === null ? link : `#live=${desk.key}`}`;
   const stopRequest = catchStopSignals();
   whenParentGoes(() => stopRequest.abort());
-  terminal.say(`\n  The lab is at ${terminal.paint('bold', address)}`);
-  terminal.say(`  ${terminal.paint('bold', 'Ctrl-C')} ends it.`);
-  // Where the answer goes to a file or a pipe there is nobody to look at a page.
+  terminal.say(`\n  The lab is running at ${terminal.paint('bold', address)}`);
+  terminal.say(`  Press ${terminal.paint('bold', 'Ctrl-C')} to stop it.`);
+  // Redirected output suggests a script, which does not need a browser.
   if (!told.noOpen && terminal.isLive) openBrowser(address);
   await aborted(stopRequest.signal);
   server.close();
@@ -45,7 +42,7 @@ export async function runLab(told: CliOptions, terminal: Terminal, root: string)
 function fragmentOf(words: readonly string[]): string {
   const [link, ...more] = words;
   if (link === undefined) return '';
-  if (more.length > 0) throw new UsageError(`one link at a time: what is "${more.join(' ')}"`);
+  if (more.length > 0) throw new UsageError(`expected one link, got the extra argument "${more.join(' ')}"`);
   const read = readLink(link);
   if ('wrong' in read) throw new UsageError(read.wrong.slice(0, -1));
   return `#${link.slice(link.indexOf('#') + 1).trim()}`;
@@ -53,7 +50,7 @@ function fragmentOf(words: readonly string[]): string {
 
 function howToBuild(root: string): string {
   const folder = shortest(root, deskOf(root).here);
-  return `The page is not built yet: "npm run build:lab${folder === '.' ? '' : ` --prefix ${quoted(folder)}`}" makes it`;
+  return `The lab has not been built. Run "npm run build:lab${folder === '.' ? '' : ` --prefix ${quoted(folder)}`}" first.`;
 }
 
 async function listen(server: PageServer, port: number): Promise<string> {
@@ -61,8 +58,8 @@ async function listen(server: PageServer, port: number): Promise<string> {
     return await server.listen(port);
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
-    if (code !== 'EADDRINUSE') throw new UserError(`The page cannot have port ${port}: ${message}`);
-    throw new UserError(`Port ${port} is taken by ${await whoHolds(port)}: leave --page-port away to get a free one`);
+    if (code !== 'EADDRINUSE') throw new UserError(`Cannot serve the lab on port ${port}: ${message}`);
+    throw new UserError(`Port ${port} is in use by ${await whoHolds(port)}. Omit --page-port to use a free port.`);
   }
 }
 

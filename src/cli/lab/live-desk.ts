@@ -1,12 +1,12 @@
 /**
- * The counter at which the page of this server hears of a running cluster, and gives orders to it.
+ * The HTTP API through which the lab's page observes and controls a running cluster.
  *
- *   GET  live?key=…                   views, as server-sent events
- *   POST live?key=…  {"deed": …}      does it; the text is that of a link
- *   POST live?key=…  {"question": …}  the answer
+ *   GET  live?key=…                   streams views of the cluster as server-sent events
+ *   POST live?key=…  {"deed": …}      performs an action, encoded as in a lab link
+ *   POST live?key=…  {"question": …}  returns the explanation of a cluster, node or slot
  *
- * The key stands behind `#` in the address that the terminal shows: no browser tells that part to anybody but the page.
- * So neither other pages nor other users of this machine have it.
+ * The access key is in the fragment (`#…`) of the URL printed in the terminal. Browsers do not send the fragment to any
+ * server, so other pages and other users of this machine cannot learn it.
  */
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -30,14 +30,14 @@ export class LiveDesk implements Annex {
     const given = Buffer.from(new URLSearchParams(url.split('?')[1]).get('key') ?? '');
     const key = Buffer.from(this.key);
     if (given.length !== key.length || !timingSafeEqual(given, key))
-      return refuse(response, 403, 'This needs the whole address that the terminal shows.');
+      return refuse(response, 403, 'Missing or invalid access key. Open the full URL printed in the terminal.');
     if (method === 'GET') return this.stream(response);
-    if (method !== 'POST') return refuse(response, 405, 'Views are GET, orders are POST.');
-    // A browser says with each POST whose page it is from; one of another page has been refused before.
+    if (method !== 'POST') return refuse(response, 405, 'Only GET and POST are allowed.');
+    // Browsers send Origin with every POST. PageServer has already rejected foreign origins.
     if (headers.origin === undefined || headers['content-type'] !== JSON_TYPE)
-      return refuse(response, 403, 'Orders come from the page alone.');
+      return refuse(response, 403, 'Only the lab page may send POST requests.');
     const order = await read(request);
-    if (order === null) return refuse(response, 400, 'This is no order.');
+    if (order === null) return refuse(response, 400, 'Invalid request body.');
     response.writeHead(200, { 'Content-Type': JSON_TYPE });
     response.end(JSON.stringify(await this.perform(order)));
   }
@@ -73,7 +73,7 @@ async function read(request: IncomingMessage): Promise<Order | null> {
     }
     return orderOf(JSON.parse(text));
   } catch {
-    return null; // it is no JSON, or broke off
+    return null; // invalid JSON, or the request was aborted
   }
 }
 

@@ -1,12 +1,12 @@
 /**
- * Serves the page of the lab to the browsers of this machine, and to nobody else.
+ * The HTTP server for the lab's static files. It serves only browsers on this machine.
  *
- *   another machine                          the port is open on 127.0.0.1 only
- *   a name that was made to lead here        Host is another one: refused (DNS rebinding)
- *   a script from elsewhere in our page      Content-Security-Policy: nothing but what this server has
- *   a path out of the folder                 a file is served if the list of the folder has it
+ *   remote access        it listens on 127.0.0.1 only
+ *   DNS rebinding        it rejects requests with any other Host header
+ *   script injection     the Content-Security-Policy allows only this origin
+ *   path traversal       it serves only files that appear in the directory listing
  *
- * Nothing is kept by a browser: the next start has another port anyway, and a page that was built anew is seen at once.
+ * Caching is disabled, so that a rebuilt page shows immediately. The port usually changes on each start anyway.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type OutgoingHttpHeaders, type ServerResponse } from 'node:http';
@@ -30,7 +30,7 @@ const TYPES: Readonly<Record<string, string>> = {
   '.woff2': 'font/woff2',
 };
 
-/** Scripts run in Lua's WebAssembly, and the cluster in a worker of the page. */
+/** Lua scripts need WebAssembly, and the simulated cluster runs in a web worker. */
 const POLICY = [
   "default-src 'none'",
   "script-src 'self' 'wasm-unsafe-eval'",
@@ -53,7 +53,7 @@ const HEADERS: OutgoingHttpHeaders = {
   'Cache-Control': 'no-store',
 };
 
-/** Answers what is not in the folder. */
+/** A handler for a path that is not a static file. */
 export interface Annex {
   readonly path: string;
   answer(request: IncomingMessage, response: ServerResponse): Promise<void>;
@@ -67,7 +67,7 @@ export class PageServer {
     private readonly annex: Annex | null,
   ) {}
 
-  /** Opens a port, any free one for 0. Returns the address of the page; rejects where the port is taken. */
+  /** Listens on `port`, or on a free port if it is 0. Resolves to the page's URL; rejects if the port is in use. */
   listen(port: number): Promise<string> {
     return new Promise((resolve, reject) => {
       this.server.once('error', reject);
@@ -88,28 +88,29 @@ export class PageServer {
     for (const [name, value] of Object.entries(HEADERS)) response.setHeader(name, value ?? '');
     const hosts = hostsOf(this.port);
     const { method = '', headers } = request;
-    if (!hosts.includes(headers.host ?? '')) return refuse(response, 403, `The lab is at http://${hosts[0]}/ only.`);
+    if (!hosts.includes(headers.host ?? ''))
+      return refuse(response, 403, `The lab is available only at http://${hosts[0]}/.`);
     const isFromElsewhere = headers.origin !== undefined && !hosts.some((host) => headers.origin === `http://${host}`);
-    if (isFromElsewhere) return refuse(response, 403, 'Other pages get nothing here.');
+    if (isFromElsewhere) return refuse(response, 403, 'Cross-origin requests are not allowed.');
     const path = pathOf(request);
     if (path === this.annex?.path) return void this.annex.answer(request, response);
-    if (method !== 'GET' && method !== 'HEAD') return refuse(response, 405, 'There are only files here.');
+    if (method !== 'GET' && method !== 'HEAD') return refuse(response, 405, 'Only GET and HEAD are allowed.');
     const name = path === '' ? FRONT : path;
     const bytes = read(this.folder, name);
-    if (bytes === null) return refuse(response, 404, 'There is no such file.');
+    if (bytes === null) return refuse(response, 404, 'File not found.');
     const type = TYPES[extname(name)] ?? 'application/octet-stream';
     response.writeHead(200, { 'Content-Type': type, 'Content-Length': bytes.length });
     response.end(method === 'HEAD' ? undefined : bytes);
   }
 }
 
-/** Names by which a browser calls this server. It leaves the usual port away. */
+/** Returns the accepted values of the Host header. Browsers omit port 80. */
 function hostsOf(port: number): string[] {
   const names = [LOCALHOST, 'localhost'];
   return [...names.map((name) => `${name}:${port}`), ...(port === 80 ? names : [])];
 }
 
-/** The path without `/` in front; one that cannot be read is the name of no file. */
+/** Returns the decoded path without its leading slash. An undecodable path is returned as is and matches no file. */
 function pathOf({ url = '/' }: IncomingMessage): string {
   const [path = ''] = url.split('?');
   try {
@@ -124,7 +125,7 @@ export function refuse(response: ServerResponse, status: number, sentence: strin
   response.end(`${sentence}\n`);
 }
 
-/** A file of the folder; null if its list does not have it, or while it is built anew. */
+/** Reads a file in `dir`. Returns null if the listing does not contain it or the directory is being rebuilt. */
 function read(folder: string, name: string): Buffer | null {
   try {
     const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());

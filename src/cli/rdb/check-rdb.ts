@@ -1,11 +1,8 @@
 /**
- * `sextet check-rdb FILE`: what stands in an RDB file, and where it is damaged first.
+ * `sextet check-rdb`: validates an RDB file and reports the first corruption. It never modifies the file.
  *
- *   [offset 0] Checking RDB file dump.rdb        lines, words and exit codes as redis-check-rdb has them: 0 sound,
- *   …                                            1 damaged or unreadable
- *   database  form   keys …                      and a table of what was found, up to the damage if there is one
- *
- * The file is only read.
+ * The output and exit codes match redis-check-rdb: 0 if the file is valid, 1 if it is corrupt or unreadable. A table of
+ * the keys read before any corruption follows the output.
  */
 import { describeType, type RdbDamage, RdbFile } from '../../tools/rdb/rdb-file.js';
 import type { CliOptions } from '../arguments.js';
@@ -20,11 +17,11 @@ export async function runCheckRdb(told: CliOptions, terminal: Terminal): Promise
   const file = await sayRdb(fileOf(told), terminal);
   if (file === null) return 1;
   const { damage, trailingBytes } = file;
-  if (trailingBytes > 0) terminal.say(`\n[info] ${trailingBytes} bytes behind the end of the RDB file`);
+  if (trailingBytes > 0) terminal.say(`\n[info] ${trailingBytes} bytes after the end of the RDB file`);
   return damage === null ? 0 : 1;
 }
 
-/** Looks through the file, or the part of it that is an RDB file, and reports on it; null if the reader went away. */
+/** Checks an RDB file, or the RDB preamble of an AOF, and prints the report. Returns null if stdout was closed. */
 export async function sayRdb(path: string, terminal: Terminal): Promise<RdbFile | null> {
   const tally = new Tally(Date.now());
   const note = (offset: number, text: string): void => terminal.say(`[offset ${offset}] ${printableBytes(text)}`);
@@ -35,23 +32,23 @@ export async function sayRdb(path: string, terminal: Terminal): Promise<RdbFile 
   if (damage === null) note(file.endsAt, '\\o/ RDB looks OK! \\o/');
   else sayDamage(damage, terminal);
   if (damage !== null && file.otherKind !== null) terminal.say(`[info] ${printable(file.otherKind)}`);
-  if (file.isPacked) terminal.say('[info] packed with gzip: offsets are those of what is packed');
+  if (file.isPacked) terminal.say('[info] compressed with gzip: offsets refer to the uncompressed data');
   terminal.say(`[info] ${tally.keys} keys read`);
   terminal.say(`[info] ${tally.mortals} expires`);
   terminal.say(`[info] ${tally.expired} already expired`);
-  if (file.libraries > 0) terminal.say(`[info] ${file.libraries} libraries of functions`);
-  if (file.emptyKeys > 0) terminal.say(`[info] ${file.emptyKeys} empty keys, which loading leaves out`);
+  if (file.libraries > 0) terminal.say(`[info] ${file.libraries} function libraries`);
+  if (file.emptyKeys > 0) terminal.say(`[info] ${file.emptyKeys} empty keys, which are skipped on load`);
   for (const line of describeUnloadable(tally)) terminal.say(`[info] ${line}`);
   if (tally.keys > 0) terminal.say(`\n${tallyTable(tally, terminal)}`);
   return file;
 }
 
 function sayDamage({ reason, offset, doing, isForeign, key }: RdbDamage, terminal: Terminal): void {
-  terminal.say(isForeign ? '--- NO DAMAGE, BUT NOT KNOWN HERE ---' : '--- RDB ERROR DETECTED ---');
+  terminal.say(isForeign ? '--- NOT CORRUPT, BUT NOT SUPPORTED BY SEXTET ---' : '--- RDB ERROR DETECTED ---');
   terminal.say(`[offset ${offset}] ${printable(reason)}`);
   terminal.say(`[additional info] While doing: ${doing}`);
   if (key === null) return;
   terminal.say(`[additional info] Reading key '${shownKey(key.key, KEY_CHARS)}'`);
   terminal.say(`[additional info] Reading type ${describeType(key.rdbType)}`);
-  terminal.say(`[additional info] All before offset ${key.offset}, where this key begins, was read`);
+  terminal.say(`[additional info] This key starts at offset ${key.offset}; all earlier data was read`);
 }

@@ -1,8 +1,4 @@
-/**
- * The report of `sextet rdb --stats`: a few sums, and tables of what takes the most memory.
- *
- *   what kinds of keys there are · the largest keys · names that begin alike · when keys die · the largest slots
- */
+/** The report of `sextet rdb --stats`: totals, then memory usage by type, key, key prefix, TTL and slot. */
 import type { RdbKey, RdbListener } from '../../tools/rdb/rdb-file.js';
 import { headOf, shownKey } from '../key-text.js';
 import { allInRedis, LIFETIMES, type Sum, Tally, tallyTable, weightOf } from './rdb-tally.js';
@@ -10,7 +6,7 @@ import type { Cell, Terminal } from '../terminal.js';
 
 const KEY_CHARS = 60;
 
-/** Keeps the largest keys of many, without the others. */
+/** Keeps the `count` largest keys seen so far. */
 class Heaviest {
   private readonly kept: RdbKey[] = [];
 
@@ -54,16 +50,16 @@ export class RdbReport implements RdbListener {
   text(terminal: Terminal): string {
     const { tally, top } = this;
     const { keys, mortals, expired, bytes, memory } = tally;
-    const sums = `${keys} keys, ${bytes} bytes in the file, ${memory} in memory; ${mortals} expire, ${expired} have`;
+    const sums = `${keys} keys, ${bytes} bytes in the file, ${memory} bytes in memory; ${mortals} with a TTL, ${expired} already expired`;
     if (keys === 0) return sums;
-    const inRedis = `about ${allInRedis(tally)} in redis-server 7.0, its tables included${ofEstimates(tally)}`;
+    const inRedis = `about ${allInRedis(tally)} bytes in redis-server 7.0, including its hash tables${ofEstimates(tally)}`;
     const parts = [`${sums}\n${inRedis}`, tallyTable(tally, terminal)];
     if (top > 0) {
-      parts.push(`the largest keys\n${this.keyTable(terminal)}`);
-      parts.push(`by the beginning of the name\n${this.sumTable('begins with', this.prefixRows(), terminal)}`);
+      parts.push(`Largest keys\n${this.keyTable(terminal)}`);
+      parts.push(`By key prefix\n${this.sumTable('prefix', this.prefixRows(), terminal)}`);
     }
-    parts.push(`by when they expire\n${this.sumTable('expires', this.lifetimeRows(), terminal)}`);
-    if (top > 0) parts.push(`the largest slots\n${this.slotTable(terminal)}`);
+    parts.push(`By expiry time\n${this.sumTable('expires', this.lifetimeRows(), terminal)}`);
+    if (top > 0) parts.push(`Largest slots\n${this.slotTable(terminal)}`);
     return parts.join('\n\n');
   }
 
@@ -103,7 +99,7 @@ export class RdbReport implements RdbListener {
       String(keys),
       name,
     ]);
-    return terminal.table(['memory', 'of all', 'keys', title], cells);
+    return terminal.table(['memory', 'share', 'keys', title], cells);
   }
 
   private slotTable(terminal: Terminal): string {
@@ -114,10 +110,10 @@ export class RdbReport implements RdbListener {
       const memory = slotMemory[slot] ?? 0;
       return [String(memory), share(memory, this.total), String(slotKeys[slot]), String(slot)];
     });
-    return terminal.table(['memory', 'of all', 'keys', 'slot'], rows);
+    return terminal.table(['memory', 'share', 'keys', 'slot'], rows);
   }
 
-  /** The memory of all keys. Where it is unknown, the size in the file counts. */
+  /** The memory usage of all keys. A key whose memory usage is unknown counts with its size in the file. */
   private get total(): number {
     let sum = 0;
     for (const { memory } of this.tally.kinds.values()) sum += memory;
@@ -125,12 +121,10 @@ export class RdbReport implements RdbListener {
   }
 }
 
-/**
- * A note for files with streams: MEMORY USAGE of redis-server reports some three times the memory that a stream takes.
- */
+/** Returns a caveat for files with streams: Redis' MEMORY USAGE reports about three times a stream's real size. */
 function ofEstimates({ kinds }: Tally): string {
   const hasStream = [...kinds.values()].some(({ example }) => example.type === 'stream');
-  return hasStream ? '; streams count as its MEMORY USAGE has them, which is more than they take' : '';
+  return hasStream ? '; streams are counted as MEMORY USAGE reports them, which is an overestimate' : '';
 }
 
 function share(part: number, all: number): string {

@@ -1,8 +1,7 @@
 /**
- * Sums over the keys of an RDB file: by database and type, by slot, by the beginning of their names, by when they die.
+ * Aggregates the keys of an RDB file by database and type, slot, key prefix and TTL.
  *
- * Its size does not depend on the number of keys: beginnings of names are counted one by one up to a bound, and the
- * rest together.
+ * Memory usage is bounded regardless of the number of keys: prefixes beyond MAX_PREFIXES share one entry.
  */
 import { SLOT_COUNT } from '../../tools/plan.js';
 import type { RdbKey } from '../../tools/rdb/rdb-file.js';
@@ -14,13 +13,13 @@ export interface Sum {
   elements: number;
   /** Bytes in the file. */
   bytes: number;
-  /** Bytes in memory after loading. */
+  /** Bytes in memory after loading into sextet. */
   memory: number;
   /** Bytes after loading into redis-server 7.0, as its MEMORY USAGE reports them. */
   redisMemory: number;
 }
 
-/** Keys that are alike, and one of them. */
+/** Totals for keys with the same database, type and encoding, and one such key as an example. */
 type Kind = Sum & { readonly example: RdbKey };
 
 const MAX_PREFIXES = 20_000;
@@ -30,7 +29,7 @@ const OTHERS = '(others)';
 const NO_PREFIX = '(no colon)';
 
 const HOUR = 3_600_000;
-/** Spans of time until keys expire: so many ms from now, each up to the next. */
+/** TTL buckets. A key belongs to the first bucket whose limit, in milliseconds, is greater than its TTL. */
 // biome-ignore format: a table
 export const LIFETIMES: readonly (readonly [upTo: number, name: string])[] = [
   [0,           'already expired'],
@@ -47,14 +46,14 @@ export class Tally {
   bytes = 0;
   memory = 0;
   redisMemory = 0;
-  /** Kinds by database, type, encoding and form, in the order in which they were met. */
+  /** Totals by database, type, encoding and RDB type, in order of first appearance. */
   readonly kinds = new Map<string, Kind>();
   readonly prefixes = new Map<string, Sum>();
   readonly lifetimes = new Map<string, Sum>();
   readonly slotKeys = new Uint32Array(SLOT_COUNT);
   readonly slotMemory = new Float64Array(SLOT_COUNT);
 
-  /** The kind of the last key: most keys are of the same one. */
+  /** Caches the group of the previous key, because consecutive keys are usually in the same group. */
   private last: Kind | null = null;
 
   constructor(private readonly now: number) {}
@@ -79,7 +78,7 @@ export class Tally {
     return kind;
   }
 
-  /** Adds a key to the sums that only `--stats` shows. */
+  /** Adds a key to the totals that only `--stats` shows. */
   addDetails(key: RdbKey): void {
     count(this.sumOf(this.prefixes, prefixOf(key.key)), key);
     count(this.sumOf(this.lifetimes, this.lifetimeOf(key)), key);
@@ -103,7 +102,7 @@ export class Tally {
   }
 }
 
-/** The memory of a key, or its size in the file where that is unknown. */
+/** Returns the memory usage of a key, or its size in the file if that is unknown. */
 export function weightOf({ memory, bytes }: RdbKey): number {
   return memory ?? bytes;
 }
@@ -125,24 +124,13 @@ function count(sum: Sum, key: RdbKey): void {
   sum.redisMemory += key.redisMemory;
 }
 
-/** The name up to the first colon, as latin1: `user:` of `user:17:name`. */
+/** Returns the key up to and including its first colon, as latin1: `user:` for `user:17:name`. */
 function prefixOf(key: Uint8Array): string {
   const at = key.subarray(0, MAX_PREFIX_BYTES).indexOf(COLON);
   return at < 0 ? NO_PREFIX : Buffer.from(key.subarray(0, at + 1)).toString('latin1');
 }
 
-const HEAD = [
-  'database',
-  'type',
-  'encoding',
-  'form in the file',
-  'keys',
-  'expiring',
-  'length',
-  'bytes',
-  'memory',
-  'in redis',
-];
+const HEAD = ['database', 'type', 'encoding', 'rdb type', 'keys', 'expiring', 'length', 'bytes', 'memory', 'in redis'];
 
 export function tallyTable(tally: Tally, terminal: Terminal): string {
   const rows = [...tally.kinds.values()].map(
@@ -162,7 +150,7 @@ export function tallyTable(tally: Tally, terminal: Terminal): string {
   return terminal.table(HEAD, rows);
 }
 
-/** Sentences about keys that would prevent a server from starting: there is no place for them here, or in a cluster. */
+/** Returns warnings about keys that prevent loading: unsupported types, and databases other than 0 in a cluster. */
 export function describeUnloadable(tally: Tally): string[] {
   const kinds = [...tally.kinds.values()];
   const foreign = kinds.filter(({ example }) => example.memory === null);
@@ -170,18 +158,18 @@ export function describeUnloadable(tally: Tally): string[] {
   const lines: string[] = [];
   if (foreign.length > 0) {
     const forms = foreign.map(({ example, keys }) => `${keys} ${example.form}`).join(', ');
-    lines.push(`${keysOf(foreign)} keys cannot be loaded here: ${forms}`);
+    lines.push(`${keysOf(foreign)} keys cannot be loaded by sextet: ${forms}`);
   }
   if (elsewhere.length > 0)
-    lines.push(`${keysOf(elsewhere)} keys are in other databases than 0, and a cluster has no other`);
+    lines.push(`${keysOf(elsewhere)} keys are in databases other than 0, which cluster mode does not support`);
   return lines;
 }
 
 const TABLE_ENTRY = 32;
-/** Bytes by which jemalloc's block for an entry exceeds the figure of MEMORY USAGE. */
+/** The bytes by which jemalloc's allocation for a dict entry exceeds what MEMORY USAGE reports. */
 const MORE_AN_ENTRY = 8;
 
-/** All memory that redis-server 7.0 takes for these keys: with the tables of keys and of expiry times. */
+/** Estimates the memory that redis-server 7.0 needs for these keys, including the main and expires dicts. */
 export function allInRedis({ keys, kinds, mortals, redisMemory }: Tally): number {
   let entries = keys;
   for (const { elements, example } of kinds.values())

@@ -1,13 +1,12 @@
 /**
- * `sextet rdb FILE`: the keys of an RDB file, for programs (`--json`, `--csv`), or what they are and which are the
- * largest, for people who ask where the memory went (`--stats`).
+ * `sextet rdb`: lists the keys of an RDB file (`--json`, `--csv`) or summarizes their memory usage (`--stats`).
  *
- *   --json    an object a line: {"database":0,"slot":12182,"key":"foo","type":"string",…}
- *   --csv     a line of names, then a line a key
+ *   memory        MEMORY USAGE of the key after loading into sextet
+ *   redisMemory   the same for redis-server 7.0; `estimated` is true for module values
+ *   bytes         the size of the key in the file
+ *   length        the bytes of a string, or the number of elements of any other type
  *
- * `memory` is what MEMORY USAGE says of the key once it is loaded here, `redisMemory` what it says in redis-server 7.0
- * (an estimate for what modules wrote: `estimated`), `bytes` what the key takes in the file, `length` the
- * bytes of a string or the elements of everything else. A damaged file is listed up to the damage; the exit code is 1.
+ * A corrupt file is listed up to the corruption, and the exit code is 1.
  */
 import { isNotRead, RdbFile, type RdbKey } from '../../tools/rdb/rdb-file.js';
 import { type CliOptions, UsageError } from '../arguments.js';
@@ -36,7 +35,7 @@ const COLUMNS: readonly (readonly [name: string, cellOf: (key: RdbKey) => Value]
   ['offset',      ({ offset }) => offset],
 ];
 
-/** Columns that were added later. They stand behind the key, so that all others keep their places. */
+/** Columns after `key`. Add new columns here, so that existing CSV columns keep their positions. */
 // biome-ignore format: a table
 const LATER_COLUMNS: typeof COLUMNS = [
   ['redisMemory', ({ redisMemory }) => redisMemory],
@@ -46,7 +45,8 @@ const LATER_COLUMNS: typeof COLUMNS = [
 export async function runRdb(told: CliOptions, terminal: Terminal): Promise<number> {
   const path = fileOf(told);
   const { json, csv, stats } = told;
-  if ([json, csv, stats].filter((one) => one).length > 1) throw new UsageError('--json, --csv or --stats, not several');
+  if ([json, csv, stats].filter((one) => one).length > 1)
+    throw new UsageError('only one of --json, --csv and --stats can be used');
   if (json) return list(path, jsonLine, terminal);
   if (!csv) return report(path, told.top ?? TOP, terminal);
   const namesOf = (columns: typeof COLUMNS): string => columns.map(([name]) => name).join(',');
@@ -79,7 +79,7 @@ async function report(path: string, top: number, terminal: Terminal): Promise<nu
   const file = new RdbFile(path, text);
   await walk(file, terminal);
   terminal.say(text.text(terminal));
-  if (file.libraries > 0) terminal.say(`\nlibraries of functions: ${file.libraries}`);
+  if (file.libraries > 0) terminal.say(`\nFunction libraries: ${file.libraries}`);
   return verdict(file, terminal);
 }
 
@@ -88,8 +88,11 @@ function verdict(file: RdbFile, terminal: Terminal): number {
   if (damage === null) return 0;
   const { isForeign, offset, reason } = damage;
   if (otherKind !== null) terminal.note(printable(otherKind));
-  else if (isNotRead(damage)) terminal.note('This is no RDB file: it begins neither with REDIS nor with VALKEY.');
-  else if (isForeign) terminal.note(`The file is not known here from offset ${offset} on: ${reason}`);
-  else terminal.note(`The file is damaged at offset ${offset}: ${reason}. "${terminal.program} check-rdb" tells more.`);
+  else if (isNotRead(damage)) terminal.note('This is not an RDB file: it does not start with REDIS or VALKEY.');
+  else if (isForeign) terminal.note(`The file has unsupported content at offset ${offset}: ${reason}`);
+  else
+    terminal.note(
+      `The file is corrupt at offset ${offset}: ${reason}. Run "${terminal.program} check-rdb" for details.`,
+    );
   return 1;
 }

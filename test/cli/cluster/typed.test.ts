@@ -1,4 +1,4 @@
-/** Commands in texts: what stands there can be typed by who reads it, in any place. */
+/** Tests that the commands suggested in messages work in the user's shell, however sextet is installed. */
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,7 +7,7 @@ import { quoted, typed, whereTyped } from '../../../src/cli/cluster/typed.js';
 
 const onPosix = test.skipIf(process.platform === 'win32');
 
-/** A machine with the package in one place, a project that has it, and a folder of programs. */
+/** A temporary tree with the package, a project that depends on it, and a directory for PATH. */
 let disk = '';
 beforeAll(() => {
   disk = realpathSync(mkdtempSync(join(tmpdir(), 'sextet-typed-')));
@@ -24,7 +24,7 @@ beforeAll(() => {
   for (const file of ['package/bin/sextet.js', 'package/package.json', 'project/package.json']) {
     writeFileSync(join(disk, file), '');
   }
-  if (process.platform === 'win32') return; // a symbolic link needs a privilege there
+  if (process.platform === 'win32') return; // creating a symbolic link needs a privilege on Windows
   for (const folder of ['project/node_modules/.bin', 'programs']) {
     symlinkSync(join(disk, 'package/bin/sextet.js'), join(disk, folder, 'sextet'));
   }
@@ -32,27 +32,27 @@ beforeAll(() => {
 afterAll(() => rmSync(disk, { recursive: true }));
 
 onPosix.each<[string, string, string, string, string]>([
-  // where it is typed               here           on PATH                      folder               what stands there
-  ['installed for all', 'home', 'programs', 'home/sextet-data', 'sextet down'],
-  ['another folder', 'home', 'programs', 'home/other', 'sextet down --dir other'],
-  ['a folder with spaces', 'home', 'programs', "home/it's mine", "sextet down --dir 'it'\\''s mine'"],
-  ['a project that has it', 'project/src', '', 'project/src/data', 'npx sextet down --dir data'],
-  ['run by npm in that project', 'project', 'project/node_modules/.bin', 'project/sextet-data', 'npx sextet down'],
+  // case, cwd, PATH, cluster directory, expected command
+  ['a global installation', 'home', 'programs', 'home/sextet-data', 'sextet down'],
+  ['a non-default directory', 'home', 'programs', 'home/other', 'sextet down --dir other'],
+  ['a directory with spaces', 'home', 'programs', "home/it's mine", "sextet down --dir 'it'\\''s mine'"],
+  ['a project dependency', 'project/src', '', 'project/src/data', 'npx sextet down --dir data'],
+  ['an npm script', 'project', 'project/node_modules/.bin', 'project/sextet-data', 'npx sextet down'],
   ['a checkout', 'package/docs', '', 'package/sextet-data', 'npx sextet down --dir DISK/package/sextet-data'],
-  ['somewhere else', 'home', '', 'home/sextet-data', 'node DISK/package/bin/sextet.js down'],
-])('%s', (_, here, path, folder, expected) => {
+  ['no installation', 'home', '', 'home/sextet-data', 'node DISK/package/bin/sextet.js down'],
+])('formats the command for %s', (_, here, path, folder, expected) => {
   const environment = { PATH: path === '' ? '/nowhere' : join(disk, path) };
   const desk = { here: join(disk, here), environment, root: join(disk, 'package') };
   expect(typed(desk, 'down', join(disk, folder))).toBe(expected.replaceAll('DISK', disk));
 });
 
-onPosix('a folder from the environment is named: the next terminal may not have it there', () => {
+onPosix('includes --dir when SEXTET_DIR is set, because another shell may not set it', () => {
   const desk = { here: join(disk, 'home'), environment: { PATH: join(disk, 'programs'), SEXTET_DIR: 'x' }, root: disk };
   const usual = join(disk, 'home', 'sextet-data');
   expect(typed({ ...desk, root: join(disk, 'package') }, 'up', usual)).toBe('sextet up --dir sextet-data');
 });
 
-test('npm runs in the folder of package.json, and people read where they typed', () => {
+test('invocationDir returns INIT_CWD only when npm changed to the directory of package.json', () => {
   expect(whereTyped('/project', { npm_package_json: '/project/package.json', INIT_CWD: '/project/src' })).toBe(
     '/project/src',
   );
@@ -68,4 +68,4 @@ onPosix.each([
   ['a b', "'a b'"],
   ['$HOME', "'$HOME'"],
   ['', "''"],
-])('for a shell: %s', (word, expected) => expect(quoted(word)).toBe(expected));
+])('shellQuote quotes %j only if needed', (word, expected) => expect(quoted(word)).toBe(expected));

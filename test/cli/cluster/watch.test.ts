@@ -1,4 +1,4 @@
-/** `status --watch` in a pipe: all at first, then what is not as it was. */
+/** Tests the lines that `status --watch` writes to a pipe. */
 import { expect, test } from 'vitest';
 import { changesIn } from '../../../src/cli/cluster/watch.js';
 import type { Status } from '../../../src/cli/status.js';
@@ -21,9 +21,9 @@ const PRIMARY_A = `${A} 127.0.0.1:7000@17000 myself,master - 0 0 1 connected 0-1
 const REPLICA_B = `${B} 127.0.0.1:7001@17001 slave ${A} 0 0 1 connected`;
 const PRIMARY_B = `${B} 127.0.0.1:7001@17001 myself,master - 0 0 2 connected 0-16383`;
 
-test('lines for people and programs that read along', () => {
+test('changesIn returns all lines at first, and then only the lines that changed', () => {
   const whole = statusOf([PRIMARY_A, REPLICA_B], 'ok');
-  const halved = statusOf([PRIMARY_B], 'degraded', ['node-1 on port 7000 does not run', '7001 suspects 7000']);
+  const halved = statusOf([PRIMARY_B], 'degraded', ['node-1 on port 7000 is not running', '7001 suspects 7000']);
   const withoutTime = (lines: string[]) => lines.map((line) => line.replace(/^\d\d:\d\d:\d\d /, ''));
   expect(withoutTime(changesIn(whole, null))).toEqual([
     'data: ok, 16384 of 16384 slots are served',
@@ -32,7 +32,7 @@ test('lines for people and programs that read along', () => {
   ]);
   expect(withoutTime(changesIn(halved, whole))).toEqual([
     'data: degraded, 16384 of 16384 slots are served',
-    'node-1 on port 7000: does not answer',
+    'node-1 on port 7000: unreachable',
     'node-2 on port 7001: primary of 0-16383',
     '7001 suspects 7000',
   ]);

@@ -1,4 +1,4 @@
-/** A browser of a few lines, which has the page of a running cluster open; what it hears is kept as it came. */
+/** A minimal client for the lab's live API. It stands in for the browser and records the raw events. */
 import { type Ear, LiveSpectacle } from '../../../src/lab/live-spectacle.js';
 import type { Mark, Plot } from '../../../src/sim/playback/terms.js';
 
@@ -31,7 +31,7 @@ export async function openLive(live: string, agrees: (question: string) => boole
     }
   };
   const spectacle = new LiveSpectacle({
-    listen: (ear) => void listen(ear).catch(() => {}), // we leave
+    listen: (ear) => void listen(ear).catch(() => {}), // rejects when the stream is aborted
     agrees,
     order: (body) => post(live, body),
   });
@@ -39,7 +39,7 @@ export async function openLive(live: string, agrees: (question: string) => boole
   return { spectacle, heard, leave: () => leaving.abort() };
 }
 
-/** All marks until such a one has come, as text. */
+/** Polls until an event matches `isLast`, and returns all events as text. */
 export async function marksUntil(spectacle: LiveSpectacle, isLast: (mark: Mark) => boolean): Promise<string[]> {
   const marks: Mark[] = [];
   while (!marks.some(isLast)) {

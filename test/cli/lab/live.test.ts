@@ -1,4 +1,4 @@
-/** A running cluster on the page: from nodes of a few lines, through the server of the lab, to the page's side. */
+/** Tests the lab's live mode from fake Redis nodes through the HTTP API to the page's client code. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { LiveDesk } from '../../../src/cli/lab/live-desk.js';
 import { PageServer } from '../../../src/cli/lab/page-server.js';
@@ -12,7 +12,7 @@ const PASSWORD = 'open-sesame';
 const REQUEST = /\*\d+\r\n((?:\$\d+\r\n.*\r\n)+)/g;
 const bulk = (text: string): string => `$${Buffer.byteLength(text)}\r\n${text}\r\n`;
 
-/** Redis with a password: it has no CLUSTER EXPLAIN. */
+/** A fake Redis node that requires a password and does not support CLUSTER EXPLAIN. */
 function redis(nodes: () => string): (chunk: string) => string {
   let isIn = false;
   const answer = (words: string): string => {
@@ -34,7 +34,7 @@ function redis(nodes: () => string): (chunk: string) => string {
             .filter((_, i) => i % 2 === 1)
             .join(' '),
         ),
-      ) // every second is a length
+      ) // every other line is a bulk length
       .join('');
 }
 
@@ -67,11 +67,11 @@ afterAll(() => {
   closeServers();
 });
 
-/** Its user agrees to what he is asked. */
+/** Opens the page as a user who confirms every prompt. */
 const browse = (asked: string[] = []) => openLive(live, (question) => asked.push(question) > 0);
 
 describe('a running cluster', () => {
-  test('is a picture', async () => {
+  test('the page receives the role, slots and state of each node', async () => {
     const { spectacle, leave } = await browse();
     const { picture } = await spectacle.look();
     leave();
@@ -90,7 +90,7 @@ describe('a running cluster', () => {
     expect(picture.nodes[1]).toMatchObject({ role: 'replica', primary: ports[0], slots: [] });
   });
 
-  test('does what its user agrees to, and says what it refuses', async () => {
+  test('confirmed actions are executed, refusals are reported and passwords are redacted', async () => {
     const asked: string[] = [];
     const { spectacle, heard, leave } = await browse(asked);
     const [one] = ports;
@@ -114,7 +114,7 @@ describe('a running cluster', () => {
     expect(heard.join()).not.toContain(PASSWORD);
   });
 
-  test('answers questions, as far as Redis can', async () => {
+  test('questions about slots and nodes are answered without CLUSTER EXPLAIN', async () => {
     const { spectacle, leave } = await browse();
     const [node, other] = ports;
     const slot = await spectacle.ask(0, { about: 'slot', node, slot: 5 });
@@ -126,15 +126,15 @@ describe('a running cluster', () => {
   });
 });
 
-describe('other pages', () => {
-  test('hear nothing without the key', async () => {
+describe('access control', () => {
+  test('requests without the correct key get 403', async () => {
     for (const url of [`${address}live`, `${live}0`, live.slice(0, -1)]) {
       expect((await fetch(url)).status).toBe(403);
       expect((await post(url, '{}')).status).toBe(403);
     }
   });
 
-  test('give no orders, even with it', async () => {
+  test('a POST with the key gets 403 if its Origin or Content-Type is wrong', async () => {
     const body = JSON.stringify({ deed: `0:kill:${ports[0]}` });
     expect((await post(live, body, { Origin: 'http://lab.example' })).status).toBe(403);
     expect((await post(live, body, { 'Content-Type': 'text/plain' })).status).toBe(403);
@@ -143,18 +143,18 @@ describe('other pages', () => {
 });
 
 test.each(['', '{', '[]', 'null', '{"deed":1}', '{"question":{"about":"slot","node":"1"}}', ' '.repeat(100_001)])(
-  'no order: %.40s',
+  'an invalid request body gets 400: %.40s',
   async (body) => {
     expect((await post(live, body)).status).toBe(400);
   },
 );
 
-test('a deed that cannot be read is a problem, not an end', async () => {
+test('an unknown action is reported as a problem in the response', async () => {
   const outcome = await (await post(live, '{"deed":"0:kil:7001"}')).json();
   expect(outcome).toEqual({ problem: expect.stringMatching(/^"kil" is not one of /) });
 });
 
-test('a server without a cluster is none to look at', async () => {
+test('watching a server without cluster mode fails', async () => {
   const alone = await serve(() => '-ERR This instance has cluster support disabled\r\n'.repeat(3));
   const key = { user: null, password: null, tls: null };
   await expect(Watch.begin([{ address: alone, key }])).rejects.toThrow(
@@ -162,7 +162,7 @@ test('a server without a cluster is none to look at', async () => {
   );
 });
 
-test('a node that does not let us in is named with what to do', async () => {
+test('watching a node that requires a password fails and suggests --password', async () => {
   const locked = await serve(redis(() => ''));
   const key = { user: null, password: null, tls: null };
   await expect(Watch.begin([{ address: locked, key }])).rejects.toThrow(

@@ -1,4 +1,4 @@
-/** The server of the lab's page: what it gives, to whom, and what it says to everybody else. */
+/** Tests which requests the lab's HTTP server serves and which it rejects. */
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { type IncomingMessage, type RequestOptions, request } from 'node:http';
 import { tmpdir } from 'node:os';
@@ -35,7 +35,7 @@ interface Got {
   readonly text: string;
 }
 
-/** Sends the path as it stands: `fetch` would tidy it up. */
+/** Sends the path verbatim. `fetch` would normalize it. */
 function get(path: string, options: RequestOptions = {}): Promise<Got> {
   const { hostname, port } = address;
   return new Promise((resolve, reject) => {
@@ -58,7 +58,7 @@ describe('page server', () => {
     ['/index.html',                    'text/html; charset=utf-8',       '<!doctype html>'],
     ['/assets/a%20b.js',               'text/javascript; charset=utf-8', 'export {};'],
     ['/assets/lua.wasm',               'application/wasm',               '\0asm'],
-  ])('gives %s', async (path, type, text) => {
+  ])('serves %s', async (path, type, text) => {
     const got = await get(path);
     expect(got).toMatchObject({ status: 200, text });
     expect(got.headers['content-type']).toBe(type);
@@ -80,34 +80,34 @@ describe('page server', () => {
     '/index.html%00',
     '/%',
     '/%ff',
-  ])('has no %s', async (path) => {
-    expect(await get(path)).toMatchObject({ status: 404, text: 'There is no such file.\n' });
+  ])('replies 404 to %s', async (path) => {
+    expect(await get(path)).toMatchObject({ status: 404, text: 'File not found.\n' });
   });
 
-  test('only the names of this machine lead here', async () => {
+  test('accepts only 127.0.0.1 and localhost with its own port as the Host header', async () => {
     const { port } = address;
     expect(await get('/', { headers: { host: `localhost:${port}` } })).toMatchObject({ status: 200 });
     for (const host of ['lab.example', `lab.example:${port}`, '127.0.0.1', `127.0.0.1:${port}.example`])
       expect(await get('/', { headers: { host } })).toMatchObject({
         status: 403,
-        text: `The lab is at http://127.0.0.1:${port}/ only.\n`,
+        text: `The lab is available only at http://127.0.0.1:${port}/.\n`,
       });
   });
 
-  test('other pages get nothing', async () => {
+  test('rejects cross-origin requests', async () => {
     const { origin } = address;
     expect(await get('/', { headers: { origin } })).toMatchObject({ status: 200 });
     for (const other of ['null', 'http://lab.example', origin.replace('http:', 'https:'), 'http://127.0.0.1:1'])
       expect(await get('/', { headers: { origin: other } })).toMatchObject({ status: 403 });
   });
 
-  test('files are read, not written', async () => {
+  test('allows HEAD and rejects PUT and POST', async () => {
     expect(await get('/', { method: 'HEAD' })).toMatchObject({ status: 200, text: '' });
     expect(await get('/', { method: 'PUT' })).toMatchObject({ status: 405 });
     expect(await get('/live', { method: 'POST' })).toMatchObject({ status: 405 });
   });
 
-  test('a port that is taken is an error', async () => {
+  test('listen rejects if the port is in use', async () => {
     const second = new PageServer(above, null);
     await expect(second.listen(Number(address.port))).rejects.toMatchObject({ code: 'EADDRINUSE' });
   });
@@ -120,6 +120,6 @@ test.each([
   ['linux',  { DISPLAY: ':0' },                 'xdg-open'],
   ['linux',  { WAYLAND_DISPLAY: 'wayland-0' },  'xdg-open'],
   ['linux',  {},                                undefined],
-] as const)('a browser of %s, %o: %s', (platform, environment, program) => {
+] as const)('the browser command on %s with %o is %s', (platform, environment, program) => {
   expect(openerOf(platform, environment)?.[0]).toBe(program);
 });

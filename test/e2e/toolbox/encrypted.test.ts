@@ -1,7 +1,4 @@
-/**
- * `sextet up --tls --password …`: each line that it prints for a client is run as it stands, and the toolbox itself
- * finds its way in.
- */
+/** Runs the connection examples that `sextet up --tls --password` prints, unchanged, with real clients. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { Redis } from 'ioredis';
@@ -17,7 +14,7 @@ const KEYS = ['a', 'b', 'c', 'd'];
 
 const toolbox = new Toolbox();
 
-/** The lines that were printed, each with the comment behind it. */
+/** Returns a function that finds the output line containing a given text. */
 function linesIn(said: string): (part: string) => string {
   return (part) => {
     const line = said.split('\n').find((one) => one.includes(part)) ?? '';
@@ -26,7 +23,7 @@ function linesIn(said: string): (part: string) => string {
   };
 }
 
-/** Runs the line for a client of JavaScript with the names that it uses. */
+/** Evaluates a JavaScript connection example with the variables that it refers to. */
 function run(line: string, authority: string, names: Record<string, unknown>): unknown {
   const all = { readFileSync, password: PASSWORD, ...names };
   return new Function(...Object.keys(all), `${authority}\nreturn ${line}`)(...Object.values(all));
@@ -38,27 +35,32 @@ function inPython(call: string): string {
   return execFileSync(PYTHON, ['-c', code], { env: { ...process.env, PASSWORD }, encoding: 'utf8' });
 }
 
-test.skipIf(isWindows)('what is printed leads each client in, and status and doctor find their own way', async () => {
-  const started = toolbox.run('up', '--port', '0', '--tls', '--password', PASSWORD, '--detach');
-  expect(started.code).toBe(0);
-  const line = linesIn(started.out);
+test.skipIf(isWindows)(
+  'the printed examples connect with TLS and a password, and status and doctor need no options',
+  async () => {
+    const started = toolbox.run('up', '--port', '0', '--tls', '--password', PASSWORD, '--detach');
+    expect(started.code).toBe(0);
+    const line = linesIn(started.out);
 
-  const ioredis = run(line('// ioredis'), line('const ca'), { Redis }) as Redis;
-  for (const key of KEYS) expect(await ioredis.set(key, key)).toBe('OK');
-  ioredis.disconnect();
+    const ioredis = run(line('// ioredis'), line('const ca'), { Redis }) as Redis;
+    for (const key of KEYS) expect(await ioredis.set(key, key)).toBe('OK');
+    ioredis.disconnect();
 
-  const nodeRedis = run(line('// node-redis'), line('const ca'), { createCluster }) as ReturnType<typeof createCluster>;
-  await nodeRedis.connect();
-  for (const key of KEYS) expect(await nodeRedis.get(key)).toBe(key);
-  await nodeRedis.close();
+    const nodeRedis = run(line('// node-redis'), line('const ca'), { createCluster }) as ReturnType<
+      typeof createCluster
+    >;
+    await nodeRedis.connect();
+    for (const key of KEYS) expect(await nodeRedis.get(key)).toBe(key);
+    await nodeRedis.close();
 
-  if (existsSync(REDIS_CLI)) {
-    const command = `${line('redis-cli').replace(' --askpass', '')} get a`;
-    const environment = { ...process.env, REDISCLI_AUTH: PASSWORD };
-    expect(execFileSync('sh', ['-c', command], { env: environment, encoding: 'utf8' })).toMatch(/a\n$/);
-  }
-  if (existsSync(REDIS_PY)) expect(inPython(line('# redis-py'))).toBe("[b'a', b'b', b'c', b'd']\n");
+    if (existsSync(REDIS_CLI)) {
+      const command = `${line('redis-cli').replace(' --askpass', '')} get a`;
+      const environment = { ...process.env, REDISCLI_AUTH: PASSWORD };
+      expect(execFileSync('sh', ['-c', command], { env: environment, encoding: 'utf8' })).toMatch(/a\n$/);
+    }
+    if (existsSync(REDIS_PY)) expect(inPython(line('# redis-py'))).toBe("[b'a', b'b', b'c', b'd']\n");
 
-  expect(toolbox.status()).toMatchObject({ state: 'ok', slotsCovered: 16_384 });
-  expect(toolbox.run('doctor', '--dir', toolbox.dir).out).toContain('6 servers looked at');
-});
+    expect(toolbox.status()).toMatchObject({ state: 'ok', slotsCovered: 16_384 });
+    expect(toolbox.run('doctor', '--dir', toolbox.dir).out).toContain('6 servers checked');
+  },
+);

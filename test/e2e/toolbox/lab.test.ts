@@ -1,4 +1,4 @@
-/** `sextet lab --port`: a cluster of processes, ours and Redis' own, as the page sees it and gives it orders. */
+/** Runs `sextet lab` against real sextet and Redis processes, and observes and controls them as the page does. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
@@ -17,7 +17,7 @@ import { browserPath } from '../lab/browser.js';
 import { freePort } from '../../support/launcher.mjs';
 import { ROOT } from '../six-processes.js';
 
-/** Windows cannot deliver a signal to a child: it kills it. */
+/** Windows cannot deliver a signal to a child process and kills it instead. */
 const EXIT_CODE_AFTER_SIGINT = process.platform === 'win32' ? null : 0;
 const PASSWORD = 'open-sesame';
 const REDIS = '/usr/bin/redis-server';
@@ -32,10 +32,10 @@ beforeAll(() => {
 afterAll(() => rmSync(above, { recursive: true, force: true }));
 
 interface Lab {
-  /** Address of the desk for a running cluster. */
+  /** The URL of the live API. */
   readonly live: string;
   readonly shown: string;
-  /** Ctrl-C; resolves to the exit code. */
+  /** Sends SIGINT and resolves to the exit code. */
   end(): Promise<number | null>;
 }
 
@@ -72,7 +72,7 @@ async function startThree(name: string): Promise<RunningCluster> {
   return bringUp(folder, wishes, { step: () => {}, note: () => {} }, new AbortController().signal);
 }
 
-test('three nodes of ours: slots move with their keys, and a node ends', async () => {
+test('the lab moves slots with their keys and kills a node in a sextet cluster', async () => {
   const cluster = await startThree('orders');
   try {
     const [first = '', second = '', third = ''] = cluster.processes.map(({ member }) => String(member.port));
@@ -100,7 +100,7 @@ test('three nodes of ours: slots move with their keys, and a node ends', async (
   }
 });
 
-/** Sets twenty keys of slot 0, as soon as the lab listens to that node. */
+/** Sets twenty keys in slot 0 once the lab has subscribed to the node's keyspace events. */
 async function writeOnceWatched(port: number): Promise<void> {
   const client = await Connection.open({ host: '127.0.0.1', port }, { password: PASSWORD, tls: null });
   await client.order('CONFIG', 'SET', 'notify-keyspace-events', 'EA');
@@ -109,37 +109,40 @@ async function writeOnceWatched(port: number): Promise<void> {
   client.close();
 }
 
-test.skipIf(browserPath === undefined)('the page in a browser: keyspace events; it asks, and a node ends', async () => {
-  const cluster = await startThree('page');
-  const browser = await chromium.launch({ executablePath: browserPath ?? '', args: ['--no-sandbox'] });
-  try {
-    const [first = '', second = ''] = cluster.processes.map(({ member }) => String(member.port));
-    const lab = await startLab('--port', first, '--password', PASSWORD);
-    const page = await browser.newPage();
-    page.setDefaultTimeout(60_000);
-    const heard: string[] = [];
-    page.on('console', (message) => heard.push(message.text()));
-    page.on('dialog', (dialog) => {
-      heard.push(dialog.message());
-      void dialog.accept();
-    });
-    await page.goto(/http:\S+/.exec(lab.shown)?.[0] ?? '');
-    await page.getByLabel('with keyspace events').check();
-    await writeOnceWatched(Number(first));
-    await page.getByText(`${first} set {06S}9`).waitFor();
-    await page.getByText(`${first} has more events than are shown`).waitFor();
-    await page.getByRole('button', { name: new RegExp(`^Node ${second}: primary`) }).click();
-    await page.getByRole('button', { name: 'Kill', exact: true }).click();
-    await page.getByRole('button', { name: new RegExp(`^Node ${second}: .*dead`) }).waitFor();
-    expect(heard).toEqual([expect.stringContaining(`End ${second} for real?`)]);
-    expect(await lab.end()).toBe(EXIT_CODE_AFTER_SIGINT);
-  } finally {
-    await browser.close();
-    await cluster.stop();
-  }
-});
+test.skipIf(browserPath === undefined)(
+  'the page in a browser shows keyspace events and asks for confirmation before it kills a node',
+  async () => {
+    const cluster = await startThree('page');
+    const browser = await chromium.launch({ executablePath: browserPath ?? '', args: ['--no-sandbox'] });
+    try {
+      const [first = '', second = ''] = cluster.processes.map(({ member }) => String(member.port));
+      const lab = await startLab('--port', first, '--password', PASSWORD);
+      const page = await browser.newPage();
+      page.setDefaultTimeout(60_000);
+      const heard: string[] = [];
+      page.on('console', (message) => heard.push(message.text()));
+      page.on('dialog', (dialog) => {
+        heard.push(dialog.message());
+        void dialog.accept();
+      });
+      await page.goto(/http:\S+/.exec(lab.shown)?.[0] ?? '');
+      await page.getByLabel('with keyspace events').check();
+      await writeOnceWatched(Number(first));
+      await page.getByText(`${first} set {06S}9`).waitFor();
+      await page.getByText(`${first} has more events than are shown`).waitFor();
+      await page.getByRole('button', { name: new RegExp(`^Node ${second}: primary`) }).click();
+      await page.getByRole('button', { name: 'Kill', exact: true }).click();
+      await page.getByRole('button', { name: new RegExp(`^Node ${second}: .*dead`) }).waitFor();
+      expect(heard).toEqual([expect.stringContaining(`End ${second} for real?`)]);
+      expect(await lab.end()).toBe(EXIT_CODE_AFTER_SIGINT);
+    } finally {
+      await browser.close();
+      await cluster.stop();
+    }
+  },
+);
 
-test.skipIf(!existsSync(REDIS))('a redis-server: the same, as far as it tells', async () => {
+test.skipIf(!existsSync(REDIS))('the lab observes a redis-server node and sends commands to it', async () => {
   const port = await freePort();
   const bus = await freePort();
   const settings = ['--port', port, '--cluster-port', bus, '--cluster-enabled', 'yes', '--dir', above, '--save', ''];

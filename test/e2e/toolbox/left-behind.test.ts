@@ -1,7 +1,4 @@
-/**
- * What is left when nobody could tidy up: a launcher or its parent that was killed, a folder that was removed, one node
- * of a cluster in the background.
- */
+/** Tests recovery after an unclean stop: a killed `sextet up`, parent process or node, or a removed directory. */
 import { type ChildProcess, spawnSync } from 'node:child_process';
 import { cpSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -20,7 +17,7 @@ function pidsOf(): number[] {
   return toolbox.status().nodes.map(({ pid }) => pid!);
 }
 
-/** Names nobody when all have gone. */
+/** Resolves to an empty list when all processes have exited, or to null on timeout. */
 function left(pids: readonly number[]): Promise<readonly number[] | null> {
   return until(async () => (pids.some(isAlive) ? null : []), PATIENCE);
 }
@@ -29,18 +26,18 @@ function kill(child: ChildProcess): void {
   child.kill('SIGKILL');
 }
 
-onPosix('a launcher that is killed takes its nodes along, and the next one finds all in order', async () => {
+onPosix('the nodes exit when up is killed, and the next up restarts the cluster', async () => {
   const front = await toolbox.up(...SMALL);
   const pids = pidsOf();
   kill(front.child);
-  const next = await toolbox.up(); // at once: some of them still run
-  expect(next.out).toContain('The cluster is back');
+  const next = await toolbox.up(); // immediately, while some nodes are still running
+  expect(next.out).toContain('The cluster is running again');
   expect(pids.filter(isAlive)).toEqual([]);
   kill(next.child);
   expect(await left(pidsOf())).toEqual([]);
 });
 
-onPosix('so does one whose parent is killed', async () => {
+onPosix('the nodes exit when the parent process of up is killed', async () => {
   const words = [process.execPath, TOOLBOX, 'up', '--dir', toolbox.dir].map((word) => `'${word}'`).join(' ');
   const shell = new Running('/bin/sh', ['-c', `${words}; true`]);
   await shell.says('stops all nodes');
@@ -49,25 +46,25 @@ onPosix('so does one whose parent is killed', async () => {
   expect(await left(pids)).toEqual([]);
 });
 
-onPosix('nodes whose folder was removed are known, and ended', () => {
+onPosix('status reports nodes whose directory was removed, and up and down stop them', () => {
   const start = () => toolbox.run('up', ...SMALL, '--detach', '--config', 'save=""');
   expect(start().code).toBe(0);
   const before = pidsOf();
   rmSync(toolbox.dir, { recursive: true });
   expect(toolbox.run('status')).toMatchObject({
     code: 1,
-    err: expect.stringMatching(/was removed, but \d nodes? runs? on/),
+    err: expect.stringMatching(/was removed, but \d (node is|nodes are) still running/),
   });
-  expect(start()).toMatchObject({ code: 0, err: expect.stringContaining('ending them') });
+  expect(start()).toMatchObject({ code: 0, err: expect.stringContaining('was removed while its nodes were running') });
   expect(before.filter(isAlive)).toEqual([]);
 
   const after = pidsOf();
   rmSync(toolbox.dir, { recursive: true });
-  expect(toolbox.run('down')).toMatchObject({ code: 0, out: expect.stringContaining('whose folder was removed') });
+  expect(toolbox.run('down')).toMatchObject({ code: 0, out: expect.stringContaining('whose directory was removed') });
   expect(after.filter(isAlive)).toEqual([]);
 });
 
-onPosix('nor does a launcher in front of them keep the folder', async () => {
+onPosix('a foreground up whose directory was removed gives way to a new up', async () => {
   const front = await toolbox.up(...SMALL);
   rmSync(toolbox.dir, { recursive: true });
   const next = await toolbox.up(...SMALL);
@@ -77,25 +74,25 @@ onPosix('nor does a launcher in front of them keep the folder', async () => {
   expect(await next.ended).toBe(0);
 });
 
-onPosix('what is missing of a cluster in the background comes back there', () => {
+onPosix('up restarts a killed node of a detached cluster in the background', () => {
   expect(toolbox.run('up', ...SMALL, '--detach').code).toBe(0);
   const [first, ...others] = toolbox.status().nodes;
   process.kill(first!.pid!, 'SIGKILL');
-  expect(toolbox.run('up')).toMatchObject({ code: 0, err: expect.stringContaining('Started node-1 again') });
+  expect(toolbox.run('up')).toMatchObject({ code: 0, err: expect.stringContaining('Restarted node-1') });
   const [back, ...same] = toolbox.status().nodes;
   expect(back).toMatchObject({ id: first!.id, slots: first!.slots });
   expect(same).toEqual(others);
 });
 
-onPosix('a copy of a folder is not the cluster that runs from the original', () => {
+onPosix('down on a copy of the directory does not stop the original cluster', () => {
   expect(toolbox.run('up', ...SMALL, '--detach').code).toBe(0);
   const copy = toolbox.another('copy');
   cpSync(toolbox.dir, copy, { recursive: true });
-  expect(toolbox.run('down', '--dir', copy).out).toContain('Nothing runs from');
+  expect(toolbox.run('down', '--dir', copy).out).toContain('No nodes are running in');
   expect(toolbox.status().state).toBe('ok');
 });
 
-onPosix('the redis.conf of a node is that node, from any folder', () => {
+onPosix('the redis.conf of a node starts that node from any working directory', () => {
   expect(toolbox.run('up', ...SMALL, '--detach').code).toBe(0);
   const [, second] = toolbox.status().nodes;
   process.kill(second!.pid!, 'SIGKILL');
@@ -109,7 +106,7 @@ onPosix('the redis.conf of a node is that node, from any folder', () => {
   });
 });
 
-onPosix('one whose folder is gone, too, is replaced, and forgotten by the others', () => {
+onPosix('up replaces a node whose directory was removed, and the other nodes forget the old ID', () => {
   toolbox.dir = toolbox.another('replaced');
   expect(toolbox.run('up', '--port', '0', '--nodes', '2', '--detach').code).toBe(0);
   const [primary, replica] = toolbox.status().nodes;

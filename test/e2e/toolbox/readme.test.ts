@@ -64,7 +64,7 @@ onPosix('npm start, and Ctrl-C', async () => {
   await start.ended; // npm ends by the signal itself
   expect(start.err).toContain('Stopping 6 nodes');
   const after = spawnSync('npx', ['sextet', 'status'], { cwd: ROOT, env, encoding: 'utf8' });
-  expect(after.stdout).toContain('is down; "npx sextet up');
+  expect(after.stdout).toContain('is down. Run "npx sextet up');
 });
 
 onPosix('a node by itself, with a redis.conf', async () => {

@@ -1,6 +1,6 @@
 /**
- * Several `sextet up` at the same moment, as the workers of a test runner do it: each gets a whole cluster, in one
- * folder the same one, and nobody gives orders to a node of somebody else.
+ * Runs several `sextet up` concurrently, as the workers of a test runner do. Each must get a complete cluster and must
+ * not configure the nodes of another.
  */
 import { createServer } from 'node:net';
 import { expect, test } from 'vitest';
@@ -11,7 +11,7 @@ import { Toolbox } from './toolbox.js';
 const toolbox = new Toolbox();
 const SMALL = ['--nodes', '3', '--replicas', '0', '--detach'];
 
-test.each(some([2, 4]))('%i at once, each in a folder of its own: as many clusters', async (count) => {
+test.each(some([2, 4]))('%i concurrent starts in separate directories create separate clusters', async (count) => {
   const port = String(startAnywhere(Math.random()));
   const dirs = Array.from({ length: count }, (_, i) => toolbox.another(`${count}-${i}`));
   const starts = dirs.map((dir) => toolbox.begin('up', '--dir', dir, '--port', port, ...SMALL));
@@ -23,7 +23,7 @@ test.each(some([2, 4]))('%i at once, each in a folder of its own: as many cluste
   expect(new Set(all.map((node) => node.id)).size).toBe(3 * count);
 });
 
-test.each(some([2, 4]))('%i at once in the same folder: one cluster, for all of them', async (count) => {
+test.each(some([2, 4]))('%i concurrent starts in one directory share one cluster', async (count) => {
   const dir = toolbox.another(`same-${count}`);
   const starts = Array.from({ length: count }, () => toolbox.begin('up', '--dir', dir, '--port', '0', ...SMALL));
   expect(await Promise.all(starts.map(({ ended }) => ended))).toEqual(starts.map(() => 0));
@@ -31,13 +31,16 @@ test.each(some([2, 4]))('%i at once in the same folder: one cluster, for all of 
   expect(toolbox.status('--dir', dir)).toMatchObject({ state: 'ok', problems: [] });
 });
 
-test.runIf(process.platform === 'linux')('a port that only the node finds taken leads to the next range', async () => {
-  const port = startAnywhere(Math.random());
-  const other = createServer().listen(port + 1, '127.0.0.2');
-  const dir = toolbox.another('refused');
-  const start = toolbox.begin('up', '--dir', dir, '--port', String(port), ...SMALL, '--config', 'bind=0.0.0.0');
-  expect(await start.ended).toBe(0);
-  expect(start.err).toContain(`Port ${port + 1} is taken by`);
-  expect(toolbox.status('--dir', dir).nodes[0]?.port).toBeGreaterThan(port);
-  other.close();
-});
+test.runIf(process.platform === 'linux')(
+  'up moves to the next port range when a node fails to bind its port',
+  async () => {
+    const port = startAnywhere(Math.random());
+    const other = createServer().listen(port + 1, '127.0.0.2');
+    const dir = toolbox.another('refused');
+    const start = toolbox.begin('up', '--dir', dir, '--port', String(port), ...SMALL, '--config', 'bind=0.0.0.0');
+    expect(await start.ended).toBe(0);
+    expect(start.err).toContain(`Port ${port + 1} is taken by`);
+    expect(toolbox.status('--dir', dir).nodes[0]?.port).toBeGreaterThan(port);
+    other.close();
+  },
+);

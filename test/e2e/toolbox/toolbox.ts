@@ -1,6 +1,6 @@
 /**
- * The toolbox as people and test runners use it: the program of `bin/`, run to its end or kept in front.
- * Each has a folder of its own, whose cluster is stopped when the test ends.
+ * Runs `bin/sextet.js` in tests, to completion or in the foreground. Each instance has its own cluster directory and
+ * stops the cluster after each test.
  */
 import { type ChildProcess, type SpawnOptions, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -11,11 +11,11 @@ import { afterAll, afterEach, beforeAll } from 'vitest';
 
 export const ROOT = join(import.meta.dirname, '..', '..', '..');
 export const TOOLBOX = join(ROOT, 'bin', 'sextet.js');
-/** Whatever is set here must not change what is tested. */
+/** The environment without the variables that would change the CLI's behavior. */
 export const ENVIRONMENT = Object.fromEntries(
   Object.entries(process.env).filter(([name]) => !/^(SEXTET_|npm_|INIT_CWD)/.test(name)),
 );
-/** Here no signal can be sent to a process of its own. */
+/** Windows cannot deliver signals to a child process. */
 export const isWindows = process.platform === 'win32';
 
 export interface Ran {
@@ -41,7 +41,7 @@ export interface Status {
   nodes: NodeStatus[];
 }
 
-/** A command that has not ended yet. */
+/** A child process whose output is collected while it runs. */
 export class Running {
   out = '';
   err = '';
@@ -55,10 +55,11 @@ export class Running {
     this.ended = once(this.child, 'close').then(([code]) => code);
   }
 
-  /** Resolves as soon as it says so, on either stream. */
+  /** Resolves when `text` has appeared on stdout or stderr. */
   async says(text: string): Promise<void> {
     while (!(this.out + this.err).includes(text)) {
-      if (this.child.exitCode !== null) throw new Error(`it ended without saying "${text}":\n${this.out}${this.err}`);
+      if (this.child.exitCode !== null)
+        throw new Error(`The process exited without printing "${text}":\n${this.out}${this.err}`);
       await Promise.race([once(this.child.stdout!, 'data'), once(this.child.stderr!, 'data'), this.ended]);
     }
   }
@@ -80,7 +81,7 @@ export class Toolbox {
     afterAll(() => rmSync(this.above, { recursive: true, force: true }));
   }
 
-  /** A folder beside the usual one. */
+  /** Returns the path of an additional cluster directory, which is also cleaned up. */
   another(name: string): string {
     const dir = join(this.above, name);
     this.others.push(dir);
