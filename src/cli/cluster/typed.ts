@@ -30,8 +30,8 @@ export function whereTyped(current: string, { npm_package_json, INIT_CWD }: Node
 /** Formats a subcommand for a cluster directory, for example `npx sextet down --dir 'my data'`. */
 export function typed(desk: Desk, command: string, folder: string): string {
   const isUsual = !desk.environment.SEXTET_DIR && resolve(desk.here, DEFAULT_DIR) === folder;
-  const dir = isUsual ? '' : ` --dir ${quoted(shortest(folder, desk.here))}`;
-  return `${program(desk)} ${command}${dir}`;
+  const dirOption = isUsual ? '' : ` --dir ${quoted(shortest(folder, desk.here))}`;
+  return `${program(desk)} ${command}${dirOption}`;
 }
 
 export function program(desk: Desk): string {
