@@ -1,9 +1,10 @@
 /**
- * BITFIELD: a string as a row of integers of any width, at any bit.
+ * BITFIELD reads and writes integers of any width at any bit offset of a string.
  *
  *   BITFIELD k SET u8 #1 200 · GET u8 #1 · OVERFLOW SAT · INCRBY i5 100 1
  *
- * All of it is read before anything is done: a wrong word changes nothing. Integers are BigInts, so 64 bits are exact.
+ * All operations are parsed before any runs, so a syntax error changes nothing. Values are BigInts to keep 64 bits
+ * exact.
  */
 import { ERRORS } from '../../base/errors.js';
 import { parseInteger } from '../../base/numbers.js';
@@ -20,7 +21,7 @@ type Overflow = 'wrap' | 'sat' | 'fail';
 interface Field {
   readonly isSigned: boolean;
   readonly width: number;
-  /** The first bit. */
+  /** The bit offset. */
   readonly at: number;
 }
 
@@ -30,7 +31,7 @@ interface Step extends Field {
   readonly overflow: Overflow;
 }
 
-/** The highest number of each count of bits. */
+/** The largest unsigned value for each bit width. */
 const HIGHEST = Array.from({ length: 64 }, (_, bits) => 2n ** BigInt(bits) - 1n);
 const OPERATIONS = ['get', 'set', 'incrby'] as const;
 const OVERFLOWS: readonly Overflow[] = ['wrap', 'sat', 'fail'];
@@ -56,11 +57,11 @@ function run(request: Request, reply: ReplyWriter, db: Database, readsOnly: bool
   reply.arrayHeader(steps.length);
   let changes = 0;
   for (const step of steps) if (perform(step, e, reply, db, grows)) changes++;
-  // Where all steps have failed the string has grown nevertheless: replicas must hear of that.
+  // The string may have grown even if every operation failed, and that must be propagated.
   if (changes > 0 || grows) db.wrote(request, 1, EVENT.setbit, Math.max(1, changes));
 }
 
-// ── reading the request ─────────────────────────────────────────────────────
+// ── parsing ─────────────────────────────────────────────────────────────────
 
 function readSteps(request: Request, reply: ReplyWriter, db: Database, readsOnly: boolean): Step[] | null {
   const steps: Step[] = [];
@@ -93,7 +94,7 @@ function readSteps(request: Request, reply: ReplyWriter, db: Database, readsOnly
   return steps;
 }
 
-/** `i1` to `i64`, `u1` to `u63`. */
+/** Parses a type from `i1` to `i64` or from `u1` to `u63`. */
 function readType(request: Request, i: number): { isSigned: boolean; width: number } | null {
   const sign = request.buf[request.off[i]];
   const isSigned = sign === 105;
@@ -102,7 +103,7 @@ function readType(request: Request, i: number): { isSigned: boolean; width: numb
   return width >= 1 && width <= (isSigned ? 64 : 63) ? { isSigned, width } : null;
 }
 
-/** The first bit; `#2` is the third field of this width. */
+/** Parses a bit offset. A `#` prefix multiplies it by the field width. */
 function readPlace(request: Request, i: number, width: number, db: Database): number | null {
   const isCounted = request.buf[request.off[i]] === 35;
   const skip = isCounted ? 1 : 0;
@@ -111,16 +112,16 @@ function readPlace(request: Request, i: number, width: number, db: Database): nu
   return at >= 0 && at / 8 < db.engine.maxStringBytes ? at : null;
 }
 
-// ── doing it ────────────────────────────────────────────────────────────────
+// ── execution ───────────────────────────────────────────────────────────────
 
-/** Answers one step; true where it changed the value, or wrote to one that has grown. */
+/** Runs one operation and writes its reply. Returns true if it changed the value or wrote to a string that grew. */
 function perform(step: Step, e: number, reply: ReplyWriter, db: Database, hasGrown: boolean): boolean {
   const before = read(step, e, db);
   if (step.does === 'get') {
     answer(before, reply);
     return false;
   }
-  // C reads what is set as an unsigned 64-bit integer where the field is one: -1 is a large number.
+  // For an unsigned field, Redis casts the SET operand to uint64, so -1 becomes a large number.
   const operand = step.does === 'set' && !step.isSigned ? BigInt.asUintN(64, step.operand) : step.operand;
   const wanted = step.does === 'set' ? operand : before + operand;
   const value = fitted(wanted, step);
@@ -139,7 +140,7 @@ function answer(n: bigint, reply: ReplyWriter): void {
   else reply.bigInteger(n);
 }
 
-/** The value as the field can have it; null where it does not fit and must not be made to. */
+/** Applies the overflow policy. Returns null if the value does not fit and the policy is FAIL. */
 function fitted(value: bigint, { isSigned, width, overflow }: Step): bigint | null {
   const max = HIGHEST[isSigned ? width - 1 : width];
   const min = isSigned ? -max - 1n : 0n;
@@ -162,7 +163,7 @@ function write({ at, width }: Field, e: number, value: bigint, db: Database): vo
   if (upper > 0) writeBits(at, at + upper, e, Number(value >> 32n), db);
 }
 
-/** Reads up to 32 bits; those beyond the end of the string are zeros. */
+/** Reads up to 32 bits. Bits past the end of the string are 0. */
 function readBits(from: number, to: number, e: number, db: Database): number {
   let value = 0;
   const length = e === NONE ? 0 : db.valueLength(e);
@@ -175,7 +176,7 @@ function readBits(from: number, to: number, e: number, db: Database): number {
   return value >>> 0;
 }
 
-/** Writes up to 32 bits, the lowest of `value`. */
+/** Writes up to 32 of the low bits of `value`. */
 function writeBits(from: number, to: number, e: number, value: number, db: Database): void {
   const bytes = db.bytes(e);
   const offset = db.valueOffset(e);

@@ -1,7 +1,4 @@
-/**
- * BITOP: AND, OR, XOR of strings, bit by bit, and NOT of one. Shorter ones go on in zeros.
- * The destination may be one of them.
- */
+/** BITOP AND, OR, XOR and NOT. Shorter strings are padded with zeros. The destination may also be a source. */
 import { ERRORS } from '../../base/errors.js';
 import { NONE, TYPE_STRING, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
@@ -39,7 +36,7 @@ export function bitop(request: Request, reply: ReplyWriter, db: Database): void 
   reply.integer(length);
 }
 
-/** Writes the result piece by piece. */
+/** Computes the result one chunk at a time. */
 function combine(operation: Operation, db: Database, sources: readonly number[], to: number, length: number): void {
   const bench = theWorkbench();
   const result = db.bytes(to);
@@ -59,7 +56,7 @@ function combine(operation: Operation, db: Database, sources: readonly number[],
   }
 }
 
-/** Reads `size` bytes of a string from `at` on: behind its end it goes on in zeros. */
+/** Copies `size` bytes of a string from offset `at`, padding with zeros past its end. */
 function readPiece(db: Database, e: number, at: number, size: number, piece: Uint8Array): void {
   const n = e === NONE ? 0 : Math.max(0, Math.min(size, db.valueLength(e) - at));
   if (n > 0) piece.set(db.bytes(e).subarray(db.valueOffset(e) + at, db.valueOffset(e) + at + n));

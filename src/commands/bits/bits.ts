@@ -1,7 +1,8 @@
 /**
- * SETBIT, GETBIT, BITCOUNT, BITPOS.
+ * SETBIT, GETBIT, BITCOUNT and BITPOS.
  *
- * Counting and searching go four bytes at a time; the bits at both ends of a range are looked at by themselves.
+ * Counting and searching process four bytes at a time. The partial bytes at both ends of a range are handled
+ * separately.
  *
  * HOT. bench: SETBIT, BITCOUNT
  */
@@ -15,7 +16,7 @@ import { integerAt, readInteger } from '../arguments.js';
 import { type BitRange, lengthen, rangeOf, readOffset, readUnit } from './places.js';
 import { onesIn, PIECE_BYTES, theWorkbench } from './workbench.js';
 
-/** From this length on a string is copied to the workbench: that has its price. */
+/** The minimum length at which the faster kernel outweighs the cost of copying the string into it. */
 const LONG_BYTES = 512;
 
 export function setbit(request: Request, reply: ReplyWriter, db: Database): void {
@@ -119,11 +120,11 @@ export function bitpos(request: Request, reply: ReplyWriter, db: Database): void
   const range = rangeOf(start, end, length, unit === 'bit');
   if (range.from > range.to) return reply.integer(-1);
   const found = findBit(db, e, bit, range);
-  // Without an end the string goes on in zeros for ever.
+  // Without an end argument, the string counts as padded with zeros.
   reply.integer(found < 0 && bit === 0 && request.argc < 5 ? length * 8 : found);
 }
 
-/** The first bit of this value in the range, or -1. */
+/** Returns the position of the first matching bit in the range, or -1. */
 function findBit(db: Database, e: number, bit: number, { from, to }: BitRange): number {
   const view = db.view(e);
   const bytes = db.bytes(e);

@@ -5,7 +5,12 @@ import type { DocRow } from '../docs-syntax.js';
 const UNIT = 'index_unit(BYTE | BIT)?@7.0.0';
 
 export const bitDocs = (): readonly DocRow[] => [
-  ['bitcount', 'O(N)', `key#0 index{start:integer end:integer ${UNIT}}?`, { history: [['7.0.0', 'BYTE and BIT']] }],
+  [
+    'bitcount',
+    'O(N)',
+    `key#0 index{start:integer end:integer ${UNIT}}?`,
+    { history: [['7.0.0', 'Adds the BYTE and BIT options.']] },
+  ],
   [
     'bitfield',
     'O(1) for each subcommand specified',
@@ -18,7 +23,7 @@ export const bitDocs = (): readonly DocRow[] => [
     'bitpos',
     'O(N)',
     `key#0 bit:integer index{start:integer end_index{end:integer ${UNIT}}?}?`,
-    { history: [['7.0.0', 'BYTE and BIT']] },
+    { history: [['7.0.0', 'Adds the BYTE and BIT options.']] },
   ],
   ['getbit', 'O(1)', 'key#0 offset:integer'],
   ['setbit', 'O(1)', 'key#0 offset:integer value:integer'],

@@ -1,5 +1,5 @@
 /**
- * Bits of a string, counted from the highest of the first byte on, and the ranges that commands take.
+ * Bit offsets and ranges. Offset 0 is the most significant bit of the first byte.
  *
  *   offset   0 1 2 3 4 5 6 7   8 9 …
  *   string   1 0 0 0 0 0 0 0 | 0 1 …        SETBIT k 0 1 · SETBIT k 9 1
@@ -11,7 +11,7 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { integerAt } from '../arguments.js';
 
-/** Argument i as the offset of a bit that a string can have; NaN where it is none, and the reply says so. */
+/** Parses argument i as a bit offset. Replies with an error and returns NaN if it is invalid or too large. */
 export function readOffset(request: Request, i: number, reply: ReplyWriter, db: Database): number {
   const offset = integerAt(request, i);
   if (offset >= 0 && offset / 8 < db.engine.maxStringBytes) return offset;
@@ -19,7 +19,7 @@ export function readOffset(request: Request, i: number, reply: ReplyWriter, db: 
   return Number.NaN;
 }
 
-/** The string under the key of argument 1 with `length` bytes at least, zeros behind what it had. */
+/** Creates or zero-extends the string at argument 1 to at least `length` bytes, and returns its entry. */
 export function lengthen(e: number, request: Request, db: Database, length: number): number {
   const before = e === NONE ? 0 : db.valueLength(e);
   if (e !== NONE && before >= length) return e;
@@ -29,13 +29,13 @@ export function lengthen(e: number, request: Request, db: Database, length: numb
   return to;
 }
 
-/** Bits `from` to `to`, both included; empty where `from` lies behind `to`. */
+/** An inclusive range of bits. It is empty if `from` is greater than `to`. */
 export interface BitRange {
   from: number;
   to: number;
 }
 
-/** Start and end as a client gives them, in bytes or bits, below zero from the end, in a string of `length` bytes. */
+/** Converts start and end, in bytes or bits, to a bit range. Negative values count from the end of the string. */
 export function rangeOf(start: number, end: number, length: number, inBits: boolean): BitRange {
   const total = inBits ? length * 8 : length;
   const first = start < 0 ? Math.max(0, total + start) : start;
@@ -43,7 +43,7 @@ export function rangeOf(start: number, end: number, length: number, inBits: bool
   return inBits ? { from: first, to: last } : { from: first * 8, to: last * 8 + 7 };
 }
 
-/** The word BYTE or BIT in argument i; null where it is another one, and the reply says so. */
+/** Parses BYTE or BIT. Replies with an error and returns null for anything else. */
 export function readUnit(request: Request, i: number, reply: ReplyWriter): 'byte' | 'bit' | null {
   if (request.is(i, 'bit')) return 'bit';
   if (request.is(i, 'byte')) return 'byte';

@@ -1,29 +1,29 @@
 /**
- * Long strings of bits, 64 or 128 at a time: two of them combined, and their ones counted.
+ * The inner loops of BITOP and BITCOUNT for long strings, 64 or 128 bits at a time.
  *
  *   key a ──copy──▶ into ─┐
- *   key b ──copy──▶ from ─┴─ and, or, xor ──▶ into ──copy──▶ the result, 16 KiB a piece
+ *   key b ──copy──▶ from ─┴─ and, or, xor ──▶ into ──copy──▶ the result, in chunks of 16 KiB
  *
- * V8 gives JavaScript no words of 64 bits and no instruction that counts ones, WebAssembly has both: a MiB
- * is counted in a quarter of Redis' time. The module is made for the first long string. Its memory takes gigabytes of
- * addresses: where the system grants none, JavaScript does the same with words of 32 bits.
+ * WebAssembly has the 64-bit words and popcount instruction that JavaScript lacks. With them, counting 1 MiB takes a
+ * quarter of Redis' time. The module is compiled on first use. Its memory reserves gigabytes of address space; if the
+ * OS refuses that, a JavaScript fallback uses 32-bit words.
  *
  * HOT. bench: BITCOUNT_1M, BITOP_1M
  */
 export const PIECE_BYTES = 1 << 14;
 
-/** Lengths are in bytes. What lies behind them up to the next `STEP_BYTES` is worked on as well. */
+/** Lengths are in bytes. An operation may round its length up to a multiple of `STEP_BYTES`. */
 export interface Workbench {
   readonly into: Uint8Array;
   readonly from: Uint8Array;
   and(length: number): void;
   or(length: number): void;
   xor(length: number): void;
-  /** How many ones `into` has. */
+  /** Counts the bits that are set in `into`. */
   ones(length: number): number;
 }
 
-/** Bytes that one round of a loop looks at, and where its words of 64 and of 128 bits begin. */
+/** The bytes per loop iteration, and the offsets of the 64-bit words and 128-bit vectors within them. */
 const STEP_BYTES = 32;
 const WORDS = [0, 8, 16, 24];
 const VECTORS = [0, 16];
@@ -35,14 +35,14 @@ export function theWorkbench(): Workbench {
   return workbench;
 }
 
-/** Counts the ones in a word: sums of two, four and eight neighbours, then of all bytes at once. */
+/** SWAR popcount: sums groups of 2, 4 and 8 bits, then adds the four bytes with one multiplication. */
 export function onesIn(word: number): number {
   let n = word - ((word >>> 1) & 0x55555555);
   n = (n & 0x33333333) + ((n >>> 2) & 0x33333333);
   return Math.imul((n + (n >>> 4)) & 0x0f0f0f0f, 0x01010101) >>> 24;
 }
 
-// ── by JavaScript ───────────────────────────────────────────────────────────
+// ── JavaScript fallback ─────────────────────────────────────────────────────
 
 export function plainWorkbench(): Workbench {
   const into = new Int32Array(PIECE_BYTES / 4);
@@ -68,7 +68,7 @@ export function plainWorkbench(): Workbench {
   };
 }
 
-// ── by WebAssembly ──────────────────────────────────────────────────────────
+// ── WebAssembly ─────────────────────────────────────────────────────────────
 
 interface Program {
   readonly memory: WebAssembly.Memory;
@@ -78,7 +78,7 @@ interface Program {
   ones(end: number): number;
 }
 
-/** Null where the system has no room for its memory, or the processor no vectors. */
+/** Returns null if the module's memory cannot be reserved or the CPU lacks SIMD. */
 export function fastWorkbench(): Workbench | null {
   let program: Program;
   try {
@@ -105,7 +105,7 @@ const FUNCTION = 0x60;
 const END = 0x0b;
 const VECTOR = 0xfd;
 
-/** The module: `into` lies at 0 of its memory, `from` behind it. Each function goes from `end` down to 0. */
+/** Assembles the module. `into` is at address 0 and `from` follows it. Each function loops from `end` down to 0. */
 function moduleBytes(): Uint8Array {
   const bodies = [combining(0x4e), combining(0x50), combining(0x51), COUNTING];
   return Uint8Array.from([
@@ -131,12 +131,12 @@ function combining(operation: number): number[] {
   return [0, ...downToZero(VECTORS.flatMap((at) => [...get(0), ...both(at), ...storeVector(at)])), END];
 }
 
-/** `sum = sum + popcnt(into[i])`, from a local of 64 bits. */
+/** `sum = sum + popcnt(into[i])`, with `sum` in an i64 local. */
 const COUNTING = [
   ...[1, 1, I64],
   ...downToZero([...get(1), ...WORDS.flatMap((at) => [...load(at), 0x7b, 0x7c]), ...set(1)]),
   ...get(1),
-  0xa7, // as 32 bits
+  0xa7, // i32.wrap_i64
   END,
 ];
 
@@ -153,7 +153,7 @@ function set(local: number): number[] {
   return [0x21, local];
 }
 
-/** The word at `end + at`. */
+/** Loads the 64-bit word at `end + at`. */
 function load(at: number): number[] {
   return [...get(0), 0x29, 3, ...number(at)];
 }
@@ -175,7 +175,7 @@ function named(name: string, kind: number, index: number): number[] {
   return [name.length, ...Buffer.from(name), kind, index];
 }
 
-/** A number as WebAssembly writes it, seven bits a byte. */
+/** Encodes an unsigned LEB128 number. */
 function number(n: number): number[] {
   return n < 128 ? [n] : [(n & 127) | 128, ...number(n >>> 7)];
 }

@@ -32,7 +32,7 @@ export const CLUSTER_ROWS: readonly Row[] = [
   ['cluster|flushslots',            2,    'admin stale no_async_loading',   '',  '3.0.0', flushSlots,                 'Unassigns all slots of this node, which must have no keys.'],
   ['cluster|forget',                3,    'admin stale no_async_loading',   '',  '3.0.0', forget,                     'Removes a node from the node table and bans it for 60 seconds.'],
   ['cluster|getkeysinslot',         4,    'stale',                          '',  '3.0.0', getKeysInSlot,              'Lists up to a given number of keys in a slot.'],
-  ['cluster|help',                  2,    'loading stale',                  '',  '5.0.0', help,                       'Lists what CLUSTER can do.'],
+  ['cluster|help',                  2,    'loading stale',                  '',  '5.0.0', help,                       'Lists the CLUSTER subcommands.'],
   ['cluster|info',                  2,    'stale',                          '',  '3.0.0', info,                       'Reports the cluster state as seen by this node.'],
   ['cluster|keyslot',               3,    'stale',                          '',  '3.0.0', slotOfKey,                  'Computes the hash slot of a key.'],
   ['cluster|links',                 2,    'stale',                          '',  '7.0.0', links,                      'Lists the cluster bus links of this node.'],

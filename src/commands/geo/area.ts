@@ -1,19 +1,19 @@
 /**
- * The area of a search, and the cells that cover it.
+ * The area of a geo search and the geohash cells that cover it.
  *
- *   north-west │ north  │ north-east          a cell is about as wide as the area, or wider: nine of them hold it
+ *   north-west │ north  │ north-east          cells are at least about as wide as the area, so nine cover it
  *   ───────────┼────────┼───────────
- *   west       │ centre │ east                the members of a cell are those between two scores
+ *   west       │ centre │ east                each cell is a range of scores
  *   ───────────┼────────┼───────────
  *   south-west │ south  │ south-east
  *
- * Clients see the order of the cells, in results that are not sorted, and their faults at the poles, where members are
- * missed that Redis misses. So all is estimated here as it is there.
+ * The cell order is visible in unsorted results, and near the poles the cells miss some members. The calculations
+ * therefore match Redis step by step, so that the same members are returned.
  */
 import { distance, EARTH_RADIUS, latitudeDistance, RADIANS } from './distance.js';
 import { type Cell, cellAt, edgeOf, FINEST, LATITUDE_MAX, LONGITUDE_MAX, numberOf, type Position } from './grid.js';
 
-/** A circle or a box around a centre. Lengths are in `unit`, which is in metres. */
+/** A circle or box around a centre. Lengths are multiples of `unit` metres. */
 export interface Area {
   readonly centre: Position;
   unit: number;
@@ -23,16 +23,16 @@ export interface Area {
   height: number;
 }
 
-/** The members of a cell have scores from `min` on, and below `end`. */
+/** The score range of a cell: `min` is inclusive and `end` is exclusive. */
 export interface Span {
   readonly min: number;
   readonly end: number;
 }
 
-/** The place on the meridian of the centre that is as far north as the position in question. */
+/** Scratch point with the centre's longitude and the tested position's latitude. */
 const beside: Position = { longitude: 0, latitude: 0 };
 
-/** The distance of a position from the centre, in metres; -1 outside of the area. */
+/** Returns a position's distance from the centre in metres, or -1 if it is outside the area. */
 export function distanceWithin(area: Area, position: Position): number {
   const { centre, unit } = area;
   if (!area.isBox) {
@@ -55,16 +55,16 @@ interface Bounds {
 function boundsOf({ centre, unit, isBox, radius, width, height }: Area): Bounds {
   const { longitude, latitude } = centre;
   const up = (unit * (isBox ? height / 2 : radius)) / EARTH_RADIUS / RADIANS;
-  // A degree of longitude is shortest on the side of the pole.
+  // A degree of longitude is shortest on the edge nearest to the pole.
   const widest = latitude < 0 ? latitude - up : latitude + up;
   const aside = (unit * (isBox ? width / 2 : radius)) / EARTH_RADIUS / Math.cos(widest * RADIANS) / RADIANS;
   return { west: longitude - aside, east: longitude + aside, south: latitude - up, north: latitude + up };
 }
 
-/** Half of the way around the earth, in metres of the Mercator map. */
+/** Half the earth's circumference in the Mercator projection, in metres. */
 const MERCATOR_MAX = 20037726.37;
 
-/** The fineness at which a cell is as wide as the area. Towards the poles cells become narrow. */
+/** Estimates the geohash precision at which a cell is as wide as the area. Cells get narrower towards the poles. */
 function estimateStep(metres: number, latitude: number): number {
   if (metres === 0) return FINEST;
   let step = -1;
@@ -74,17 +74,17 @@ function estimateStep(metres: number, latitude: number): number {
   return Math.max(1, Math.min(FINEST, step));
 }
 
-/** The cell some steps away. Behind the last one comes the first. */
+/** Returns the cell at an offset, wrapping around at the edges of the grid. */
 function moved({ x, y }: Cell, east: number, north: number, step: number): Cell {
   const mask = (1 << step) - 1;
   return { x: east === 0 ? x : (x + east) & mask, y: north === 0 ? y : (y + north) & mask };
 }
 
 const CENTRE = [0, 0] as const;
-/** East and north, in the order in which the cells are searched. */
+/** The [east, north] offsets of the cells, in search order. */
 const AROUND = [CENTRE, [0, 1], [0, -1], [1, 0], [-1, 0], [1, 1], [-1, 1], [1, -1], [-1, -1]] as const;
 
-/** The spans of scores to search, in order. */
+/** Returns the score ranges to search, in order. */
 export function spansOf(area: Area): Span[] {
   const { isBox, radius, width, height, unit, centre } = area;
   const reach = isBox ? Math.sqrt((width / 2) * (width / 2) + (height / 2) * (height / 2)) : radius;
@@ -99,7 +99,7 @@ export function spansOf(area: Area): Span[] {
   for (const [east, north] of AROUND) {
     if (!isNeeded(east, north)) continue;
     const cell = moved(middle, east, north, step);
-    // Two neighbours are the same cell where there are but two in a row.
+    // In a grid only two cells wide, opposite neighbours are the same cell.
     if (last !== null && last.x === cell.x && last.y === cell.y) continue;
     spans.push({ min: numberOf(cell, 0) * size, end: numberOf(cell, 1) * size });
     if (east !== 0 || north !== 0) last = cell;
@@ -107,7 +107,7 @@ export function spansOf(area: Area): Span[] {
   return spans;
 }
 
-/** Whether the area reaches beyond the neighbours. */
+/** Whether the area extends beyond the neighbouring cells. */
 function fallShort(middle: Cell, { west, east, south, north }: Bounds, step: number): boolean {
   return (
     edgeOf(moved(middle, 0, 1, step).y + 1, LATITUDE_MAX, step) < north ||
@@ -117,7 +117,7 @@ function fallShort(middle: Cell, { west, east, south, north }: Bounds, step: num
   );
 }
 
-/** Tells which neighbours are needed: none on a side where the cell in the middle reaches beyond the area. */
+/** Returns a filter that skips the neighbours on each side where the centre cell already covers the area. */
 function sidesOf({ x, y }: Cell, bounds: Bounds, step: number): (east: number, north: number) => boolean {
   const noSouth = edgeOf(y, LATITUDE_MAX, step) < bounds.south;
   const noNorth = edgeOf(y + 1, LATITUDE_MAX, step) > bounds.north;

@@ -1,7 +1,7 @@
 /**
- * Positions and lengths among the arguments: read, or refused in the words of Redis.
+ * Parses the coordinates, lengths and units of geo commands.
  *
- * Each function returns false, or NaN, where it has refused.
+ * Each `read…` function replies with an error and returns false or NaN if its arguments are invalid.
  */
 import { ERRORS, invalidPosition } from '../../base/errors.js';
 import { parseDouble } from '../../base/numbers.js';
@@ -12,7 +12,7 @@ import { readDouble } from '../arguments.js';
 import type { Area } from './area.js';
 import { LATITUDE_MAX, LONGITUDE_MAX, locate, type Position } from './grid.js';
 
-/** Reads the longitude in argument i, and the latitude behind it. */
+/** Parses the longitude in argument i and the latitude after it. */
 export function readPosition(request: Request, i: number, reply: ReplyWriter, position: Position): boolean {
   const longitude = readDouble(request, i, reply);
   if (Number.isNaN(longitude)) return false;
@@ -25,7 +25,7 @@ export function readPosition(request: Request, i: number, reply: ReplyWriter, po
   return false;
 }
 
-/** Looks up where the member in argument i is; false, and nothing said, where there is none. */
+/** Looks up the position of the member in argument i. Returns false, without replying, if it does not exist. */
 export function findMember(request: Request, i: number, db: Database, e: number, position: Position): boolean {
   const { values, slices } = db.engine;
   const score = values.sortedSets.score(e, slices[0].argument(request, i));
@@ -34,7 +34,7 @@ export function findMember(request: Request, i: number, db: Database, e: number,
   return true;
 }
 
-/** The metres in the unit that argument i names. */
+/** Parses a unit and returns its length in metres. */
 export function readUnit(request: Request, i: number, reply: ReplyWriter): number {
   if (request.is(i, 'm')) return 1;
   if (request.is(i, 'km')) return 1000;
@@ -44,7 +44,7 @@ export function readUnit(request: Request, i: number, reply: ReplyWriter): numbe
   return Number.NaN;
 }
 
-/** Reads a radius and its unit from argument i on. */
+/** Parses a radius and unit starting at argument i. */
 export function readCircle(request: Request, i: number, reply: ReplyWriter, area: Area): boolean {
   area.isBox = false;
   area.radius = readLength(request, i, reply, ERRORS.GEO_RADIUS);
@@ -54,7 +54,7 @@ export function readCircle(request: Request, i: number, reply: ReplyWriter, area
   return !Number.isNaN(area.unit);
 }
 
-/** Reads a width, a height and their unit from argument i on. */
+/** Parses a width, height and unit starting at argument i. */
 export function readBox(request: Request, i: number, reply: ReplyWriter, area: Area): boolean {
   area.isBox = true;
   area.width = readLength(request, i, reply, ERRORS.GEO_WIDTH);

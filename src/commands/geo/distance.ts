@@ -1,32 +1,32 @@
 /**
- * Distances on the earth, taken for a ball, and how they are printed.
+ * Computes and formats great-circle distances on a spherical earth.
  *
  *   a = sin²(Δlatitude / 2) + cos(latitude₁) · cos(latitude₂) · sin²(Δlongitude / 2)       haversine
  *   distance = 2 · radius · asin(√a)
  *
- * The steps of the formulas are those of Redis, one by one: scores of STOREDIST show all 17 digits.
+ * The order of operations matches Redis, because STOREDIST scores expose all 17 digits.
  */
 import { exactAngles } from './exact-angles.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import type { Position } from './grid.js';
 
-/** In metres: the quadratic mean for WGS-84. */
+/** The quadratic mean radius of WGS-84, in metres. */
 export const EARTH_RADIUS = 6372797.560856;
 export const RADIANS = Math.PI / 180;
 
-/** Along a meridian. */
+/** Returns the distance along a meridian. */
 export function latitudeDistance(a: number, b: number): number {
   return EARTH_RADIUS * Math.abs(b * RADIANS - a * RADIANS);
 }
 
-/** The functions of angles that a distance is made with: those of JavaScript, or exact ones, which are slow. */
+/** The trigonometric functions to use: those of Math, or the slower, correctly rounded ones. */
 type Angles = Pick<Math, 'sin' | 'cos' | 'asin'>;
 
 export function distance(a: Position, b: Position): number {
   return haversine(a, b, Math);
 }
 
-/** The distance to the last digit, for scores. */
+/** Like `distance`, but accurate to the last digit. Used for stored scores. */
 export function exactDistance(a: Position, b: Position): number {
   return haversine(a, b, exactAngles);
 }
@@ -43,7 +43,7 @@ function haversine(a: Position, b: Position, { sin, cos, asin }: Angles): number
 const PLACES = 4;
 const SCALE = 10 ** PLACES;
 
-/** Writes four places; what lies in the middle goes to the even one. */
+/** Writes a distance with four decimal places, rounding half to even. */
 export function writeDistance(reply: ReplyWriter, length: number): void {
   const scaled = length * SCALE;
   const floor = Math.floor(scaled);

@@ -16,15 +16,15 @@ const RADIUS_COST =
 const SEARCH_COST =
   'O(N+log(M)) where N is the number of elements in the grid-aligned bounding box area around the shape provided as the filter and M is the number of items inside the shape';
 
-const ANY = ['6.2.0', 'Knows ANY.'] as const;
-const CAPITALS = ['7.0.0', 'Units may be in capitals.'] as const;
+const ANY = ['6.2.0', 'Adds the ANY option.'] as const;
+const CAPITALS = ['7.0.0', 'Accepts units in upper case.'] as const;
 
 export const geoDocs = (): readonly DocRow[] => [
   [
     'geoadd',
     'O(log(N)) for each item added, where N is the number of elements in the sorted set.',
     'key#0 condition(NX | XX)?@6.2.0 CH!change?@6.2.0 longitude_latitude_member{longitude:double latitude:double member}*',
-    { history: [['6.2.0', 'Knows CH, NX and XX.']] },
+    { history: [['6.2.0', 'Adds the CH, NX and XX options.']] },
   ],
   ['geodist', 'O(log(N))', `key#0 member1 member2 ${UNIT}?`],
   [

@@ -1,19 +1,19 @@
 /**
- * Sine, cosine and arcsine, rounded as the C library rounds them: to the nearest double, but for one in a thousand.
+ * Sine, cosine and arcsine that round like the C library, which returns the nearest double for about 99.9 % of inputs.
  *
- * JavaScript's own are off by a bit in the last place for one number in twenty. That is seen where a distance becomes a
- * score, of which clients are shown all 17 digits. Each number here is a sum of two doubles, the second one being what
- * the first has lost, and has twice the digits. COLD: many times slower than Math.
+ * The Math functions are off in the last bit for about 5 % of inputs. That is visible when a distance is stored as a
+ * score, because clients see all 17 digits. This file uses double-double arithmetic: each number is the sum of a double
+ * and its rounding error. COLD: many times slower than Math.
  */
 
-/** High + low. */
+/** A double-double number with the value high + low. */
 type Pair = readonly [high: number, low: number];
 
-/** Parts the digits of a double in two halves, whose products are exact. */
+/** Splits a double into two halves whose products are exact (Dekker's method). */
 const SPLITTER = 2 ** 27 + 1;
-/** An angle is halved so many times, and the result doubled as often: series are short for small angles. */
+/** The angle is halved this many times so that the series converges quickly, then doubled back. */
 const HALVINGS = 3;
-/** Terms of a series. All but the first two are so small that doubles are exact enough for them. */
+/** The number of series terms. Plain doubles are precise enough for all but the first two. */
 const TERMS = 8;
 
 function sum(a: number, b: number): Pair {
@@ -46,7 +46,7 @@ function oneMinus(a: Pair): Pair {
   return sum(high, low - a[1]);
 }
 
-/** The sine, and 1 − cosine. */
+/** Returns the sine and 1 − cosine. */
 function turn(angle: number): { sine: Pair; rest: Pair } {
   const small = angle / 2 ** HALVINGS;
   const square = product(small, small);
@@ -70,10 +70,10 @@ function turn(angle: number): { sine: Pair; rest: Pair } {
   return { sine, rest };
 }
 
-/** The digits of π behind those of Math.PI. */
+/** The rounding error of Math.PI. */
 const PI_REST = 1.2246467991473532e-16;
 
-/** Takes angles up to π; beyond the half of that, what is left to π has the same sine, and more digits. */
+/** Accepts angles up to ±π. Beyond π/2 it uses π − angle, which has the same sine and loses less precision. */
 function sin(angle: number): number {
   if (Math.abs(angle) <= Math.PI / 2) return turn(angle).sine[0];
   const { sine, rest } = turn(Math.PI - Math.abs(angle));
@@ -85,7 +85,7 @@ function cos(angle: number): number {
   return oneMinus(turn(angle).rest)[0];
 }
 
-/** Takes what Math gives, and corrects it by what its sine is off. */
+/** Refines Math.asin with one Newton step. */
 function asin(x: number): number {
   const near = Math.asin(x);
   if (Math.abs(x) === 1) return near;

@@ -1,16 +1,16 @@
 /**
- * The grid of the earth: a position becomes a cell, and a cell a score of a sorted set.
+ * Converts between positions, geohash cells and sorted set scores.
  *
- *   longitude −180 … 180         ─▶  x, `step` bits  ┐   x₂ y₂ x₁ y₁ x₀ y₀      bits taken in turn, so that
- *   latitude  −85.05 … 85.05     ─▶  y, `step` bits  ┘                          neighbours mostly have near numbers
+ *   longitude −180 … 180         ─▶  x, `step` bits  ┐   x₂ y₂ x₁ y₁ x₀ y₀      the bits are interleaved, so nearby
+ *   latitude  −85.05 … 85.05     ─▶  y, `step` bits  ┘                          cells usually have close numbers
  *
- * Scores have 26 bits of each, 52 in all: a double holds them. The upper edge of the map lies in a cell of its own, one
- * beyond the last, as in Redis; its scores have up to 54 bits, and are rounded. JavaScript shifts 32 bits, so a score
- * is put together from a lower and an upper half.
+ * A score has 26 bits per coordinate, so its 52 bits fit in a double. As in Redis, the upper edge of the map falls in
+ * an extra cell, whose scores need up to 54 bits and are rounded. JavaScript shifts only 32 bits, so a score is
+ * assembled from two halves.
  */
 export const LONGITUDE_MAX = 180;
 export const LATITUDE_MAX = 85.05112878;
-/** Bits of each coordinate in a score. */
+/** The bits per coordinate in a score. */
 export const FINEST = 26;
 
 const HALF_BITS = 13;
@@ -28,7 +28,7 @@ export interface Cell {
   readonly y: number;
 }
 
-/** The place of a coordinate among 2^step cells between −max and max. */
+/** Returns the index of a coordinate among 2^step cells between −max and max. */
 export function cellOf(coordinate: number, max: number, step: number): number {
   return Math.trunc(((coordinate + max) / (max + max)) * (1 << step));
 }
@@ -38,7 +38,7 @@ export function edgeOf(cell: number, max: number, step: number): number {
   return -max + (cell / (1 << step)) * (max + max);
 }
 
-/** The number of a cell, x and y taken in turn, and `more` added before it is rounded to a double. */
+/** Interleaves x and y into a cell number. `more` is added before the result is rounded to a double. */
 export function numberOf({ x, y }: Cell, more: number): number {
   const low = spread(x & HALF_MASK) * 2 + spread(y & HALF_MASK);
   const high = spread(x >>> HALF_BITS) * 2 + spread(y >>> HALF_BITS);
@@ -53,17 +53,17 @@ export function scoreOf(position: Position): number {
   return numberOf(cellAt(position, FINEST), 0);
 }
 
-/** The digits of a score before it is rounded, which happens only at the eastern edge of the map. */
+/** Formats the exact score. It differs from the rounded double only at the eastern edge of the map. */
 export function scoreText(position: Position): string {
   const { x, y } = cellAt(position, FINEST);
   const last = 2 ** FINEST;
   return x < last ? String(numberOf({ x, y }, 0)) : String(BigInt(numberOf({ x: 0, y }, 0)) + 2n ** 53n);
 }
 
-/** The middle of the cell that a score means: of any score, since ZADD may have put it there. */
+/** Decodes a score to the centre of its cell. Accepts any double, because ZADD can store arbitrary scores. */
 export function locate(score: number, position: Position): void {
   const whole = Math.trunc(score);
-  // C turns a double into 64 bits: what is too low becomes the lowest number, what is too high 0.
+  // Emulates C's cast to 64 bits: too low becomes the minimum integer and too high becomes 0.
   const high = whole < -(2 ** 63) ? 0x80000000 : whole >= 2 ** 64 ? 0 : Math.floor(whole / TWO_32) >>> 0;
   const low = whole < -(2 ** 63) || whole >= 2 ** 64 ? 0 : whole >>> 0;
   position.longitude = middleOf(gathered(high >>> 1) * 65536 + gathered(low >>> 1), LONGITUDE_MAX);
@@ -75,7 +75,7 @@ function middleOf(cell: number, max: number): number {
   return Math.max(-max, Math.min(max, middle));
 }
 
-/** Puts a zero in front of each of 16 bits. */
+/** Spreads 16 bits over the even bit positions. */
 function spread(bits: number): number {
   let n = bits;
   n = (n | (n << 8)) & 0x00ff00ff;
@@ -84,7 +84,7 @@ function spread(bits: number): number {
   return (n | (n << 1)) & 0x55555555;
 }
 
-/** Takes every second of 32 bits, from the last one on. */
+/** The inverse of `spread`: collects the even bits of a 32-bit word. */
 function gathered(bits: number): number {
   let n = bits & 0x55555555;
   n = (n | (n >>> 1)) & 0x33333333;
@@ -96,10 +96,10 @@ function gathered(bits: number): number {
 // ── geohash ─────────────────────────────────────────────────────────────────
 
 const ALPHABET = '0123456789bcdefghjkmnpqrstuvwxyz';
-/** The poles are on the map of the common geohash. */
+/** The standard geohash covers latitudes up to the poles. */
 const POLE = 90;
 
-/** The common geohash, as web sites know it: ten letters of 5 bits, and a 0 since 52 bits end there. */
+/** Returns the standard geohash: ten base-32 characters plus a final 0, because a score has only 52 bits. */
 export function geohashOf({ longitude, latitude }: Position): string {
   const x = cellOf(longitude, LONGITUDE_MAX, FINEST);
   const y = cellOf(latitude, POLE, FINEST);

@@ -1,9 +1,9 @@
 /**
- * Members and their positions: GEOADD, GEOPOS, GEOHASH, GEODIST.
+ * GEOADD, GEOPOS, GEOHASH and GEODIST.
  *
  *   GEOADD key [NX|XX] [CH] longitude latitude member …      is ZADD key [NX|XX] [CH] score member …
  *
- * Nothing but the score says where a member is, so replicas are told of a ZADD, and ZREM takes members away.
+ * A member's position is stored only in its score. GEOADD is therefore propagated as ZADD, and ZREM removes members.
  */
 import { ERRORS } from '../../base/errors.js';
 import { formatHuman } from '../../base/long-double.js';
@@ -18,7 +18,7 @@ import { findMember, readPosition, readUnit } from './arguments.js';
 import { distance, writeDistance } from './distance.js';
 import { geohashOf, type Position, scoreOf, scoreText } from './grid.js';
 
-/** Used again by every command: valid while that command runs. */
+/** Scratch positions, valid only during the current command. */
 const here: Position = { longitude: 0, latitude: 0 };
 const there: Position = { longitude: 0, latitude: 0 };
 
@@ -61,7 +61,7 @@ export function geoadd(request: Request, reply: ReplyWriter, db: Database): void
   reply.integer(countsChanges ? added + updated : added);
 }
 
-/** The position from argument i on, which was looked at before. */
+/** Returns the already validated position that starts at argument i. */
 function positionAt({ buf, off, len }: Request, i: number): Position {
   here.longitude = parseDouble(buf, off[i], len[i]);
   here.latitude = parseDouble(buf, off[i + 1], len[i + 1]);

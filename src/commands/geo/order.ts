@@ -1,20 +1,20 @@
 /**
- * The order of what a search with COUNT has found: as the partial quicksort of Redis leaves it.
+ * A partial quicksort that orders the results of a search with COUNT exactly as Redis' pqsort does.
  *
- *   = = = │ < < < │ ? ? ? │ > > > │ = = =        compared with a pivot; the equal ones are then moved to the middle
+ *   = = = │ < < < │ ? ? ? │ > > > │ = = =        relative to the pivot; equal elements are then moved to the middle
  *
- * It is not stable, so members at the same distance change places, and COUNT cuts between them. Whoever wants the same
- * members has to compare and swap in the same order: the method is that of Bentley and McIlroy, "Engineering a Sort
- * Function" (1993), which passes over the parts that lie behind the count.
+ * The sort is unstable, and COUNT can cut between members at equal distances. Returning the same members as Redis
+ * requires the same comparisons and swaps. The algorithm is from Bentley and McIlroy, "Engineering a Sort Function"
+ * (1993), and skips the partitions beyond the count.
  */
 import { type Compare, insertionSort } from '../../keyspace/scratch.js';
 
-/** Below this many, elements are inserted one by one. */
+/** Partitions smaller than this use insertion sort. */
 const FEW = 7;
-/** Above this many, the pivot is the median of three medians. */
+/** Partitions larger than this use the median of three medians as the pivot. */
 const MANY = 40;
 
-/** Puts the first `count` elements in order; those behind them are left as they fall. */
+/** Sorts the first `count` elements into place and leaves the rest unsorted. */
 export function sortFirst(items: Uint32Array, count: number, compare: Compare): void {
   sortPart(items, 0, items.length, count, compare);
 }
@@ -54,7 +54,7 @@ function medianOf(items: Uint32Array, a: number, b: number, c: number, compare: 
   return compare(y, z) > 0 ? b : compare(x, z) < 0 ? a : c;
 }
 
-/** Parts the elements by the first one; returns how many are less, at the start, and more, at the end. */
+/** Partitions around the first element. Returns the sizes of the smaller (left) and greater (right) parts. */
 function part(items: Uint32Array, from: number, end: number, compare: Compare): { less: number; more: number } {
   const pivot = items[from];
   let equalLow = from + 1;
@@ -76,7 +76,7 @@ function part(items: Uint32Array, from: number, end: number, compare: Compare): 
   return { less, more };
 }
 
-/** Swaps n elements from `from` on with the n in front of `end`. */
+/** Swaps the n elements starting at `from` with the n elements before `end`. */
 function swapRows(items: Uint32Array, from: number, end: number, n: number): void {
   for (let i = 0; i < n; i++) swap(items, from + i, end - n + i);
 }

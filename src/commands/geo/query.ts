@@ -1,13 +1,13 @@
 /**
- * The arguments of a search. There are three forms, which share most options.
+ * Parses the arguments of a geo search. The three forms share most options.
  *
  *   GEORADIUS key longitude latitude radius unit [options] [STORE key | STOREDIST key]
  *   GEORADIUSBYMEMBER key member radius unit [options] [STORE key | STOREDIST key]
  *   GEOSEARCH key FROMMEMBER member | FROMLONLAT longitude latitude
  *                 BYRADIUS radius unit | BYBOX width height unit [options]
  *
- * Where the key does not exist, members cannot be looked up: the other arguments are read all the same, since the reply
- * depends on them.
+ * If the key does not exist, members are not looked up. The other arguments are still parsed, because the reply depends
+ * on them.
  */
 import { ERRORS, needsOneOf } from '../../base/errors.js';
 import { NONE } from '../../keyspace/entry.js';
@@ -19,11 +19,11 @@ import type { Area } from './area.js';
 import { findMember, readBox, readCircle, readPosition } from './arguments.js';
 
 export interface Form {
-  /** The argument that is the key to search. */
+  /** The argument index of the key to search. */
   readonly source: number;
-  /** How the centre is said: by the arguments behind the key, or by options. */
+  /** How the centre is given: as coordinates or a member after the key, or by a FROM… option. */
   readonly centre: 'position' | 'member' | 'option';
-  /** Whether the result is stored: never, by an option, or always, under the key in argument 1. */
+  /** When the result is stored. 'always' stores it at the key in argument 1. */
   readonly stores: 'never' | 'option' | 'always';
 }
 
@@ -40,21 +40,21 @@ export class Query {
   withHash = false;
   withPosition = false;
   order: 'none' | 'nearest' | 'farthest' = 'none';
-  /** 0 for all. */
+  /** 0 means no limit. */
   count = 0;
-  /** ANY: the first ones that are found will do. */
+  /** ANY: stop as soon as `count` members are found. */
   isAny = false;
-  /** The argument with the key to store in; 0 for none. */
+  /** The argument index of the destination key, or 0 if there is none. */
   store = 0;
   storesDistance = false;
   from: 'nowhere' | 'member' | 'position' = 'nowhere';
   by: 'nothing' | 'radius' | 'box' = 'nothing';
 }
 
-/** The number of arguments that an option takes where it was refused, and the reply says so. */
+/** Returned by an option parser after it has replied with an error. */
 const REFUSED = -1;
 
-/** All that a search is told; null where something is wrong, and the reply says so. */
+/** Parses a search. Replies with an error and returns null if the arguments are invalid. */
 export function readQuery(request: Request, reply: ReplyWriter, db: Database, e: number, form: Form): Query | null {
   const query = new Query();
   if (form.stores === 'always') query.store = 1;
@@ -95,7 +95,7 @@ function readCentre(
   return false;
 }
 
-// Each of these returns how many arguments an option takes: 0 where it is none of theirs.
+// Each option parser returns the number of arguments it consumed, or 0 if the option is not its own.
 
 function readFlag(request: Request, i: number, query: Query): number {
   if (request.is(i, 'withdist')) query.withDistance = true;
@@ -117,7 +117,7 @@ function readCount(request: Request, i: number, reply: ReplyWriter, query: Query
   return REFUSED;
 }
 
-/** Reads STORE and STOREDIST of the older commands: the last one holds. */
+/** Parses STORE and STOREDIST of the GEORADIUS commands. The last one wins. */
 function readStore(request: Request, i: number, form: Form, query: Query): number {
   const storesDistance = request.is(i, 'storedist');
   if (form.stores === 'never' || i + 1 >= request.argc || !(storesDistance || request.is(i, 'store'))) return 0;

@@ -1,8 +1,4 @@
-/**
- * Commands on positions. The columns are explained in row.ts.
- *
- * They make no type of their own: positions are scores of sorted sets.
- */
+/** The command table rows for geo commands. See row.ts for the columns. Positions are stored as sorted set scores. */
 /* literal table */
 import type { Row } from '../row.js';
 import { geoadd, geodist, geohash, geopos } from './members.js';
@@ -18,10 +14,10 @@ import {
 // biome-ignore format: a table
 export const GEO_ROWS: readonly Row[] = [
   // name                  arity flags and categories  keys                                                        since     handler                    summary
-  ['geoadd',               -5,   'write denyoom @geo', 'RW update @1',                                             '3.2.0',  geoadd,                    'Adds members with their positions, or moves those that are there.'],
-  ['geodist',              -4,   'readonly @geo',      'RO access @1',                                             '3.2.0',  geodist,                   'Tells how far two members are from each other.'],
-  ['geohash',              -2,   'readonly @geo',      'RO access @1',                                             '3.2.0',  geohash,                   'Reads the positions of members as geohashes, as web sites know them.'],
-  ['geopos',               -2,   'readonly @geo',      'RO access @1',                                             '3.2.0',  geopos,                    'Reads the longitudes and latitudes of members.'],
+  ['geoadd',               -5,   'write denyoom @geo', 'RW update @1',                                             '3.2.0',  geoadd,                    'Adds members with their positions, or updates existing ones.'],
+  ['geodist',              -4,   'readonly @geo',      'RO access @1',                                             '3.2.0',  geodist,                   'Computes the distance between two members.'],
+  ['geohash',              -2,   'readonly @geo',      'RO access @1',                                             '3.2.0',  geohash,                   'Returns the positions of members as standard geohash strings.'],
+  ['geopos',               -2,   'readonly @geo',      'RO access @1',                                             '3.2.0',  geopos,                    'Returns the longitudes and latitudes of members.'],
   ['georadius',            -6,   'write denyoom @geo', 'RO access @1; OW update @STORE>6; OW update @STOREDIST>6', '3.2.0',  georadius,                 'Finds the members within a circle around a position, and may store them.'],
   ['georadius_ro',         -6,   'readonly @geo',      'RO access @1',                                             '3.2.10', georadiusReadOnly,         'Finds the members within a circle around a position.'],
   ['georadiusbymember',    -5,   'write denyoom @geo', 'RO access @1; OW update @STORE>5; OW update @STOREDIST>5', '3.2.0',  georadiusbymember,         'Finds the members within a circle around a member, and may store them.'],

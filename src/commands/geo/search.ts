@@ -1,9 +1,9 @@
 /**
- * Searches: the members within a circle or a box, told or stored.
+ * The GEORADIUS and GEOSEARCH commands, which return or store the members inside a circle or box.
  *
- *   arguments ─▶ spans of scores that cover the area (area.ts) ─▶ members within ─▶ order, COUNT ─▶ reply, or STORE
+ *   arguments ─▶ score ranges that cover the area (area.ts) ─▶ matching members ─▶ sort, COUNT ─▶ reply or STORE
  *
- * Members are copied out, because what is stored may be what is read.
+ * The members are copied because the destination may be the source.
  */
 import { Slice } from '../../base/slice.js';
 import { NONE, TYPE_ZSET, WRONG, ZSET_PACK, ZSET_TREE } from '../../keyspace/entry.js';
@@ -56,7 +56,7 @@ export function geosearchstore(request: Request, reply: ReplyWriter, db: Databas
   search(request, reply, db, FORMS.geosearchstore);
 }
 
-/** The members that were found. One index addresses a member, its score, and its distance from the centre in metres. */
+/** The matches, as parallel lists of members, scores and distances from the centre in metres. */
 interface Finds {
   readonly members: Copies;
   readonly scores: NumberList;
@@ -85,7 +85,7 @@ function findAll(db: Database, e: number, { area, isAny, count }: Query, finds: 
   }
 }
 
-/** Used again for each member. */
+/** Scratch position, reused for each member. */
 const place: Position = { longitude: 0, latitude: 0 };
 
 function placeOf(score: number): Position {
@@ -93,7 +93,7 @@ function placeOf(score: number): Position {
   return place;
 }
 
-/** Adds the members of a span that lie within the area, up to a limit. */
+/** Adds the members in a score range that are inside the area, until there are `limit` matches. */
 function findWithin(db: Database, e: number, { min, end }: Span, area: Area, limit: number, finds: Finds): void {
   const { members, scores, distances } = finds;
   const { sortedSets } = db.engine.values;

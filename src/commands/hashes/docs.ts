@@ -7,7 +7,7 @@ export const hashDocs = (): readonly DocRow[] => [
     'hdel',
     'O(N) where N is the number of fields to be removed.',
     'key#0 field*',
-    { history: [['2.4.0', 'Takes many fields.']] },
+    { history: [['2.4.0', 'Accepts multiple fields.']] },
   ],
   ['hexists', 'O(1)', 'key#0 field'],
   ['hget', 'O(1)', 'key#0 field'],

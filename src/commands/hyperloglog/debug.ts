@@ -1,7 +1,7 @@
 /**
- * PFDEBUG looks into a HyperLogLog, PFSELFTEST tries out the code on ones of its own.
+ * PFDEBUG and PFSELFTEST.
  *
- * The self-test holds up everybody, so it is a tenth as long as that of Redis.
+ * The self-test blocks the server, so it runs a tenth of Redis' iterations.
  */
 import { ERRORS, unknownPfdebug } from '../../base/errors.js';
 import { viewOf } from '../../base/bytes.js';
@@ -40,14 +40,14 @@ export function pfdebug(request: Request, reply: ReplyWriter, db: Database): voi
   } else reply.error(unknownPfdebug(request.text(1)));
 }
 
-/** Returns the entry, or WRONG if the registers are damaged, and the reply says so. */
+/** Converts to the dense encoding and returns the entry. Replies with an error and returns WRONG if corrupt. */
 function makeDense(e: number, request: Request, reply: ReplyWriter, db: Database): number {
   if (isDense(e, db)) return e;
   if (!takeUp(e, db) || !draft.makeDense()) {
     reply.error(ERRORS.DAMAGED_HYPERLOGLOG);
     return WRONG;
   }
-  db.engine.dirty++; // replicas are told, but to those that watch the key it is the same
+  db.engine.dirty++; // propagated, but does not trigger WATCH
   return putDown(e, request, 2, db);
 }
 
@@ -59,7 +59,7 @@ function writeRegisters(e: number, request: Request, reply: ReplyWriter, db: Dat
   for (let i = 0; i < REGISTER_COUNT; i++) reply.integer(registerAt(db.bytes(to), from, i));
 }
 
-/** Writes opcodes in words: `z:` ZERO, `Z:` XZERO, `v:` VAL with rank and length. */
+/** Prints the sparse opcodes: `z:` for ZERO, `Z:` for XZERO, and `v:` for VAL with its rank and length. */
 function decode(e: number, reply: ReplyWriter, db: Database): void {
   if (isDense(e, db)) return reply.error(ERRORS.NOT_SPARSE);
   const bytes = db.bytes(e);
@@ -79,7 +79,7 @@ function decode(e: number, reply: ReplyWriter, db: Database): void {
 
 const ROUNDS = 100;
 const ELEMENTS = 1_000_000;
-/** Six times the standard error: a sound estimate lies within. */
+/** A correct estimate is within six standard errors. */
 const TOLERANCE = (6 * 1.04) / Math.sqrt(REGISTER_COUNT);
 
 export function pfselftest(_request: Request, reply: ReplyWriter, db: Database): void {
@@ -89,7 +89,7 @@ export function pfselftest(_request: Request, reply: ReplyWriter, db: Database):
   else reply.error(`TESTFAILED ${failure}`);
 }
 
-/** Whether each register keeps its value beside those of its neighbours. */
+/** Checks that writing a register does not affect its neighbours. */
 function tryRegisters(random: () => number): string | null {
   const packed = new Uint8Array(PACKED_BYTES);
   const expected = new Uint8Array(REGISTER_COUNT);
@@ -106,7 +106,7 @@ function tryRegisters(random: () => number): string | null {
   return null;
 }
 
-/** Whether sparse and dense registers agree, and the estimate is near, at 1, 10, 100, … elements. */
+/** Checks at 1, 10, 100, … elements that the sparse and dense encodings agree and the estimate is accurate. */
 function tryEstimates(random: () => number, most: number): string | null {
   const packed = new Uint8Array(PACKED_BYTES);
   const other = new Draft();

@@ -1,10 +1,11 @@
 /**
- * A HyperLogLog that is being changed, aside from its key: sparse ones grow and shrink with each element.
+ * A scratch buffer for modifying a HyperLogLog outside the keyspace, because a sparse one changes size with each
+ * element.
  *
  *   HYLL  encoding  0 0 0  cardinality, 8 bytes, little endian  registers
  *   0     4                8                                    16
  *
- * The highest bit of the cardinality says that it has to be counted anew.
+ * The most significant bit of the cached cardinality marks it as stale.
  *
  * HOT. bench: PFADD
  */
@@ -15,20 +16,20 @@ import * as sparse from './sparse.js';
 export const HEADER_BYTES = 16;
 export const ENCODING_AT = 4;
 export const CARDINALITY_AT = 8;
-/** The byte whose highest bit says that the cardinality is out of date. */
+/** The offset of the byte that holds the stale bit. */
 export const STALE_AT = 15;
 export const STALE = 0x80;
 export const DENSE = 0;
 export const SPARSE = 1;
 export const DENSE_BYTES = HEADER_BYTES + PACKED_BYTES;
-/** No registers need more: an opcode of two bytes for each. */
+/** The worst case: a two-byte opcode for every register. */
 const SPARSE_BYTES_MAX = HEADER_BYTES + 2 * REGISTER_COUNT;
-/** Bytes by which a register can lengthen the runs. */
+/** The most that one register update can lengthen a sparse encoding, in bytes. */
 const GROWTH = 3;
-/** Opcodes that are looked at, after a change, for neighbours to unite. */
+/** The number of opcodes scanned for runs to merge after an update. */
 const LOOKED_AT = 5;
 
-/** The answer of `raise` where the runs are damaged. */
+/** Returned by `raise` if the sparse encoding is corrupt. */
 export const DAMAGED = -1;
 
 export class Draft {
@@ -36,7 +37,7 @@ export class Draft {
   readonly view = viewOf(this.bytes);
   length = 0;
 
-  /** Begins one that has seen no element. */
+  /** Resets the buffer to an empty HyperLogLog. */
   clear(): void {
     this.bytes.fill(0, 0, HEADER_BYTES);
     for (let i = 0; i < 4; i++) this.bytes[i] = 'HYLL'.charCodeAt(i);
@@ -44,12 +45,15 @@ export class Draft {
     this.length = sparse.writeRun(this.bytes, HEADER_BYTES, 0, REGISTER_COUNT);
   }
 
-  /** Whether a string of n bytes can be taken up; a longer one is damaged. */
+  /** Whether a string of n bytes fits in the buffer. A longer one is corrupt. */
   takes(n: number): boolean {
     return n <= SPARSE_BYTES_MAX;
   }
 
-  /** Raises a register to `rank`. Returns 1 if it was lower, 0 if not, or DAMAGED. Runs get no longer than `most`. */
+  /**
+   * Raises a register to `rank`. Returns 1 if it changed, 0 if not, or CORRUPT. Converts to dense if the sparse
+   * encoding would exceed `max` bytes.
+   */
   raise(index: number, rank: number, most: number): number {
     const { bytes } = this;
     if (bytes[ENCODING_AT] === DENSE) return raise(bytes, HEADER_BYTES, index, rank);
@@ -73,7 +77,7 @@ export class Draft {
     return 1;
   }
 
-  /** Unites neighbours of equal rank from the opcode at `from` on, as far as a change can have made some. */
+  /** Merges adjacent VAL opcodes of equal rank, starting at `from`. */
   private unite(from: number): void {
     const { bytes } = this;
     let p = from;
@@ -86,7 +90,7 @@ export class Draft {
         if (rank === sparse.run.rank && both <= sparse.VAL_LENGTH_MAX) {
           sparse.writeRun(bytes, next, rank, both);
           bytes.copyWithin(p, next, this.length--);
-          continue; // with the united one, which may have an equal neighbour again
+          continue; // the merged opcode may merge with the next one too
         }
       }
       p = next;
@@ -97,7 +101,7 @@ export class Draft {
     return this.makeDense() ? raise(this.bytes, HEADER_BYTES, index, rank) : DAMAGED;
   }
 
-  /** Turns runs into packed registers. False: they are damaged, and stay as they are. */
+  /** Converts to the dense encoding. Returns false and changes nothing if the sparse encoding is corrupt. */
   makeDense(): boolean {
     if (this.bytes[ENCODING_AT] === DENSE) return true;
     const registers = new Uint8Array(REGISTER_COUNT);
@@ -106,7 +110,7 @@ export class Draft {
     return true;
   }
 
-  /** Takes over all registers, of a byte each, as dense ones. */
+  /** Replaces the contents with the dense encoding of these one-byte registers. */
   putAll(registers: Uint8Array): void {
     pack(registers, this.bytes, HEADER_BYTES);
     this.bytes[ENCODING_AT] = DENSE;

@@ -1,17 +1,17 @@
 /**
- * How many different elements there were, from how many registers hold each rank.
+ * Estimates the cardinality from a histogram of register values.
  *
- * The estimator is that of Otmar Ertl, "New cardinality estimation algorithms for HyperLogLog sketches"
- * (arXiv:1702.01284), in the order of operations that gives the doubles of Redis.
+ * The estimator is from Otmar Ertl, "New cardinality estimation algorithms for HyperLogLog sketches"
+ * (arXiv:1702.01284). The order of operations reproduces Redis' floating-point results exactly.
  */
 import { REGISTER_BITS, REGISTER_COUNT } from './registers.js';
 
-/** The highest rank there is: a hash whose bits behind the register are all zero. */
+/** The highest possible rank, for a hash whose bits after the register index are all zero. */
 const LAST_RANK = 64 - REGISTER_BITS + 1;
 /** 1 / (2 ln 2) */
 const ALPHA = 0.7213475204444817;
 
-/** A whole number; Infinity for registers that no elements can have made. */
+/** Returns an integer, or Infinity for register values that no real input produces. */
 export function estimate(histogram: Int32Array): number {
   const m = REGISTER_COUNT;
   let z = m * tau((m - histogram[LAST_RANK]) / m);
@@ -34,7 +34,7 @@ function sigma(share: number): number {
   return z;
 }
 
-/** Corrects for registers that can rise no more. */
+/** Corrects for saturated registers. */
 function tau(share: number): number {
   if (share === 0 || share === 1) return 0;
   let x = share;

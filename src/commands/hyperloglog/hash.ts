@@ -1,25 +1,25 @@
 /**
- * The register an element belongs to, and the rank it brings: from a 64-bit hash, MurmurHash64A.
+ * Hashes an element with MurmurHash64A to get its register index and rank.
  *
- *   hash   … 0 0 1 0 0 | 14 bits: the register        rank 3: the zeros before the first one, and the one
+ *   hash   … 0 0 1 0 0 | 14 bits: register index        rank 3: the number of trailing zeros plus one
  *
- * A 64-bit number is two halves of 32 bits here. The low half of a product is Math.imul; only what is carried out of
- * it needs pieces of 16 bits.
+ * 64-bit numbers are held as two 32-bit halves. Math.imul gives the low half of a product, and only the carry needs
+ * 16-bit arithmetic.
  *
  * HOT. bench: PFADD
  */
 import { REGISTER_BITS, REGISTER_COUNT } from './registers.js';
 
 const SEED = 0xadc83b19 | 0;
-/** The multiplier, 0xc6a4a7935bd1e995, in halves, and its low half in quarters. */
+/** The multiplier 0xc6a4a7935bd1e995 as 32-bit halves, and its low half as 16-bit parts. */
 const HIGH = 0xc6a4a793 | 0;
 const LOW = 0x5bd1e995;
 const LOW_1 = 0x5bd1;
 const LOW_0 = 0xe995;
-/** Bits of the hash that are left for the rank. A one is set behind them, so that each hash has one. */
+/** The hash bits available for the rank. A sentinel 1 bit above them bounds the count of zeros. */
 const RANK_BITS = 64 - REGISTER_BITS;
 
-/** The place of n bytes at `off`: `rank << REGISTER_BITS | register`. */
+/** Hashes n bytes at `off` and returns `rank << REGISTER_BITS | register`. */
 export function placeOf(buf: Uint8Array, view: DataView, off: number, n: number): number {
   let low = SEED ^ Math.imul(n, LOW);
   let high = upper(0, n);
@@ -49,7 +49,7 @@ export function placeOf(buf: Uint8Array, view: DataView, off: number, n: number)
   return (rankOf(high, low) << REGISTER_BITS) | (low & (REGISTER_COUNT - 1));
 }
 
-/** The upper half of a number times the multiplier. */
+/** Returns the high 32 bits of a 64-bit number multiplied by the multiplier. */
 function upper(high: number, low: number): number {
   const a = low & 0xffff;
   const b = low >>> 16;

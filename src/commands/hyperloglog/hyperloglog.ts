@@ -1,5 +1,5 @@
 /**
- * PFADD, PFCOUNT and PFMERGE: how many different elements there were, in 12 KiB at most.
+ * PFADD, PFCOUNT and PFMERGE. A HyperLogLog estimates the number of distinct elements in about 12 KiB.
  *
  * HOT. bench: PFADD, PFCOUNT
  */
@@ -15,7 +15,7 @@ import { placeOf } from './hash.js';
 import { countUnpacked, raise, REGISTER_BITS, REGISTER_COUNT } from './registers.js';
 import { countRegisters, draft, isDense, putDown, sketchAt, takeUp, unite } from './sketch.js';
 
-/** The registers of several keys together, and how many there are of each rank. Both are cleared before use. */
+/** Scratch space for the merged registers of several keys and their histogram. Cleared before each use. */
 const union = new Uint8Array(REGISTER_COUNT);
 const unionByFours = new Int32Array(union.buffer);
 const histogram = new Int32Array(64);
@@ -53,7 +53,7 @@ function addDense(e: number, request: Request, db: Database): number {
   return raised;
 }
 
-/** Returns how many elements raised a register, or DAMAGED. */
+/** Returns the number of elements that changed a register, or CORRUPT. */
 function addToDraft(request: Request, most: number): number {
   let raised = 0;
   for (let i = 2; i < request.argc; i++) {
@@ -84,7 +84,7 @@ export function pfcount(request: Request, reply: ReplyWriter, db: Database): voi
       view.setInt32(at, count, true);
       view.setInt32(at + 4, count / 2 ** 32, true);
     } else view.setBigInt64(at, asLong(count), true);
-    // A read that writes: replicas are told to count as well.
+    // Updating the cached cardinality modifies the value, so PFCOUNT is propagated.
     db.wrote(request, 1, EVENT.none, 1);
   }
   const count = view.getUint32(at, true) + view.getInt32(at + 4, true) * 2 ** 32;
@@ -106,12 +106,12 @@ function countUnion(request: Request, reply: ReplyWriter, db: Database): void {
   else reply.bigInteger(asLong(count));
 }
 
-/** An estimate beyond 2^53 as C has it: what does not fit into 64 bits is the least number. */
+/** Converts an estimate above 2^53 as a C cast does: an overflow yields the minimum 64-bit integer. */
 function asLong(count: number): bigint {
   return count < 2 ** 63 ? BigInt(count) : -(2n ** 63n);
 }
 
-/** PFMERGE destkey [sourcekey …]: the destination is one of the sources. */
+/** PFMERGE destkey [sourcekey …]. The destination also counts as a source. */
 export function pfmerge(request: Request, reply: ReplyWriter, db: Database): void {
   let becomesDense = false;
   union.fill(0);

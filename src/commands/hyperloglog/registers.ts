@@ -1,7 +1,7 @@
 /**
- * The 16384 registers of a HyperLogLog: each holds the highest rank that an element brought it.
+ * The 16384 registers of a HyperLogLog. Each holds the highest rank of the elements that hashed to it.
  *
- * Dense, they have six bits each, four in three bytes, from the lowest bit on:
+ * The dense encoding packs four 6-bit registers into three bytes, least significant bit first:
  *
  *   byte        0         1         2
  *   register    11000000  22221111  33333322
@@ -11,11 +11,11 @@
 
 export const REGISTER_BITS = 14;
 export const REGISTER_COUNT = 1 << REGISTER_BITS;
-/** Bytes of all registers, dense. */
+/** The size of all registers in the dense encoding. */
 export const PACKED_BYTES = (REGISTER_COUNT / 4) * 3;
 const HIGHEST = 63;
 
-/** The register `index` of those that are packed from `from` on. */
+/** Reads register `index` from the dense registers that start at `from`. */
 export function registerAt(bytes: Uint8Array, from: number, index: number): number {
   const p = from + (index >> 2) * 3;
   return (((bytes[p] | (bytes[p + 1] << 8) | (bytes[p + 2] << 16)) >> ((index & 3) * 6)) & HIGHEST) as number;
@@ -38,7 +38,7 @@ export function putRegister(bytes: Uint8Array, from: number, index: number, rank
   bytes[p + 2] = word >> 16;
 }
 
-/** Packs registers of a byte each. */
+/** Packs one-byte registers into the dense encoding. */
 export function pack(registers: Uint8Array, bytes: Uint8Array, from: number): void {
   for (let i = 0, p = from; i < REGISTER_COUNT; i += 4, p += 3) {
     const word = registers[i] | (registers[i + 1] << 6) | (registers[i + 2] << 12) | (registers[i + 3] << 18);
@@ -48,7 +48,7 @@ export function pack(registers: Uint8Array, bytes: Uint8Array, from: number): vo
   }
 }
 
-/** Raises registers of a byte each to those that are packed from `from` on. */
+/** Merges the dense registers at `from` into one-byte registers by taking the maximum. */
 export function raiseToPacked(registers: Uint8Array, bytes: Uint8Array, from: number): void {
   for (let i = 0, p = from; i < REGISTER_COUNT; p += 3) {
     const word = bytes[p] | (bytes[p + 1] << 8) | (bytes[p + 2] << 16);
@@ -59,7 +59,7 @@ export function raiseToPacked(registers: Uint8Array, bytes: Uint8Array, from: nu
   }
 }
 
-/** Adds packed registers to a histogram: how many there are of each rank. */
+/** Adds the dense registers to a histogram of ranks. */
 export function countPacked(histogram: Int32Array, bytes: Uint8Array, from: number): void {
   for (let p = from, end = from + PACKED_BYTES; p < end; p += 3) {
     const word = bytes[p] | (bytes[p + 1] << 8) | (bytes[p + 2] << 16);
@@ -70,7 +70,7 @@ export function countPacked(histogram: Int32Array, bytes: Uint8Array, from: numb
   }
 }
 
-/** The same for registers of a byte each. Zeros are counted apart: one count in memory waits for the one before. */
+/** Like `countPacked`, for one-byte registers. Zeros go to a local, since repeated increments in memory stall. */
 export function countUnpacked(histogram: Int32Array, byFours: Int32Array): void {
   let zeros = REGISTER_COUNT;
   for (let i = 0; i < byFours.length; i++)

@@ -1,8 +1,8 @@
 /**
- * The string under a key as a HyperLogLog.
+ * Accesses a string value as a HyperLogLog.
  *
- * It is read where it lies. Changes go by way of a draft, since each may lengthen it; only dense ones, which keep their
- * length, are changed in place.
+ * Reads work in place, as do updates of the fixed-size dense encoding. Sparse updates go through a scratch buffer,
+ * because they can change the length.
  */
 import { copyBytes } from '../../base/bytes.js';
 import { ERRORS } from '../../base/errors.js';
@@ -14,13 +14,13 @@ import { DENSE, DENSE_BYTES, Draft, ENCODING_AT, HEADER_BYTES, SPARSE } from './
 import { countPacked, raiseToPacked } from './registers.js';
 import { countRuns, raiseToRuns } from './sparse.js';
 
-/** 'HYLL', as an integer. */
+/** 'HYLL' as a big-endian integer. */
 const MAGIC = 0x48594c4c;
 
-/** The draft of the command that runs. */
+/** The scratch buffer of the running command. */
 export const draft = new Draft();
 
-/** Returns e, a string or NONE, if it is a HyperLogLog or none; otherwise WRONG, and the reply says so. */
+/** Returns e if it is NONE or a valid HyperLogLog string. Otherwise returns WRONG after an error reply. */
 export function sketchAt(e: number, db: Database, reply: ReplyWriter): number {
   if (e === NONE || e === WRONG || isSketch(e, db)) return e;
   reply.error(ERRORS.NOT_HYPERLOGLOG);
@@ -38,7 +38,7 @@ export function isDense(e: number, db: Database): boolean {
   return db.bytes(e)[db.valueOffset(e) + ENCODING_AT] === DENSE;
 }
 
-/** Adds the registers to a histogram. False: they are damaged. */
+/** Adds the registers to a histogram. Returns false if they are corrupt. */
 export function countRegisters(histogram: Int32Array, e: number, db: Database): boolean {
   const at = db.valueOffset(e);
   if (!isDense(e, db)) return countRuns(histogram, db.bytes(e), at + HEADER_BYTES, at + db.valueLength(e));
@@ -46,7 +46,7 @@ export function countRegisters(histogram: Int32Array, e: number, db: Database): 
   return true;
 }
 
-/** Raises registers of a byte each to those of this one. False: these are damaged. */
+/** Merges this HyperLogLog into one-byte registers. Returns false if it is corrupt. */
 export function unite(registers: Uint8Array, e: number, db: Database): boolean {
   const at = db.valueOffset(e);
   if (!isDense(e, db)) return raiseToRuns(registers, db.bytes(e), at + HEADER_BYTES, at + db.valueLength(e));
@@ -54,7 +54,7 @@ export function unite(registers: Uint8Array, e: number, db: Database): boolean {
   return true;
 }
 
-/** Begins the draft with what the key has, or anew for NONE. False: it is longer than any can be. */
+/** Loads the value into the scratch buffer, or an empty HyperLogLog for NONE. Returns false if it is too long. */
 export function takeUp(e: number, db: Database): boolean {
   if (e === NONE) {
     draft.clear();
@@ -67,7 +67,7 @@ export function takeUp(e: number, db: Database): boolean {
   return true;
 }
 
-/** Puts the draft under the key of argument k; e is the result of `find`. Returns the entry. */
+/** Stores the scratch buffer at the key in argument k, whose entry is e or NONE. Returns the new entry. */
 export function putDown(e: number, request: Request, k: number, db: Database): number {
   const to = e === NONE ? db.create(request, k, STRING_RAW, draft.length) : db.resize(e, draft.length);
   db.setKind(to, STRING_RAW);

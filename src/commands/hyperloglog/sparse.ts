@@ -1,25 +1,25 @@
 /**
- * Registers as runs of equal ones, for a HyperLogLog that has seen few elements. An opcode is a run:
+ * The sparse encoding, for HyperLogLogs with few elements. Each opcode is a run of equal registers:
  *
- *   00llllll            ZERO    l + 1 registers of 0, up to 64
- *   01llllll llllllll   XZERO   the same, up to 16384
- *   1vvvvvll            VAL     l + 1 registers of v + 1, up to 4 of up to 32
+ *   00llllll            ZERO    l + 1 zero registers, up to 64
+ *   01llllll llllllll   XZERO   l + 1 zero registers, up to 16384
+ *   1vvvvvll            VAL     l + 1 registers (up to 4) with the value v + 1 (up to 32)
  *
  * HOT. bench: PFADD, PFCOUNT
  */
 import { REGISTER_COUNT } from './registers.js';
 
-/** The highest rank that a VAL can say. */
+/** The highest rank that a VAL opcode can hold. */
 export const SPARSE_RANK_MAX = 32;
 export const VAL_LENGTH_MAX = 4;
 const ZERO_LENGTH_MAX = 64;
 const XZERO = 0x40;
 const VAL = 0x80;
 
-/** The opcode that was read last. */
+/** The result of the last `readRun`. */
 export const run = { rank: 0, length: 0 };
 
-/** Reads the opcode at p into `run`; returns the place behind it. An XZERO that `end` cuts in two goes on in a zero. */
+/** Decodes the opcode at p into `run` and returns the next offset. A truncated XZERO is padded with a zero byte. */
 export function readRun(bytes: Uint8Array, p: number, end: number): number {
   const code = bytes[p];
   if ((code & VAL) !== 0) {
@@ -34,18 +34,18 @@ export function readRun(bytes: Uint8Array, p: number, end: number): number {
   return p + 2;
 }
 
-/** The length of the run that each opcode of one byte is; 0 for XZERO. */
+/** The run length of each one-byte opcode, or 0 for XZERO. */
 const LENGTHS = Uint8Array.from({ length: 256 }, (_, code) => {
   if ((code & VAL) !== 0) return (code & 3) + 1;
   return (code & XZERO) !== 0 ? 0 : code + 1;
 });
 
-/** The run that was found last: its place, that of the opcode before it, and its first register. */
+/** The result of the last `findRun`: the run's offset, the previous opcode's offset, and its first register. */
 export const found = { at: 0, before: 0, first: 0 };
 
 /**
- * Finds the run with register `index`, into `found`. False: the runs end before it. Nearly all time of a PFADD goes by
- * here, and ZERO and VAL take turns by chance: a table spares the processor a guess at each.
+ * Finds the run that contains register `index` and stores it in `found`. Returns false if there is none. PFADD spends
+ * most of its time here. ZERO and VAL alternate unpredictably, so a lookup table avoids branch mispredictions.
  */
 export function findRun(bytes: Uint8Array, from: number, end: number, index: number): boolean {
   let before = from;
@@ -67,13 +67,13 @@ export function findRun(bytes: Uint8Array, from: number, end: number, index: num
   return false;
 }
 
-/** The bytes that a run takes, 0 for an empty one. */
+/** Returns the encoded size of a run, which is 0 for an empty run. */
 export function runBytes(rank: number, length: number): number {
   if (length === 0) return 0;
   return rank === 0 && length > ZERO_LENGTH_MAX ? 2 : 1;
 }
 
-/** Writes a run at p, nothing for an empty one; returns the place behind it. */
+/** Encodes a run at p and returns the next offset. An empty run writes nothing. */
 export function writeRun(bytes: Uint8Array, p: number, rank: number, length: number): number {
   const n = runBytes(rank, length);
   const l = length - 1;
@@ -88,7 +88,7 @@ export function isVal(code: number): boolean {
   return (code & VAL) !== 0;
 }
 
-/** Adds runs to a histogram. False: they are not as many registers as there are. */
+/** Adds the runs to a histogram. Returns false unless they cover exactly REGISTER_COUNT registers. */
 export function countRuns(histogram: Int32Array, bytes: Uint8Array, from: number, end: number): boolean {
   let count = 0;
   for (let p = from; p < end; ) {
@@ -100,7 +100,7 @@ export function countRuns(histogram: Int32Array, bytes: Uint8Array, from: number
   return count === REGISTER_COUNT;
 }
 
-/** Raises registers of a byte each to those of the runs. False: they are not as many registers as there are. */
+/** Merges the runs into one-byte registers. Returns false unless they cover exactly REGISTER_COUNT registers. */
 export function raiseToRuns(registers: Uint8Array, bytes: Uint8Array, from: number, end: number): boolean {
   let i = 0;
   for (let p = from; p < end; ) {

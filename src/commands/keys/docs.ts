@@ -7,9 +7,9 @@ export const RESTORE_COMPLEXITY =
 export const RESTORE_SYNTAX =
   'key#0 ttl:integer serialized-value REPLACE?@3.0.0 ABSTTL?@5.0.0 IDLETIME=seconds:integer?@5.0.0 FREQ=frequency:integer?@5.0.0';
 export const RESTORE_HISTORY: readonly (readonly [string, string])[] = [
-  ['3.0.0', 'Knows REPLACE.'],
-  ['5.0.0', 'Knows ABSTTL.'],
-  ['5.0.0', 'Knows IDLETIME and FREQ.'],
+  ['3.0.0', 'Adds the REPLACE option.'],
+  ['5.0.0', 'Adds the ABSTTL option.'],
+  ['5.0.0', 'Adds the IDLETIME and FREQ options.'],
 ];
 
 const SORT_COST =
@@ -45,19 +45,19 @@ export const keyDocs = (): readonly DocRow[] => [
     'exists',
     'O(N) where N is the number of keys to check.',
     'key#0*',
-    { history: [['3.0.3', 'Takes many keys.']], tips: 'request_policy:multi_shard response_policy:agg_sum' },
+    { history: [['3.0.3', 'Accepts multiple keys.']], tips: 'request_policy:multi_shard response_policy:agg_sum' },
   ],
   [
     'expire',
     'O(1)',
     'key#0 seconds:integer condition(NX | XX | GT | LT)?@7.0.0',
-    { history: [['7.0.0', 'Knows NX, XX, GT and LT.']] },
+    { history: [['7.0.0', 'Adds the NX, XX, GT and LT options.']] },
   ],
   [
     'expireat',
     'O(1)',
     'key#0 unix-time-seconds:unix-time condition(NX | XX | GT | LT)?@7.0.0',
-    { history: [['7.0.0', 'Knows NX, XX, GT and LT.']] },
+    { history: [['7.0.0', 'Adds the NX, XX, GT and LT options.']] },
   ],
   ['expiretime', 'O(1)', 'key#0'],
   [
@@ -78,13 +78,13 @@ export const keyDocs = (): readonly DocRow[] => [
     'pexpire',
     'O(1)',
     'key#0 milliseconds:integer condition(NX | XX | GT | LT)?@7.0.0',
-    { history: [['7.0.0', 'Knows NX, XX, GT and LT.']] },
+    { history: [['7.0.0', 'Adds the NX, XX, GT and LT options.']] },
   ],
   [
     'pexpireat',
     'O(1)',
     'key#0 unix-time-milliseconds:unix-time condition(NX | XX | GT | LT)?@7.0.0',
-    { history: [['7.0.0', 'Knows NX, XX, GT and LT.']] },
+    { history: [['7.0.0', 'Adds the NX, XX, GT and LT options.']] },
   ],
   ['pexpiretime', 'O(1)', 'key#0'],
   ['pttl', 'O(1)', 'key#0', { history: [['2.8.0', 'Returns -2 for a missing key.']], tips: 'nondeterministic_output' }],
@@ -96,7 +96,7 @@ export const keyDocs = (): readonly DocRow[] => [
     'scan',
     'O(1) for every call. O(N) for a complete iteration, including enough command calls for the cursor to return back to 0. N is the number of elements inside the collection.',
     'cursor:integer MATCH=pattern:pattern? COUNT=count:integer? TYPE=type?@6.0.0',
-    { history: [['6.0.0', 'Knows TYPE.']], tips: 'nondeterministic_output request_policy:special' },
+    { history: [['6.0.0', 'Adds the TYPE option.']], tips: 'nondeterministic_output request_policy:special' },
   ],
   ['sort', SORT_COST, `${SORT_SYNTAX} STORE=destination#2?`, { keyNote: `; ${UNKNOWN_KEYS}; ${UNKNOWN_PLACE}` }],
   ['sort_ro', SORT_COST, SORT_SYNTAX, { keyNote: `; ${UNKNOWN_KEYS}` }],

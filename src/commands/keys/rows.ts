@@ -24,7 +24,7 @@ export const KEY_ROWS: readonly Row[] = [
   ['object',          -2,   '',                                          '',                                  '2.2.3', null,           'Groups the subcommands that inspect how a value is stored.'],
   ['object|encoding', 3,    'readonly @keyspace',                        'RO @2',                             '2.2.3', objectEncoding, "Returns the name of a value's encoding."],
   ['object|freq',     3,    'readonly @keyspace',                        'RO @2',                             '4.0.0', objectFreq,     "Returns a key's LFU access counter."],
-  ['object|help',     2,    'loading stale @keyspace',                   '',                                  '6.2.0', objectHelp,     'Lists what OBJECT can do.'],
+  ['object|help',     2,    'loading stale @keyspace',                   '',                                  '6.2.0', objectHelp,     'Lists the OBJECT subcommands.'],
   ['object|idletime', 3,    'readonly @keyspace',                        'RO @2',                             '2.2.3', objectIdletime, 'Returns the seconds since a key was last accessed.'],
   ['object|refcount', 3,    'readonly @keyspace',                        'RO @2',                             '2.2.3', objectRefcount, "Returns a value's reference count."],
   ['persist',         2,    'write fast @keyspace',                      'RW update @1',                      '2.2.0', persist,        "Removes a key's TTL."],

@@ -40,7 +40,7 @@ export const listDocs = (): readonly DocRow[] => [
     'lpop',
     'O(N) where N is the number of elements returned',
     'key#0 count:integer?@6.2.0',
-    { history: [['6.2.0', 'Takes a count.']] },
+    { history: [['6.2.0', 'Accepts a count.']] },
   ],
   [
     'lpos',
@@ -51,13 +51,13 @@ export const listDocs = (): readonly DocRow[] => [
     'lpush',
     'O(1) for each element added, so O(N) to add N elements when the command is called with multiple arguments.',
     'key#0 element*',
-    { history: [['2.4.0', 'Takes many elements.']] },
+    { history: [['2.4.0', 'Accepts multiple elements.']] },
   ],
   [
     'lpushx',
     'O(1) for each element added, so O(N) to add N elements when the command is called with multiple arguments.',
     'key#0 element*',
-    { history: [['4.0.0', 'Takes many elements.']] },
+    { history: [['4.0.0', 'Accepts multiple elements.']] },
   ],
   [
     'lrange',
@@ -83,7 +83,7 @@ export const listDocs = (): readonly DocRow[] => [
     'rpop',
     'O(N) where N is the number of elements returned',
     'key#0 count:integer?@6.2.0',
-    { history: [['6.2.0', 'Takes a count.']] },
+    { history: [['6.2.0', 'Accepts a count.']] },
   ],
   [
     'rpoplpush',
@@ -95,12 +95,12 @@ export const listDocs = (): readonly DocRow[] => [
     'rpush',
     'O(1) for each element added, so O(N) to add N elements when the command is called with multiple arguments.',
     'key#0 element*',
-    { history: [['2.4.0', 'Takes many elements.']] },
+    { history: [['2.4.0', 'Accepts multiple elements.']] },
   ],
   [
     'rpushx',
     'O(1) for each element added, so O(N) to add N elements when the command is called with multiple arguments.',
     'key#0 element*',
-    { history: [['4.0.0', 'Takes many elements.']] },
+    { history: [['4.0.0', 'Accepts multiple elements.']] },
   ],
 ];

@@ -54,8 +54,8 @@ export const serverDocs = (): readonly DocRow[] => [
     'async(ASYNC@4.0.0 | SYNC@6.2.0)?',
     {
       history: [
-        ['4.0.0', 'Knows ASYNC.'],
-        ['6.2.0', 'Knows SYNC.'],
+        ['4.0.0', 'Adds the ASYNC option.'],
+        ['6.2.0', 'Adds the SYNC option.'],
       ],
       tips: 'request_policy:all_shards response_policy:all_succeeded',
     },
@@ -66,8 +66,8 @@ export const serverDocs = (): readonly DocRow[] => [
     'async(ASYNC@4.0.0 | SYNC@6.2.0)?',
     {
       history: [
-        ['4.0.0', 'Knows ASYNC.'],
-        ['6.2.0', 'Knows SYNC.'],
+        ['4.0.0', 'Adds the ASYNC option.'],
+        ['6.2.0', 'Adds the SYNC option.'],
       ],
       tips: 'request_policy:all_shards response_policy:all_succeeded',
     },
@@ -82,7 +82,7 @@ export const serverDocs = (): readonly DocRow[] => [
     },
   ],
   ['bgrewriteaof', 'O(1)', ''],
-  ['bgsave', 'O(1)', 'SCHEDULE?@3.2.2', { history: [['3.2.2', 'Knows SCHEDULE.']] }],
+  ['bgsave', 'O(1)', 'SCHEDULE?@3.2.2', { history: [['3.2.2', 'Adds the SCHEDULE option.']] }],
   ['save', 'O(N) where N is the total number of keys in all databases', ''],
   ['lastsave', 'O(1)', '', { tips: 'nondeterministic_output' }],
   ['latency', 'Depends on subcommand.', ''],
@@ -139,7 +139,7 @@ export const serverDocs = (): readonly DocRow[] => [
     'shutdown',
     'O(N) when saving, where N is the total number of keys in all databases when saving data, otherwise O(1)',
     'nosave_save(NOSAVE | SAVE)? NOW?@7.0.0 FORCE?@7.0.0 ABORT?@7.0.0',
-    { history: [['7.0.0', 'Knows NOW, FORCE and ABORT.']] },
+    { history: [['7.0.0', 'Adds the NOW, FORCE and ABORT options.']] },
   ],
   ['slowlog', 'Depends on subcommand.', ''],
   [

@@ -7,7 +7,7 @@ export const setDocs = (): readonly DocRow[] => [
     'sadd',
     'O(1) for each element added, so O(N) to add N elements when the command is called with multiple arguments.',
     'key#0 member*',
-    { history: [['2.4.0', 'Takes many members.']] },
+    { history: [['2.4.0', 'Accepts multiple members.']] },
   ],
   ['scard', 'O(1)', 'key#0'],
   [
@@ -41,19 +41,19 @@ export const setDocs = (): readonly DocRow[] => [
     'spop',
     'Without the count argument O(1), otherwise O(N) where N is the value of the passed count.',
     'key#0 count:integer?@3.2.0',
-    { history: [['3.2.0', 'Takes a count.']], tips: 'nondeterministic_output' },
+    { history: [['3.2.0', 'Accepts a count.']], tips: 'nondeterministic_output' },
   ],
   [
     'srandmember',
     'Without the count argument O(1), otherwise O(N) where N is the absolute value of the passed count.',
     'key#0 count:integer?@2.6.0',
-    { history: [['2.6.0', 'Takes a count.']], tips: 'nondeterministic_output' },
+    { history: [['2.6.0', 'Accepts a count.']], tips: 'nondeterministic_output' },
   ],
   [
     'srem',
     'O(N) where N is the number of members to be removed.',
     'key#0 member*',
-    { history: [['2.4.0', 'Takes many members.']] },
+    { history: [['2.4.0', 'Accepts multiple members.']] },
   ],
   [
     'sscan',

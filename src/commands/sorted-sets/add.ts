@@ -1,10 +1,10 @@
 /**
- * Scores go in: ZADD and ZINCRBY.
+ * ZADD and ZINCRBY.
  *
  *   ZADD key [NX|XX] [GT|LT] [CH] [INCR] score member …      ZINCRBY key by member is ZADD key INCR by member
  *
- * All scores are looked at before the first one is written, so that the command is done as a whole or not at all. They
- * are read again when their turn comes: that is cheaper than to keep them.
+ * All scores are validated before the first write, so an invalid one changes nothing. They are parsed again for the
+ * write, which is cheaper than storing them.
  *
  * HOT. bench: ZADD
  */
@@ -18,14 +18,14 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { readDouble } from '../arguments.js';
 
-/** Options, as bits. */
+/** Option bits. */
 const NX = 1;
 const XX = 2;
 const GT = 4;
 const LT = 8;
 const CH = 16;
 const INCR = 32;
-/** Options that may keep a score from being set. */
+/** The options that can prevent a score from being set. */
 const CONDITIONS = NX | XX | GT | LT;
 
 export function zadd(request: Request, reply: ReplyWriter, db: Database): void {
@@ -55,7 +55,7 @@ function add(request: Request, reply: ReplyWriter, db: Database, given: number):
   else putAll(request, reply, db, e, options, first);
 }
 
-/** The option that argument i is, 0 where it is none. */
+/** Returns the bit of the option in argument i, or 0 if it is not an option. */
 function optionAt(request: Request, i: number): number {
   if (i >= request.argc) return 0;
   if (request.len[i] === 4) return request.is(i, 'incr') ? INCR : 0;
@@ -92,14 +92,14 @@ function putAll(request: Request, reply: ReplyWriter, db: Database, e: number, o
   reply.integer((options & CH) !== 0 ? added + updated : added);
 }
 
-/** Whether the conditions let a score in; `old` is NaN where the member is not there yet. */
+/** Whether the conditions allow the new score. `old` is NaN for a new member. */
 function mayPut(options: number, old: number, score: number): boolean {
   if (Number.isNaN(old)) return (options & XX) === 0;
   if ((options & NX) !== 0) return false;
   return !((options & GT) !== 0 && score <= old) && !((options & LT) !== 0 && score >= old);
 }
 
-/** The one pair behind the options stands at the end. */
+/** INCR has exactly one score-member pair, in the last two arguments. */
 function increment(request: Request, reply: ReplyWriter, db: Database, e: number, options: number): void {
   const { values, slices } = db.engine;
   const { sortedSets } = values;

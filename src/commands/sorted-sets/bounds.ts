@@ -1,13 +1,13 @@
 /**
- * Bounds of ranges, as clients write them, and the ranks they mean in a sorted set.
+ * Parses range bounds and converts them to ranks in a sorted set.
  *
- *   by rank    0  -1                      below zero counts from the end
- *   by score   1.5  (1.5  -inf  +inf      '(' leaves the bound itself out
- *   by name    [abc  (abc  -  +           '-' and '+' are before and behind all names; where all scores are equal
+ *   by rank    0  -1                      negative ranks count from the end
+ *   by score   1.5  (1.5  -inf  +inf      '(' makes a bound exclusive
+ *   by lex     [abc  (abc  -  +           '-' and '+' sort before and after every member; needs equal scores
  *
- * A range is `first ≤ rank < end`. Bounds are looked at before the key is (`areBounds`), and then once more to find the
- * ranks (`locate`): nothing has to be kept in between. Where scores are mixed a range of names means nothing; a small
- * sorted set is walked as Redis walks it, so that even then the same members are found.
+ * A range is `first ≤ rank < end`. The bounds are validated before the key lookup (`checkBounds`) and parsed again to
+ * find the ranks (`locate`), so nothing is stored in between. A lex range is undefined if scores differ, but a listpack
+ * is traversed as in Redis so that the results still match.
  *
  * HOT: nothing is allocated. bench: ZRANGEBYSCORE
  */
@@ -25,13 +25,13 @@ import { integerAt, rangeEnd, rangeStart } from '../arguments.js';
 
 export type By = 'rank' | 'score' | 'name';
 
-/** A range that a client asks for, and the ranks between which its members lie. */
+/** A requested range and the ranks that it resolves to. */
 export class Range {
   by: By = 'rank';
-  /** The arguments that are the lower and the upper bound. */
+  /** The argument indexes of the lower and upper bound. */
   low = 2;
   high = 3;
-  /** Which end the walk comes from matters to names only. */
+  /** The direction of traversal. It affects the ranks only for lex ranges. */
   towards: End = RIGHT;
   first = 0;
   end = 0;
@@ -42,7 +42,7 @@ const CLOSED = 91; // [
 const LOWEST = 45; // -
 const HIGHEST = 43; // +
 
-/** False where argument `low` or `high` is no bound, and the reply says so. */
+/** Replies with an error and returns false unless arguments `low` and `high` are valid bounds. */
 export function areBounds(by: By, request: Request, low: number, high: number, reply: ReplyWriter): boolean {
   if (isBound(by, request, low) && isBound(by, request, high)) return true;
   if (by === 'rank') reply.error(ERRORS.NOT_INTEGER);
@@ -59,7 +59,7 @@ function isBound(by: By, request: Request, i: number): boolean {
   return (c === LOWEST || c === HIGHEST) && (n === 1 || request.buf[request.off[i] + 1] === 0);
 }
 
-/** Argument i without its '(', as a number; NaN where it is none. */
+/** Parses argument i as a score, skipping a leading '('. Returns NaN if it is invalid. */
 function scoreAt(request: Request, i: number): number {
   const skip = firstByte(request, i) === OPEN ? 1 : 0;
   return parseBound(request.buf, request.off[i] + skip, request.len[i] - skip);
@@ -83,7 +83,7 @@ function firstRank(by: By, request: Request, i: number, db: Database, e: number)
   return by === 'score' ? sortedSets.countScores(e, scoreAt(request, i), bound) : countNames(request, i, db, e, bound);
 }
 
-/** The rank behind the last one. */
+/** Returns the rank after the last member in the range. */
 function endRank(by: By, request: Request, i: number, db: Database, e: number): number {
   const { sortedSets } = db.engine.values;
   if (by === 'rank') return rangeEnd(integerAt(request, i), sortedSets.count(e)) + 1;
@@ -101,8 +101,8 @@ function countNames(request: Request, i: number, db: Database, e: number, bound:
 }
 
 /**
- * None if the last member lies before the range, or the first one behind it. Else from one end on: the first member
- * that its nearer bound lets in, and all behind that which the farther one does.
+ * Locates a lex range in a listpack. The range is empty if the last member is below it or the first is above it.
+ * Otherwise scans from one end to the first member within the nearer bound, then on while the farther bound holds.
  */
 function walkNames(range: Range, request: Request, db: Database, e: number): void {
   const { sortedSets } = db.engine.values;
@@ -130,7 +130,7 @@ function walkNames(range: Range, request: Request, db: Database, e: number): voi
   range.end = rank;
 }
 
-/** Whether a member is not before the lower bound of argument i. */
+/** Whether a member satisfies the lower bound in argument i. */
 function isFrom(request: Request, i: number, member: Slice): boolean {
   const c = firstByte(request, i);
   if (c === LOWEST || c === HIGHEST) return c === LOWEST;
@@ -138,7 +138,7 @@ function isFrom(request: Request, i: number, member: Slice): boolean {
   return c === OPEN ? order > 0 : order >= 0;
 }
 
-/** Whether a member is not behind the upper bound of argument i. */
+/** Whether a member satisfies the upper bound in argument i. */
 function isUpTo(request: Request, i: number, member: Slice): boolean {
   const c = firstByte(request, i);
   if (c === LOWEST || c === HIGHEST) return c === HIGHEST;

@@ -1,8 +1,4 @@
-/**
- * Members at random: ZRANDMEMBER key [count [WITHSCORES]].
- *
- * A count asks for so many different members; one below zero for so many draws, each of them from all.
- */
+/** ZRANDMEMBER key [count [WITHSCORES]]. */
 import { ERRORS } from '../../base/errors.js';
 import type { Slice } from '../../base/slice.js';
 import { NONE, TYPE_ZSET, WRONG } from '../../keyspace/entry.js';
@@ -22,7 +18,7 @@ export function zrandmember(request: Request, reply: ReplyWriter, db: Database):
   reply.bulk(cursor.member.u8, cursor.member.view, cursor.member.off, cursor.member.len);
 }
 
-/** Writes several random members. With a count below zero exactly that many, and a member may come more than once. */
+/** A positive count returns distinct members. A negative count returns exactly that many and allows repeats. */
 function pickMany(request: Request, reply: ReplyWriter, db: Database): void {
   const count = readSignedCount(request, 2, reply);
   if (Number.isNaN(count)) return;

@@ -1,10 +1,11 @@
 /**
- * Several sorted sets become one: ZUNION, ZINTER, ZDIFF, their STORE forms, and ZINTERCARD.
+ * ZUNION, ZINTER, ZDIFF, their STORE variants, and ZINTERCARD.
  *
- *   sources ─▶ a draft, which hangs in no table ─▶ the reply, or in place of the destination
+ * The result is built in a temporary sorted set outside the keyspace, so the destination may also be a source. It uses
+ * the tree encoding, which preserves −0.
  *
- * So a destination may be one of its own sources. The smallest source comes first: that is quick, and as sums of
- * doubles depend on their order, it is part of what clients see. A draft is a tree, because trees keep −0.
+ * Union and intersection process the smallest source first. That is faster, and clients can observe the order because
+ * floating-point sums depend on it.
  */
 import { ZSET_TREE } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
@@ -72,7 +73,7 @@ function answer(request: Request, reply: ReplyWriter, db: Database, form: Form, 
   writeOut(reply, db, draft, plan.withScores);
 }
 
-/** A draft with the result; 0 where the arguments are wrong, and the reply says so. */
+/** Returns a temporary sorted set with the result, or 0 after an error reply. */
 function combined(request: Request, reply: ReplyWriter, db: Database, form: Form, combine: Combine): number {
   const plan = readPlan(request, form, reply, db);
   if (plan === null) return 0;
@@ -86,7 +87,7 @@ function unite(db: Database, plan: Plan, draft: number): void {
       const score = orZero(source.weight * x);
       const before = sortedSets.score(draft, member);
       const total = Number.isNaN(before) ? score : plan.aggregate(before, score);
-      // To `put`, −0 is no other score than 0.
+      // `put` treats −0 and 0 as equal and would keep the old sign.
       if (before === 0 && total === 0) sortedSets.delete(draft, member);
       sortedSets.put(draft, member, total);
       return true;
@@ -101,7 +102,7 @@ function intersect(db: Database, plan: Plan, draft: number): void {
   });
 }
 
-/** Gives the members that all sources share, until `take` says false. */
+/** Calls `take` for each member of the intersection until it returns false. */
 function eachShared(db: Database, plan: Plan, take: (member: Slice, score: number) => boolean): void {
   const [first, ...others] = smallestFirst(plan);
   eachMember(db, first, (member, x) => {

@@ -2,7 +2,7 @@
 /* literal table */
 import type { DocExtras, DocRow } from '../docs-syntax.js';
 
-const FRACTIONS: DocExtras = { history: [['6.0.0', 'Takes fractions of a second.']] };
+const FRACTIONS: DocExtras = { history: [['6.0.0', 'Accepts a fractional timeout.']] };
 
 export const sortedSetDocs = (): readonly DocRow[] => [
   [
@@ -18,9 +18,9 @@ export const sortedSetDocs = (): readonly DocRow[] => [
     'key#0 condition(NX | XX)?@3.0.2 comparison(GT | LT)?@6.2.0 CH!change?@3.0.2 INCR!increment?@3.0.2 score_member{score:double member}*',
     {
       history: [
-        ['2.4.0', 'Takes many members.'],
-        ['3.0.2', 'Knows XX, NX, CH and INCR.'],
-        ['6.2.0', 'Knows GT and LT.'],
+        ['2.4.0', 'Accepts multiple members.'],
+        ['3.0.2', 'Adds the XX, NX, CH and INCR options.'],
+        ['6.2.0', 'Adds the GT and LT options.'],
       ],
     },
   ],
@@ -79,7 +79,7 @@ export const sortedSetDocs = (): readonly DocRow[] => [
     'zrange',
     'O(log(N)+M) with N being the number of elements in the sorted set and M the number of elements returned.',
     'key#0 start stop sortby(BYSCORE | BYLEX)?@6.2.0 REV?@6.2.0 LIMIT=offset_count{offset:integer count:integer}?@6.2.0 WITHSCORES?',
-    { history: [['6.2.0', 'Knows BYSCORE, BYLEX, REV and LIMIT.']] },
+    { history: [['6.2.0', 'Adds the BYSCORE, BYLEX, REV and LIMIT options.']] },
   ],
   [
     'zrangebylex',
@@ -91,7 +91,10 @@ export const sortedSetDocs = (): readonly DocRow[] => [
     'zrangebyscore',
     'O(log(N)+M) with N being the number of elements in the sorted set and M the number of elements being returned. If M is constant (e.g. always asking for the first 10 elements with LIMIT), you can consider it O(log(N)).',
     'key#0 min:double max:double WITHSCORES?@2.0.0 LIMIT=offset_count{offset:integer count:integer}?',
-    { history: [['2.0.0', 'Knows WITHSCORES.']], deprecated: ['6.2.0', '`ZRANGE` with the `BYSCORE` argument'] },
+    {
+      history: [['2.0.0', 'Adds the WITHSCORES option.']],
+      deprecated: ['6.2.0', '`ZRANGE` with the `BYSCORE` argument'],
+    },
   ],
   [
     'zrangestore',
@@ -103,7 +106,7 @@ export const sortedSetDocs = (): readonly DocRow[] => [
     'zrem',
     'O(M*log(N)) with N being the number of elements in the sorted set and M the number of elements to be removed.',
     'key#0 member*',
-    { history: [['2.4.0', 'Takes many members.']] },
+    { history: [['2.4.0', 'Accepts multiple members.']] },
   ],
   [
     'zremrangebylex',

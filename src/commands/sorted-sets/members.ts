@@ -1,7 +1,7 @@
 /**
- * Members of sorted sets, by name: ZREM, ZSCORE, ZMSCORE, ZRANK, ZREVRANK, ZCARD, ZSCAN.
+ * ZREM, ZSCORE, ZMSCORE, ZRANK, ZREVRANK, ZCARD and ZSCAN.
  *
- * A missing sorted set is an empty one. No score is NaN, so NaN is how the door says that a member is not there.
+ * A missing key counts as an empty sorted set. A score is never NaN, so `score` returns NaN for a missing member.
  */
 import { formatScore } from '../../base/numbers.js';
 import type { Slice } from '../../base/slice.js';
@@ -14,7 +14,7 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { readCursor, readScanOptions, writeEmptyScan } from '../cursor.js';
 
-/** Whole scores up to here lie in a small sorted set as integers, and ZSCAN shows them as they lie there. */
+/** A listpack stores integer scores up to this size as integers, and ZSCAN prints them in that form. */
 const MAX_PACKED_INTEGER = 2 ** 62;
 
 export function zrem(request: Request, reply: ReplyWriter, db: Database): void {
@@ -67,7 +67,7 @@ export function zrevrank(request: Request, reply: ReplyWriter, db: Database): vo
   else reply.integer(db.engine.values.sortedSets.count(e) - 1 - rank);
 }
 
-/** The rank of the member in argument 2, −1 if it is not there. */
+/** Returns the rank of the member in argument 2, or -1 if it is missing. */
 function rankOf(request: Request, db: Database, e: number): number {
   const { values, slices } = db.engine;
   return e === NONE ? -1 : values.sortedSets.rank(e, slices[0].argument(request, 2));

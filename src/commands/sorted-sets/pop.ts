@@ -1,7 +1,7 @@
 /**
- * Members from either end: ZPOPMIN, ZPOPMAX, ZMPOP, and those that wait for one: BZPOPMIN, BZPOPMAX, BZMPOP.
+ * ZPOPMIN, ZPOPMAX, ZMPOP and their blocking variants BZPOPMIN, BZPOPMAX and BZMPOP.
  *
- * HOT: ZPOPMIN of one. bench: ZPOPMIN
+ * HOT: ZPOPMIN without a count. bench: ZPOPMIN
  */
 import { ERRORS } from '../../base/errors.js';
 import { NONE, TYPE_ZSET, WRONG } from '../../keyspace/entry.js';
@@ -56,7 +56,7 @@ function popped(request: Request, db: Database, side: End, n: number): void {
   db.wrote(request, 1, side === LEFT ? EVENT.zpopmin : EVENT.zpopmax, n);
 }
 
-// ── from the first that is there ────────────────────────────────────────────
+// ── multi-key and blocking pops ─────────────────────────────────────────────
 
 // biome-ignore format: a table
 const SORTED_SETS: TwoEnded = {

@@ -1,12 +1,12 @@
 /**
- * Members in order: ZRANGE with its options, its older forms, and ZRANGESTORE.
+ * ZRANGE, its legacy variants, and ZRANGESTORE.
  *
  *   ZRANGE key low high [BYSCORE|BYLEX] [REV] [LIMIT offset count] [WITHSCORES]
  *
  *   ZREVRANGE = REV · ZRANGEBYSCORE = BYSCORE · ZREVRANGEBYSCORE = BYSCORE REV · ZRANGEBYLEX = BYLEX · …
  *
- * Each of them is a walk over n members from some rank on, in one direction. With REV the bounds stand the other way
- * round, except for ranks: these count from the end.
+ * Each command iterates over n members from a start rank in one direction. With REV, score and lex bounds are given
+ * high first, and ranks count from the end.
  *
  * HOT: ZRANGE. bench: ZRANGEBYSCORE
  */
@@ -20,9 +20,9 @@ import type { ReplyWriter } from '../../resp/writer.js';
 import { readInteger } from '../arguments.js';
 import { areBounds, type By, locate, Range } from './bounds.js';
 
-/** The parts of a range that the name of a command fixes; null is left to the options. */
+/** The range settings implied by a command's name. Null means that the options decide. */
 interface Form {
-  /** The argument that is the key; the bounds stand behind it. */
+  /** The argument index of the key. The bounds follow it. */
   readonly key: number;
   readonly by: By | null;
   readonly towards: End | null;
@@ -39,17 +39,17 @@ const FORMS = {
   zrevrangebylex:   { key: 1, by: 'name',  towards: LEFT  },
 } as const satisfies Readonly<Record<string, Form>>;
 
-/** A range to answer with: the options, and once the key is known, where the walk starts and how long it is. */
+/** A range query: its options and, once the key is known, its start rank and length. */
 class Walk extends Range {
   withScores = false;
   offset = 0;
-  /** LIMIT; below zero: as many as there are. */
+  /** The LIMIT count. Negative means no limit. */
   limit = -1;
   start = 0;
   n = 0;
 }
 
-/** A single object, used again by every command: its contents are valid while that command runs. */
+/** Reused by every command, and valid only while that command runs. */
 const walk = new Walk();
 
 export function zrange(request: Request, reply: ReplyWriter, db: Database): void {
@@ -119,7 +119,7 @@ export function zrangestore(request: Request, reply: ReplyWriter, db: Database):
   reply.integer(db.store(draft, request, 1, EVENT.zrangestore));
 }
 
-/** Reads all but the key; false where something is wrong, and the reply says so. */
+/** Parses the bounds and options. Replies with an error and returns false if they are invalid. */
 function readWalk(request: Request, form: Form, reply: ReplyWriter): boolean {
   const stores = form === FORMS.zrangestore;
   let { by, towards } = form;
@@ -147,7 +147,7 @@ function readWalk(request: Request, form: Form, reply: ReplyWriter): boolean {
   return areBoundsOf(request, form.key, reply);
 }
 
-/** The bounds stand behind the key; the other way round where a walk by score or by name is reversed. */
+/** Validates the bounds after the key. They are swapped for a reversed score or lex range. */
 function areBoundsOf(request: Request, key: number, reply: ReplyWriter): boolean {
   const { by } = walk;
   const isSwapped = walk.towards === LEFT && by !== 'rank';
@@ -159,7 +159,7 @@ function areBoundsOf(request: Request, key: number, reply: ReplyWriter): boolean
   return false;
 }
 
-/** Finds out where in a sorted set the walk starts, and how long it is. */
+/** Computes the query's start rank and length in a sorted set. */
 function locateWalk(request: Request, db: Database, e: number): void {
   locate(walk, request, db, e);
   const { first, end, offset, limit } = walk;

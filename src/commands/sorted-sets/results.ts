@@ -1,14 +1,14 @@
 /**
- * Results that the commands on several sorted sets make: a draft goes into the reply, or is made ready to be stored.
+ * Writes the temporary result of ZUNION, ZINTER or ZDIFF to the reply, or prepares it for storing.
  *
- * A draft is in no table: the caller stores it (keyspace.ts) or frees it.
+ * A temporary sorted set is outside the keyspace, so it must be either stored or freed.
  */
 import { ZSET_PACK } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
 import { LEFT, RIGHT } from '../../keyspace/types/door.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 
-/** Writes all members of a draft in order, and frees it. */
+/** Writes all members of a temporary sorted set in order, then frees it. */
 export function writeOut(reply: ReplyWriter, db: Database, draft: number, withScores: boolean): void {
   const { sortedSets } = db.engine.values;
   const { cursor } = sortedSets;
@@ -24,8 +24,8 @@ export function writeOut(reply: ReplyWriter, db: Database, draft: number, withSc
 }
 
 /**
- * A small tree as a pack: only at the end is it known whether the result is small. It grows from the highest member
- * down, because then each one goes to the front. Returns the draft that is left.
+ * Converts a small result from a tree to a listpack, and returns the entry to use. Inserts the highest member first, so
+ * that each insertion is at the front and needs no search.
  */
 export function shrink(db: Database, draft: number): number {
   const { sortedSets, limits } = db.engine.values;
@@ -36,7 +36,7 @@ export function shrink(db: Database, draft: number): number {
   let fits = true;
   for (let more = sortedSets.seek(draft, count - 1, cursor); fits && more; more = sortedSets.step(cursor, LEFT)) {
     sortedSets.put(pack, cursor.member, cursor.score);
-    fits = db.kind(pack) === ZSET_PACK; // a long member makes a tree of it
+    fits = db.kind(pack) === ZSET_PACK; // a long member converts it back to a tree
   }
   db.release(fits ? draft : pack);
   return fits ? pack : draft;

@@ -1,5 +1,6 @@
 /**
- * The sources of ZUNION, ZINTER, ZDIFF and their kin: sorted sets, and sets as if each member had the score 1.
+ * Parses the sources and options of ZUNION, ZINTER, ZDIFF and their variants. A source may also be a plain set, whose
+ * members have the score 1.
  *
  *   ZUNION numkeys key … [WEIGHTS weight …] [AGGREGATE SUM|MIN|MAX] [WITHSCORES]
  *   └ at ┘               └ for ZINTERCARD: [LIMIT limit]
@@ -26,20 +27,20 @@ export type Aggregate = (total: number, score: number) => number;
 
 type Option = 'weights' | 'aggregate' | 'withscores' | 'limit';
 
-/** The arguments of a command, as its name determines them. */
+/** The syntax of one command. */
 export interface Form {
   readonly name: string;
-  /** The argument with the number of keys. */
+  /** The argument index of numkeys. */
   readonly at: number;
   readonly options: readonly Option[];
 }
 
-/** The sources to be combined, and how. */
+/** The parsed sources and options. */
 export interface Plan {
   readonly sources: Source[];
   aggregate: Aggregate;
   withScores: boolean;
-  /** 0: as many as there are. */
+  /** 0 means no limit. */
   limit: number;
 }
 
@@ -53,7 +54,7 @@ function sum(total: number, score: number): number {
   return orZero(total + score);
 }
 
-// Not Math.min and Math.max: what is no number never wins, and of 0 and −0 the first one stays.
+// Unlike Math.min and Math.max, these ignore a NaN score and keep the first of 0 and −0.
 function lower(total: number, score: number): number {
   if (score < total) return score;
   return total;
@@ -64,12 +65,12 @@ function higher(total: number, score: number): number {
   return total;
 }
 
-/** Infinity less infinity is 0, and so is nought times infinity. */
+/** Maps NaN to 0, as Redis does for inf − inf and 0 × inf. */
 export function orZero(x: number): number {
   return Number.isNaN(x) ? 0 : x;
 }
 
-/** Reads the sources and the options; null where something is wrong, and the reply says so. */
+/** Parses the sources and options. Replies with an error and returns null if they are invalid. */
 export function readPlan(request: Request, form: Form, reply: ReplyWriter, db: Database): Plan | null {
   const n = readInteger(request, form.at, reply);
   if (Number.isNaN(n)) return null;
@@ -95,7 +96,7 @@ function refuse(reply: ReplyWriter, text: string): null {
   return null;
 }
 
-/** The source that argument i names; null where it holds another type. */
+/** Looks up the source in argument i. Returns null if it has the wrong type. */
 function sourceAt(request: Request, i: number, db: Database): Source | null {
   const e = db.lookup(request, i);
   if (e === NONE) return { e, isSet: false, count: 0, weight: 1 };
@@ -106,7 +107,7 @@ function sourceAt(request: Request, i: number, db: Database): Source | null {
   return { e, isSet, count: isSet ? sets.count(e) : sortedSets.count(e), weight: 1 };
 }
 
-/** Reads the option at argument i; how many arguments it takes, 0 where it is none, and the reply says so. */
+/** Parses the option at argument i. Returns the number of arguments consumed, or 0 after an error reply. */
 function readOption(request: Request, i: number, form: Form, plan: Plan, reply: ReplyWriter): number {
   const option = form.options.find((name) => request.is(i, name));
   const left = request.argc - i - 1;
@@ -138,7 +139,7 @@ function readWeight(request: Request, i: number, source: Source, reply: ReplyWri
   return false;
 }
 
-/** The score of a member in a source, NaN if it is not there. */
+/** Returns a member's score in a source, or NaN if it is missing. */
 export function scoreIn(db: Database, source: Source, member: Slice): number {
   if (source.e === NONE) return Number.NaN;
   const { sets, sortedSets } = db.engine.values;
@@ -146,7 +147,7 @@ export function scoreIn(db: Database, source: Source, member: Slice): number {
   return sortedSets.score(source.e, member);
 }
 
-/** Passes on all members of a source, until `take` returns false. Nothing may be written to the source meanwhile. */
+/** Calls `take` for each member of a source until it returns false. The source must not change meanwhile. */
 export function eachMember(db: Database, source: Source, take: (member: Slice, score: number) => boolean): void {
   if (source.e === NONE) return;
   const { sets, sortedSets } = db.engine.values;

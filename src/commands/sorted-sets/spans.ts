@@ -1,7 +1,7 @@
 /**
- * All members between two bounds, counted or removed: ZCOUNT, ZLEXCOUNT, ZREMRANGEBYRANK, -BYSCORE, -BYLEX.
+ * ZCOUNT, ZLEXCOUNT, ZREMRANGEBYRANK, ZREMRANGEBYSCORE and ZREMRANGEBYLEX.
  *
- * Bounds become ranks first: what lies between two ranks is counted or removed alike, whatever the bounds were.
+ * All kinds of bounds are converted to ranks first, so counting and removal need only one implementation each.
  */
 import { NONE, TYPE_ZSET, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
@@ -10,7 +10,7 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { areBounds, type By, locate, Range } from './bounds.js';
 
-/** A single object, used again by every command: its contents are valid while that command runs. */
+/** Reused by every command, and valid only while that command runs. */
 const range = new Range();
 
 export function zcount(request: Request, reply: ReplyWriter, db: Database): void {

@@ -1,8 +1,8 @@
 /**
- * Entries come and go: XADD, XTRIM, XDEL, XSETID.
+ * XADD, XTRIM, XDEL and XSETID.
  *
- * Replicas are told what a command has come to: the id that an entry got, and in place of `MAXLEN ~ 1000`, which cuts
- * where this server's nodes end, how many entries are left.
+ * XADD and XTRIM are rewritten to be deterministic before they are propagated. A generated ID is made explicit. An
+ * approximate trim depends on this server's node boundaries, so it becomes an exact one.
  *
  *   XADD k MAXLEN ~ 1000 * f v   ──▶   XADD k MAXLEN = 1042 1700000000000-5 f v
  *
@@ -22,7 +22,7 @@ import type { Handler } from '../handler.js';
 import { readId, writeId } from './ids.js';
 import { readAddOptions, readTrimOptions, type StreamOptions } from './options.js';
 
-/** Bytes of an entry with its fields: more would not fit into a node of Redis. */
+/** The maximum size of an entry with its fields. A larger one would not fit in a Redis listpack. */
 const ENTRY_BYTES_MAX = 2 ** 30;
 
 /** XADD key [options] *|ms-*|id field value … */
@@ -49,7 +49,7 @@ export const xadd: Handler = (request, reply, db, session) => {
   if (options.chosen !== 'all' || !options.isExact) tellOutcome(request, db, e, options);
 };
 
-/** Gives a new entry what its id still lacks. Null, or what is wrong with that id. */
+/** Generates the missing parts of a new entry's ID. Returns an error message or null. */
 function completeId({ id, chosen }: StreamOptions, last: StreamId, now: number): string | null {
   if (last.isMax) return ERRORS.XADD_EXHAUSTED;
   if (chosen === 'nothing') id.time(now);
@@ -58,7 +58,7 @@ function completeId({ id, chosen }: StreamOptions, last: StreamId, now: number):
   if (chosen === 'all' || (chosen === 'time' && !isOfLastTime)) return ERRORS.XADD_LOW;
   id.same(last).increment();
   const isUsedUp = chosen === 'time' && id.seqLow === 0 && id.seqHigh === 0;
-  return isUsedUp ? ERRORS.XADD_TOO_LARGE : null; // the words of Redis, which forgets to say what is wrong
+  return isUsedUp ? ERRORS.XADD_TOO_LARGE : null; // Redis reports the same misleading error
 }
 
 /** XTRIM key MAXLEN|MINID [=|~] threshold [LIMIT count] */
@@ -74,13 +74,13 @@ export const xtrim: Handler = (request, reply, db, session) => {
   if (!options.isExact) tellOutcome(request, db, e, options);
 };
 
-/** Trims a stream; returns how many entries went. */
+/** Trims a stream and returns the number of entries removed. */
 function trim(db: Database, e: number, { byId, first, length, isExact, limit }: StreamOptions): number {
   const { streams } = db.engine.values;
   return byId ? streams.trimToId(e, first, isExact, limit) : streams.trimToLength(e, length, isExact, limit);
 }
 
-/** Tells replicas of XADD or XTRIM with the id that the entry has got, and the threshold that was reached. */
+/** Propagates XADD or XTRIM with the generated ID and the exact threshold that trimming reached. */
 function tellOutcome(request: Request, db: Database, e: number, options: StreamOptions): void {
   const { changes, slices } = db.engine;
   if (changes === null) return;
@@ -94,7 +94,7 @@ function tellOutcome(request: Request, db: Database, e: number, options: StreamO
   }
 }
 
-/** Redis counts a deleted entry at the head of the first node as the first one. */
+/** Like Redis, uses the first node's ID as the MINID threshold even if that entry is deleted. */
 function tellThreshold(words: ArgsBuilder, db: Database, e: number, { byId, first }: StreamOptions): void {
   const { slices, values } = db.engine;
   const { streams } = values;
@@ -131,7 +131,7 @@ export function xsetid(request: Request, reply: ReplyWriter, db: Database): void
     if (hasValue && request.is(i, 'entriesadded')) {
       added = readInteger(request, i + 1, reply);
       if (Number.isNaN(added)) return;
-      if (!Number.isFinite(added)) added = Number(int64At(request, i + 1)); // the next double is near enough
+      if (!Number.isFinite(added)) added = Number(int64At(request, i + 1)); // rounding to a double is acceptable
       if (added < 0) return reply.error(ERRORS.XSETID_ADDED);
     } else if (hasValue && request.is(i, 'maxdeletedid')) {
       if (!readId(request, i + 1, deleted, reply)) return;
@@ -151,7 +151,7 @@ export function xsetid(request: Request, reply: ReplyWriter, db: Database): void
   db.wrote(request, 1, EVENT.xsetid, 1);
 }
 
-/** The highest id among the entries that are there. */
+/** Returns the highest ID among the entries that are not deleted. */
 function highestId(db: Database, e: number, out: StreamId): StreamId {
   const { streams } = db.engine.values;
   const { cursor } = streams;

@@ -1,12 +1,12 @@
 /**
- * Pending entries that go from one consumer to another: XCLAIM the named ones, XAUTOCLAIM those that lay too long.
+ * XCLAIM and XAUTOCLAIM, which transfer pending entries to another consumer.
  *
- *   pending, still in the stream      ▸ given to the consumer, and to the reply
- *   pending, deleted from the stream  ▸ pending no more: nobody can do anything with it
- *   in the stream, not pending        ▸ left alone; with FORCE made pending
+ *   pending, still in the stream      ▸ assigned to the consumer and returned
+ *   pending, deleted from the stream  ▸ removed from the pending entries list (PEL)
+ *   in the stream, not pending        ▸ ignored, unless FORCE makes it pending
  *
- * The consumer is made with the first entry that it gets. Replicas are told of each entry by itself (named-group.ts):
- * XCLAIM again, with all that the client has left open.
+ * The consumer is created when it gets its first entry. Each entry is propagated as a separate XCLAIM with explicit
+ * options (named-group.ts).
  */
 import { ERRORS, unknownClaimOption } from '../../base/errors.js';
 import { NONE, TYPE_STREAM } from '../../keyspace/entry.js';
@@ -29,16 +29,16 @@ const FIRST_ID = 5;
 
 const NOT_SAID = -1;
 
-/** An order to claim, and what it does with each entry. */
+/** The options of a claim, and the logic applied to each entry. */
 class Claim {
-  /** Entries that were delivered later than this many ms ago stay where they are. */
+  /** Entries that have been idle for less than this are not claimed. */
   minIdleMs = 0;
   deliveredAt = NOT_SAID;
-  /** RETRYCOUNT; where it is not said the count goes up by one, unless only ids are asked for. */
+  /** RETRYCOUNT. If it is not given, the delivery count is incremented, except with JUSTID. */
   deliveries = NOT_SAID;
   isForced = false;
   justIds = false;
-  /** The consumer, once there is one. */
+  /** NONE until the first entry is claimed. */
   private consumer = NONE;
 
   constructor(
@@ -47,8 +47,8 @@ class Claim {
   ) {}
 
   /**
-   * Gives one entry to the consumer: `p` if it is pending, else NONE. Argument i is its id as the client wrote it, 0
-   * where it did not.
+   * Tries to claim one entry. `p` is its pending entry or NONE. `i` is the index of the argument with its ID, or 0 if
+   * the client did not name it.
    */
   take(id: StreamId, p: number, i: number): 'taken' | 'left' | 'gone' {
     const { group } = this;
@@ -108,7 +108,7 @@ export const xclaim: Handler = (request, reply, db) => {
     if (claim.take(id, groups.findPending(group.g, id), i) === 'taken') count++;
   }
   reply.arrayAt(mark, count);
-  if (db.engine.dirty !== dirty) goesOn = false; // each XCLAIM has said the last id, too
+  if (db.engine.dirty !== dirty) goesOn = false; // each propagated XCLAIM includes LASTID
   if (goesOn) {
     group.tellProgress();
     db.engine.dirty++;
@@ -116,14 +116,14 @@ export const xclaim: Handler = (request, reply, db) => {
   db.engine.changes?.prevent();
 };
 
-/** The first argument behind the ids: what is no id is an option. */
+/** Returns the index of the first argument that is not an ID. The options start there. */
 function endOfIds(request: Request, id: StreamId): number {
   let i = FIRST_ID;
   while (i < request.argc && id.parse(request.buf, request.off[i], request.len[i], 'first')) i++;
   return i;
 }
 
-/** False where an option is wrong, and the reply says so. */
+/** Replies with an error and returns false if an option is invalid. */
 function readClaimOptions(claim: Claim, request: Request, from: number, last: StreamId): boolean {
   const { reply, group } = claim;
   const { now } = group.db.engine;
@@ -147,7 +147,7 @@ function readClaimOptions(claim: Claim, request: Request, from: number, last: St
       return false;
     }
   }
-  // The clock of a client may be ahead of ours: that is no reason to refuse.
+  // Clamp instead of rejecting, because the client's clock may be ahead of the server's.
   if (claim.deliveredAt < 0 || claim.deliveredAt > now) claim.deliveredAt = now;
   claim.deliveries = claim.deliveries < 0 ? NOT_SAID : Math.min(claim.deliveries, Number.MAX_SAFE_INTEGER);
   return true;
@@ -168,18 +168,18 @@ function readMinIdle(claim: Claim, request: Request, reply: ReplyWriter, refusal
 
 const START = 5;
 const COUNT_AT_FIRST = 100;
-/** Pending entries that are looked at for each one that may be claimed. */
+/** XAUTOCLAIM scans at most this many pending entries per unit of COUNT. */
 const TRIES = 10;
-/** Redis keeps room for so many ids of 16 bytes. */
+/** Redis' limit for COUNT, which it uses to size an array of 16-byte IDs. */
 const COUNT_MAX = 2 ** 59;
 
 /**
  * XAUTOCLAIM key group consumer min-idle-ms start [COUNT n] [JUSTID]
  *
- * Answers with the id to go on from, what was claimed, and the ids of entries that are in the stream no more.
+ * Replies with the next cursor, the claimed entries, and the IDs of pending entries that were deleted.
  */
 export const xautoclaim: Handler = (request, reply, db) => {
-  const e = db.lookup(request, 1); // before the options are read, as in Redis: a look is counted
+  const e = db.lookup(request, 1); // counts a hit or miss before the options are parsed, as in Redis
   const isStream = e === NONE || db.lastType === TYPE_STREAM;
   const minIdleMs = readOption(request, MIN_IDLE, reply, ERRORS.XAUTOCLAIM_MIN_IDLE);
   if (Number.isNaN(minIdleMs)) return;
@@ -202,7 +202,7 @@ export const xautoclaim: Handler = (request, reply, db) => {
   db.engine.changes?.prevent();
 };
 
-/** Claims up to `count` pending entries from an id on, and writes the three parts of the reply. */
+/** Claims up to `count` pending entries starting at an ID, and writes the three parts of the reply. */
 function claimFrom(id: StreamId, claim: Claim, count: number): void {
   const { group, reply } = claim;
   const { groups, pendingCursor: place } = group.db.engine.values.streams;
@@ -214,11 +214,11 @@ function claimFrom(id: StreamId, claim: Claim, count: number): void {
     const became = claim.take(groups.pendingId(p, id), p, 0);
     if (became === 'taken') taken++;
     else if (became === 'gone') gone.add(id.text(group.db.engine.slices[3]));
-    // Where an entry was taken off the list the walk begins anew: its place is that of the next one.
+    // Removing a pending entry invalidates the cursor, so seek to the next one again.
     p = became === 'gone' ? groups.seekPending(group.g, id, place) : groups.nextPending(place);
   }
   reply.arrayAt(mark, taken);
-  const claimed = reply.takeFrom(mark); // only now it is known where to go on, and that stands first
+  const claimed = reply.takeFrom(mark); // the cursor comes first in the reply but is known only now
   writeId(reply, group.db, p === NONE ? id.min() : groups.pendingId(p, id));
   reply.rawBytes(claimed);
   gone.writeAll(reply);

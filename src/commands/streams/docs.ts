@@ -5,7 +5,7 @@ import type { DocExtras, DocRow } from '../docs-syntax.js';
 const TRIM =
   'trim{strategy(MAXLEN | MINID@6.2.0) operator(=!equal | ~!approximately)? threshold LIMIT=count:integer?@6.2.0}';
 const CHANCE: DocExtras = { tips: 'nondeterministic_output' };
-const OPEN_RANGES: DocExtras = { history: [['6.2.0', 'Takes ranges without their ends.']] };
+const OPEN_RANGES: DocExtras = { history: [['6.2.0', 'Accepts exclusive ranges.']] };
 
 export const streamDocs = (): readonly DocRow[] => [
   ['xack', 'O(1) for each message ID processed.', 'key#0 group id*'],
@@ -16,8 +16,8 @@ export const streamDocs = (): readonly DocRow[] => [
     {
       ...CHANCE,
       history: [
-        ['6.2.0', 'Knows `NOMKSTREAM`, `MINID` and `LIMIT`.'],
-        ['7.0.0', 'Takes `<ms>-*`: a time without a sequence number.'],
+        ['6.2.0', 'Adds the `NOMKSTREAM`, `MINID` and `LIMIT` options.'],
+        ['7.0.0', 'Accepts `<ms>-*`, which generates only the sequence number.'],
       ],
       keyNote: 'UPDATE instead of INSERT because of the optional trimming feature',
     },
@@ -26,7 +26,7 @@ export const streamDocs = (): readonly DocRow[] => [
     'xautoclaim',
     'O(1) if COUNT is small.',
     'key#0 group consumer min-idle-time start COUNT=count:integer? JUSTID?',
-    { ...CHANCE, history: [['7.0.0', 'Names the entries that were pending and are deleted.']] },
+    { ...CHANCE, history: [['7.0.0', 'Also returns the IDs of pending entries that were deleted.']] },
   ],
   [
     'xclaim',
@@ -40,7 +40,7 @@ export const streamDocs = (): readonly DocRow[] => [
     'xgroup|create',
     'O(1)',
     'key#0 groupname id(id | $!new_id) MKSTREAM? ENTRIESREAD=entries_read:integer?',
-    { history: [['7.0.0', 'Knows `ENTRIESREAD`.']] },
+    { history: [['7.0.0', 'Adds the `ENTRIESREAD` option.']] },
   ],
   ['xgroup|createconsumer', 'O(1)', 'key#0 groupname consumername'],
   ['xgroup|delconsumer', 'O(1)', 'key#0 groupname consumername'],
@@ -54,11 +54,11 @@ export const streamDocs = (): readonly DocRow[] => [
     'xgroup|setid',
     'O(1)',
     'key#0 groupname id(id | $!new_id) ENTRIESREAD=entries_read:integer?',
-    { history: [['7.0.0', 'Knows `ENTRIESREAD`.']] },
+    { history: [['7.0.0', 'Adds the `ENTRIESREAD` option.']] },
   ],
   ['xinfo', 'Depends on subcommand.', ''],
   ['xinfo|consumers', 'O(1)', 'key#0 groupname', CHANCE],
-  ['xinfo|groups', 'O(1)', 'key#0', { history: [['7.0.0', 'Tells `entries-read` and `lag`.']] }],
+  ['xinfo|groups', 'O(1)', 'key#0', { history: [['7.0.0', 'Reports `entries-read` and `lag`.']] }],
   ['xinfo|help', 'O(1)', ''],
   [
     'xinfo|stream',
@@ -66,8 +66,8 @@ export const streamDocs = (): readonly DocRow[] => [
     'key#0 FULL=full{COUNT=count:integer?}?',
     {
       history: [
-        ['6.0.0', 'Knows `FULL`.'],
-        ['7.0.0', 'Tells of deleted entries, of all that were ever added, and how far each group is.'],
+        ['6.0.0', 'Adds the `FULL` option.'],
+        ['7.0.0', 'Reports the maximum deleted ID, the entries added, and the progress of each group.'],
       ],
     },
   ],
@@ -76,7 +76,7 @@ export const streamDocs = (): readonly DocRow[] => [
     'xpending',
     'O(N) with N being the number of elements returned, so asking for a small fixed number of entries per call is O(1). O(M), where M is the total number of entries scanned when used with the IDLE filter. When the command returns just the summary and the list of consumers is small, it runs in O(1) time; otherwise, an additional O(N) time for iterating every consumer.',
     'key#0 group filters{IDLE=min-idle-time:integer?@6.2.0 start end count:integer consumer?}?',
-    { ...CHANCE, history: [['6.2.0', 'Knows `IDLE`, and takes ranges without their ends.']] },
+    { ...CHANCE, history: [['6.2.0', 'Adds the `IDLE` option and exclusive ranges.']] },
   ],
   [
     'xrange',
@@ -104,12 +104,12 @@ export const streamDocs = (): readonly DocRow[] => [
     'xsetid',
     'O(1)',
     'key#0 last-id ENTRIESADDED=entries_added:integer?@7.0.0 MAXDELETEDID=max_deleted_entry_id?@7.0.0',
-    { history: [['7.0.0', 'Knows the counters `entries_added` and `max_deleted_entry_id`.']] },
+    { history: [['7.0.0', 'Accepts the counters `entries_added` and `max_deleted_entry_id`.']] },
   ],
   [
     'xtrim',
     'O(N), with N being the number of evicted entries. Constant times are very small however, since entries are organized in macro nodes containing multiple entries that can be released with a single deallocation.',
     `key#0 ${TRIM}`,
-    { ...CHANCE, history: [['6.2.0', 'Knows `MINID` and `LIMIT`.']] },
+    { ...CHANCE, history: [['6.2.0', 'Adds the `MINID` and `LIMIT` options.']] },
   ],
 ];

@@ -1,8 +1,8 @@
 /**
- * Entries of a stream in replies: XLEN, XRANGE, XREVRANGE, and what all commands share that answer with entries.
+ * XLEN, XRANGE and XREVRANGE, and the entry format shared by all stream replies.
  *
  *   *2 ─┬─ 1700000000000-5
- *       └─ *2n ─ field value field value …      in the order in which XADD got them, the same in RESP3
+ *       └─ *2n ─ field value field value …      in XADD order; an array in RESP3 too
  *
  * HOT. bench: XRANGE, XREAD
  */
@@ -16,7 +16,7 @@ import type { ReplyWriter } from '../../resp/writer.js';
 import { readInteger } from '../arguments.js';
 import { readEnd, readStart, writeId } from './ids.js';
 
-/** Writes an array of the entries that the cursor has before it, at most `count`. Returns how many those are. */
+/** Writes an array of up to `count` entries from the cursor, and returns their number. */
 export function writeEntries(reply: ReplyWriter, db: Database, cursor: StreamCursor, count: number): number {
   const { streams } = db.engine.values;
   const mark = reply.mark();
@@ -26,7 +26,7 @@ export function writeEntries(reply: ReplyWriter, db: Database, cursor: StreamCur
   return n;
 }
 
-/** Writes the entry at which the cursor stands. */
+/** Writes the cursor's current entry. */
 export function writeEntry(reply: ReplyWriter, db: Database, cursor: StreamCursor): void {
   const { slices, values } = db.engine;
   const [name, value] = slices;
@@ -71,7 +71,7 @@ function range(request: Request, reply: ReplyWriter, db: Database, towards: End)
   writeEntries(reply, db, streams.cursor, count);
 }
 
-/** The last COUNT from argument 4 on; infinite without one, NaN where the reply says what is wrong. */
+/** Parses COUNT; the last one wins. Returns Infinity if it is absent, and NaN after an error reply. */
 function readCount(request: Request, reply: ReplyWriter): number {
   let count = Number.POSITIVE_INFINITY;
   for (let i = 4; i < request.argc; i += 2) {

@@ -1,7 +1,7 @@
 /**
- * XGROUP: makes and removes consumer groups, and their consumers.
+ * XGROUP creates and deletes consumer groups and consumers.
  *
- * The options are read before the key is looked at, and the id behind it: errors come in this order.
+ * Errors are reported in Redis' order: first the options, then the key, then the ID.
  */
 import { ERRORS, noGroupAt, wrongSubcommand } from '../../base/errors.js';
 import { NONE, STREAM, TYPE_STREAM, WRONG } from '../../keyspace/entry.js';
@@ -17,7 +17,7 @@ import { NamedGroup } from './named-group.js';
 import { UNKNOWN } from './progress.js';
 
 const FIRST_OPTION = 5;
-/** The arguments that CREATE can make sense of: an option given twice is one too many, though each of them is right. */
+/** The maximum argument count of CREATE. Repeating a valid option can exceed it. */
 const CREATE_MAX = 8;
 const SETID_MAX = 7;
 
@@ -41,7 +41,7 @@ export const xgroupCreate: Handler = (request, reply, db) => {
   else if (!readId(request, 4, last, reply)) return;
   if (e === NONE) {
     e = db.create(request, 2, STREAM, 0);
-    db.wrote(request, 2, EVENT.none, 0); // who has a copy of the key hears of the stream, not of its group
+    db.wrote(request, 2, EVENT.none, 0); // client tracking reports the new stream, but not a new group
   }
   if (groups.create(e, slices[0].argument(request, 3), last, options.entriesRead) === NONE)
     return reply.error(ERRORS.BUSYGROUP);
@@ -69,7 +69,7 @@ export const xgroupSetid: Handler = (request, reply, db) => {
   db.wrote(request, 2, EVENT['xgroup-setid'], 1);
 };
 
-/** XGROUP DESTROY key group. Clients that wait for its entries are told so; a big one is freed little by little. */
+/** XGROUP DESTROY key group. Clients blocked on the group get an error. A large group is freed incrementally. */
 export const xgroupDestroy: Handler = (request, reply, db) => {
   const group = findGroup(request, reply, db);
   if (group === null) return;
@@ -90,7 +90,7 @@ export const xgroupCreateconsumer: Handler = (request, reply, db) => {
   reply.integer(group.makeConsumer(4) === NONE ? 0 : 1);
 };
 
-/** XGROUP DELCONSUMER key group consumer: what was pending for it is pending no more. */
+/** XGROUP DELCONSUMER key group consumer. Also removes the consumer's pending entries. */
 export const xgroupDelconsumer: Handler = (request, reply, db) => {
   const group = findGroup(request, reply, db);
   if (group === null) return;
@@ -103,7 +103,7 @@ export const xgroupDelconsumer: Handler = (request, reply, db) => {
   db.wrote(request, 2, EVENT['xgroup-delconsumer'], 1);
 };
 
-/** The group, if the stream has it; null where there is no stream, and the reply says so. */
+/** Looks up the group, whose `g` may be NONE. Replies with an error and returns null if there is no stream. */
 function findGroup(request: Request, reply: ReplyWriter, db: Database): NamedGroup | null {
   const e = db.findOf(request, 2, TYPE_STREAM, reply);
   if (e === NONE) reply.error(ERRORS.XGROUP_WITHOUT_KEY);
@@ -113,7 +113,7 @@ function findGroup(request: Request, reply: ReplyWriter, db: Database): NamedGro
   return group;
 }
 
-/** Reads ENTRIESREAD, and `flag` where there is one; null where something is wrong, and the reply says so. */
+/** Parses ENTRIESREAD and the optional `flag`. Replies with an error and returns null if an option is invalid. */
 function readOptions(request: Request, reply: ReplyWriter, flag: string | null): Options | null {
   let makesStream = false;
   let entriesRead = UNKNOWN;
@@ -135,7 +135,7 @@ function readOptions(request: Request, reply: ReplyWriter, flag: string | null):
   return { makesStream, entriesRead };
 }
 
-/** Whether argument i is `$`: the last id of the stream. */
+/** Whether argument i is `$`, which means the stream's last ID. */
 function isLastId(request: Request, i: number): boolean {
   return request.is(i, '$');
 }

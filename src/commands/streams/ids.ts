@@ -1,8 +1,8 @@
 /**
- * Ids of entries in requests and replies.
+ * Parses and writes stream IDs.
  *
- *   1700000000000-5   1700000000000      an id, wherever one is wanted; without its second half the first of that time
- *   -   +   (1700000000000-5             also in ranges: the first, the last, and the one behind or before that id
+ *   1700000000000-5   1700000000000      an ID; the sequence number is optional
+ *   -   +   (1700000000000-5             only in ranges: the minimum, the maximum, and an exclusive bound
  *
  * HOT. bench: XADD, XRANGE
  */
@@ -16,18 +16,18 @@ const PLUS = 43;
 const MINUS = 45;
 const BRACKET = 40;
 
-/** Reads argument i as an id; false where it is none, and the reply says so. */
+/** Parses argument i as an ID. Replies with an error and returns false if it is invalid. */
 export function readId(request: Request, i: number, id: StreamId, reply: ReplyWriter): boolean {
   return id.parse(request.buf, request.off[i], request.len[i], 'first') || refuse(reply, ERRORS.STREAM_ID);
 }
 
-/** Reads the first id of a range, likewise. */
+/** Like `readId`, for the start of a range. */
 export function readStart(request: Request, i: number, id: StreamId, reply: ReplyWriter): boolean {
   if (!parseBound(request, i, id, 'first')) return refuse(reply, ERRORS.STREAM_ID);
   return !isExcluded(request, i) || id.increment() || refuse(reply, ERRORS.STREAM_START);
 }
 
-/** Reads the last id of a range, likewise. */
+/** Like `readId`, for the end of a range. */
 export function readEnd(request: Request, i: number, id: StreamId, reply: ReplyWriter): boolean {
   if (!parseBound(request, i, id, 'last')) return refuse(reply, ERRORS.STREAM_ID);
   return !isExcluded(request, i) || id.decrement() || refuse(reply, ERRORS.STREAM_END);
@@ -50,7 +50,7 @@ function refuse(reply: ReplyWriter, error: string): false {
   return false;
 }
 
-/** True if argument i is this one character. To Redis a text ends at its first zero byte. */
+/** Whether argument i is this single character. Like Redis, treats a zero byte as the end of the string. */
 export function isMark(request: Request, i: number, character: number): boolean {
   const { buf } = request;
   const off = request.off[i];

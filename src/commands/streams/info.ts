@@ -1,10 +1,10 @@
 /**
- * XINFO: a stream, its groups and their consumers, as operators look at them.
+ * The XINFO subcommands.
  *
- *   XINFO STREAM s          counters, first and last entry
- *   XINFO STREAM s FULL     the entries, the groups, their consumers, and what is pending for them: ten of each
- *   XINFO GROUPS s          each group in a line: how far it is, and what is left to it
- *   XINFO CONSUMERS s g     each consumer: what is pending, and since when it was not seen
+ *   XINFO STREAM s          counters, and the first and last entry
+ *   XINFO STREAM s FULL     entries, groups, consumers and pending entries; up to 10 entries per list by default
+ *   XINFO GROUPS s          each group's position and lag
+ *   XINFO CONSUMERS s g     each consumer's pending count and idle time
  */
 import { ERRORS, noGroupAt, wrongSubcommand } from '../../base/errors.js';
 import { NONE, TYPE_STREAM, WRONG } from '../../keyspace/entry.js';
@@ -22,7 +22,7 @@ import { lagOf, UNKNOWN } from './progress.js';
 
 const COUNT_AT_FIRST = 10;
 
-/** The stream under argument 2; NONE where there is none, and the reply says so. */
+/** Looks up the stream in argument 2. Replies with an error and returns NONE if there is none. */
 function findStream(request: Request, reply: ReplyWriter, db: Database): number {
   const e = db.lookupOf(request, 2, TYPE_STREAM, reply);
   if (e === NONE) reply.error(ERRORS.NO_KEY);
@@ -87,7 +87,7 @@ export const xinfoStream: Handler = (request, reply, db) => {
   writeOutermost(reply, db, e, LEFT);
 };
 
-/** Reads what stands behind the key; NaN where something is wrong, and the reply says so. */
+/** Parses [FULL [COUNT n]]. Replies with an error and returns NaN if it is invalid. */
 function readCount(request: Request, reply: ReplyWriter): number {
   const { argc } = request;
   if (argc === 3) return COUNT_AT_FIRST;
@@ -101,7 +101,7 @@ function readCount(request: Request, reply: ReplyWriter): number {
   return count < 0 ? COUNT_AT_FIRST : count;
 }
 
-/** The first entry on the way towards an end. */
+/** Writes the first entry found when iterating towards the given end, or nil. */
 function writeOutermost(reply: ReplyWriter, db: Database, e: number, towards: End): void {
   const { streams } = db.engine.values;
   const { cursor, ids } = streams;
@@ -115,7 +115,7 @@ function writeOutermost(reply: ReplyWriter, db: Database, e: number, towards: En
 interface Full {
   readonly reply: ReplyWriter;
   readonly db: Database;
-  /** The length of each list at most; 0: no matter how long. */
+  /** The maximum length of each entry list. 0 means no limit. */
   readonly count: number;
 }
 
@@ -151,7 +151,7 @@ function writeConsumer(full: Full, c: number): void {
   writePending(full, c, 3);
 }
 
-/** Writes what is pending: in four parts for a group, and without its owner, in three, for a consumer. */
+/** Writes a pending entries list. A group's entries have four parts, and a consumer's omit the owner. */
 function writePending({ reply, db, count }: Full, of: number, parts: 3 | 4): void {
   const { groups, ids, pendingCursor: place } = db.engine.values.streams;
   const all = groups.pendingCount(of);
@@ -187,7 +187,7 @@ function writeIdField(reply: ReplyWriter, db: Database, name: string, id: Stream
   writeId(reply, db, id);
 }
 
-/** Writes how many entries a group has read, and how many are left to it: no value where that is unknown. */
+/** Writes a group's `entries-read` and `lag`. An unknown value is nil. */
 function writeProgress(reply: ReplyWriter, db: Database, e: number, g: number): void {
   const { streams } = db.engine.values;
   const read = streams.groups.entriesRead(g);

@@ -1,12 +1,12 @@
 /**
- * A consumer group as a command names it, and what replicas and the append-only file are told of its changes.
+ * Looks up the consumer group that a command names, and propagates changes to it.
  *
- * No command that delivers is passed on as it came: who gets what depends on the moment. Told is what came of it, in
- * words that may be said twice.
+ * Commands that deliver entries depend on timing, so they are not propagated verbatim. Their effects are propagated as
+ * idempotent commands:
  *
- *   an entry became pending, or changed hands   XCLAIM s g c 0 1-1 TIME 17… RETRYCOUNT 1 FORCE JUSTID LASTID 1-1
- *   the group went on without pending entries   XGROUP SETID s g 1-1 ENTRIESREAD 1
- *   a consumer was made, and has no entries     XGROUP CREATECONSUMER s g c
+ *   an entry became pending or changed owner     XCLAIM s g c 0 1-1 TIME 17… RETRYCOUNT 1 FORCE JUSTID LASTID 1-1
+ *   the group advanced without pending entries   XGROUP SETID s g 1-1 ENTRIESREAD 1
+ *   a consumer was created without entries       XGROUP CREATECONSUMER s g c
  *
  * HOT. `e` is the entry of the stream's key, `g` the group, `c` a consumer, `p` a pending entry. bench: XREADGROUP
  */
@@ -17,19 +17,19 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 
 export class NamedGroup {
-  /** The entry of the stream, and the group in it; NONE where there is none. */
+  /** The stream's keyspace entry and the group. Each is NONE if it does not exist. */
   e = NONE;
   g = NONE;
 
   constructor(
     readonly db: Database,
     readonly request: Request,
-    /** The arguments that name the stream and the group. */
+    /** The argument indexes of the stream key and the group name. */
     readonly key: number,
     readonly name: number,
   ) {}
 
-  /** Looks for stream and group, as a read does; false where the key holds something else, and the reply says so. */
+  /** Looks up the stream for reading, then the group. Returns false after a WRONGTYPE error. */
   find(reply: ReplyWriter): boolean {
     const { db, request } = this;
     const e = db.lookupOf(request, this.key, TYPE_STREAM, reply);
@@ -38,7 +38,7 @@ export class NamedGroup {
     return true;
   }
 
-  /** Looks for the group in a stream; `e` may be NONE. */
+  /** Looks up the group in stream `e`, which may be NONE. */
   findIn(e: number): void {
     const { engine } = this.db;
     this.e = e;
@@ -46,7 +46,7 @@ export class NamedGroup {
       e === NONE ? NONE : engine.values.streams.groups.find(e, engine.slices[0].argument(this.request, this.name));
   }
 
-  /** The consumer that argument i names. It is made if there is none, and was seen just now. */
+  /** Returns the consumer named by argument i, creating it if needed, and updates its seen time. */
   consumer(i: number): number {
     const { engine } = this.db;
     const { groups } = engine.values.streams;
@@ -56,7 +56,7 @@ export class NamedGroup {
     return c;
   }
 
-  /** Makes the consumer that argument i names; NONE where there is one. */
+  /** Creates the consumer named by argument i. Returns NONE if it already exists. */
   makeConsumer(i: number): number {
     const { db, request } = this;
     const { engine } = db;
@@ -66,9 +66,9 @@ export class NamedGroup {
     return c;
   }
 
-  // ── what others are told ──────────────────────────────────────────────────
+  // ── propagation ───────────────────────────────────────────────────────────
 
-  /** Tells who has an entry now. Its id is repeated as it stands in argument i; 0: there is no such argument. */
+  /** Propagates a pending entry as XCLAIM. Copies the ID from argument i, or formats it if i is 0. */
   tellPending(p: number, i: number): void {
     const { db, request } = this;
     const { changes, slices, values } = db.engine;
@@ -85,7 +85,7 @@ export class NamedGroup {
     words.word('FORCE').word('JUSTID').word('LASTID').slice(groups.lastDelivered(this.g, id).text(text));
   }
 
-  /** Tells how far the group has read. */
+  /** Propagates the group's position as XGROUP SETID. */
   tellProgress(): void {
     const { db, request, g } = this;
     const { changes, slices, values } = db.engine;
@@ -96,7 +96,7 @@ export class NamedGroup {
     words.slice(groups.lastDelivered(g, ids[5]).text(slices[3])).word('ENTRIESREAD').integer(groups.entriesRead(g));
   }
 
-  /** Tells of the consumer that argument i names. */
+  /** Propagates the creation of the consumer named by argument i. */
   tellConsumer(i: number): void {
     const { db, request } = this;
     const words = db.engine.changes?.instead(db.index, 5).word('XGROUP').word('CREATECONSUMER');

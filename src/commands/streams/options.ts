@@ -1,11 +1,11 @@
 /**
- * The options of XADD and XTRIM: all between the key and the fields, or the end.
+ * Parses the options of XADD and XTRIM.
  *
  *   XADD  key [NOMKSTREAM] [MAXLEN|MINID [=|~] threshold [LIMIT count]] *|ms-*|id field value …
  *   XTRIM key               MAXLEN|MINID [=|~] threshold [LIMIT count]
  *
- * `~` cuts whole nodes only, and at most `LIMIT` entries. What our primary or the append-only file says has been cut to
- * measure already, so a limit in it counts for nothing.
+ * `~` removes only whole nodes, and at most LIMIT entries. Commands from the primary or the AOF already carry the exact
+ * threshold, so their LIMIT is ignored.
  */
 import { ERRORS } from '../../base/errors.js';
 import type { Database } from '../../keyspace/database.js';
@@ -21,36 +21,36 @@ const MINUS = 45;
 const EQUALS = 61;
 const TILDE = 126;
 
-/** Without LIMIT a trim with `~` ends after so many nodes, so that no client waits long for it. */
+/** Without LIMIT, an approximate trim stops after this many nodes to bound its latency. */
 const NODES_AT_ONCE = 100;
-/** Entries at once where stream-node-max-entries sets no limit, and at most. */
+/** The default LIMIT if stream-node-max-entries is 0, and the cap on the default otherwise. */
 const ENTRIES_AT_ONCE = 10_000;
 const ENTRIES_AT_MOST = 1_000_000;
 
-/** In place of the next argument to look at: the reply says what is wrong. */
+/** Returned instead of the next argument index after an error reply. */
 const REFUSED = -1;
 
 export class StreamOptions {
-  /** XADD: the argument with the id; XTRIM has none. */
+  /** The argument index of XADD's ID, or -1 for XTRIM. */
   idAt = -1;
-  /** The part of the id that the client has chosen. */
+  /** The part of the ID that the client specified. */
   chosen: 'nothing' | 'time' | 'all' = 'nothing';
   /** False with NOMKSTREAM. */
   mayMake = true;
-  /** The argument with the threshold; 0: nothing is trimmed. */
+  /** The argument index of the threshold, or 0 if nothing is trimmed. */
   thresholdAt = 0;
-  /** True for MINID: its threshold is the id `first`, that of MAXLEN is `length`. */
+  /** True for MINID, whose threshold is `first`. The threshold of MAXLEN is `length`. */
   byId = false;
   length = 0;
   isExact = true;
-  /** Entries that may go, 0 for any number; -1 while nothing is said of it. */
+  /** The maximum number of entries to remove. 0 means no limit, and -1 means not given. */
   limit = -1;
 
-  /** XADD: the id as far as it is chosen, later the whole one. */
+  /** XADD's ID: first the part that the client specified, later the complete ID. */
   readonly id = new StreamId();
   readonly first = new StreamId();
 
-  /** Forgets what the last command said. */
+  /** Resets the options for a new command. */
   begin(): this {
     this.idAt = this.limit = -1;
     this.chosen = 'nothing';
@@ -61,10 +61,10 @@ export class StreamOptions {
   }
 }
 
-/** Used again for each command: an object for each would be most of what XADD leaves on the heap. */
+/** Reused by every command. A new object would be most of what XADD allocates. */
 const OPTIONS = new StreamOptions();
 
-/** Reads all up to the id of XADD, and the id; null where something is wrong, and the reply says so. */
+/** Parses XADD's options and ID. Replies with an error and returns null if they are invalid. */
 export function readAddOptions(
   request: Request,
   reply: ReplyWriter,
@@ -87,7 +87,7 @@ export function readAddOptions(
   return settleLimit(options, reply, db, session);
 }
 
-/** Reads `id` or `ms-*`. */
+/** Parses `id` or `ms-*`. */
 function readChosenId(request: Request, i: number, options: StreamOptions, reply: ReplyWriter): boolean {
   const { buf } = request;
   const off = request.off[i];
@@ -103,7 +103,7 @@ function readChosenId(request: Request, i: number, options: StreamOptions, reply
   return false;
 }
 
-/** Reads the options of XTRIM, likewise. */
+/** Like `readAddOptions`, for XTRIM. */
 export function readTrimOptions(
   request: Request,
   reply: ReplyWriter,
@@ -119,12 +119,12 @@ export function readTrimOptions(
   return settleLimit(options, reply, db, session, 'must trim');
 }
 
-/** Whether MAXLEN, MINID or LIMIT stands in argument i, with something behind it. */
+/** Whether argument i is MAXLEN, MINID or LIMIT and is followed by a value. */
 function isTrimOption(request: Request, i: number): boolean {
   return i + 1 < request.argc && (request.is(i, 'maxlen') || request.is(i, 'minid') || request.is(i, 'limit'));
 }
 
-/** Reads such an option; returns the argument behind it, or REFUSED. */
+/** Parses one trim option. Returns the index of the next argument, or REJECTED. */
 function readTrimOption(request: Request, i: number, options: StreamOptions, reply: ReplyWriter): number {
   if (request.is(i, 'limit')) {
     options.limit = readAmount(request, i + 1, ERRORS.TRIM_LIMIT, reply);
@@ -153,7 +153,7 @@ function readAmount(request: Request, i: number, refusal: string, reply: ReplyWr
   return Number.NaN;
 }
 
-/** Says how many entries may go, once all options are read; null where they do not fit together. */
+/** Resolves the LIMIT after all options are parsed. Replies with an error and returns null if they conflict. */
 function settleLimit(
   options: StreamOptions,
   reply: ReplyWriter,

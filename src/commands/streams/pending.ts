@@ -1,8 +1,8 @@
 /**
- * Pending entries, which were delivered to consumers and are not acknowledged yet: XACK, XPENDING.
+ * XACK and XPENDING. A pending entry has been delivered to a consumer but not yet acknowledged.
  *
- * HOT: XACK reads its ids twice, first to see that all of them are ids. So nothing has to be kept in between, and a
- * wrong one acknowledges none. bench: XREADGROUP
+ * HOT: XACK parses its IDs twice, first to validate them all. This needs no allocation, and an invalid ID acknowledges
+ * nothing. bench: XREADGROUP
  */
 import { ERRORS, noGroup } from '../../base/errors.js';
 import { NONE } from '../../keyspace/entry.js';
@@ -56,19 +56,19 @@ export const xpending: Handler = (request, reply, db) => {
   listPending(group, reply, { minIdleMs, count, consumer: at + 3 });
 };
 
-/** The group of arguments 1 and 2; null where there is none, and the reply says so. */
+/** Looks up the group named by arguments 1 and 2. Replies with an error and returns null if it is missing. */
 export function findOrRefuse(request: Request, reply: ReplyWriter, db: Database): NamedGroup | null {
   const group = new NamedGroup(db, request, 1, 2);
   return group.find(reply) && isThere(group, reply) ? group : null;
 }
 
-/** False where the group, or its stream, is not there, and the reply says so. */
+/** Replies with NOGROUP and returns false if the stream or group does not exist. */
 export function isThere({ g, request }: NamedGroup, reply: ReplyWriter): boolean {
   if (g === NONE) reply.error(noGroup(request.text(1), request.text(2)));
   return g !== NONE;
 }
 
-/** How many entries are pending, the first and the last of them, and how many each consumer has. */
+/** Writes the XPENDING summary: the total, the lowest and highest ID, and the count per consumer. */
 function summarize(request: Request, reply: ReplyWriter, db: Database): void {
   const group = findOrRefuse(request, reply, db);
   if (group === null) return;
@@ -101,11 +101,11 @@ function summarize(request: Request, reply: ReplyWriter, db: Database): void {
 interface Asked {
   readonly minIdleMs: number;
   readonly count: number;
-  /** The argument that names a consumer; there may be none. */
+  /** The argument index of the consumer. It is past the last argument if none was given. */
   readonly consumer: number;
 }
 
-/** Lists pending entries between the first two scratch ids: of all consumers, or of the one that is named. */
+/** Lists the pending entries between `ids[0]` and `ids[1]`, for the whole group or for one consumer. */
 function listPending({ db, request, g }: NamedGroup, reply: ReplyWriter, asked: Asked): void {
   const { now, slices, values } = db.engine;
   const { groups, ids, pendingCursor: place } = values.streams;

@@ -1,22 +1,22 @@
 /**
- * How far a group has read, counted in entries that were ever added to its stream, and how many are left to it.
+ * Maintains a consumer group's `entries-read` counter and computes its lag.
  *
- *   ever added    1-1  2-1  3-1  4-1  5-1        entries added 5
- *   still there        2-1  3-1       5-1        XDEL has left a gap at 4-1, the highest deleted id
- *                           ▲ last delivered     read 3, lag 2 if the count is known
+ *   ever added    1-1  2-1  3-1  4-1  5-1        entries added: 5
+ *   remaining          2-1  3-1       5-1        XDEL left a gap at 4-1, the maximum deleted ID
+ *                           ▲ last delivered     entries read: 3, lag: 2, if the counter is known
  *
- * The count follows from an id alone at the end of the stream, and, if there is no gap, at or before its first entry.
- * Elsewhere a group increments its own counter. The counter is invalid once an entry that the group has not read is
- * deleted or trimmed. Redis 7.0 keeps using it and reports a wrong lag; here the lag is exact or unknown.
+ * The counter can be derived from an ID at the end of the stream or, if there is no gap, at or before its first entry.
+ * Elsewhere the group increments it. It becomes invalid once an unread entry is deleted or trimmed. Redis 7.0 keeps
+ * using it and reports a wrong lag; here the lag is exact or unknown.
  */
 import { RIGHT } from '../../keyspace/types/door.js';
 import type { StreamId } from '../../keyspace/types/stream-id.js';
 import type { StreamType } from '../../keyspace/types/stream.js';
 
-/** A count that cannot be told. */
+/** Marks a count that cannot be determined. */
 export const UNKNOWN = -1;
 
-/** Entries that were added up to an id and with it. */
+/** Returns the number of entries ever added up to and including an ID, or UNKNOWN. */
 export function entriesUpTo(streams: StreamType, e: number, id: StreamId): number {
   const added = streams.entriesAdded(e);
   const length = streams.length(e);

@@ -1,11 +1,11 @@
 /**
- * XREADGROUP: entries for one consumer of a group.
+ * XREADGROUP reads entries for one consumer of a group.
  *
- *   >        what no consumer of the group was given yet. It is pending from now on, unless the client says NOACK
- *   an id    what is pending for this consumer behind that id: its history. Nobody else's, and nothing new
+ *   >        entries not yet delivered to the group; they become pending unless NOACK is given
+ *   an ID    the consumer's own pending entries after that ID (its history)
  *
- * All streams are looked at before the first is read: a wrong one reads none. A client that waits gets new entries
- * only, and those of the first stream that has some.
+ * All streams and IDs are validated before any is read. A blocked client gets only new entries, from the first stream
+ * that has some.
  *
  * HOT. bench: XREADGROUP
  */
@@ -41,7 +41,7 @@ export const xreadgroup: Handler = (request, reply, db, session) => {
   session.block(request, { timeoutMs, keys: waitFor(reading), timedOut: noArray });
 };
 
-/** Whether all keys hold streams with the group, and all ids are ids. If not, the reply says so. */
+/** Checks that every key is a stream with this group and every ID is valid. Otherwise replies with an error. */
 function areReadable(reading: Reading, request: Request, reply: ReplyWriter, db: Database): boolean {
   const { first, last } = reading;
   for (let key = first; key <= last; key++) {
@@ -61,7 +61,7 @@ function areReadable(reading: Reading, request: Request, reply: ReplyWriter, db:
   return true;
 }
 
-/** Writes what there is for the consumer in one stream; false if that is nothing. */
+/** Writes the consumer's entries from one stream. Returns false if the stream is omitted from the reply. */
 function serve(group: NamedGroup, reading: Reading, reply: ReplyWriter): boolean {
   const { db, request } = group;
   const id = db.engine.values.streams.ids[0];
@@ -82,7 +82,7 @@ function seekUndelivered({ db, e, g }: NamedGroup): boolean {
   return streams.lastId(e, ids[1]).compare(last) > 0 && seekAfter(streams, e, last);
 }
 
-/** The consumer that reads. Replicas hear of a new one by its first pending entry, or else by itself. */
+/** Returns the reading consumer. With NOACK, no XCLAIM creates a new one on replicas, so it is propagated here. */
 function readerOf(group: NamedGroup, reading: Reading): number {
   const { engine } = group.db;
   const { dirty } = engine;
@@ -91,7 +91,7 @@ function readerOf(group: NamedGroup, reading: Reading): number {
   return c;
 }
 
-/** Gives the consumer new entries, the first of which is that of the cursor. */
+/** Delivers new entries to the consumer, starting at the cursor's current entry. */
 function deliver(group: NamedGroup, reading: Reading, reply: ReplyWriter): void {
   const { db, e, g } = group;
   const { engine } = db;
@@ -116,7 +116,7 @@ function deliver(group: NamedGroup, reading: Reading, reply: ReplyWriter): void 
   if (reading.noAck) group.tellProgress();
 }
 
-/** Repeats what is pending for the consumer behind the first scratch id. */
+/** Redelivers the consumer's pending entries after `ids[0]`. */
 function recall(group: NamedGroup, reading: Reading, reply: ReplyWriter): void {
   const { db, e } = group;
   const { engine } = db;
@@ -146,7 +146,7 @@ function recall(group: NamedGroup, reading: Reading, reply: ReplyWriter): void {
   engine.dirty++;
 }
 
-// ── waiting ─────────────────────────────────────────────────────────────────
+// ── blocking ────────────────────────────────────────────────────────────────
 
 function waitFor(reading: Reading): KeyWait {
   const { first, last } = reading;
@@ -160,7 +160,7 @@ function waitFor(reading: Reading): KeyWait {
     type: TYPE_STREAM,
     first,
     last,
-    /** A client whose group is gone is to hear that. */
+    /** A deleted group also unblocks the client, with an error. */
     hasFor: (request, key, db, e) => {
       const group = groupIn(request, key, db, e);
       return group.g === NONE || seekUndelivered(group);

@@ -1,11 +1,10 @@
 /**
- * XREAD: reading on from where a client stopped.
+ * XREAD.
  *
- * A client that waits keeps an id for each stream: that of its request, or with `$` the last one of that moment.
- * Reading takes nothing away from others, so at each XADD all that wait are asked in turn whether it is for them
- * (node/blocking).
+ * A blocked client keeps one ID per stream: the requested ID, or for `$` the last ID at the time of the request.
+ * Reading does not consume entries, so each XADD checks every blocked client (node/blocking).
  *
- * HOT until the client has to wait. bench: XREAD
+ * HOT unless the client blocks. bench: XREAD
  */
 import { ERRORS } from '../../base/errors.js';
 import { NONE, TYPE_STREAM, WRONG } from '../../keyspace/entry.js';
@@ -36,7 +35,7 @@ export const xread: Handler = (request, reply, db, session) => {
   session.block(request, { timeoutMs: reading.timeoutMs, keys: waitFor(request, reading, db), timedOut: noArray });
 };
 
-/** Whether all keys hold streams or nothing, and all ids are ids. If not, the reply says so. */
+/** Checks that every key is a stream or missing and every ID is valid. Otherwise replies with an error. */
 function areReadable(reading: Reading, request: Request, reply: ReplyWriter, db: Database): boolean {
   for (let key = reading.first; key <= reading.last; key++) {
     if (db.lookupOf(request, key, TYPE_STREAM, reply) === WRONG) return false;
@@ -50,11 +49,11 @@ function areReadable(reading: Reading, request: Request, reply: ReplyWriter, db:
   return true;
 }
 
-/** Writes what a stream has behind the id of the request; false, and nothing, if that is none. */
+/** Writes a stream's entries after the requested ID. Writes nothing and returns false if there are none. */
 function serve(request: Request, key: number, reading: Reading, reply: ReplyWriter, db: Database): boolean {
   const { streams } = db.engine.values;
   const [id, last] = streams.ids;
-  const e = db.lookup(request, key); // once more: Redis, too, counts two looks
+  const e = db.lookup(request, key); // Redis also counts a second lookup
   const at = reading.idOf(key);
   if (e === NONE || isMark(request, at, DOLLAR)) return false;
   readId(request, at, id, reply);
@@ -66,7 +65,7 @@ function serve(request: Request, key: number, reading: Reading, reply: ReplyWrit
   return false;
 }
 
-/** Writes the entries of a stream behind an id; returns how many those are. */
+/** Writes the entries after an ID and returns their number. */
 function writeBehind(reply: ReplyWriter, db: Database, e: number, id: StreamId, count: number): number {
   const { streams } = db.engine.values;
   const { cursor, ids } = streams;
@@ -76,7 +75,7 @@ function writeBehind(reply: ReplyWriter, db: Database, e: number, id: StreamId, 
   return writeEntries(reply, db, cursor, count);
 }
 
-// ── waiting ─────────────────────────────────────────────────────────────────
+// ── blocking ────────────────────────────────────────────────────────────────
 
 function waitFor(request: Request, reading: Reading, db: Database): KeyWait {
   const { first, last, count } = reading;
@@ -101,7 +100,7 @@ function waitFor(request: Request, reading: Reading, db: Database): KeyWait {
   };
 }
 
-/** The id behind which a client waits for more: with `$` the last one that there is now. */
+/** Returns the ID after which a blocked client wants entries. `$` resolves to the current last ID. */
 function placeOf(request: Request, key: number, reading: Reading, db: Database): StreamId {
   const id = new StreamId();
   const at = reading.idOf(key);

@@ -1,11 +1,11 @@
 /**
- * The arguments of XREAD and XREADGROUP, and the frame of their replies.
+ * The arguments and reply framing shared by XREAD and XREADGROUP.
  *
  *   XREADGROUP GROUP g c COUNT 2 BLOCK 100 NOACK STREAMS a b > >
- *                                                        │ │ └─┴ from where on each of them is read: `idOf`
+ *                                                        │ │ └─┴ the start ID for each key: `idOf`
  *                                                        └─┴ `first` and `last`
  *
- *   *1 ── *2 ─┬─ a              a map in RESP3; streams that have nothing are left out
+ *   *1 ── *2 ─┬─ a              a map in RESP3; streams without entries are omitted
  *             └─ *n ─ entries
  */
 import { blockInScript, ERRORS } from '../../base/errors.js';
@@ -15,18 +15,18 @@ import { integerAt, readInteger } from '../arguments.js';
 import type { Session } from '../handler.js';
 
 const NO_WAIT = -1;
-/** Entries for a client that has waited and named no COUNT: its id may be far behind. */
+/** The default COUNT for a client that was blocked, because its ID may be far behind. */
 export const COUNT_AFTER_WAIT = 1000;
 
 export class Reading {
-  /** The first and the last argument that are keys. */
+  /** The inclusive range of arguments that are keys. */
   first = 0;
   last = 0;
-  /** The longest list of entries from each stream. */
+  /** The maximum number of entries per stream. */
   count = Number.POSITIVE_INFINITY;
-  /** 0: for ever. -1: the client does not wait. */
+  /** 0 blocks forever, and -1 does not block. */
   timeoutMs = NO_WAIT;
-  /** The argument that names the group; the consumer stands behind it. 0: none. */
+  /** The argument index of the group name, or 0 for XREAD. The consumer name follows it. */
   group = 0;
   noAck = false;
 
@@ -34,13 +34,13 @@ export class Reading {
     return this.timeoutMs !== NO_WAIT;
   }
 
-  /** The argument that says from where on the stream of a key is read. */
+  /** Returns the argument index of the ID that belongs to a key. */
   idOf(key: number): number {
     return key + 1 + this.last - this.first;
   }
 }
 
-/** Reads all arguments but the ids; null where something is wrong, and the reply says so. */
+/** Parses all arguments except the IDs. Replies with an error and returns null if they are invalid. */
 export function readReading(
   request: Request,
   reply: ReplyWriter,
@@ -79,7 +79,7 @@ export function readReading(
   return null;
 }
 
-/** Argument i as a time to wait, in whole ms; NaN where it is none, and the reply says so. */
+/** Parses the BLOCK timeout in ms. Replies with an error and returns NaN if it is invalid. */
 function readBlock(request: Request, i: number, reply: ReplyWriter): number {
   const ms = integerAt(request, i);
   if (ms >= 0) return ms;
@@ -89,13 +89,13 @@ function readBlock(request: Request, i: number, reply: ReplyWriter): number {
 
 // ── the reply ───────────────────────────────────────────────────────────────
 
-/** Writes the key in argument i; its entries follow. */
+/** Writes the key in argument i. The caller then writes its entries. */
 export function beginStream(request: Request, i: number, reply: ReplyWriter): void {
   if (reply.resp === 2) reply.arrayHeader(2);
   reply.bulk(request.buf, request.view, request.off[i], request.len[i]);
 }
 
-/** Ends a reply that began at `mark` and has entries of `count` streams. */
+/** Inserts the header at `mark` for a reply that covers `count` streams. */
 export function endStreams(reply: ReplyWriter, mark: number, count: number): void {
   if (reply.resp === 2) reply.arrayAt(mark, count);
   else reply.mapAt(mark, count);

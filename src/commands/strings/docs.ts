@@ -52,9 +52,9 @@ export const stringDocs = (): readonly DocRow[] => [
     'key#0 value condition(NX | XX)?@2.6.12 GET?@6.2.0 expiration(EX=seconds:integer@2.6.12 | PX=milliseconds:integer@2.6.12 | EXAT=unix-time-seconds:unix-time@6.2.0 | PXAT=unix-time-milliseconds:unix-time@6.2.0 | KEEPTTL@6.0.0)?',
     {
       history: [
-        ['2.6.12', 'Knows EX, PX, NX and XX.'],
-        ['6.0.0', 'Knows KEEPTTL.'],
-        ['6.2.0', 'Knows GET, EXAT and PXAT.'],
+        ['2.6.12', 'Adds the EX, PX, NX and XX options.'],
+        ['6.0.0', 'Adds the KEEPTTL option.'],
+        ['6.2.0', 'Adds the GET, EXAT and PXAT options.'],
         ['7.0.0', 'NX and GET can be combined.'],
       ],
       keyNote: 'RW and ACCESS due to the optional `GET` argument',
