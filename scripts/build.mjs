@@ -4,6 +4,7 @@
  *   src/embed/start.ts    ─▶ dist/server.cjs + server.….cache ─▶ bin/sextet-server.js, lib/sextet.cjs
  *   src/cli/main.ts       ─▶ dist/cli.cjs    + cli.….cache    ─▶ bin/sextet.js
  *   src/embed/public.d.ts ─▶ dist/index.d.cts                 ─▶ the types of `import 'sextet'`
+ *   src/embed/lib/        ─▶ lib/                             ─▶ the package's entry points (build-lib.mjs)
  *   wasmoon-lua5.1        ─▶ dist/lua51.wasm                  ─▶ read at the first script
  *   their licences        ─▶ dist/LICENSES.txt
  *
@@ -34,11 +35,13 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Script } from 'node:vm';
 import { cacheName, howToBuild } from '../bin/run-bundle.js';
+import { compileLib } from './build-lib.mjs';
 import { licencesOf } from './licences.mjs';
 import { warmUpServer } from './warm-up.mjs';
 
 const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..');
 const DIST = join(ROOT, 'dist');
+const LIB = join(ROOT, 'lib');
 
 // biome-ignore format: a table
 const PROGRAMS = [
@@ -133,8 +136,7 @@ async function buildProgram(esbuild, name, entry, program, warmUp) {
 }
 
 /** Writes a file by `write`, and puts it in its place when it is whole. */
-function lay(name, write) {
-  const path = join(DIST, name);
+function lay(path, write) {
   write(draftOf(path));
   renameSync(draftOf(path), path);
 }
@@ -145,16 +147,18 @@ async function layLua(esbuild) {
   const { outputFiles } = await esbuild.build({ entryPoints, bundle: true, write: false, format: 'esm' });
   const { asInRedis } = await import(`data:text/javascript,${encodeURIComponent(outputFiles[0].text)}`);
   const wasm = fileURLToPath(import.meta.resolve('wasmoon-lua5.1/dist/liblua5.1.wasm'));
-  lay('lua51.wasm', (draft) => writeFileSync(draft, asInRedis(readFileSync(wasm))));
+  lay(join(DIST, 'lua51.wasm'), (draft) => writeFileSync(draft, asInRedis(readFileSync(wasm))));
 }
 
 async function buildAll(esbuild) {
-  mkdirSync(DIST, { recursive: true });
+  for (const dir of [DIST, LIB]) mkdirSync(dir, { recursive: true });
+  for (const [name, text] of Object.entries(await compileLib(esbuild, ROOT)))
+    lay(join(LIB, name), (draft) => writeFileSync(draft, text));
   await layLua(esbuild);
   const inputs = [];
   for (const row of PROGRAMS) inputs.push(...(await buildProgram(esbuild, ...row)));
-  lay('index.d.cts', (draft) => copyFileSync(join(ROOT, 'src/embed/public.d.ts'), draft));
-  lay('LICENSES.txt', (draft) => writeFileSync(draft, licencesOf(inputs, ROOT)));
+  lay(join(DIST, 'index.d.cts'), (draft) => copyFileSync(join(ROOT, 'src/embed/public.d.ts'), draft));
+  lay(join(DIST, 'LICENSES.txt'), (draft) => writeFileSync(draft, licencesOf(inputs, ROOT)));
 }
 
 /** One line, for what a person can put right. */

@@ -1,15 +1,316 @@
-/**
- * The types of `import { startServer, startCluster } from 'sextet'`.
- * The build hands this file out as it is.
- */
+// The types of `sextet`. The package ships this file unchanged, and docs/API.md is generated from it.
 
-/** Directives of redis.conf: what stands behind their names there. A list gives several lines of one name. */
+/**
+ * Starts a standalone server on 127.0.0.1. Resolves once it accepts connections and holds `options.data`.
+ *
+ * @example
+ * const server = await startServer({ config: { maxmemory: '10mb' } });
+ * const client = new Redis(server.port);
+ * await client.set('greeting', 'hello');
+ */
+export function startServer(options?: ServerOptions): Promise<Server>;
+
+/**
+ * Starts a cluster on 127.0.0.1, with the slots divided evenly among the primaries. Resolves once the cluster has
+ * settled and holds `options.data`.
+ *
+ * @example
+ * const cluster = await startCluster({ primaries: 3, replicas: 1 });
+ * const client = new Redis.Cluster(cluster.addresses);
+ * await client.set('greeting', 'hello');
+ */
+export function startCluster(options?: ClusterOptions): Promise<Cluster>;
+
+/** The options of `startServer`. */
+export interface ServerOptions {
+  /**
+   * The TCP port. 0 picks a free port between 10000 and 19999.
+   *
+   * @default 0
+   */
+  readonly port?: number;
+  /** redis.conf directives. Automatic snapshots are off (`save ""`) unless you set `save`. */
+  readonly config?: Config;
+  /**
+   * `'none'` runs the server in the current process, with a virtual clock and its files in memory. `'process'` runs it
+   * in a child process, which suits tests that measure or block the current process.
+   *
+   * @default 'none'
+   */
+  readonly isolation?: 'none' | 'process';
+  /** Keys to write at start-up. */
+  readonly data?: Data;
+}
+
+/** The options of `startCluster`. */
+export interface ClusterOptions {
+  /**
+   * The number of primaries.
+   *
+   * @default 3
+   */
+  readonly primaries?: number;
+  /**
+   * The number of replicas per primary.
+   *
+   * @default 0
+   */
+  readonly replicas?: number;
+  /** redis.conf directives, applied to every node. */
+  readonly config?: Config;
+  /**
+   * `'none'` runs all nodes in the current process, with a shared virtual clock. `'process'` runs each node in its own
+   * child process.
+   *
+   * @default 'none'
+   */
+  readonly isolation?: 'none' | 'process';
+  /** Keys to write at start-up. Each key goes to the primary that owns its slot. */
+  readonly data?: Data;
+}
+
+/** A Redis server on its own TCP port. A server that is not closed does not keep the process alive. */
+export interface Server {
+  /** Always `127.0.0.1`. */
+  readonly host: string;
+  /** The TCP port for clients. It stays the same across restarts. */
+  readonly port: number;
+  /** The connection URL, such as `redis://127.0.0.1:14123`. */
+  readonly url: string;
+  /** `false` after `kill()`, `close()` or SHUTDOWN. A paused server counts as running. */
+  readonly isRunning: boolean;
+  /** The lines of the server log, across restarts. An in-process server keeps at least the last 10,000. */
+  readonly log: readonly string[];
+  /**
+   * Executes a command over a built-in connection. An error reply rejects the promise with an `Error` whose message is
+   * the text of the reply.
+   *
+   * @example
+   * await server.command('SET', 'count', 1);
+   * assert.equal(await server.command('GET', 'count'), '1');
+   */
+  command(...args: readonly (string | number | Uint8Array)[]): Promise<Reply>;
+  /** Returns every key with its type, from the database that `command()` has selected. */
+  keys(): Promise<Map<string, KeyType>>;
+  /**
+   * Advances the virtual clock. Keys expire and blocked commands time out; clients stay connected. The nodes of a
+   * cluster share one clock. Not supported with `isolation: 'process'`.
+   *
+   * @example
+   * await server.command('SET', 'session', 'alice', 'EX', 60);
+   * await server.advance(60_000);
+   * assert.equal(await server.command('GET', 'session'), null);
+   */
+  advance(ms: number): Promise<void>;
+  /**
+   * Starts recording commands. The returned array grows as the server executes them. Each entry is a MONITOR line
+   * without the timestamp, database and client address, such as `"SET" "key" "value"`.
+   */
+  monitor(): Promise<readonly string[]>;
+  /**
+   * Makes the next calls of a command fail or reply late. Name a subcommand as `'CONFIG GET'`. Calls from scripts, the
+   * AOF or a primary are not affected. Not supported with `isolation: 'process'`.
+   *
+   * @example
+   * server.disturb('GET', { error: 'BUSY try again later', times: 2 });
+   * await assert.rejects(server.command('GET', 'key'), /BUSY/);
+   */
+  disturb(command: string, disturbance: Disturbance): void;
+  /**
+   * Freezes the server, like SIGSTOP. Connections stay open but get no replies, and the other nodes of a cluster
+   * eventually mark the node as failed. Not supported with `isolation: 'process'` on Windows.
+   */
+  pause(): void;
+  /** Resumes a paused server. The server then processes everything that arrived during the pause. */
+  resume(): void;
+  /**
+   * Writes keys with SET, RPUSH, SADD and HSET. Existing keys are not deleted first.
+   *
+   * @example
+   * await server.fill({ 'user:1': 'alice', queue: ['a', 'b'], tags: new Set(['new']), cart: { apples: 3 } });
+   */
+  fill(data: Data): Promise<void>;
+  /** Deletes all keys and function libraries, and cancels pending `disturb()` calls. */
+  clear(): Promise<void>;
+  /** Simulates a crash. Writes that are in neither the AOF nor an RDB snapshot are lost. */
+  kill(): void;
+  /**
+   * Restarts the server with the same port, options and files. A running server executes SAVE first, so it keeps its
+   * data.
+   */
+  restart(): Promise<void>;
+  /** Stops the server without saving. With `isolation: 'process'`, also removes its temporary directory. */
+  close(): Promise<void>;
+  /** Calls `close()` at the end of an `await using` scope. */
+  [Symbol.asyncDispose](): Promise<void>;
+}
+
+/** A Redis Cluster. Each node has its own client port and cluster bus port. */
+export interface Cluster {
+  /** All nodes: first the initial primaries, then the first replica of each, then the second, and so on. */
+  readonly nodes: readonly ClusterNode[];
+  /** The seed nodes in the format of ioredis: `new Redis.Cluster(cluster.addresses)`. */
+  readonly addresses: readonly { readonly host: string; readonly port: number }[];
+  /** The seed nodes in the format of node-redis: `createCluster({ rootNodes: cluster.rootNodes })`. */
+  readonly rootNodes: readonly { readonly url: string }[];
+  /** Returns the primary that currently owns the key's slot. Throws if no running node owns it. */
+  primaryOf(key: string): ClusterNode;
+  /** Returns the running replicas of a primary. */
+  replicasOf(node: ClusterNode): readonly ClusterNode[];
+  /**
+   * Advances the virtual clock of all nodes. Keys expire, timeouts fire and elections run. Not supported with
+   * `isolation: 'process'`.
+   */
+  advance(ms: number): Promise<void>;
+  /**
+   * Advances the clock until all running nodes are in state `ok` and agree on the configuration, and all replicas are
+   * connected to their primaries. After a crash, this includes the failover. A paused node counts as down. After 60
+   * seconds on that clock, rejects with each node's CLUSTER EXPLAIN output.
+   *
+   * @example
+   * const primary = cluster.primaryOf('key');
+   * primary.kill();
+   * await cluster.settle();
+   * assert.notEqual(cluster.primaryOf('key'), primary);
+   */
+  settle(): Promise<void>;
+  /**
+   * Advances the clock until a condition holds. On timeout, rejects with each node's CLUSTER EXPLAIN output.
+   *
+   * @example
+   * const primary = cluster.primaryOf('key');
+   * cluster.partition([primary]);
+   * await cluster.waitFor(() => primary.state === 'fail', { withinMs: 30_000 });
+   */
+  waitFor(
+    condition: Wanted,
+    options?: {
+      /**
+       * The timeout, measured on the cluster's clock.
+       *
+       * @default 60_000
+       */
+      readonly withinMs?: number;
+    },
+  ): Promise<void>;
+  /**
+   * Adds an event listener and returns a function that removes it. Events are detected by polling the nodes every 100
+   * ms on the cluster's clock, so they include changes that clients cause.
+   *
+   * @example
+   * const promoted = [];
+   * cluster.on('failover', ({ to }) => promoted.push(to));
+   * cluster.primaryOf('key').kill();
+   * await cluster.waitFor(() => promoted.length > 0);
+   */
+  on<Name extends keyof ClusterEvents>(name: Name, listener: (event: ClusterEvents[Name]) => void): () => void;
+  /** Returns every key with its type, from all primaries that are not down. */
+  keys(): Promise<Map<string, KeyType>>;
+  /**
+   * Promotes a replica with CLUSTER FAILOVER and waits for the cluster to settle. The old primary becomes a replica.
+   *
+   * @example
+   * const [replica] = cluster.replicasOf(cluster.primaryOf('key'));
+   * await cluster.failover(replica);
+   * assert.equal(cluster.primaryOf('key'), replica);
+   */
+  failover(replica: ClusterNode): Promise<void>;
+  /** Migrates the key's slot, with all its keys, to another primary and waits for the cluster to settle. */
+  moveSlot(key: string, to: ClusterNode): Promise<void>;
+  /**
+   * Starts migrating the key's slot but moves no keys. The current owner still serves existing keys and replies with
+   * ASK for all others. `moveSlot()` completes the migration.
+   *
+   * @example
+   * const from = cluster.primaryOf('key');
+   * const to = cluster.nodes.find((node) => node.role === 'primary' && node !== from);
+   * await cluster.halfMoveSlot('key', to);
+   * await assert.rejects(from.command('GET', 'key'), /ASK/);
+   */
+  halfMoveSlot(key: string, to: ClusterNode): Promise<void>;
+  /**
+   * Partitions the network, so that a node reaches only the nodes of its own group. Nodes that are not listed form one
+   * more group. Clients still reach every node. Replaces earlier partitions and cuts. Not supported with
+   * `isolation: 'process'`.
+   *
+   * @example
+   * cluster.partition([cluster.primaryOf('key')]);
+   * await cluster.advance(30_000);
+   * cluster.heal();
+   * await cluster.settle();
+   */
+  partition(...groups: readonly (readonly ClusterNode[])[]): void;
+  /**
+   * Closes the connections that `from` opened to `to`, and blocks new ones. `to` can still connect to `from`. Not
+   * supported with `isolation: 'process'`.
+   */
+  cut(from: ClusterNode, to: ClusterNode): void;
+  /** Removes all partitions and cuts. */
+  heal(): void;
+  /** Writes keys like `Server.fill()`. Each key goes to the primary that owns its slot. */
+  fill(data: Data): Promise<void>;
+  /**
+   * Deletes all keys and function libraries on the primaries that are not down, cancels pending `disturb()` calls and
+   * removes all event listeners.
+   */
+  clear(): Promise<void>;
+  /** Closes all nodes. */
+  close(): Promise<void>;
+  /** Calls `close()` at the end of an `await using` scope. */
+  [Symbol.asyncDispose](): Promise<void>;
+}
+
+/** A node of a cluster. It has all the members of `Server`. */
+export interface ClusterNode extends Server {
+  /** The 40-character node ID. */
+  readonly id: string;
+  /** The current role. With `isolation: 'process'`, the role when the node was last polled, as in `settle()`. */
+  readonly role: 'primary' | 'replica';
+  /** The cluster state as this node sees it. */
+  readonly state: NodeState;
+}
+
+/** The events of `Cluster.on()`, and the argument that each passes to its listeners. */
+export interface ClusterEvents {
+  /** The replica `to` has taken over the slots of the primary `from`. */
+  readonly failover: { readonly from: ClusterNode; readonly to: ClusterNode };
+  /** A slot has moved to another primary. Emitted once per slot. */
+  readonly moved: { readonly slot: number; readonly from: ClusterNode; readonly to: ClusterNode };
+  /** The state of a node has changed. */
+  readonly state: { readonly node: ClusterNode; readonly state: NodeState };
+}
+
+/** The fault that `Server.disturb()` injects. */
+export interface Disturbance {
+  /** An error reply to send instead of executing the command, such as `BUSY Redis is busy running a script`. */
+  readonly error?: string;
+  /**
+   * Delays the reply. The command is still executed immediately, and other clients are not affected.
+   *
+   * @default 0
+   */
+  readonly delayMs?: number;
+  /**
+   * The number of calls to affect.
+   *
+   * @default 1
+   */
+  readonly times?: number;
+}
+
+/**
+ * redis.conf directives by name. A value is written as it would be in the file. A boolean becomes `yes` or `no`, and an
+ * array repeats the directive once per element.
+ *
+ * @example
+ * await startServer({ config: { maxmemory: '10mb', appendonly: true, save: ['3600 1', '300 100'] } });
+ */
 export type Config = Readonly<Record<string, string | number | boolean | readonly string[]>>;
 
-/** Text, a number, nothing, or a list of these. An error reply is thrown, as an Error with its text. */
-export type Reply = string | number | bigint | null | readonly Reply[];
-
-/** Keys and what they hold: text, a list, a set, or a hash as an object. */
+/**
+ * Keys and their values. A string or number is stored as a string, an array as a list, a `Set` as a set and an object
+ * as a hash. An empty collection creates no key.
+ */
 export type Data = Readonly<
   Record<
     string,
@@ -21,149 +322,17 @@ export type Data = Readonly<
   >
 >;
 
-/** The type of a key, as TYPE names it. */
+/**
+ * A RESP2 reply. Strings are decoded as UTF-8, and an integer outside the safe range is a `bigint`. An error inside an
+ * array, as in the reply to EXEC, is returned as its text.
+ */
+export type Reply = string | number | bigint | null | readonly Reply[];
+
+/** The type of a key, as returned by TYPE. */
 export type KeyType = 'string' | 'list' | 'set' | 'zset' | 'hash' | 'stream';
 
-export interface ServerOptions {
-  /** 0, as without it, is a free one. */
-  readonly port?: number;
-  readonly config?: Config;
-  /** Where it runs: in this process, as without it, or in one of its own, for tests that measure or block this one. */
-  readonly isolation?: 'none' | 'process';
-  /** Keys that are there from the start. */
-  readonly data?: Data;
-}
-
-export interface ClusterOptions {
-  /** Nodes that share the slots: 3 without it. */
-  readonly primaries?: number;
-  /** Replicas of each primary: none without it. */
-  readonly replicas?: number;
-  readonly config?: Config;
-  /** Where the nodes run: in this process, as without it, or each in one of its own. */
-  readonly isolation?: 'none' | 'process';
-  /** Keys that are there from the start, each at the node that has its slot. */
-  readonly data?: Data;
-}
-
-/** Trouble with the next calls of a command. */
-export interface Disturbance {
-  /** The error that answers in place of the command, which does not run: `BUSY Redis is busy running a script`. */
-  readonly error?: string;
-  /** By how much the answer is late. The command has run before, and other clients are served meanwhile. */
-  readonly delayMs?: number;
-  /** The number of calls: 1 without it. */
-  readonly times?: number;
-}
-
-/**
- * A Redis on a port of its own: in this process with its files in memory, or in one of its own. In the latter case
- * `advance` and `disturb` are refused, as are `partition` and `cut` of a cluster.
- */
-export interface Server {
-  readonly host: string;
-  readonly port: number;
-  /** `redis://127.0.0.1:40123` */
-  readonly url: string;
-  /** False after `kill`, `close` or SHUTDOWN. */
-  readonly isRunning: boolean;
-  /** The lines of its log, from all of its lives. */
-  readonly log: readonly string[];
-  /** Gives a command, without any client: `await server.command('SET', 'k', 'v')`. */
-  command(...words: readonly (string | number | Uint8Array)[]): Promise<Reply>;
-  /** The keys of the database that `command` uses, with their types. */
-  keys(): Promise<Map<string, KeyType>>;
-  /** Lets time pass at once: keys expire, waits end. Clients stay connected. */
-  advance(ms: number): Promise<void>;
-  /** Lists the commands that are run from now on, as MONITOR prints them: `"set" "k" "v"`. The list grows. */
-  monitor(): Promise<readonly string[]>;
-  /** Answers the next calls of a command with an error, or late: `server.disturb('EXEC', { delayMs: 500 })`. */
-  disturb(command: string, how: Disturbance): void;
-  /** Lets it stand still, as SIGSTOP does: clients wait, and the other nodes take it for dead in the end. */
-  pause(): void;
-  /** Lets it go on. What came in the meantime is dealt with now. */
-  resume(): void;
-  /** Writes keys: `await server.fill({ 'user:1': 'alice', queue: ['a', 'b'], cart: { apples: 3 } })`. */
-  fill(data: Data): Promise<void>;
-  /** Removes all keys and all libraries of functions, and ends what `disturb` has begun. */
-  clear(): Promise<void>;
-  /** Ends it as a crash does: what was not in the append-only file is gone. */
-  kill(): void;
-  /** Starts it again on its port; a running one saves its data before. */
-  restart(): Promise<void>;
-  close(): Promise<void>;
-  [Symbol.asyncDispose](): Promise<void>;
-}
-
-/** `ok`: it serves. `fail`: it answers CLUSTERDOWN. `down`: it was killed or paused. */
+/** `'ok'`: the node serves requests. `'fail'`: it replies with CLUSTERDOWN. `'down'`: it is stopped or paused. */
 export type NodeState = 'ok' | 'fail' | 'down';
 
-/** Events of a cluster, by name. */
-export interface ClusterEvents {
-  /** A replica has taken the slots of its primary. */
-  readonly failover: { readonly from: ClusterNode; readonly to: ClusterNode };
-  /** A slot has gone to another primary. */
-  readonly moved: { readonly slot: number; readonly from: ClusterNode; readonly to: ClusterNode };
-  readonly state: { readonly node: ClusterNode; readonly state: NodeState };
-}
-
-/** `ok` or `fail`: each node that is not down has that state. Or a question of your own. */
+/** A condition for `Cluster.waitFor()`: a predicate, or a state that every node must be in unless it is down. */
 export type Wanted = 'ok' | 'fail' | (() => boolean | Promise<boolean>);
-
-/** A node of a cluster. */
-export interface ClusterNode extends Server {
-  readonly id: string;
-  readonly role: 'primary' | 'replica';
-  readonly state: NodeState;
-}
-
-/** A Redis Cluster: each node has its ports, and they speak over the cluster bus. */
-export interface Cluster {
-  /** The primaries of the beginning first, then replicas, in turn for each of them. */
-  readonly nodes: readonly ClusterNode[];
-  /** For `new Redis.Cluster(cluster.addresses)`. */
-  readonly addresses: readonly { readonly host: string; readonly port: number }[];
-  /** For `createCluster({ rootNodes: cluster.rootNodes })`. */
-  readonly rootNodes: readonly { readonly url: string }[];
-  /** The primary that serves a key now. */
-  primaryOf(key: string): ClusterNode;
-  replicasOf(node: ClusterNode): readonly ClusterNode[];
-  /** Lets time pass at once, for all nodes: timeouts end, elections take place. */
-  advance(ms: number): Promise<void>;
-  /**
-   * Lets time pass until all running nodes serve and agree, and replicas have their data: after a crash that is the
-   * failover. A paused node counts as dead. Throws what is still missing, in the words of CLUSTER EXPLAIN, if that
-   * takes more than a minute of it.
-   */
-  settle(): Promise<void>;
-  /**
-   * Lets time pass until something is so. Throws what the nodes say, in the words of CLUSTER EXPLAIN, if that takes
-   * more than `withinMs` of it: a minute without.
-   */
-  waitFor(wanted: Wanted, options?: { readonly withinMs?: number }): Promise<void>;
-  /** Calls a listener at each such event, whoever has caused it. Returns a function that ends this, as `clear` does. */
-  on<Name extends keyof ClusterEvents>(name: Name, listener: (event: ClusterEvents[Name]) => void): () => void;
-  /** The keys of all primaries that are not down, with their types. */
-  keys(): Promise<Map<string, KeyType>>;
-  /** Lets a replica take over, in good order: both nodes go on. */
-  failover(replica: ClusterNode): Promise<void>;
-  /** Moves the slot of a key with all that is in it. */
-  moveSlot(key: string, to: ClusterNode): Promise<void>;
-  /** Moves the slot of a key by half: the keys that exist stay, and clients that ask for others hear ASK. */
-  halfMoveSlot(key: string, to: ClusterNode): Promise<void>;
-  /** Cuts the network into parts: nodes reach those of their own group only. Clients reach all. */
-  partition(...groups: readonly (readonly ClusterNode[])[]): void;
-  /** Cuts one way: a node can no longer open connections to the other, which still can. */
-  cut(from: ClusterNode, to: ClusterNode): void;
-  /** Mends the network. */
-  heal(): void;
-  /** Writes keys, each at the node that has its slot. */
-  fill(data: Data): Promise<void>;
-  /** Removes all keys of all nodes, and all listeners. */
-  clear(): Promise<void>;
-  close(): Promise<void>;
-  [Symbol.asyncDispose](): Promise<void>;
-}
-
-export function startServer(options?: ServerOptions): Promise<Server>;
-export function startCluster(options?: ClusterOptions): Promise<Cluster>;

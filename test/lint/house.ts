@@ -51,6 +51,7 @@ export const DOORS: ReadonlyMap<string, string> = new Map([
   ['redis-parser', 'src/resp/reply-reader.ts'],
   ['pino', 'src/server/logger.ts'],
   ['denque', 'src/'], // a plain data structure: no door needed
+  ['vitest', 'src/embed/'], // an optional peer dependency, for `sextet/vitest`
   ['preact', 'src/lab/page/'],
   ['preact/hooks', 'src/lab/page/'],
 ]);

@@ -2,7 +2,7 @@
  * The package as others get it: packed, installed in an empty folder without a network, and run from there. And what is
  * said where the programs were never built.
  */
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -61,6 +61,25 @@ test('its library is also found where it lay once', () => {
   expect(run(join(installed, '..', '..'), process.execPath, '-e', same).out).toBe('true\n');
 });
 
+test('lib/ has every file that earlier releases exposed through `exports`', () => {
+  const modules = ['aftermath', 'hooks', 'jest', 'node-test', 'sextet', 'shared', 'vitest'].map((name) => `${name}.cjs`);
+  const others = ['vitest.mjs', 'jest.d.cts', 'node-test.d.cts', 'vitest.d.cts', 'vitest.d.mts'];
+  expect(readdirSync(join(installed, 'lib'))).toEqual(expect.arrayContaining([...modules, ...others]));
+});
+
+test.each([
+  ['sextet', ['startCluster', 'startServer']],
+  ['sextet/node-test', ['useClient', 'useCluster', 'useServer']],
+])('%s has named exports for `import` and a plain, writable object for `require`', (name, names) => {
+  const script = `
+    const descriptors = Object.entries(Object.getOwnPropertyDescriptors(require('${name}')));
+    const required = descriptors.map(([key, { writable }]) => writable && key).sort();
+    import('${name}').then((imported) => console.log(JSON.stringify({ required, imported: Object.keys(imported) })));`;
+  writeFileSync(join(installed, '..', '..', 'exports.cjs'), script);
+  const { out } = run(join(installed, '..', '..'), process.execPath, 'exports.cjs');
+  expect(JSON.parse(out)).toEqual({ required: names, imported: expect.arrayContaining(names) });
+});
+
 /** As npm does for a git URL: it clones, installs what the build needs, and packs. The second step is left out. */
 test.runIf(LONG)('a clone of its repository builds it while it is packed', () => {
   const clone = join(above, 'clone');
@@ -69,6 +88,7 @@ test.runIf(LONG)('a clone of its repository builds it while it is packed', () =>
   const { code, out } = run(clone, 'npm', 'pack', '--json', '--offline');
   expect(code).toBe(0);
   for (const name of ['server.cjs', 'cli.cjs', 'lua51.wasm', 'index.d.cts']) expect(out).toContain(`"dist/${name}"`);
+  for (const name of ['sextet.cjs', 'vitest.mjs', 'jest.d.cts']) expect(out).toContain(`"lib/${name}"`);
 });
 
 test('without its programs it says in one line how to get them', () => {

@@ -1,1 +1,0 @@
-export { useServer, useCluster, useClient } from './jest.cjs';

@@ -1,0 +1,18 @@
+/** `sextet/node-test`: fixtures built on the hooks of `node:test`. */
+import nodeTest = require('node:test');
+import hooks = require('./hooks.cjs');
+
+/** What `afterEach` receives. The types of Node 20 lack `passed`. */
+interface TestContext {
+  readonly name: string;
+  readonly passed?: boolean;
+  diagnostic?(message: string): void;
+}
+
+function reportIfFailed(logs: () => string, test: TestContext): void {
+  if (test.passed === false && logs() !== '') for (const line of logs().split('\n')) test.diagnostic?.(line);
+}
+
+const { useServer, useCluster, useClient } = hooks.onHooks<[TestContext]>(nodeTest, reportIfFailed);
+
+export = { useServer, useCluster, useClient };

@@ -1,0 +1,37 @@
+/**
+ * The package's main entry point. It loads the server bundle with its code cache, and loads the CLI bundle only when a
+ * test asks for `isolation: 'process'`.
+ *
+ * scripts/build-lib.mjs compiles each file of this directory to a file of the same name in `lib/`, without bundling.
+ * Unlike the bundles, these files run in the caller's realm, and their relative paths start from `lib/`.
+ */
+import type * as api from '../public.js';
+import path = require('node:path');
+
+type Starters = Pick<typeof api, 'startServer' | 'startCluster'>;
+
+interface Bundles {
+  server: Starters;
+  cli: { apart(packageRoot: string): Starters };
+}
+
+const { loadBundle }: { loadBundle<Name extends keyof Bundles>(name: Name): Bundles[Name] } =
+  require('../bin/run-bundle.js');
+
+const inProcess = loadBundle('server');
+let subprocess: Starters | null = null;
+
+function startersFor(isolation: string = 'none'): Starters {
+  if (isolation === 'none') return inProcess;
+  if (isolation !== 'process') throw new TypeError(`isolation must be 'none' or 'process', not '${isolation}'`);
+  subprocess ??= loadBundle('cli').apart(path.join(__dirname, '..'));
+  return subprocess;
+}
+
+const startServer: Starters['startServer'] = async (options = {}) =>
+  startersFor(options.isolation).startServer(options);
+const startCluster: Starters['startCluster'] = async (options = {}) =>
+  startersFor(options.isolation).startCluster(options);
+
+// Node finds the named exports for `import` by parsing this literal, so it may contain plain names only.
+export = { startServer, startCluster };
