@@ -16,7 +16,8 @@ const HIDDEN_DEPENDENCIES = [
   [/^test\/e2e\/.*\.test\.ts$/, /^(src\/embed\/start\.ts|src\/cli\/main\.ts|bin\/|src\/embed\/(lib\/|public)|scripts\/build|package\.json)/],
   [/^test\/e2e\/lab\/.*\.test\.ts$/, /^src\/lab\//],
   [/^test\/lint\/.*\.test\.ts$/, /^(src|test|bench|scripts)\//],
-  [/^test\/lint\/.*\.test\.ts$|\/readme\.test\.ts$/, /\.md$/],
+  [/^test\/lint\/.*\.test\.ts$|\/(readme|docs)\.test\.ts$/, /\.md$/],
+  [/^test\/embed\/docs\.test\.ts$/, /^src\/embed\/public/],
   [/\.test\.ts$/, /^(vitest\.config\.ts|package-lock\.json|test\/support\/tries\.ts)$/],
 ];
 

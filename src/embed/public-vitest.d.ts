@@ -14,7 +14,8 @@ import type { Cluster, ClusterOptions, Server, ServerOptions } from './public.js
 export const test: TestAPI<Fixtures>;
 
 /**
- * Creates a `test` function whose fixtures use the given options.
+ * Creates a `test` function whose fixtures use the given options. Call it at the top level of a file, not inside
+ * `describe`.
  *
  * @example
  * const testWithClient = testWith({

@@ -60,7 +60,7 @@ const tests = readFolder('test', '.ts', '.mjs');
 const tools = [
   ...readFolder('bench', '.mjs', '.ts'),
   ...readFolder('scripts', '.mjs', '.ts'),
-  ...readFolder('lib', '.cjs', '.mjs'),
+  ...readFolder('src/embed/lib', '.cts', '.mts'),
 ];
 
 const ALL = Object.entries(rules);

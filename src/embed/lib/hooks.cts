@@ -58,7 +58,7 @@ function lazyProxy<Target>(getTarget: () => Target | null): Target {
   const get = (_: object, name: string | symbol): unknown => {
     const target = getTarget();
     if (target === null) throw new Error(`'${String(name)}' is not available yet. Read it inside a test or a hook.`);
-    const value = target[name as keyof Target];
+    const value: unknown = Reflect.get(target as object, name);
     return typeof value === 'function' ? value.bind(target) : value;
   };
   return new Proxy({}, { get }) as Target;

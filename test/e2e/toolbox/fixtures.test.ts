@@ -6,6 +6,7 @@ import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { readApi } from '../../../scripts/api-docs.mjs';
 import { projectWithSextet, run } from './installed.js';
 import { ROOT } from './toolbox.js';
 
@@ -49,6 +50,19 @@ function exampleFor(runner: string): string {
   return blocks.find((code) => code.includes(`from 'sextet/${runner}'`)) ?? `no example for ${runner}`;
 }
 
+/** One test file with all the examples that docs/API.md gives for a module, each in its own block. */
+function referenceExamples(module: string, imports: string): string {
+  const { entries } = readApi().find(({ names }) => names.includes(module))!;
+  const exported = entries.filter(({ isValue }) => isValue);
+  const blocks = exported.map(({ example = '' }) => `{${example}}`);
+  return `
+    import assert from 'node:assert/strict';
+    import { Redis } from 'ioredis';
+    import { ${exported.map(({ name }) => name)} } from '${module}';
+    ${imports}
+    ${blocks.join('\n')}`;
+}
+
 let above = '';
 let project = '';
 
@@ -60,6 +74,10 @@ beforeAll(() => {
   for (const [name, text] of Object.entries(SUITES)) writeFileSync(join(project, name), text);
   for (const runner of ['vitest', 'jest']) writeFileSync(join(project, `${runner}.doc.test.ts`), exampleFor(runner));
   writeFileSync(join(project, 'node.doc.mjs'), exampleFor('node-test'));
+  writeFileSync(join(project, 'vitest.api.test.mjs'), referenceExamples('sextet/vitest', ''));
+  writeFileSync(join(project, 'jest.api.test.mjs'), referenceExamples('sextet/jest', ''));
+  const nodeImports = "import { test } from 'node:test';";
+  writeFileSync(join(project, 'node.api.mjs'), referenceExamples('sextet/node-test', nodeImports));
 });
 
 afterAll(() => rmSync(above, { recursive: true, force: true }));
@@ -67,13 +85,14 @@ afterAll(() => rmSync(above, { recursive: true, force: true }));
 test('Vitest, and Jest by its globals', () => {
   const vitest = [join('node_modules', 'vitest', 'vitest.mjs'), 'run', '--globals', '--no-isolate', '--maxWorkers=1'];
   const { code, out, err } = run(project, process.execPath, ...vitest, '--reporter=tap-flat');
-  expect(`${out}${err}`.match(/^(not )?ok/gm)).toEqual(Array(6).fill('ok'));
+  expect(`${out}${err}`.match(/^(not )?ok/gm), `${out}${err}`).toEqual(Array(10).fill('ok'));
   expect(code).toBe(0);
 });
 
 test('node:test', () => {
-  const { code, out } = run(project, process.execPath, '--test', '--test-reporter=tap', 'node.mjs', 'node.doc.mjs');
-  expect(out).toMatch(/^# pass 3\n# fail 0$/m);
+  const files = ['node.mjs', 'node.doc.mjs', 'node.api.mjs'];
+  const { code, out } = run(project, process.execPath, '--test', '--test-reporter=tap', ...files);
+  expect(out).toMatch(/^# pass 5\n# fail 0$/m);
   expect(code).toBe(0);
 });
 

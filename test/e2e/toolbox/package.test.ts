@@ -6,6 +6,7 @@ import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, wr
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { readApi } from '../../../scripts/api-docs.mjs';
 import { Connection } from '../../../src/tools/connection.js';
 import { LONG } from '../../support/tries.js';
 import { freePort } from '../../support/launcher.mjs';
@@ -62,23 +63,27 @@ test('its library is also found where it lay once', () => {
 });
 
 test('lib/ has every file that earlier releases exposed through `exports`', () => {
-  const modules = ['aftermath', 'hooks', 'jest', 'node-test', 'sextet', 'shared', 'vitest'].map((name) => `${name}.cjs`);
+  const modules = ['aftermath', 'hooks', 'jest', 'node-test', 'sextet', 'shared', 'vitest'].map(
+    (name) => `${name}.cjs`,
+  );
   const others = ['vitest.mjs', 'jest.d.cts', 'node-test.d.cts', 'vitest.d.cts', 'vitest.d.mts'];
   expect(readdirSync(join(installed, 'lib'))).toEqual(expect.arrayContaining([...modules, ...others]));
 });
 
-test.each([
-  ['sextet', ['startCluster', 'startServer']],
-  ['sextet/node-test', ['useClient', 'useCluster', 'useServer']],
-])('%s has named exports for `import` and a plain, writable object for `require`', (name, names) => {
-  const script = `
+test.each(['sextet', 'sextet/node-test'])(
+  '%s exports what it declares, to `import` and writable to `require`',
+  (name) => {
+    const { entries } = readApi().find(({ names }) => names.includes(name))!;
+    const names = entries.flatMap((entry) => (entry.isValue ? [entry.name] : [])).sort();
+    const script = `
     const descriptors = Object.entries(Object.getOwnPropertyDescriptors(require('${name}')));
     const required = descriptors.map(([key, { writable }]) => writable && key).sort();
     import('${name}').then((imported) => console.log(JSON.stringify({ required, imported: Object.keys(imported) })));`;
-  writeFileSync(join(installed, '..', '..', 'exports.cjs'), script);
-  const { out } = run(join(installed, '..', '..'), process.execPath, 'exports.cjs');
-  expect(JSON.parse(out)).toEqual({ required: names, imported: expect.arrayContaining(names) });
-});
+    writeFileSync(join(installed, '..', '..', 'exports.cjs'), script);
+    const { out } = run(join(installed, '..', '..'), process.execPath, 'exports.cjs');
+    expect(JSON.parse(out)).toEqual({ required: names, imported: expect.arrayContaining(names) });
+  },
+);
 
 /** As npm does for a git URL: it clones, installs what the build needs, and packs. The second step is left out. */
 test.runIf(LONG)('a clone of its repository builds it while it is packed', () => {

@@ -1,0 +1,69 @@
+/** Checks that docs/API.md matches the declarations, and runs the examples of the embedded API as users copy them. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { Cluster as ClusterClient, Redis as RedisClient } from 'ioredis';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { readApi, renderApi } from '../../scripts/api-docs.mjs';
+import type { ClusterOptions, ServerOptions } from '../../src/embed/public.js';
+import * as embed from '../../src/embed/start.js';
+
+const AsyncFunction = (async () => {}).constructor as new (...args: string[]) => (...args: unknown[]) => Promise<void>;
+
+const readPage = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
+
+/** Examples do not clean up after themselves, so the test closes their servers and clients. */
+function closedAfterTest<T extends { close(): Promise<void> }>(instance: T): T {
+  onTestFinished(() => instance.close());
+  return instance;
+}
+
+function disconnectedAfterTest<T extends new (...args: never[]) => { disconnect(): void }>(Client: T): T {
+  return new Proxy(Client, {
+    construct(target, args) {
+      const client = new target(...(args as never[]));
+      onTestFinished(() => client.disconnect());
+      return client;
+    },
+    get: (target, name) => (name === 'Cluster' ? Cluster : Reflect.get(target, name)),
+  });
+}
+
+const startServer = async (options?: ServerOptions) => closedAfterTest(await embed.startServer(options));
+const startCluster = async (options?: ClusterOptions) => closedAfterTest(await embed.startCluster(options));
+const Cluster: typeof ClusterClient = disconnectedAfterTest(ClusterClient);
+const Redis = disconnectedAfterTest(RedisClient);
+
+/** The code runs in its own block, so it may redeclare the names in `scope`. */
+function runExample(code: string, scope: Record<string, unknown>): Promise<void> {
+  return new AsyncFunction('assert', ...Object.keys(scope), `{\n${code}\n}`)(assert, ...Object.values(scope));
+}
+
+describe.each(['docs/IN-TESTS.md', 'README.md'])('%s', (path) => {
+  const examples = [...readPage(path).matchAll(/^```js\n(.*?)^```/gms)].map(([, code = '']) => code);
+  const modules = { sextet: { startServer, startCluster }, ioredis: { Redis, Cluster } };
+
+  test('has examples', () => expect(examples).not.toEqual([]));
+
+  test.each(examples)('example %# runs', (code) =>
+    runExample(code.replace(/^import (\{.*\}) from '(.*)';$/gm, "const $1 = modules['$2'];"), { modules }),
+  );
+});
+
+describe('docs/API.md', () => {
+  // The examples of the other modules need a test runner of their own, so the end-to-end tests run them.
+  const entries = readApi()[0]!.entries.flatMap((entry) => [entry, ...entry.members]);
+  const examples = entries.flatMap(({ name, example }) => (example === undefined ? [] : [{ name, example }]));
+
+  test('matches the declarations (regenerate it with `node scripts/api-docs.mjs`)', () => {
+    expect(readPage('docs/API.md')).toBe(renderApi());
+  });
+
+  test('has examples', () => expect(examples.length).toBeGreaterThan(10));
+
+  test.each(examples)('the example of $name runs', async ({ example }) => {
+    const usesGiven = (name: string): boolean => example.includes(`${name}.`) && !example.includes(`const ${name} `);
+    const server = usesGiven('server') ? await startServer() : null;
+    const cluster = usesGiven('cluster') ? await startCluster({ replicas: 1 }) : null;
+    await runExample(example, { startServer, startCluster, Redis, server, cluster });
+  });
+});
