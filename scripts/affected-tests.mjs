@@ -13,7 +13,10 @@ const costOf = (test) => (/^test\/(e2e|sim)\//.test(test) ? 4 : 1);
 
 /** Dependencies that no import shows: [dependent files, what they run or read]. */
 const HIDDEN_DEPENDENCIES = [
-  [/^test\/e2e\/.*\.test\.ts$/, /^(src\/embed\/start\.ts|src\/cli\/main\.ts|bin\/|src\/embed\/(lib\/|public)|scripts\/build|package\.json)/],
+  [
+    /^test\/e2e\/.*\.test\.ts$/,
+    /^(src\/embed\/start\.ts|src\/cli\/main\.ts|bin\/|src\/embed\/(lib\/|public)|scripts\/build|package\.json)/,
+  ],
   [/^test\/e2e\/lab\/.*\.test\.ts$/, /^src\/lab\//],
   [/^test\/lint\/.*\.test\.ts$/, /^(src|test|bench|scripts)\//],
   [/^test\/lint\/.*\.test\.ts$|\/(readme|docs)\.test\.ts$/, /\.md$/],

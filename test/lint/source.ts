@@ -31,9 +31,7 @@ export class SourceFile {
 
   /** All nodes of the tree, from the outside in. */
   get nodes(): readonly Place[] {
-    this.places ??= placesIn(
-      parseAst(this.text, { lang: this.path.endsWith('x') ? 'tsx' : 'ts' }) as unknown as SyntaxNode,
-    );
+    this.places ??= placesIn(parseAst(this.text, { lang: languageOf(this.path) }) as unknown as SyntaxNode);
     return this.places;
   }
 }
@@ -58,6 +56,11 @@ export function readFolder(folder: string, ...endings: string[]): SourceFile[] {
     found.push(readSource(path, readFileSync(new URL(path, ROOT), 'utf8')));
   }
   return found.sort((a, b) => (a.path < b.path ? -1 : 1));
+}
+
+function languageOf(path: string): 'ts' | 'tsx' | 'dts' {
+  if (path.endsWith('.d.ts')) return 'dts';
+  return path.endsWith('x') ? 'tsx' : 'ts';
 }
 
 function rootLength(): number {
