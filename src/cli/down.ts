@@ -14,19 +14,19 @@ export async function runDown(told: CliOptions, terminal: Terminal): Promise<num
   const orphans = await orphansOf(folder.path);
   await endOrphans(orphans);
   if (orphans.length > 0) {
-    terminal.say(`Stopped ${counted(orphans.length, 'node', 'nodes')} whose directory was removed.`);
+    terminal.print(`Stopped ${counted(orphans.length, 'node', 'nodes')} whose directory was removed.`);
   }
   const description = folder.describe();
   if (!description && orphans.length > 0) return 0;
   if (!description) throw new UserError(`No cluster found in ${folder.shown}. Use --dir to specify another directory.`);
-  const sightings = await lookAround(folder, description);
-  const count = sightings.filter(isRunning).length;
-  const byForce = await bringDown(folder, description, sightings);
-  terminal.say(
+  const processes = await lookAround(folder, description);
+  const count = processes.filter(isRunning).length;
+  const killed = await bringDown(folder, description, processes);
+  terminal.print(
     count === 0
       ? `No nodes are running in ${folder.shown}.`
       : `Stopped ${counted(count, 'node', 'nodes')}. The data is kept in ${folder.shown}.`,
   );
-  for (const name of byForce) terminal.note(`${name} did not shut down and was killed. See its log for details.`);
-  return byForce.length === 0 ? 0 : 1;
+  for (const name of killed) terminal.printError(`${name} did not shut down and was killed. See its log for details.`);
+  return killed.length === 0 ? 0 : 1;
 }

@@ -12,24 +12,24 @@ import { quote } from '../base/quoting.js';
 import { widthOf } from './text-width.js';
 
 const UTF_8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
-const CUT_MARK = '…';
+const ELLIPSIS = '…';
 /** Characters that start a spreadsheet formula, including their full-width forms. */
-const FORMULA_BEGINS = new Set('=+-@＝＋－＠');
+const FORMULA_PREFIXES = new Set('=+-@＝＋－＠');
 /** The maximum length of a UTF-8 sequence. */
-const LETTER_BYTES = 4;
-const CONTINUES = 0x80;
+const MAX_CHAR_BYTES = 4;
+const FIRST_NON_ASCII = 0x80;
 
 /** Matches a printable character. U+FFFD is excluded because it replaces invalid bytes. */
-const PRINTS = /^(?![\ufffd\p{C}\p{Z}\p{Default_Ignorable_Code_Point}])./u;
-const COLOUR = '\ufe0f';
+const PRINTABLE = /^(?![\ufffd\p{C}\p{Z}\p{Default_Ignorable_Code_Point}])./u;
+const EMOJI_SELECTOR = '\ufe0f';
 
-function prints(letter: string): boolean {
-  return letter === ' ' || letter === COLOUR || PRINTS.test(letter);
+function isPrintable(char: string): boolean {
+  return char === ' ' || char === EMOJI_SELECTOR || PRINTABLE.test(char);
 }
 
 /** Returns the JSON properties for a key name. */
 export function jsonKey(key: Uint8Array): string {
-  const text = asText(key);
+  const text = decodeUtf8(key);
   if (text !== null) return `"key":${jsonText(text)}`;
   return `"key":null,"keyBase64":"${Buffer.from(key.buffer, key.byteOffset, key.length).toString('base64')}"`;
 }
@@ -37,22 +37,24 @@ export function jsonKey(key: Uint8Array): string {
 /** Like `JSON.stringify`, but also escapes the non-ASCII characters that terminals or line readers interpret. */
 export function jsonText(text: string): string {
   const json = JSON.stringify(text);
-  return isAscii(json) ? json : json.replace(/[^\x20-\x7e]/gu, (letter) => (prints(letter) ? letter : units(letter)));
+  return isAscii(json)
+    ? json
+    : json.replace(/[^\x20-\x7e]/gu, (char) => (isPrintable(char) ? char : unicodeEscape(char)));
 }
 
 /** Escapes the non-printable characters of a message, which may contain key or file names. */
 export function printable(text: string): string {
   if (isAscii(text)) return text;
-  return text.replace(/[^\x20-\x7e]/gu, (letter) => {
-    if (prints(letter)) return letter;
-    return letter > '\xff' ? units(letter) : hex(letter.charCodeAt(0));
+  return text.replace(/[^\x20-\x7e]/gu, (char) => {
+    if (isPrintable(char)) return char;
+    return char > '\xff' ? unicodeEscape(char) : hex(char.charCodeAt(0));
   });
 }
 
 /** Formats bytes given as a latin1 string: as text if they are valid UTF-8, otherwise with hex escapes. */
 export function printableBytes(latin1: string): string {
   if (isAscii(latin1)) return latin1;
-  const text = asText(Buffer.from(latin1, 'latin1'));
+  const text = decodeUtf8(Buffer.from(latin1, 'latin1'));
   return text === null ? latin1.replace(/[^\x20-\x7e]/g, (unit) => hex(unit.charCodeAt(0))) : printable(text);
 }
 
@@ -64,13 +66,13 @@ function hex(byte: number): string {
   return `\\x${byte.toString(16).padStart(2, '0')}`;
 }
 
-function units(letter: string): string {
-  return Array.from({ length: letter.length }, (_, i) => {
-    return `\\u${letter.charCodeAt(i).toString(16).padStart(4, '0')}`;
+function unicodeEscape(char: string): string {
+  return Array.from({ length: char.length }, (_, i) => {
+    return `\\u${char.charCodeAt(i).toString(16).padStart(4, '0')}`;
   }).join('');
 }
 
-function asText(bytes: Uint8Array): string | null {
+function decodeUtf8(bytes: Uint8Array): string | null {
   try {
     return UTF_8.decode(bytes);
   } catch {
@@ -82,42 +84,42 @@ function asText(bytes: Uint8Array): string | null {
 export function csvKey(key: Uint8Array): string {
   const text = escaped(key);
   const [first = ''] = text;
-  const harmless = FORMULA_BEGINS.has(first) ? hexOf(first) + text.slice(first.length) : text;
-  return `"${harmless.replaceAll('"', '""')}"`;
+  const safe = FORMULA_PREFIXES.has(first) ? hexOf(first) + text.slice(first.length) : text;
+  return `"${safe.replaceAll('"', '""')}"`;
 }
 
-function hexOf(letter: string): string {
-  return Array.from(Buffer.from(letter), hex).join('');
+function hexOf(char: string): string {
+  return Array.from(Buffer.from(char), hex).join('');
 }
 
 /** Returns a prefix of the key that is long enough for `formatKey` to fill `columns` and detect truncation. */
-export function headOf(key: Uint8Array, columns: number): Uint8Array {
-  return key.subarray(0, LETTER_BYTES * (columns + 2));
+export function keyPrefix(key: Uint8Array, columns: number): Uint8Array {
+  return key.subarray(0, MAX_CHAR_BYTES * (columns + 2));
 }
 
 /** Formats a key for a table. A key wider than `columns` is truncated after a complete character or escape. */
-export function shownKey(key: Uint8Array, columns: number): string {
-  const head = headOf(key, columns);
+export function formatKey(key: Uint8Array, columns: number): string {
+  const head = keyPrefix(key, columns);
   let text = '';
   let width = 0;
   for (let at = 0; at < head.length; ) {
-    const bytes = letterBytes(head, at);
-    const piece = shownPiece(head, at, bytes);
+    const bytes = charLength(head, at);
+    const piece = formatChar(head, at, bytes);
     width += widthOf(piece);
-    if (width > columns) return text + CUT_MARK;
+    if (width > columns) return text + ELLIPSIS;
     text += piece;
     at += bytes;
   }
-  return head.length < key.length ? text + CUT_MARK : text;
+  return head.length < key.length ? text + ELLIPSIS : text;
 }
 
 /** Escapes a key as redis-cli does, but without the surrounding quotes, so inner quotes are not escaped. */
 function escaped(key: Uint8Array): string {
-  if (key.every((byte) => byte < CONTINUES)) return quoted(key);
+  if (key.every((byte) => byte < FIRST_NON_ASCII)) return quoted(key);
   let text = '';
   for (let at = 0; at < key.length; ) {
-    const bytes = letterBytes(key, at);
-    text += shownPiece(key, at, bytes);
+    const bytes = charLength(key, at);
+    text += formatChar(key, at, bytes);
     at += bytes;
   }
   return text;
@@ -128,15 +130,15 @@ function quoted(bytes: Uint8Array): string {
 }
 
 /** Returns the length of the UTF-8 sequence that starts at `at`, or 1 if the byte does not start one. */
-function letterBytes(key: Uint8Array, at: number): number {
+function charLength(key: Uint8Array, at: number): number {
   const first = key[at] ?? 0;
   if (first < 0xc2 || first > 0xf4) return 1;
-  return first < 0xe0 ? 2 : first < 0xf0 ? 3 : LETTER_BYTES;
+  return first < 0xe0 ? 2 : first < 0xf0 ? 3 : MAX_CHAR_BYTES;
 }
 
-function shownPiece(key: Uint8Array, at: number, bytes: number): string {
+function formatChar(key: Uint8Array, at: number, bytes: number): string {
   const piece = key.subarray(at, at + bytes);
   if (bytes === 1) return quoted(piece);
-  const letter = Buffer.from(piece).toString('utf8');
-  return prints(letter) && Buffer.byteLength(letter) === bytes && [...letter].length === 1 ? letter : quoted(piece);
+  const char = Buffer.from(piece).toString('utf8');
+  return isPrintable(char) && Buffer.byteLength(char) === bytes && [...char].length === 1 ? char : quoted(piece);
 }

@@ -8,7 +8,7 @@ import { UserError } from '../tools/trouble.js';
 import { type CommandName, describeOptions, parseArguments, type CliOptions, UsageError } from './arguments.js';
 import { runCheckAof } from './aof/check-aof.js';
 import { runCheckRdb } from './rdb/check-rdb.js';
-import { deskOf, program } from './cluster/typed.js';
+import { currentShell, program } from './cluster/shell-command.js';
 import { runDoctor } from './doctor.js';
 import { runDown } from './down.js';
 import { runLab } from './lab/lab.js';
@@ -46,7 +46,7 @@ export async function main(root: string): Promise<void> {
 
 async function runCommand(args: readonly string[], root: string): Promise<number> {
   const environment = args.includes('--no-color') ? { ...process.env, NO_COLOR: '1' } : process.env;
-  const terminal = new Terminal(process.stdout, process.stderr, environment, program(deskOf(root)));
+  const terminal = new Terminal(process.stdout, process.stderr, environment, program(currentShell(root)));
   const [name = '--help', ...rest] = args;
   const command = COMMANDS.find(([one]) => one === name);
   try {
@@ -54,13 +54,13 @@ async function runCommand(args: readonly string[], root: string): Promise<number
     return runWithoutCommand(name, terminal);
   } catch (error) {
     if (error instanceof UsageError) {
-      terminal.note(
+      terminal.printError(
         `sextet: ${withoutLogins(error.message)}. "${terminal.program} ${command ? `${name} ` : ''}--help" shows what there is.`,
       );
       return 2;
     }
     if (!(error instanceof UserError)) throw error;
-    terminal.note(`sextet: ${withoutLogins(error.message)}`);
+    terminal.printError(`sextet: ${withoutLogins(error.message)}`);
     return 1;
   }
 }
@@ -78,19 +78,19 @@ function runOne(
 ): Promise<number> {
   const told = parseArguments(name, args, process.env);
   if (!told.help) return run(told, terminal, root);
-  terminal.say(`sextet ${name}: ${what}\n\n${describeOptions(name)}`);
+  terminal.print(`sextet ${name}: ${what}\n\n${describeOptions(name)}`);
   return Promise.resolve(0);
 }
 
 function runWithoutCommand(word: string, terminal: Terminal): number {
   if (word === '--version' || word === '-v') {
-    terminal.say(`sextet ${SEXTET_VERSION}`);
+    terminal.print(`sextet ${SEXTET_VERSION}`);
     return 0;
   }
   if (!['--help', '-h', 'help'].includes(word)) throw new UsageError(`there is no command "${word}"`);
   const width = Math.max(...COMMANDS.map(([name]) => name.length));
   const lines = COMMANDS.map(([name, , what]) => `  ${name.padEnd(width)}  ${what}`);
-  terminal.say(
+  terminal.print(
     `sextet: a Redis Cluster in TypeScript\n\n${lines.join('\n')}\n\n${terminal.program} <command> --help tells the options of each.`,
   );
   return 0;

@@ -12,18 +12,18 @@ import { UsageError } from './arguments.js';
 import type { Terminal } from './terminal.js';
 
 /** Distinguishes a lab link from the name of a scenario. */
-export function isLink(word: string): boolean {
-  return /#|^v\d+\//.test(word);
+export function isLink(arg: string): boolean {
+  return /#|^v\d+\//.test(arg);
 }
 
-export function tellLink(link: string, terminal: Terminal): number {
+export function replayLink(link: string, terminal: Terminal): number {
   const read = readLink(link);
   if ('wrong' in read) throw new UsageError(read.wrong.slice(0, -1));
   const { plot, atMs } = read;
-  const show = play(plot);
-  const marks = show.look(atMs).marks.filter((mark) => mark.atMs <= atMs);
-  for (const mark of marks) terminal.say(lineOf(mark, plot));
-  terminal.say(`\nseed ${plot.seed}, ${atMs / 1000} s after the start: checksum ${show.checksum(atMs)}`);
+  const playback = play(plot);
+  const marks = playback.look(atMs).marks.filter((mark) => mark.atMs <= atMs);
+  for (const mark of marks) terminal.print(lineOf(mark, plot));
+  terminal.print(`\nseed ${plot.seed}, ${atMs / 1000} s after the start: checksum ${playback.checksum(atMs)}`);
   return 0;
 }
 

@@ -7,37 +7,37 @@ import { KNOWN_BUGS, type Scenario, SCENARIOS, tellScenario } from '../sim/scena
 import { NODE_TIMEOUT_MS, USUAL, usualFor } from '../sim/setting.js';
 import { shrink } from '../sim/shrink.js';
 import { MAX_SEED, type CliOptions, UsageError } from './arguments.js';
-import { isLink, tellLink } from './sim-link.js';
+import { isLink, replayLink } from './sim-link.js';
 import type { Terminal } from './terminal.js';
 
-const SEEDS = 200;
+const DEFAULT_SEEDS = 200;
 const PROGRESS_EVERY = 50;
 const LAST_LINES = 60;
 const MINUTE = 60_000;
 /** With fewer primaries, the failure of one leaves no majority. */
-const FEWEST_PRIMARIES = 3;
+const MIN_PRIMARIES = 3;
 
 export async function runSim(told: CliOptions, terminal: Terminal): Promise<number> {
   const { words, seed, from, minutes, seeds } = told;
-  const [word, name, ...more] = words;
-  if (word !== undefined && isLink(word)) return tellLink(onlyLink(told), terminal);
-  if (word !== undefined && word !== 'story') throw new UsageError(strangeWord(word));
+  const [arg, name, ...more] = words;
+  if (arg !== undefined && isLink(arg)) return replayLink(linkArgument(told), terminal);
+  if (arg !== undefined && arg !== 'story') throw new UsageError(describeUnknownArgument(arg));
   if (more.length > 0) throw new UsageError(`expected one scenario, got the extra argument "${more.join(' ')}"`);
-  if (word === 'story') {
+  if (arg === 'story') {
     const extra = [['seed', seed] as const, ['from', from] as const, ['minutes', minutes] as const];
     for (const [option, value] of extra)
       if (value !== null) throw new UsageError(`--${option} cannot be used with "sim story"`);
-    return tellStory(name, terminal);
+    return runNamedScenario(name, terminal);
   }
   const optionsFor = optionsOf(told);
   if (seed !== null && from !== null) throw new UsageError('--seed and --from cannot be used together');
-  if (seed !== null) return tellRun({ ...optionsFor(seed), isTold: true }, terminal);
+  if (seed !== null) return traceSeed({ ...optionsFor(seed), isTold: true }, terminal);
   const plan = { optionsFor, commandFor: (one: number) => `${terminal.program} ${commandFor(one, told)}` };
-  return runSeeds(plan, from ?? 1, seeds ?? SEEDS, terminal);
+  return runSeeds(plan, from ?? 1, seeds ?? DEFAULT_SEEDS, terminal);
 }
 
 /** Returns the link argument. A link defines its whole simulation, so options that would change it are errors. */
-function onlyLink({ words, seed, from, minutes }: CliOptions): string {
+function linkArgument({ words, seed, from, minutes }: CliOptions): string {
   const [link = '', ...more] = words;
   if (more.length > 0) throw new UsageError(`expected one link, got the extra argument "${more.join(' ')}"`);
   const given = Object.entries({ seed, from, minutes }).find(([, value]) => value !== null);
@@ -51,11 +51,11 @@ export function commandFor(seed: number, told: Pick<CliOptions, 'nodes' | 'repli
   return ['sim --seed', seed, ...shape.map((name) => `--${name} ${told[name]}`)].join(' ');
 }
 
-function strangeWord(word: string): string {
-  const isNumber = Number.isInteger(Number(word));
-  if (isNumber) return `unknown argument "${word}"; to run one seed, use --seed ${word}`;
-  const isStory = storyOf(word) !== undefined;
-  return `unknown argument "${word}"${isStory ? `; to run that scenario, use "sim story ${word}"` : ''}`;
+function describeUnknownArgument(arg: string): string {
+  const isNumber = Number.isInteger(Number(arg));
+  if (isNumber) return `unknown argument "${arg}"; to run one seed, use --seed ${arg}`;
+  const isScenario = findScenario(arg) !== undefined;
+  return `unknown argument "${arg}"${isScenario ? `; to run that scenario, use "sim story ${arg}"` : ''}`;
 }
 
 type OptionsFor = (seed: number) => RunOptions;
@@ -69,9 +69,9 @@ interface Plan {
 function optionsOf({ nodes, replicas, minutes }: CliOptions): OptionsFor {
   const told = nodes === null ? null : shapeOf(nodes, replicas ?? USUAL.replicasEach);
   return (seed) => {
-    const usual = usualFor(seed);
-    const { primaries, replicasEach } = told ?? { ...usual, replicasEach: replicas ?? usual.replicasEach };
-    const chaosMs = minutes === null ? usual.chaosMs : minutes * MINUTE;
+    const defaults = usualFor(seed);
+    const { primaries, replicasEach } = told ?? { ...defaults, replicasEach: replicas ?? defaults.replicasEach };
+    const chaosMs = minutes === null ? defaults.chaosMs : minutes * MINUTE;
     return { seed, primaries, replicasEach, chaosMs, isTold: false };
   };
 }
@@ -79,8 +79,8 @@ function optionsOf({ nodes, replicas, minutes }: CliOptions): OptionsFor {
 function shapeOf(nodes: number, replicasEach: number): Pick<RunOptions, 'primaries' | 'replicasEach'> {
   const each = 1 + replicasEach;
   const primaries = nodes / each;
-  if (Number.isInteger(primaries) && primaries >= FEWEST_PRIMARIES) return { primaries, replicasEach };
-  const next = Math.max(FEWEST_PRIMARIES, Math.ceil(primaries)) * each;
+  if (Number.isInteger(primaries) && primaries >= MIN_PRIMARIES) return { primaries, replicasEach };
+  const next = Math.max(MIN_PRIMARIES, Math.ceil(primaries)) * each;
   const share = replicasEach === 1 ? 'a replica' : `${replicasEach} replicas`;
   throw new UsageError(`${nodes} nodes cannot form three or more primaries with ${share} each; try --nodes ${next}`);
 }
@@ -89,7 +89,7 @@ function runSeeds(plan: Plan, from: number, count: number, terminal: Terminal): 
   if (from + count - 1 > MAX_SEED) throw new UsageError(`the range of seeds exceeds the maximum seed, ${MAX_SEED}`);
   const failed: number[] = [];
   const sums = { virtualMs: 0, acknowledged: 0, replicated: 0, excused: 0 };
-  for (let seed = from; seed < from + count && !terminal.isGone; seed++) {
+  for (let seed = from; seed < from + count && !terminal.isStdoutClosed; seed++) {
     const options = plan.optionsFor(seed);
     const outcome = run(options);
     sums.virtualMs += outcome.virtualMs;
@@ -99,12 +99,12 @@ function runSeeds(plan: Plan, from: number, count: number, terminal: Terminal): 
     if (outcome.violation !== null) {
       failed.push(seed);
       report(shrink(options, outcome), options, terminal);
-      terminal.say(`full trace with all faults: ${plan.commandFor(seed)}\n`);
+      terminal.print(`full trace with all faults: ${plan.commandFor(seed)}\n`);
     }
-    if ((seed - from + 1) % PROGRESS_EVERY === 0) terminal.note(`${seed - from + 1} of ${count} seeds`);
+    if ((seed - from + 1) % PROGRESS_EVERY === 0) terminal.printError(`${seed - from + 1} of ${count} seeds`);
   }
   const minutes = (sums.virtualMs / MINUTE).toFixed(1);
-  terminal.say(
+  terminal.print(
     `${seedsOf(count)}, ${minutes} minutes of virtual time, node timeout ${NODE_TIMEOUT_MS} ms: ` +
       `${sums.acknowledged} writes acknowledged, ${sums.replicated} of them on all replicas, ${sums.excused} lost as ` +
       `asynchronous replication allows, ${seedsOf(failed.length)} failed${failed.length > 0 ? ': ' : ''}` +
@@ -120,15 +120,15 @@ function seedsOf(count: number): string {
 /** Prints the violated invariant, the minimized list of faults, and the end of the trace. */
 function report({ seed, faults }: Outcome, options: RunOptions, terminal: Terminal): void {
   const told = run({ ...options, seed, faults, isTold: true });
-  terminal.say(`seed ${seed}: ${describeViolation(told)}`);
-  terminal.say(`minimal faults:\n${describeFaults(faults).join('\n')}`);
-  terminal.say(`end of the trace:\n${told.story.slice(-LAST_LINES).join('\n')}`);
+  terminal.print(`seed ${seed}: ${describeViolation(told)}`);
+  terminal.print(`minimal faults:\n${describeFaults(faults).join('\n')}`);
+  terminal.print(`end of the trace:\n${told.story.slice(-LAST_LINES).join('\n')}`);
 }
 
-function tellRun(options: RunOptions, terminal: Terminal): number {
+function traceSeed(options: RunOptions, terminal: Terminal): number {
   const outcome = run(options);
-  terminal.say(outcome.story.join('\n'));
-  terminal.say(`\nseed ${outcome.seed}: ${describeViolation(outcome)} (checksum ${outcome.checksum})`);
+  terminal.print(outcome.story.join('\n'));
+  terminal.print(`\nseed ${outcome.seed}: ${describeViolation(outcome)} (checksum ${outcome.checksum})`);
   return outcome.violation === null ? 0 : 1;
 }
 
@@ -136,20 +136,20 @@ function describeViolation({ violation }: Outcome): string {
   return violation === null ? 'all invariants hold' : `invariant ${violation.rule} violated: ${violation.what}`;
 }
 
-function tellStory(name: string | undefined, terminal: Terminal): number {
+function runNamedScenario(name: string | undefined, terminal: Terminal): number {
   if (name === undefined) {
-    terminal.say(`Scenarios:\n${listOf(SCENARIOS)}\n\nScenarios that replay known bugs of other implementations:`);
-    terminal.say(`${listOf(KNOWN_BUGS)}\n\nTo run one: "${terminal.program} sim story failover"`);
+    terminal.print(`Scenarios:\n${listOf(SCENARIOS)}\n\nScenarios that replay known bugs of other implementations:`);
+    terminal.print(`${listOf(KNOWN_BUGS)}\n\nTo run one: "${terminal.program} sim story failover"`);
     return 0;
   }
-  const scenario = storyOf(name);
+  const scenario = findScenario(name);
   if (scenario === undefined) throw new UsageError(`unknown scenario "${name}"; run "sim story" to list them`);
   const { lines, isBroken } = tellScenario(scenario);
-  terminal.say(lines.join('\n'));
+  terminal.print(lines.join('\n'));
   return isBroken ? 1 : 0;
 }
 
-function storyOf(name: string): Scenario | undefined {
+function findScenario(name: string): Scenario | undefined {
   return [...SCENARIOS, ...KNOWN_BUGS].find((one) => one.name === name);
 }
 

@@ -10,9 +10,9 @@ import { orphansOf } from '../tools/running/orphans.js';
 import { lookAround } from '../tools/running/sightings.js';
 import { counted, firstFew, UserError } from '../tools/trouble.js';
 import type { CliOptions } from './arguments.js';
-import { type Desk, deskOf, typed } from './cluster/typed.js';
+import { type ShellContext, currentShell, formatCommand } from './cluster/shell-command.js';
 import { watch } from './cluster/watch.js';
-import { clusterTable, nameOf, type Shown } from './cluster-table.js';
+import { clusterTable, nameOf, type NodeRow } from './cluster/cluster-table.js';
 import type { Terminal } from './terminal.js';
 
 export interface Status {
@@ -21,22 +21,22 @@ export interface Status {
   readonly slotsCovered: number;
   /** A description of each problem. Empty if the cluster is healthy. */
   readonly problems: readonly string[];
-  readonly nodes: readonly Shown[];
+  readonly nodes: readonly NodeRow[];
 }
 
 export async function runStatus(told: CliOptions, terminal: Terminal, root: string): Promise<number> {
   const folder = new ClusterFolder(told.dir);
-  const desk = deskOf(root);
-  const look = () => lookAt(folder, desk);
+  const shell = currentShell(root);
+  const getStatus = () => readStatus(folder, shell);
   if (told.watch) {
-    const last = await watch(look, terminal, {
-      whole: (status) => asText(status, terminal, desk, folder),
+    const last = await watch(getStatus, terminal, {
+      full: (status) => asText(status, terminal, shell, folder),
       json: told.json ? (status) => JSON.stringify(asJson(status)) : null,
     });
     return exitCodeOf(last);
   }
-  const status = await look();
-  terminal.say(told.json ? JSON.stringify(asJson(status), null, 2) : asText(status, terminal, desk, folder));
+  const status = await getStatus();
+  terminal.print(told.json ? JSON.stringify(asJson(status), null, 2) : asText(status, terminal, shell, folder));
   return exitCodeOf(status);
 }
 
@@ -44,53 +44,53 @@ function exitCodeOf({ state }: Status): number {
   return state === 'ok' ? 0 : 1;
 }
 
-async function lookAt(folder: ClusterFolder, desk: Desk): Promise<Status> {
+async function readStatus(folder: ClusterFolder, shell: ShellContext): Promise<Status> {
   const description = folder.describe();
-  if (!description) throw new UserError(await whyNothingIsThere(folder, desk));
-  const sightings = await lookAround(folder, description);
-  const answering: ManagedNode[] = sightings.flatMap(({ member, connection }) =>
+  if (!description) throw new UserError(await describeMissingCluster(folder, shell));
+  const processes = await lookAround(folder, description);
+  const reachable: ManagedNode[] = processes.flatMap(({ member, connection }) =>
     connection ? [{ ...member, connection }] : [],
   );
   try {
-    const { topology, open } = await verdictOf(answering);
+    const { topology, open } = await verdictOf(reachable);
     const lines = [...topology.members.values()];
-    const nodes = sightings.map(({ member, pid, connection }) => {
-      const line = connection ? lines[answering.findIndex(({ name }) => name === member.name)] : null;
+    const nodes = processes.map(({ member, pid, connection }) => {
+      const line = connection ? lines[reachable.findIndex(({ name }) => name === member.name)] : null;
       return { member, pid, line: line ?? null, id: folder.nodeIdOf(member) };
     });
     const absent = nodes.filter(({ line }) => line === null).map(({ member }) => member);
-    const strangers = topology.strangers.filter(({ port }) => !absent.some((member) => member.port === port));
+    const foreignNodes = topology.strangers.filter(({ port }) => !absent.some((member) => member.port === port));
     const problems = [
       ...absent.map(({ name, port }) => `${name} on port ${port} is not running`),
-      ...strangers.map(({ host, port }) => `the node at ${host}:${port} does not belong to this directory`),
+      ...foreignNodes.map(({ host, port }) => `the node at ${host}:${port} does not belong to this directory`),
       ...open,
     ];
-    const state = answering.length === 0 ? 'down' : problems.length === 0 ? 'ok' : 'degraded';
+    const state = reachable.length === 0 ? 'down' : problems.length === 0 ? 'ok' : 'degraded';
     return { dir: folder.shown, state, slotsCovered: topology.slotsCovered, problems, nodes };
   } finally {
-    for (const { connection } of answering) connection.close();
+    for (const { connection } of reachable) connection.close();
   }
 }
 
-async function whyNothingIsThere(folder: ClusterFolder, desk: Desk): Promise<string> {
+async function describeMissingCluster(folder: ClusterFolder, shell: ShellContext): Promise<string> {
   const orphans = await orphansOf(folder.path);
   if (orphans.length === 0) {
-    return `No cluster found in ${folder.shown}. Run "${typed(desk, 'up', folder.path)}" to create one, or use --dir to specify another directory.`;
+    return `No cluster found in ${folder.shown}. Run "${formatCommand(shell, 'up', folder.path)}" to create one, or use --dir to specify another directory.`;
   }
   const nodes = counted(orphans.length, 'node is', 'nodes are');
-  return `${folder.shown} was removed, but ${nodes} still running. Run "${typed(desk, 'down', folder.path)}" to clean up.`;
+  return `${folder.shown} was removed, but ${nodes} still running. Run "${formatCommand(shell, 'down', folder.path)}" to clean up.`;
 }
 
-function asText(status: Status, terminal: Terminal, desk: Desk, folder: ClusterFolder): string {
-  const up = typed(desk, 'up', folder.path);
+function asText(status: Status, terminal: Terminal, shell: ShellContext, folder: ClusterFolder): string {
+  const up = formatCommand(shell, 'up', folder.path);
   if (status.state === 'down') return `The cluster in ${status.dir} is down. Run "${up}" to restart it.`;
-  const well = status.state === 'ok';
-  const mark = terminal.paint(well ? 'green' : 'yellow', '●');
+  const isHealthy = status.state === 'ok';
+  const mark = terminal.paint(isHealthy ? 'green' : 'yellow', '●');
   const parts = [
     `\n  ${mark} ${status.dir}: ${status.state}, ${status.slotsCovered} of ${SLOT_COUNT} slots are served\n`,
     clusterTable(terminal, status.nodes),
   ];
-  if (!well) parts.push(`\n${firstFew(status.problems)}`);
+  if (!isHealthy) parts.push(`\n${firstFew(status.problems)}`);
   if (status.nodes.some(({ line }) => line === null)) parts.push(`\n  Run "${up}" to restart the stopped nodes.`);
   return parts.join('\n');
 }

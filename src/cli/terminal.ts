@@ -25,7 +25,7 @@ type Style = keyof typeof STYLES;
 const STYLE_CODE = new RegExp(`(\x1b\\[(?:${Object.values(STYLES).flat().join('|')})m)`);
 
 /** The subset of `process.stdout` that this module uses. */
-export interface Stream {
+export interface OutputStream {
   write(text: string): unknown;
   readonly isTTY?: boolean;
   on?(event: 'error', listener: () => void): unknown;
@@ -39,32 +39,32 @@ const CLEAR_LINE = '\r\x1b[2K';
 
 export class Terminal {
   /** True after a write to stdout has failed, as with EPIPE. `process.stdout.destroyed` never becomes true. */
-  isGone = false;
-  private readonly colourful: boolean;
+  isStdoutClosed = false;
+  private readonly useColor: boolean;
 
   constructor(
-    private readonly out: Stream,
-    private readonly err: Stream,
+    private readonly out: OutputStream,
+    private readonly err: OutputStream,
     environment: NodeJS.ProcessEnv,
     /** The command that starts this program in the user's shell, for use in suggestions. */
     readonly program = 'sextet',
   ) {
-    this.colourful = wantsColour(out, environment);
-    out.on?.('error', () => (this.isGone = true));
+    this.useColor = shouldUseColor(out, environment);
+    out.on?.('error', () => (this.isStdoutClosed = true));
   }
 
   /** Writes a line to stdout. */
-  say(text = ''): void {
+  print(text = ''): void {
     this.out.write(`${this.escape(text)}\n`);
   }
 
   /** Writes a line to stderr. */
-  note(text: string): void {
+  printError(text: string): void {
     this.err.write(`${this.escape(text)}\n`);
   }
 
   /** True if stdout is a TTY, whose content can be redrawn. */
-  get isLive(): boolean {
+  get isTTY(): boolean {
     return this.out.isTTY === true;
   }
 
@@ -83,27 +83,27 @@ export class Terminal {
   }
 
   paint(style: Style, text: string): string {
-    if (!this.colourful || text === '') return text;
+    if (!this.useColor || text === '') return text;
     const [on, off] = STYLES[style];
     return `\x1b[${on}m${text}\x1b[${off}m`;
   }
 
   /** Formats a table. Each column is as wide as its widest cell. */
-  table(head: readonly string[], rows: readonly (readonly Cell[])[]): string {
-    const widths = head.map((title, i) => Math.max(widthOf(title), ...rows.map((row) => widthOf(textOf(row[i])))));
-    const headLine = layOut(head, widths, (_cell, padded) => this.paint('dim', padded));
-    const lines = rows.map((row) => layOut(row, widths, (cell, padded) => this.paintCell(cell, padded)));
-    return [headLine, ...lines].join('\n');
+  table(header: readonly string[], rows: readonly (readonly Cell[])[]): string {
+    const widths = header.map((title, i) => Math.max(widthOf(title), ...rows.map((row) => widthOf(textOf(row[i])))));
+    const headerLine = formatRow(header, widths, (_cell, padded) => this.paint('dim', padded));
+    const lines = rows.map((row) => formatRow(row, widths, (cell, padded) => this.paintCell(cell, padded)));
+    return [headerLine, ...lines].join('\n');
   }
 
   /** Starts a progress indicator. The caller must call `done`, also after an error. */
-  progress(): ShownProgress {
+  progress(): ProgressIndicator {
     return this.err.isTTY ? new Spinner(this.err) : new PlainProgress(this.err);
   }
 
   /** Escapes control characters, except for the style codes of `paint`. */
   private escape(text: string): string {
-    if (!this.colourful) return escapeControls(text);
+    if (!this.useColor) return escapeControls(text);
     return text
       .split(STYLE_CODE)
       .map((part, i) => (i % 2 === 0 ? escapeControls(part) : part))
@@ -115,18 +115,18 @@ export class Terminal {
   }
 }
 
-export interface ShownProgress extends Progress {
+export interface ProgressIndicator extends Progress {
   done(): void;
 }
 
 /** Follows https://no-color.org: any non-empty NO_COLOR disables colors. */
-export function wantsColour(out: Stream, environment: NodeJS.ProcessEnv): boolean {
+export function shouldUseColor(out: OutputStream, environment: NodeJS.ProcessEnv): boolean {
   if (environment.NO_COLOR) return false;
   if (environment.FORCE_COLOR) return environment.FORCE_COLOR !== '0';
   return out.isTTY === true;
 }
 
-function layOut(
+function formatRow(
   cells: readonly Cell[],
   widths: readonly number[],
   paint: (cell: Cell, padded: string) => string,
@@ -142,12 +142,12 @@ function textOf(cell: Cell | undefined): string {
 }
 
 /** A one-line spinner that is erased when the work is done. */
-class Spinner implements ShownProgress {
+class Spinner implements ProgressIndicator {
   private text = '';
   private frame = 0;
   private readonly timer: NodeJS.Timeout;
 
-  constructor(private readonly err: Stream) {
+  constructor(private readonly err: OutputStream) {
     this.timer = setInterval(() => this.draw(), FRAME_MS);
     this.timer.unref();
   }
@@ -176,16 +176,16 @@ class Spinner implements ShownProgress {
 }
 
 /** Prints one line per step. The details after a colon are omitted because they change too often for a log. */
-class PlainProgress implements ShownProgress {
+class PlainProgress implements ProgressIndicator {
   private last = '';
 
-  constructor(private readonly err: Stream) {}
+  constructor(private readonly err: OutputStream) {}
 
   step(text: string): void {
-    const [what = ''] = text.split(':');
-    if (what === this.last) return;
-    this.last = what;
-    this.note(what);
+    const [summary = ''] = text.split(':');
+    if (summary === this.last) return;
+    this.last = summary;
+    this.note(summary);
   }
 
   note(text: string): void {

@@ -25,14 +25,14 @@ const EMOJI = /\p{Emoji_Presentation}/u;
 export function widthOf(text: string): number {
   if (ASCII.test(text)) return text.length;
   let width = 0;
-  for (const letter of text) width += widthOfLetter(letter);
+  for (const char of text) width += charWidth(char);
   return width;
 }
 
-function widthOfLetter(letter: string): number {
-  const code = letter.codePointAt(0) ?? 0;
-  if (MARK.test(letter)) return 0;
-  return WIDE.some(([from, to]) => code >= from && code <= to) || EMOJI.test(letter) ? 2 : 1;
+function charWidth(char: string): number {
+  const code = char.codePointAt(0) ?? 0;
+  if (MARK.test(char)) return 0;
+  return WIDE.some(([from, to]) => code >= from && code <= to) || EMOJI.test(char) ? 2 : 1;
 }
 
 /** Pads `text` with spaces to `width` columns. */

@@ -19,11 +19,11 @@ import { bringDown, isRunning, lookAround } from '../tools/running/sightings.js'
 import { counted, UserError } from '../tools/trouble.js';
 import { pause } from '../tools/wait.js';
 import type { CliOptions } from './arguments.js';
-import { Front } from './cluster/front.js';
-import { catchStopSignals, whenParentGoes } from './cluster/stop-request.js';
-import { waysIn } from './cluster/invitation.js';
-import { deskOf, typed } from './cluster/typed.js';
-import { clusterTable } from './cluster-table.js';
+import { ForegroundSupervisor } from './cluster/foreground.js';
+import { catchStopSignals, onParentExit } from './cluster/stop-request.js';
+import { connectionExamples } from './cluster/connection-examples.js';
+import { currentShell, formatCommand } from './cluster/shell-command.js';
+import { clusterTable } from './cluster/cluster-table.js';
 import { runStatus } from './status.js';
 import type { Terminal } from './terminal.js';
 
@@ -31,12 +31,14 @@ export async function runUp(told: CliOptions, terminal: Terminal, root: string):
   const folder = new ClusterFolder(told.dir);
   const found = await withProgress(terminal, async (progress) => {
     await clearOrphans(folder, progress);
-    return claimOrAsk(folder, progress);
+    return claimOrDelegate(folder, progress);
   });
-  if ('pid' in found) return alreadyRuns(told, terminal, root, found.broughtBack ?? [], found.pid);
+  if ('pid' in found) return reportAlreadyRunning(told, terminal, root, found.broughtBack ?? [], found.pid);
   try {
-    const back = await withProgress(terminal, (progress) => completeOthers(folder, serverOf(root), progress));
-    if (back !== null) return await alreadyRuns(told, terminal, root, back, null);
+    const restarted = await withProgress(terminal, (progress) =>
+      restartDetachedNodes(folder, serverOf(root), progress),
+    );
+    if (restarted !== null) return await reportAlreadyRunning(told, terminal, root, restarted, null);
     return await start(told, terminal, root, folder, found);
   } finally {
     found.drop();
@@ -52,7 +54,7 @@ async function start(
 ): Promise<number> {
   const startedAt = performance.now();
   const stopRequest = catchStopSignals();
-  if (!told.detach) whenParentGoes(() => stopRequest.abort(PARENT_HAS_GONE));
+  if (!told.detach) onParentExit(() => stopRequest.abort(PARENT_EXITED));
   const port = told.port === 0 ? startAnywhere(Math.random()) : told.port;
   let cluster: RunningCluster;
   try {
@@ -68,19 +70,24 @@ async function start(
     if (stopRequest.signal.aborted) return 0;
     throw error;
   }
-  show(cluster, performance.now() - startedAt, terminal, deskOf(root).here);
-  const command = (name: string) => terminal.paint('bold', typed(deskOf(root), name, folder.path));
+  printCluster(cluster, performance.now() - startedAt, terminal, currentShell(root).cwd);
+  const command = (name: string) => terminal.paint('bold', formatCommand(currentShell(root), name, folder.path));
   if (told.detach) {
     cluster.detach();
-    terminal.say(
+    terminal.print(
       `\n  The nodes are running in the background. Use ${command('status')} to check them and ${command('down')} to stop them.`,
     );
     return 0;
   }
-  terminal.say(`\n  ${terminal.paint('bold', 'Ctrl-C')} stops all nodes.`);
-  const front = new Front(cluster, terminal, stopRequest.signal, `"${typed(deskOf(root), 'up', folder.path)}"`);
-  claim.serve(() => front.bringBack());
-  return front.stay();
+  terminal.print(`\n  ${terminal.paint('bold', 'Ctrl-C')} stops all nodes.`);
+  const supervisor = new ForegroundSupervisor(
+    cluster,
+    terminal,
+    stopRequest.signal,
+    `"${formatCommand(currentShell(root), 'up', folder.path)}"`,
+  );
+  claim.serve(() => supervisor.restartStopped());
+  return supervisor.run();
 }
 
 /** Returns the redis.conf directives given by --config and --password. */
@@ -88,7 +95,7 @@ function settingsOf({ settings, password }: CliOptions): readonly Setting[] {
   return password === null ? settings : [...settings, ['requirepass', inQuotes(password)]];
 }
 
-const PARENT_HAS_GONE = 'The parent process has exited. Use --detach to keep the nodes running in this case.';
+const PARENT_EXITED = 'The parent process has exited. Use --detach to keep the nodes running in this case.';
 
 function serverOf(root: string): ServerCommand {
   return serverCommand(root, process.env);
@@ -117,55 +124,55 @@ async function clearOrphans(folder: ClusterFolder, progress: Progress): Promise<
 const SILENT_WAIT_MS = 300;
 
 /** Claims the directory. If another `sextet up` owns it, asks that process to restart any stopped nodes instead. */
-async function claimOrAsk(folder: ClusterFolder, progress: Progress): Promise<FolderClaim | Tender> {
+async function claimOrDelegate(folder: ClusterFolder, progress: Progress): Promise<FolderClaim | Tender> {
   let timer: NodeJS.Timeout | undefined;
-  const tellLater = (pid: number) => {
+  const reportWaiting = (pid: number) => {
     timer ??= setTimeout(() => progress.step(`waiting for another "sextet up" (pid ${pid})`), SILENT_WAIT_MS);
   };
   try {
-    for (let looks = 1; ; looks++) {
+    for (let attempts = 1; ; attempts++) {
       const claim = await claimFolder(folder.path);
       if (claim !== null) return claim;
       const isEmpty = folder.describe() === null; // not created yet, or removed and its owner is about to exit
-      const tender = isEmpty && looks < LOOKS_AT_EMPTY ? null : await askTender(folder.path, tellLater);
-      if (tender?.trouble) throw new UserError(tender.trouble);
-      if (tender?.broughtBack) return tender;
-      await pause(LOOK_AGAIN_MS); // the owner has exited, so try to claim the directory again
+      const owner = isEmpty && attempts < MAX_ATTEMPTS_WHILE_EMPTY ? null : await askTender(folder.path, reportWaiting);
+      if (owner?.trouble) throw new UserError(owner.trouble);
+      if (owner?.broughtBack) return owner;
+      await pause(RETRY_MS); // the owner has exited, so try to claim the directory again
     }
   } finally {
     clearTimeout(timer);
   }
 }
 
-const LOOK_AGAIN_MS = 20;
-const LOOKS_AT_EMPTY = 500;
+const RETRY_MS = 20;
+const MAX_ATTEMPTS_WHILE_EMPTY = 500;
 
 /**
  * Handles nodes that run without a `sextet up` process. For a detached cluster, restarts the stopped nodes and returns
  * their names. Nodes left by a killed foreground `sextet up` are stopped. Returns null if no node is running
  * afterwards.
  */
-async function completeOthers(
+async function restartDetachedNodes(
   folder: ClusterFolder,
   server: ServerCommand,
   progress: Progress,
 ): Promise<readonly string[] | null> {
   const description = folder.describe();
   if (description === null) return null;
-  const sightings = await lookAround(folder, description);
-  const wasInFront = folder.running()?.detached === false;
-  if (wasInFront || !sightings.some(isRunning)) {
-    if (sightings.some(isRunning)) progress.step('waiting for the nodes of a killed "sextet up" to exit');
-    await bringDown(folder, description, sightings);
+  const processes = await lookAround(folder, description);
+  const wasForeground = folder.running()?.detached === false;
+  if (wasForeground || !processes.some(isRunning)) {
+    if (processes.some(isRunning)) progress.step('waiting for the nodes of a killed "sextet up" to exit');
+    await bringDown(folder, description, processes);
     return null;
   }
-  for (const { connection } of sightings) connection?.close();
-  const missing = sightings.filter((one) => !isRunning(one)).map(({ member }) => member);
+  for (const { connection } of processes) connection?.close();
+  const missing = processes.filter((one) => !isRunning(one)).map(({ member }) => member);
   if (missing.length > 0) await completeDetached(folder, description, missing, server, progress);
   return missing.map(({ name }) => name);
 }
 
-async function alreadyRuns(
+async function reportAlreadyRunning(
   told: CliOptions,
   terminal: Terminal,
   root: string,
@@ -173,33 +180,35 @@ async function alreadyRuns(
   launcher: number | null,
 ): Promise<number> {
   const folder = new ClusterFolder(told.dir);
-  const down = typed(deskOf(root), 'down', folder.path);
+  const down = formatCommand(currentShell(root), 'down', folder.path);
   if (broughtBack.length > 0) {
-    terminal.note(`Restarted ${broughtBack.join(', ')}. Run "${down}" to stop the cluster.`);
+    terminal.printError(`Restarted ${broughtBack.join(', ')}. Run "${down}" to stop the cluster.`);
     return runStatus(told, terminal, root);
   }
-  const inFront = launcher === null ? '' : ` (in the foreground, pid ${launcher})`;
-  terminal.note(`A cluster is already running in ${folder.shown}${inFront}. Run "${down}" to stop it.`);
+  const foreground = launcher === null ? '' : ` (in the foreground, pid ${launcher})`;
+  terminal.printError(`A cluster is already running in ${folder.shown}${foreground}. Run "${down}" to stop it.`);
   const code = await runStatus(told, terminal, root);
   return told.detach ? code : 1; // with --detach, a running cluster is the requested result
 }
 
-function show(cluster: RunningCluster, tookMs: number, terminal: Terminal, here: string): void {
+function printCluster(cluster: RunningCluster, tookMs: number, terminal: Terminal, cwd: string): void {
   const { members } = cluster.description;
   const lines = new Map([...cluster.topology.members.values()].map((line) => [line.port, line]));
-  const shown = cluster.processes.map(({ member, pid }) => ({ member, pid, line: lines.get(member.port) ?? null }));
-  const primaries = shown.filter(({ line }) => line?.role === 'primary').length;
-  const what = `${counted(members.length, 'node', 'nodes')}, ${counted(primaries, 'primary', 'primaries')}, all 16384 slots`;
-  const news = cluster.isNew ? 'ready' : 'running again';
-  terminal.say(
-    `\n  ${terminal.paint('green', '●')} ${terminal.paint('bold', `The cluster is ${news}`)}: ${what}, ${(tookMs / 1000).toFixed(2)} s\n`,
+  const rows = cluster.processes.map(({ member, pid }) => ({ member, pid, line: lines.get(member.port) ?? null }));
+  const primaries = rows.filter(({ line }) => line?.role === 'primary').length;
+  const summary = `${counted(members.length, 'node', 'nodes')}, ${counted(primaries, 'primary', 'primaries')}, all 16384 slots`;
+  const state = cluster.isNew ? 'ready' : 'running again';
+  terminal.print(
+    `\n  ${terminal.paint('green', '●')} ${terminal.paint('bold', `The cluster is ${state}`)}: ${summary}, ${(tookMs / 1000).toFixed(2)} s\n`,
   );
-  terminal.say(clusterTable(terminal, shown));
-  const ways = waysIn(cluster, here).map(([line, whose]) => `  ${line}   ${terminal.paint('dim', whose)}`.trimEnd());
-  terminal.say(`\n${ways.join('\n')}`);
-  terminal.say(`\n  Data and logs are in ${cluster.folder.shown}.`);
+  terminal.print(clusterTable(terminal, rows));
+  const examples = connectionExamples(cluster, cwd).map(([line, comment]) =>
+    `  ${line}   ${terminal.paint('dim', comment)}`.trimEnd(),
+  );
+  terminal.print(`\n${examples.join('\n')}`);
+  terminal.print(`\n  Data and logs are in ${cluster.folder.shown}.`);
   if (primaries < PRIMARIES_FOR_FAILOVER) {
-    terminal.note(
+    terminal.printError(
       `Automatic failover needs at least ${PRIMARIES_FOR_FAILOVER} primaries: with fewer, one failure leaves no majority.`,
     );
   }

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, describe, expect, test } from 'vitest';
 import { checkAof } from '../../src/cli/aof/check-aof.js';
-import { describeDamage } from '../../src/cli/aof/aof-words.js';
+import { describeCorruption } from '../../src/cli/aof/aof-messages.js';
 import { parseArguments, UsageError } from '../../src/cli/arguments.js';
 import { Terminal } from '../../src/cli/terminal.js';
 import { AofFile, type Request } from '../../src/tools/aof-file.js';
@@ -13,7 +13,7 @@ import { UserError } from '../../src/tools/trouble.js';
 import type { Damage } from '../../src/persistence/aof/aof-reader.js';
 import { aof } from '../persistence/aof/files.js';
 import { handMade } from '../persistence/files.js';
-import { Nobody, Paper } from './paper.js';
+import { ClosedPipe, FakeStream } from './fake-stream.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'aof-cli-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -22,13 +22,13 @@ interface Outcome {
   readonly code: number;
   readonly lines: string[];
   /** Returns the content of a file after the check. */
-  left(name: string): string;
+  contentOf(name: string): string;
 }
 
 /** Writes the files and checks the first one. The temporary directory is replaced with DIR in the output. */
 async function check(files: Record<string, string | Uint8Array>, args: string[] = [], answer = 'y'): Promise<Outcome> {
   for (const [name, bytes] of Object.entries(files)) writeFileSync(join(folder, name), bytes);
-  const [out, err] = [new Paper(false), new Paper(false)];
+  const [out, err] = [new FakeStream(false), new FakeStream(false)];
   const path = join(folder, Object.keys(files)[0] ?? 'missing');
   const ask = (question: string): Promise<string> => {
     out.write(question);
@@ -36,11 +36,11 @@ async function check(files: Record<string, string | Uint8Array>, args: string[] 
   };
   const code = await checkAof(parseArguments('check-aof', [...args, path], {}), new Terminal(out, err, {}), ask);
   const lines = out.text.replaceAll(folder, 'DIR').split('\n').slice(0, -1);
-  return { code, lines, left: (name) => readFileSync(join(folder, name), 'latin1') };
+  return { code, lines, contentOf: (name) => readFileSync(join(folder, name), 'latin1') };
 }
 
-const GOOD = aof('SELECT 0', 'SET k v');
-const STAMPED = aof('#TS:100', 'SET k v', '#TS:200', 'SET k w', '#TS:300', 'DEL k');
+const VALID = aof('SELECT 0', 'SET k v');
+const TIMESTAMPED = aof('#TS:100', 'SET k v', '#TS:200', 'SET k w', '#TS:300', 'DEL k');
 
 const MANIFEST = 'file base seq 1 type b\nfile one seq 1 type i\nfile two seq 2 type i\n';
 
@@ -48,7 +48,7 @@ const MANIFEST = 'file base seq 1 type b\nfile one seq 1 type i\nfile two seq 2 
 const longKey = (_: unknown, i: number): string => `\x00\x01${i}\x80\x00\x04\x00\x00${'v'.repeat(1 << 18)}`;
 
 /** Returns the output without the table of commands. */
-const said = ({ lines }: Outcome): string[] => (lines.includes('') ? lines.slice(0, lines.indexOf('')) : lines);
+const messages = ({ lines }: Outcome): string[] => (lines.includes('') ? lines.slice(0, lines.indexOf('')) : lines);
 
 describe('a single file', () => {
   test('a valid file passes and its commands are counted', async () => {
@@ -89,26 +89,28 @@ describe('a single file', () => {
   test('a missing file or a directory cannot be opened', async () => {
     await expect(check({})).rejects.toThrow(UserError);
     await expect(check({})).rejects.toThrow(/^Cannot open file .*missing: No such file or directory$/);
-    const aFolder = parseArguments('check-aof', [folder], {});
-    const reading = checkAof(aFolder, new Terminal(new Paper(false), new Paper(false), {}), () => Promise.resolve('y'));
+    const directory = parseArguments('check-aof', [folder], {});
+    const reading = checkAof(directory, new Terminal(new FakeStream(false), new FakeStream(false), {}), () =>
+      Promise.resolve('y'),
+    );
     await expect(reading).rejects.toThrow(/^Cannot open file .*: Is a directory$/);
   });
 
   test('an RDB preamble is checked before the commands', async () => {
     const rdb = handMade('\xfe\x00', '\x00\x01k\x01v');
-    const outcome = await check({ log: Buffer.concat([rdb, Buffer.from(GOOD)]) });
+    const outcome = await check({ log: Buffer.concat([rdb, Buffer.from(VALID)]) });
     expect(outcome.code).toBe(0);
     expect(outcome.lines).toContain('RDB preamble is OK, proceeding with AOF tail...');
     expect(outcome.lines).toContain('[info] 1 keys read');
     expect(outcome.lines).toContain('AOF DIR/log is valid');
-    const broken = await check({ log: Buffer.concat([rdb.subarray(0, 12), Buffer.from(GOOD)]) });
+    const broken = await check({ log: Buffer.concat([rdb.subarray(0, 12), Buffer.from(VALID)]) });
     expect(broken.code).toBe(1);
     expect(broken.lines).toContain('RDB preamble of AOF file is not sane, aborting.');
   });
 
   test('data appended during the check is ignored', () => {
     const path = join(folder, 'log');
-    writeFileSync(path, GOOD);
+    writeFileSync(path, VALID);
     const seen: string[] = [];
     const command = (request: Request): void => {
       seen.push(request.text(0));
@@ -118,8 +120,8 @@ describe('a single file', () => {
     while (file.step());
     expect([seen, file.bytes, file.soundUpTo, file.damage]).toEqual([
       ['SELECT', 'SET'],
-      GOOD.length,
-      GOOD.length,
+      VALID.length,
+      VALID.length,
       null,
     ]);
   });
@@ -134,16 +136,16 @@ describe('a single file', () => {
 });
 
 describe('--fix', () => {
-  const TORN = `${GOOD}${aof('MULTI', 'SET k w')}*2\r\n$3\r\n`;
+  const TRUNCATED = `${VALID}${aof('MULTI', 'SET k w')}*2\r\n$3\r\n`;
   test.each(['y', 'Y', 'yes'])('truncates before an incomplete transaction when the answer is %s', async (answer) => {
-    const outcome = await check({ log: `${GOOD}${aof('MULTI')}*` }, ['--fix'], answer);
+    const outcome = await check({ log: `${VALID}${aof('MULTI')}*` }, ['--fix'], answer);
     expect(outcome.code).toBe(0);
-    expect(outcome.left('log')).toBe(GOOD);
+    expect(outcome.contentOf('log')).toBe(VALID);
   });
 
   test('prints the same messages as redis-check-aof', async () => {
-    const outcome = await check({ log: TORN }, ['--fix']);
-    expect(said(outcome)).toEqual([
+    const outcome = await check({ log: TRUNCATED }, ['--fix']);
+    expect(messages(outcome)).toEqual([
       'Start checking Old-Style AOF',
       '0x              64: Expected to read 5 bytes, got 0 bytes',
       'AOF analyzed: filename=DIR/log, size=100, ok_up_to=50, ok_up_to_line=25, diff=50',
@@ -153,10 +155,10 @@ describe('--fix', () => {
   });
 
   test.each(['', 'n', 'no', ' y'])('leaves the file unchanged when the answer is "%s"', async (answer) => {
-    const outcome = await check({ log: TORN }, ['--fix'], answer);
+    const outcome = await check({ log: TRUNCATED }, ['--fix'], answer);
     expect(outcome.code).toBe(1);
-    expect(said(outcome).at(-1)).toBe('Continue? [y/N]: Aborting...');
-    expect(outcome.left('log')).toBe(TORN);
+    expect(messages(outcome).at(-1)).toBe('Continue? [y/N]: Aborting...');
+    expect(outcome.contentOf('log')).toBe(TRUNCATED);
   });
 
   // biome-ignore format: a table
@@ -165,33 +167,31 @@ describe('--fix', () => {
     ['a file with an RDB preamble',   handMade('\xfe\x00', ...Array.from({ length: 9 }, longKey)).toString('latin1')],
   ])('does not truncate a valid file when stdout is closed during the check: %s', async (_, head) => {
     const path = join(folder, 'log');
-    const log = Buffer.from(`${head}${GOOD.repeat(50_000)}`, 'latin1');
+    const log = Buffer.from(`${head}${VALID.repeat(50_000)}`, 'latin1');
     writeFileSync(path, log);
-    const nobody = new Terminal(new Nobody(), new Paper(false), {});
+    const terminal = new Terminal(new ClosedPipe(), new FakeStream(false), {});
     const ask = (): Promise<string> => Promise.resolve('y');
-    expect(await checkAof(parseArguments('check-aof', ['--fix', path], {}), nobody, ask)).toBe(1);
+    expect(await checkAof(parseArguments('check-aof', ['--fix', path], {}), terminal, ask)).toBe(1);
     expect(readFileSync(path).equals(log)).toBe(true);
   });
 
   test('reports a gzip file as such and does not truncate it', async () => {
-    const packed = gzipSync(GOOD);
-    const outcome = await check({ log: packed }, ['--fix']);
-    expect(said(outcome).at(-1)).toMatch(
-      /^DIR\/log is packed with gzip\. To unpack it: .* It cannot be repaired/,
-    );
-    expect([outcome.code, outcome.left('log')]).toEqual([1, packed.toString('latin1')]);
+    const compressed = gzipSync(VALID);
+    const outcome = await check({ log: compressed }, ['--fix']);
+    expect(messages(outcome).at(-1)).toMatch(/^DIR\/log is packed with gzip\. To unpack it: .* It cannot be repaired/);
+    expect([outcome.code, outcome.contentOf('log')]).toEqual([1, compressed.toString('latin1')]);
   });
 
   test('does not prompt for a valid file', async () => {
-    expect(said(await check({ log: GOOD }, ['--fix'])).at(-1)).toBe('AOF DIR/log is valid');
+    expect(messages(await check({ log: VALID }, ['--fix'])).at(-1)).toBe('AOF DIR/log is valid');
   });
 });
 
 describe('a manifest', () => {
   test('every file in the manifest is checked', async () => {
-    const outcome = await check({ manifest: MANIFEST, base: GOOD, one: '', two: GOOD });
+    const outcome = await check({ manifest: MANIFEST, base: VALID, one: '', two: VALID });
     expect(outcome.code).toBe(0);
-    expect(said(outcome)).toEqual([
+    expect(messages(outcome)).toEqual([
       'Start checking Multi Part AOF',
       'Start to check BASE AOF (RESP format).',
       'AOF analyzed: filename=base, size=50, ok_up_to=50, ok_up_to_line=13, diff=0',
@@ -205,20 +205,20 @@ describe('a manifest', () => {
   });
 
   test('--fix truncates an incomplete last file', async () => {
-    const outcome = await check({ manifest: MANIFEST, base: GOOD, one: GOOD, two: `${GOOD}*` }, ['--fix']);
+    const outcome = await check({ manifest: MANIFEST, base: VALID, one: VALID, two: `${VALID}*` }, ['--fix']);
     expect(outcome.code).toBe(0);
-    expect(outcome.left('two')).toBe(GOOD);
-    expect(said(outcome).slice(-2)).toEqual([
+    expect(outcome.contentOf('two')).toBe(VALID);
+    expect(messages(outcome).slice(-2)).toEqual([
       'Continue? [y/N]: Successfully truncated AOF two',
       'All AOF files and manifest are valid',
     ]);
   });
 
   test('--fix refuses to truncate any file but the last', async () => {
-    const outcome = await check({ manifest: MANIFEST, base: GOOD, one: `${GOOD}*`, two: GOOD }, ['--fix']);
+    const outcome = await check({ manifest: MANIFEST, base: VALID, one: `${VALID}*`, two: VALID }, ['--fix']);
     expect(outcome.code).toBe(1);
-    expect(outcome.left('one')).toBe(`${GOOD}*`);
-    expect(said(outcome).at(-1)).toBe('Failed to truncate AOF one because it is not the last file');
+    expect(outcome.contentOf('one')).toBe(`${VALID}*`);
+    expect(messages(outcome).at(-1)).toBe('Failed to truncate AOF one because it is not the last file');
   });
 
   test('an invalid manifest line is reported with its line number', async () => {
@@ -235,52 +235,52 @@ describe('a manifest', () => {
 
   test('a manifest is detected by its first non-comment line, not by the word "file" in a value', async () => {
     const outcome = await check({ log: aof('SET k file') });
-    expect(said(outcome)[0]).toBe('Start checking Old-Style AOF');
-    const behindComment = await check({ manifest: `# a comment\n${MANIFEST}`, base: GOOD, one: GOOD, two: GOOD });
-    expect(said(behindComment)[0]).toBe('Start checking Multi Part AOF');
+    expect(messages(outcome)[0]).toBe('Start checking Old-Style AOF');
+    const afterComment = await check({ manifest: `# a comment\n${MANIFEST}`, base: VALID, one: VALID, two: VALID });
+    expect(messages(afterComment)[0]).toBe('Start checking Multi Part AOF');
   });
 });
 
 test('EOF between two lines of a command reports the missing EXEC only inside a transaction', async () => {
-  const outcome = await check({ log: `${GOOD}${aof('MULTI')}*3\r\n` });
-  const at = (GOOD.length + aof('MULTI').length + 4).toString(16).padStart(16);
-  expect(said(outcome)).toContain(`0x${at}: Reached EOF before reading EXEC for MULTI`);
-  expect((await check({ log: `${GOOD}*3\r\n` })).lines.join()).not.toContain('EXEC');
+  const outcome = await check({ log: `${VALID}${aof('MULTI')}*3\r\n` });
+  const at = (VALID.length + aof('MULTI').length + 4).toString(16).padStart(16);
+  expect(messages(outcome)).toContain(`0x${at}: Reached EOF before reading EXEC for MULTI`);
+  expect((await check({ log: `${VALID}*3\r\n` })).lines.join()).not.toContain('EXEC');
 });
 
 describe('--truncate-to-timestamp', () => {
   const until = (seconds: number): string[] => ['--truncate-to-timestamp', String(seconds)];
-  const [second, third] = [STAMPED.indexOf('#TS:200'), STAMPED.indexOf('#TS:300')];
+  const [second, third] = [TIMESTAMPED.indexOf('#TS:200'), TIMESTAMPED.indexOf('#TS:300')];
 
   // biome-ignore format: a table
   test.each<[string, number, number, number, string]>([
-    ['keeps a file with only older commands', 300, 0, STAMPED.length, 'AOF DIR/log is valid'],
+    ['keeps a file with only older commands', 300, 0, TIMESTAMPED.length, 'AOF DIR/log is valid'],
     ['truncates at the first later timestamp', 199, 0, second,         'Successfully truncated AOF DIR/log to timestamp 199'],
     ['keeps commands at the exact timestamp', 200, 0, third,          'Successfully truncated AOF DIR/log to timestamp 200'],
-    ['fails if every command is later', 99,  1, STAMPED.length, 'AOF DIR/log has nothing before timestamp 99, aborting...'],
-  ])('%s', async (_, seconds, code, bytes, words) => {
-    const outcome = await check({ log: STAMPED }, until(seconds));
+    ['fails if every command is later', 99,  1, TIMESTAMPED.length, 'AOF DIR/log has nothing before timestamp 99, aborting...'],
+  ])('%s', async (_, seconds, code, bytes, message) => {
+    const outcome = await check({ log: TIMESTAMPED }, until(seconds));
     expect(outcome.code).toBe(code);
-    expect(outcome.left('log').length).toBe(bytes);
-    expect(said(outcome).at(-1)).toBe(words);
+    expect(outcome.contentOf('log').length).toBe(bytes);
+    expect(messages(outcome).at(-1)).toBe(message);
   });
 
   test('fails on an invalid timestamp annotation', async () => {
-    const outcome = await check({ log: `${GOOD}#TS:x\r\n` }, until(1));
-    expect([outcome.code, said(outcome).at(-1)]).toEqual([1, 'Invalid timestamp annotation']);
+    const outcome = await check({ log: `${VALID}#TS:x\r\n` }, until(1));
+    expect([outcome.code, messages(outcome).at(-1)]).toEqual([1, 'Invalid timestamp annotation']);
   });
 
   test('refuses to truncate any file but the last', async () => {
-    const outcome = await check({ manifest: MANIFEST, base: GOOD, one: STAMPED, two: STAMPED }, until(150));
+    const outcome = await check({ manifest: MANIFEST, base: VALID, one: TIMESTAMPED, two: TIMESTAMPED }, until(150));
     expect(outcome.code).toBe(1);
-    expect(outcome.left('one')).toBe(STAMPED);
-    expect(said(outcome).at(-2)).toBe(
+    expect(outcome.contentOf('one')).toBe(TIMESTAMPED);
+    expect(messages(outcome).at(-2)).toBe(
       `Failed to truncate AOF DIR/one to timestamp 150 to offset ${second} because it is not the last file.`,
     );
   });
 
   test('cannot be combined with --fix', async () => {
-    await expect(check({ log: GOOD }, ['--fix', ...until(1)])).rejects.toThrow(UsageError);
+    await expect(check({ log: VALID }, ['--fix', ...until(1)])).rejects.toThrow(UsageError);
   });
 });
 
@@ -303,8 +303,8 @@ test.each<[Damage, string | null]>([
   [{ why: 'truncated', missing: 'line', found: [13, 0] }, 'Expected \\r\\n, got: 0d00'],
   [{ why: 'truncated', missing: 'line', found: null }, null],
   [{ why: 'no-record', found: 0x68 }, 'AOF log format error'],
-])('formats the AOF error %o', (damage, words) => {
-  const described = describeDamage({ ...damage, at: 31 }, { name: 'log', path: '/log', isInMulti: false });
-  if (damage.why === 'no-record') expect(described).toBe(words);
-  else expect(described).toBe(words === null ? null : `0x              1f: ${words}`);
+])('formats the AOF error %o', (damage, message) => {
+  const described = describeCorruption({ ...damage, at: 31 }, { name: 'log', path: '/log', isInMulti: false });
+  if (damage.why === 'no-record') expect(described).toBe(message);
+  else expect(described).toBe(message === null ? null : `0x              1f: ${message}`);
 });

@@ -11,17 +11,17 @@ import { runDoctor } from '../../src/cli/doctor.js';
 import { ClusterFolder } from '../../src/tools/folder.js';
 import { closeServers, serve } from '../tools/little-server.js';
 import { Terminal } from '../../src/cli/terminal.js';
-import { Paper } from './paper.js';
+import { FakeStream } from './fake-stream.js';
 
 const SEXTET_DIR = join(import.meta.dirname, 'none');
 
 function doctor(environment: NodeJS.ProcessEnv, ...args: readonly string[]): Promise<number> {
-  return doctorOn(new Paper(false), environment, ...args);
+  return doctorOn(new FakeStream(false), environment, ...args);
 }
 
-function doctorOn(paper: Paper, environment: NodeJS.ProcessEnv, ...args: readonly string[]): Promise<number> {
+function doctorOn(stdout: FakeStream, environment: NodeJS.ProcessEnv, ...args: readonly string[]): Promise<number> {
   const told = parseArguments('doctor', args, environment);
-  return runDoctor(told, new Terminal(paper, new Paper(false), {}), import.meta.dirname);
+  return runDoctor(told, new Terminal(stdout, new FakeStream(false), {}), import.meta.dirname);
 }
 
 test.each([
@@ -38,27 +38,27 @@ test('doctor reports a stopped cluster and the command that restarts it', async 
   closeServers();
   const folder = new ClusterFolder(mkdtempSync(join(tmpdir(), 'sextet-down-')));
   folder.prepare({ replicas: 0, members: [{ name: 'node-1', port }] }, [['requirepass', 'secret']]);
-  const paper = new Paper(false);
-  expect(await doctorOn(paper, {}, folder.path)).toBe(1);
-  expect(paper.text).toContain(`the cluster in ${folder.shown} is down: its node is not running`);
-  expect(paper.text).toMatch(/fix: run ".* up --dir .*" to restart it with its data/);
-  expect(paper.text).not.toContain('secret');
+  const stdout = new FakeStream(false);
+  expect(await doctorOn(stdout, {}, folder.path)).toBe(1);
+  expect(stdout.text).toContain(`the cluster in ${folder.shown} is down: its node is not running`);
+  expect(stdout.text).toMatch(/fix: run ".* up --dir .*" to restart it with its data/);
+  expect(stdout.text).not.toContain('secret');
   rmSync(folder.path, { recursive: true });
 });
 
 test('doctor does not print the password when a server echoes it in an AUTH error', async () => {
   const refusal = "-ERR unknown command 'AUTH', with args beginning with: 'joe' 'secret' \r\n";
   const { port } = await serve(() => refusal);
-  const paper = new Paper(false);
-  expect(await doctorOn(paper, {}, `redis://joe:secret@127.0.0.1:${port}`)).toBe(1);
-  expect(paper.text).toContain(`127.0.0.1:${port} refuses to talk: ERR unknown command 'AUTH'`);
-  expect(paper.text).not.toContain('secret');
+  const stdout = new FakeStream(false);
+  expect(await doctorOn(stdout, {}, `redis://joe:secret@127.0.0.1:${port}`)).toBe(1);
+  expect(stdout.text).toContain(`127.0.0.1:${port} refuses to talk: ERR unknown command 'AUTH'`);
+  expect(stdout.text).not.toContain('secret');
   closeServers();
 });
 
 test('doctor escapes terminal control sequences from a server, and preserves them in JSON values', async () => {
   const { port } = await serve(() => '-ERR \x1b[2J\x1b[31m\xc2\x9b\r\n');
-  const [text, json] = [new Paper(true), new Paper(true)];
+  const [text, json] = [new FakeStream(true), new FakeStream(true)];
   await Promise.all([doctorOn(text, {}, `127.0.0.1:${port}`), doctorOn(json, {}, '--json', `127.0.0.1:${port}`)]);
   closeServers();
   expect(text.text).toContain('ERR \\x1b[2J\\x1b[31m\\x9b');

@@ -2,11 +2,11 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { splitArguments } from '../../src/base/quoting.js';
-import { csvKey, jsonKey, printable, printableBytes, shownKey } from '../../src/cli/key-text.js';
+import { csvKey, jsonKey, printable, printableBytes, formatKey } from '../../src/cli/key-text.js';
 import { Terminal } from '../../src/cli/terminal.js';
 import { widthOf } from '../../src/cli/text-width.js';
 import { tries } from '../support/tries.js';
-import { Paper } from './paper.js';
+import { FakeStream } from './fake-stream.js';
 
 const bytes = fc.oneof(
   fc.uint8Array(),
@@ -14,9 +14,9 @@ const bytes = fc.oneof(
   fc.string({ unit: 'grapheme' }).map((text) => new Uint8Array(Buffer.from(text))),
 );
 /** Control characters, bidirectional marks, and zero-width or non-breaking spaces. */
-const ACTS = /[^\P{C}]|[\u2028\u2029\u00a0\u200b-\u200f\u202a-\u202e\u2066-\u2069]/u;
+const UNSAFE = /[^\P{C}]|[\u2028\u2029\u00a0\u200b-\u200f\u202a-\u202e\u2066-\u2069]/u;
 
-const typed = (text: string): Buffer | undefined =>
+const parseAsRedisCli = (text: string): Buffer | undefined =>
   splitArguments(Buffer.from(`"${text.replaceAll('"', '\\"')}"`))?.[0];
 
 test('jsonKey round-trips any key as one line of printable characters', () => {
@@ -25,7 +25,7 @@ test('jsonKey round-trips any key as one line of printable characters', () => {
       const text = `{${jsonKey(key)}}`;
       const { key: name, keyBase64 } = JSON.parse(text);
       expect(Buffer.from(name ?? keyBase64, name === null ? 'base64' : 'utf8')).toEqual(Buffer.from(key));
-      expect(text).not.toMatch(ACTS);
+      expect(text).not.toMatch(UNSAFE);
     }),
     { numRuns: tries(2000) },
   );
@@ -37,9 +37,9 @@ test('csvKey round-trips any key and never starts a spreadsheet formula', () => 
       const cell = csvKey(key);
       const text = cell.slice(1, -1).replaceAll('""', '"');
       expect(cell).toMatch(/^"([^"]|"")*"$/);
-      expect(cell).not.toMatch(ACTS);
+      expect(cell).not.toMatch(UNSAFE);
       expect(text).not.toMatch(/^[=+@＝＋－＠-]/);
-      expect(typed(text)).toEqual(Buffer.from(key));
+      expect(parseAsRedisCli(text)).toEqual(Buffer.from(key));
     }),
     { numRuns: tries(2000) },
   );
@@ -48,9 +48,9 @@ test('csvKey round-trips any key and never starts a spreadsheet formula', () => 
 test('formatKey round-trips any key that is not truncated', () => {
   fc.assert(
     fc.property(bytes, (key) => {
-      const text = shownKey(key, 1000);
-      expect(text).not.toMatch(ACTS);
-      expect(typed(text)).toEqual(Buffer.from(key));
+      const text = formatKey(key, 1000);
+      expect(text).not.toMatch(UNSAFE);
+      expect(parseAsRedisCli(text)).toEqual(Buffer.from(key));
     }),
     { numRuns: tries(2000) },
   );
@@ -69,7 +69,7 @@ test.each<[string, string | number[], string]>([
   ['a lone surrogate',      [0xed, 0xa0, 0x80],        '\\xed\\xa0\\x80'],
   ['an overlong encoding',  [0xe0, 0x81, 0x81],        '\\xe0\\x81\\x81'],
 ])('formatKey handles %s', (_, key, shown) => {
-  expect(shownKey(Buffer.from(key as string), 60)).toBe(shown);
+  expect(formatKey(Buffer.from(key as string), 60)).toBe(shown);
 });
 
 describe('messages that contain names', () => {
@@ -93,12 +93,12 @@ describe('tables', () => {
     ['日本語', 5, '日本…'],
     ['e\u0301'.repeat(9), 4, `${'e\u0301'.repeat(4)}…`],
   ])('formatKey fits %j into %i columns', (key, columns, shown) => {
-    expect(shownKey(Buffer.from(key), columns)).toBe(shown);
+    expect(formatKey(Buffer.from(key), columns)).toBe(shown);
   });
 
   test('columns stay aligned with wide and combining characters', () => {
     const rows = ['ab', '日本', 'é́', '🚀x'].map((name) => [name, '|']);
-    const lines = new Terminal(new Paper(false), new Paper(false), {}).table(['name', 'x'], rows).split('\n');
+    const lines = new Terminal(new FakeStream(false), new FakeStream(false), {}).table(['name', 'x'], rows).split('\n');
     expect(lines.slice(1).map((line) => widthOf(line.slice(0, line.indexOf('|'))))).toEqual([8, 8, 8, 8]);
   });
 });

@@ -6,12 +6,12 @@ import { gzipSync } from 'node:zlib';
 import { afterAll, describe, expect, test } from 'vitest';
 import { parseArguments, UsageError } from '../../src/cli/arguments.js';
 import { runCheckRdb } from '../../src/cli/rdb/check-rdb.js';
-import { walk } from '../../src/cli/file-walk.js';
+import { scanFile } from '../../src/cli/file-scan.js';
 import { runRdb } from '../../src/cli/rdb/rdb.js';
 import { Terminal } from '../../src/cli/terminal.js';
 import { UserError } from '../../src/tools/trouble.js';
 import { goldenFile, handMade } from '../persistence/files.js';
-import { Nobody, Paper } from './paper.js';
+import { ClosedPipe, FakeStream } from './fake-stream.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'rdb-cli-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -20,7 +20,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 async function run(command: 'check-rdb' | 'rdb', bytes: Uint8Array, ...args: string[]) {
   const path = join(folder, 'dump.rdb');
   writeFileSync(path, bytes);
-  const [out, err] = [new Paper(false), new Paper(false)];
+  const [out, err] = [new FakeStream(false), new FakeStream(false)];
   const told = parseArguments(command, [path, ...args], {});
   const code = await (command === 'rdb' ? runRdb : runCheckRdb)(told, new Terminal(out, err, {}));
   return { code, lines: out.text.replaceAll(path, 'FILE').split('\n').slice(0, -1), notes: err.text };
@@ -77,7 +77,7 @@ describe('check-rdb', () => {
     ['an empty file',     Buffer.alloc(0),                  ['[offset 0] Unexpected EOF reading RDB file', 'start']],
     ['a wrong signature', Buffer.from('RUBIS0010 and more'), ['[offset 0] Wrong signature trying to load DB from file', 'start']],
     ['a later version',   Buffer.from('REDIS0099'),         ["[offset 0] Can't handle RDB format version 99", 'start']],
-    ['a wrong checksum',  turned(seven, seven.length - 1),  [`[offset ${seven.length - 8}] RDB CRC error`, 'check-sum']],
+    ['a wrong checksum',  flipBit(seven, seven.length - 1),  [`[offset ${seven.length - 8}] RDB CRC error`, 'check-sum']],
     ['a corrupt value',   handMade([16, 2, 10, 98, 1, 2]),  ["[offset 15] Hash listpack integrity check failed. (key '\\nb' in DB 0, type 16)", 'read-object-value']],
   ])('reports %s', async (_, bytes, [damage, doing]) => {
     const { code, lines } = await run('check-rdb', bytes);
@@ -115,7 +115,7 @@ describe('a gzip-compressed file', () => {
 
   test.each<[string, Uint8Array]>([
     ['truncated', gzipSync(seven).subarray(0, 3000)],
-    ['a bit is flipped', turned(gzipSync(seven), 3000)],
+    ['a bit is flipped', flipBit(gzipSync(seven), 3000)],
   ])('is reported as corrupt, with an offset, if %s', async (_, bytes) => {
     const { code, lines } = await run('check-rdb', bytes);
     expect([code, lines.join('\n')]).toEqual([
@@ -185,7 +185,10 @@ describe('rdb', () => {
 
   test('--stats prints the totals, all sections and the largest keys', async () => {
     const { code, lines } = await run('rdb', seven, '--top', '2');
-    expect([code, lines[0]]).toEqual([0, '26 keys, 19035 bytes in the file, 73232 bytes in memory; 3 with a TTL, 0 already expired']);
+    expect([code, lines[0]]).toEqual([
+      0,
+      '26 keys, 19035 bytes in the file, 73232 bytes in memory; 3 with a TTL, 0 already expired',
+    ]);
     expect(lines.filter((line) => !line.startsWith(' ') && line !== '').slice(1)).toEqual([
       'about 108270 bytes in redis-server 7.0, including its hash tables',
       'Largest keys',
@@ -219,28 +222,28 @@ describe('rdb', () => {
   });
 
   test('a corrupt file is listed up to the corruption', async () => {
-    const { code, lines, notes } = await run('rdb', seven.subarray(0, 5000), '--json');
+    const { code, lines, notes: stderr } = await run('rdb', seven.subarray(0, 5000), '--json');
     expect([code, lines.length]).toEqual([1, 11]);
-    expect(notes).toContain('corrupt at offset 5000: Unexpected EOF reading RDB file');
+    expect(stderr).toContain('corrupt at offset 5000: Unexpected EOF reading RDB file');
   });
 
   test('a file of another format is identified and not reported as corrupt', async () => {
-    const { code, notes } = await run('rdb', Buffer.from('*1\r\n$4\r\nPING\r\n'), '--csv');
+    const { code, notes: stderr } = await run('rdb', Buffer.from('*1\r\n$4\r\nPING\r\n'), '--csv');
     expect(code).toBe(1);
-    expect(notes).toContain('is an append-only file, no dump: "sextet check-aof" reads it');
+    expect(stderr).toContain('is an append-only file, no dump: "sextet check-aof" reads it');
     expect((await run('rdb', Buffer.alloc(0))).notes).toContain('is empty: where it was saved or copied');
-    expect((await run('rdb', Buffer.from('GIF89a and pixels'))).notes).toContain(
-      'does not start with REDIS or VALKEY',
-    );
+    expect((await run('rdb', Buffer.from('GIF89a and pixels'))).notes).toContain('does not start with REDIS or VALKEY');
   });
 
   test('rejects conflicting formats, a wrong number of arguments and a missing file', async () => {
     await expect(run('rdb', seven, '--json', '--csv')).rejects.toThrow(UsageError);
     await expect(run('rdb', seven, 'other.rdb')).rejects.toThrow('expected one file');
     const nowhere = parseArguments('rdb', [join(folder, 'nowhere.rdb')], {});
-    await expect(runRdb(nowhere, new Terminal(new Paper(false), new Paper(false), {}))).rejects.toThrow(UserError);
+    await expect(runRdb(nowhere, new Terminal(new FakeStream(false), new FakeStream(false), {}))).rejects.toThrow(
+      UserError,
+    );
     await expect(
-      runRdb(parseArguments('rdb', [], {}), new Terminal(new Paper(false), new Paper(false), {})),
+      runRdb(parseArguments('rdb', [], {}), new Terminal(new FakeStream(false), new FakeStream(false), {})),
     ).rejects.toThrow('missing file argument');
   });
 });
@@ -254,15 +257,15 @@ test('scanFile stops and closes the file when stdout is closed', async () => {
     },
     close: () => void seen.push('close'),
   };
-  const terminal = new Terminal(new Nobody(), new Paper(false), {});
-  expect(terminal.isGone).toBe(false);
-  terminal.say('a line');
-  expect(await walk(steps, terminal)).toBe(false);
+  const terminal = new Terminal(new ClosedPipe(), new FakeStream(false), {});
+  expect(terminal.isStdoutClosed).toBe(false);
+  terminal.print('a line');
+  expect(await scanFile(steps, terminal)).toBe(false);
   expect(seen).toEqual(['step', 'close']);
 });
 
-function turned(bytes: Uint8Array, at: number): Uint8Array {
-  const spoilt = Uint8Array.from(bytes);
-  spoilt[at] = (spoilt[at] ?? 0) ^ 1;
-  return spoilt;
+function flipBit(bytes: Uint8Array, at: number): Uint8Array {
+  const corrupt = Uint8Array.from(bytes);
+  corrupt[at] = (corrupt[at] ?? 0) ^ 1;
+  return corrupt;
 }

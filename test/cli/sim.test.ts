@@ -8,7 +8,7 @@ import { LESSONS } from '../../src/sim/lessons/table.js';
 import { linkOf } from '../../src/sim/playback/link.js';
 import type { Plot } from '../../src/sim/playback/terms.js';
 import { Terminal } from '../../src/cli/terminal.js';
-import { Nobody, Paper } from './paper.js';
+import { ClosedPipe, FakeStream } from './fake-stream.js';
 
 const GROUND: Plot = {
   seed: 7,
@@ -22,7 +22,7 @@ const GROUND: Plot = {
 };
 
 async function sim(...args: string[]) {
-  const [out, err] = [new Paper(false), new Paper(false)];
+  const [out, err] = [new FakeStream(false), new FakeStream(false)];
   const code = await runSim(parseArguments('sim', args, {}), new Terminal(out, err, {}));
   return { code, text: out.text, notes: err.text };
 }
@@ -43,8 +43,8 @@ describe('sim', () => {
   });
 
   test('no simulation starts after stdout is closed', async () => {
-    const terminal = new Terminal(new Nobody(), new Paper(false), {});
-    terminal.say('gone');
+    const terminal = new Terminal(new ClosedPipe(), new FakeStream(false), {});
+    terminal.print('gone');
     expect(await runSim(parseArguments('sim', ['--seeds', '4294967295'], {}), terminal)).toBe(0);
   });
 

@@ -1,9 +1,9 @@
 /** Tests tables, colors and progress output on a TTY and in a pipe. */
 import { expect, test } from 'vitest';
-import { clusterTable } from '../../src/cli/cluster-table.js';
-import { Terminal, wantsColour } from '../../src/cli/terminal.js';
+import { clusterTable } from '../../src/cli/cluster/cluster-table.js';
+import { Terminal, shouldUseColor } from '../../src/cli/terminal.js';
 import { parseView } from '../../src/tools/topology.js';
-import { Paper } from './paper.js';
+import { FakeStream } from './fake-stream.js';
 
 const [A, B, C] = ['a', 'b', 'c'].map((letter) => letter.repeat(40)) as [string, string, string];
 const view = parseView(
@@ -20,9 +20,9 @@ const shown = [A, B, C].map((id, i) => ({
 }));
 
 test('clusterTable sorts by slot, puts replicas under their primary and unreachable nodes last', () => {
-  const terminal = new Terminal(new Paper(false), new Paper(false), {});
-  const silent = { member: { name: 'node-4', port: 7003 }, pid: null, line: null };
-  expect(`\n${clusterTable(terminal, [silent, ...shown])}\n`).toBe(`
+  const terminal = new Terminal(new FakeStream(false), new FakeStream(false), {});
+  const unreachable = { member: { name: 'node-4', port: 7003 }, pid: null, line: null };
+  expect(`\n${clusterTable(terminal, [unreachable, ...shown])}\n`).toBe(`
   node    address         role               slots           id        pid
   node-3  127.0.0.1:7002  primary            0-100 200-8191  cccccccc  102
   node-2  127.0.0.1:7001  replica of node-3                  bbbbbbbb  101
@@ -32,9 +32,9 @@ test('clusterTable sorts by slot, puts replicas under their primary and unreacha
 });
 
 test('colors do not affect column alignment', () => {
-  const plain = new Terminal(new Paper(false), new Paper(false), {});
-  const colourful = new Terminal(new Paper(true), new Paper(false), {});
-  const painted = clusterTable(colourful, shown);
+  const plain = new Terminal(new FakeStream(false), new FakeStream(false), {});
+  const colored = new Terminal(new FakeStream(true), new FakeStream(false), {});
+  const painted = clusterTable(colored, shown);
   expect(painted).not.toBe(clusterTable(plain, shown));
   const lines = painted.replaceAll(/\x1b\[\d+m/g, '').split('\n');
   expect(lines.map((line) => line.trimEnd())).toEqual(clusterTable(plain, shown).split('\n'));
@@ -48,12 +48,12 @@ test.each<[string, boolean, NodeJS.ProcessEnv, boolean]>([
   ['a pipe and FORCE_COLOR', false, { FORCE_COLOR: '1' }, true],
   ['a terminal and FORCE_COLOR=0', true, { FORCE_COLOR: '0' }, false],
 ])('color detection: %s', (_, isTTY, environment, expected) => {
-  expect(wantsColour(new Paper(isTTY), environment)).toBe(expected);
+  expect(shouldUseColor(new FakeStream(isTTY), environment)).toBe(expected);
 });
 
 test('progress in a pipe prints one line per step, without the changing details', () => {
-  const err = new Paper(false);
-  const progress = new Terminal(new Paper(false), err, {}).progress();
+  const err = new FakeStream(false);
+  const progress = new Terminal(new FakeStream(false), err, {}).progress();
   progress.step('starting 6 nodes');
   progress.step('waiting: 7000');
   progress.step('waiting: 7001');
@@ -63,8 +63,8 @@ test('progress in a pipe prints one line per step, without the changing details'
 });
 
 test('progress on a TTY erases the spinner at the end and keeps notes', () => {
-  const err = new Paper(true);
-  const progress = new Terminal(new Paper(false), err, {}).progress();
+  const err = new FakeStream(true);
+  const progress = new Terminal(new FakeStream(false), err, {}).progress();
   progress.step('starting');
   progress.note('Port 7000 is taken.');
   progress.done();
@@ -73,16 +73,16 @@ test('progress on a TTY erases the spinner at the end and keeps notes', () => {
 });
 
 test.each([false, true])('control characters are escaped in all output (color: %s)', (isTTY) => {
-  const paper = new Paper(isTTY);
-  const terminal = new Terminal(paper, paper, {});
+  const stdout = new FakeStream(isTTY);
+  const terminal = new Terminal(stdout, stdout, {});
   const text = 'é\x1b]0;title\x07\r\x9b';
   const progress = terminal.progress();
   progress.step(text);
   progress.done();
-  terminal.say(terminal.paint('red', text));
-  terminal.note(text);
+  terminal.print(terminal.paint('red', text));
+  terminal.printError(text);
   terminal.redraw(text);
   const shown = 'é\\x1b]0;title\\x07\\x0d\\u009b';
-  expect(paper.text.split(shown)).toHaveLength(5);
-  expect(paper.text).toContain(isTTY ? `\x1b[31m${shown}\x1b[39m\n` : `${shown}\n`);
+  expect(stdout.text.split(shown)).toHaveLength(5);
+  expect(stdout.text).toContain(isTTY ? `\x1b[31m${shown}\x1b[39m\n` : `${shown}\n`);
 });

@@ -20,18 +20,18 @@ export interface SixProcesses {
 
 /** `settings` are added to the redis.conf that `sextet up` writes. */
 export async function startSixProcesses(...settings: readonly Setting[]): Promise<SixProcesses> {
-  const above = mkdtempSync(join(tmpdir(), 'sextet-six-'));
-  const folder = new ClusterFolder(join(above, 'data'));
+  const tempDir = mkdtempSync(join(tmpdir(), 'sextet-six-'));
+  const folder = new ClusterFolder(join(tempDir, 'data'));
   const server = serverCommand(ROOT, {});
-  const wishes = { nodes: 6, replicas: 1, port: startAnywhere(Math.random()), settings, server };
-  const cluster = await bringUp(folder, wishes, QUIET, new AbortController().signal);
+  const options = { nodes: 6, replicas: 1, port: startAnywhere(Math.random()), settings, server };
+  const cluster = await bringUp(folder, options, QUIET, new AbortController().signal);
   return {
     cluster,
     ports: cluster.processes.map(({ member }) => member.port),
     async stop() {
-      const byForce = await cluster.stop();
-      rmSync(above, { recursive: true, force: true });
-      if (byForce.length > 0) throw new Error(`These nodes had to be killed: ${byForce.join(', ')}`);
+      const killed = await cluster.stop();
+      rmSync(tempDir, { recursive: true, force: true });
+      if (killed.length > 0) throw new Error(`These nodes had to be killed: ${killed.join(', ')}`);
     },
   };
 }

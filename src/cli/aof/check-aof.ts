@@ -18,18 +18,18 @@ import {
   sizeOf,
 } from '../../tools/aof-file.js';
 import { type CliOptions, UsageError } from '../arguments.js';
-import { sayRdb } from '../rdb/check-rdb.js';
-import { fileOf, walk } from '../file-walk.js';
+import { checkRdbFile } from '../rdb/check-rdb.js';
+import { fileArgument, scanFile } from '../file-scan.js';
 import { printable } from '../key-text.js';
 import type { Terminal } from '../terminal.js';
-import { AofTally } from './aof-tally.js';
-import { describeDamage } from './aof-words.js';
+import { AofStats } from './aof-stats.js';
+import { describeCorruption } from './aof-messages.js';
 
 /** Prompts the user and returns the line entered, or an empty string if stdin is closed. */
-type Ask = (question: string) => Promise<string>;
+type Prompt = (question: string) => Promise<string>;
 
 /** The result of checking one file. For `failed`, the reason has already been printed. */
-type Verdict = 'sound' | 'empty' | 'cut' | 'cut-to-timestamp' | 'failed';
+type CheckResult = 'sound' | 'empty' | 'cut' | 'cut-to-timestamp' | 'failed';
 
 interface Part {
   /** The name to use in messages. */
@@ -39,20 +39,21 @@ interface Part {
 }
 
 export function runCheckAof(told: CliOptions, terminal: Terminal): Promise<number> {
-  return checkAof(told, terminal, askAtTerminal);
+  return checkAof(told, terminal, promptOnStdin);
 }
 
-export async function checkAof(told: CliOptions, terminal: Terminal, ask: Ask): Promise<number> {
-  const path = fileOf(told);
-  if (told.fix && told.until !== null) throw new UsageError('--fix and --truncate-to-timestamp cannot be used together');
-  const check = new Check(terminal, ask, told.fix, told.until);
-  const isSound = kindOfFile(path) === 'manifest' ? await check.manifest(path) : await check.oldStyle(path);
-  const table = check.tally.table(terminal);
-  if (table !== null) terminal.say(`\n${table}`);
-  return isSound ? 0 : 1;
+export async function checkAof(told: CliOptions, terminal: Terminal, prompt: Prompt): Promise<number> {
+  const path = fileArgument(told);
+  if (told.fix && told.until !== null)
+    throw new UsageError('--fix and --truncate-to-timestamp cannot be used together');
+  const check = new AofChecker(terminal, prompt, told.fix, told.until);
+  const isValid = kindOfFile(path) === 'manifest' ? await check.manifest(path) : await check.singleFile(path);
+  const table = check.stats.table(terminal);
+  if (table !== null) terminal.print(`\n${table}`);
+  return isValid ? 0 : 1;
 }
 
-async function askAtTerminal(question: string): Promise<string> {
+async function promptOnStdin(question: string): Promise<string> {
   process.stdout.write(question);
   const lines = createInterface({ input: process.stdin });
   for await (const line of lines) return line;
@@ -60,116 +61,119 @@ async function askAtTerminal(question: string): Promise<string> {
 }
 
 /** The offset of a timestamp annotation that is past the limit or cannot be parsed. */
-interface Cut {
+interface TruncationPoint {
   readonly at: number;
   readonly why: 'later' | 'unreadable';
 }
 
-class Check {
-  readonly tally = new AofTally();
+class AofChecker {
+  readonly stats = new AofStats();
 
   constructor(
     private readonly terminal: Terminal,
-    private readonly ask: Ask,
-    private readonly fixes: boolean,
+    private readonly prompt: Prompt,
+    private readonly shouldFix: boolean,
     /** The value of --truncate-to-timestamp: the latest Unix time to keep, in seconds. */
     private readonly until: number | null,
   ) {}
 
-  private say(text: string): void {
-    this.terminal.say(printable(text));
+  private print(text: string): void {
+    this.terminal.print(printable(text));
   }
 
   async manifest(path: string): Promise<boolean> {
-    this.say('Start checking Multi Part AOF');
+    this.print('Start checking Multi Part AOF');
     const found = readManifest(path);
     if (!found.ok) {
-      for (const line of describeTrouble(found.trouble)) this.terminal.say(line.split('\n').map(printable).join('\n'));
+      for (const line of describeTrouble(found.trouble))
+        this.terminal.print(line.split('\n').map(printable).join('\n'));
       return false;
     }
     if (!(await this.parts(found.manifest, dirname(path)))) return false;
-    this.say('All AOF files and manifest are valid');
+    this.print('All AOF files and manifest are valid');
     return true;
   }
 
-  private async parts({ base, incrs }: Manifest, folder: string): Promise<boolean> {
+  private async parts({ base, incrs }: Manifest, dir: string): Promise<boolean> {
     const last = incrs.at(-1) ?? base;
     const partOf = (part: ManifestPart): Part => {
       const name = Buffer.from(part.name, 'latin1').toString('utf8');
-      return { name, path: join(folder, name), isLast: part === last };
+      return { name, path: join(dir, name), isLast: part === last };
     };
     if (base !== null && !(await this.base(partOf(base)))) return false;
-    if (incrs.length > 0) this.say('Start to check INCR files.');
+    if (incrs.length > 0) this.print('Start to check INCR files.');
     for (const incr of incrs) {
       const part = partOf(incr);
-      if (!this.tell(`INCR AOF ${part.name}`, part.name, await this.one(part, 'commands'))) return false;
+      if (!this.report(`INCR AOF ${part.name}`, part.name, await this.checkFile(part, 'commands'))) return false;
     }
     return true;
   }
 
   private async base(part: Part): Promise<boolean> {
     const form = kindOfFile(part.path) === 'rdb' ? 'rdb' : 'commands';
-    this.say(`Start to check BASE AOF (${form === 'rdb' ? 'RDB' : 'RESP'} format).`);
-    return this.tell(`BASE AOF ${part.name}`, part.name, await this.one(part, form));
+    this.print(`Start to check BASE AOF (${form === 'rdb' ? 'RDB' : 'RESP'} format).`);
+    return this.report(`BASE AOF ${part.name}`, part.name, await this.checkFile(part, form));
   }
 
   /** Checks a single-file AOF, the format used before Redis 7.0. */
-  async oldStyle(path: string): Promise<boolean> {
-    this.say('Start checking Old-Style AOF');
+  async singleFile(path: string): Promise<boolean> {
+    this.print('Start checking Old-Style AOF');
     const form = kindOfFile(path) === 'rdb' ? 'rdb' : 'commands';
-    return this.tell(`AOF ${path}`, path, await this.one({ name: path, path, isLast: true }, form));
+    return this.report(`AOF ${path}`, path, await this.checkFile({ name: path, path, isLast: true }, form));
   }
 
-  private tell(title: string, name: string, verdict: Verdict): boolean {
-    if (verdict === 'sound') this.say(`${title} is valid`);
-    else if (verdict === 'empty') this.say(`${title} is empty`);
-    else if (verdict === 'cut') this.say(`Successfully truncated AOF ${name}`);
-    else if (verdict === 'cut-to-timestamp') this.say(`Successfully truncated AOF ${name} to timestamp ${this.until}`);
-    return verdict !== 'failed';
+  private report(title: string, name: string, result: CheckResult): boolean {
+    if (result === 'sound') this.print(`${title} is valid`);
+    else if (result === 'empty') this.print(`${title} is empty`);
+    else if (result === 'cut') this.print(`Successfully truncated AOF ${name}`);
+    else if (result === 'cut-to-timestamp') this.print(`Successfully truncated AOF ${name} to timestamp ${this.until}`);
+    return result !== 'failed';
   }
 
-  private async one(part: Part, form: 'rdb' | 'commands'): Promise<Verdict> {
+  private async checkFile(part: Part, form: 'rdb' | 'commands'): Promise<CheckResult> {
     if (sizeOf(part.path) === 0) return 'empty';
     let offset = 0;
     if (form === 'rdb') {
-      const rdb = await sayRdb(part.path, this.terminal);
+      const rdb = await checkRdbFile(part.path, this.terminal);
       if (rdb === null) return 'failed';
       if (rdb.damage !== null) return this.failed('RDB preamble of AOF file is not sane, aborting.');
-      this.say('RDB preamble is OK, proceeding with AOF tail...');
+      this.print('RDB preamble is OK, proceeding with AOF tail...');
       offset = rdb.endsAt;
     }
     return this.commands(part, offset);
   }
 
-  private async commands(part: Part, offset: number): Promise<Verdict> {
-    this.tally.begin(basename(part.path));
-    let cut: Cut | null = null;
+  private async commands(part: Part, offset: number): Promise<CheckResult> {
+    this.stats.begin(basename(part.path));
+    let cut: TruncationPoint | null = null;
     const file: AofFile = new AofFile(part.path, offset, {
-      command: (request, bytes) => cut === null && this.tally.add(request, bytes),
+      command: (request, bytes) => cut === null && this.stats.add(request, bytes),
       annotation: (text, at) => {
-        cut ??= this.cutAt(text, at);
+        cut ??= this.truncationPointAt(text, at);
         if (cut !== null) file.close();
       },
     });
-    const isWhole = await walk(file, this.terminal);
-    if (cut !== null) return this.cutToTimestamp(part, cut);
-    return isWhole ? this.judge(part, file) : 'failed'; // never truncate a file that was only partly read
+    const isComplete = await scanFile(file, this.terminal);
+    if (cut !== null) return this.truncateToTimestamp(part, cut);
+    return isComplete ? this.analyze(part, file) : 'failed'; // never truncate a file that was only partly read
   }
 
   /** Returns where to truncate the file, or null if the commands after this annotation are kept. */
-  private cutAt(text: string, at: number): Cut | null {
+  private truncationPointAt(text: string, at: number): TruncationPoint | null {
     if (this.until === null || !text.startsWith('#TS:')) return null;
     const seconds = /^#TS:\s*([+-]?\d+)\r$/.exec(text)?.[1];
     if (seconds === undefined) return { at, why: 'unreadable' };
     return Number(seconds) > this.until ? { at, why: 'later' } : null;
   }
 
-  private cutToTimestamp({ path, isLast }: Part, { at, why }: Cut): Verdict {
+  private truncateToTimestamp({ path, isLast }: Part, { at, why }: TruncationPoint): CheckResult {
     const until = this.until ?? 0;
     if (why === 'unreadable') return this.failed('Invalid timestamp annotation');
     if (at === 0) return this.failed(`AOF ${path} has nothing before timestamp ${until}, aborting...`);
     if (!isLast) {
-      this.say(`Failed to truncate AOF ${path} to timestamp ${until} to offset ${at} because it is not the last file.`);
+      this.print(
+        `Failed to truncate AOF ${path} to timestamp ${until} to offset ${at} because it is not the last file.`,
+      );
       return this.failed(
         'If you insist, please delete all files after this file according to the manifest file and delete the ' +
           'corresponding records in manifest file manually. Then re-run redis-check-aof.',
@@ -179,37 +183,37 @@ class Check {
     return 'cut-to-timestamp';
   }
 
-  private async judge(part: Part, file: AofFile): Promise<Verdict> {
+  private async analyze(part: Part, file: AofFile): Promise<CheckResult> {
     const { bytes, damage, lineNumber, soundUpTo } = file;
-    const words = damage === null ? null : describeDamage(damage, { ...part, isInMulti: file.isInMulti });
-    if (words !== null) this.say(words);
+    const message = damage === null ? null : describeCorruption(damage, { ...part, isInMulti: file.isInMulti });
+    if (message !== null) this.print(message);
     const lost = bytes - soundUpTo;
     if (lost === 0 && this.until !== null) {
-      this.say(`Truncate nothing in AOF ${part.name} to timestamp ${this.until}`);
+      this.print(`Truncate nothing in AOF ${part.name} to timestamp ${this.until}`);
       return 'sound';
     }
-    const facts = `size=${bytes}, ok_up_to=${soundUpTo}, ok_up_to_line=${lineNumber}, diff=${lost}`;
-    this.say(`AOF analyzed: filename=${part.name}, ${facts}`);
+    const summary = `size=${bytes}, ok_up_to=${soundUpTo}, ok_up_to_line=${lineNumber}, diff=${lost}`;
+    this.print(`AOF analyzed: filename=${part.name}, ${summary}`);
     if (lost === 0) return 'sound';
     const other = soundUpTo === 0 ? otherKindOf(part.path) : null;
     // --fix would truncate a file of another format to zero bytes.
     if (other !== null) return this.failed(`${other} It cannot be repaired.`);
-    if (this.fixes) return this.fix(part, bytes, soundUpTo);
+    if (this.shouldFix) return this.fix(part, bytes, soundUpTo);
     return this.failed(`AOF ${part.name} is not valid. Use the --fix option to try fixing it.`);
   }
 
-  private async fix({ name, path, isLast }: Part, bytes: number, soundUpTo: number): Promise<Verdict> {
+  private async fix({ name, path, isLast }: Part, bytes: number, soundUpTo: number): Promise<CheckResult> {
     if (!isLast) return this.failed(`Failed to truncate AOF ${name} because it is not the last file`);
     const lost = bytes - soundUpTo;
-    this.say(`This will shrink the AOF ${name} from ${bytes} bytes, with ${lost} bytes, to ${soundUpTo} bytes`);
-    const answer = await this.ask('Continue? [y/N]: ');
+    this.print(`This will shrink the AOF ${name} from ${bytes} bytes, with ${lost} bytes, to ${soundUpTo} bytes`);
+    const answer = await this.prompt('Continue? [y/N]: ');
     if (!/^y/i.test(answer)) return this.failed('Aborting...');
     cutFile(path, soundUpTo);
     return 'cut';
   }
 
-  private failed(text: string): Verdict {
-    this.say(text);
+  private failed(text: string): CheckResult {
+    this.print(text);
     return 'failed';
   }
 }

@@ -7,16 +7,16 @@ import { readFileSync } from 'node:fs';
 const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGBREAK'] as const;
 /** npm forwards a Ctrl-C that the terminal has already delivered. Signals this close together count as one. */
 const SAME_KEYPRESS_MS = 500;
-const LOOK_AT_PARENT_MS = 500;
+const PARENT_POLL_MS = 500;
 
 /** The first signal aborts the returned controller for a graceful stop. A second signal exits immediately. */
 export function catchStopSignals(): AbortController {
   const controller = new AbortController();
-  let askedAt = 0;
+  let firstSignalAt = 0;
   const onSignal = () => {
     const now = performance.now();
-    if (controller.signal.aborted && now - askedAt > SAME_KEYPRESS_MS) process.exit(1);
-    if (!controller.signal.aborted) askedAt = now;
+    if (controller.signal.aborted && now - firstSignalAt > SAME_KEYPRESS_MS) process.exit(1);
+    if (!controller.signal.aborted) firstSignalAt = now;
     controller.abort();
   };
   for (const signal of STOP_SIGNALS) process.on(signal, onSignal);
@@ -24,14 +24,14 @@ export function catchStopSignals(): AbortController {
 }
 
 /** Calls `callback` when the parent process has exited. */
-export function whenParentGoes(callBack: () => void): void {
-  const before = parents();
+export function onParentExit(callback: () => void): void {
+  const before = watchedAncestors();
   if (before.length === 0) return; // the parent has already exited, so this process runs in the background
   const timer = setInterval(() => {
-    if (parents().join() === before.join()) return;
+    if (watchedAncestors().join() === before.join()) return;
     clearInterval(timer);
-    callBack();
-  }, LOOK_AT_PARENT_MS);
+    callback();
+  }, PARENT_POLL_MS);
   timer.unref();
 }
 
@@ -43,21 +43,21 @@ export function whenParentGoes(callBack: () => void): void {
  *     shell       ─▶ npm ─▶ sh ─▶ sextet      npm and sh, so that `npx sextet up &` outlives its script
  *     any process ─▶ sextet                   that process
  */
-function parents(): number[] {
+function watchedAncestors(): number[] {
   const found: number[] = [];
-  const links = process.env.npm_command === undefined ? 1 : LINKS_UNDER_NPM;
-  for (let pid = process.ppid; pid > FIRST_PROCESS && found.length < links; pid = lookUp(pid).parent) {
-    if (found.length === LINKS_UNDER_NPM - 1 && SHELL.test(lookUp(pid).name)) break;
+  const depth = process.env.npm_command === undefined ? 1 : DEPTH_UNDER_NPM;
+  for (let pid = process.ppid; pid > INIT_PID && found.length < depth; pid = readProcStat(pid).parent) {
+    if (found.length === DEPTH_UNDER_NPM - 1 && SHELL.test(readProcStat(pid).name)) break;
     found.push(pid);
   }
   return found;
 }
 
-const FIRST_PROCESS = 1;
-const LINKS_UNDER_NPM = 3;
+const INIT_PID = 1;
+const DEPTH_UNDER_NPM = 3;
 const SHELL = /^(ba|da|z|k|fi|a)?sh$/;
 
-function lookUp(pid: number): { name: string; parent: number } {
+function readProcStat(pid: number): { name: string; parent: number } {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
     const end = stat.lastIndexOf(')');

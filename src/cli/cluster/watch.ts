@@ -7,49 +7,53 @@
  */
 import { formatRanges, SLOT_COUNT } from '../../tools/plan.js';
 import { pause } from '../../tools/wait.js';
-import { nameOf, type Shown } from '../cluster-table.js';
+import { nameOf, type NodeRow } from './cluster-table.js';
 import type { Status } from '../status.js';
 import type { Terminal } from '../terminal.js';
 import { catchStopSignals } from './stop-request.js';
 
-export interface Views {
-  whole(status: Status): string;
+export interface StatusFormatters {
+  full(status: Status): string;
   /** Null without --json. */
   readonly json: ((status: Status) => string) | null;
 }
 
-const LOOK_EVERY_MS = 500;
+const POLL_MS = 500;
 
 /** Shows the status until Ctrl-C, and returns the last status. */
-export async function watch(look: () => Promise<Status>, terminal: Terminal, views: Views): Promise<Status> {
+export async function watch(
+  getStatus: () => Promise<Status>,
+  terminal: Terminal,
+  formatters: StatusFormatters,
+): Promise<Status> {
   const { signal } = catchStopSignals();
   const aborted = new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }));
-  const isLive = terminal.isLive && views.json === null;
+  const redraws = terminal.isTTY && formatters.json === null;
   let before: Status | null = null;
   let shown = '';
-  let last = await look(); // throws before the screen is switched if there is no cluster
-  if (isLive) terminal.openScreen();
+  let last = await getStatus(); // throws before the screen is switched if there is no cluster
+  if (redraws) terminal.openScreen();
   try {
-    while (!signal.aborted && !terminal.isGone) {
-      const text = views.json?.(last) ?? views.whole(last);
+    while (!signal.aborted && !terminal.isStdoutClosed) {
+      const text = formatters.json?.(last) ?? formatters.full(last);
       if (text !== shown) {
-        if (isLive) terminal.redraw(`${text}\n\n  Press Ctrl-C to stop watching. The nodes keep running.`);
-        else terminal.say(views.json ? text : changesIn(last, before).join('\n'));
+        if (redraws) terminal.redraw(`${text}\n\n  Press Ctrl-C to stop watching. The nodes keep running.`);
+        else terminal.print(formatters.json ? text : changedLines(last, before).join('\n'));
         shown = text;
         before = last;
       }
-      await Promise.race([pause(LOOK_EVERY_MS), aborted]);
-      if (!signal.aborted) last = await look();
+      await Promise.race([pause(POLL_MS), aborted]);
+      if (!signal.aborted) last = await getStatus();
     }
   } finally {
-    if (isLive) terminal.closeScreen();
+    if (redraws) terminal.closeScreen();
   }
-  if (isLive) terminal.say(views.whole(last));
+  if (redraws) terminal.print(formatters.full(last));
   return last;
 }
 
 /** Returns the status lines that differ from `before`, each with a timestamp. Returns all lines if `before` is null. */
-export function changesIn(status: Status, before: Status | null): string[] {
+export function changedLines(status: Status, before: Status | null): string[] {
   const nodes = linesOf(status);
   const earlier = before === null ? [] : linesOf(before);
   const time = new Date().toTimeString().slice(0, 8);
@@ -58,14 +62,14 @@ export function changesIn(status: Status, before: Status | null): string[] {
 
 function linesOf(status: Status): string[] {
   const head = `${status.dir}: ${status.state}, ${status.slotsCovered} of ${SLOT_COUNT} slots are served`;
-  const silent = status.nodes.filter(({ line }) => line === null).map(({ member }) => `${member.name} `);
-  const others = status.problems.filter((problem) => !silent.some((name) => problem.startsWith(name)));
+  const unreachable = status.nodes.filter(({ line }) => line === null).map(({ member }) => `${member.name} `);
+  const others = status.problems.filter((problem) => !unreachable.some((name) => problem.startsWith(name)));
   return [head, ...status.nodes.map((node) => describe(node, status.nodes)), ...others];
 }
 
-function describe({ member, line }: Shown, all: readonly Shown[]): string {
-  const who = `${member.name} on port ${member.port}:`;
-  if (line === null) return `${who} unreachable`;
-  if (line.role === 'replica') return `${who} replica of ${nameOf(line.primaryId, all)}`;
-  return `${who} primary of ${line.slots.length === 0 ? 'no slots' : formatRanges(line.slots)}`;
+function describe({ member, line }: NodeRow, all: readonly NodeRow[]): string {
+  const label = `${member.name} on port ${member.port}:`;
+  if (line === null) return `${label} unreachable`;
+  if (line.role === 'replica') return `${label} replica of ${nameOf(line.primaryId, all)}`;
+  return `${label} primary of ${line.slots.length === 0 ? 'no slots' : formatRanges(line.slots)}`;
 }

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 
 /** Returns the command that opens a URL, or null if there is no display. */
-export function openerOf(platform: NodeJS.Platform, environment: NodeJS.ProcessEnv): readonly string[] | null {
+export function browserCommand(platform: NodeJS.Platform, environment: NodeJS.ProcessEnv): readonly string[] | null {
   if (platform === 'darwin') return ['open'];
   if (platform === 'win32') return ['rundll32', 'url.dll,FileProtocolHandler'];
   // Without a display, xdg-open would start a text-mode browser in this terminal.
@@ -10,7 +10,7 @@ export function openerOf(platform: NodeJS.Platform, environment: NodeJS.ProcessE
 }
 
 export function openBrowser(address: string): void {
-  const [program, ...args] = openerOf(process.platform, process.env) ?? [];
+  const [program, ...args] = browserCommand(process.platform, process.env) ?? [];
   if (program === undefined) return;
   const opener = spawn(program, [...args, address], { stdio: 'ignore', detached: true });
   opener.on('error', () => {}); // the program is not installed

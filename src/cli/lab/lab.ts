@@ -9,38 +9,38 @@ import { UserError } from '../../tools/trouble.js';
 import { Watch } from '../../tools/watch/watch.js';
 import { readLink } from '../../sim/playback/link.js';
 import { type CliOptions, UsageError } from '../arguments.js';
-import { deskOf, quoted, shortest } from '../cluster/typed.js';
-import { catchStopSignals, whenParentGoes } from '../cluster/stop-request.js';
-import { doorsOf } from '../doors.js';
+import { currentShell, shellQuote, displayPath } from '../cluster/shell-command.js';
+import { catchStopSignals, onParentExit } from '../cluster/stop-request.js';
+import { parseEndpoints } from '../endpoints.js';
 import type { Terminal } from '../terminal.js';
 import { openBrowser } from './browser.js';
-import { LiveDesk } from './live-desk.js';
+import { LiveApi } from './live-api.js';
 import { PageServer } from './page-server.js';
 
 export async function runLab(told: CliOptions, terminal: Terminal, root: string): Promise<number> {
-  const { doors, others } = doorsOf(told);
-  if (doors.length > 0 && others.length > 0) throw new UsageError(`"${others.join(' ')}" is not an address`);
+  const { endpoints, others } = parseEndpoints(told);
+  if (endpoints.length > 0 && others.length > 0) throw new UsageError(`"${others.join(' ')}" is not an address`);
   const link = fragmentOf(others);
-  const folder = join(root, 'dist', 'lab');
-  if (!existsSync(join(folder, 'index.html'))) throw new UserError(howToBuild(root));
-  const watch = doors.length === 0 ? null : await Watch.begin(doors);
-  const desk = watch && new LiveDesk(watch);
-  const server = new PageServer(folder, desk);
-  const address = `${await listen(server, told.pagePort ?? 0)}${desk === null ? link : `#live=${desk.key}`}`;
+  const dir = join(root, 'dist', 'lab');
+  if (!existsSync(join(dir, 'index.html'))) throw new UserError(howToBuild(root));
+  const watch = endpoints.length === 0 ? null : await Watch.begin(endpoints);
+  const api = watch && new LiveApi(watch);
+  const server = new PageServer(dir, api);
+  const address = `${await listen(server, told.pagePort ?? 0)}${api === null ? link : `#live=${api.key}`}`;
   const stopRequest = catchStopSignals();
-  whenParentGoes(() => stopRequest.abort());
-  terminal.say(`\n  The lab is running at ${terminal.paint('bold', address)}`);
-  terminal.say(`  Press ${terminal.paint('bold', 'Ctrl-C')} to stop it.`);
+  onParentExit(() => stopRequest.abort());
+  terminal.print(`\n  The lab is running at ${terminal.paint('bold', address)}`);
+  terminal.print(`  Press ${terminal.paint('bold', 'Ctrl-C')} to stop it.`);
   // Redirected output suggests a script, which does not need a browser.
-  if (!told.noOpen && terminal.isLive) openBrowser(address);
+  if (!told.noOpen && terminal.isTTY) openBrowser(address);
   await aborted(stopRequest.signal);
   server.close();
   watch?.close();
   return 0;
 }
 
-function fragmentOf(words: readonly string[]): string {
-  const [link, ...more] = words;
+function fragmentOf(args: readonly string[]): string {
+  const [link, ...more] = args;
   if (link === undefined) return '';
   if (more.length > 0) throw new UsageError(`expected one link, got the extra argument "${more.join(' ')}"`);
   const read = readLink(link);
@@ -49,8 +49,8 @@ function fragmentOf(words: readonly string[]): string {
 }
 
 function howToBuild(root: string): string {
-  const folder = shortest(root, deskOf(root).here);
-  return `The lab has not been built. Run "npm run build:lab${folder === '.' ? '' : ` --prefix ${quoted(folder)}`}" first.`;
+  const dir = displayPath(root, currentShell(root).cwd);
+  return `The lab has not been built. Run "npm run build:lab${dir === '.' ? '' : ` --prefix ${shellQuote(dir)}`}" first.`;
 }
 
 async function listen(server: PageServer, port: number): Promise<string> {

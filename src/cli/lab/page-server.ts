@@ -14,7 +14,7 @@ import type { AddressInfo } from 'node:net';
 import { extname, join, relative, sep } from 'node:path';
 import { LOCALHOST } from '../../tools/ports.js';
 
-const FRONT = 'index.html';
+const INDEX_FILE = 'index.html';
 
 const TYPES: Readonly<Record<string, string>> = {
   '.html': 'text/html; charset=utf-8',
@@ -54,17 +54,17 @@ const HEADERS: OutgoingHttpHeaders = {
 };
 
 /** A handler for a path that is not a static file. */
-export interface Annex {
+export interface RouteHandler {
   readonly path: string;
-  answer(request: IncomingMessage, response: ServerResponse): Promise<void>;
+  handle(request: IncomingMessage, response: ServerResponse): Promise<void>;
 }
 
 export class PageServer {
-  private readonly server = createServer((request, response) => this.answer(request, response));
+  private readonly server = createServer((request, response) => this.handle(request, response));
 
   constructor(
-    private readonly folder: string,
-    private readonly annex: Annex | null,
+    private readonly dir: string,
+    private readonly route: RouteHandler | null,
   ) {}
 
   /** Listens on `port`, or on a free port if it is 0. Resolves to the page's URL; rejects if the port is in use. */
@@ -84,20 +84,20 @@ export class PageServer {
     return (this.server.address() as AddressInfo).port;
   }
 
-  private answer(request: IncomingMessage, response: ServerResponse): void {
+  private handle(request: IncomingMessage, response: ServerResponse): void {
     for (const [name, value] of Object.entries(HEADERS)) response.setHeader(name, value ?? '');
     const hosts = hostsOf(this.port);
     const { method = '', headers } = request;
     if (!hosts.includes(headers.host ?? ''))
-      return refuse(response, 403, `The lab is available only at http://${hosts[0]}/.`);
-    const isFromElsewhere = headers.origin !== undefined && !hosts.some((host) => headers.origin === `http://${host}`);
-    if (isFromElsewhere) return refuse(response, 403, 'Cross-origin requests are not allowed.');
+      return sendError(response, 403, `The lab is available only at http://${hosts[0]}/.`);
+    const isCrossOrigin = headers.origin !== undefined && !hosts.some((host) => headers.origin === `http://${host}`);
+    if (isCrossOrigin) return sendError(response, 403, 'Cross-origin requests are not allowed.');
     const path = pathOf(request);
-    if (path === this.annex?.path) return void this.annex.answer(request, response);
-    if (method !== 'GET' && method !== 'HEAD') return refuse(response, 405, 'Only GET and HEAD are allowed.');
-    const name = path === '' ? FRONT : path;
-    const bytes = read(this.folder, name);
-    if (bytes === null) return refuse(response, 404, 'File not found.');
+    if (path === this.route?.path) return void this.route.handle(request, response);
+    if (method !== 'GET' && method !== 'HEAD') return sendError(response, 405, 'Only GET and HEAD are allowed.');
+    const name = path === '' ? INDEX_FILE : path;
+    const bytes = read(this.dir, name);
+    if (bytes === null) return sendError(response, 404, 'File not found.');
     const type = TYPES[extname(name)] ?? 'application/octet-stream';
     response.writeHead(200, { 'Content-Type': type, 'Content-Length': bytes.length });
     response.end(method === 'HEAD' ? undefined : bytes);
@@ -120,17 +120,17 @@ function pathOf({ url = '/' }: IncomingMessage): string {
   }
 }
 
-export function refuse(response: ServerResponse, status: number, sentence: string): void {
+export function sendError(response: ServerResponse, status: number, message: string): void {
   response.writeHead(status, { 'Content-Type': TYPES['.txt'] });
-  response.end(`${sentence}\n`);
+  response.end(`${message}\n`);
 }
 
 /** Reads a file in `dir`. Returns null if the listing does not contain it or the directory is being rebuilt. */
-function read(folder: string, name: string): Buffer | null {
+function read(dir: string, name: string): Buffer | null {
   try {
-    const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
-    const paths = files.map((entry) => relative(folder, join(entry.parentPath, entry.name)).split(sep).join('/'));
-    return paths.includes(name) ? readFileSync(join(folder, name)) : null;
+    const files = readdirSync(dir, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
+    const paths = files.map((entry) => relative(dir, join(entry.parentPath, entry.name)).split(sep).join('/'));
+    return paths.includes(name) ? readFileSync(join(dir, name)) : null;
   } catch {
     return null;
   }

@@ -1,24 +1,24 @@
 /** The report of `sextet rdb --stats`: totals, then memory usage by type, key, key prefix, TTL and slot. */
 import type { RdbKey, RdbListener } from '../../tools/rdb/rdb-file.js';
-import { headOf, shownKey } from '../key-text.js';
-import { allInRedis, LIFETIMES, type Sum, Tally, tallyTable, weightOf } from './rdb-tally.js';
+import { keyPrefix, formatKey } from '../key-text.js';
+import { totalRedisMemory, TTL_BUCKETS, type Sum, RdbStats, statsTable, sizeOf } from './rdb-stats.js';
 import type { Cell, Terminal } from '../terminal.js';
 
 const KEY_CHARS = 60;
 
 /** Keeps the `count` largest keys seen so far. */
-class Heaviest {
+class LargestKeys {
   private readonly kept: RdbKey[] = [];
 
   constructor(private readonly count: number) {}
 
   offer(key: RdbKey): void {
     const { kept, count } = this;
-    const lightest = kept.at(-1);
-    if (kept.length >= count && (lightest === undefined || weightOf(key) <= weightOf(lightest))) return;
+    const smallest = kept.at(-1);
+    if (kept.length >= count && (smallest === undefined || sizeOf(key) <= sizeOf(smallest))) return;
     let at = kept.length;
-    for (let one = kept[at - 1]; one !== undefined && weightOf(one) < weightOf(key); one = kept[at - 1]) at--;
-    kept.splice(at, 0, { ...key, key: Uint8Array.from(headOf(key.key, KEY_CHARS)) });
+    for (let one = kept[at - 1]; one !== undefined && sizeOf(one) < sizeOf(key); one = kept[at - 1]) at--;
+    kept.splice(at, 0, { ...key, key: Uint8Array.from(keyPrefix(key.key, KEY_CHARS)) });
     if (kept.length > count) kept.pop();
   }
 
@@ -28,44 +28,44 @@ class Heaviest {
 }
 
 export class RdbReport implements RdbListener {
-  private readonly tally: Tally;
-  private readonly heaviest: Heaviest;
+  private readonly stats: RdbStats;
+  private readonly largest: LargestKeys;
 
   constructor(
     now: number,
     private readonly top: number,
   ) {
-    this.tally = new Tally(now);
-    this.heaviest = new Heaviest(top);
+    this.stats = new RdbStats(now);
+    this.largest = new LargestKeys(top);
   }
 
   key(key: RdbKey): void {
-    this.tally.add(key);
-    this.tally.addDetails(key);
-    this.heaviest.offer(key);
+    this.stats.add(key);
+    this.stats.addDetails(key);
+    this.largest.offer(key);
   }
 
   note(): void {}
 
   text(terminal: Terminal): string {
-    const { tally, top } = this;
-    const { keys, mortals, expired, bytes, memory } = tally;
-    const sums = `${keys} keys, ${bytes} bytes in the file, ${memory} bytes in memory; ${mortals} with a TTL, ${expired} already expired`;
+    const { stats, top } = this;
+    const { keys, volatileKeys, expired, bytes, memory } = stats;
+    const sums = `${keys} keys, ${bytes} bytes in the file, ${memory} bytes in memory; ${volatileKeys} with a TTL, ${expired} already expired`;
     if (keys === 0) return sums;
-    const inRedis = `about ${allInRedis(tally)} bytes in redis-server 7.0, including its hash tables${ofEstimates(tally)}`;
-    const parts = [`${sums}\n${inRedis}`, tallyTable(tally, terminal)];
+    const inRedis = `about ${totalRedisMemory(stats)} bytes in redis-server 7.0, including its hash tables${streamCaveat(stats)}`;
+    const parts = [`${sums}\n${inRedis}`, statsTable(stats, terminal)];
     if (top > 0) {
       parts.push(`Largest keys\n${this.keyTable(terminal)}`);
       parts.push(`By key prefix\n${this.sumTable('prefix', this.prefixRows(), terminal)}`);
     }
-    parts.push(`By expiry time\n${this.sumTable('expires', this.lifetimeRows(), terminal)}`);
+    parts.push(`By expiry time\n${this.sumTable('expires', this.ttlRows(), terminal)}`);
     if (top > 0) parts.push(`Largest slots\n${this.slotTable(terminal)}`);
     return parts.join('\n\n');
   }
 
   private keyTable(terminal: Terminal): string {
-    const head = ['memory', 'in redis', 'bytes', 'length', 'type', 'encoding', 'database', 'slot', 'key'];
-    const rows = this.heaviest.all.map((one): Cell[] => [
+    const header = ['memory', 'in redis', 'bytes', 'length', 'type', 'encoding', 'database', 'slot', 'key'];
+    const rows = this.largest.all.map((one): Cell[] => [
       one.memory === null ? '-' : String(one.memory),
       `${one.isEstimate ? '~' : ''}${one.redisMemory}`,
       String(one.bytes),
@@ -74,20 +74,20 @@ export class RdbReport implements RdbListener {
       one.encoding ?? '-',
       String(one.database),
       String(one.slot),
-      shownKey(one.key, KEY_CHARS),
+      formatKey(one.key, KEY_CHARS),
     ]);
-    return terminal.table(head, rows);
+    return terminal.table(header, rows);
   }
 
   private prefixRows(): [string, Sum][] {
-    const all = [...this.tally.prefixes].sort(([, a], [, b]) => b.memory - a.memory);
-    return all.slice(0, this.top).map(([name, sum]) => [shownKey(Buffer.from(name, 'latin1'), KEY_CHARS), sum]);
+    const all = [...this.stats.prefixes].sort(([, a], [, b]) => b.memory - a.memory);
+    return all.slice(0, this.top).map(([name, sum]) => [formatKey(Buffer.from(name, 'latin1'), KEY_CHARS), sum]);
   }
 
-  private lifetimeRows(): [string, Sum][] {
-    const names = [...LIFETIMES.map(([, name]) => name), 'never'];
+  private ttlRows(): [string, Sum][] {
+    const names = [...TTL_BUCKETS.map(([, name]) => name), 'never'];
     return names.flatMap((name): [string, Sum][] => {
-      const sum = this.tally.lifetimes.get(name);
+      const sum = this.stats.ttlBuckets.get(name);
       return sum === undefined ? [] : [[name, sum]];
     });
   }
@@ -103,7 +103,7 @@ export class RdbReport implements RdbListener {
   }
 
   private slotTable(terminal: Terminal): string {
-    const { slotKeys, slotMemory } = this.tally;
+    const { slotKeys, slotMemory } = this.stats;
     const slots = [...slotMemory.keys()].filter((slot) => slotKeys[slot] !== 0);
     slots.sort((a, b) => (slotMemory[b] ?? 0) - (slotMemory[a] ?? 0));
     const rows = slots.slice(0, this.top).map((slot): Cell[] => {
@@ -116,14 +116,14 @@ export class RdbReport implements RdbListener {
   /** The memory usage of all keys. A key whose memory usage is unknown counts with its size in the file. */
   private get total(): number {
     let sum = 0;
-    for (const { memory } of this.tally.kinds.values()) sum += memory;
+    for (const { memory } of this.stats.groups.values()) sum += memory;
     return sum;
   }
 }
 
 /** Returns a caveat for files with streams: Redis' MEMORY USAGE reports about three times a stream's real size. */
-function ofEstimates({ kinds }: Tally): string {
-  const hasStream = [...kinds.values()].some(({ example }) => example.type === 'stream');
+function streamCaveat({ groups }: RdbStats): string {
+  const hasStream = [...groups.values()].some(({ example }) => example.type === 'stream');
   return hasStream ? '; streams are counted as MEMORY USAGE reports them, which is an overestimate' : '';
 }
 

@@ -10,12 +10,12 @@
  */
 import { isNotRead, RdbFile, type RdbKey } from '../../tools/rdb/rdb-file.js';
 import { type CliOptions, UsageError } from '../arguments.js';
-import { fileOf, walk } from '../file-walk.js';
+import { fileArgument, scanFile } from '../file-scan.js';
 import { csvKey, jsonKey, jsonText, printable } from '../key-text.js';
 import { RdbReport } from './rdb-report.js';
 import type { Terminal } from '../terminal.js';
 
-const TOP = 10;
+const DEFAULT_TOP = 10;
 
 type Value = string | number | boolean | null;
 
@@ -37,31 +37,31 @@ const COLUMNS: readonly (readonly [name: string, cellOf: (key: RdbKey) => Value]
 
 /** Columns after `key`. Add new columns here, so that existing CSV columns keep their positions. */
 // biome-ignore format: a table
-const LATER_COLUMNS: typeof COLUMNS = [
+const COLUMNS_AFTER_KEY: typeof COLUMNS = [
   ['redisMemory', ({ redisMemory }) => redisMemory],
   ['estimated',   ({ isEstimate }) => isEstimate],
 ];
 
 export async function runRdb(told: CliOptions, terminal: Terminal): Promise<number> {
-  const path = fileOf(told);
+  const path = fileArgument(told);
   const { json, csv, stats } = told;
   if ([json, csv, stats].filter((one) => one).length > 1)
     throw new UsageError('only one of --json, --csv and --stats can be used');
   if (json) return list(path, jsonLine, terminal);
-  if (!csv) return report(path, told.top ?? TOP, terminal);
+  if (!csv) return report(path, told.top ?? DEFAULT_TOP, terminal);
   const namesOf = (columns: typeof COLUMNS): string => columns.map(([name]) => name).join(',');
-  terminal.say(`${namesOf(COLUMNS)},key,${namesOf(LATER_COLUMNS)}`);
+  terminal.print(`${namesOf(COLUMNS)},key,${namesOf(COLUMNS_AFTER_KEY)}`);
   return list(path, csvLine, terminal);
 }
 
 async function list(path: string, lineOf: (key: RdbKey) => string, terminal: Terminal): Promise<number> {
-  const file = new RdbFile(path, { key: (key) => terminal.say(lineOf(key)), note: () => {} });
-  await walk(file, terminal);
-  return verdict(file, terminal);
+  const file = new RdbFile(path, { key: (key) => terminal.print(lineOf(key)), note: () => {} });
+  await scanFile(file, terminal);
+  return exitCodeOf(file, terminal);
 }
 
 function jsonLine(key: RdbKey): string {
-  const members = [...COLUMNS, ...LATER_COLUMNS].map(([name, cellOf]) => `"${name}":${jsonValue(cellOf(key))}`);
+  const members = [...COLUMNS, ...COLUMNS_AFTER_KEY].map(([name, cellOf]) => `"${name}":${jsonValue(cellOf(key))}`);
   return `{${jsonKey(key.key)},${members.join(',')}}`;
 }
 
@@ -71,27 +71,27 @@ function jsonValue(value: Value): string {
 
 function csvLine(key: RdbKey): string {
   const cellsOf = (columns: typeof COLUMNS): string => columns.map(([, cellOf]) => cellOf(key) ?? '').join(',');
-  return `${cellsOf(COLUMNS)},${csvKey(key.key)},${cellsOf(LATER_COLUMNS)}`;
+  return `${cellsOf(COLUMNS)},${csvKey(key.key)},${cellsOf(COLUMNS_AFTER_KEY)}`;
 }
 
 async function report(path: string, top: number, terminal: Terminal): Promise<number> {
   const text = new RdbReport(Date.now(), top);
   const file = new RdbFile(path, text);
-  await walk(file, terminal);
-  terminal.say(text.text(terminal));
-  if (file.libraries > 0) terminal.say(`\nFunction libraries: ${file.libraries}`);
-  return verdict(file, terminal);
+  await scanFile(file, terminal);
+  terminal.print(text.text(terminal));
+  if (file.libraries > 0) terminal.print(`\nFunction libraries: ${file.libraries}`);
+  return exitCodeOf(file, terminal);
 }
 
-function verdict(file: RdbFile, terminal: Terminal): number {
+function exitCodeOf(file: RdbFile, terminal: Terminal): number {
   const { damage, otherKind } = file;
   if (damage === null) return 0;
   const { isForeign, offset, reason } = damage;
-  if (otherKind !== null) terminal.note(printable(otherKind));
-  else if (isNotRead(damage)) terminal.note('This is not an RDB file: it does not start with REDIS or VALKEY.');
-  else if (isForeign) terminal.note(`The file has unsupported content at offset ${offset}: ${reason}`);
+  if (otherKind !== null) terminal.printError(printable(otherKind));
+  else if (isNotRead(damage)) terminal.printError('This is not an RDB file: it does not start with REDIS or VALKEY.');
+  else if (isForeign) terminal.printError(`The file has unsupported content at offset ${offset}: ${reason}`);
   else
-    terminal.note(
+    terminal.printError(
       `The file is corrupt at offset ${offset}: ${reason}. Run "${terminal.program} check-rdb" for details.`,
     );
   return 1;

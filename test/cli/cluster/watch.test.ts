@@ -1,6 +1,6 @@
 /** Tests the lines that `status --watch` writes to a pipe. */
 import { expect, test } from 'vitest';
-import { changesIn } from '../../../src/cli/cluster/watch.js';
+import { changedLines } from '../../../src/cli/cluster/watch.js';
 import type { Status } from '../../../src/cli/status.js';
 import { parseView } from '../../../src/tools/topology.js';
 
@@ -22,19 +22,19 @@ const REPLICA_B = `${B} 127.0.0.1:7001@17001 slave ${A} 0 0 1 connected`;
 const PRIMARY_B = `${B} 127.0.0.1:7001@17001 myself,master - 0 0 2 connected 0-16383`;
 
 test('changesIn returns all lines at first, and then only the lines that changed', () => {
-  const whole = statusOf([PRIMARY_A, REPLICA_B], 'ok');
-  const halved = statusOf([PRIMARY_B], 'degraded', ['node-1 on port 7000 is not running', '7001 suspects 7000']);
+  const healthy = statusOf([PRIMARY_A, REPLICA_B], 'ok');
+  const degraded = statusOf([PRIMARY_B], 'degraded', ['node-1 on port 7000 is not running', '7001 suspects 7000']);
   const withoutTime = (lines: string[]) => lines.map((line) => line.replace(/^\d\d:\d\d:\d\d /, ''));
-  expect(withoutTime(changesIn(whole, null))).toEqual([
+  expect(withoutTime(changedLines(healthy, null))).toEqual([
     'data: ok, 16384 of 16384 slots are served',
     'node-1 on port 7000: primary of 0-16383',
     'node-2 on port 7001: replica of node-1',
   ]);
-  expect(withoutTime(changesIn(halved, whole))).toEqual([
+  expect(withoutTime(changedLines(degraded, healthy))).toEqual([
     'data: degraded, 16384 of 16384 slots are served',
     'node-1 on port 7000: unreachable',
     'node-2 on port 7001: primary of 0-16383',
     '7001 suspects 7000',
   ]);
-  expect(changesIn(halved, halved)).toEqual([]);
+  expect(changedLines(degraded, degraded)).toEqual([]);
 });

@@ -1,10 +1,10 @@
 /** Tests the lab's live mode from fake Redis nodes through the HTTP API to the page's client code. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { LiveDesk } from '../../../src/cli/lab/live-desk.js';
+import { LiveApi } from '../../../src/cli/lab/live-api.js';
 import { PageServer } from '../../../src/cli/lab/page-server.js';
 import { Watch } from '../../../src/tools/watch/watch.js';
 import { closeServers, serve } from '../../tools/little-server.js';
-import { JSON_TYPE, marksUntil, openLive, post } from './little-browser.js';
+import { JSON_TYPE, marksUntil, openLive, post } from './live-client.js';
 
 const [ONE, TWO] = ['1'.repeat(40), '2'.repeat(40)];
 const PASSWORD = 'open-sesame';
@@ -14,10 +14,10 @@ const bulk = (text: string): string => `$${Buffer.byteLength(text)}\r\n${text}\r
 
 /** A fake Redis node that requires a password and does not support CLUSTER EXPLAIN. */
 function redis(nodes: () => string): (chunk: string) => string {
-  let isIn = false;
+  let isAuthenticated = false;
   const answer = (words: string): string => {
-    if (words === `AUTH ${PASSWORD}`) isIn = true;
-    else if (!isIn) return '-NOAUTH Authentication required.\r\n';
+    if (words === `AUTH ${PASSWORD}`) isAuthenticated = true;
+    else if (!isAuthenticated) return '-NOAUTH Authentication required.\r\n';
     if (words === 'CLUSTER NODES') return bulk(nodes());
     if (words === 'CLUSTER INFO') return bulk('cluster_state:ok\r\ncluster_current_epoch:7\r\ncluster_my_epoch:7\r\n');
     if (words === 'INFO') return bulk('master_repl_offset:99\r\ndb0:keys=3,expires=0,avg_ttl=0\r\n');
@@ -45,20 +45,20 @@ let address: string;
 let live: string;
 
 beforeAll(async () => {
-  const told = { one: '', two: '' };
-  const [one, two] = [await serve(redis(() => told.one)), await serve(redis(() => told.two))];
+  const nodeLists = { one: '', two: '' };
+  const [one, two] = [await serve(redis(() => nodeLists.one)), await serve(redis(() => nodeLists.two))];
   const linesFor = (me: string) =>
     [
       `${ONE} 127.0.0.1:${one.port}@1 ${me === ONE ? 'myself,' : ''}master - 0 0 7 connected 0-16383`,
       `${TWO} 127.0.0.1:${two.port}@2 ${me === TWO ? 'myself,' : ''}slave ${ONE} 0 0 7 connected`,
     ].join('\n');
-  Object.assign(told, { one: linesFor(ONE), two: linesFor(TWO) });
+  Object.assign(nodeLists, { one: linesFor(ONE), two: linesFor(TWO) });
   ports = [String(one.port), String(two.port)];
   watch = await Watch.begin([{ address: one, key: { user: null, password: PASSWORD, tls: null } }]);
-  const desk = new LiveDesk(watch);
-  server = new PageServer('no such folder', desk);
+  const api = new LiveApi(watch);
+  server = new PageServer('no such folder', api);
   address = await server.listen(0);
-  live = `${address}live?key=${desk.key}`;
+  live = `${address}live?key=${api.key}`;
 });
 
 afterAll(() => {
@@ -72,9 +72,9 @@ const browse = (asked: string[] = []) => openLive(live, (question) => asked.push
 
 describe('a running cluster', () => {
   test('the page receives the role, slots and state of each node', async () => {
-    const { spectacle, leave } = await browse();
+    const { spectacle, close } = await browse();
     const { picture } = await spectacle.look();
-    leave();
+    close();
     expect(picture.nodes.map(({ name }) => name)).toEqual(ports);
     expect(picture.nodes[0]).toMatchObject({
       id: ONE,
@@ -92,14 +92,14 @@ describe('a running cluster', () => {
 
   test('confirmed actions are executed, refusals are reported and passwords are redacted', async () => {
     const asked: string[] = [];
-    const { spectacle, heard, leave } = await browse(asked);
+    const { spectacle, received, close } = await browse(asked);
     const [one] = ports;
     await spectacle.act(0, { kind: 'type', node: one, line: 'SET a "b c"' });
     await spectacle.act(0, { kind: 'type', node: one, line: `CONFIG SET requirepass ${PASSWORD}` });
     await spectacle.act(0, { kind: 'failover', node: one, how: 'PLAIN' });
     await spectacle.act(0, { kind: 'disk', node: one, isFull: true });
     const marks = await marksUntil(spectacle, ({ text }) => text.includes('really runs'));
-    leave();
+    close();
     expect(asked[0]).toBe(`Send this to ${one}?\n\nSET a "b c"`);
     expect(marks).toEqual([
       `typed ${one}: SET a "b c"`,
@@ -111,16 +111,16 @@ describe('a running cluster', () => {
       `deed ${one}: the disk of ${one} is full`,
       `refusal ${one}: this cannot be done to a cluster that really runs`,
     ]);
-    expect(heard.join()).not.toContain(PASSWORD);
+    expect(received.join()).not.toContain(PASSWORD);
   });
 
   test('questions about slots and nodes are answered without CLUSTER EXPLAIN', async () => {
-    const { spectacle, leave } = await browse();
+    const { spectacle, close } = await browse();
     const [node, other] = ports;
     const slot = await spectacle.ask(0, { about: 'slot', node, slot: 5 });
     const neighbour = await spectacle.ask(0, { about: 'node', node, other });
     await expect(spectacle.ask(0, { about: 'cluster', node: 'x' })).rejects.toThrow('there is no node x');
-    leave();
+    close();
     expect(slot?.facts).toContainEqual({ name: 'owner', value: node });
     expect(neighbour?.facts).toContainEqual({ name: 'primary', value: node });
   });
@@ -155,10 +155,10 @@ test('an unknown action is reported as a problem in the response', async () => {
 });
 
 test('watching a server without cluster mode fails', async () => {
-  const alone = await serve(() => '-ERR This instance has cluster support disabled\r\n'.repeat(3));
+  const standalone = await serve(() => '-ERR This instance has cluster support disabled\r\n'.repeat(3));
   const key = { user: null, password: null, tls: null };
-  await expect(Watch.begin([{ address: alone, key }])).rejects.toThrow(
-    `127.0.0.1:${alone.port} is no node of a cluster`,
+  await expect(Watch.begin([{ address: standalone, key }])).rejects.toThrow(
+    `127.0.0.1:${standalone.port} is no node of a cluster`,
   );
 });
 

@@ -4,39 +4,39 @@ import { type IncomingMessage, type RequestOptions, request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { openerOf } from '../../../src/cli/lab/browser.js';
+import { browserCommand } from '../../../src/cli/lab/browser.js';
 import { PageServer } from '../../../src/cli/lab/page-server.js';
 
-let above: string;
+let tempDir: string;
 let address: URL;
 let server: PageServer;
 
 beforeAll(async () => {
-  above = mkdtempSync(join(tmpdir(), 'sextet-lab-'));
-  const folder = join(above, 'lab');
+  tempDir = mkdtempSync(join(tmpdir(), 'sextet-lab-'));
+  const folder = join(tempDir, 'lab');
   mkdirSync(join(folder, 'assets'), { recursive: true });
-  writeFileSync(join(above, 'secret.txt'), 'secret');
+  writeFileSync(join(tempDir, 'secret.txt'), 'secret');
   writeFileSync(join(folder, 'index.html'), '<!doctype html>');
   writeFileSync(join(folder, 'assets', 'a b.js'), 'export {};');
   writeFileSync(join(folder, 'assets', 'lua.wasm'), '\0asm');
-  if (process.platform !== 'win32') symlinkSync(join(above, 'secret.txt'), join(folder, 'link.txt'));
+  if (process.platform !== 'win32') symlinkSync(join(tempDir, 'secret.txt'), join(folder, 'link.txt'));
   server = new PageServer(folder, null);
   address = new URL(await server.listen(0));
 });
 
 afterAll(() => {
   server.close();
-  rmSync(above, { recursive: true, force: true });
+  rmSync(tempDir, { recursive: true, force: true });
 });
 
-interface Got {
+interface HttpResponse {
   readonly status: number | undefined;
   readonly headers: IncomingMessage['headers'];
   readonly text: string;
 }
 
 /** Sends the path verbatim. `fetch` would normalize it. */
-function get(path: string, options: RequestOptions = {}): Promise<Got> {
+function get(path: string, options: RequestOptions = {}): Promise<HttpResponse> {
   const { hostname, port } = address;
   return new Promise((resolve, reject) => {
     const sent = request({ hostname, port, path, ...options }, async (response) => {
@@ -59,11 +59,11 @@ describe('page server', () => {
     ['/assets/a%20b.js',               'text/javascript; charset=utf-8', 'export {};'],
     ['/assets/lua.wasm',               'application/wasm',               '\0asm'],
   ])('serves %s', async (path, type, text) => {
-    const got = await get(path);
-    expect(got).toMatchObject({ status: 200, text });
-    expect(got.headers['content-type']).toBe(type);
-    expect(got.headers['cache-control']).toBe('no-store');
-    expect(got.headers['content-security-policy']).toMatch(/^default-src 'none'; /);
+    const response = await get(path);
+    expect(response).toMatchObject({ status: 200, text });
+    expect(response.headers['content-type']).toBe(type);
+    expect(response.headers['cache-control']).toBe('no-store');
+    expect(response.headers['content-security-policy']).toMatch(/^default-src 'none'; /);
   });
 
   test.each([
@@ -108,7 +108,7 @@ describe('page server', () => {
   });
 
   test('listen rejects if the port is in use', async () => {
-    const second = new PageServer(above, null);
+    const second = new PageServer(tempDir, null);
     await expect(second.listen(Number(address.port))).rejects.toMatchObject({ code: 'EADDRINUSE' });
   });
 });
@@ -121,5 +121,5 @@ test.each([
   ['linux',  { WAYLAND_DISPLAY: 'wayland-0' },  'xdg-open'],
   ['linux',  {},                                undefined],
 ] as const)('the browser command on %s with %o is %s', (platform, environment, program) => {
-  expect(openerOf(platform, environment)?.[0]).toBe(program);
+  expect(browserCommand(platform, environment)?.[0]).toBe(program);
 });

@@ -32,7 +32,7 @@ import { seeded } from '../../golden/chance.mjs';
 import { Commander } from '../../support/commander.js';
 import { until } from '../../support/until.mjs';
 import { randomCommands, type RealServer, withRealServer } from '../rdb/real.js';
-import { Paper } from '../../cli/paper.js';
+import { FakeStream } from '../../cli/fake-stream.js';
 import { printTotals } from '../slice.mjs';
 
 type Chance = () => number;
@@ -187,7 +187,7 @@ async function proveVerdict(seed: number, folder: string, path: string, options:
   cpSync(folder, theirFolder, { recursive: true });
   const args = [...options, join(theirFolder, path)];
   const theirs = spawnSync('redis-check-aof', args, { encoding: 'latin1', input: 'y\n' });
-  const [out, err] = [new Paper(false), new Paper(false)];
+  const [out, err] = [new FakeStream(false), new FakeStream(false)];
   const ask = async (question: string): Promise<string> => {
     out.write(question);
     return 'y';

@@ -8,7 +8,7 @@
  * with 1 where a sum is off by more than one in a hundred.
  */
 import { join } from 'node:path';
-import { allInRedis, Tally } from '../../../src/cli/rdb/rdb-tally.js';
+import { totalRedisMemory, RdbStats } from '../../../src/cli/rdb/rdb-stats.js';
 import { RdbFile, type RdbKey } from '../../../src/tools/rdb/rdb-file.js';
 import { seeded } from '../../golden/chance.mjs';
 import { printTotals } from '../slice.mjs';
@@ -35,7 +35,7 @@ await withRealServer(folder, async (server) => {
 });
 
 const keys: RdbKey[] = [];
-const tally = new Tally(Date.now());
+const tally = new RdbStats(Date.now());
 let allMemory = 0;
 const file = new RdbFile(join(folder, 'dump.rdb'), {
   key: (key) => {
@@ -80,7 +80,7 @@ dropFolder(folder);
 for (const row of rows.values()) row['off by'] = share(Math.abs(row.reckoned / row.redis - 1));
 process.stdout.write(`${count} keys in each of two databases, seed ${seed}\n`);
 console.table(Object.fromEntries(rows));
-const reckoned = allInRedis(tally);
+const reckoned = totalRedisMemory(tally);
 process.stdout.write(
   `all but streams: ${allMemory}, reckoned ${reckoned}, off by ${share(Math.abs(reckoned / allMemory - 1))}\n`,
 );

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { readApi } from '../../../scripts/api-docs.mjs';
 import { projectWithSextet, run } from './installed.js';
-import { ROOT } from './toolbox.js';
+import { ROOT } from '../cli/cli-runner.js';
 
 const OPTIONS = ["{ config: { maxmemory: '3mb' }, data: { here: 'always' } }", '{ primaries: 1, replicas: 1 }'];
 const HOOKS = `const [server, cluster] = [useServer(${OPTIONS[0]}), useCluster(${OPTIONS[1]})];`;

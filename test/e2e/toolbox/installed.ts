@@ -2,9 +2,9 @@
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ENVIRONMENT, isWindows, type Ran, ROOT } from './toolbox.js';
+import { ENVIRONMENT, isWindows, type RunResult, ROOT } from '../cli/cli-runner.js';
 
-export function run(cwd: string, program: string, ...args: readonly string[]): Ran {
+export function run(cwd: string, program: string, ...args: readonly string[]): RunResult {
   const options = { cwd, env: ENVIRONMENT, encoding: 'utf8', shell: isWindows } as const;
   const { status, stdout, stderr } = spawnSync(program, args, options);
   return { code: status, out: stdout, err: stderr };

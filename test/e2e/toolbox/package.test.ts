@@ -11,7 +11,7 @@ import { Connection } from '../../../src/tools/connection.js';
 import { LONG } from '../../support/tries.js';
 import { freePort } from '../../support/launcher.mjs';
 import { projectWithSextet, run } from './installed.js';
-import { ROOT, Running } from './toolbox.js';
+import { ROOT, RunningProcess } from '../cli/cli-runner.js';
 
 let above = '';
 let installed = '';
@@ -48,8 +48,8 @@ test('it has the licences of all that is in its programs', () => {
 test('its server runs, and scripts in it', async () => {
   const port = await freePort();
   const program = join(installed, 'bin', 'sextet-server.js');
-  const server = new Running(process.execPath, [program, '--port', String(port), '--save', ''], { cwd: above });
-  await server.says('Ready to accept connections');
+  const server = new RunningProcess(process.execPath, [program, '--port', String(port), '--save', ''], { cwd: above });
+  await server.waitForOutput('Ready to accept connections');
   const client = await Connection.open({ host: '127.0.0.1', port }, null);
   expect(await client.ask('EVAL', 'return 1', 0)).toBe(1);
   client.close();

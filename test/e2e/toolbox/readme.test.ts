@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { startAnywhere } from '../../../src/tools/ports.js';
 import { commandsOfReadme, waysOf } from '../../lint/readme-commands.js';
-import { ENVIRONMENT, isWindows, ROOT, Running } from './toolbox.js';
+import { ENVIRONMENT, isWindows, ROOT, RunningProcess } from '../cli/cli-runner.js';
 
 const above = mkdtempSync(join(tmpdir(), 'sextet-readme-'));
 const port = startAnywhere(Math.random());
@@ -58,8 +58,8 @@ onPosix('what ends by itself ends well', () => {
 
 onPosix('npm start, and Ctrl-C', async () => {
   expect(commandsOfReadme()).toContain('npm start');
-  const start = new Running('npm', ['start'], { cwd: ROOT, env, detached: true });
-  await start.says('stops all nodes');
+  const start = new RunningProcess('npm', ['start'], { cwd: ROOT, env, detached: true });
+  await start.waitForOutput('stops all nodes');
   process.kill(-start.child.pid!, 'SIGINT'); // as the terminal does, to all that are in front
   await start.ended; // npm ends by the signal itself
   expect(start.err).toContain('Stopping 6 nodes');
@@ -76,8 +76,8 @@ onPosix('a node by itself, with a redis.conf', async () => {
     .replace('./7000', join(above, '7000'))
     .replace('port 7000', `port ${port + 50}`)
     .split(' ');
-  const server = new Running(words[0]!, words.slice(1), { cwd: ROOT, env, detached: true });
-  await server.says('Ready to accept connections');
+  const server = new RunningProcess(words[0]!, words.slice(1), { cwd: ROOT, env, detached: true });
+  await server.waitForOutput('Ready to accept connections');
   process.kill(-server.child.pid!, 'SIGINT');
   await server.ended;
 });

@@ -4,12 +4,12 @@ import { type CliOptions, UsageError } from './arguments.js';
 import type { Terminal } from './terminal.js';
 
 /** A file that is read incrementally. `step` returns false at the end. */
-interface Steps {
+interface IncrementalReader {
   step(): boolean | Promise<boolean>;
   close(): void;
 }
 
-export function fileOf({ words }: CliOptions): string {
+export function fileArgument({ words }: CliOptions): string {
   const [path, ...others] = words;
   if (path === undefined) throw new UsageError('missing file argument');
   if (others.length > 0) throw new UsageError(`expected one file, got the extra argument "${others[0]}"`);
@@ -20,9 +20,9 @@ export function fileOf({ words }: CliOptions): string {
  * Reads a file to its end and closes it. Yields to the event loop between steps, so that a closed stdout (`sextet rdb
  * FILE --csv | head`) stops the scan. Returns false if the scan stopped early.
  */
-export async function walk(file: Steps, terminal: Terminal): Promise<boolean> {
+export async function scanFile(file: IncrementalReader, terminal: Terminal): Promise<boolean> {
   let more = await file.step();
-  while (more && !terminal.isGone) {
+  while (more && !terminal.isStdoutClosed) {
     await nextTurn();
     more = await file.step();
   }

@@ -1,11 +1,11 @@
 /** Tests address parsing for `doctor` and `lab`, and that errors never include a password. */
 import { expect, test } from 'vitest';
 import { parseArguments } from '../../src/cli/arguments.js';
-import { doorsOf } from '../../src/cli/doors.js';
+import { parseEndpoints } from '../../src/cli/endpoints.js';
 
 function asText(...args: readonly string[]): string {
-  const { doors, others } = doorsOf(parseArguments('doctor', args, {}));
-  const shown = doors.map(({ address: { host, port }, key }) =>
+  const { endpoints, others } = parseEndpoints(parseArguments('doctor', args, {}));
+  const shown = endpoints.map(({ address: { host, port }, key }) =>
     [host, port, key.user, key.password, key.tls?.trusts].map((part) => part ?? '-').join(' '),
   );
   return [...shown, ...others].join(', ');

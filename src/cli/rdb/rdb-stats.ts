@@ -9,7 +9,7 @@ import type { Cell, Terminal } from '../terminal.js';
 
 export interface Sum {
   keys: number;
-  mortals: number;
+  volatileKeys: number;
   elements: number;
   /** Bytes in the file. */
   bytes: number;
@@ -20,7 +20,7 @@ export interface Sum {
 }
 
 /** Totals for keys with the same database, type and encoding, and one such key as an example. */
-type Kind = Sum & { readonly example: RdbKey };
+type Group = Sum & { readonly example: RdbKey };
 
 const MAX_PREFIXES = 20_000;
 const MAX_PREFIX_BYTES = 64;
@@ -31,7 +31,7 @@ const NO_PREFIX = '(no colon)';
 const HOUR = 3_600_000;
 /** TTL buckets. A key belongs to the first bucket whose limit, in milliseconds, is greater than its TTL. */
 // biome-ignore format: a table
-export const LIFETIMES: readonly (readonly [upTo: number, name: string])[] = [
+export const TTL_BUCKETS: readonly (readonly [upTo: number, name: string])[] = [
   [0,           'already expired'],
   [HOUR,        'within an hour'],
   [24 * HOUR,   'within a day'],
@@ -39,22 +39,22 @@ export const LIFETIMES: readonly (readonly [upTo: number, name: string])[] = [
   [Number.POSITIVE_INFINITY, 'later'],
 ];
 
-export class Tally {
+export class RdbStats {
   keys = 0;
-  mortals = 0;
+  volatileKeys = 0;
   expired = 0;
   bytes = 0;
   memory = 0;
   redisMemory = 0;
   /** Totals by database, type, encoding and RDB type, in order of first appearance. */
-  readonly kinds = new Map<string, Kind>();
+  readonly groups = new Map<string, Group>();
   readonly prefixes = new Map<string, Sum>();
-  readonly lifetimes = new Map<string, Sum>();
+  readonly ttlBuckets = new Map<string, Sum>();
   readonly slotKeys = new Uint32Array(SLOT_COUNT);
   readonly slotMemory = new Float64Array(SLOT_COUNT);
 
   /** Caches the group of the previous key, because consecutive keys are usually in the same group. */
-  private last: Kind | null = null;
+  private last: Group | null = null;
 
   constructor(private readonly now: number) {}
 
@@ -63,27 +63,27 @@ export class Tally {
     this.bytes += key.bytes;
     this.memory += key.memory ?? 0;
     this.redisMemory += key.redisMemory;
-    if (key.expireAt !== null) this.mortals++;
+    if (key.expireAt !== null) this.volatileKeys++;
     if (key.expireAt !== null && key.expireAt < this.now) this.expired++;
-    if (this.last === null || !isAlike(this.last.example, key)) this.last = this.kindOf(key);
+    if (this.last === null || !isSameGroup(this.last.example, key)) this.last = this.groupOf(key);
     count(this.last, key);
   }
 
-  private kindOf(key: RdbKey): Kind {
+  private groupOf(key: RdbKey): Group {
     const name = `${key.database} ${key.type} ${key.encoding} ${key.form}`;
-    const known = this.kinds.get(name);
+    const known = this.groups.get(name);
     if (known !== undefined) return known;
-    const kind: Kind = { ...emptySum(), example: { ...key, key: new Uint8Array(0) } };
-    this.kinds.set(name, kind);
+    const kind: Group = { ...emptySum(), example: { ...key, key: new Uint8Array(0) } };
+    this.groups.set(name, kind);
     return kind;
   }
 
   /** Adds a key to the totals that only `--stats` shows. */
   addDetails(key: RdbKey): void {
     count(this.sumOf(this.prefixes, prefixOf(key.key)), key);
-    count(this.sumOf(this.lifetimes, this.lifetimeOf(key)), key);
+    count(this.sumOf(this.ttlBuckets, this.ttlBucketOf(key)), key);
     this.slotKeys[key.slot] = (this.slotKeys[key.slot] ?? 0) + 1;
-    this.slotMemory[key.slot] = (this.slotMemory[key.slot] ?? 0) + weightOf(key);
+    this.slotMemory[key.slot] = (this.slotMemory[key.slot] ?? 0) + sizeOf(key);
   }
 
   private sumOf(sums: Map<string, Sum>, name: string): Sum {
@@ -95,32 +95,32 @@ export class Tally {
     return fresh;
   }
 
-  private lifetimeOf({ expireAt }: RdbKey): string {
+  private ttlBucketOf({ expireAt }: RdbKey): string {
     if (expireAt === null) return 'never';
     const left = expireAt - this.now;
-    return LIFETIMES.find(([upTo]) => left < upTo)?.[1] ?? 'later';
+    return TTL_BUCKETS.find(([upTo]) => left < upTo)?.[1] ?? 'later';
   }
 }
 
 /** Returns the memory usage of a key, or its size in the file if that is unknown. */
-export function weightOf({ memory, bytes }: RdbKey): number {
+export function sizeOf({ memory, bytes }: RdbKey): number {
   return memory ?? bytes;
 }
 
-function isAlike(a: RdbKey, b: RdbKey): boolean {
+function isSameGroup(a: RdbKey, b: RdbKey): boolean {
   return a.database === b.database && a.rdbType === b.rdbType && a.type === b.type && a.encoding === b.encoding;
 }
 
 function emptySum(): Sum {
-  return { keys: 0, mortals: 0, elements: 0, bytes: 0, memory: 0, redisMemory: 0 };
+  return { keys: 0, volatileKeys: 0, elements: 0, bytes: 0, memory: 0, redisMemory: 0 };
 }
 
 function count(sum: Sum, key: RdbKey): void {
   sum.keys++;
-  if (key.expireAt !== null) sum.mortals++;
+  if (key.expireAt !== null) sum.volatileKeys++;
   sum.elements += key.length ?? 0;
   sum.bytes += key.bytes;
-  sum.memory += weightOf(key);
+  sum.memory += sizeOf(key);
   sum.redisMemory += key.redisMemory;
 }
 
@@ -130,57 +130,70 @@ function prefixOf(key: Uint8Array): string {
   return at < 0 ? NO_PREFIX : Buffer.from(key.subarray(0, at + 1)).toString('latin1');
 }
 
-const HEAD = ['database', 'type', 'encoding', 'rdb type', 'keys', 'expiring', 'length', 'bytes', 'memory', 'in redis'];
+const HEADER = [
+  'database',
+  'type',
+  'encoding',
+  'rdb type',
+  'keys',
+  'expiring',
+  'length',
+  'bytes',
+  'memory',
+  'in redis',
+];
 
-export function tallyTable(tally: Tally, terminal: Terminal): string {
-  const rows = [...tally.kinds.values()].map(
-    ({ example, keys, mortals, elements, bytes, memory, redisMemory }): Cell[] => [
+export function statsTable(stats: RdbStats, terminal: Terminal): string {
+  const rows = [...stats.groups.values()].map(
+    ({ example, keys, volatileKeys, elements, bytes, memory, redisMemory }): Cell[] => [
       `${example.database}`,
       example.type,
       example.encoding ?? '-',
       example.form,
       `${keys}`,
-      `${mortals}`,
+      `${volatileKeys}`,
       `${elements}`,
       `${bytes}`,
       example.memory === null ? '-' : `${memory}`,
       `${example.isEstimate ? '~' : ''}${redisMemory}`,
     ],
   );
-  return terminal.table(HEAD, rows);
+  return terminal.table(HEADER, rows);
 }
 
 /** Returns warnings about keys that prevent loading: unsupported types, and databases other than 0 in a cluster. */
-export function describeUnloadable(tally: Tally): string[] {
-  const kinds = [...tally.kinds.values()];
-  const foreign = kinds.filter(({ example }) => example.memory === null);
-  const elsewhere = kinds.filter(({ example }) => example.database > 0);
+export function describeUnloadable(stats: RdbStats): string[] {
+  const groups = [...stats.groups.values()];
+  const unsupported = groups.filter(({ example }) => example.memory === null);
+  const inOtherDatabases = groups.filter(({ example }) => example.database > 0);
   const lines: string[] = [];
-  if (foreign.length > 0) {
-    const forms = foreign.map(({ example, keys }) => `${keys} ${example.form}`).join(', ');
-    lines.push(`${keysOf(foreign)} keys cannot be loaded by sextet: ${forms}`);
+  if (unsupported.length > 0) {
+    const forms = unsupported.map(({ example, keys }) => `${keys} ${example.form}`).join(', ');
+    lines.push(`${keysOf(unsupported)} keys cannot be loaded by sextet: ${forms}`);
   }
-  if (elsewhere.length > 0)
-    lines.push(`${keysOf(elsewhere)} keys are in databases other than 0, which cluster mode does not support`);
+  if (inOtherDatabases.length > 0)
+    lines.push(`${keysOf(inOtherDatabases)} keys are in databases other than 0, which cluster mode does not support`);
   return lines;
 }
 
 const TABLE_ENTRY = 32;
 /** The bytes by which jemalloc's allocation for a dict entry exceeds what MEMORY USAGE reports. */
-const MORE_AN_ENTRY = 8;
+const ENTRY_OVERHEAD = 8;
 
 /** Estimates the memory that redis-server 7.0 needs for these keys, including the main and expires dicts. */
-export function allInRedis({ keys, kinds, mortals, redisMemory }: Tally): number {
+export function totalRedisMemory({ keys, groups, volatileKeys, redisMemory }: RdbStats): number {
   let entries = keys;
-  for (const { elements, example } of kinds.values())
+  for (const { elements, example } of groups.values())
     if (example.encoding === 'hashtable' || example.encoding === 'skiplist') entries += elements;
-  return redisMemory + MORE_AN_ENTRY * entries + bucketBytes(keys) + TABLE_ENTRY * mortals + bucketBytes(mortals);
+  return (
+    redisMemory + ENTRY_OVERHEAD * entries + bucketBytes(keys) + TABLE_ENTRY * volatileKeys + bucketBytes(volatileKeys)
+  );
 }
 
 function bucketBytes(count: number): number {
   return count === 0 ? 0 : 8 * 2 ** Math.ceil(Math.log2(count));
 }
 
-function keysOf(kinds: readonly Sum[]): number {
-  return kinds.reduce((sum, { keys }) => sum + keys, 0);
+function keysOf(groups: readonly Sum[]): number {
+  return groups.reduce((sum, { keys }) => sum + keys, 0);
 }

@@ -14,32 +14,32 @@ import { UserError } from '../../tools/trouble.js';
 import type { Watch } from '../../tools/watch/watch.js';
 import { readDeed } from '../../sim/playback/link.js';
 import type { Question } from '../../sim/playback/terms.js';
-import { type Annex, refuse } from './page-server.js';
+import { type RouteHandler, sendError } from './page-server.js';
 
-const LONGEST_ORDER = 100_000;
+const MAX_BODY_LENGTH = 100_000;
 const JSON_TYPE = 'application/json';
 
-export class LiveDesk implements Annex {
+export class LiveApi implements RouteHandler {
   readonly path = 'live';
   readonly key = randomBytes(24).toString('hex');
 
   constructor(private readonly watch: Watch) {}
 
-  async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { method = '', url = '', headers } = request;
     const given = Buffer.from(new URLSearchParams(url.split('?')[1]).get('key') ?? '');
     const key = Buffer.from(this.key);
     if (given.length !== key.length || !timingSafeEqual(given, key))
-      return refuse(response, 403, 'Missing or invalid access key. Open the full URL printed in the terminal.');
+      return sendError(response, 403, 'Missing or invalid access key. Open the full URL printed in the terminal.');
     if (method === 'GET') return this.stream(response);
-    if (method !== 'POST') return refuse(response, 405, 'Only GET and POST are allowed.');
+    if (method !== 'POST') return sendError(response, 405, 'Only GET and POST are allowed.');
     // Browsers send Origin with every POST. PageServer has already rejected foreign origins.
     if (headers.origin === undefined || headers['content-type'] !== JSON_TYPE)
-      return refuse(response, 403, 'Only the lab page may send POST requests.');
-    const order = await read(request);
-    if (order === null) return refuse(response, 400, 'Invalid request body.');
+      return sendError(response, 403, 'Only the lab page may send POST requests.');
+    const body = await read(request);
+    if (body === null) return sendError(response, 400, 'Invalid request body.');
     response.writeHead(200, { 'Content-Type': JSON_TYPE });
-    response.end(JSON.stringify(await this.perform(order)));
+    response.end(JSON.stringify(await this.perform(body)));
   }
 
   private stream(response: ServerResponse): void {
@@ -48,10 +48,10 @@ export class LiveDesk implements Annex {
     response.on('close', stop);
   }
 
-  private async perform(order: Order): Promise<{ answer: unknown } | { problem: string }> {
+  private async perform(body: LiveRequest): Promise<{ answer: unknown } | { problem: string }> {
     try {
-      if ('question' in order) return { answer: await this.watch.ask(order.question) };
-      const deed = readDeed(order.deed);
+      if ('question' in body) return { answer: await this.watch.ask(body.question) };
+      const deed = readDeed(body.deed);
       if ('wrong' in deed) return { problem: deed.wrong };
       await this.watch.act(deed);
       return { answer: null };
@@ -62,24 +62,24 @@ export class LiveDesk implements Annex {
   }
 }
 
-type Order = { readonly deed: string } | { readonly question: Question };
+type LiveRequest = { readonly deed: string } | { readonly question: Question };
 
-async function read(request: IncomingMessage): Promise<Order | null> {
+async function read(request: IncomingMessage): Promise<LiveRequest | null> {
   let text = '';
   try {
     for await (const chunk of request) {
       text += String(chunk);
-      if (text.length > LONGEST_ORDER) return null;
+      if (text.length > MAX_BODY_LENGTH) return null;
     }
-    return orderOf(JSON.parse(text));
+    return parseRequest(JSON.parse(text));
   } catch {
     return null; // invalid JSON, or the request was aborted
   }
 }
 
-function orderOf(order: unknown): Order | null {
-  if (!isObject(order)) return null;
-  const { deed, question } = order;
+function parseRequest(body: unknown): LiveRequest | null {
+  if (!isObject(body)) return null;
+  const { deed, question } = body;
   if (typeof deed === 'string') return { deed };
   if (!isObject(question) || typeof question.node !== 'string') return null;
   const { about, node, other, slot } = question;

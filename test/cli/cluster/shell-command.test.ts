@@ -3,14 +3,14 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { quoted, typed, whereTyped } from '../../../src/cli/cluster/typed.js';
+import { shellQuote, formatCommand, invocationDir } from '../../../src/cli/cluster/shell-command.js';
 
 const onPosix = test.skipIf(process.platform === 'win32');
 
 /** A temporary tree with the package, a project that depends on it, and a directory for PATH. */
-let disk = '';
+let tree = '';
 beforeAll(() => {
-  disk = realpathSync(mkdtempSync(join(tmpdir(), 'sextet-typed-')));
+  tree = realpathSync(mkdtempSync(join(tmpdir(), 'sextet-typed-')));
   for (const folder of [
     'package/bin',
     'package/docs',
@@ -19,17 +19,17 @@ beforeAll(() => {
     'programs',
     'home',
   ]) {
-    mkdirSync(join(disk, folder), { recursive: true });
+    mkdirSync(join(tree, folder), { recursive: true });
   }
   for (const file of ['package/bin/sextet.js', 'package/package.json', 'project/package.json']) {
-    writeFileSync(join(disk, file), '');
+    writeFileSync(join(tree, file), '');
   }
   if (process.platform === 'win32') return; // creating a symbolic link needs a privilege on Windows
   for (const folder of ['project/node_modules/.bin', 'programs']) {
-    symlinkSync(join(disk, 'package/bin/sextet.js'), join(disk, folder, 'sextet'));
+    symlinkSync(join(tree, 'package/bin/sextet.js'), join(tree, folder, 'sextet'));
   }
 });
-afterAll(() => rmSync(disk, { recursive: true }));
+afterAll(() => rmSync(tree, { recursive: true }));
 
 onPosix.each<[string, string, string, string, string]>([
   // case, cwd, PATH, cluster directory, expected command
@@ -40,26 +40,30 @@ onPosix.each<[string, string, string, string, string]>([
   ['an npm script', 'project', 'project/node_modules/.bin', 'project/sextet-data', 'npx sextet down'],
   ['a checkout', 'package/docs', '', 'package/sextet-data', 'npx sextet down --dir DISK/package/sextet-data'],
   ['no installation', 'home', '', 'home/sextet-data', 'node DISK/package/bin/sextet.js down'],
-])('formats the command for %s', (_, here, path, folder, expected) => {
-  const environment = { PATH: path === '' ? '/nowhere' : join(disk, path) };
-  const desk = { here: join(disk, here), environment, root: join(disk, 'package') };
-  expect(typed(desk, 'down', join(disk, folder))).toBe(expected.replaceAll('DISK', disk));
+])('formats the command for %s', (_, cwd, path, folder, expected) => {
+  const environment = { PATH: path === '' ? '/nowhere' : join(tree, path) };
+  const shell = { cwd: join(tree, cwd), environment, root: join(tree, 'package') };
+  expect(formatCommand(shell, 'down', join(tree, folder))).toBe(expected.replaceAll('DISK', tree));
 });
 
 onPosix('includes --dir when SEXTET_DIR is set, because another shell may not set it', () => {
-  const desk = { here: join(disk, 'home'), environment: { PATH: join(disk, 'programs'), SEXTET_DIR: 'x' }, root: disk };
-  const usual = join(disk, 'home', 'sextet-data');
-  expect(typed({ ...desk, root: join(disk, 'package') }, 'up', usual)).toBe('sextet up --dir sextet-data');
+  const shell = {
+    here: join(tree, 'home'),
+    environment: { PATH: join(tree, 'programs'), SEXTET_DIR: 'x' },
+    root: tree,
+  };
+  const usual = join(tree, 'home', 'sextet-data');
+  expect(formatCommand({ ...shell, root: join(tree, 'package') }, 'up', usual)).toBe('sextet up --dir sextet-data');
 });
 
 test('invocationDir returns INIT_CWD only when npm changed to the directory of package.json', () => {
-  expect(whereTyped('/project', { npm_package_json: '/project/package.json', INIT_CWD: '/project/src' })).toBe(
+  expect(invocationDir('/project', { npm_package_json: '/project/package.json', INIT_CWD: '/project/src' })).toBe(
     '/project/src',
   );
-  expect(whereTyped('/tmp/test', { npm_package_json: '/project/package.json', INIT_CWD: '/project' })).toBe(
+  expect(invocationDir('/tmp/test', { npm_package_json: '/project/package.json', INIT_CWD: '/project' })).toBe(
     '/tmp/test',
   );
-  expect(whereTyped('/home', {})).toBe('/home');
+  expect(invocationDir('/home', {})).toBe('/home');
 });
 
 onPosix.each([
@@ -68,4 +72,4 @@ onPosix.each([
   ['a b', "'a b'"],
   ['$HOME', "'$HOME'"],
   ['', "''"],
-])('shellQuote quotes %j only if needed', (word, expected) => expect(quoted(word)).toBe(expected));
+])('shellQuote quotes %j only if needed', (word, expected) => expect(shellQuote(word)).toBe(expected));

@@ -2,14 +2,14 @@
  * Formats the node table that `up` and `status` print. Primaries are sorted by slot, each followed by its replicas.
  * Unreachable nodes come last.
  */
-import type { Member } from '../tools/folder.js';
-import { LOCALHOST } from '../tools/ports.js';
-import { formatRanges } from '../tools/plan.js';
-import type { NodeLine } from '../tools/topology.js';
-import type { Cell, Terminal } from './terminal.js';
+import type { Member } from '../../tools/folder.js';
+import { LOCALHOST } from '../../tools/ports.js';
+import { formatRanges } from '../../tools/plan.js';
+import type { NodeLine } from '../../tools/topology.js';
+import type { Cell, Terminal } from '../terminal.js';
 
 /** A row of the table. `line` is null if the node is unreachable. */
-export interface Shown {
+export interface NodeRow {
   readonly member: Member;
   readonly pid: number | null;
   readonly line: NodeLine | null;
@@ -17,18 +17,18 @@ export interface Shown {
   readonly id?: string | null;
 }
 
-const HEAD = ['node', 'address', 'role', 'slots', 'id', 'pid'];
+const HEADER = ['node', 'address', 'role', 'slots', 'id', 'pid'];
 /** Enough characters of a node ID to find it in a log. */
 const SHORT_ID = 8;
 
-export function clusterTable(terminal: Terminal, nodes: readonly Shown[]): string {
+export function clusterTable(terminal: Terminal, nodes: readonly NodeRow[]): string {
   return terminal.table(
-    HEAD,
-    inFamilies(nodes).map((node) => rowOf(node, nodes)),
+    HEADER,
+    sortByShard(nodes).map((node) => rowOf(node, nodes)),
   );
 }
 
-function rowOf({ member, pid, line }: Shown, all: readonly Shown[]): Cell[] {
+function rowOf({ member, pid, line }: NodeRow, all: readonly NodeRow[]): Cell[] {
   const address = `${LOCALHOST}:${member.port}`;
   const process = pid === null ? '' : String(pid);
   if (line === null) return [member.name, address, { text: 'unreachable', style: 'red' }, '', '', process];
@@ -39,20 +39,20 @@ function rowOf({ member, pid, line }: Shown, all: readonly Shown[]): Cell[] {
   return [member.name, address, `replica of ${nameOf(line.primaryId, all)}`, '', id, process];
 }
 
-export function nameOf(id: string | null, all: readonly Shown[]): string {
+export function nameOf(id: string | null, all: readonly NodeRow[]): string {
   return all.find((one) => (one.line?.id ?? one.id) === id)?.member.name ?? `${id?.slice(0, SHORT_ID)}`;
 }
 
 /** Sorts primaries by slot, each followed by its replicas. All other nodes come last. */
-function inFamilies(nodes: readonly Shown[]): Shown[] {
+function sortByShard(nodes: readonly NodeRow[]): NodeRow[] {
   const primaries = nodes.filter(({ line }) => line?.role === 'primary').sort((a, b) => firstSlot(a) - firstSlot(b));
-  const families = primaries.flatMap((primary) => [
+  const shards = primaries.flatMap((primary) => [
     primary,
     ...nodes.filter(({ line }) => line?.role === 'replica' && line.primaryId === primary.line?.id),
   ]);
-  return [...families, ...nodes.filter((node) => !families.includes(node))];
+  return [...shards, ...nodes.filter((node) => !shards.includes(node))];
 }
 
-function firstSlot({ line }: Shown): number {
+function firstSlot({ line }: NodeRow): number {
   return line?.slots[0]?.from ?? Number.MAX_SAFE_INTEGER;
 }

@@ -11,7 +11,7 @@ const LONG_MAX = 0x7fff_ffff_ffff_ffffn;
 
 const NO_EXEC = 'Reached EOF before reading EXEC for MULTI';
 
-export interface Damaged {
+export interface AofFileInfo {
   readonly name: string;
   readonly path: string;
   /** True if the file ends inside a transaction. */
@@ -22,20 +22,20 @@ export interface Damaged {
  * Returns the error message for corrupt data. Returns null if the file ends just before an argument, because
  * redis-check-aof then reports only the length of the valid part.
  */
-export function describeDamage(damage: AofDamage, part: Damaged): string | null {
+export function describeCorruption(damage: AofDamage, part: AofFileInfo): string | null {
   if (damage.why === 'no-record') return `AOF ${part.name} format error`;
-  const words = wordsOf(damage, part);
-  return words === null ? null : `0x${damage.at.toString(16).padStart(16)}: ${words}`;
+  const message = messageFor(damage, part);
+  return message === null ? null : `0x${damage.at.toString(16).padStart(16)}: ${message}`;
 }
 
-function wordsOf(damage: Exclude<AofDamage, { why: 'no-record' }>, { path, isInMulti }: Damaged): string | null {
+function messageFor(damage: Exclude<AofDamage, { why: 'no-record' }>, { path, isInMulti }: AofFileInfo): string | null {
   switch (damage.why) {
     case 'truncated':
-      return missingWords(damage, isInMulti);
+      return truncationMessage(damage, isInMulti);
     case 'wrong-prefix':
       return `Expected prefix '$', got: '${printableBytes(String.fromCharCode(damage.found))}'`;
     case 'no-line-end':
-      return lineEndWords(damage.found);
+      return lineEndMessage(damage.found);
     case 'wrong-length':
       return `Expected to read string of ${integer(damage.stated)} bytes, which is not in the suitable range`;
     case 'wrong-count':
@@ -47,7 +47,7 @@ function wordsOf(damage: Exclude<AofDamage, { why: 'no-record' }>, { path, isInM
   }
 }
 
-function missingWords(damage: Extract<AofDamage, { why: 'truncated' }>, isInMulti: boolean): string | null {
+function truncationMessage(damage: Extract<AofDamage, { why: 'truncated' }>, isInMulti: boolean): string | null {
   switch (damage.missing) {
     case 'exec':
       return NO_EXEC;
@@ -56,12 +56,12 @@ function missingWords(damage: Extract<AofDamage, { why: 'truncated' }>, isInMult
     case 'bytes':
       return `Expected to read ${damage.expected} bytes, got ${damage.got} bytes`;
     case 'line':
-      if (damage.found !== null) return lineEndWords(damage.found);
+      if (damage.found !== null) return lineEndMessage(damage.found);
       return isInMulti ? NO_EXEC : null; // redis-check-aof prints nothing for EOF between two lines
   }
 }
 
-function lineEndWords(found: readonly [number, number]): string {
+function lineEndMessage(found: readonly [number, number]): string {
   return `Expected \\r\\n, got: ${found.map(signedHex).join('')}`;
 }
 

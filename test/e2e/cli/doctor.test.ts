@@ -6,9 +6,9 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { type SixProcesses, startSixProcesses } from './six-processes.js';
+import { type SixProcesses, startSixProcesses } from '../six-processes.js';
 
-const TOOLBOX = join(import.meta.dirname, '..', '..', 'bin', 'sextet.js');
+const CLI_PATH = join(import.meta.dirname, '..', '..', '..', 'bin', 'sextet.js');
 const PASSWORD = 'right';
 const ENVIRONMENT = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('SEXTET_')));
 
@@ -20,42 +20,44 @@ beforeAll(async () => {
 
 afterAll(() => six.stop());
 
-interface Told {
+interface RunResult {
   readonly code: number;
   readonly out: string;
 }
 
-function doctor(...args: readonly string[]): Promise<Told> {
+function doctor(...args: readonly string[]): Promise<RunResult> {
   return new Promise((resolve) => {
-    const child = execFile(process.execPath, [TOOLBOX, 'doctor', ...args], { env: ENVIRONMENT }, (_, out) =>
+    const child = execFile(process.execPath, [CLI_PATH, 'doctor', ...args], { env: ENVIRONMENT }, (_, out) =>
       resolve({ code: child.exitCode ?? -1, out }),
     );
   });
 }
 
 /** Sends a command to every node. */
-async function tellAll(...words: [string, ...string[]]): Promise<void> {
+async function callAll(...args: [string, ...string[]]): Promise<void> {
   for (const port of six.ports) {
     const node = new Redis(port, '127.0.0.1', { password: PASSWORD });
-    await node.call(...words);
+    await node.call(...args);
     node.disconnect();
   }
 }
 
 test('doctor reports a wrong masterauth, and its suggested fix resolves the problem', async () => {
   const folder = six.cluster.folder.path;
-  const ill = await doctor(folder);
-  expect(ill.out).toContain('6 servers checked');
-  expect(ill.out).toContain('its masterauth is not the requirepass of');
+  const broken = await doctor(folder);
+  expect(broken.out).toContain('6 servers checked');
+  expect(broken.out).toContain('its masterauth is not the requirepass of');
   for (const replica of six.ports.slice(3)) {
-    expect(ill.out).toMatch(new RegExp(`127.0.0.1:${replica}\\S* cannot copy its primary .*invalid username-password`));
+    expect(broken.out).toMatch(
+      new RegExp(`127.0.0.1:${replica}\\S* cannot copy its primary .*invalid username-password`),
+    );
   }
-  expect(ill.out).toContain('fix: its masterauth is wrong: CONFIG SET masterauth <the requirepass of its primary>');
-  expect(ill.code).toBe(1);
-  await tellAll('CONFIG', 'SET', 'masterauth', PASSWORD);
-  let healed = await doctor(folder);
-  while (healed.code !== 0) healed = await doctor(folder); // a replica reconnects once a second
-  expect(healed.out).toContain('6 servers checked: no problems found');
+  expect(broken.out).toContain('fix: its masterauth is wrong: CONFIG SET masterauth <the requirepass of its primary>');
+  expect(broken.code).toBe(1);
+  await callAll('CONFIG', 'SET', 'masterauth', PASSWORD);
+  let fixed = await doctor(folder);
+  while (fixed.code !== 0) fixed = await doctor(folder); // a replica reconnects once a second
+  expect(fixed.out).toContain('6 servers checked: no problems found');
 });
 
 test('doctor --port requires the password, and reports no problems with it', async () => {

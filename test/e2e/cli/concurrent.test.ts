@@ -6,17 +6,17 @@ import { createServer } from 'node:net';
 import { expect, test } from 'vitest';
 import { startAnywhere } from '../../../src/tools/ports.js';
 import { some } from '../../support/tries.js';
-import { Toolbox } from './toolbox.js';
+import { CliRunner } from './cli-runner.js';
 
-const toolbox = new Toolbox();
+const cli = new CliRunner();
 const SMALL = ['--nodes', '3', '--replicas', '0', '--detach'];
 
 test.each(some([2, 4]))('%i concurrent starts in separate directories create separate clusters', async (count) => {
   const port = String(startAnywhere(Math.random()));
-  const dirs = Array.from({ length: count }, (_, i) => toolbox.another(`${count}-${i}`));
-  const starts = dirs.map((dir) => toolbox.begin('up', '--dir', dir, '--port', port, ...SMALL));
+  const dirs = Array.from({ length: count }, (_, i) => cli.newDir(`${count}-${i}`));
+  const starts = dirs.map((dir) => cli.start('up', '--dir', dir, '--port', port, ...SMALL));
   expect(await Promise.all(starts.map(({ ended }) => ended))).toEqual(dirs.map(() => 0));
-  const found = dirs.map((dir) => toolbox.status('--dir', dir));
+  const found = dirs.map((dir) => cli.status('--dir', dir));
   expect(found.map(({ state }) => state)).toEqual(dirs.map(() => 'ok'));
   const all = found.flatMap(({ nodes }) => nodes);
   expect(new Set(all.map((node) => node.port)).size).toBe(3 * count);
@@ -24,11 +24,11 @@ test.each(some([2, 4]))('%i concurrent starts in separate directories create sep
 });
 
 test.each(some([2, 4]))('%i concurrent starts in one directory share one cluster', async (count) => {
-  const dir = toolbox.another(`same-${count}`);
-  const starts = Array.from({ length: count }, () => toolbox.begin('up', '--dir', dir, '--port', '0', ...SMALL));
+  const dir = cli.newDir(`same-${count}`);
+  const starts = Array.from({ length: count }, () => cli.start('up', '--dir', dir, '--port', '0', ...SMALL));
   expect(await Promise.all(starts.map(({ ended }) => ended))).toEqual(starts.map(() => 0));
   expect(starts.filter(({ out }) => out.includes('The cluster is ready'))).toHaveLength(1);
-  expect(toolbox.status('--dir', dir)).toMatchObject({ state: 'ok', problems: [] });
+  expect(cli.status('--dir', dir)).toMatchObject({ state: 'ok', problems: [] });
 });
 
 test.runIf(process.platform === 'linux')(
@@ -36,11 +36,11 @@ test.runIf(process.platform === 'linux')(
   async () => {
     const port = startAnywhere(Math.random());
     const other = createServer().listen(port + 1, '127.0.0.2');
-    const dir = toolbox.another('refused');
-    const start = toolbox.begin('up', '--dir', dir, '--port', String(port), ...SMALL, '--config', 'bind=0.0.0.0');
+    const dir = cli.newDir('refused');
+    const start = cli.start('up', '--dir', dir, '--port', String(port), ...SMALL, '--config', 'bind=0.0.0.0');
     expect(await start.ended).toBe(0);
     expect(start.err).toContain(`Port ${port + 1} is taken by`);
-    expect(toolbox.status('--dir', dir).nodes[0]?.port).toBeGreaterThan(port);
+    expect(cli.status('--dir', dir).nodes[0]?.port).toBeGreaterThan(port);
     other.close();
   },
 );

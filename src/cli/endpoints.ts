@@ -14,40 +14,40 @@ import { type CliOptions, UsageError } from './arguments.js';
 
 const ADDRESS = /^(?:([^@/]+):)?(\d{1,5})$/;
 const URL = /^(rediss?):\/\/(?:(.*)@)?(\[[^\]]*\]|[^:/?]*)(?::(\d+))?(?:[/?].*)?$/is;
-const USUAL_PORT = '6379';
+const DEFAULT_PORT = '6379';
 
 /** Splits the positional arguments into server endpoints and other arguments. */
-export function doorsOf(told: CliOptions): { doors: Door[]; others: string[]; key: Key } {
-  const key = keyOf(told);
-  const doors: Door[] = [];
+export function parseEndpoints(told: CliOptions): { endpoints: Door[]; others: string[]; key: Key } {
+  const key = credentialsOf(told);
+  const endpoints: Door[] = [];
   const others: string[] = [];
-  for (const word of told.words) {
-    const door = doorOf(word, told, key);
-    if (door) doors.push(door);
-    else others.push(word);
+  for (const arg of told.words) {
+    const endpoint = parseEndpoint(arg, told, key);
+    if (endpoint) endpoints.push(endpoint);
+    else others.push(arg);
   }
   // SEXTET_PORT=0 means "any port" for `up`
-  if (told.port) doors.push({ address: { host: LOCALHOST, port: told.port }, key });
-  return { doors, others, key };
+  if (told.port) endpoints.push({ address: { host: LOCALHOST, port: told.port }, key });
+  return { endpoints, others, key };
 }
 
 /** Returns the credentials given by options. Any TLS option implies --tls. */
-function keyOf({ user, password, tls, tlsWishes }: CliOptions): Key {
-  const isMeant = tls || Object.values(tlsWishes).some((wish) => wish !== null && wish !== false);
-  return { user, password, tls: isMeant ? tlsOf(tlsWishes) : null };
+function credentialsOf({ user, password, tls, tlsWishes }: CliOptions): Key {
+  const usesTls = tls || Object.values(tlsWishes).some((value) => value !== null && value !== false);
+  return { user, password, tls: usesTls ? tlsOf(tlsWishes) : null };
 }
 
-function doorOf(word: string, { tlsWishes }: CliOptions, key: Key): Door | null {
-  const [, host = LOCALHOST, port] = ADDRESS.exec(word) ?? [];
+function parseEndpoint(arg: string, { tlsWishes }: CliOptions, key: Key): Door | null {
+  const [, host = LOCALHOST, port] = ADDRESS.exec(arg) ?? [];
   if (port !== undefined) return { address: addressOf(host, port), key };
-  const [, scheme, login, name, ownPort = USUAL_PORT] = URL.exec(word) ?? [];
+  const [, scheme, login, name, ownPort = DEFAULT_PORT] = URL.exec(arg) ?? [];
   if (scheme === undefined) {
-    if (/:.*@|:\/\//s.test(word))
+    if (/:.*@|:\/\//s.test(arg))
       throw new UsageError('invalid address: expected host:port or redis://user:password@host:port');
     return null;
   }
   const tls = scheme.toLowerCase() === 'rediss' ? (key.tls ?? tlsOf(tlsWishes)) : key.tls;
-  return { address: addressOf(name || LOCALHOST, ownPort), key: { ...key, ...loginOf(login), tls } };
+  return { address: addressOf(name || LOCALHOST, ownPort), key: { ...key, ...parseUserInfo(login), tls } };
 }
 
 function addressOf(host: string, digits: string): ClientAddress {
@@ -58,13 +58,16 @@ function addressOf(host: string, digits: string): ClientAddress {
 }
 
 /** Parses the credentials of a URL: `user:password`, `:password` or `password`. */
-function loginOf(login: string | undefined): Partial<Key> {
+function parseUserInfo(login: string | undefined): Partial<Key> {
   if (login === undefined) return {};
   const colon = login.indexOf(':');
-  return { user: plain(login.slice(0, Math.max(colon, 0))) || null, password: plain(login.slice(colon + 1)) };
+  return {
+    user: percentDecode(login.slice(0, Math.max(colon, 0))) || null,
+    password: percentDecode(login.slice(colon + 1)),
+  };
 }
 
-function plain(text: string): string {
+function percentDecode(text: string): string {
   try {
     return decodeURIComponent(text);
   } catch {

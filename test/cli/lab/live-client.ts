@@ -12,31 +12,31 @@ export function post(url: string, body: string, headers: Record<string, string> 
 
 export interface LivePage {
   readonly spectacle: LiveSpectacle;
-  readonly heard: readonly string[];
-  leave(): void;
+  readonly received: readonly string[];
+  close(): void;
 }
 
 export async function openLive(live: string, agrees: (question: string) => boolean): Promise<LivePage> {
-  const leaving = new AbortController();
-  const heard: string[] = [];
-  const listen = async (ear: Ear): Promise<void> => {
-    const response = await fetch(live, { signal: leaving.signal });
-    ear.opened();
+  const controller = new AbortController();
+  const received: string[] = [];
+  const listen = async (listener: Ear): Promise<void> => {
+    const response = await fetch(live, { signal: controller.signal });
+    listener.opened();
     let text = '';
     for await (const chunk of response.body ?? []) {
       const parts = (text + Buffer.from(chunk).toString()).split('\n\n');
       text = parts.pop() ?? '';
-      heard.push(...parts);
-      for (const part of parts) ear.heard(part.slice('data: '.length));
+      received.push(...parts);
+      for (const part of parts) listener.heard(part.slice('data: '.length));
     }
   };
   const spectacle = new LiveSpectacle({
-    listen: (ear) => void listen(ear).catch(() => {}), // rejects when the stream is aborted
+    listen: (listener) => void listen(listener).catch(() => {}), // rejects when the stream is aborted
     agrees,
     order: (body) => post(live, body),
   });
   await spectacle.open(PLOT);
-  return { spectacle, heard, leave: () => leaving.abort() };
+  return { spectacle, received, close: () => controller.abort() };
 }
 
 /** Polls until an event matches `isLast`, and returns all events as text. */

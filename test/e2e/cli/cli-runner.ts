@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll } from 'vitest';
 
 export const ROOT = join(import.meta.dirname, '..', '..', '..');
-export const TOOLBOX = join(ROOT, 'bin', 'sextet.js');
+export const CLI_PATH = join(ROOT, 'bin', 'sextet.js');
 /** The environment without the variables that would change the CLI's behavior. */
 export const ENVIRONMENT = Object.fromEntries(
   Object.entries(process.env).filter(([name]) => !/^(SEXTET_|npm_|INIT_CWD)/.test(name)),
@@ -18,7 +18,7 @@ export const ENVIRONMENT = Object.fromEntries(
 /** Windows cannot deliver signals to a child process. */
 export const isWindows = process.platform === 'win32';
 
-export interface Ran {
+export interface RunResult {
   code: number | null;
   out: string;
   err: string;
@@ -42,7 +42,7 @@ export interface Status {
 }
 
 /** A child process whose output is collected while it runs. */
-export class Running {
+export class RunningProcess {
   out = '';
   err = '';
   readonly child: ChildProcess;
@@ -56,7 +56,7 @@ export class Running {
   }
 
   /** Resolves when `text` has appeared on stdout or stderr. */
-  async says(text: string): Promise<void> {
+  async waitForOutput(text: string): Promise<void> {
     while (!(this.out + this.err).includes(text)) {
       if (this.child.exitCode !== null)
         throw new Error(`The process exited without printing "${text}":\n${this.out}${this.err}`);
@@ -65,47 +65,47 @@ export class Running {
   }
 }
 
-export class Toolbox {
-  private above = '';
+export class CliRunner {
+  private tempDir = '';
   dir = '';
   private readonly others: string[] = [];
 
   constructor() {
     beforeAll(() => {
-      this.above = mkdtempSync(join(tmpdir(), 'sextet-up-'));
-      this.dir = join(this.above, 'data');
+      this.tempDir = mkdtempSync(join(tmpdir(), 'sextet-up-'));
+      this.dir = join(this.tempDir, 'data');
     });
     afterEach(() => {
       for (const dir of [this.dir, ...this.others]) if (existsSync(dir)) this.run('down', '--dir', dir);
     });
-    afterAll(() => rmSync(this.above, { recursive: true, force: true }));
+    afterAll(() => rmSync(this.tempDir, { recursive: true, force: true }));
   }
 
   /** Returns the path of an additional cluster directory, which is also cleaned up. */
-  another(name: string): string {
-    const dir = join(this.above, name);
+  newDir(name: string): string {
+    const dir = join(this.tempDir, name);
     this.others.push(dir);
     return dir;
   }
 
-  run(command: string, ...args: string[]): Ran {
+  run(command: string, ...args: string[]): RunResult {
     const where = args.includes('--dir') ? [] : ['--dir', this.dir];
-    const run = spawnSync(process.execPath, [TOOLBOX, command, ...where, ...args], {
+    const run = spawnSync(process.execPath, [CLI_PATH, command, ...where, ...args], {
       encoding: 'utf8',
       env: ENVIRONMENT,
     });
     return { code: run.status, out: run.stdout, err: run.stderr };
   }
 
-  begin(command: string, ...args: string[]): Running {
+  start(command: string, ...args: string[]): RunningProcess {
     const where = args.includes('--dir') ? [] : ['--dir', this.dir];
-    return new Running(process.execPath, [TOOLBOX, command, ...where, ...args]);
+    return new RunningProcess(process.execPath, [CLI_PATH, command, ...where, ...args]);
   }
 
-  async up(...args: string[]): Promise<Running> {
-    const front = this.begin('up', ...args);
-    await front.says('stops all nodes');
-    return front;
+  async up(...args: string[]): Promise<RunningProcess> {
+    const running = this.start('up', ...args);
+    await running.waitForOutput('stops all nodes');
+    return running;
   }
 
   status(...args: string[]): Status {

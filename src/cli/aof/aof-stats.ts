@@ -6,20 +6,20 @@ import type { Request } from '../../tools/aof-file.js';
 import { printable, printableBytes } from '../key-text.js';
 import type { Cell, Terminal } from '../terminal.js';
 
-const HEAD = ['file', 'database', 'command', 'count', 'bytes'];
+const HEADER = ['file', 'database', 'command', 'count', 'bytes'];
 /** Limits the rows of the table. In a file that is not an AOF, every command name may be different. */
-const MOST_KINDS = 200;
+const MAX_ROWS = 200;
 const NAME_CHARS = 32;
 
 interface Sum {
   readonly file: string;
   readonly database: string;
   readonly command: string;
-  times: number;
+  count: number;
   bytes: number;
 }
 
-export class AofTally {
+export class AofStats {
   private readonly sums = new Map<string, Sum>();
   private file = '';
   private database = '-';
@@ -34,7 +34,7 @@ export class AofTally {
     if (request.argc === 2 && request.is(0, 'select'))
       this.database = printableBytes(request.text(1).slice(0, NAME_CHARS));
     const sum = this.sumOf(printableBytes(request.text(0).slice(0, NAME_CHARS).toUpperCase()));
-    sum.times++;
+    sum.count++;
     sum.bytes += bytes;
   }
 
@@ -43,21 +43,21 @@ export class AofTally {
     const key = `${file} ${database} ${command}`;
     const known = sums.get(key);
     if (known !== undefined) return known;
-    if (sums.size >= MOST_KINDS && command !== '…') return this.sumOf('…');
-    const sum = { file: printable(file), database, command, times: 0, bytes: 0 };
+    if (sums.size >= MAX_ROWS && command !== '…') return this.sumOf('…');
+    const sum = { file: printable(file), database, command, count: 0, bytes: 0 };
     sums.set(key, sum);
     return sum;
   }
 
   /** Returns the table of commands, or null if no command was read. */
   table(terminal: Terminal): string | null {
-    const rows = [...this.sums.values()].map(({ file, database, command, times, bytes }): Cell[] => [
+    const rows = [...this.sums.values()].map(({ file, database, command, count, bytes }): Cell[] => [
       file,
       database,
       command,
-      `${times}`,
+      `${count}`,
       `${bytes}`,
     ]);
-    return rows.length === 0 ? null : terminal.table(HEAD, rows);
+    return rows.length === 0 ? null : terminal.table(HEADER, rows);
   }
 }

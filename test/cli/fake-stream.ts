@@ -1,5 +1,5 @@
 /** An output stream for `Terminal` that collects everything written in `text`. */
-export class Paper {
+export class FakeStream {
   text = '';
 
   constructor(readonly isTTY: boolean) {}
@@ -10,7 +10,7 @@ export class Paper {
 }
 
 /** A pipe whose reader has exited. Every write emits an error, as with EPIPE. */
-export class Nobody {
+export class ClosedPipe {
   private fail = (): void => {};
 
   on(_event: 'error', listener: () => void): void {

@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { Redis } from 'ioredis';
 import { createCluster } from 'redis';
 import { expect, test } from 'vitest';
-import { isWindows, Toolbox } from './toolbox.js';
+import { isWindows, CliRunner } from './cli-runner.js';
 
 const PYTHON = '/usr/bin/python3';
 const REDIS_PY = '/usr/lib/python3/dist-packages/redis/cluster.py';
@@ -12,21 +12,21 @@ const REDIS_CLI = '/usr/bin/redis-cli';
 const PASSWORD = 'a "quoted" \\ word';
 const KEYS = ['a', 'b', 'c', 'd'];
 
-const toolbox = new Toolbox();
+const cli = new CliRunner();
 
 /** Returns a function that finds the output line containing a given text. */
-function linesIn(said: string): (part: string) => string {
+function linesIn(output: string): (part: string) => string {
   return (part) => {
-    const line = said.split('\n').find((one) => one.includes(part)) ?? '';
+    const line = output.split('\n').find((one) => one.includes(part)) ?? '';
     expect(line).toContain(part);
     return line.trim();
   };
 }
 
 /** Evaluates a JavaScript connection example with the variables that it refers to. */
-function run(line: string, authority: string, names: Record<string, unknown>): unknown {
+function run(line: string, caLine: string, names: Record<string, unknown>): unknown {
   const all = { readFileSync, password: PASSWORD, ...names };
-  return new Function(...Object.keys(all), `${authority}\nreturn ${line}`)(...Object.values(all));
+  return new Function(...Object.keys(all), `${caLine}\nreturn ${line}`)(...Object.values(all));
 }
 
 function inPython(call: string): string {
@@ -38,7 +38,7 @@ function inPython(call: string): string {
 test.skipIf(isWindows)(
   'the printed examples connect with TLS and a password, and status and doctor need no options',
   async () => {
-    const started = toolbox.run('up', '--port', '0', '--tls', '--password', PASSWORD, '--detach');
+    const started = cli.run('up', '--port', '0', '--tls', '--password', PASSWORD, '--detach');
     expect(started.code).toBe(0);
     const line = linesIn(started.out);
 
@@ -60,7 +60,7 @@ test.skipIf(isWindows)(
     }
     if (existsSync(REDIS_PY)) expect(inPython(line('# redis-py'))).toBe("[b'a', b'b', b'c', b'd']\n");
 
-    expect(toolbox.status()).toMatchObject({ state: 'ok', slotsCovered: 16_384 });
-    expect(toolbox.run('doctor', '--dir', toolbox.dir).out).toContain('6 servers checked');
+    expect(cli.status()).toMatchObject({ state: 'ok', slotsCovered: 16_384 });
+    expect(cli.run('doctor', '--dir', cli.dir).out).toContain('6 servers checked');
   },
 );

@@ -12,7 +12,7 @@ import { ClusterFolder } from '../../../src/tools/folder.js';
 import { serverCommand } from '../../../src/tools/launch.js';
 import { startAnywhere } from '../../../src/tools/ports.js';
 import { until } from '../../../src/tools/wait.js';
-import { marksUntil, openLive } from '../../cli/lab/little-browser.js';
+import { marksUntil, openLive } from '../../cli/lab/live-client.js';
 import { browserPath } from '../lab/browser.js';
 import { freePort } from '../../support/launcher.mjs';
 import { ROOT } from '../six-processes.js';
@@ -21,15 +21,15 @@ import { ROOT } from '../six-processes.js';
 const EXIT_CODE_AFTER_SIGINT = process.platform === 'win32' ? null : 0;
 const PASSWORD = 'open-sesame';
 const REDIS = '/usr/bin/redis-server';
-const PATIENCE = { everyMs: 50, atMostMs: 60_000 };
+const POLLING = { everyMs: 50, atMostMs: 60_000 };
 
-let above: string;
+let tempDir: string;
 
 beforeAll(() => {
-  above = mkdtempSync(join(tmpdir(), 'sextet-lab-'));
+  tempDir = mkdtempSync(join(tmpdir(), 'sextet-lab-'));
 });
 
-afterAll(() => rmSync(above, { recursive: true, force: true }));
+afterAll(() => rmSync(tempDir, { recursive: true, force: true }));
 
 interface Lab {
   /** The URL of the live API. */
@@ -60,16 +60,16 @@ async function endOf(process: ChildProcess, signal: NodeJS.Signals): Promise<num
 }
 
 async function startThree(name: string): Promise<RunningCluster> {
-  const folder = new ClusterFolder(join(above, name));
+  const folder = new ClusterFolder(join(tempDir, name));
   const settings = [['requirepass', PASSWORD] as const, ['masterauth', PASSWORD] as const];
-  const wishes = {
+  const options = {
     nodes: 3,
     replicas: 0,
     port: startAnywhere(Math.random()),
     settings,
     server: serverCommand(ROOT, {}),
   };
-  return bringUp(folder, wishes, { step: () => {}, note: () => {} }, new AbortController().signal);
+  return bringUp(folder, options, { step: () => {}, note: () => {} }, new AbortController().signal);
 }
 
 test('the lab moves slots with their keys and kills a node in a sextet cluster', async () => {
@@ -77,7 +77,7 @@ test('the lab moves slots with their keys and kills a node in a sextet cluster',
   try {
     const [first = '', second = '', third = ''] = cluster.processes.map(({ member }) => String(member.port));
     const lab = await startLab('--port', first, '--password', PASSWORD);
-    const { spectacle, heard, leave } = await openLive(lab.live, () => true);
+    const { spectacle, received, close } = await openLive(lab.live, () => true);
     expect((await spectacle.look()).picture.nodes).toMatchObject(Array(3).fill({ life: 'runs', state: 'ok' }));
     await spectacle.act(0, { kind: 'visit', node: third, line: 'SET {06S} here' }); // slot 0
     await spectacle.act(0, { kind: 'move', from: first, to: second, slots: [0, 3] });
@@ -92,9 +92,9 @@ test('the lab moves slots with their keys and kills a node in a sextet cluster',
     expect(await spectacle.ask(0, { about: 'slot', node: first, slot: 0 })).toMatchObject({
       facts: expect.arrayContaining([{ name: 'owner', value: second }]),
     });
-    leave();
+    close();
     expect(await lab.end()).toBe(EXIT_CODE_AFTER_SIGINT);
-    expect(lab.shown + heard.join()).not.toContain(PASSWORD);
+    expect(lab.shown + received.join()).not.toContain(PASSWORD);
   } finally {
     await cluster.stop();
   }
@@ -119,10 +119,10 @@ test.skipIf(browserPath === undefined)(
       const lab = await startLab('--port', first, '--password', PASSWORD);
       const page = await browser.newPage();
       page.setDefaultTimeout(60_000);
-      const heard: string[] = [];
-      page.on('console', (message) => heard.push(message.text()));
+      const received: string[] = [];
+      page.on('console', (message) => received.push(message.text()));
       page.on('dialog', (dialog) => {
-        heard.push(dialog.message());
+        received.push(dialog.message());
         void dialog.accept();
       });
       await page.goto(/http:\S+/.exec(lab.shown)?.[0] ?? '');
@@ -133,7 +133,7 @@ test.skipIf(browserPath === undefined)(
       await page.getByRole('button', { name: new RegExp(`^Node ${second}: primary`) }).click();
       await page.getByRole('button', { name: 'Kill', exact: true }).click();
       await page.getByRole('button', { name: new RegExp(`^Node ${second}: .*dead`) }).waitFor();
-      expect(heard).toEqual([expect.stringContaining(`End ${second} for real?`)]);
+      expect(received).toEqual([expect.stringContaining(`End ${second} for real?`)]);
       expect(await lab.end()).toBe(EXIT_CODE_AFTER_SIGINT);
     } finally {
       await browser.close();
@@ -145,18 +145,18 @@ test.skipIf(browserPath === undefined)(
 test.skipIf(!existsSync(REDIS))('the lab observes a redis-server node and sends commands to it', async () => {
   const port = await freePort();
   const bus = await freePort();
-  const settings = ['--port', port, '--cluster-port', bus, '--cluster-enabled', 'yes', '--dir', above, '--save', ''];
+  const settings = ['--port', port, '--cluster-port', bus, '--cluster-enabled', 'yes', '--dir', tempDir, '--save', ''];
   const redis = spawn(REDIS, ['--bind', '127.0.0.1', ...settings.map(String)], { stdio: 'ignore' });
   try {
     const address = { host: '127.0.0.1', port };
-    const connection = await until(() => Connection.open(address, null).catch(() => null), PATIENCE);
+    const connection = await until(() => Connection.open(address, null).catch(() => null), POLLING);
     await connection?.order('CLUSTER', 'ADDSLOTSRANGE', 0, 16_383);
     const lab = await startLab(`127.0.0.1:${port}`);
-    const { spectacle, leave } = await openLive(lab.live, () => true);
+    const { spectacle, close } = await openLive(lab.live, () => true);
     await marksUntil(spectacle, ({ text }) => text === 'serves');
     await spectacle.act(0, { kind: 'type', node: String(port), line: 'SET a 1' });
     expect(await marksUntil(spectacle, ({ kind }) => kind === 'answer')).toContain(`answer ${port}: OK`);
-    leave();
+    close();
     connection?.close();
     expect(await lab.end()).toBe(EXIT_CODE_AFTER_SIGINT);
   } finally {

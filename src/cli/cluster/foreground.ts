@@ -1,0 +1,95 @@
+/**
+ * Supervises the cluster while `sextet up` runs in the foreground: reports node exits and failovers, restarts nodes
+ * when another `sextet up` requests it, and stops all nodes on exit.
+ */
+import type { RunningCluster } from '../../tools/cluster.js';
+import type { Member } from '../../tools/folder.js';
+import { describeEnding, LAST_WORDS, type NodeProcess } from '../../tools/launch.js';
+import { type Succession, successionOf } from '../../tools/running/succession.js';
+import { counted } from '../../tools/trouble.js';
+import type { Terminal } from '../terminal.js';
+
+/** Never resolves. The requesting process waits until this one exits, and can then claim the directory. */
+const UNTIL_EXIT = new Promise<never>(() => {});
+
+export class ForegroundSupervisor {
+  private failures = 0;
+  private restarting: Promise<unknown> = Promise.resolve();
+  private onAllExited = () => {};
+
+  constructor(
+    private readonly cluster: RunningCluster,
+    private readonly terminal: Terminal,
+    private readonly signal: AbortSignal,
+    /** The shell command that restarts a stopped node. */
+    private readonly restartCommand: string,
+  ) {}
+
+  /** Waits for a stop request or for the last node to exit, then stops the cluster. Returns the exit code. */
+  async run(): Promise<number> {
+    const { cluster, terminal, signal } = this;
+    const empty = new Promise<void>((resolve) => (this.onAllExited = resolve));
+    for (const node of cluster.processes) void this.watch(node);
+    await Promise.race([empty, aborted(signal)]);
+    if (typeof signal.reason === 'string') terminal.printError(`\n${signal.reason}`);
+    if (signal.aborted) terminal.printError(`\nStopping ${counted(this.running().length, 'node', 'nodes')}`);
+    const killed = await cluster.stop();
+    for (const name of killed)
+      terminal.printError(`${name} did not shut down and was killed. See its log for details.`);
+    return this.failures + killed.length === 0 ? 0 : 1;
+  }
+
+  /** Restarts the nodes that have exited and returns their names. Concurrent calls run one at a time. */
+  restartStopped(): Promise<readonly string[]> {
+    const done = this.restarting.then(async () => {
+      if (this.signal.aborted || this.running().length === 0) await UNTIL_EXIT;
+      const restarted = await this.cluster.bringBack({ step: () => {}, note: () => {} });
+      for (const node of restarted) void this.watch(node);
+      const names = restarted.map(({ member }) => member.name);
+      if (names.length > 0) this.terminal.printError(`Restarted ${names.join(', ')}.`);
+      return names;
+    });
+    this.restarting = done.catch(() => {});
+    return done;
+  }
+
+  private running(): readonly Member[] {
+    return this.cluster.processes.filter(({ ending }) => ending() === null).map(({ member }) => member);
+  }
+
+  private async watch(node: NodeProcess): Promise<void> {
+    const { code, signal } = await node.ended;
+    if (this.signal.aborted) return;
+    if (code !== 0) this.failures++;
+    const label = `${node.member.name} on port ${node.member.port}`;
+    if (code === 0) this.terminal.printError(`${label} was shut down.`);
+    else
+      this.terminal.printError(
+        `${label} exited (${describeEnding({ code, signal })}). Run ${this.restartCommand} to restart it.`,
+      );
+    // After SIGKILL the log has no reason for the exit; its tail would only show the startup lines.
+    if (code !== 0 && signal !== 'SIGKILL')
+      this.terminal.printError(`Last lines of its log:\n${node.lastWords(LAST_WORDS)}`);
+    if (this.running().length === 0) return this.onAllExited();
+    const failover = await successionOf(node.member, () => this.running(), this.cluster.login);
+    if (failover === null || this.signal.aborted || this.running().length === 0) return;
+    if (code === 0 && failover.kind !== 'taken-over') return; // the other nodes may be shutting down too
+    this.terminal.printError(describeFailover(node.member, failover));
+  }
+}
+
+function describeFailover({ name }: Member, failover: Succession): string {
+  switch (failover.kind) {
+    case 'taken-over':
+      return `${failover.by.name} on port ${failover.by.port} took over slots ${failover.slots} of ${name}.`;
+    case 'no-heir':
+      return `${name} had no replica, so no node serves slots ${failover.slots}.`;
+    case 'was-replica':
+      return `${name} was a replica${failover.primary ? ` of ${failover.primary.name}` : ''}, so no slots are affected.`;
+  }
+}
+
+function aborted(signal: AbortSignal): Promise<void> {
+  if (signal.aborted) return Promise.resolve();
+  return new Promise((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }));
+}

@@ -1,0 +1,75 @@
+/**
+ * Formats the commands that messages suggest, so that they work in the user's shell: `sextet down` if it is on PATH,
+ * `npx sextet down` in a project that depends on it, otherwise `node path/to/sextet.js down`. Adds `--dir` for a
+ * directory other than the default.
+ *
+ * npm adds the project's binaries to PATH and changes to the directory of package.json. The user's shell has neither
+ * change, so both are undone here.
+ */
+import { existsSync, realpathSync } from 'node:fs';
+import { delimiter, dirname, isAbsolute, join, relative, resolve } from 'node:path';
+import { DEFAULT_DIR } from '../arguments.js';
+
+/** The shell from which the user started this program. */
+export interface ShellContext {
+  readonly cwd: string;
+  readonly environment: NodeJS.ProcessEnv;
+  /** The root directory of this package. */
+  readonly root: string;
+}
+
+export function currentShell(root: string): ShellContext {
+  return { cwd: invocationDir(process.cwd(), process.env), environment: process.env, root };
+}
+
+/** Returns the user's working directory. `npm start` runs in the directory of package.json and sets INIT_CWD. */
+export function invocationDir(current: string, { npm_package_json, INIT_CWD }: NodeJS.ProcessEnv): string {
+  return INIT_CWD && npm_package_json && dirname(npm_package_json) === current ? INIT_CWD : current;
+}
+
+/** Formats a subcommand for a cluster directory, for example `npx sextet down --dir 'my data'`. */
+export function formatCommand(shell: ShellContext, command: string, dir: string): string {
+  const isDefault = !shell.environment.SEXTET_DIR && resolve(shell.cwd, DEFAULT_DIR) === dir;
+  const dirOption = isDefault ? '' : ` --dir ${shellQuote(displayPath(dir, shell.cwd))}`;
+  return `${program(shell)} ${command}${dirOption}`;
+}
+
+export function program(shell: ShellContext): string {
+  const bin = join(shell.root, 'bin', 'sextet.js');
+  const path = (shell.environment.PATH ?? shell.environment.Path ?? '').split(delimiter);
+  const isOnPath = path.some((dir) => isAbsolute(dir) && !isAddedByNpm(dir) && resolvesTo(join(dir, 'sextet'), bin));
+  if (isOnPath) return 'sextet';
+  const project = findProjectRoot(shell.cwd);
+  const isInProject = project !== null && resolvesTo(join(project, 'node_modules', '.bin', 'sextet'), bin);
+  if (isInProject || project === shell.root || /[\\/]_npx[\\/]/.test(shell.root)) return 'npx sextet';
+  return `node ${shellQuote(displayPath(bin, shell.cwd))}`;
+}
+
+/** True for the directories that npm prepends to PATH when it runs a script. */
+function isAddedByNpm(dir: string): boolean {
+  return /[\\/](node_modules[\\/]\.bin|node-gyp-bin)[\\/]?$/.test(dir);
+}
+
+function resolvesTo(link: string, program: string): boolean {
+  if (process.platform === 'win32') return existsSync(`${link}.cmd`);
+  return existsSync(link) && realpathSync(link) === realpathSync(program);
+}
+
+/** Finds the project root as npm does: the nearest directory that contains package.json or node_modules. */
+function findProjectRoot(dir: string): string | null {
+  if (existsSync(join(dir, 'package.json')) || existsSync(join(dir, 'node_modules'))) return dir;
+  return dirname(dir) === dir ? null : findProjectRoot(dirname(dir));
+}
+
+/** Returns `path` relative to `cwd` if it is inside `cwd`, otherwise unchanged. */
+export function displayPath(path: string, cwd: string): string {
+  const relativePath = relative(cwd, path);
+  if (relativePath === '') return '.';
+  return relativePath.startsWith('..') || isAbsolute(relativePath) ? path : relativePath;
+}
+
+/** Quotes an argument for the platform's shell, if it needs quoting. */
+export function shellQuote(arg: string): string {
+  if (/^[\w@%+=:,./\\-]+$/.test(arg) && (process.platform === 'win32' || !arg.includes('\\'))) return arg;
+  return process.platform === 'win32' ? `"${arg}"` : `'${arg.replaceAll("'", "'\\''")}'`;
+}
