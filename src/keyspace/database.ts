@@ -320,7 +320,7 @@ export class Database {
     stopwatch?.stop('expire-del');
   }
 
-  /** Frees an entry that is in no table: now, or lazily if it is big. */
+  /** Frees an unlinked entry, immediately or lazily. */
   private discard(e: number, lazily: boolean): void {
     const { lazyFree, snapshot } = this.engine;
     if (snapshot?.keeps(e, this.kind(e), this.record(e))) return;
@@ -582,12 +582,12 @@ export class Database {
     return this.directory + hasher.slot * 2;
   }
 
-  /** Type of the entry that was found or linked last. */
+  /** The type of the entry that was found or linked last. */
   get lastType(): number {
     return TYPE_OF_KIND[this.kind(this.lastEntry)];
   }
 
-  /** Links an entry under the key looked up last, which must not be there. */
+  /** Links an entry under the key that was looked up last, which must not exist. */
   private link(e: number): void {
     if (this.directory === 0) this.makeDirectory();
     const t = this.table;

@@ -171,7 +171,7 @@ export class Engine {
     for (const db of this.databases) if (db.size === 0 && db.index > 0) db.freeDirectory();
   }
 
-  /** Sets the clock by which entries are stamped; `now` is wall time in ms. Within EXEC no key expires by it. */
+  /** Sets the cached wall-clock time in ms. During EXEC the time used for expiry does not advance. */
   setClock(now: number, inExec = false): void {
     this.now = now;
     if (!inExec) this.expiryClock = now;

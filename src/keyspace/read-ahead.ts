@@ -1,14 +1,13 @@
 /**
- * Reading ahead: loads the memory that the lookups of a batch will need, before the first of them runs.
+ * Prefetches the memory that the lookups of a batch of requests will need, before the first request executes.
  *
- *   hash all keys ─▶ all tables ─▶ all bucket heads ─▶ all first entries ─▶ all second entries,
- *                                                      and where a key is new: the bucket that its insert will split
- *   then the same one level down: the members of big sets, hashes and sorted sets
+ *   hash all keys ─▶ all tables ─▶ all bucket heads ─▶ all first entries ─▶ all second entries
+ *                                                      and, for a new key, the bucket that inserting it will split
+ *   then the same one level down, for the members of large sets, hashes and sorted sets
  *
- * The loads within a stage do not depend on each other, so the CPU has many cache misses in flight at once; one lookup
- * after the other would wait for each of them (193 ns alone, 15 ns overlapped). How many are in flight depends on how
- * few instructions lie between two loads: so the hashes come first and apart. Only a hint: nothing but the hashes and
- * the slot is kept, in the request, and no command knows of it.
+ * The loads within a stage are independent, so the CPU overlaps their cache misses: 15 ns each, instead of 193 ns when
+ * lookups run one after another. The overlap is greatest with few instructions between loads, so hashing is a separate
+ * stage. Prefetching does not affect results. Only the hashes and the slot are kept, in the request.
  *
  * HOT. bench: SET, GET, ZADD at P = 16 and 64
  */
@@ -19,8 +18,8 @@ import { HASH, hasMembers, LENS, NEXT, NONE, SEG_MASK, SEG_SHIFT } from './entry
 import type { Database } from './database.js';
 
 /**
- * Whether argument 1 of a command is a key, and whether the command may make it. `declared`: its keys stand behind
- * their number, as those of a script, which will most likely use the first one.
+ * Whether argument 1 of a command is a key, and whether the command may create it. With `declared`, the keys follow a
+ * numkeys argument, as in EVAL, and only the first is prefetched.
  */
 export const KEYED = { no: 0, read: 1, made: 2, declared: 3 } as const;
 const MADE = KEYED.made;
@@ -30,14 +29,14 @@ export const FIRST_DECLARED = 3;
 export class ReadAhead {
   /** Keeps the loads from being optimised away. */
   sum = 0;
-  /** For each place in the batch: the address that its look has reached, the hash, and the table that may grow. */
+  /** For each request of the batch: the address reached so far, the hash, and the table that may grow. */
   private readonly at = new Int32Array(BATCH);
   private readonly hashes = new Int32Array(BATCH);
   private readonly growing = new Int32Array(BATCH);
 
   constructor(private readonly engine: Engine) {}
 
-  /** Reads ahead for a batch of requests; `keyed` is a KEYED for each command. */
+  /** Prefetches the keys of a batch of requests. `keyed` has a KEYED value for each command. */
   keys(reqs: readonly Request[], n: number, keyed: Uint8Array, db: Database): void {
     const { at, hashes, growing } = this;
     const { hasher } = this.engine;
@@ -53,7 +52,7 @@ export class ReadAhead {
       }
       request.hashed = true;
       if (before !== null && request.sameAs(before, 1)) {
-        request.hash = before.hash; // one key, many requests: its way is looked at once
+        request.hash = before.hash; // the same key as in the previous request: already prefetched
         request.slot = before.slot;
         continue;
       }
@@ -67,7 +66,7 @@ export class ReadAhead {
   }
 
   /**
-   * Reads ahead for the keys of ONE request (MSET, MGET, DEL): arguments `from`, from + step, … up to a batch of them.
+   * Prefetches the keys of a single request (MSET, MGET, DEL): arguments `from`, `from + step` and so on, up to BATCH.
    */
   keysOf(request: Request, from: number, step: number, db: Database, mayMake = false): void {
     const { at, growing } = this;
@@ -81,20 +80,20 @@ export class ReadAhead {
     this.touch(n);
   }
 
-  /** Lets the look at place k begin at the table of the key in argument i. */
+  /** Starts prefetch number `k` at the table of the key in argument `i`. */
   private aimAt(k: number, request: Request, i: number, db: Database): void {
     const { hasher } = this.engine;
     this.hashes[k] = hasher.hash(request.buf, request.view, request.off[i], request.len[i]);
     this.at[k] = db.slotTable(hasher.slot);
   }
 
-  /** Reads ahead for the members that a batch will look up in big sets, hashes and sorted sets. */
+  /** Prefetches the members that a batch will look up in large sets, hashes and sorted sets. */
   members(reqs: readonly Request[], n: number, memberArg: Uint8Array, db: Database): void {
     const { at, hashes, growing } = this;
     const { hasher, tables } = this.engine;
     let found = 0;
     let e = NONE;
-    let hash = 0; // of the key that led to e; two keys of one hash cost no more than a useless look
+    let hash = 0; // the hash of the key of `e`; a collision only wastes a prefetch
     for (let k = 0; k < n; k++) {
       const request = reqs[k];
       const arg = request.command < 0 ? 0 : memberArg[request.command];
@@ -115,7 +114,7 @@ export class ReadAhead {
     if (found > 0) this.touch(n);
   }
 
-  /** The stages, from the table records at `at` on. */
+  /** Runs the stages, starting from the table records in `at`. */
   private touch(n: number): void {
     const { at, hashes, growing } = this;
     const { tables, arena } = this.engine;

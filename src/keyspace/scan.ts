@@ -1,13 +1,14 @@
 /**
- * Walking over the keys of a database: SCAN, KEYS, RANDOMKEY.
+ * Iterates over the keys of a database, for SCAN, KEYS and RANDOMKEY.
  *
- *   cursor   │ place inside the slot's table (TableOps.scan) │ slot (14 bits) │      0 = start, and end
+ *   cursor   │ cursor within the slot's table (TableOps.scan) │ slot (14 bits) │      0 = start and end
  *
- * SCAN goes slot after slot, so a key that is there all the time is met whatever else comes and goes: within a slot the
- * table's cursor guarantees it, and no key changes its slot. A cursor is at most 45 bits, exact in a double.
+ * SCAN visits one slot after another. It returns every key that exists for the whole scan, because the table cursor
+ * guarantees that within a slot and a key never changes its slot. A cursor has at most 45 bits, so it is exact in a
+ * double.
  *
- * The keys that a step finds are gathered first and looked at afterwards, by the caller: looking may remove an expired
- * key, and a table that shrinks under a walk would lead it astray.
+ * A step only collects entries; the caller checks them for expiry afterwards. Deleting an expired key during the step
+ * could shrink the table that is being iterated.
  */
 import { GROUP_SHIFT, type Database } from './database.js';
 import { SLOT_COUNT } from '../slots/slot-set.js';
@@ -15,12 +16,12 @@ import { NONE } from './entry.js';
 import { NumberList } from './scratch.js';
 
 const GROUP_SLOTS = 1 << GROUP_SHIFT;
-/** Draws after which RANDOMKEY gives up looking for a live key, where expired ones may not be removed. */
+/** On a replica whose keys are all volatile, RANDOMKEY returns an expired key after this many tries. */
 const RANDOM_TRIES = 100;
 
-/** A walk of SCAN, for any database. Made once, used again and again. */
+/** Performs the steps of SCAN. One instance is reused for all databases. */
 export class KeyScan {
-  /** Entries found by the last step, dead ones among them (`buryDead`). Good until the next write. */
+  /** The entries found by the last step, including expired ones (see `expireIfNeeded`). Valid until the next write. */
   readonly found = new NumberList();
   private readonly gather = (e: number): void => {
     this.found.push(e);
@@ -32,7 +33,7 @@ export class KeyScan {
     this.found.length = 0;
     let slot = cursor % SLOT_COUNT;
     let inner = Math.floor(cursor / SLOT_COUNT);
-    // As in Redis, so that a table with few keys in many buckets does not hold everyone up.
+    // As in Redis, limit the buckets visited, so that a sparse table does not block the server.
     let visits = count * 10;
     while (slot < SLOT_COUNT) {
       const t = db.keysInSlot(slot) === 0 ? NONE : db.slotTable(slot);
@@ -50,7 +51,7 @@ export class KeyScan {
   }
 }
 
-/** The next slot with keys behind this one, SLOT_COUNT if there is none. */
+/** The next non-empty slot after `slot`, or SLOT_COUNT if there is none. */
 export function nextSlot(db: Database, slot: number): number {
   for (slot++; slot < SLOT_COUNT; ) {
     if (slot % GROUP_SLOTS === 0 && db.groups[slot >> GROUP_SHIFT] === 0) slot += GROUP_SLOTS;
@@ -60,14 +61,14 @@ export function nextSlot(db: Database, slot: number): number {
   return SLOT_COUNT;
 }
 
-/** Whether an entry has expired. If so, it is removed, unless another node decides on that. */
+/** Returns true if the entry has expired. A primary also deletes it. */
 export function buryDead(db: Database, e: number): boolean {
   if (!db.isExpired(e)) return false;
   if (db.engine.mayExpire) db.expireNow(e, db.tableOf(e));
   return true;
 }
 
-/** Calls visit for every live key. It must not write. */
+/** Calls `visit` for every key that has not expired. `visit` must not modify the database. */
 export function eachKey(db: Database, visit: (e: number) => void): void {
   const visitLive = (e: number): void => {
     if (!db.isExpired(e)) visit(e);
@@ -76,7 +77,7 @@ export function eachKey(db: Database, visit: (e: number) => void): void {
     db.engine.tables.each(db.slotTable(slot), visitLive);
 }
 
-/** Up to `most` keys of a slot, expired ones included: they have to leave it as well. */
+/** Returns up to `limit` keys of a slot. Expired keys are included, because a migration must remove them too. */
 export function keysOfSlot(db: Database, slot: number, most: number): NumberList {
   const found = new NumberList();
   const wanted = Math.min(most, db.keysInSlot(slot));
@@ -90,7 +91,7 @@ export function keysOfSlot(db: Database, slot: number, most: number): NumberList
   return found;
 }
 
-/** A random live key, or NONE. */
+/** Returns a random key that has not expired, or NONE. */
 export function randomKey(db: Database): number {
   const { engine } = db;
   for (let tries = 1; db.size > 0; tries++) {
@@ -102,7 +103,7 @@ export function randomKey(db: Database): number {
   return NONE;
 }
 
-/** A random slot of a database that is not empty, weighted by the number of its keys. */
+/** Picks a slot of a non-empty database at random, weighted by its number of keys. */
 export function randomSlot(db: Database): number {
   let left = Math.floor(db.engine.random() * db.size);
   let group = 0;

@@ -1,6 +1,6 @@
 /**
- * Hash tables over the arena: one per cluster slot (16384), and the same code for the members of big sets, hashes
- * and sorted sets. No JavaScript object per key.
+ * Hash tables in the arena. Each of the 16,384 cluster slots has one, as does each large set, hash and sorted set.
+ * There is no JavaScript object per key.
  *
  *   table record (16 bytes, anywhere in the arena)
  *   | buckets (address) | n buckets | count | capacity of the bucket array |
@@ -8,13 +8,15 @@
  *        v   buckets: int32[n]          entry: see entry.ts
  *   | e | 0 | e | e | 0 | ...           its `next` is the next entry of the same bucket, or 0
  *
- * Growth is linear hashing: every insert above load 1 splits exactly one bucket, every delete below load 1/4 merges
- * one back. There is no rehash stall, no second table, and no idle half of a bucket array. With 2^L <= n < 2^(L+1) a
- * bucket index is `hash & (2^(L+1)-1)`, minus 2^L if that bucket does not exist yet; so SCAN's reverse-binary cursor
- * over 2^L buckets (visiting v and v + 2^L) has redis' guarantees while the table grows and shrinks.
+ * Tables use linear hashing: an insert above load factor 1 splits exactly one bucket, and a delete below load factor
+ * 1/4 merges buckets back. There is no rehashing pause, no second table and no half-empty bucket array. With 2^L <= n <
+ * 2^(L+1), the bucket index is `hash & (2^(L+1)-1)`, minus 2^L if that bucket does not exist yet. SCAN's reverse-binary
+ * cursor runs over 2^L buckets and visits both v and v + 2^L, so it keeps Redis' guarantees while the table grows and
+ * shrinks.
  *
- * HOT. `t` is a table's record, `e` an entry, both addresses, 0 = none; `tw`/`ti`, `bw`/`bi` and `w`/`i` are the words
- * and the index of a table, a bucket and an entry. Addresses are good until the next write. bench: SET, SADD
+ * HOT. `t` is the address of a table record and `e` that of an entry; 0 means none. `tw`/`ti`, `bw`/`bi` and `w`/`i`
+ * are the segment words and the index of a table, a bucket and an entry. Addresses are valid until the next write.
+ * bench: SET, SADD
  */
 import type { Arena } from './arena.js';
 import { bucketOf, cursorBehind, halfOf } from './types/structures/buckets.js';
@@ -38,9 +40,11 @@ const T_N = 1;
 const T_COUNT = 2;
 const T_CAP = 3;
 const MIN_BUCKETS = 4;
-/** The number of buckets from which on growing asks first whether there is memory. */
+/** A table with at least this many buckets checks for available memory before it grows. */
 const MANY_BUCKETS = 1 << 18;
-/** Depths of a bucket that `random` tells apart: more would cost more draws, and deeper chains are rare. */
+/**
+ * The number of chain positions that `random` samples from. More would need more retries, and longer chains are rare.
+ */
 const RANDOM_DEPTH = 6;
 
 export const TABLE_BYTES = 16;
@@ -52,7 +56,7 @@ export class TableOps {
     return this.arena.i32[t >>> SEG_SHIFT][((t & SEG_MASK) << 1) + T_COUNT];
   }
 
-  /** The first entry in the bucket of a hash, or 0: for reading ahead. */
+  /** The first entry in the bucket for `hash`, or 0. Used for prefetching. */
   firstOf(t: number, hash: number): number {
     const i32 = this.arena.i32;
     const tw = i32[t >>> SEG_SHIFT],
@@ -63,7 +67,7 @@ export class TableOps {
     return i32[b >>> SEG_SHIFT][((b & SEG_MASK) << 1) + bucketOf(hash, n)];
   }
 
-  /** The first entry of the bucket that the next insert will split, or 0: for reading ahead. */
+  /** The first entry of the bucket that the next insert will split, or 0. Used for prefetching. */
   nextSplit(t: number): number {
     const { i32 } = this.arena;
     const tw = i32[t >>> SEG_SHIFT];
@@ -93,7 +97,7 @@ export class TableOps {
     return 0;
   }
 
-  /** Whether the rest of a key is the same, after the lengths agree as far as their short form tells. */
+  /** Compares the key of an entry whose hash and 8-bit length field already match. */
   private sameKey(
     e: number,
     w: Int32Array,
@@ -117,7 +121,7 @@ export class TableOps {
     return true;
   }
 
-  /** Links a complete entry (its key must not be in the table yet). */
+  /** Inserts an initialized entry. Its key must not be in the table. */
   insert(t: number, e: number, hash: number): void {
     const i32 = this.arena.i32;
     const tw = i32[t >>> SEG_SHIFT],
@@ -134,7 +138,7 @@ export class TableOps {
     bw[bi] = e;
   }
 
-  /** Puts `fresh` in the place of `old`; the same address is fine. */
+  /** Replaces the entry `old` with `fresh`. The two addresses may be equal. */
   replace(t: number, old: number, fresh: number): void {
     const w = this.arena.i32[old >>> SEG_SHIFT],
       i = (old & SEG_MASK) << 1;
@@ -145,7 +149,7 @@ export class TableOps {
     f[fi + HASH] = w[i + HASH];
   }
 
-  /** Unlinks e; freeing it is the caller's business. */
+  /** Unlinks an entry. The caller frees it. */
   remove(t: number, e: number): void {
     const w = this.arena.i32[e >>> SEG_SHIFT],
       i = (e & SEG_MASK) << 1;
@@ -181,7 +185,7 @@ export class TableOps {
     tw[ti + T_BUCKETS] = tw[ti + T_N] = tw[ti + T_CAP] = tw[ti + T_COUNT] = 0;
   }
 
-  /** Adds a bucket: moves the matching half of its buddy's chain over. */
+  /** Adds a bucket and moves the entries that belong in it from its buddy's chain. */
   private split(t: number): void {
     const i32 = this.arena.i32;
     const tw = i32[t >>> SEG_SHIFT],
@@ -214,7 +218,7 @@ export class TableOps {
     tw[ti + T_N] = n + 1;
   }
 
-  /** Makes the array of buckets longer; false where there is no memory for it: the chains get longer then. */
+  /** Grows the bucket array. Returns false if there is no memory, in which case the chains just get longer. */
   private growBuckets(t: number): boolean {
     const arena = this.arena;
     const tw = arena.i32[t >>> SEG_SHIFT],
@@ -280,7 +284,7 @@ export class TableOps {
     return cursorBehind(cursor, half);
   }
 
-  /** Visits all entries of a table, e.g. all keys in a slot. */
+  /** Calls `visit` for every entry of a table. */
   each(t: number, visit: (entry: number) => void): void {
     const n = this.arena.i32[t >>> SEG_SHIFT][((t & SEG_MASK) << 1) + T_N];
     for (let b = 0; b < n; b++) this.visitBucket(t, b, visit);
@@ -297,7 +301,7 @@ export class TableOps {
     }
   }
 
-  /** The number of buckets. With `bucketHead`, the first entry of a bucket or 0, for walks that may stop halfway. */
+  /** The number of buckets. Use it with `bucketHead` for iterations that may stop early. */
   bucketCount(t: number): number {
     return this.arena.i32[t >>> SEG_SHIFT][((t & SEG_MASK) << 1) + T_N];
   }
@@ -309,8 +313,9 @@ export class TableOps {
   }
 
   /**
-   * A random entry, or 0 if there is none: a random place (bucket, depth below 6), drawn again while nothing is there.
-   * So all entries are equally likely, but for those deeper than the last place, which share it: 1 in 5,000 or fewer.
+   * Returns a random entry, or 0 if the table is empty. It picks a bucket and a chain position below RANDOM_DEPTH, and
+   * retries if no entry is there. The choice is uniform, except that entries beyond the last position share that
+   * position's probability. That affects at most 1 entry in 5,000.
    */
   random(t: number, random: () => number): number {
     const i32 = this.arena.i32;
@@ -330,7 +335,7 @@ export class TableOps {
     }
   }
 
-  /** A random entry of a chain that begins at `first`, all equally likely. */
+  /** Picks an entry uniformly from the chain that starts at `first` (reservoir sampling). */
   private oneOfChain(first: number, random: () => number): number {
     const i32 = this.arena.i32;
     let pick = first;
@@ -342,7 +347,7 @@ export class TableOps {
     return pick;
   }
 
-  /** Takes some entry out of a table that is no longer used. It must not be empty; `drop` it when it is. */
+  /** Unlinks and returns an entry of a non-empty table that is being freed. Call `drop` once the table is empty. */
   takeLast(t: number): number {
     const i32 = this.arena.i32;
     const tw = i32[t >>> SEG_SHIFT];
@@ -357,13 +362,13 @@ export class TableOps {
     return e;
   }
 
-  /** Frees about n entries of a table that is no longer used; true once it is empty. */
+  /** Frees about `n` entries of a table that is no longer used. Returns true once it is empty. */
   clearSome(t: number, n: number): boolean {
     const i32 = this.arena.i32;
     const tw = i32[t >>> SEG_SHIFT];
     const ti = (t & SEG_MASK) << 1;
     for (let left = n; left > 0 && tw[ti + T_N] > 0; left--) {
-      const last = tw[ti + T_N] - 1; // the last bucket goes with its chain
+      const last = tw[ti + T_N] - 1; // remove the last bucket and its chain
       for (let e = this.bucketHead(t, last); e !== 0; left--) {
         const next = i32[e >>> SEG_SHIFT][(e & SEG_MASK) << 1];
         this.arena.free(e);

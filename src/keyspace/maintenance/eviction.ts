@@ -1,13 +1,13 @@
 /**
- * maxmemory: which key goes when there is no room.
+ * Chooses and evicts keys when `maxmemory` is reached (`performEvictions`).
  *
- *   a few keys from a random place on ──▶ pool of the sixteen stalest seen ──▶ the stalest that still exists goes
+ *   sample a few keys from a random position ──▶ pool of the 16 best candidates ──▶ evict the best that still exists
  *
- * The pool lives from call to call, so that a handful of samples a time comes near to true LRU, LFU or TTL order. It
- * knows a key by its slot, hash and address: one that has moved since was written since, and is passed over. The
- * random policies draw lots among the samples.
+ * The pool persists between calls, so a few samples per call approximate true LRU, LFU or TTL order. It identifies a
+ * key by slot, hash and address. A key whose entry has moved must have been written since, and is skipped. The random
+ * policies pick one of the samples at random.
  *
- * HOT: a cache that is full evicts for each write. `t` is a slot's table, `e` an entry. bench: --parts roles
+ * HOT: a full cache evicts on every write. `t` is a slot's table, `e` an entry. bench: --parts roles
  */
 import { SLOT_COUNT } from '../../slots/slot-set.js';
 import type { Engine } from '../engine.js';
@@ -17,7 +17,7 @@ import type { Database } from '../database.js';
 import { buryDead, nextSlot, randomSlot } from '../scan.js';
 
 const POOL_SIZE = 16;
-/** Share of all keys that chance puts into no slot of a big database. */
+/** A slot with more than this share of all keys is crowded. In a large database, only hash tags cause that. */
 const CROWDED_SHARE = 1 / 1024;
 
 export type Policy =
@@ -42,7 +42,7 @@ export class Eviction {
   policy: Policy = 'noeviction';
   /** maxmemory-samples. */
   samples = 5;
-  /** The first `pooled` of these count, the stalest last. */
+  /** The first `pooled` elements are in use, sorted with the best candidate last. */
   private readonly pool = Array.from({ length: POOL_SIZE }, () => new Candidate());
   private pooled = 0;
   private nextDatabase = 0;
@@ -51,7 +51,7 @@ export class Eviction {
 
   constructor(private readonly engine: Engine) {}
 
-  /** Removes one key. False where the policy has none to give. */
+  /** Evicts one key. Returns false if the policy allows none to be evicted. */
   evictOne(lazily: boolean): boolean {
     if (this.policy === 'noeviction') return false;
     this.volatileOnly = this.policy.startsWith('volatile');
@@ -68,7 +68,7 @@ export class Eviction {
   }
 
   private evict(db: Database, e: number, lazily: boolean): void {
-    // An observer that looks at a dead key would remove it under our hands.
+    // Expire an expired key instead. Otherwise an observer that looks it up would delete it during the eviction.
     if (this.engine.mayExpire && buryDead(db, e)) return void this.engine.lazyFree.settle();
     const { lazyFree, observer, stopwatch } = this.engine;
     this.engine.evictedKeys++;
@@ -97,7 +97,7 @@ export class Eviction {
     return this.engine.arena.i32[e >>> SEG_SHIFT][((e & SEG_MASK) << 1) + word];
   }
 
-  // ── samples: false where there is nothing to choose from ──────────────────
+  // ── sampling: each method returns false if there are no candidates ────────
 
   private sampleAll(): boolean {
     let any = false;
@@ -105,7 +105,7 @@ export class Eviction {
     return any;
   }
 
-  /** Fills the pool anew, from the database whose turn it is. */
+  /** Refills the pool from the next database that has candidates, in round-robin order. */
   private sampleNext(): boolean {
     const { databaseCount } = this.engine;
     this.forgetPool();
@@ -119,14 +119,16 @@ export class Eviction {
     if (count === 0) return false;
     for (let left = Math.min(this.samples, count); left > 0; ) {
       const slot = randomSlot(db);
-      // Keys that a hash tag has crowded into a slot may be all alike: one stands for the rest, unless all are wanted.
+      // Keys that share a hash tag may be very similar, so take one sample per visit, unless every key is needed.
       const isCrowded = left < count && db.keysInSlot(slot) > db.size * CROWDED_SHARE;
       left -= this.sampleNeighbours(db, slot, isCrowded ? 1 : left);
     }
     return true;
   }
 
-  /** Considers keys that their hashes have made neighbours, and returns how many: to draw each takes far longer. */
+  /**
+   * Samples keys from adjacent buckets and slots, which is much faster than picking each at random. Returns the count.
+   */
   private sampleNeighbours(db: Database, first: number, enough: number): number {
     for (let slot = first, skipped = this.engine.random(), seen = 0; ; skipped = 0) {
       if (!this.volatileOnly || db.volatileInSlot[slot] > 0) seen += this.sampleSlot(db, slot, skipped, enough - seen);
@@ -136,7 +138,10 @@ export class Eviction {
     }
   }
 
-  /** Considers whole buckets behind a share of them that is skipped, until it has enough keys; returns how many. */
+  /**
+   * Skips the fraction `skipped` of a slot's buckets, then samples whole buckets up to `enough` keys. Returns the
+   * count.
+   */
   private sampleSlot(db: Database, slot: number, skipped: number, enough: number): number {
     const { tables } = this.engine;
     const t = db.slotTable(slot);
@@ -160,7 +165,7 @@ export class Eviction {
     let at = 0;
     while (at < pooled && pool[at].entry !== e) at++;
     if (at === POOL_SIZE)
-      at = 0; // the freshest gives way
+      at = 0; // replace the worst candidate
     else if (at === pooled) this.pooled++;
     const candidate = pool[at];
     for (; at > 0 && pool[at - 1].staleness > staleness; at--) pool[at] = pool[at - 1];
@@ -180,7 +185,7 @@ export class Eviction {
     return usageClock.staleness(usage, db.meta(e) & ~0xff, now);
   }
 
-  /** The policy changed: what the pool holds was ordered by another one. */
+  /** Empties the pool. Required after a policy change, because the candidates were ranked by the old policy. */
   forgetPool(): void {
     this.pooled = 0;
   }

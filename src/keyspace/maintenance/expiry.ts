@@ -1,11 +1,11 @@
 /**
- * Active expiry: removes expired keys that no client asks for.
+ * Active expiry: deletes expired keys that no client accesses (`activeExpireCycle`).
  *
- *   per run: every database ─▶ the next slots with mortal keys ─▶ a sample of ~20 mortal keys
- *            more than a tenth of them dead? another sample ── else the next database ── until the time is up
+ *   per run: each database ─▶ the next slots with volatile keys ─▶ a sample of about 20 volatile keys
+ *            more than 10% expired? sample again ── otherwise the next database ── until the time limit
  *
- * The walk goes on where it stopped, slot by slot and bucket by bucket, so each mortal key is met in turn; that also
- * gives INFO's avg_ttl. The share that decides and the size of a sample follow `active-expire-effort` as in Redis.
+ * The scan resumes where it stopped, so it eventually visits every volatile key. The samples also provide `avg_ttl` in
+ * INFO. As in Redis, `active-expire-effort` adjusts the threshold and the sample size.
  */
 import type { Engine } from '../engine.js';
 import { EXTRA } from '../entry.js';
@@ -14,11 +14,11 @@ import { SLOT_COUNT } from '../../slots/slot-set.js';
 
 const SAMPLE = 20;
 const SAMPLE_PER_EFFORT = 5;
-/** The percentage of expired keys in a sample below which there are too few to go on. */
+/** The cycle moves on to the next database when at most this percentage of a sample has expired. */
 const TOLERATED_PERCENT = 10;
-/** Buckets looked at for one sample at most: a slot of many immortal keys must not hold up the rest. */
+/** The maximum number of buckets per sample, so that a slot with many non-volatile keys cannot stall the cycle. */
 const BUCKETS_PER_SAMPLE = 400;
-/** Weight of a new sample in the average time to live. */
+/** The weight of a new sample in the moving average of the TTL. */
 const AVERAGE_WEIGHT = 0.02;
 
 interface Place {
@@ -31,12 +31,12 @@ export class Expiry {
   enabled = true;
   /** active-expire-effort, 1 to 10. */
   effort = 1;
-  /** INFO expired_stale_perc and expired_time_cap_reached_count. */
+  /** `expired_stale_perc` and `expired_time_cap_reached_count` in INFO. */
   stalePercent = 0;
   timeCapReached = 0;
   private readonly places: Place[] = [];
   private readonly dead: number[] = [];
-  /** The database whose turn it is, and how many are to be looked at from there on. */
+  /** The next database to visit, and the number of databases left in this cycle. */
   private next = 0;
   private unvisited = 0;
   private seen = 0;
@@ -47,8 +47,8 @@ export class Expiry {
   }
 
   /**
-   * Removes expired keys until few are left; `outOfTime` is asked after each sample. False if the time was up before:
-   * the next run goes on with the next database, so that a full one keeps no other waiting.
+   * Deletes expired keys until few remain, and calls `outOfTime` after each sample. Returns false if time ran out. The
+   * next run then starts with the next database, so that one database cannot starve the others.
    */
   run(outOfTime: () => boolean): boolean {
     const { engine, places } = this;
@@ -80,7 +80,7 @@ export class Expiry {
     this.stalePercent = now * 0.05 + this.stalePercent * 0.95;
   }
 
-  /** Walks on until enough mortal keys were seen; removes the expired ones among them, and returns their number. */
+  /** Scans until enough volatile keys are sampled. Deletes the expired ones and returns their number. */
   private sample(db: Database, place: Place): number {
     const wanted = SAMPLE + SAMPLE_PER_EFFORT * (this.effort - 1);
     const { tables } = this.engine;
@@ -115,7 +115,7 @@ export class Expiry {
     else this.lifeSum += left;
   }
 
-  /** Removes the expired keys of a bucket. That changes nothing but the bucket's links, so the walk may go on. */
+  /** Deletes the expired keys found in the last scan step. The scan cursor stays valid. */
   private buryDead(db: Database, t: number): number {
     const n = this.dead.length;
     if (n === 0) return 0;

@@ -1,16 +1,15 @@
 /**
- * Freeing in slices: UNLINK, whatever `lazyfree-lazy-*` says, and databases that were exchanged for others.
+ * Frees memory incrementally: for UNLINK, the `lazyfree-lazy-*` directives, and flushed or replaced databases.
  *
- *   unlinked entry   ──▶ queue   ──▶ every turn a slice of it is freed ──▶ the entry itself
- *   retired database ──▶ retired ──▶ the same, key by key
- *   huge entry       ──▶ owed    ──▶ the same, and at once when somebody asks for its memory
+ *   unlinked entry   ──▶ queue    ──▶ one slice per event-loop iteration ──▶ finally the entry itself
+ *   flushed database ──▶ flushed  ──▶ the same, key by key
+ *   huge entry       ──▶ deferred ──▶ the same, or all at once when its memory is needed
  *
- * The marks that an aborted snapshot left behind (marks.ts) are tidied up in the same moments.
+ * The key disappears immediately, and its memory is freed over the next iterations. Small values are freed at once. The
+ * same background work finishes the scan of an aborted snapshot (snapshot-scan.ts).
  *
- * The key is gone at once; its memory comes back over the next turns. Small values are not worth the queue.
- *
- * DEL frees at once, as in Redis. But a million blocks take a tenth of a second, so what is huge is owed: no figure
- * shows it, and `settle` frees the rest before memory is counted or short.
+ * In Redis, DEL frees synchronously. Freeing a million blocks takes 100 ms here, so huge values are deferred even then.
+ * Clients cannot observe this: `freeDeferred` frees the rest before memory usage is reported or runs short.
  */
 import Denque from 'denque';
 import type { Engine } from '../engine.js';
@@ -18,17 +17,17 @@ import { type Kind, STREAM, STRING_EMBSTR } from '../entry.js';
 import type { Database } from '../database.js';
 import { FlushedDatabases } from './retired.js';
 
-/** The number of blocks from which on freeing lazily is worth it, as in Redis. */
+/** Only values with more blocks than this are freed lazily, as in Redis. */
 const WORTH_IT = 64;
-/** The number of blocks from which on a value is huge: they take a millisecond, or several in a fresh server. */
+/** Freeing is deferred from this many blocks on. They take 1 ms to free, or several before the JIT has warmed up. */
 const HUGE = 4096;
-/** Blocks freed between two looks at the clock. */
+/** The number of blocks to free between two checks of the clock. */
 const SLICE = 1024;
 
 export class LazyFree {
-  /** INFO lazyfreed_objects. */
+  /** `lazyfreed_objects` in INFO. */
   freed = 0;
-  /** Called when there is something to free: the node has to call `work` then. */
+  /** Called when there is something to free. The node must then schedule calls of `work`. */
   onWork: () => void = () => {};
   readonly retired: FlushedDatabases;
   private readonly queue = new Denque<number>();
@@ -43,18 +42,18 @@ export class LazyFree {
     };
   }
 
-  /** INFO lazyfree_pending_objects. */
+  /** `lazyfree_pending_objects` in INFO. */
   get pending(): number {
     return this.queue.length + this.retired.pending;
   }
 
-  /** Takes over a database that is no longer used, with all its keys. */
+  /** Takes ownership of a database that is no longer used, with all its keys. */
   takeDatabase(db: Database): void {
     this.retired.databases.push(db);
     this.onWork();
   }
 
-  /** Takes over an entry that hangs in no table. Frees it at once where that is cheap. */
+  /** Takes ownership of an unlinked entry. A small value is freed immediately. */
   take(e: number, kind: Kind, record: number): void {
     const { engine } = this;
     if (kind <= STRING_EMBSTR || engine.values.freeEffort(kind, record) <= WORTH_IT) {
@@ -66,7 +65,7 @@ export class LazyFree {
     this.onWork();
   }
 
-  /** Takes over an entry that hangs in no table, if it is huge: it counts as freed. */
+  /** Takes ownership of an unlinked entry and returns true if its value is huge. Statistics treat it as freed. */
   takesHuge(e: number, kind: Kind, record: number): boolean {
     const { arena, values } = this.engine;
     if (kind <= STRING_EMBSTR || arena.isShort || values.freeEffort(kind, record) < HUGE) return false;
@@ -79,14 +78,14 @@ export class LazyFree {
     this.onWork();
   }
 
-  /** Frees all that counts as freed; false where there was nothing. */
+  /** Frees all deferred values now. Returns false if there were none. */
   settle(): boolean {
     if (this.owed.isEmpty()) return false;
     for (let e = this.owed.shift(); e !== undefined; e = this.owed.shift()) this.engine.database(0).release(e);
     return true;
   }
 
-  /** Frees for a while; `outOfTime` is asked between slices. True while there is more. */
+  /** Frees slices until `outOfTime` returns true. Returns true if work remains. */
   work(outOfTime: () => boolean): boolean {
     for (;;) {
       const queue = this.owed.isEmpty() ? this.queue : this.owed;
@@ -106,7 +105,7 @@ export class LazyFree {
     return this.queue.length > 0 || this.owed.length > 0 || this.retired.hasWork || this.engine.mustSweep;
   }
 
-  /** True once everything below the entry is freed. */
+  /** Frees one slice of an entry's value. Returns true once the value is completely freed. */
   private freeSlice(e: number): boolean {
     const db = this.engine.database(0);
     const kind = db.kind(e);
@@ -114,7 +113,7 @@ export class LazyFree {
     return this.engine.values.freeSome(kind, record, SLICE);
   }
 
-  /** The arena was reset: there is nothing to free any more. */
+  /** Discards all pending work, after the arena has been reset. */
   forget(): void {
     this.freed += this.pending;
     this.queue.clear();

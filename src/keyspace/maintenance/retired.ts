@@ -1,8 +1,8 @@
 /**
- * Databases that are no longer used, freed in slices: those that FLUSHALL dropped while a snapshot runs, or the old
- * keys after those of a primary took their place.
+ * Incrementally frees databases that are no longer used: those flushed during a snapshot, and those replaced by a full
+ * sync.
  *
- *   Database ──exchange──▶ a fresh one, retired ──▶ (a running snapshot emits it to its end) ──▶ freed, slot by slot
+ *   keys move to a detached Database ──▶ (a running snapshot finishes emitting them) ──▶ freed slot by slot
  */
 import { SLOT_COUNT } from '../../slots/slot-set.js';
 import { NO_SNAPSHOT, type Database } from '../database.js';
@@ -10,15 +10,15 @@ import type { Engine } from '../engine.js';
 import { NONE, STRING_EMBSTR } from '../entry.js';
 import { nextSlot } from '../scan.js';
 
-/** Entries freed between two looks at the clock. */
+/** The number of entries to free between two checks of the clock. */
 const SLICE = 256;
 
 export class FlushedDatabases {
   readonly databases: Database[] = [];
-  /** The slot from which on the database in hand may have keys. Another database is begun at its first slot. */
+  /** The first slot of `current` that may still have keys. */
   private slot = 0;
   private inHand: Database | null = null;
-  /** An entry that is freed bit by bit: it is in no table any more. */
+  /** An unlinked entry whose value is partly freed. */
   private half = NONE;
 
   constructor(
@@ -26,14 +26,14 @@ export class FlushedDatabases {
     private readonly onFreed: () => void,
   ) {}
 
-  /** Keys that are not freed yet. */
+  /** The number of keys that are not freed yet. */
   get pending(): number {
     let keys = this.half === NONE ? 0 : 1;
     for (const db of this.databases) keys += db.size;
     return keys;
   }
 
-  /** A database that may be freed: no snapshot needs it any more. */
+  /** The first database that no snapshot needs any more. */
   private get next(): Database | undefined {
     return this.databases.find((db) => db.snapshotIndex === NO_SNAPSHOT);
   }
@@ -42,7 +42,7 @@ export class FlushedDatabases {
     return this.half !== NONE || this.next !== undefined;
   }
 
-  /** Frees a slice; false where there was nothing to do. */
+  /** Frees one slice. Returns false if there was nothing to do. */
   work(): boolean {
     const db = this.next;
     if (db === undefined && this.half === NONE) return false;
@@ -54,7 +54,7 @@ export class FlushedDatabases {
     return true;
   }
 
-  /** Takes the next entry of the database in hand; false where there is none any more, and the database is gone. */
+  /** Unlinks the next entry of a database into `entry`. If there is none, frees the database and returns false. */
   private takeFrom(db: Database): boolean {
     if (db !== this.inHand) this.slot = 0;
     this.inHand = db;
@@ -69,7 +69,7 @@ export class FlushedDatabases {
     return false;
   }
 
-  /** True once the entry in hand is freed. */
+  /** Frees one slice of `entry`. Returns true once it is completely freed. */
   private freeHalf(): boolean {
     const { arena, values } = this.engine;
     const e = this.half;
@@ -82,7 +82,7 @@ export class FlushedDatabases {
     return true;
   }
 
-  /** Called after the arena was reset: there is nothing to free any more. */
+  /** Discards all pending work, after the arena has been reset. */
   forget(): void {
     this.databases.length = 0;
     this.half = NONE;

@@ -1,18 +1,18 @@
 /**
- * When, or how often, a key was used: 24 bits in its entry (bits 8–31 of `meta`).
+ * The LRU or LFU clock of a key: 24 bits in its entry (bits 8–31 of `meta`).
  *
  *   lru   │ seconds, modulo 2^24 (194 days)         │
- *   lfu   │ minute of the last decay (16) │ count (8) │     the count is logarithmic, and decays while nobody asks
+ *   lfu   │ minute of the last decay (16) │ count (8) │     the count is logarithmic and decays while the key is idle
  *
- * Which of the two holds follows from `maxmemory-policy`. A key that was stamped under the other one has a wrong value
- * until it is used again, as in Redis.
+ * `maxmemory-policy` determines the format. As in Redis, after a policy change a key has a meaningless value until it
+ * is accessed again.
  */
 
 export type UsageKind = 'lru' | 'lfu';
 
 const CLOCK_MASK = 0xffffff;
 const MINUTE_MASK = 0xffff;
-/** A new key has a head start, so that it is not the first to go. */
+/** The initial count of a new key, so that it is not evicted immediately (Redis' LFU_INIT_VAL). */
 const LFU_START = 5;
 const LFU_MAX = 255;
 
@@ -26,7 +26,10 @@ export class Usage {
     return (Math.floor(now / 1000) & CLOCK_MASK) << 8;
   }
 
-  /** The bits of a key that was not used for so many seconds; C cannot go back beyond the start of its clock. */
+  /**
+   * The LRU bits of a key that has been idle for `seconds`. As in Redis, a time before the clock's zero is
+   * approximated.
+   */
   idleBits(now: number, seconds: number): number {
     const clock = Math.floor(now / 1000) & CLOCK_MASK;
     return (seconds <= clock ? clock - seconds : (clock + (CLOCK_MASK >> 1)) % CLOCK_MASK) << 8;
@@ -40,7 +43,7 @@ export class Usage {
     return ((minuteOf(now) << 8) | count) << 8;
   }
 
-  /** The bits of a key that is used now. */
+  /** Returns the LFU bits of a key after an access (`updateLFU`). */
   touchLfu(bits: number, now: number): number {
     let count = this.frequency(bits, now);
     if (count < LFU_MAX) {
@@ -50,7 +53,7 @@ export class Usage {
     return this.lfuBits(now, count);
   }
 
-  /** OBJECT FREQ: the count, after the decay since it was last used. */
+  /** OBJECT FREQ: the count, after applying the decay since the last access. */
   frequency(bits: number, now: number): number {
     const value = bits >>> 8;
     const minutes = (minuteOf(now) - (value >>> 8)) & MINUTE_MASK;
@@ -63,7 +66,7 @@ export class Usage {
     return (Math.floor(now / 1000) - (bits >>> 8)) & CLOCK_MASK;
   }
 
-  /** The order in which keys are evicted: the highest first. */
+  /** The eviction score of a key. Keys with higher scores are evicted first. */
   staleness(kind: UsageKind, bits: number, now: number): number {
     return kind === 'lru' ? this.idleSeconds(bits, now) : LFU_MAX - this.frequency(bits, now);
   }

@@ -1,39 +1,40 @@
 /**
- * The source of the arena's segments, and the place where they wait for the next use.
+ * Allocates the arena's segments from the OS and keeps unused ones for reuse.
  *
- *   system ──▶ resting ──▶ in use        whole segments: fresh pages are dear, a database that is emptied is often
- *     │                                  filled again; those not needed return to the system
- *     ├──────▶ reserve                   one more: a command that has begun can end when the system gives nothing
- *     └──────▶ promised                  a long one that a command has asked for and is about to take
+ *   OS ──▶ idle ──▶ in use     Freed segments are kept for a while, because touching new pages is slow and a flushed
+ *    │                         database is often refilled. Segments that stay idle are returned to the OS.
+ *    ├───▶ reserve             One extra segment, so that a running command can finish if the OS refuses memory.
+ *    └───▶ preallocated        A large block that a command has checked for and is about to use.
  *
- * An ArrayBuffer is reserved and costs nothing until it is touched. Whether there is memory, only trying can tell.
+ * An ArrayBuffer uses no physical memory until it is touched. The only way to learn whether memory is available is to
+ * allocate it.
  *
- * Bytes outside the heap, because Maps of strings reach half of redis-server's throughput with long tails, and take
- * twice the memory. V8 knows of them all the same: it collects for each 64 MiB reserved, 6 to 9 ms. SharedArrayBuffers
- * are not counted, but copying from and to them takes twice as long. Memory that has rested goes back in one go: 300
- * MB keep a thread of the system busy for 20 ms.
+ * Data is stored outside the heap because Maps of strings reach only half of redis-server's throughput, with high tail
+ * latency and twice the memory. V8 still counts ArrayBuffers and runs a 6 to 9 ms collection for every 64 MiB reserved.
+ * SharedArrayBuffers are not counted, but copying to and from them takes twice as long. Idle memory is released all at
+ * once; 300 MB occupy an OS thread for 20 ms.
  */
 
 export const SEG_BYTES = 1 << 24;
 
-/** Thrown where there is no memory for a command, before anything is changed. */
+/** Thrown when there is not enough memory for a command, before anything has changed. */
 export class OutOfMemoryError extends Error {}
 
-export const NO_MEMORY = 'the system gives no more memory';
-export const NO_ADDRESSES = 'one server has addresses for 32 GiB of keys, and they are used up';
+export const NO_MEMORY = 'the operating system refused to allocate more memory';
+export const NO_ADDRESSES = 'the limit of 32 GiB of data per server is reached';
 
-/** Promised memory may be longer than the memory needed in the end, up to this factor. */
+/** A preallocated block is used if it exceeds the requested size by less than this factor. */
 const MAY_BE_LONGER = 1.25;
 
 export class SegmentPool {
-  /** Asked before the system is. */
+  /** Checked before each allocation from the OS. */
   mayTake: (bytes: number) => boolean = () => true;
   private readonly resting: ArrayBufferLike[] = [];
-  private unwanted = 0; // how many of them rested at all times since the last look
+  private unwanted = 0; // the segments that have been idle since the last `trim`
   private reserve: ArrayBufferLike | null = null;
   private promised: ArrayBufferLike | null = null;
 
-  /** Bytes of all memory that is not in use. */
+  /** The bytes that the pool holds and the arena does not use. */
   get heldBytes(): number {
     const beside = (this.reserve?.byteLength ?? 0) + (this.promised?.byteLength ?? 0);
     return this.resting.length * SEG_BYTES + beside;
@@ -43,11 +44,11 @@ export class SegmentPool {
     return this.resting.length > 0;
   }
 
-  /** Memory of a segment; null where even the reserve is used up. */
+  /** Returns a segment of the standard size, using the reserve as a last resort. Returns null if that is gone too. */
   whole(): ArrayBufferLike | null {
     let memory = this.wake() ?? this.ask(SEG_BYTES);
     if (memory === null && this.promised !== null) {
-      this.promised = null; // it was meant for this
+      this.promised = null; // release it and retry: it was set aside for this command
       memory = this.ask(SEG_BYTES);
     }
     if (memory !== null) return memory;
@@ -56,7 +57,7 @@ export class SegmentPool {
     return memory;
   }
 
-  /** Memory for a long segment; null where there is none. */
+  /** Returns a segment for one large block, or null if there is no memory. */
   long(bytes: number): ArrayBufferLike | null {
     const { promised } = this;
     this.promised = null;
@@ -65,24 +66,24 @@ export class SegmentPool {
     return this.ask(bytes);
   }
 
-  /** Fills the reserve if need be; false where the system gives no memory for it. */
+  /** Refills the reserve if necessary. Returns false if the OS refuses the memory. */
   hasReserve(): boolean {
     this.reserve ??= this.wake() ?? this.ask(SEG_BYTES);
     return this.reserve !== null;
   }
 
-  /** Whether there is memory of this length. It is kept for the next call of `long`, until the next `tidy`. */
+  /** Sets aside `bytes` for the next `takeLarge`, until the next `trim`. Returns false if the OS refuses the memory. */
   promises(bytes: number): boolean {
     if (this.promised === null || this.promised.byteLength < bytes) this.promised = this.ask(bytes);
     return this.promised !== null;
   }
 
-  /** Keeps a whole segment for its next use. */
+  /** Takes back a segment. Only segments of the standard size are kept for reuse. */
   rest(memory: ArrayBufferLike): void {
     if (memory.byteLength === SEG_BYTES) this.resting.push(memory);
   }
 
-  /** Takes memory full of zeros from the system; null where it gives none. */
+  /** Allocates zeroed memory from the OS. Returns null on failure. */
   ask(bytes: number): ArrayBuffer | null {
     if (!this.mayTake(bytes)) return null;
     try {
@@ -98,7 +99,7 @@ export class SegmentPool {
     return memory;
   }
 
-  /** Gives back memory that has rested since the last call; for a server that holds little, the reserve as well. */
+  /** Releases the segments that have been idle since the last call, and the reserve if the arena is nearly empty. */
   tidy(holdsLittle: boolean): void {
     this.resting.splice(0, this.unwanted);
     this.unwanted = this.resting.length;
@@ -106,7 +107,7 @@ export class SegmentPool {
     if (holdsLittle) this.reserve = null;
   }
 
-  /** Gives back all memory that rests. */
+  /** Releases all idle segments. */
   purge(holdsLittle: boolean): void {
     this.unwanted = this.resting.length;
     this.tidy(holdsLittle);

@@ -1,25 +1,25 @@
 /**
- * The keys that were changed in this turn of the event loop, for clients that want to hear of all changes.
+ * The keys modified in the current event-loop iteration, for CLIENT TRACKING in BCAST mode.
  *
- *   user:1   │ who changed it last │ when: the number of the change │
+ *   user:1   │ ID of the last client that modified it │ sequence number of that change │
  *
- * However often a key is changed, it is in here once.
+ * Each key is stored once, however often it is modified.
  *
- * HOT while clients want to hear of changes.
+ * HOT while a client uses BCAST mode.
  */
 import { KeyNumbers } from './key-numbers.js';
 
 export interface ChangedKey {
   readonly key: Buffer;
-  /** Id of the client, 0 if it was none. */
+  /** The ID of the client that made the last change, or 0 if the server made it. */
   readonly by: number;
-  /** Number of its last change. */
+  /** The sequence number of the last change. */
   readonly at: number;
 }
 
 export class ChangedKeys {
   private readonly keys: KeyNumbers;
-  /** Number of changes so far: a client hears of those since it asked to. */
+  /** The number of changes so far. A client is notified only of changes made after it enabled tracking. */
   changes = 0;
 
   constructor(random: () => number) {
@@ -38,7 +38,7 @@ export class ChangedKeys {
     return this.keys.usedBytes;
   }
 
-  /** Notes a change by a client, or by none (0); false where there is no memory for it. */
+  /** Records a change by the client with ID `by`, or by the server (0). Returns false if there is no memory. */
   note(bytes: Uint8Array, offset: number, length: number, by: number): boolean {
     const { keys } = this;
     keys.lookAtBytes(bytes, offset, length);
@@ -54,7 +54,7 @@ export class ChangedKeys {
     this.keys.clear();
   }
 
-  /** Takes all keys out, in the order of their bytes. */
+  /** Removes all keys and returns them in byte order. */
   takeAll(): ChangedKey[] {
     const { keys } = this;
     const found: ChangedKey[] = [];

@@ -1,11 +1,11 @@
 /**
- * Keys with a few numbers each, for what is remembered of keys beside the data: who has read them, who changed them.
+ * A map from keys to short lists of numbers, stored outside the heap. Client tracking uses it for client IDs.
  *
- *   entry   │ header │ key │ f64 │ f64 │ …         as a field of a big hash (types/structures/members.ts)
+ *   entry   │ header │ key │ f64 │ f64 │ …         like a field of a large hash (types/structures/members.ts)
  *
- * The memory is an arena of its own, so that all of it is forgotten at once; nothing is taken before the first key.
+ * The map has its own arena, so that it can be cleared at once. The arena allocates nothing before the first key.
  *
- * HOT while clients track keys. `e` is an entry, 0 = none: good until the next `put` or `remove`.
+ * HOT while clients track keys. `e` is an entry, or 0 for none. It is valid until the next `put` or `remove`.
  */
 import { viewOf } from '../../base/bytes.js';
 import { Slice } from '../../base/slice.js';
@@ -16,9 +16,9 @@ import { TABLE_BYTES, TableOps } from '../slot-table.js';
 import { Members, TableCursor } from '../types/structures/members.js';
 
 const NUMBER_BYTES = 8;
-/** Bytes of a copied key, and of numbers to be written, for which there is always room. */
+/** The initial size of the buffers for a copied key and for the numbers to be written. */
 const USUAL_BYTES = 256;
-/** Size from which on a table is not kept for its next use. */
+/** `empty` keeps the memory for reuse only if no more than this is in use. */
 const KEPT_BYTES = 1 << 19;
 const CLEARED_AT_ONCE = 1000;
 
@@ -35,7 +35,7 @@ export class KeyNumbers {
 
   constructor(private readonly random: () => number) {}
 
-  /** Made for the first key: a node that nobody asks to track draws no random numbers for it. */
+  /** Created on first use, so that a node without tracking clients consumes no random numbers for the hash key. */
   private get members(): Members {
     const word = (): number => (this.random() * 0x1_0000_0000) | 0;
     return (this.membersOrNone ??= new Members(this.arena, new TableOps(this.arena), new KeyHasher(word(), word())));
@@ -49,15 +49,15 @@ export class KeyNumbers {
     return this.arena.used;
   }
 
-  // ── the key that is spoken of ─────────────────────────────────────────────
+  // ── the current key ───────────────────────────────────────────────────────
 
-  /** Speaks of a key from now on, and returns its entry. */
+  /** Makes a key the current key and returns its entry, or 0. */
   look(u8: Uint8Array, view: DataView, offset: number, length: number): number {
     this.key.set(u8, view, offset, length);
     return this.table === NONE ? NONE : this.members.find(this.table, this.key);
   }
 
-  /** The same for bytes of which there is no view. */
+  /** Like `select`, for bytes without a DataView. */
   lookAtBytes(bytes: Uint8Array, offset: number, length: number): number {
     if (length > this.copy.length) {
       this.copy = Buffer.allocUnsafeSlow(length);
@@ -67,18 +67,18 @@ export class KeyNumbers {
     return this.look(this.copy, this.copyView, 0, length);
   }
 
-  /** Whether there is memory for n numbers of the key. */
+  /** Returns true if there is memory to store the current key with `n` numbers. */
   hasRoomFor(n: number): boolean {
     return this.arena.canAllocate(this.key.len + n * NUMBER_BYTES);
   }
 
-  /** Gives the key the first n numbers of the draft, in place of those that it has. */
+  /** Replaces the numbers of the current key with the first `n` numbers written to `prepare`'s buffer. */
   put(n: number): void {
     this.value.set(this.drafted, this.draftedView, 0, n * NUMBER_BYTES);
     this.members.setField(this.ownTable(), this.key, this.value);
   }
 
-  /** Makes room for n numbers, which `put` will take. */
+  /** Returns a buffer for `n` numbers. Fill it, then call `put`. */
   draft(n: number): DataView {
     if (n * NUMBER_BYTES > this.drafted.length) {
       this.drafted = Buffer.allocUnsafeSlow(n * NUMBER_BYTES * 2);
@@ -97,7 +97,7 @@ export class KeyNumbers {
 
   // ── entries ───────────────────────────────────────────────────────────────
 
-  /** How many numbers an entry has; `numberAt` then reads them. */
+  /** Selects an entry for `numberAt` and returns the count of its numbers. */
   open(e: number): number {
     this.members.value(e, this.value);
     return this.value.len / NUMBER_BYTES;
@@ -117,7 +117,7 @@ export class KeyNumbers {
     this.members.remove(this.table, e);
   }
 
-  /** Some entry, all equally likely. */
+  /** Returns a uniformly random entry, or 0 if the map is empty. */
   any(): number {
     return this.table === NONE ? NONE : this.members.random(this.table, this.random);
   }
@@ -133,13 +133,13 @@ export class KeyNumbers {
     for (let e = this.members.next(this.table, cursor); e !== NONE; e = this.members.next(this.table, cursor)) visit(e);
   }
 
-  /** Forgets all keys, and gives the memory back. */
+  /** Removes all keys and releases the memory. */
   clear(): void {
     this.arena.reset();
     this.table = NONE;
   }
 
-  /** Forgets all keys. A small table is kept for those to come. */
+  /** Removes all keys. If the map is small, its memory is kept for reuse. */
   empty(): void {
     if (this.arena.used > KEPT_BYTES) return this.clear();
     while (this.table !== NONE && !this.members.tables.clearSome(this.table, CLEARED_AT_ONCE));

@@ -1,9 +1,9 @@
 /**
- * The table of client-side caching: which clients have read a key since it was last changed.
+ * The tracking table for client-side caching: the clients that have read each key since it was last modified.
  *
- *   user:1   │ 7 │ 12 │ 4093 │        ids of clients, in order: one that reads a key of many others is found by halving
+ *   user:1   │ 7 │ 12 │ 4093 │        client IDs, sorted for binary search
  *
- * A client that has left stays in it until its keys change: taking it out would cost a walk over all of them.
+ * A disconnected client stays in the table until its keys are modified, because removing it would need a full scan.
  *
  * HOT while clients track keys.
  */
@@ -14,7 +14,7 @@ import { KeyNumbers } from './key-numbers.js';
 const NOBODY: readonly number[] = [];
 
 export class ReadKeys {
-  /** Clients of all keys together: INFO tracking_total_items. */
+  /** The total number of client IDs over all keys: `tracking_total_items` in INFO. */
   itemCount = 0;
   private readonly keys: KeyNumbers;
 
@@ -22,7 +22,7 @@ export class ReadKeys {
     this.keys = new KeyNumbers(random);
   }
 
-  /** INFO tracking_total_keys. */
+  /** `tracking_total_keys` in INFO. */
   get count(): number {
     return this.keys.count;
   }
@@ -31,7 +31,7 @@ export class ReadKeys {
     return this.keys.usedBytes;
   }
 
-  /** Remembers that a client has read the key in argument i; false where there is no memory for it. */
+  /** Records that a client has read the key in argument `i`. Returns false if there is no memory. */
   remember(request: Request, i: number, id: number): boolean {
     const { keys } = this;
     const e = keys.look(request.buf, request.view, request.off[i], request.len[i]);
@@ -54,14 +54,14 @@ export class ReadKeys {
     return true;
   }
 
-  /** Forgets a key, and returns who has read it. */
+  /** Removes a key and returns the IDs of the clients that have read it. */
   take(bytes: Uint8Array, offset: number, length: number): readonly number[] {
     if (this.keys.count === 0) return NOBODY;
     const e = this.keys.lookAtBytes(bytes, offset, length);
     return e === NONE ? NOBODY : this.takeEntry(e);
   }
 
-  /** Forgets some key, and returns it and who has read it; null if there is none. */
+  /** Removes a random key and returns it with its readers. Returns null if the table is empty. */
   takeAny(): { readonly key: Buffer; readonly readers: readonly number[] } | null {
     const e = this.keys.any();
     return e === NONE ? null : { key: this.keys.keyOf(e), readers: this.takeEntry(e) };

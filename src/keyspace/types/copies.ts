@@ -1,12 +1,12 @@
 /**
- * Elements that are copied out of the keyspace, to be reordered (SORT, GEOSEARCH) or written later (HSCAN).
+ * A list of elements copied out of the keyspace, to be sorted (SORT, GEOSEARCH) or written later (HSCAN).
  *
- *   bytes   │ first │ second │ third │ room │       in one buffer: to make one for each would take longer than to sort
- *   begins  0       5        11      16
+ *   bytes    │ first │ second │ third │ free │      one shared buffer: a Buffer each would cost more than the sort
+ *   offsets  0       5        11      16
  *
- * Copies outlast what a command writes afterwards; the slices of a walk do not.
+ * Unlike the slices of a cursor, the copies stay valid when the command writes to the keyspace.
  *
- * HOT. `i` and `k` are places among the copies. bench: SORT_1000, GEOSEARCH_100
+ * HOT. `i` and `k` are indexes of copies. bench: SORT_1000, GEOSEARCH_100
  */
 import { copyBytes, tryBuffer, viewOf } from '../../base/bytes.js';
 import { parseWeight } from '../../base/numbers.js';
@@ -15,12 +15,12 @@ import { NO_MEMORY, OutOfMemoryError } from '../memory/segment-pool.js';
 import { allocate } from '../scratch.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 
-/** Bytes that an element takes, and all of them together, as far as is known before they are read. */
+/** Initial estimates: the bytes per element, the number of elements, and a cap on the first buffer. */
 const USUAL_BYTES = 12;
 const USUAL_COUNT = 7;
 const FIRST_BYTES = 1 << 20;
 
-/** Memory of its own for what a command has found; without it the command is refused. */
+/** Allocates a working buffer for a command. Throws `OutOfMemoryError` on failure. */
 export function roomFor(bytes: number): Buffer {
   const room = tryBuffer(bytes);
   if (room === null) throw new OutOfMemoryError(NO_MEMORY);
@@ -70,7 +70,7 @@ export class Copies {
     reply.bulk(this.bytes, this.view, at, this.begins[i + 1] - at);
   }
 
-  /** Writes all copies as an array. */
+  /** Writes all copies as an array reply. */
   writeAll(reply: ReplyWriter): void {
     reply.arrayHeader(this.count);
     for (let i = 0; i < this.count; i++) this.write(i, reply);

@@ -1,14 +1,13 @@
 /**
- * The door to hashes: by the entry `e` of a key, never by an offset.
+ * The operations on hashes. Each takes the entry `e` of a key and hides the encoding.
  *
- *   HASH_PACK   field, value, field, value … in one block, searched from the front      pack.ts
- *   HASH_TABLE  an entry a field                                                        members.ts
+ *   HASH_LISTPACK  field, value, field, value … in one block, searched linearly      structures/listpack-block.ts
+ *   HASH_TABLE     one entry per field                                               structures/members.ts
  *
- * A hash begins small and becomes a table when it has more than `hash-max-listpack-entries` fields, or one that is
- * longer than `hash-max-listpack-value`; it never becomes small again. A hash that runs empty stays an empty hash:
- * removing the key is the handler's step.
+ * A hash starts as a listpack. It is converted to a hash table when it exceeds `hash-max-listpack-entries` or
+ * `hash-max-listpack-value`, and is never converted back. The command handler deletes the key when the hash is empty.
  *
- * HOT. What is read is good until the next write to the hash; what is written must not lie in it. bench: HSET
+ * HOT. Returned slices are valid until the next write to the hash. Input slices must not point into it. bench: HSET
  */
 import { Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
@@ -19,24 +18,24 @@ import { type Members, TableCursor } from './structures/members.js';
 import { PAIRS, type Packs } from './structures/pack.js';
 import { kindOf, recordOf, setKind } from './record.js';
 
-/** A walk over the fields of a hash, and where it stands: `field` and `value` are set by each step. */
+/** An iterator over a hash. Each step sets `field` and `value`. */
 export class HashCursor {
   readonly field = new Slice();
   readonly value = new Slice();
-  /** The hash it walks over, as its record, and whether that is a table. */
+  /** The record of the hash, and whether it is encoded as a hash table. */
   r = 0;
   big = false;
   p = 0;
   readonly table = new TableCursor();
 }
 
-/** Receives fields one by one (HSCAN). Both slices are good during the call. */
+/** Receives fields one at a time (HSCAN). Both slices are valid only during the call. */
 export interface FieldSink {
   pair(field: Slice, value: Slice): void;
 }
 
 export class HashType {
-  /** A cursor for handlers. Its contents do not outlast a command. */
+  /** A shared cursor for command handlers, valid during one command. */
   readonly cursor = new HashCursor();
   private readonly walk = new HashCursor();
 
@@ -52,7 +51,7 @@ export class HashType {
     return this.countOf(kindOf(this.arena, e), recordOf(this.arena, e));
   }
 
-  /** Looks at the value of a field; false if there is none. */
+  /** Points `out` at the value of a field. Returns false if the field does not exist. */
   get(e: number, field: Slice, out: Slice): boolean {
     const r = recordOf(this.arena, e);
     if (kindOf(this.arena, e) === HASH_PACK) {
@@ -73,7 +72,7 @@ export class HashType {
       : this.members.find(r, field) !== 0;
   }
 
-  /** Sets a field; true if it is new. */
+  /** Sets a field. Returns true if it is new. */
   set(e: number, field: Slice, value: Slice): boolean {
     const { limits, packs } = this;
     const r = recordOf(this.arena, e);
@@ -93,17 +92,17 @@ export class HashType {
     return true;
   }
 
-  /** Grows a small hash before HSET sets anything, if one of its arguments is too long for a small one. */
+  /** Converts a listpack before HSET writes anything, if the longest argument is too long (`hashTypeTryConversion`). */
   expect(e: number, longest: number): void {
     if (longest > this.limits.hashMaxListpackValue && kindOf(this.arena, e) === HASH_PACK) this.enlarge(e);
   }
 
-  /** Grows a small hash that came as a whole, if it has more fields than a small one may have. */
+  /** Converts a listpack that was loaded as a whole, if it exceeds `hash-max-listpack-entries`. */
   settle(e: number): void {
     if (this.count(e) > this.limits.hashMaxListpackEntries && kindOf(this.arena, e) === HASH_PACK) this.enlarge(e);
   }
 
-  /** Takes a field out; false if there is none. */
+  /** Deletes a field. Returns false if it does not exist. */
   delete(e: number, field: Slice): boolean {
     const r = recordOf(this.arena, e);
     if (kindOf(this.arena, e) === HASH_PACK) {
@@ -133,9 +132,9 @@ export class HashType {
     arena.free(block);
   }
 
-  // ---- walking -------------------------------------------------------------
+  // ---- iteration -----------------------------------------------------------
 
-  /** Begins a walk over all fields: `next` until it says false. Nothing may be written meanwhile. */
+  /** Starts iterating over all fields. Call `next` until it returns false, and do not modify the hash meanwhile. */
   start(e: number, cursor: HashCursor): void {
     this.startAt(kindOf(this.arena, e), recordOf(this.arena, e), cursor);
   }
@@ -165,7 +164,7 @@ export class HashType {
     this.members.value(m, cursor.value);
   }
 
-  /** HSCAN: gives about `count` fields of a table, or all of a small hash; returns the next cursor, 0 at the end. */
+  /** HSCAN: emits about `count` fields of a table, or a whole listpack. Returns the next cursor, or 0 at the end. */
   scan(e: number, cursor: number, count: number, sink: FieldSink): number {
     const r = recordOf(this.arena, e);
     const { walk } = this;
@@ -181,9 +180,9 @@ export class HashType {
     sink.pair(this.walk.field, this.walk.value);
   }
 
-  // ---- chance --------------------------------------------------------------
+  // ---- random fields -------------------------------------------------------
 
-  /** Sets the slices of a cursor to a random field of a hash that is not empty. */
+  /** Points the slices of `cursor` at a random field. The hash must not be empty. */
   random(e: number, random: () => number, cursor: HashCursor): void {
     const { packs } = this;
     const r = recordOf(this.arena, e);
@@ -192,7 +191,7 @@ export class HashType {
     packs.read(r, packs.read(r, p, cursor.field), cursor.value);
   }
 
-  /** Gives n different fields to a sink, all choices equally likely; n is at most the count. */
+  /** Emits `n` distinct fields, chosen uniformly. `n` must not exceed the number of fields. */
   sample(e: number, n: number, random: () => number, sink: FieldSink): void {
     const { walk } = this;
     let left = this.count(e);
@@ -205,7 +204,7 @@ export class HashType {
     }
   }
 
-  // ---- by record: for the keyspace, which copies and measures ---------
+  // ---- operations on a record (values.ts) ----------------------------------
 
   countOf(kind: Kind, r: number): number {
     return kind === HASH_PACK ? this.packs.count(r) / 2 : this.members.count(r);

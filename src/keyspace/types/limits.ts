@@ -1,22 +1,23 @@
 /**
- * Up to where a collection stays small: the directives of redis.conf that the types read, as plain numbers.
+ * The directives that set the limits of the compact encodings.
  *
- * One object a node; CONFIG SET writes into it, and the next operation sees it. What is already big stays big.
+ * Each node has one instance. CONFIG SET updates it, and the next operation uses the new value. Values that were
+ * already converted keep their encoding.
  */
 
 export class TypeLimits {
-  /** list-max-listpack-size: −1 to −5 mean 4 to 64 KiB a node, a positive number that many elements. */
+  /** list-max-listpack-size: −1 to −5 limit a node to 4 to 64 KiB; a positive value limits its number of elements. */
   listMaxListpackSize = -2;
-  /** DEBUG QUICKLIST-PACKED-THRESHOLD: elements from here on stand alone in their node. */
+  /** DEBUG QUICKLIST-PACKED-THRESHOLD: an element of at least this size gets its own node. */
   listPackedThreshold = 1 << 30;
   hashMaxListpackEntries = 512;
   hashMaxListpackValue = 64;
   setMaxIntsetEntries = 512;
   zsetMaxListpackEntries = 128;
   zsetMaxListpackValue = 64;
-  /** The longest HyperLogLog, header and all, that is kept as runs of equal registers. */
+  /** The maximum size of a HyperLogLog in the sparse encoding, including its header. */
   hllSparseMaxBytes = 3000;
-  /** The size from which a node of a stream takes no more, and its most entries, deleted ones too; 0 means no limit. */
+  /** The maximum size and number of entries of a stream node, including deleted entries. 0 means no limit. */
   streamNodeMaxBytes = 4096;
   streamNodeMaxEntries = 100;
 }

@@ -1,12 +1,10 @@
 /**
- * The door to lists, for handlers and files: by the entry `e` of a key, never by an offset.
+ * The operations on lists. Each takes the entry `e` of a key and hides the encoding.
  *
- *   push pop dropEnd · length · seek read step · range · search next · set insert remove trim · copy memory
+ * Indexes start at 0 at the head; the command handler resolves negative ones. It also deletes the key when the list is
+ * empty.
  *
- * Indexes count from 0 at the head; `atIndex` of a negative one is the handler's to compute, as it knows the length
- * anyway. A list that runs empty stays an empty list: removing the key is the handler's step.
- *
- * HOT. What is read is good until the next write to the list. bench: LPUSH, LRANGE
+ * HOT. Returned slices are valid until the next write to the list. bench: LPUSH, LRANGE
  */
 import { Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
@@ -41,37 +39,37 @@ export class ListType {
     this.lists.push(recordOf(this.arena, e), side, value);
   }
 
-  /** An upper limit for the bytes of the element at an end. */
+  /** An upper bound on the size of the element at one end. */
   bytesAtEnd(e: number, side: End): number {
     const { nodes } = this.lists;
     return nodes.bytes(nodes.end(recordOf(this.arena, e), side));
   }
 
-  /** Gives the element at an end to a sink (`reply`), and takes it out. The list must not be empty. */
+  /** Emits the element at one end and removes it. The list must not be empty. */
   pop(e: number, side: End, sink: Sink): void {
     this.lists.pop(recordOf(this.arena, e), side, sink);
   }
 
-  /** Takes the element at an end out; look at it first with `at`. */
+  /** Removes the element at one end without emitting it. */
   dropEnd(e: number, side: End): void {
     this.lists.dropEnd(recordOf(this.arena, e), side);
   }
 
-  /** Looks at the element at an index; false if there is none. */
+  /** Points `out` at the element at `index`. Returns false if the index is out of range. */
   at(e: number, index: number, out: Slice): boolean {
     if (!this.lists.seek(recordOf(this.arena, e), index, this.cursor)) return false;
     this.lists.read(this.cursor, out);
     return true;
   }
 
-  /** Gives n elements from an index on to a sink, towards RIGHT or LEFT; all of them must exist. */
+  /** Emits `n` elements starting at `index`, in the direction `towards`. All of them must exist. */
   range(e: number, index: number, n: number, towards: End, sink: Sink): void {
     this.lists.range(recordOf(this.arena, e), index, n, towards, sink);
   }
 
-  // ---- walking -------------------------------------------------------------
+  // ---- iteration -----------------------------------------------------------
 
-  /** Sets the caller's cursor on an index; then `read` and `step` until that says false. */
+  /** Positions a cursor at `index`. Then call `read` and `step` until `step` returns false. */
   seek(e: number, index: number, cursor: ListCursor): boolean {
     return this.lists.seek(recordOf(this.arena, e), index, cursor);
   }
@@ -86,7 +84,9 @@ export class ListType {
 
   // ---- searching -----------------------------------------------------------
 
-  /** LPOS: begins to look for a value from an end on, at most at `looks` elements; `nextFound` says where. */
+  /**
+   * LPOS: starts a search from one end that compares at most `maxCompared` elements. Call `nextFound` for each match.
+   */
   search(e: number, value: Slice, from: End, looks: number): void {
     const r = recordOf(this.arena, e);
     this.sought.same(value);
@@ -95,7 +95,7 @@ export class ListType {
     this.lists.seek(r, from === LEFT ? 0 : this.lists.length(r) - 1, this.found);
   }
 
-  /** Index of the next element that equals the sought value, or −1. */
+  /** The index of the next element that equals the value passed to `search`, or −1. */
   nextFound(): number {
     const { found, lists } = this;
     const before = found.index;
@@ -108,9 +108,9 @@ export class ListType {
     return index;
   }
 
-  // ---- changing ------------------------------------------------------------
+  // ---- modification --------------------------------------------------------
 
-  /** LSET: false if there is no such index. */
+  /** LSET: returns false if the index is out of range. */
   set(e: number, index: number, value: Slice): boolean {
     const r = recordOf(this.arena, e);
     if (!this.lists.seek(r, index, this.cursor)) return false;
@@ -118,7 +118,7 @@ export class ListType {
     return true;
   }
 
-  /** LINSERT: puts a value on a side of the first element that equals the pivot; false if there is none. */
+  /** LINSERT: inserts a value next to the first element that equals `pivot`. Returns false if there is none. */
   insert(e: number, side: End, pivot: Slice, value: Slice): boolean {
     const r = recordOf(this.arena, e);
     this.lists.sought(pivot);
@@ -128,19 +128,19 @@ export class ListType {
     return true;
   }
 
-  /** LREM: takes up to `limit` elements equal to a value out, from an end on; returns how many. */
+  /** LREM: removes up to `limit` elements equal to `value`, starting at one end. Returns the number removed. */
   remove(e: number, value: Slice, from: End, limit: number): number {
     return this.lists.removeEqual(recordOf(this.arena, e), value, from, limit);
   }
 
-  /** LTRIM: takes so many away at the head and at the tail; together at most the length. */
+  /** LTRIM: removes `atHead` elements at the head and `atTail` at the tail. The sum must not exceed the length. */
   trim(e: number, atHead: number, atTail: number): void {
     const r = recordOf(this.arena, e);
     this.lists.cutEnd(r, LEFT, atHead);
     this.lists.cutEnd(r, RIGHT, atTail);
   }
 
-  // ---- by record: for the keyspace, which copies and measures ---------
+  // ---- operations on a record (values.ts) ----------------------------------
 
   copy(from: number, to: number): void {
     this.lists.copy(from, to);

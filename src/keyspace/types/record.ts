@@ -1,13 +1,12 @@
 /**
- * From the entry of a key to the record of its collection, and the kind that says how to read it.
+ * Finds the record and the kind of a collection, given the entry of its key.
  *
- *   entry  │ header, [f64] │ key │ pad │ record: 16 or 24 bytes │
- *          │ header, [f64], long │ record │ key │                 a key of 255 bytes and more
+ *   entry  │ header, [f64] │ key │ pad │ record │
+ *          │ header, [f64], long │ record │ key │                 for a key of 255 bytes or more
  *
- * The record never moves inside its entry, whatever the collection turns into: a small hash becomes a table by
- * another kind and other words in the same record.
+ * All encodings of a type have the same record size, so a conversion rewrites the record in place and changes the kind.
  *
- * HOT. `e` is an entry, the result a record: addresses, good until the entry moves. bench: HSET
+ * HOT. `e` is the address of an entry. A record address is valid until the entry moves. bench: HSET
  */
 import type { Arena } from '../arena.js';
 import {
@@ -23,7 +22,7 @@ import {
   SEG_SHIFT,
 } from '../entry.js';
 
-/** Bytes from the start of a member, or of an entry without a long key, to its key: by its meta word. */
+/** The offset of the key within a member, or within an entry without a long key, computed from its `meta` word. */
 export function keyStart(meta: number): number {
   return HEADER_BYTES + (meta & EXTRA) + ((meta & LONG) << 1);
 }

@@ -1,14 +1,14 @@
 /**
- * The door to sets: by the entry `e` of a key, never by an offset.
+ * The operations on sets. Each takes the entry `e` of a key and hides the encoding.
  *
- *   SET_INTSET  sorted integers in one block      intset.ts
- *   SET_TABLE   an entry a member                 members.ts
+ *   SET_INTSET  sorted integers in one block      structures/intset.ts
+ *   SET_TABLE   one entry per member              structures/members.ts
  *
- * A set begins as integers and becomes a table with the first member that is none, or with more than
- * `set-max-intset-entries`; it never becomes small again. A set that runs empty stays an empty set: removing the key is
- * the handler's step.
+ * A set starts as an intset. It is converted to a hash table when a non-integer is added or it exceeds
+ * `set-max-intset-entries`, and is never converted back. The command handler deletes the key when the set is empty.
  *
- * HOT. What is read is good until the next write to the set; what is added must not lie in it. bench: SADD, SPOP
+ * HOT. Returned slices are valid until the next write to the set. Input slices must not point into it.
+ * bench: SADD, SPOP
  */
 import { Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
@@ -20,13 +20,13 @@ import { Packed } from './structures/listpack.js';
 import { type Members, TableCursor, UNSCORED } from './structures/members.js';
 import { kindOf, recordOf, setKind } from './record.js';
 
-/** However great `set-max-intset-entries` is. */
+/** The maximum number of intset entries, regardless of `set-max-intset-entries`. */
 const MAX_INTSET = 1 << 30;
 
-/** A walk over the members of a set: `member` is set by each step. */
+/** An iterator over a set. Each step sets `member`. */
 export class SetCursor {
   readonly member = new Slice();
-  /** The set it walks over, as its record, and whether that is a table. */
+  /** The record of the set, and whether it is encoded as a hash table. */
   r = 0;
   big = false;
   index = 0;
@@ -34,7 +34,7 @@ export class SetCursor {
 }
 
 export class SetType {
-  /** A cursor for handlers. Its contents do not outlast a command. */
+  /** A shared cursor for command handlers, valid during one command. */
   readonly cursor = new SetCursor();
   private readonly walk = new SetCursor();
   private readonly packed = new Packed();
@@ -58,7 +58,7 @@ export class SetType {
     return this.packed.isInteger && this.intsets.has(r, this.packed);
   }
 
-  /** Adds a member; false if it is there. */
+  /** Adds a member. Returns false if it already exists. */
   add(e: number, member: Slice): boolean {
     const r = recordOf(this.arena, e);
     if (kindOf(this.arena, e) === SET_INTSET) {
@@ -75,12 +75,12 @@ export class SetType {
     return true;
   }
 
-  /** A set of integers that came as a whole grows, if it has more than a small one may have. */
+  /** Converts an intset that was loaded as a whole, if it exceeds `set-max-intset-entries`. */
   settle(e: number): void {
     if (this.count(e) > this.limits.setMaxIntsetEntries && kindOf(this.arena, e) === SET_INTSET) this.enlarge(e);
   }
 
-  /** Takes a member out; false if it is not there. */
+  /** Deletes a member. Returns false if it does not exist. */
   delete(e: number, member: Slice): boolean {
     const r = recordOf(this.arena, e);
     if (kindOf(this.arena, e) === SET_INTSET) {
@@ -112,9 +112,9 @@ export class SetType {
     arena.free(block);
   }
 
-  // ---- walking -------------------------------------------------------------
+  // ---- iteration -----------------------------------------------------------
 
-  /** Begins a walk over all members: `next` until it says false. Nothing may be written meanwhile. */
+  /** Starts iterating over all members. Call `next` until it returns false, and do not modify the set meanwhile. */
   start(e: number, cursor: SetCursor): void {
     cursor.r = recordOf(this.arena, e);
     cursor.big = kindOf(this.arena, e) === SET_TABLE;
@@ -133,7 +133,7 @@ export class SetType {
     return true;
   }
 
-  /** SSCAN: gives about `count` members of a table, or all integers; returns the next cursor, 0 at the end. */
+  /** SSCAN: emits about `count` members of a table, or a whole intset. Returns the next cursor, or 0 at the end. */
   scan(e: number, cursor: number, count: number, sink: Sink): number {
     const { walk } = this;
     const { member } = walk;
@@ -151,16 +151,16 @@ export class SetType {
     sink.bulk(member.u8, member.view, member.off, member.len);
   }
 
-  // ---- chance --------------------------------------------------------------
+  // ---- random members ------------------------------------------------------
 
-  /** Looks at a random member of a set that is not empty. */
+  /** Points `out` at a random member. The set must not be empty. */
   random(e: number, random: () => number, out: Slice): void {
     const r = recordOf(this.arena, e);
     if (kindOf(this.arena, e) === SET_TABLE) this.members.key(this.members.random(r, random), out);
     else this.intsets.read(r, Math.floor(random() * this.intsets.count(r)), out);
   }
 
-  /** Gives a random member of a set that is not empty to a sink, then takes it out. */
+  /** Emits a random member and removes it. The set must not be empty. */
   pop(e: number, random: () => number, sink: Sink): void {
     const r = recordOf(this.arena, e);
     if (kindOf(this.arena, e) === SET_TABLE) {
@@ -175,7 +175,7 @@ export class SetType {
     this.intsets.removeAt(r, index);
   }
 
-  /** Gives n different members to a sink, all choices equally likely; n is at most the count. */
+  /** Emits `n` distinct members, chosen uniformly. `n` must not exceed the size of the set. */
   sample(e: number, n: number, random: () => number, sink: Sink): void {
     const { walk } = this;
     const { member } = walk;
@@ -189,7 +189,7 @@ export class SetType {
     }
   }
 
-  // ---- by record: for the keyspace, which copies and measures ---------
+  // ---- operations on a record (values.ts) ----------------------------------
 
   countOf(kind: Kind, r: number): number {
     return kind === SET_INTSET ? this.intsets.count(r) : this.members.count(r);

@@ -1,15 +1,15 @@
 /**
- * The door to sorted sets: by the entry `e` of a key, never by an offset.
+ * The operations on sorted sets. Each takes the entry `e` of a key and hides the encoding.
  *
- *   ZSET_PACK   member, score, member, score … in order, in one block        structures/pack.ts
- *   ZSET_TREE   an entry a member with its score, in a table and in a tree   structures/members.ts, score-tree.ts
+ *   ZSET_LISTPACK  member, score, member, score … sorted, in one block     structures/listpack-block.ts
+ *   ZSET_TREE      one entry per member, in a hash table and a B+-tree     structures/members.ts, score-tree.ts
  *
- * Every range is one of ranks: `countScores` and `countBytes` turn bounds into them. A sorted set begins small and
- * becomes a tree with more than `zset-max-listpack-entries` members, or one that is longer than
- * `zset-max-listpack-value`; it never becomes small again. One that runs empty stays an empty one: removing the key is
- * the handler's step.
+ * All range operations work on ranks; `countScores` and `countBytes` convert score and lex bounds to ranks. A sorted
+ * set starts as a listpack. It is converted to a tree when it exceeds `zset-max-listpack-entries` or
+ * `zset-max-listpack-value`, and is never converted back. The command handler deletes the key when it is empty.
  *
- * HOT. What is read is good until the next write; what is put in must not lie in it. Scores are never NaN. bench: ZADD
+ * HOT. Returned slices are valid until the next write. Input slices must not point into the sorted set. Scores are
+ * never NaN. bench: ZADD
  */
 import { compareBytes } from '../../base/bytes.js';
 import { formatScore, parseDouble } from '../../base/numbers.js';
@@ -34,29 +34,29 @@ export const SAME = 0;
 export const ADDED = 1;
 export const UPDATED = 2;
 
-/** Integers up to here are written into a pack as integers, even where %.17g would print an exponent. */
+/** Integral scores up to this magnitude are stored in a listpack as integers, even if %.17g would use an exponent. */
 const MAX_PACKED_INTEGER = 2 ** 62;
 
-/** A place in the order of a sorted set, and the member there: set by `seek` and each step. */
+/** An iterator over a sorted set. `seek` and `step` set `member` and `score`. */
 export class ScoreCursor {
   readonly member = new Slice();
   score = 0;
-  /** The sorted set it walks over, as its record, and whether that is a tree. */
+  /** The record of the sorted set, and whether it is encoded as a tree. */
   r = 0;
   big = false;
-  /** For a small sorted set: the offsets of this member and of the next one. */
+  /** In a listpack: the offsets of the current member and of the next one. */
   p = 0;
   q = 0;
   readonly tree = new TreeCursor();
 }
 
-/** Receives members one by one (ZSCAN, ZPOPMIN). The slice is good during the call. */
+/** Receives members one at a time (ZSCAN, ZPOPMIN). The slice is valid only during the call. */
 export interface ScoreSink {
   scored(member: Slice, score: number): void;
 }
 
 export class SortedSetType {
-  /** A cursor for handlers. Its contents do not outlast a command. */
+  /** A shared cursor for command handlers, valid during one command. */
   readonly cursor = new ScoreCursor();
   private readonly walk = new ScoreCursor();
   private readonly table = new TableCursor();
@@ -75,7 +75,7 @@ export class SortedSetType {
     return this.countOf(kindOf(this.arena, e), recordOf(this.arena, e));
   }
 
-  /** The score of a member, NaN if there is none. */
+  /** The score of a member, or NaN if the member does not exist. */
   score(e: number, member: Slice): number {
     const r = recordOf(this.arena, e);
     if (kindOf(this.arena, e) === ZSET_PACK) {
@@ -86,7 +86,7 @@ export class SortedSetType {
     return m === 0 ? Number.NaN : this.tree.score(m);
   }
 
-  /** The score that stands at place p of a pack. */
+  /** The score stored at offset `p` of a listpack. */
   private scoreAt(r: number, p: number): number {
     const n = this.packs.number(r, p);
     if (!Number.isNaN(n)) return n;
@@ -97,7 +97,7 @@ export class SortedSetType {
 
   // ---- writing -------------------------------------------------------------
 
-  /** Gives a member a score, whether it is there or not: ADDED, UPDATED or SAME. */
+  /** Adds a member or updates its score. Returns ADDED, UPDATED or SAME. */
   put(e: number, member: Slice, score: number): number {
     const { limits, packs } = this;
     const r = recordOf(this.arena, e);
@@ -130,7 +130,7 @@ export class SortedSetType {
     return ADDED;
   }
 
-  /** Adds a member to a big one that is being built, whose order `descent` completes; false if it is there. */
+  /** Adds a member while a tree is being loaded; `loader` inserts it into the tree. Returns false for a duplicate. */
   build(e: number, member: Slice, score: number, descent: ScoreDescent): boolean {
     const r = recordOf(this.arena, e);
     if (this.members.find(r, member) !== 0) return false;
@@ -140,7 +140,7 @@ export class SortedSetType {
     return true;
   }
 
-  /** Puts a new member into its place in a pack. */
+  /** Inserts a new member at its sorted position in a listpack. */
   private insertPacked(r: number, member: Slice, score: number): void {
     const { packs, text } = this;
     const end = packs.end(r);
@@ -159,15 +159,15 @@ export class SortedSetType {
     packs.insert(r, p, this.scoreText(score));
   }
 
-  /** A score in the form that a pack keeps. */
+  /** Formats a score as it is stored in a listpack. */
   scoreText(score: number): Slice {
-    if (Number.isSafeInteger(score)) return this.text.integer(score === 0 ? 0 : score); // -0 becomes 0, as in redis
+    if (Number.isSafeInteger(score)) return this.text.integer(score === 0 ? 0 : score); // -0 becomes 0, as in Redis
     if (Number.isInteger(score) && Math.abs(score) <= MAX_PACKED_INTEGER)
       return this.text.text(BigInt(score).toString());
     return this.text.text(formatScore(score));
   }
 
-  /** Takes a member out; false if it is not there. */
+  /** Deletes a member. Returns false if it does not exist. */
   delete(e: number, member: Slice): boolean {
     const r = recordOf(this.arena, e);
     if (kindOf(this.arena, e) === ZSET_PACK) {
@@ -182,7 +182,7 @@ export class SortedSetType {
     return true;
   }
 
-  /** Takes n members out from a rank on; all of them must exist. */
+  /** Deletes `n` members starting at `rank`. All of them must exist. */
   deleteRange(e: number, rank: number, n: number): void {
     const r = recordOf(this.arena, e);
     if (kindOf(this.arena, e) === ZSET_PACK) {
@@ -192,7 +192,7 @@ export class SortedSetType {
     for (; n > 0; n--) this.members.remove(r, this.tree.takeAt(r, rank));
   }
 
-  /** Gives the member at an end of one that is not empty to a sink, then takes it out. */
+  /** Emits the lowest or highest member and removes it. The sorted set must not be empty. */
   pop(e: number, side: End, sink: ScoreSink): void {
     const r = recordOf(this.arena, e);
     const { walk } = this;
@@ -208,12 +208,12 @@ export class SortedSetType {
     this.packs.remove(r, p, 2);
   }
 
-  /** Grows a small sorted set that came as a whole, if it has more members than a small one may have. */
+  /** Converts a listpack that was loaded as a whole, if it exceeds `zset-max-listpack-entries`. */
   settle(e: number): void {
     if (this.count(e) > this.limits.zsetMaxListpackEntries && kindOf(this.arena, e) === ZSET_PACK) this.enlarge(e);
   }
 
-  /** Makes a big sorted set of a small one. */
+  /** Converts a listpack to the tree encoding (`zsetConvert`). */
   enlarge(e: number): void {
     const { arena, packs } = this;
     const { member } = this.walk;
@@ -236,7 +236,7 @@ export class SortedSetType {
 
   // ---- ranks ---------------------------------------------------------------
 
-  /** The rank of a member from the lowest on, −1 if it is not there. */
+  /** The ascending rank of a member, or −1 if it does not exist. */
   rank(e: number, member: Slice): number {
     const r = recordOf(this.arena, e);
     if (kindOf(this.arena, e) === ZSET_TREE) {
@@ -251,7 +251,8 @@ export class SortedSetType {
   }
 
   /**
-   * The number of members with a score below x (FROM), or of at most x (BEHIND): the rank where a range begins or ends.
+   * Counts the members with a score < x (LOWER_BOUND) or <= x (UPPER_BOUND). The result is the rank at which a range
+   * starts or ends.
    */
   countScores(e: number, x: number, bound: Bound): number {
     const r = recordOf(this.arena, e);
@@ -269,7 +270,7 @@ export class SortedSetType {
   }
 
   /**
-   * The number of members that sort before some bytes (FROM), or not behind them (BEHIND), where all scores are equal.
+   * Counts the members that are < `bytes` (LOWER_BOUND) or <= `bytes` (UPPER_BOUND). Assumes that all scores are equal.
    */
   countBytes(e: number, bytes: Slice, bound: Bound): number {
     const r = recordOf(this.arena, e);
@@ -285,9 +286,9 @@ export class SortedSetType {
     return rank;
   }
 
-  // ---- walking -------------------------------------------------------------
+  // ---- iteration -----------------------------------------------------------
 
-  /** Sets a cursor on a rank and looks at what is there; false if there is no such rank. */
+  /** Positions a cursor at `rank` and reads that member. Returns false if the rank is out of range. */
   seek(e: number, rank: number, cursor: ScoreCursor): boolean {
     const r = recordOf(this.arena, e);
     cursor.r = r;
@@ -298,7 +299,7 @@ export class SortedSetType {
     return true;
   }
 
-  /** Moves on by one rank, and looks; false behind the last, or before the first. */
+  /** Moves a cursor by one rank and reads that member. Returns false past either end. */
   step(cursor: ScoreCursor, towards: End): boolean {
     if (cursor.big) {
       const m = towards === RIGHT ? this.tree.next(cursor.tree) : this.tree.previous(cursor.tree);
@@ -329,7 +330,7 @@ export class SortedSetType {
     cursor.q = packs.skip(cursor.r, at);
   }
 
-  /** ZSCAN: gives about `count` members of a table, or all of a small one; returns the next cursor, 0 at the end. */
+  /** ZSCAN: emits about `count` members of a table, or a whole listpack. Returns the next cursor, or 0 at the end. */
   scan(e: number, cursor: number, count: number, sink: ScoreSink): number {
     const { walk } = this;
     if (kindOf(this.arena, e) === ZSET_PACK) {
@@ -342,14 +343,14 @@ export class SortedSetType {
     });
   }
 
-  // ---- chance --------------------------------------------------------------
+  // ---- random members ------------------------------------------------------
 
-  /** Sets a cursor on a random member of one that is not empty. */
+  /** Positions a cursor at a random member. The sorted set must not be empty. */
   random(e: number, random: () => number, cursor: ScoreCursor): void {
     this.seek(e, Math.floor(random() * this.count(e)), cursor);
   }
 
-  /** Gives n different members to a sink, all choices equally likely; n is at most the count. */
+  /** Emits `n` distinct members, chosen uniformly. `n` must not exceed the number of members. */
   sample(e: number, n: number, random: () => number, sink: ScoreSink): void {
     const { walk } = this;
     let left = this.count(e);
@@ -361,7 +362,7 @@ export class SortedSetType {
     }
   }
 
-  /** Gives n different members to a sink, for few of many: draws until so many different ranks are found. */
+  /** Like `sample`, for a small `n`: picks random ranks until `n` distinct ones are found. */
   private draw(e: number, n: number, random: () => number, sink: ScoreSink): void {
     const { walk } = this;
     const count = this.count(e);
@@ -374,7 +375,7 @@ export class SortedSetType {
     }
   }
 
-  // ---- by record: for the keyspace, which copies and measures ---------
+  // ---- operations on a record (values.ts) ----------------------------------
 
   countOf(kind: Kind, r: number): number {
     return kind === ZSET_PACK ? this.packs.count(r) / 2 : this.members.count(r);

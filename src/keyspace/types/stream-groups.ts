@@ -1,14 +1,14 @@
 /**
- * The groups of a stream and their consumers. What was delivered and not acknowledged yet: stream-pending.ts.
+ * The consumer groups of a stream and their consumers. The pending entries lists are in stream-pending.ts.
  *
  *   group      │ last id │ entries read f64 │ consumers │ pending ┃ - │ - │ meta │ lens │ 0 │ name │
  *   consumer                          │ seen at f64 │ pending ┃ - │ - │ meta │ lens │ 0 │ name │
  *
- * Both are laid out from ┃ on like a scored member (entry.ts), so they hang in orders (structures/order.ts) by their
- * names. That is the order of bytes, in which Redis lists them.
+ * From ┃ on, both have the layout of a sorted set member (entry.ts), so an ordered index (structures/ordered-index.ts)
+ * can sort them by name. That is byte order, in which Redis lists them too.
  *
- * HOT. `g` is a group, `c` a consumer, `p` a pending entry: addresses that are good as long as the thing is there. `e`
- * is the entry of the stream's key: good until the next write. bench: XREADGROUP
+ * HOT. `g`, `c` and `p` are the addresses of a group, a consumer and a pending entry, valid until it is deleted. `e` is
+ * the entry of the stream's key, valid until the next write. bench: XREADGROUP
  */
 import { copyBytes } from '../../base/bytes.js';
 import { ofAll } from '../../base/numbers.js';
@@ -24,7 +24,7 @@ import { GROUPS, type StreamNodes } from './structures/stream-nodes.js';
 
 export { PendingCursor } from './stream-pending.js';
 
-/** Fields in front of the member, counted back from it in units of eight bytes. */
+/** The offsets of the fields before ┃, counted backwards in units of eight bytes. */
 const CONSUMERS = 4;
 const ENTRIES_READ = 5;
 const GROUP_AHEAD = 7;
@@ -48,12 +48,12 @@ export class StreamGroups extends PendingEntries {
     return this.order.count(recordOf(this.arena, e) + GROUPS);
   }
 
-  /** The group of a name, or 0. */
+  /** Returns the group with this name, or 0. */
   find(e: number, name: Slice): number {
     return this.order.find(recordOf(this.arena, e) + GROUPS, 0, name);
   }
 
-  /** Makes a group; 0 if it is there already. `entriesRead` is −1 where that is unknown. */
+  /** Creates a group. Returns 0 if it already exists. `entriesRead` is −1 if unknown. */
   create(e: number, name: Slice, last: StreamId, entriesRead: number): number {
     if (this.find(e, name) !== 0) return 0;
     const g = this.make(name, GROUP_AHEAD);
@@ -63,26 +63,26 @@ export class StreamGroups extends PendingEntries {
     return g;
   }
 
-  /** Removes a group with all that it has. */
+  /** Deletes a group with its consumers and pending entries. */
   destroy(e: number, g: number): void {
     if (!this.take(e, g)) return;
     this.clearGroup(g, Number.MAX_SAFE_INTEGER);
     this.arena.free(g - GROUP_AHEAD);
   }
 
-  /** Takes a group out of its stream; false if a guard needs it yet. */
+  /** Unlinks a group from its stream. Returns false if the snapshot guard has taken ownership of it. */
   private take(e: number, g: number): boolean {
     const isKept = this.nodes.guard?.groupRemoving(g) ?? false;
     this.order.remove(recordOf(this.arena, e) + GROUPS, g);
     return !isKept;
   }
 
-  /** Moves a group to another stream: to a draft, say, that is then freed little by little. */
+  /** Moves a group to another stream, such as a temporary one that is then freed lazily. */
   hand(e: number, g: number, to: number): void {
     if (this.take(e, g)) this.adopt(to, g);
   }
 
-  /** Hangs a group that no stream has into one. */
+  /** Adds an unlinked group to a stream. */
   adopt(e: number, g: number): void {
     this.order.insert(recordOf(this.arena, e) + GROUPS, g, this.named(g));
   }
@@ -91,7 +91,7 @@ export class StreamGroups extends PendingEntries {
     return this.order.first(recordOf(this.arena, e) + GROUPS, this.cursor);
   }
 
-  /** The group behind one, 0 behind the last. */
+  /** The group after `g`, or 0 if `g` is the last. */
   next(e: number, g: number): number {
     return this.after(recordOf(this.arena, e) + GROUPS, g);
   }
@@ -111,7 +111,7 @@ export class StreamGroups extends PendingEntries {
     this.members.key(g, out);
   }
 
-  /** Makes a group or a consumer with `ahead` units of zeros in front. */
+  /** Allocates a group or a consumer, with `prefixUnits` zeroed 8-byte units before its header. */
   private make(name: Slice, ahead: number): number {
     const { arena } = this;
     const long = name.len >= LONG_KEY ? LONG_BYTES : 0;
@@ -136,7 +136,7 @@ export class StreamGroups extends PendingEntries {
     this.nodes.writeId(g - GROUP_AHEAD, 0, id);
   }
 
-  /** How many entries a group has read, −1 if that is unknown. */
+  /** The `entries-read` counter of a group, or −1 if unknown. */
   entriesRead(g: number): number {
     return this.double(g, -ENTRIES_READ);
   }
@@ -155,7 +155,7 @@ export class StreamGroups extends PendingEntries {
     return this.order.find(g - CONSUMERS, 0, name);
   }
 
-  /** Makes a consumer; 0 if it is there already. */
+  /** Creates a consumer. Returns 0 if it already exists. */
   createConsumer(g: number, name: Slice, now: number): number {
     if (this.findConsumer(g, name) !== 0) return 0;
     const c = this.make(name, CONSUMER_AHEAD);
@@ -165,7 +165,7 @@ export class StreamGroups extends PendingEntries {
     return c;
   }
 
-  /** Removes a consumer with its pending entries; returns how many those were. */
+  /** Deletes a consumer and its pending entries. Returns the number of those entries. */
   removeConsumer(g: number, c: number): number {
     const count = this.pendingCount(c);
     for (let n = count; n > 0; n--) this.acknowledge(g, this.order.last(c - PENDING, this.cursor));
@@ -191,7 +191,7 @@ export class StreamGroups extends PendingEntries {
     this.setDouble(c, -SEEN_AT, ms);
   }
 
-  // ---- by record ---------------------------------------------------------------
+  // ---- operations on a record --------------------------------------------------
 
   freeEffort(r: number): number {
     const { cursor, order } = this;
@@ -200,7 +200,7 @@ export class StreamGroups extends PendingEntries {
     return sum;
   }
 
-  /** Frees about `budget` blocks of groups that are no longer used; true once all are gone. */
+  /** Frees about `budget` blocks of the groups of a deleted stream. Returns true once all groups are freed. */
   clearSome(r: number, budget: number): boolean {
     const { order } = this;
     for (let g = order.last(r + GROUPS, this.cursor); g !== 0; g = order.last(r + GROUPS, this.cursor)) {
@@ -212,10 +212,10 @@ export class StreamGroups extends PendingEntries {
     return true;
   }
 
-  /** Frees up to `budget` blocks of a group; returns how many more it might have been, −1 if something is left. */
+  /** Frees up to `budget` blocks of a group. Returns the unused budget, or −1 if the group is not completely freed. */
   private clearGroup(g: number, budget: number): number {
     const { order } = this;
-    budget -= order.freeSome(g - PENDING, budget); // those of consumers have them still, and never look at them again
+    budget -= order.freeSome(g - PENDING, budget); // the consumers' indexes now dangle, but are never read again
     if (this.pendingCount(g) > 0) return -1;
     for (let c = this.firstConsumer(g); c !== 0; c = this.firstConsumer(g)) {
       if (--budget < 0 || !order.clearSome(c - PENDING, budget)) return -1;
@@ -249,7 +249,7 @@ export class StreamGroups extends PendingEntries {
     }
   }
 
-  /** Estimates the arena's bytes for groups, from the first `samples` of them. */
+  /** Estimates the memory used by all groups from the first `samples` of them. */
   memory(r: number, samples: number): number {
     const { arena, order } = this;
     const walk = new OrderCursor();

@@ -1,23 +1,23 @@
 /**
- * The hooks by which a huge stream can be written to a file while it changes: called before a node or a pending entry
- * is changed or removed, and after one was added.
+ * Hooks that let a snapshot write a large stream incrementally while it changes. They are called before a node or a
+ * pending entry is modified or removed, and after one is added.
  *
- * Nodes, groups, consumers and pending entries keep their addresses as long as they are there. Ids, counters, names and
- * times of a stream, its groups and its consumers are few: whoever writes the stream notes them at the beginning.
+ * Nodes, groups, consumers and pending entries never change their address. The IDs, counters, names and times of a
+ * stream, its groups and its consumers have no hooks; they are small, so the snapshot copies them at the start.
  */
 export interface StreamGuard {
-  /** A node has come: behind all others, unless the last id of the stream was set back. */
+  /** A node was added. It is the last node, unless XSETID has lowered the stream's last ID. */
   nodeAdded(r: number, node: number): void;
-  /** A node of a record will get or lose an entry. */
+  /** A node is about to gain or lose an entry. */
   nodeChanging(r: number, node: number): void;
-  /** A node goes, with all it has. True: the guard needs it as it is, and gives it back with `release`. */
+  /** A node is about to be removed. Returns true if the guard takes ownership of it and will call `release`. */
   nodeRemoving(r: number, node: number): boolean;
-  /** A pending entry has come to a consumer. */
+  /** A pending entry was added to a consumer. */
   pendingAdded(c: number, p: number): void;
-  /** A pending entry of a consumer will be delivered again, here or to another one; or is acknowledged. */
+  /** A pending entry is about to be redelivered or claimed (`pendingChanging`), or acknowledged (`pendingRemoving`). */
   pendingChanging(c: number, p: number): void;
   pendingRemoving(c: number, p: number): void;
   consumerAdded(g: number, c: number): void;
-  /** A group goes, with all it has. True: as with nodes. */
+  /** A group is about to be removed. Returns true if the guard takes ownership of it. */
   groupRemoving(g: number): boolean;
 }

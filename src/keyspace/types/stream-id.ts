@@ -1,32 +1,31 @@
 /**
- * The id of an entry of a stream: 128 bits, wall time in ms and a number among the entries of that millisecond.
+ * A stream entry ID: a 64-bit Unix time in ms and a 64-bit sequence number.
  *
- *   1700000000000-5      │ msHigh │ msLow │ seqHigh │ seqLow │      four words of 32 bits, unsigned
+ *   1700000000000-5      │ msHigh │ msLow │ seqHigh │ seqLow │      four unsigned 32-bit words
  *
- * All 64 bits of both halves count: clients name ids beyond the reach of a double. An id is made once and set again and
- * again.
+ * Clients may use all 64 bits of both parts, so doubles are not enough. Instances are mutable and are reused.
  *
- * HOT. What `text` returns is good until its next call on the same id. bench: XADD
+ * HOT. The result of `text` is valid until the next call on the same instance. bench: XADD
  */
 import { viewOf, writeDigits } from '../../base/bytes.js';
 import type { Slice } from '../../base/slice.js';
 
 const TWO_32 = 0x100000000;
 const WORD_MAX = 0xffffffff;
-/** Numbers with a high word below this are exact doubles. */
+/** A number whose high word is below this is exact in a double. */
 const SAFE_HIGH = 0x200000;
 const MINUS = 45;
 const PLUS = 43;
 const ZERO = 48;
 const SPACE = 32;
-/** Twice the 20 digits of 2^64 − 1, and a dash. */
+/** Two numbers of up to 20 digits, and a dash. */
 const TEXT_BYTES = 41;
-/** The longest text that Redis takes for an id. */
+/** The maximum length of an ID that Redis parses. */
 const PARSE_MAX = 127;
-/** Digits that are read as one double, whatever they are. */
+/** Any number with this many digits is exact in a double. */
 const SAFE_DIGITS = 15;
 const UINT64_MAX = 2n ** 64n - 1n;
-/** The lowest negative integer of 64 bits, without its sign. */
+/** The magnitude of the smallest signed 64-bit integer. */
 const INT64_TURN = 2n ** 63n;
 
 export class StreamId {
@@ -36,7 +35,7 @@ export class StreamId {
   seqLow = 0;
   private readonly digits = new Uint8Array(TEXT_BYTES);
   private readonly digitsView = viewOf(this.digits);
-  /** The number that `parseHalf` has read. */
+  /** The result of `parseHalf`. */
   private high = 0;
   private low = 0;
 
@@ -52,7 +51,7 @@ export class StreamId {
     return this.set(other.msHigh, other.msLow, other.seqHigh, other.seqLow);
   }
 
-  /** The lowest and the highest id. */
+  /** Sets this to the lowest possible ID. */
   min(): this {
     return this.set(0, 0, 0, 0);
   }
@@ -61,7 +60,7 @@ export class StreamId {
     return this.set(WORD_MAX, WORD_MAX, WORD_MAX, WORD_MAX);
   }
 
-  /** From wall time in ms, sequence 0. */
+  /** Sets this to the first ID of a Unix time in ms. */
   time(ms: number): this {
     return this.set(Math.floor(ms / TWO_32), ms % TWO_32, 0, 0);
   }
@@ -79,14 +78,14 @@ export class StreamId {
     return this.msHigh === WORD_MAX && this.msLow === WORD_MAX && this.seqHigh === WORD_MAX && this.seqLow === WORD_MAX;
   }
 
-  /** Below zero, zero or above, as this id comes before, with or after the other. */
+  /** Returns a negative number, zero or a positive number if this ID is less than, equal to or greater than `other`. */
   compare(other: StreamId): number {
     if (this.msHigh !== other.msHigh) return this.msHigh - other.msHigh;
     if (this.msLow !== other.msLow) return this.msLow - other.msLow;
     return this.seqHigh !== other.seqHigh ? this.seqHigh - other.seqHigh : this.seqLow - other.seqLow;
   }
 
-  /** Turns into the next id; false, and unchanged, where there is none. */
+  /** Advances to the next ID. Returns false and changes nothing if this is the highest ID. */
   increment(): boolean {
     if (this.isMax) return false;
     if (this.seqLow !== WORD_MAX) this.seqLow++;
@@ -101,7 +100,7 @@ export class StreamId {
     return true;
   }
 
-  /** Turns into the id before; false, and unchanged, where there is none. */
+  /** Steps back to the previous ID. Returns false and changes nothing if this is 0-0. */
   decrement(): boolean {
     if (this.isZero) return false;
     if (this.seqLow !== 0) this.seqLow--;
@@ -124,7 +123,7 @@ export class StreamId {
 
   // ── bytes ───────────────────────────────────────────────────────────────────
 
-  /** Writes 16 bytes, the highest first: their order is that of ids. */
+  /** Writes the ID as 16 big-endian bytes, so that byte order equals ID order. */
   write(view: DataView, off: number): void {
     view.setUint32(off, this.msHigh);
     view.setUint32(off + 4, this.msLow);
@@ -138,7 +137,7 @@ export class StreamId {
 
   // ── text ────────────────────────────────────────────────────────────────────
 
-  /** Lets `out` look at `ms-seq`. Allocates beyond 2^53 only. */
+  /** Points `out` at the ID formatted as `ms-seq`. Allocates only for parts above 2^53. */
   text(out: Slice): Slice {
     const { digits } = this;
     let n = writeHalf(digits, 0, this.msHigh, this.msLow);
@@ -152,15 +151,15 @@ export class StreamId {
   }
 
   /**
-   * Reads `ms-seq`, or `ms` alone, which means the first or the last id of that time. False where it is neither: `-`,
-   * `+`, `(` and `*` are the handlers' to know.
+   * Parses `ms-seq`, or `ms` alone as the first or last ID of that millisecond. Returns false for anything else; the
+   * command handlers deal with `-`, `+`, `(` and `*`.
    */
   parse(u8: Uint8Array, off: number, len: number, missingSeq: 'first' | 'last'): boolean {
     if (len > PARSE_MAX) return false;
     let end = off;
     let dash = -1;
     for (const stop = off + len; end < stop && u8[end] !== 0; end++) {
-      if (u8[end] === MINUS && dash < 0) dash = end; // to C the text ends at its first NUL
+      if (u8[end] === MINUS && dash < 0) dash = end; // a C string ends at the first NUL
     }
     if (!this.parseHalf(u8, off, dash < 0 ? end : dash)) return false;
     const { high, low } = this;
@@ -170,7 +169,7 @@ export class StreamId {
     return true;
   }
 
-  /** Reads a number of 64 bits without a sign into `high` and `low`. */
+  /** Parses an unsigned 64-bit integer into `high` and `low`. */
   private parseHalf(u8: Uint8Array, off: number, end: number): boolean {
     if (end - off > SAFE_DIGITS || end === off) return this.parseRare(u8, off, end);
     let n = 0;
@@ -185,8 +184,8 @@ export class StreamId {
   }
 
   /**
-   * Reads what `strtoull` takes beside plain digits: spaces and a sign in front. A minus turns the number round, unless
-   * the text is a plain negative integer, which Redis refuses before.
+   * Parses the other forms that `strtoull` accepts: leading spaces and a sign. A negative number wraps modulo 2^64,
+   * unless it is a canonical signed 64-bit integer, which Redis' `string2ull` rejects first.
    */
   private parseRare(u8: Uint8Array, off: number, end: number): boolean {
     let p = off;

@@ -1,13 +1,14 @@
 /**
- * The entries of a stream that were delivered to a consumer and not acknowledged yet.
+ * The pending entries lists (PELs) of a stream: entries that were delivered to a consumer but not acknowledged.
  *
- *   pending   │ consumer │ deliveries │ meta │ lens │ ms f64 │ id, highest byte first │ delivered at f64 │    48 bytes
+ *   pending   │ consumer │ deliveries │ meta │ lens │ ms f64 │ id, big endian │ delivered at f64 │    48 bytes
  *
- * Each is laid out like a scored member (entry.ts) and hangs in two orders (structures/order.ts), by its id: in that of
- * its group and in that of its consumer, which stand in the same place before both.
+ * A pending entry has the layout of a sorted set member (entry.ts). It is in two ordered indexes
+ * (structures/ordered-index.ts), both sorted by ID: its group's and its consumer's. Groups and consumers store that
+ * index at the same offset.
  *
- * HOT. `g` is a group, `c` a consumer, `p` a pending entry: addresses that are good as long as the thing is there.
- * bench: XREADGROUP
+ * HOT. `g`, `c` and `p` are the addresses of a group, a consumer and a pending entry, valid until it is deleted. bench:
+ * XREADGROUP
  */
 import { Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
@@ -16,7 +17,7 @@ import type { StreamId } from './stream-id.js';
 import { type Order, OrderCursor } from './structures/order.js';
 import { ID_BYTES, type StreamNodes } from './structures/stream-nodes.js';
 
-/** The order of pending entries stands so many units of eight bytes in front of a group or a consumer. */
+/** The index of pending entries is stored this many 8-byte units before the address of a group or consumer. */
 export const PENDING = 2;
 
 const P_OWNER = 0;
@@ -24,11 +25,11 @@ const P_DELIVERIES = 1;
 const P_DELIVERED_AT = 5;
 const P_ID = 24;
 export const PENDING_BYTES = 48;
-/** Deliveries beyond 32 bits stand in the high bits of `meta`, which no order looks at. */
+/** The bits of the delivery count above 32 are stored in the high bits of `meta`, which the index ignores. */
 const DELIVERIES_SHIFT = 8;
 const TWO_32 = 0x100000000;
 
-/** A place among pending entries. It outlasts changes of its entry, but not of the list it walks over. */
+/** A position in a PEL. It stays valid when an entry is updated, but not when entries are added or removed. */
 export class PendingCursor extends OrderCursor {}
 
 export class PendingEntries {
@@ -56,13 +57,13 @@ export class PendingEntries {
     return this.order.count(gOrC - PENDING);
   }
 
-  /** The pending entry of a group with this id, or 0. */
+  /** Returns the pending entry of a group with this ID, or 0. */
   findPending(g: number, id: StreamId): number {
     id.write(this.sought.view, 0);
     return this.order.find(g - PENDING, id.ms, this.sought);
   }
 
-  /** Sets a cursor on the first pending entry from an id on, of a group or of one consumer; 0 if there is none. */
+  /** Positions a cursor at the first pending entry of a group or consumer with an ID >= `from`. Returns it, or 0. */
   seekPending(gOrC: number, from: StreamId, cursor: PendingCursor): number {
     from.write(this.sought.view, 0);
     return this.order.seek(gOrC - PENDING, from.ms, this.sought, cursor);
@@ -81,8 +82,8 @@ export class PendingEntries {
   }
 
   /**
-   * Gives an entry to a consumer, whether it is pending or not. A new one counts no delivery yet: time and number of
-   * deliveries are the caller's to set. While a stream is loaded, 0 stands for a consumer that is not known yet.
+   * Assigns an entry to a consumer, creating the pending entry if necessary. The caller sets its delivery time and
+   * count. While a stream is loading, `c` is 0 for a consumer that is not known yet.
    */
   assign(g: number, c: number, id: StreamId): number {
     const p = this.findPending(g, id);

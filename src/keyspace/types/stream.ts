@@ -1,12 +1,10 @@
 /**
- * The door to streams: by the entry `e` of a key, never by an offset.
+ * The operations on streams. Each takes the entry `e` of a key.
  *
- *   append remove trimToLength trimToId · seek next field has · ids and counters · nodes, for files and XINFO
+ * Entries are stored in listpack nodes, as in Redis (structures/stream-nodes.ts). Consumer groups are in
+ * stream-groups.ts. Unlike other collections, a stream is not deleted when it becomes empty.
  *
- * Entries lie in nodes, as Redis keeps them (structures/stream-nodes.ts); groups are a room of their own
- * (stream-groups.ts). An empty stream stays a key: nothing removes it but DEL.
- *
- * HOT. What is read is good until the next write to the stream. bench: XADD, XRANGE
+ * HOT. Returned slices are valid until the next write to the stream. bench: XADD, XRANGE
  */
 import type { Arguments, Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
@@ -29,7 +27,7 @@ export { StreamCursor };
 export class StreamType {
   readonly groups: StreamGroups;
   readonly nodes: StreamNodes;
-  /** Ids and cursors for handlers: made once, and good until the end of a command. */
+  /** Shared IDs and cursors for command handlers, valid during one command. */
   readonly ids = [
     new StreamId(),
     new StreamId(),
@@ -61,13 +59,13 @@ export class StreamType {
     this.groups = new StreamGroups(arena, this.nodes, members);
   }
 
-  // ---- ids and counters ------------------------------------------------------
+  // ---- IDs and counters ------------------------------------------------------
 
   length(e: number): number {
     return this.nodes.length(recordOf(this.arena, e));
   }
 
-  /** The id added last, the first that is there, and the highest that was deleted: 0-0 if there is none. */
+  /** The last generated ID. Like `firstId` and `maxDeletedId`, it is 0-0 if there is none. */
   lastId(e: number, out: StreamId): StreamId {
     return this.nodes.readId(recordOf(this.arena, e), LAST_ID, out);
   }
@@ -107,7 +105,7 @@ export class StreamType {
 
   // ---- writing -------------------------------------------------------------
 
-  /** XADD: appends what the request has from argument `first` on, `fields` pairs. The id must be above the last one. */
+  /** XADD: appends `fields` field-value pairs, starting at argument `first`. `id` must be greater than the last ID. */
   append(e: number, id: StreamId, request: Arguments, first: number, fields: number): void {
     const { nodes } = this;
     const r = recordOf(this.arena, e);
@@ -119,7 +117,7 @@ export class StreamType {
     if (length === 1) nodes.writeId(r, FIRST_ID, id);
   }
 
-  /** Takes one entry out; false if there is none. Keeps the first id and the highest deleted one. */
+  /** XDEL: deletes an entry and updates the first and the maximum deleted ID. Returns false if it does not exist. */
   remove(e: number, id: StreamId): boolean {
     const { nodes, walk } = this;
     if (!this.has(e, id)) return false;
@@ -130,7 +128,7 @@ export class StreamType {
     return true;
   }
 
-  /** Marks the entry of a cursor as deleted, and drops its node with the last one. */
+  /** Marks the entry at the cursor as deleted. Removes the node if that was its last live entry. */
   private mark(r: number, cursor: StreamCursor): void {
     const { nodes, reader } = this;
     const { node } = cursor;
@@ -146,7 +144,7 @@ export class StreamType {
     nodes.setCounts(node, live - 1, nodes.deleted(node) + 1);
   }
 
-  /** Notes the first id that is there. */
+  /** Updates the recorded ID of the first entry. */
   private findFirst(e: number): void {
     const { walk } = this;
     this.seek(e, this.least, this.most, RIGHT, walk);
@@ -154,14 +152,14 @@ export class StreamType {
   }
 
   /**
-   * Drops entries at the head until `length` are left; returns how many went. With `exactly` false whole nodes only,
-   * and at most `limit` entries, 0 for any number.
+   * XTRIM MAXLEN: removes the oldest entries until `length` remain, and returns the number removed. If `exactly` is
+   * false, only whole nodes are removed, with at most `limit` entries in total (0 for no limit).
    */
   trimToLength(e: number, length: number, exactly: boolean, limit: number): number {
     return this.trim(e, length, null, exactly, limit);
   }
 
-  /** Drops entries before an id, likewise. */
+  /** XTRIM MINID: like `trimToLength`, but removes the entries with an ID below `first`. */
   trimToId(e: number, first: StreamId, exactly: boolean, limit: number): number {
     return this.trim(e, 0, first, exactly, limit);
   }
@@ -188,12 +186,12 @@ export class StreamType {
     return gone;
   }
 
-  /** Whether the last entry of a node, deleted or not, comes before an id. */
+  /** Returns true if the last entry of a node, deleted or not, has an ID below `first`. */
   private endsBefore(node: number, first: StreamId): boolean {
     return this.reader.lastIdOf(node, this.edge).compare(first) < 0;
   }
 
-  /** Marks up to n entries before an id as deleted; the node stays, even with none left. */
+  /** Marks up to `n` entries with an ID below `first` as deleted. The node is kept even if no live entry remains. */
   private trimNode(r: number, node: number, n: number, first: StreamId): void {
     const { nodes, reader, walk } = this;
     if (nodes.guard !== null) nodes.guard.nodeChanging(r, node);
@@ -215,7 +213,7 @@ export class StreamType {
     nodes.setLength(r, nodes.length(r) - marked);
   }
 
-  /** Where the first entry of a node lies that has an id or a higher one, be it deleted or not. */
+  /** The offset of the first entry of a node, deleted or not, with an ID >= `id`. */
   private placeOf(node: number, id: StreamId): number {
     const { reader, walk } = this;
     walk.from.same(id);
@@ -225,9 +223,9 @@ export class StreamType {
     return walk.place;
   }
 
-  // ---- walking -------------------------------------------------------------
+  // ---- iteration -----------------------------------------------------------
 
-  /** Sets a cursor before the first entry of a range, or with LEFT behind its last one. */
+  /** Positions a cursor before the first entry of a range, or after the last one if `towards` is LEFT. */
   seek(e: number, from: StreamId, to: StreamId, towards: End, cursor: StreamCursor): void {
     const { nodes } = this;
     cursor.from.same(from);
@@ -242,12 +240,12 @@ export class StreamType {
     else this.reader.passBefore(cursor);
   }
 
-  /** Moves on; false behind the last one. */
+  /** Advances to the next entry. Returns false at the end of the range. */
   next(cursor: StreamCursor): boolean {
     return this.reader.next(cursor);
   }
 
-  /** Reads the next field of the entry with its value: call it `fieldCount` times. Good until the next write. */
+  /** Reads the next field and value of the current entry. Call it `fieldCount` times. Valid until the next write. */
   field(cursor: StreamCursor, name: Slice, value: Slice): void {
     this.reader.field(cursor, name, value);
   }
@@ -267,7 +265,7 @@ export class StreamType {
     return this.nodes.head(recordOf(this.arena, e));
   }
 
-  /** The nodes of the radix tree in which Redis would keep these nodes. */
+  /** The number of nodes that Redis' radix tree would have for this stream. */
   radixNodes(e: number): number {
     const { edge, size } = this;
     for (let node = this.firstNode(e); node !== 0; node = this.nextNode(node)) size.add(this.nodeId(node, edge));
@@ -278,7 +276,7 @@ export class StreamType {
     return this.nodes.tail(recordOf(this.arena, e));
   }
 
-  /** The node after one, 0 behind the last. */
+  /** The node after `node`, or 0 if it is the last. */
   nextNode(node: number): number {
     return this.nodes.next(node);
   }
@@ -287,26 +285,28 @@ export class StreamType {
     return this.nodes.id(node, out);
   }
 
-  /** Looks at the whole listpack of a node, header and end included. */
+  /** Points `out` at the listpack of a node, including its header and terminator. */
   nodeListpack(node: number, out: Slice): void {
     const lp = this.nodes.listpack(node);
     const seg = lp >>> SEG_SHIFT;
     out.set(this.arena.u8[seg], this.arena.view[seg], (lp & SEG_MASK) << 3, this.nodes.bytes(node));
   }
 
-  /** Puts a checked listpack in as a node, in any order of ids; false where that id is there already. */
+  /**
+   * Adds a validated listpack as a node. Nodes may be added in any order. Returns false if the ID already has a node.
+   */
   addNode(e: number, id: StreamId, listpack: Slice): boolean {
     return this.nodes.add(recordOf(this.arena, e), id, listpack);
   }
 
-  // ---- by record: for the keyspace, which frees, copies and measures ---------
+  // ---- operations on a record (values.ts) ------------------------------------
 
-  /** About how many blocks `freeSome` has to give back. */
+  /** Estimates the number of blocks that `freeSome` has to free. */
   freeEffort(r: number): number {
     return this.nodes.nodeCount(r) + this.groups.freeEffort(r);
   }
 
-  /** Frees about `budget` nodes and pending entries; true once nothing is left. */
+  /** Frees about `budget` nodes and pending entries. Returns true once nothing is left. */
   freeSome(r: number, budget: number): boolean {
     return this.nodes.clearSome(r, budget) && this.groups.clearSome(r, budget);
   }

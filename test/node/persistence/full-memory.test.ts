@@ -4,7 +4,7 @@ import { expectSame, FULL_SYNCS, follow, loners } from '../../support/copies.js'
 import { LoneNode, nodeOn, TestHost } from '../../support/lone-node.js';
 import type { LittleNode } from '../../support/little-world.js';
 
-const CAUSE = /out of memory after \d+ MiB of keys: the system gives no more memory/;
+const CAUSE = /out of memory after \d+ MiB of keys: the operating system refused to allocate more memory/;
 const VALUE = 'v'.repeat(100_000);
 /** More than the first segment takes. */
 const KEYS = 9;

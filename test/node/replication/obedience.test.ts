@@ -253,6 +253,6 @@ describe('memory', () => {
       all.pass(60);
       if (fatal.length === 0) expect(replica.run('STRLEN', `big:${i}`)).toBe(`:${VALUE.length}\r\n`);
     }
-    expect(fatal[0]).toBe("No memory for the command 'set' of our primary: the system gives no more memory");
+    expect(fatal[0]).toBe("No memory for the command 'set' of our primary: the operating system refused to allocate more memory");
   });
 });

@@ -1,13 +1,13 @@
 /**
- * The arithmetic of linear hashing, for the tables of slots and of big collections (slot-table.ts).
+ * Bucket and cursor arithmetic for the linear hashing in slot-table.ts.
  *
  *   n = 6, half = 4      │ 0 │ 1 │ 2 │ 3 │ 4 │ 5 │       4 was split off 0, and 5 off 1
- *   a cursor's order       0       2       1       3     with their bits reversed they count up; 0 and 1 bring 4 and 5
+ *   scan order             0       2       1       3     reverse binary; 4 and 5 are visited with 0 and 1
  *
  * HOT. bench: SET, GET
  */
 
-/** The greatest power of two that is at most n, the number of buckets. */
+/** The largest power of two that is at most `n`, the number of buckets. */
 export function halfOf(n: number): number {
   return 0x40000000 >>> (Math.clz32(n) - 1);
 }

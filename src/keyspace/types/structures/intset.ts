@@ -1,12 +1,13 @@
 /**
- * A set of integers in one block: sorted, all of the same width, found by halving.
+ * The intset encoding: a sorted array of integers of equal width in one block, with binary search.
  *
  *   record   │ block │ count │ width: 2, 4 or 8 │ - │          zeros = empty, no block
  *
  *   block    │ -5 │ 3 │ 70 │ 1200 │                little endian, signed
  *
- * The first integer that does not fit makes all of them wider (and so stands at one of the ends); they never get
- * narrower again. Values come as `Packed` that are integers: `n` up to 32 bits, `hi` and `lo` beyond.
+ * Adding an integer that does not fit the width upgrades all of them; the new integer then belongs at one end. The
+ * width never shrinks. Values are passed as a `ListpackValue` that holds an integer: `n` up to 32 bits, `hi` and `lo`
+ * beyond.
  *
  * HOT. `r` is a record, `at` the offset of an integer in its segment. bench: SADD
  */
@@ -18,13 +19,13 @@ import type { Packed } from './listpack.js';
 const BLOCK = 0;
 const COUNT = 1;
 const WIDTH = 2;
-/** Bytes that Redis counts beside the integers: u32 width and u32 count. */
+/** The size of the header of a Redis intset: u32 width and u32 count. */
 export const INTSET_HEADER = 8;
-/** The longest block that is not worth shrinking. */
+/** Blocks up to this size are not worth shrinking. */
 const SMALL_BLOCK = 32;
 
 export class Intsets {
-  /** The place of the value that was looked for last, or where it belongs. */
+  /** The index of the value that was searched for last, or its insertion point. */
   private index = 0;
 
   constructor(readonly arena: Arena) {}
@@ -33,12 +34,12 @@ export class Intsets {
     return this.arena.i32[r >>> SEG_SHIFT][((r & SEG_MASK) << 1) + COUNT];
   }
 
-  /** Bytes an integer takes, 0 while the set is empty and was never anything else. */
+  /** The bytes per integer. 0 until the first integer is added. */
   width(r: number): number {
     return this.arena.i32[r >>> SEG_SHIFT][((r & SEG_MASK) << 1) + WIDTH];
   }
 
-  /** Bytes of the whole intset as redis counts them. */
+  /** The size of the intset in Redis' format, including the header. */
   size(r: number): number {
     return INTSET_HEADER + this.count(r) * this.width(r);
   }
@@ -70,7 +71,7 @@ export class Intsets {
     return false;
   }
 
-  /** Puts an integer in; false if it is there. */
+  /** Adds an integer. Returns false if it already exists. */
   add(r: number, value: Packed): boolean {
     const wanted = widthOf(value);
     if (wanted > this.width(r)) {
@@ -120,7 +121,7 @@ export class Intsets {
     w[i + WIDTH] = width;
   }
 
-  /** Takes an integer out; false if it is not there. */
+  /** Deletes an integer. Returns false if it does not exist. */
   delete(r: number, value: Packed): boolean {
     if (!this.has(r, value)) return false;
     this.removeAt(r, this.index);
@@ -144,7 +145,7 @@ export class Intsets {
     this.put(r, block, count, width);
   }
 
-  /** The digits of the integer number `index`. */
+  /** Sets `out` to the decimal digits of the integer at `index`. */
   read(r: number, index: number, out: Slice): void {
     const block = this.block(r);
     const width = this.width(r);
@@ -154,7 +155,7 @@ export class Intsets {
     else out.integer(width === 2 ? view.getInt16(at, true) : view.getInt32(at, true));
   }
 
-  /** All integers as they lie there, to be written to a file. */
+  /** Points `out` at the raw array of integers, for serialization. */
   integers(r: number, out: Slice): void {
     const block = this.block(r);
     const seg = block >>> SEG_SHIFT;
@@ -162,7 +163,7 @@ export class Intsets {
     out.set(this.arena.u8[seg], this.arena.view[seg], (block & SEG_MASK) << 3, bytes);
   }
 
-  /** Fills an empty record with integers that were checked: in order, and of this width. */
+  /** Fills an empty record with a copy of validated integers, which must be sorted and of this width. */
   adopt(r: number, u8: Uint8Array, off: number, count: number, width: number): void {
     const { arena } = this;
     const bytes = count * width;
@@ -184,7 +185,7 @@ export class Intsets {
     this.put(r, 0, 0, 0);
   }
 
-  /** Empties the record, but leaves the block to the caller, which reads and frees it: for growing big. */
+  /** Empties the record and returns its block, for conversion to a hash table. The caller frees the block. */
   detach(r: number): number {
     const block = this.block(r);
     this.put(r, 0, 0, 0);
@@ -203,7 +204,7 @@ function widthOf(value: Packed): number {
   return n >= -2_147_483_648 && n <= 2_147_483_647 ? 4 : 8;
 }
 
-/** Compares the integer at `at` with a value: below zero, zero or above, as it is less, equal or greater. */
+/** Compares the integer at `at` with `value`. The result is negative, zero or positive. */
 function compareAt(view: DataView, at: number, width: number, value: Packed): number {
   if (width === 2) return view.getInt16(at, true) - value.n;
   if (width === 4) return view.getInt32(at, true) - value.n;

@@ -1,17 +1,17 @@
 /**
- * The nodes of a list: blocks of listpack entries with a gap at both ends, chained both ways.
+ * The nodes of a quicklist: a doubly linked list of blocks, each with listpack entries and a gap at both ends.
  *
  *   record in the key's entry (16 bytes)   │ head │ tail │ count of elements │ count of nodes │
  *
  *   node   │ prev │ next │ count │ start │ end │ cap │  gap  │ entry │ entry │ entry │  gap  │
  *          0      4      8       12      16    20    24      start                   end     cap
  *
- * Pushing at either end is one write into the gap. A node without a gap is rebuilt twice as big, until it is as big
- * as `list-max-listpack-size` lets it be; then a new one begins. `splice` is the one way to change the middle of a
- * node: it cuts some bytes out, leaves a hole for others, and moves whichever side is shorter.
+ * A push at either end is a single write into the gap. A node without a gap is reallocated at twice the size, up to
+ * `list-max-listpack-size`; after that a new node is started. `splice` makes all changes in the middle of a node: it
+ * removes some bytes, opens a hole for new ones and moves the shorter side.
  *
- * HOT. `r` is a record, `node` a node, `w`/`i` its segment's words and the index of its first. `p` is an offset from
- * the node's start. A node may move whenever something is put into it: take what is returned. bench: LPUSH, LPOP
+ * HOT. `r` is a record, `w` the words of a node's segment, `i` the index of the node's first word, and `p` an offset
+ * from the start of the node. An insert may move a node, so use the returned address. bench: LPUSH, LPOP
  */
 import type { Packed } from './listpack.js';
 import { entryBefore, LISTPACK_FRAME, readEntry, skipEntry, textEntryBytes } from './listpack.js';
@@ -37,15 +37,15 @@ const NODE_MIN = 64;
 
 /** list-max-listpack-size −1 to −5, in bytes. */
 const NODE_BYTES = Int32Array.of(4096, 8192, 16_384, 32_768, 65_536);
-/** Bound of a node that is limited by its count of elements. */
+/** The size limit of a node when `list-max-listpack-size` is a count (Redis' SIZE_SAFETY_LIMIT). */
 const SAFE_BYTES = 8192;
-/** Bytes that Redis adds for an entry beside its text, when it checks whether a node may take it. */
+/** The per-entry overhead that Redis assumes when it checks whether a value fits into a node. */
 const ENTRY_OVERHEAD = 8;
-/** Bytes that two listpacks share when they become one, as Redis counts. */
+/** The bytes that Redis assumes are saved by merging two listpacks. */
 const MERGED_OVERHEAD = 11;
 
 export class ListNodes {
-  /** The place where `splice` left the hole, from the node's start. */
+  /** The offset within the node of the hole that `splice` or `open` made. */
   hole = 0;
 
   constructor(
@@ -67,7 +67,7 @@ export class ListNodes {
     return this.arena.i32[r >>> SEG_SHIFT][((r & SEG_MASK) << 1) + R_NODES];
   }
 
-  /** Adds or subtracts elements of a node. */
+  /** Adds `by` to the element counts of a node and of its list. */
   tally(r: number, node: number, by: number): void {
     this.arena.i32[node >>> SEG_SHIFT][((node & SEG_MASK) << 1) + N_COUNT] += by;
     this.arena.i32[r >>> SEG_SHIFT][((r & SEG_MASK) << 1) + R_COUNT] += by;
@@ -75,7 +75,7 @@ export class ListNodes {
 
   // ---- one node ------------------------------------------------------------
 
-  /** The neighbour on a side, 0 at the end. */
+  /** The adjacent node on one side, or 0 at the end of the list. */
   beside(node: number, side: End): number {
     return this.arena.i32[node >>> SEG_SHIFT][((node & SEG_MASK) << 1) + side];
   }
@@ -98,7 +98,7 @@ export class ListNodes {
     return w[i + N_END] - w[i + N_START];
   }
 
-  /** The offset after the entry at p, and of the entry before p. */
+  /** The offset after the entry at `p`. */
   skip(node: number, p: number): number {
     const base = (node & SEG_MASK) << 3;
     const seg = node >>> SEG_SHIFT;
@@ -110,7 +110,7 @@ export class ListNodes {
     return entryBefore(this.arena.u8[node >>> SEG_SHIFT], base + p) - base;
   }
 
-  /** The offset of the entry number `index` of a node, from its nearer end. */
+  /** The offset of the entry at `index` in a node. Searches from the nearer end. */
   seek(node: number, index: number): number {
     const n = this.count(node);
     let p: number;
@@ -131,12 +131,12 @@ export class ListNodes {
     return fill >= 0 ? SAFE_BYTES : NODE_BYTES[Math.min(-fill, NODE_BYTES.length) - 1];
   }
 
-  /** Whether a node (which may be none) takes one more value. */
+  /** Returns true if `node` is not 0 and can take another value (`_quicklistNodeAllowInsert`). */
   allows(node: number, value: Packed): boolean {
     return node !== 0 && this.admits(this.bytes(node), this.count(node), value);
   }
 
-  /** Whether so many bytes and elements take one more value, by Redis' rule and as far as a block goes. */
+  /** Returns true if a node with this size and count can take a value, within both Redis' limit and the block size. */
   private admits(bytes: number, count: number, value: Packed): boolean {
     const fill = this.limits.listMaxListpackSize;
     const max = fill < 0 ? NODE_BYTES[fill < -NODE_BYTES.length ? NODE_BYTES.length - 1 : -fill - 1] : SAFE_BYTES;
@@ -145,7 +145,7 @@ export class ListNodes {
     return (fill < 0 || count < fill) && !this.standsAlone(bytes, count);
   }
 
-  /** Whether a node holds one element that is to stay alone: as long as `listPackedThreshold`. */
+  /** Returns true for a node with a single element of at least `listPackedThreshold` bytes (a plain node in Redis). */
   private standsAlone(bytes: number, count: number): boolean {
     const n = this.limits.listPackedThreshold;
     return bytes >= n && count === 1 && bytes >= textEntryBytes(n);
@@ -163,7 +163,7 @@ export class ListNodes {
 
   // ---- both ends -----------------------------------------------------------
 
-  /** Puts a value that was measured at an end of the list: into the gap of its last node, where that is allowed. */
+  /** Pushes a measured value at one end of the list. Writes into the gap of the end node if the limits allow it. */
   push(r: number, side: End, value: Packed): void {
     const rw = this.arena.i32[r >>> SEG_SHIFT];
     const ri = (r & SEG_MASK) << 1;
@@ -191,7 +191,7 @@ export class ListNodes {
     this.tally(r, node, 1);
   }
 
-  /** Gives the element at an end of a list that is not empty to a sink, as `out`, and then takes it out. */
+  /** Emits the element at one end, using `out` as scratch, and removes it. The list must not be empty. */
   pop(r: number, side: End, out: Slice, sink: Sink): void {
     const rw = this.arena.i32[r >>> SEG_SHIFT];
     const ri = (r & SEG_MASK) << 1;
@@ -213,9 +213,9 @@ export class ListNodes {
     else if (rw[ri + R_NODES] === 1) this.shrink(r, node);
   }
 
-  // ---- changing a node -----------------------------------------------------
+  // ---- modifying a node ----------------------------------------------------
 
-  /** Makes room for n bytes at an end of a node; `hole` says where. Returns the node, which may have moved. */
+  /** Opens a hole of `n` bytes at one end of a node and sets `hole`. Returns the node, which may have moved. */
   open(r: number, node: number, side: End, n: number): number {
     const w = this.arena.i32[node >>> SEG_SHIFT];
     const i = (node & SEG_MASK) << 1;
@@ -232,7 +232,7 @@ export class ListNodes {
     return node;
   }
 
-  /** Cuts `cut` bytes out at p and leaves a hole of `put` bytes instead. Counts are the caller's business. */
+  /** Replaces `cut` bytes at `p` with a hole of `put` bytes. The caller updates the counts. */
   splice(r: number, node: number, p: number, cut: number, put: number): number {
     const w = this.arena.i32[node >>> SEG_SHIFT];
     const i = (node & SEG_MASK) << 1;
@@ -256,7 +256,7 @@ export class ListNodes {
     return node;
   }
 
-  /** `splice` into a block of another size; the gap lies where the hole is: pushes go on there. */
+  /** Like `splice`, but into a new block. The gap goes on the side where further pushes are expected. */
   private rebuild(r: number, node: number, p: number, cut: number, put: number): number {
     const arena = this.arena;
     const bytes = this.bytes(node) + put - cut;
@@ -286,7 +286,7 @@ export class ListNodes {
     return fresh;
   }
 
-  /** Gives back what a node that shrank does not need. */
+  /** Moves a node to a smaller block if it uses less than a quarter of its capacity. */
   shrink(r: number, node: number): number {
     const used = this.bytes(node) + NODE_HEADER;
     const cap = this.arena.i32[node >>> SEG_SHIFT][((node & SEG_MASK) << 1) + N_CAP];
@@ -295,7 +295,7 @@ export class ListNodes {
       : node;
   }
 
-  /** Cuts all before p, or all from p on, out of a node; `left` elements stay. */
+  /** Removes the entries before `p` (LEFT) or from `p` on (RIGHT). `left` is the number of remaining elements. */
   truncate(r: number, node: number, side: End, p: number, left: number): void {
     const w = this.arena.i32[node >>> SEG_SHIFT];
     const i = (node & SEG_MASK) << 1;
@@ -303,7 +303,7 @@ export class ListNodes {
     this.tally(r, node, left - w[i + N_COUNT]);
   }
 
-  // ---- the chain -----------------------------------------------------------
+  // ---- the linked list -----------------------------------------------------
 
   private newNode(size: number, side: End): number {
     const node = this.arena.alloc(size);
@@ -316,15 +316,15 @@ export class ListNodes {
     return node;
   }
 
-  /** Makes the link of a neighbour, or of the record where there is none, point to `to`. */
+  /** Points a link of `neighbour` at `to`. If `neighbour` is 0, sets the head or tail of the list instead. */
   private setLink(r: number, neighbour: number, link: number, to: number): void {
     if (neighbour !== 0) this.arena.i32[neighbour >>> SEG_SHIFT][((neighbour & SEG_MASK) << 1) + link] = to;
     else this.arena.i32[r >>> SEG_SHIFT][((r & SEG_MASK) << 1) + (link === N_NEXT ? R_HEAD : R_TAIL)] = to;
   }
 
-  /** An empty node with room for n bytes, linked beside `node` (or alone, if that is 0). */
+  /** Creates an empty node with space for `n` bytes, and links it next to `node`. `node` is 0 if the list is empty. */
   add(r: number, node: number, side: End, n: number): number {
-    // A second node means a growing list: its new nodes are full-sized at once.
+    // A list that needs a second node is growing, so later nodes start at full size.
     const fresh = this.newNode(Math.max(n + NODE_HEADER, node === 0 ? NODE_MIN : this.maxBytes()), side);
     const w = this.arena.i32[fresh >>> SEG_SHIFT];
     const i = (fresh & SEG_MASK) << 1;
@@ -338,7 +338,7 @@ export class ListNodes {
     return fresh;
   }
 
-  /** Takes a node out and frees it, with what it still holds. */
+  /** Unlinks and frees a node, including any elements in it. */
   drop(r: number, node: number): void {
     const w = this.arena.i32[node >>> SEG_SHIFT];
     const i = (node & SEG_MASK) << 1;
@@ -351,7 +351,7 @@ export class ListNodes {
     this.arena.free(node);
   }
 
-  /** Moves all from p on, which are `count` elements, into a node of their own to the right. */
+  /** Moves the `count` elements from offset `p` on into a new node on the right. */
   split(r: number, node: number, p: number, count: number): void {
     const n = this.stop(node) - p;
     const right = this.add(r, node, RIGHT, n);
@@ -360,7 +360,7 @@ export class ListNodes {
     this.tally(r, right, count);
   }
 
-  /** Puts n bytes of a node from p on behind what `to` holds; `to` may move. */
+  /** Appends `n` bytes from offset `p` of `node` to the node `to`. Returns `to`, which may have moved. */
   private moveBytes(r: number, to: number, node: number, p: number, n: number): number {
     to = this.open(r, to, RIGHT, n);
     const from = ((node & SEG_MASK) << 3) + p;
@@ -369,7 +369,7 @@ export class ListNodes {
     return to;
   }
 
-  /** Joins a node with its right and then its left neighbour where the limits let it. */
+  /** Merges a node with its right and then its left neighbour, if the limits allow it. */
   merge(r: number, node: number): void {
     node = this.mergeRight(r, node);
     const left = this.beside(node, LEFT);
@@ -386,7 +386,7 @@ export class ListNodes {
     return node;
   }
 
-  /** Frees up to `budget` nodes from the head on; true once the list is empty. */
+  /** Frees up to `budget` nodes, starting at the head. Returns true once the list is empty. */
   clear(r: number, budget: number): boolean {
     for (; budget > 0 && this.end(r, LEFT) !== 0; budget--) this.drop(r, this.end(r, LEFT));
     return this.end(r, LEFT) === 0;

@@ -1,33 +1,31 @@
 /**
- * The entries of Redis' listpack, byte for byte: small collections and list nodes consist of them.
+ * The encoding of listpack entries, identical to Redis'. Small collections, list nodes and stream nodes use it.
  *
  *   entry    │ encoding and length │ bytes or integer │ backlen │
  *
- *   0xxxxxxx                      0..127              10xxxxxx             text of up to 63 bytes
- *   110xxxxx y                    13 bits, signed     1110xxxx y           text of up to 4,095 bytes
- *   F1 yy · F2 yyy · F3 y⁴ · F4 y⁸  16 to 64 bits     F0 yyyy              longer text (length little endian)
+ *   0xxxxxxx                      0..127              10xxxxxx             string of up to 63 bytes
+ *   110xxxxx y                    13 bits, signed     1110xxxx y           string of up to 4,095 bytes
+ *   F1 yy · F2 yyy · F3 y⁴ · F4 y⁸  16 to 64 bits     F0 yyyy              longer string (length little endian)
  *
- * `backlen` is the size of all that stands before it in the entry, seven bits a byte, and is read from its end, so
- * that one can walk back. What reads like a canonical 64-bit integer is stored as one, in the shortest form; so a text
- * never equals a number, and searching for "12" compares numbers. A whole listpack has six bytes in front (its size
- * u32, its count u16) and FF behind: those are written when it goes to a file, and counted where redis counts them.
+ * `backlen` is the size of the rest of the entry, in seven bits per byte. It is read backwards, which allows reverse
+ * iteration. A string that is a canonical 64-bit integer is always stored as an integer, in the shortest form, so a
+ * search for "12" compares numbers. A complete listpack also has a 6-byte header (u32 size, u16 count) and the
+ * terminator FF. They are added for serialization, and included in sizes wherever Redis includes them.
  *
- * HOT. `p` is the offset of an entry in a segment's bytes `u8`, `view` the same memory. bench: RPUSH, LRANGE, HSET
+ * HOT. `p` is the offset of an entry in the segment `u8`; `view` covers the same memory. bench: RPUSH, LRANGE, HSET
  */
 import { copyBytes, sameBytes } from '../../../base/bytes.js';
 import type { Slice } from '../../../base/slice.js';
 
-/**
- * Sizes of the parts around the entries of a whole listpack: u32 size and u16 count in front, and with FF at the end.
- */
+/** The size of a listpack's header, and of the header plus the terminator. */
 export const LISTPACK_HEADER = 6;
 export const LISTPACK_FRAME = 7;
 const LISTPACK_END = 0xff;
-/** The first count that does not fit into the header: it says "count them" then. */
+/** The count in the header when there are too many entries for 16 bits. The reader must then count them. */
 const LISTPACK_COUNT_UNKNOWN = 65_535;
 
 const TEXT_6 = 0x80;
-/** The first byte of a text of up to 63 bytes is this and its length. */
+/** The first byte of a string of up to 63 bytes is this value plus the length. */
 export const SHORT_TEXT = TEXT_6;
 const INT_13 = 0xc0;
 const TEXT_12 = 0xe0;
@@ -41,10 +39,10 @@ const MINUS = 45;
 const ZERO = 48;
 /** -9223372036854775808 has 20 characters. */
 const INT64_CHARS = 20;
-/** The most digits that a double holds exactly, whatever they are. */
+/** Any number with this many digits is exact in a double. */
 const SAFE_DIGITS = 15;
 
-/** Bytes of the backlen behind `n` bytes. The odd bounds (16383 takes three) are redis'. */
+/** The size of the backlen for `n` bytes. The off-by-one limits (16383 takes three bytes) match Redis. */
 export function backlenBytes(n: number): number {
   if (n <= 127) return 1;
   if (n < 16_383) return 2;
@@ -52,13 +50,13 @@ export function backlenBytes(n: number): number {
   return n < 268_435_455 ? 4 : 5;
 }
 
-/** Bytes of an entry that holds a text of n bytes. */
+/** The size of an entry that holds a string of `n` bytes. */
 export function textEntryBytes(n: number): number {
   const content = n + (n < 64 ? 1 : n < 4096 ? 2 : 5);
   return content + backlenBytes(content);
 }
 
-/** Encoding and content of the entry at p, without its backlen. */
+/** The size of the entry at `p` without its backlen. */
 function contentBytes(u8: Uint8Array, view: DataView, p: number): number {
   const b = u8[p];
   if (b < TEXT_6) return 1;
@@ -83,7 +81,9 @@ export function entryBefore(u8: Uint8Array, p: number): number {
   return q - n;
 }
 
-/** Lets `out` look at the text of the entry at p, or hold its digits; returns the offset after it. */
+/**
+ * Sets `out` to the string in the entry at `p`, or to the digits of its integer. Returns the offset after the entry.
+ */
 export function readEntry(u8: Uint8Array, view: DataView, p: number, out: Slice): number {
   const b = u8[p];
   if (b < TEXT_6) {
@@ -108,7 +108,7 @@ export function readEntry(u8: Uint8Array, view: DataView, p: number, out: Slice)
   return p + contentBytes(u8, view, p) + 1;
 }
 
-/** The integer of an entry that holds one of up to 32 bits. */
+/** Reads an integer entry of up to 32 bits. */
 function smallInteger(u8: Uint8Array, view: DataView, p: number): number {
   const b = u8[p];
   if (b < TEXT_6) return b;
@@ -118,27 +118,27 @@ function smallInteger(u8: Uint8Array, view: DataView, p: number): number {
   return view.getInt32(p + 1, true);
 }
 
-/** Whether the entry at p holds text and not an integer. */
+/** Returns true if the entry at `p` holds a string rather than an integer. */
 export function isText(u8: Uint8Array, p: number): boolean {
   const b = u8[p];
   return (b >= TEXT_6 && b < INT_13) || (b >= TEXT_12 && b <= TEXT_32);
 }
 
-/** The integer of the entry at p as a double (rounded beyond 2^53), or NaN for text. */
+/** The integer in the entry at `p` as a double (rounded beyond 2^53), or NaN for a string. */
 export function entryNumber(u8: Uint8Array, view: DataView, p: number): number {
   if (isText(u8, p)) return Number.NaN;
   if (u8[p] === INT_64) return view.getInt32(p + 5, true) * TWO_32 + view.getUint32(p + 1, true);
   return smallInteger(u8, view, p);
 }
 
-/** A value that is about to be written or searched for: measured once, then written or compared many times. */
+/** A value prepared for a listpack. Its encoding is computed once; it can then be written or compared repeatedly. */
 export class Packed {
-  /** Bytes of the whole entry. */
+  /** The size of the encoded entry. */
   bytes = 0;
-  /** Bytes of the value as text. */
+  /** The length of the value as a string. */
   length = 0;
   isInteger = false;
-  /** The integer as a double, rounded beyond 2^53, and in two halves. */
+  /** The integer as a double (rounded beyond 2^53), and exactly as two 32-bit halves. */
   n = 0;
   hi = 0;
   lo = 0;
@@ -152,7 +152,7 @@ export class Packed {
     this.view = new DataView(this.u8.buffer);
   }
 
-  /** Measures a value; returns the bytes of its entry. The value must stay in place until it is written. */
+  /** Computes the encoding of a value and returns the entry size. The value's bytes must stay valid until `write`. */
   measure(value: Slice): number {
     this.u8 = value.u8;
     this.view = value.view;
@@ -165,7 +165,7 @@ export class Packed {
     return (this.bytes = this.content + backlenBytes(this.content));
   }
 
-  /** Measures an integer of 64 bits in two halves, `hi` with the sign; returns the bytes of its entry. */
+  /** Like `measure`, for a 64-bit integer given as two halves. `hi` carries the sign. */
   measureInteger(hi: number, lo: number): number {
     this.isInteger = true;
     this.n = hi * TWO_32 + (lo >>> 0);
@@ -255,7 +255,7 @@ export class Packed {
     copyBytes(u8, view, at, this.u8, this.view, this.off, n);
   }
 
-  /** Whether the bytes are a canonical 64-bit integer; sets n, hi and lo then. */
+  /** Returns true if the bytes are a canonical 64-bit integer, and sets `n`, `hi` and `lo` if so. */
   private parse(u8: Uint8Array, off: number, len: number): boolean {
     if (len === 0 || len > INT64_CHARS) return false;
     const negative = u8[off] === MINUS;
@@ -278,7 +278,7 @@ export class Packed {
     return true;
   }
 
-  /** Continues after fifteen digits, in two halves: `hi` stays far below 2^53. */
+  /** Parses the digits after the 15th, using two halves so that each stays exact. */
   private parseRest(n: number, u8: Uint8Array, p: number, end: number, negative: boolean): boolean {
     let hi = Math.floor(n / TWO_32);
     let lo = n - hi * TWO_32;
@@ -302,26 +302,26 @@ export class Packed {
   }
 }
 
-/** Writes the header of a whole listpack. */
+/** Writes the header and the terminator of a listpack. */
 export function writeListpackHeader(u8: Uint8Array, view: DataView, entryBytes: number, count: number): void {
   view.setUint32(0, entryBytes + LISTPACK_FRAME, true);
   view.setUint16(4, Math.min(count, LISTPACK_COUNT_UNKNOWN), true);
   u8[entryBytes + LISTPACK_HEADER] = LISTPACK_END;
 }
 
-/** The end of the entries of a whole listpack that came from outside, or -1 if its frame is broken. */
+/** Returns the offset of the terminator of an untrusted listpack, or -1 if its size or terminator is invalid. */
 export function listpackEnd(u8: Uint8Array, view: DataView, off: number, len: number): number {
   const end = off + len - 1;
   return len >= LISTPACK_FRAME && view.getUint32(off, true) === len && u8[end] === LISTPACK_END ? end : -1;
 }
 
-/** Whether a whole listpack states this count of entries, or none. */
+/** Returns true if the count in a listpack's header equals `count` or is unknown. */
 export function statesCount(view: DataView, off: number, count: number): boolean {
   const stated = view.getUint16(off + 4, true);
   return stated === LISTPACK_COUNT_UNKNOWN || stated === count;
 }
 
-/** Counts the entries of a whole listpack that came from outside, or -1 if it is not well formed. */
+/** Validates an untrusted listpack. Returns the number of entries, or -1 if it is corrupt. */
 export function checkListpack(u8: Uint8Array, view: DataView, off: number, len: number): number {
   const end = listpackEnd(u8, view, off, len);
   if (end < 0) return -1;
@@ -333,7 +333,7 @@ export function checkListpack(u8: Uint8Array, view: DataView, off: number, len: 
   return statesCount(view, off, count) ? count : -1;
 }
 
-/** `skipEntry` for bytes that were not checked: -1 if the entry is broken or does not end before `end`. */
+/** Like `skipEntry`, for untrusted bytes. Returns -1 if the entry is corrupt or extends past `end`. */
 export function checkedSkip(u8: Uint8Array, view: DataView, p: number, end: number): number {
   const b = u8[p];
   if (b < INT_13) {

@@ -1,14 +1,15 @@
 /**
- * Members of big sets, hashes and sorted sets: entries like those of keys, in a table whose record is the collection's.
+ * The members of large sets, hashes and sorted sets. They have the same layout as key entries and are stored in a hash
+ * table at the start of the collection's record.
  *
  *   set member   │ next │ hash │ meta │ lens │ member │
  *   hash field   │ next │ hash │ meta │ lens │ field │ value │
  *   zset member  │ next │ hash │ meta │ lens │ score f64 │ member │
  *
- * See entry.ts for the header, and for the two words more that long fields and values have.
+ * See entry.ts for the header and for the two extra words of long fields and values.
  *
- * HOT. `t` is a table's record, `m` a member: addresses, good until the next write. What slices look at lies in the
- * arena, too. bench: SADD, SPOP, HSET, ZADD
+ * HOT. `t` is the address of a table record and `m` that of a member. Addresses and returned slices are valid until the
+ * next write. bench: SADD, SPOP, HSET, ZADD
  */
 import { copyBytes } from '../../../base/bytes.js';
 import { ofAll } from '../../../base/numbers.js';
@@ -20,16 +21,16 @@ import type { KeyHasher } from '../../hash.js';
 import type { TableOps } from '../../slot-table.js';
 import { keyStart } from '../record.js';
 
-/** Buckets whose members are loaded before a walk comes to them. */
+/** The number of buckets that an iteration prefetches at a time. */
 const AHEAD = 128;
 
-/** A walk over a table: its place. */
+/** The position of an iteration over a table. */
 export class TableCursor {
   bucket = 0;
   next = 0;
 }
 
-/** Watches changes while a big collection is written to a file. `t` is the table's record. */
+/** Observes changes to a large collection while a snapshot writes it incrementally. `t` is the table record. */
 export interface MemberGuard {
   memberAdded(t: number, m: number): void;
   memberChanging(t: number, m: number): void;
@@ -39,7 +40,7 @@ export interface MemberGuard {
 
 export class Members {
   guard: MemberGuard | null = null;
-  /** Hash of the member looked for last: `add` uses it. */
+  /** The hash computed by the last `find`, which `add` reuses. */
   private hash = 0;
   /** Keeps the loads from being optimised away. */
   touched = 0;
@@ -54,15 +55,15 @@ export class Members {
     return this.tables.count(t);
   }
 
-  /** The member that equals a slice, or 0. */
+  /** Returns the member that equals `key`, or 0. */
   find(t: number, key: Slice): number {
     this.hash = key.hashed ? key.hash : this.hasher.hash(key.u8, key.view, key.off, key.len);
     return this.tables.find(t, this.hash, key.u8, key.view, key.off, key.len);
   }
 
   /**
-   * Adds a member that `find` has just not found, with room for n bytes of value; `extra` is EXTRA to have a score, or
-   * 0.
+   * Adds the member that the last `find` did not find, with space for a value of `n` bytes. `extra` is SCORED or
+   * UNSCORED.
    */
   add(t: number, key: Slice, n: number, extra: number): number {
     const m = this.make(key, n, extra);
@@ -91,7 +92,7 @@ export class Members {
     return m;
   }
 
-  /** Looks at the member itself: the field of a hash. */
+  /** Points `out` at the member, or at the field name in a hash. */
   key(m: number, out: Slice): void {
     const seg = m >>> SEG_SHIFT;
     const w = this.arena.i32[seg];
@@ -101,7 +102,7 @@ export class Members {
     out.set(this.arena.u8[seg], this.arena.view[seg], (i << 2) + start, length);
   }
 
-  /** Looks at the value of a field. */
+  /** Points `out` at the value of a hash field. */
   value(m: number, out: Slice): void {
     const seg = m >>> SEG_SHIFT;
     const w = this.arena.i32[seg];
@@ -113,7 +114,7 @@ export class Members {
     out.set(this.arena.u8[seg], this.arena.view[seg], (i << 2) + start + length, n);
   }
 
-  /** Sets the value of a field, which may exist or not; true if it is new. */
+  /** Sets the value of a hash field. Returns true if the field is new. */
   setField(t: number, field: Slice, value: Slice): boolean {
     const old = this.find(t, field);
     const n = value.len;
@@ -148,7 +149,7 @@ export class Members {
     copyBytes(arena.u8[seg], arena.view[seg], at, value.u8, value.view, value.off, value.len);
   }
 
-  /** The score of a member that was added with EXTRA. */
+  /** The score of a member that was added as SCORED. */
   score(m: number): number {
     return this.arena.f64[m >>> SEG_SHIFT][(m & SEG_MASK) + 2];
   }
@@ -157,7 +158,7 @@ export class Members {
     this.arena.f64[m >>> SEG_SHIFT][(m & SEG_MASK) + 2] = score;
   }
 
-  /** Takes a member out of its table and frees it. */
+  /** Unlinks a member and frees it. */
   remove(t: number, m: number): void {
     if (this.guard !== null) this.guard.memberRemoving(t, m);
     this.tables.remove(t, m);
@@ -168,14 +169,14 @@ export class Members {
     return this.tables.random(t, random);
   }
 
-  // ---- walking -------------------------------------------------------------
+  // ---- iteration -----------------------------------------------------------
 
   start(cursor: TableCursor): void {
     cursor.bucket = 0;
     cursor.next = 0;
   }
 
-  /** The next member of a walk, or 0 at its end. The member may be removed before the next call; others may not. */
+  /** Returns the next member, or 0 at the end. Only the returned member may be removed before the next call. */
   next(t: number, cursor: TableCursor): number {
     const { tables } = this;
     let m = cursor.next;
@@ -187,7 +188,7 @@ export class Members {
     return m;
   }
 
-  /** Loads the members that the walk will meet in these buckets: misses that do not depend on each other overlap. */
+  /** Prefetches the first member of each bucket in a range, so that the cache misses overlap. */
   private touchAhead(t: number, from: number, to: number): void {
     const { arena, tables } = this;
     let sum = 0;
@@ -205,14 +206,16 @@ export class Members {
       visited++;
       visit(m);
     };
-    let rounds = count * 10; // as in Redis, so that a table with few members in many buckets delays no client
+    let rounds = count * 10; // as in Redis, so that a sparse table does not block the server
     do cursor = this.tables.scan(t, cursor, counted);
     while (cursor !== 0 && --rounds > 0 && visited < count);
     return cursor;
   }
 
-  /** Visits n different members, for few of many: draws until so many are found. A draw looks at some ten places of the
-   *  table until it meets a member; eight draws side by side are no quicker. */
+  /**
+   * Visits `n` distinct random members, for a small `n`. Each pick probes about ten positions of the table;
+   * interleaving eight picks was measured and is no faster.
+   */
   draw(t: number, n: number, random: () => number, visit: (m: number) => void): void {
     const drawn = new IntegerSet(n);
     while (drawn.size < n) {
@@ -234,7 +237,7 @@ export class Members {
     }
   }
 
-  /** Bytes of an entry up to its last one. */
+  /** The used size of a member's entry, in bytes. */
   private bytes(m: number): number {
     const w = this.arena.i32[m >>> SEG_SHIFT];
     const i = (m & SEG_MASK) << 1;
@@ -243,7 +246,7 @@ export class Members {
     return start + w[i + ((start - 8) >> 2)] + w[i + ((start - 4) >> 2)];
   }
 
-  /** Estimates the arena's bytes for members and buckets, from the first `samples` members. */
+  /** Estimates the memory used by the members and buckets from the first `samples` members. */
   memory(t: number, cursor: TableCursor, samples = Number.POSITIVE_INFINITY): number {
     const buckets = this.arena.i32[t >>> SEG_SHIFT][(t & SEG_MASK) << 1]; // the first word of a table's record
     if (buckets === 0) return 0;

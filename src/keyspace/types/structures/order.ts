@@ -1,15 +1,14 @@
 /**
- * The order of few or many blocks by (score, bytes): nodes of a stream, groups, consumers, pending entries.
+ * An index of arena blocks sorted by (score, bytes). It holds stream nodes, groups, consumers or pending entries.
  *
- *   order, 16 bytes in its owner   │ block or root │ height │ count │ (free) │      height 0: a block
+ *   index, 16 bytes in its owner   │ array or root │ height │ count │ (free) │      height 0: an array
  *
- *   up to 64   │ address │ address │ address │ … in order, 4 bytes each           most groups and consumers have few
- *   more       the tree of sorted sets (score-tree.ts), until few are left
+ *   up to 64   │ address │ address │ address │ … sorted, 4 bytes each             most groups and consumers have few
+ *   more       the B+-tree of sorted sets (score-tree.ts), until only 16 remain
  *
- * Whatever is ordered is laid out like the scored member of a sorted set (entry.ts): its score and bytes are compared,
- * and no two are equal.
+ * Each block has the layout of a sorted set member (entry.ts). No two blocks in an index may compare equal.
  *
- * HOT. `o` is an order, `m` a block in it: addresses. bench: XADD, XREADGROUP
+ * HOT. `o` is the address of an index and `m` that of a block in it. bench: XADD, XREADGROUP
  */
 import type { Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';
@@ -20,14 +19,14 @@ import { CHILD, COUNT, INNER_SCORES, KEYS, LEAF_SCORES, TreeNodes } from './tree
 const O_BLOCK = 0;
 const O_HEIGHT = 1;
 const O_COUNT = 2;
-/** A tree finds its root so many units of eight bytes behind the address that it is given. */
+/** ScoreTree expects its root this many 8-byte units after the record address that it is given. */
 const TREE = 2;
 
-/** A block of addresses holds as many as fill a quarter of a tree's leaf; a tree turns back long after. */
+/** The sizes at which an array becomes a tree and a tree becomes an array. The gap prevents repeated conversions. */
 const FEW = 64;
 const FEW_AGAIN = 16;
 
-/** A place in an order: in a leaf of its tree, or in its block of addresses. */
+/** A position in an index: in a leaf of its tree, or in its array. */
 export class OrderCursor extends TreeCursor {
   o = 0;
 }
@@ -65,17 +64,17 @@ export class Order {
 
   // ---- searching -------------------------------------------------------------
 
-  /** Below zero, zero or above, as a block sorts before, with or after (score, bytes). */
+  /** Compares a block with (score, bytes). The result is negative, zero or positive. */
   private compare(m: number, score: number, bytes: Slice): number {
     const x = this.score(m);
     return x !== score ? x - score : this.nodes.compareMember(m, bytes);
   }
 
-  /** The first place in a block of addresses whose content is not before (score, bytes). */
+  /** The first position in the array whose block is >= (score, bytes). */
   private placeOf(o: number, score: number, bytes: Slice): number {
     const block = this.word(o, O_BLOCK);
     let high = this.count(o);
-    // Most come last, and the first is asked for most.
+    // Most inserts are at the end, and most lookups are for the first block.
     if (high === 0 || this.compare(this.word(block, high - 1), score, bytes) < 0) return high;
     if (this.compare(this.word(block, 0), score, bytes) >= 0) return 0;
     let low = 1;
@@ -87,7 +86,7 @@ export class Order {
     return low;
   }
 
-  /** Sets a cursor on the first block that is not before (score, bytes), and returns it; 0 if all are. */
+  /** Positions a cursor at the first block that is >= (score, bytes). Returns that block, or 0 if there is none. */
   seek(o: number, score: number, bytes: Slice, cursor: OrderCursor): number {
     cursor.o = o;
     cursor.leaf = 0;
@@ -100,7 +99,7 @@ export class Order {
     const { nodes } = this;
     let node = this.word(o, O_BLOCK);
     for (let height = this.word(o, O_HEIGHT); height > 1; height--) {
-      // The last child that begins at or before what is sought; the first member of the first one is not kept.
+      // Find the last child that starts at or before the key. The first child's first member is not stored.
       let low = 1;
       for (let high = nodes.word(node, COUNT); low < high; ) {
         const mid = (low + high) >>> 1;
@@ -128,7 +127,7 @@ export class Order {
     return m !== 0 && this.compare(m, score, bytes) === 0 ? m : 0;
   }
 
-  // ---- walking -------------------------------------------------------------
+  // ---- iteration -----------------------------------------------------------
 
   private listed(o: number, place: number): number {
     return place >= 0 && place < this.count(o) ? this.word(this.word(o, O_BLOCK), place) : 0;
@@ -150,7 +149,7 @@ export class Order {
     return this.seekPlace(o, this.count(o) - 1, cursor);
   }
 
-  /** The next block of a walk, 0 behind the last; and the one before, 0 before the first. There the walk ends. */
+  /** Advances to the next block. Like `previous`, it returns 0 at the end, and the cursor is then invalid. */
   next(cursor: OrderCursor): number {
     if (cursor.leaf !== 0) return this.tree.next(cursor);
     return this.word(cursor.o, O_HEIGHT) > 0 ? 0 : this.listed(cursor.o, ++cursor.at);
@@ -161,9 +160,9 @@ export class Order {
     return this.word(cursor.o, O_HEIGHT) > 0 ? 0 : this.listed(cursor.o, --cursor.at);
   }
 
-  // ---- changing --------------------------------------------------------------
+  // ---- modification ----------------------------------------------------------
 
-  /** Puts a block in, whose bytes are given. */
+  /** Inserts a block. `bytes` must be the block's own key bytes. */
   insert(o: number, m: number, bytes: Slice): void {
     const { arena } = this;
     const n = this.count(o);
@@ -182,7 +181,7 @@ export class Order {
     this.tally(o, 1);
   }
 
-  /** Takes a block out; it stays the caller's. */
+  /** Removes a block from the index without freeing it. */
   remove(o: number, m: number): void {
     if (this.word(o, O_HEIGHT) > 0) {
       this.tree.remove(o - TREE, m);
@@ -194,14 +193,14 @@ export class Order {
     let i = (block & SEG_MASK) << 1;
     const n = this.tally(o, -1);
     const last = i + n;
-    while (w[i] !== m) i++; // a few addresses side by side: to compare what they lead to takes longer
+    while (w[i] !== m) i++; // scanning a few addresses is faster than comparing their keys
     for (; i < last; i++) w[i] = w[i + 1];
     if (n > 0) return;
     this.arena.free(block);
     this.setBlock(o, 0);
   }
 
-  /** Takes the first `n` blocks out; they stay the caller's. */
+  /** Removes the first `n` blocks from the index without freeing them. */
   removeFirst(o: number, n: number): void {
     const left = this.tally(o, -n);
     if (this.word(o, O_HEIGHT) > 0) {
@@ -217,7 +216,7 @@ export class Order {
     this.setBlock(o, 0);
   }
 
-  /** Turns a block of addresses into a tree. */
+  /** Converts the array to a tree. */
   private plant(o: number): void {
     const block = this.word(o, O_BLOCK);
     this.setBlock(o, 0);
@@ -228,7 +227,7 @@ export class Order {
     this.arena.free(block);
   }
 
-  /** Turns a tree back into a block of addresses. */
+  /** Converts the tree back to an array. */
   private fell(o: number): void {
     const { arena, walk } = this;
     const block = arena.alloc(FEW_AGAIN * 4);
@@ -238,9 +237,12 @@ export class Order {
     this.setBlock(o, block);
   }
 
-  // ---- whole orders ------------------------------------------------------------
+  // ---- freeing and measuring ---------------------------------------------------
 
-  /** Frees up to `budget` blocks of the order itself; true once all are gone. The order must not be used any more. */
+  /**
+   * Frees up to `budget` blocks of the index's own memory, and returns true when done. The index is unusable
+   * afterwards.
+   */
   clearSome(o: number, budget: number): boolean {
     const block = this.word(o, O_BLOCK);
     if (block === 0) return true;
@@ -250,7 +252,7 @@ export class Order {
     return true;
   }
 
-  /** Frees about `budget` of the blocks in an order, from the first on; returns how many. It has the others yet. */
+  /** Frees about `budget` of the indexed blocks, starting with the first. Returns the number freed. */
   freeSome(o: number, budget: number): number {
     const { arena, nodes, tree } = this;
     const before = this.count(o);
@@ -261,7 +263,7 @@ export class Order {
       this.tally(o, -before);
       return before;
     }
-    tree.clearSome(o - TREE, 0); // now it is a chain of leaves
+    tree.clearSome(o - TREE, 0); // frees the inner nodes, leaving the linked leaves
     for (let leaf = this.word(o, O_BLOCK); leaf !== 0 && budget > 0; leaf = this.word(o, O_BLOCK)) {
       const n = nodes.count(leaf);
       for (let i = 0; i < n; i++) arena.free(nodes.word(leaf, KEYS + i));
@@ -272,7 +274,7 @@ export class Order {
     return before - this.count(o);
   }
 
-  /** Estimates the arena's bytes for the order itself, from the first `samples` children of each node of a tree. */
+  /** Estimates the memory used by the index itself, from the first `samples` children of each tree node. */
   memory(o: number, samples: number): number {
     const block = this.word(o, O_BLOCK);
     if (block === 0) return 0;

@@ -1,15 +1,15 @@
 /**
- * A small collection in one block: listpack entries, one behind the other, without a gap.
+ * The listpack encoding of small hashes and sorted sets: consecutive listpack entries in one arena block.
  *
  *   record   │ block │ bytes used │ count of entries │ - │          zeros = empty, no block
  *
  *   block    │ field │ value │ field │ value │ field │ value │     a hash; sorted sets have member, score
  *            0                        p                      bytes used
  *
- * The entries are those of redis, so a file takes the block as it is between a header and an end; `size` is what redis
- * would count with both. Places are offsets `p` from the block's start: good until the next write.
+ * The entries are in Redis' format, so serialization only adds the header and terminator; `size` includes both. `p` is
+ * an offset from the start of the block and is valid until the next write.
  *
- * HOT. `r` is a record. Slices that are put in must not look into the same block. bench: HSET
+ * HOT. `r` is a record. Input slices must not point into the same block. bench: HSET
  */
 import type { Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';
@@ -20,11 +20,11 @@ const BLOCK = 0;
 const USED = 1;
 const COUNT = 2;
 
-/** The entries at which `find` looks: every one, or every other one (fields, not values). */
+/** The stride of `find`: compare every entry, or every other entry (fields but not values). */
 export const EACH = 1;
 export const PAIRS = 2;
 
-/** Blocks up to here are not worth shrinking. */
+/** Blocks up to this size are not worth shrinking. */
 const SMALL_BLOCK = 32;
 
 export class Packs {
@@ -36,12 +36,12 @@ export class Packs {
     return this.arena.i32[r >>> SEG_SHIFT][((r & SEG_MASK) << 1) + COUNT];
   }
 
-  /** Bytes of all entries: the place behind the last one. */
+  /** The total size of the entries, which is also the offset after the last one. */
   end(r: number): number {
     return this.arena.i32[r >>> SEG_SHIFT][((r & SEG_MASK) << 1) + USED];
   }
 
-  /** Bytes of the whole listpack as redis counts them. */
+  /** The size of the listpack in Redis' format, including the header and terminator. */
   size(r: number): number {
     return this.end(r) + LISTPACK_FRAME;
   }
@@ -52,7 +52,7 @@ export class Packs {
 
   // ---- reading -------------------------------------------------------------
 
-  /** The place of the first entry that holds a value, −1 if none; `stride` is EACH or PAIRS. */
+  /** The offset of the first entry that equals `value`, or −1. `stride` is EACH or PAIRS. */
   find(r: number, value: Slice, stride: number): number {
     const block = this.block(r);
     if (block === 0) return -1;
@@ -69,7 +69,7 @@ export class Packs {
     return -1;
   }
 
-  /** Looks at the entry at p; returns the place of the next. */
+  /** Reads the entry at `p` into `out` and returns the offset of the next entry. */
   read(r: number, p: number, out: Slice): number {
     const block = this.block(r);
     const first = (block & SEG_MASK) << 3;
@@ -82,21 +82,21 @@ export class Packs {
     return skipEntry(this.arena.u8[block >>> SEG_SHIFT], this.arena.view[block >>> SEG_SHIFT], first + p) - first;
   }
 
-  /** The place of the entry that ends at p. */
+  /** The offset of the entry that ends at `p`. */
   back(r: number, p: number): number {
     const block = this.block(r);
     const first = (block & SEG_MASK) << 3;
     return entryBefore(this.arena.u8[block >>> SEG_SHIFT], first + p) - first;
   }
 
-  /** The number at p, NaN if it is text. */
+  /** The integer at `p`, or NaN if the entry is a string. */
   number(r: number, p: number): number {
     const block = this.block(r);
     const at = ((block & SEG_MASK) << 3) + p;
     return entryNumber(this.arena.u8[block >>> SEG_SHIFT], this.arena.view[block >>> SEG_SHIFT], at);
   }
 
-  /** The place of the entry number `index`, which must exist or be the count; from the nearer end. */
+  /** The offset of the entry at `index`, which may equal the count. Searches from the nearer end. */
   seek(r: number, index: number): number {
     const n = this.count(r);
     let p: number;
@@ -105,7 +105,7 @@ export class Packs {
     return p;
   }
 
-  /** All entries as they lie there, to be written to a file. */
+  /** Points `out` at the raw entries, for serialization. */
   entries(r: number, out: Slice): void {
     const block = this.block(r);
     const seg = block >>> SEG_SHIFT;
@@ -118,14 +118,14 @@ export class Packs {
     this.insert(r, this.end(r), value);
   }
 
-  /** Puts a value before the entry at p; returns the place behind it. */
+  /** Inserts a value at offset `p` and returns the offset after it. */
   insert(r: number, p: number, value: Slice): number {
     this.packed.measure(value);
     this.splice(r, p, 0, this.packed.bytes, 1);
     return this.write(r, p);
   }
 
-  /** Puts a value in the place of the entry at p; returns the place behind it. */
+  /** Replaces the entry at `p` and returns the offset after the new entry. */
   replace(r: number, p: number, value: Slice): number {
     this.packed.measure(value);
     this.splice(r, p, this.skip(r, p) - p, this.packed.bytes, 0);
@@ -139,14 +139,14 @@ export class Packs {
     return p + this.packed.bytes;
   }
 
-  /** Takes `n` entries from p on out. */
+  /** Removes `n` entries starting at offset `p`. */
   remove(r: number, p: number, n: number): void {
     let q = p;
     for (let k = n; k > 0; k--) q = this.skip(r, q);
     this.splice(r, p, q - p, 0, -n);
   }
 
-  /** Fills an empty record with entries that were checked (`checkListpack`). */
+  /** Fills an empty record with a copy of entries that `checkListpack` has validated. */
   adopt(r: number, u8: Uint8Array, off: number, bytes: number, count: number): void {
     if (count === 0) return;
     this.splice(r, 0, 0, bytes, count);
@@ -161,7 +161,7 @@ export class Packs {
     this.adopt(to, this.arena.u8[block >>> SEG_SHIFT], off, this.end(from), this.count(from));
   }
 
-  /** Cuts `cut` bytes out at p and leaves a hole of `put`; the count changes by `by`. */
+  /** Replaces `cut` bytes at `p` with a hole of `put` bytes, and adds `by` to the count. */
   private splice(r: number, p: number, cut: number, put: number, by: number): void {
     const { arena } = this;
     const used = this.end(r);
@@ -184,7 +184,7 @@ export class Packs {
     w[i + COUNT] += by;
   }
 
-  /** Frees the block; the record is that of an empty collection again. */
+  /** Frees the block and resets the record to empty. */
   clear(r: number): void {
     const w = this.arena.i32[r >>> SEG_SHIFT];
     const i = (r & SEG_MASK) << 1;
@@ -192,7 +192,7 @@ export class Packs {
     w[i + BLOCK] = w[i + USED] = w[i + COUNT] = 0;
   }
 
-  /** Empties the record, but leaves the block to the caller, which reads and frees it: for growing big. */
+  /** Empties the record and returns its block, for conversion to another encoding. The caller frees the block. */
   detach(r: number): number {
     const w = this.arena.i32[r >>> SEG_SHIFT];
     const i = (r & SEG_MASK) << 1;
@@ -201,7 +201,7 @@ export class Packs {
     return block;
   }
 
-  /** Bytes of the arena beside the record. */
+  /** The arena bytes used in addition to the record. */
   memory(r: number): number {
     const block = this.block(r);
     return block === 0 ? 0 : this.arena.capacity(block);

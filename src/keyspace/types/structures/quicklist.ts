@@ -1,11 +1,11 @@
 /**
- * Lists on their nodes: reading, searching and changing by index, by value and from both ends.
+ * The list operations on top of the nodes in list-nodes.ts: by index, by value and at both ends.
  *
- *   index    0   1   2 │ 3   4   5   6 │ 7        places in the middle are found from the nearer end,
- *   node     └── a ──┘   └──── b ────┘   └ c      node by node by their counts, then entry by entry
+ *   index    0   1   2 │ 3   4   5   6 │ 7        An index is located from the nearer end: first
+ *   node     └── a ──┘   └──── b ────┘   └ c      node by node using the counts, then entry by entry.
  *
- * A `ListCursor` is such a place. It is good until the list is written to, unless the head of a method says that it
- * keeps the cursor right. Values must not lie inside the list they are put into.
+ * A write to the list invalidates its cursors, unless the method's comment says otherwise. Input slices must not point
+ * into the list.
  *
  * HOT. `r` is the list's record. bench: LPUSH, RPUSH, LPOP, RPOP, LRANGE
  */
@@ -16,7 +16,7 @@ import { type End, LEFT, RIGHT, type Sink } from '../door.js';
 import type { ListNodes } from './list-nodes.js';
 import { Packed, readEntry } from './listpack.js';
 
-/** A place in a list: an entry of a node, and its index. `node` is 0 behind either end. */
+/** A position in a list: a node, an entry in it, and the list index. `node` is 0 past either end. */
 export class ListCursor {
   node = 0;
   /** Offset of the entry from the node's start. */
@@ -42,12 +42,12 @@ export class Quicklist {
     this.nodes.push(r, side, this.packed);
   }
 
-  /** Gives the element at an end of a list that is not empty to a sink, and then takes it out. */
+  /** Emits the element at one end and removes it. The list must not be empty. */
   pop(r: number, side: End, sink: Sink): void {
     this.nodes.pop(r, side, this.element, sink);
   }
 
-  /** Fills the hole of a node with what `packed` measured. */
+  /** Writes the value in `encoded` into the hole of a node. */
   private writeAt(r: number, node: number): void {
     const { arena } = this.nodes;
     const seg = node >>> SEG_SHIFT;
@@ -55,7 +55,7 @@ export class Quicklist {
     this.nodes.tally(r, node, 1);
   }
 
-  /** Takes the element at an end out; a list that runs empty has a length of 0. */
+  /** Removes the element at one end. The list must not be empty. */
   dropEnd(r: number, side: End): void {
     const nodes = this.nodes;
     const node = nodes.end(r, side);
@@ -72,9 +72,9 @@ export class Quicklist {
     return readEntry(this.nodes.arena.u8[seg], this.nodes.arena.view[seg], base + p, out) - base;
   }
 
-  // ---- places --------------------------------------------------------------
+  // ---- cursors -------------------------------------------------------------
 
-  /** Sets a cursor on an index from 0 on; false if the list is shorter. */
+  /** Positions a cursor at a zero-based index. Returns false if the index is out of range. */
   seek(r: number, index: number, cursor: ListCursor): boolean {
     const nodes = this.nodes;
     const length = nodes.length(r);
@@ -100,12 +100,12 @@ export class Quicklist {
     return true;
   }
 
-  /** Looks at the element of a cursor. */
+  /** Reads the element at the cursor into `out`. */
   read(cursor: ListCursor, out: Slice): void {
     this.readAt(cursor.node, cursor.p, out);
   }
 
-  /** Moves a cursor on by one; false (and node 0) behind the last. */
+  /** Moves a cursor by one element. Past either end, it returns false and sets `node` to 0. */
   step(cursor: ListCursor, towards: End): boolean {
     const nodes = this.nodes;
     const { node, p } = cursor;
@@ -127,7 +127,7 @@ export class Quicklist {
     return cursor.node !== 0;
   }
 
-  /** Gives `n` elements from an index on to a sink, in the direction said; all of them must exist. */
+  /** Emits `n` elements starting at `index`, in the direction `towards`. All of them must exist. */
   range(r: number, index: number, n: number, towards: End, sink: Sink): void {
     const { here, nodes, element } = this;
     if (n <= 0 || !this.seek(r, index, here)) return;
@@ -156,12 +156,12 @@ export class Quicklist {
 
   // ---- searching -----------------------------------------------------------
 
-  /** Looks for a value in the next calls of `match`. The value must stay in place until the last of them. */
+  /** Sets the value that `match` searches for. Its bytes must stay valid until the last call of `match`. */
   sought(value: Slice): void {
     this.packed.measure(value);
   }
 
-  /** Moves a cursor to the next place, its own one included, that holds the sought value; at most `limit` looks. */
+  /** Moves a cursor to the next match, starting with its current element. Compares at most `limit` elements. */
   match(cursor: ListCursor, towards: End, limit: number): boolean {
     const { arena } = this.nodes;
     while (cursor.node !== 0 && limit-- > 0) {
@@ -172,9 +172,9 @@ export class Quicklist {
     return false;
   }
 
-  // ---- changing the middle -------------------------------------------------
+  // ---- modifying the middle ------------------------------------------------
 
-  /** Replaces the element of a cursor; the cursor dies. */
+  /** Replaces the element at the cursor and invalidates the cursor. */
   replace(r: number, cursor: ListCursor, value: Slice): void {
     const nodes = this.nodes;
     const packed = this.packed;
@@ -188,19 +188,19 @@ export class Quicklist {
       return;
     }
     this.insertAt(r, node, p);
-    // The old element stands right behind the new one, wherever that went.
+    // The old element now directly follows the new one, possibly in another node.
     this.seek(r, cursor.index + 1, this.here);
     this.erase(r, this.here, RIGHT);
   }
 
-  /** Puts a value on one side of the element of a cursor; the cursor dies. */
+  /** Inserts a value before (LEFT) or after (RIGHT) the element at the cursor, and invalidates the cursor. */
   insert(r: number, cursor: ListCursor, side: End, value: Slice): void {
     this.packed.measure(value);
     const { node, p } = cursor;
     this.insertAt(r, node, side === LEFT ? p : this.nodes.skip(node, p));
   }
 
-  /** Puts what `packed` measured before offset p of a node, or into a neighbour, or between two halves of it. */
+  /** Inserts the value in `encoded` at offset `p`. If the node is full, uses a neighbour, a new node or a split. */
   private insertAt(r: number, node: number, p: number): void {
     const { nodes, packed } = this;
     const n = packed.bytes;
@@ -225,7 +225,7 @@ export class Quicklist {
     nodes.merge(r, node);
   }
 
-  /** The number of elements of a node from offset p on. */
+  /** The number of elements in a node from offset `p` to its end. */
   private countFrom(node: number, p: number): number {
     const stop = this.nodes.stop(node);
     let n = 0;
@@ -234,14 +234,14 @@ export class Quicklist {
   }
 
   /**
-   * Takes the element of a cursor out and sets the cursor on the next one in the direction said (node 0 if none).
-   * Its index becomes that of the element it stands on.
+   * Removes the element at the cursor. The cursor stays valid and moves to the next element in the direction `towards`,
+   * with its index updated. `node` is 0 if there is none.
    */
   erase(r: number, cursor: ListCursor, towards: End): void {
     const nodes = this.nodes;
     const { node, p, index } = cursor;
     const cut = nodes.skip(node, p) - p;
-    const fromEnd = nodes.stop(node) - p - cut; // bytes behind it: a measure that a move of the left part keeps
+    const fromEnd = nodes.stop(node) - p - cut; // the distance from the end survives the splice and the shrink
     this.step(cursor, towards);
     if (towards === RIGHT) cursor.index = index;
     if (nodes.count(node) === 1) return nodes.drop(r, node);
@@ -254,7 +254,7 @@ export class Quicklist {
     cursor.p = towards === RIGHT ? behind : nodes.back(home, behind);
   }
 
-  /** LREM: takes up to `limit` elements equal to a value out, from an end on; returns how many it took. */
+  /** LREM: removes up to `limit` elements equal to `value`, starting at one end. Returns the number removed. */
   removeEqual(r: number, value: Slice, from: End, limit: number): number {
     const { here } = this;
     const towards = from === LEFT ? RIGHT : LEFT;
@@ -268,7 +268,7 @@ export class Quicklist {
     return removed;
   }
 
-  /** Takes `n` elements away at an end; n may be the length of the list, not more. */
+  /** Removes `n` elements at one end. `n` must not exceed the length of the list. */
   cutEnd(r: number, side: End, n: number): void {
     const nodes = this.nodes;
     while (n > 0) {
@@ -286,7 +286,7 @@ export class Quicklist {
 
   // ---- whole lists ---------------------------------------------------------
 
-  /** Puts a node of `count` entries that were checked (`checkListpack`) behind the tail. */
+  /** Appends a node with a copy of `count` entries that `checkListpack` has validated. */
   appendNode(r: number, u8: Uint8Array, off: number, bytes: number, count: number): void {
     const { nodes } = this;
     const node = nodes.open(r, nodes.add(r, nodes.end(r, RIGHT), RIGHT, bytes), RIGHT, bytes);
@@ -295,7 +295,7 @@ export class Quicklist {
     nodes.tally(r, node, count);
   }
 
-  /** Makes an empty list the copy of another one, node by node. */
+  /** Copies a list into the empty record `to`, node by node. */
   copy(from: number, to: number): void {
     const { element, nodes } = this;
     for (let node = nodes.end(from, LEFT); node !== 0; node = nodes.beside(node, RIGHT)) {
@@ -304,7 +304,7 @@ export class Quicklist {
     }
   }
 
-  /** Bytes of the arena the list takes beside its record, reckoned from the first `samples` nodes. */
+  /** Estimates the arena bytes used in addition to the record, from the first `samples` nodes. */
   memory(r: number, samples = Number.POSITIVE_INFINITY): number {
     const { nodes } = this;
     let sum = 0;
@@ -314,7 +314,7 @@ export class Quicklist {
     return ofAll(sum, seen, nodes.nodeCount(r));
   }
 
-  /** The bytes of a node's entries, to be written as they are: offset in its segment, and length. */
+  /** Points `out` at the raw entries of a node, for serialization. */
   entries(node: number, out: Slice): void {
     const { nodes } = this;
     const seg = node >>> SEG_SHIFT;

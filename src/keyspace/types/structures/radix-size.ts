@@ -1,37 +1,37 @@
 /**
- * The number of nodes that redis' radix tree takes for a set of ids: XINFO shows it, and MEMORY USAGE counts with it.
+ * Counts the nodes that Redis' radix tree would have for a set of stream IDs, for XINFO and MEMORY USAGE.
  *
- *   00000018bcfe5680…        a chain of bytes is one node, and so is each place where ids part; each id has a leaf
+ *   00000018bcfe5680…        each run of shared bytes, each branching point and each leaf is one node
  *   └ chain ┴ fork ┬ chain ─ leaf
  *                  └ chain ─ leaf
  *
- * The ids are added in their order. Of those before, only the forks on the way to the last one are remembered.
+ * IDs must be added in ascending order. Only the forks on the path to the last ID are stored.
  */
 import { StreamId } from '../stream-id.js';
 
 const ID_BYTES = 16;
-/** The depth of a fork that does not exist: the root. */
+/** The depth used for the root, when there is no fork above. */
 const ROOT = -1;
 
 export class RadixSize {
   private count = 0;
   private keys = 0;
   private readonly last = new StreamId();
-  /** The depths of the forks above the last id, the deepest at the end. */
+  /** The depths of the forks on the path to the last ID, in ascending order. */
   private readonly forks: number[] = [];
 
   clear(): void {
     this.count = this.keys = this.forks.length = 0;
   }
 
-  /** Adds an id behind all others. */
+  /** Adds an ID that is greater than all previous ones. */
   add(id: StreamId): void {
     if (this.keys > 0) this.part(sharedBytes(this.last, id));
     this.last.same(id);
     this.keys++;
   }
 
-  /** The last id and the next one part at a depth: nothing deeper will change any more. */
+  /** Records that the next ID diverges from the last at `depth`, and counts the nodes below, which are now final. */
   private part(depth: number): void {
     const { forks } = this;
     this.count += nodesBelow(Math.max(depth, forks.at(-1) ?? ROOT), ID_BYTES);
@@ -42,7 +42,7 @@ export class RadixSize {
     if (forks.at(-1) !== depth && depth > ROOT) forks.push(depth);
   }
 
-  /** Ends the set. */
+  /** Returns the node count and resets the counter. */
   nodes(): number {
     if (this.keys === 0) return 1;
     this.part(ROOT);
@@ -52,7 +52,7 @@ export class RadixSize {
   }
 }
 
-/** A fork or leaf, and the chain that leads to it from the fork above, if any bytes are between them. */
+/** Counts a fork or leaf, plus the chain from the fork above if there are bytes between them. */
 function nodesBelow(fork: number, depth: number): number {
   return depth - fork > 1 ? 2 : 1;
 }

@@ -1,16 +1,16 @@
 /**
- * Fills the order of a sorted set from its highest member down, as files hold it: a leaf at a time. One by one, each
- * member would move all that stand in its leaf.
+ * Bulk-loads the tree of a sorted set, a leaf at a time, from members in descending order as RDB files store them.
+ * Inserting them individually would shift the whole leaf for each member.
  *
- *   … 7 8 9 10 ─▶ │ 7 8 9 10 │ in front of │ 11 12 13 14 │ …          what comes out of order is put in by itself
+ *   … 7 8 9 10 ─▶ │ 7 8 9 10 │ before │ 11 12 13 14 │ …          a member that is out of order is inserted normally
  *
- * HOT. `r` is a record, `m` a member: addresses. bench: saving
+ * HOT. `r` is the address of a record and `m` that of a member. bench: saving
  */
 import type { ScoreTree } from './score-tree.js';
 import { LEAF_CAP } from './tree-nodes.js';
 
 export class ScoreDescent {
-  /** Members that are in no leaf yet, the highest first. */
+  /** The members for the next leaf, in descending order. */
   private readonly waiting = new Int32Array(LEAF_CAP);
   private count = 0;
   /** The lowest member so far. */
@@ -22,7 +22,7 @@ export class ScoreDescent {
     this.count = this.lowest = 0;
   }
 
-  /** Adds a member that has its score. */
+  /** Adds a member whose score is already set. */
   add(r: number, m: number, score: number): void {
     const { lowest, tree } = this;
     if (lowest !== 0 && !tree.sorts(score, m, tree.score(lowest), lowest)) {
@@ -34,7 +34,7 @@ export class ScoreDescent {
     if (this.count === LEAF_CAP) this.end(r);
   }
 
-  /** Puts those that wait into the order: it is complete then. */
+  /** Inserts the pending members, which completes the tree. */
   end(r: number): void {
     if (this.count > 0) this.tree.prepend(r, this.waiting, this.count);
     this.count = 0;

@@ -1,16 +1,16 @@
 /**
- * The order of a big sorted set: a B+-tree over its member entries, by (score, member bytes), counted for ranks.
+ * The index of a large sorted set: a B+-tree of its members, sorted by (score, member), with subtree sizes for ranks.
  *
  *   record in the key's entry (24 bytes)   │ member table (16) │ root │ height │      height 1 = the root is a leaf
  *
- *                    ┌ 90 members │ 120 │ 84 ┐                rank of a member = sizes to the left of the way down
- *              ┌ leaf ┬ leaf ┐  ┌ leaf ┐ …                     plus its place in the leaf
+ *                    ┌ 90 members │ 120 │ 84 ┐                rank of a member = the sizes left of its path
+ *              ┌ leaf ┬ leaf ┐  ┌ leaf ┐ …                     plus its index in the leaf
  *
- * All ranges become ranks: how many are below a score or a text, then a walk from that rank on. Nodes that fall below
- * a quarter are joined with a neighbour if both fit well into one. Scores are never NaN; -0 and 0 are equal, as in C.
+ * A range query counts the members below its bound and then iterates from that rank. A node that is less than a quarter
+ * full is merged with a sibling if both fit into three quarters of a node. Scores are never NaN; -0 equals 0, as in C.
  *
- * HOT. `r` is a record, `m` a member, `d` a depth: the root is at 0, leaves at height − 1. What was walked through last
- * is kept in `pathNode` and `pathPlace`. bench: ZADD, ZPOPMIN
+ * HOT. `r` is a record, `m` a member and `d` a depth: 0 for the root, height − 1 for leaves. The path of the last
+ * descent is stored in `pathNode` and `pathIndex`. bench: ZADD, ZPOPMIN
  */
 import type { Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';
@@ -32,14 +32,16 @@ import {
 
 const R_ROOT = 4;
 const R_HEIGHT = 5;
-/** Below a quarter a node looks for a neighbour; together they leave a quarter free, so that it lasts. */
+/**
+ * A node that is less than 1/SPARSE full tries to merge. The result must leave a quarter free, to avoid a new split.
+ */
 const SPARSE = 4;
 /** A tree of 2^31 members in half-full nodes has a height of 7. */
 const MAX_HEIGHT = 16;
-/** The height of a tree that is being freed: its root is the first of a chain of leaves. */
+/** The height of a tree that is being freed. Its root is then the first of the remaining linked leaves. */
 const ONLY_LEAVES = -1;
 
-/** A place in the order. `leaf` is 0 behind either end. */
+/** A position in the tree. `leaf` is 0 past either end. */
 export class TreeCursor {
   leaf = 0;
   at = 0;
@@ -80,7 +82,7 @@ export class ScoreTree {
 
   // ---- ranks ---------------------------------------------------------------
 
-  /** Walks to the leaf where (m, score) belongs, adding `by` to the sizes on the way. */
+  /** Descends to the leaf for (score, m), and adds `by` to the subtree sizes on the path. */
   private descend(r: number, m: number, score: number, by: number): number {
     const { nodes } = this;
     let node = this.root(r);
@@ -105,7 +107,7 @@ export class ScoreTree {
     return rank;
   }
 
-  /** The number of members with a score below x (FROM), or of at most x (BEHIND). */
+  /** Counts the members with a score < x (LOWER_BOUND) or <= x (UPPER_BOUND). */
   countScores(r: number, x: number, bound: Bound): number {
     const { nodes } = this;
     let node = this.root(r);
@@ -119,7 +121,7 @@ export class ScoreTree {
     return rank + nodes.placeOfScore(node, LEAF_SCORES, 0, x, bound);
   }
 
-  /** How many members sort before some bytes (FROM), or not behind them (BEHIND); all scores are taken as equal. */
+  /** Counts the members that are < `bytes` (LOWER_BOUND) or <= `bytes` (UPPER_BOUND), ignoring scores. */
   countBytes(r: number, bytes: Slice, bound: Bound): number {
     const { nodes } = this;
     let node = this.root(r);
@@ -133,9 +135,9 @@ export class ScoreTree {
     return rank + nodes.placeOfBytes(node, 0, bytes, bound);
   }
 
-  // ---- walking -------------------------------------------------------------
+  // ---- iteration -----------------------------------------------------------
 
-  /** Sets a cursor on a rank that exists; returns its member. */
+  /** Positions a cursor at `rank`, which must exist, and returns that member. */
   seek(r: number, rank: number, cursor: TreeCursor): number {
     let node = this.root(r);
     for (let h = this.height(r); h > 1; h--) {
@@ -150,7 +152,7 @@ export class ScoreTree {
     return this.nodes.word(node, KEYS + rank);
   }
 
-  /** The next member of a walk, or 0 behind the last. */
+  /** Advances to the next member and returns it, or 0 at the end. */
   next(cursor: TreeCursor): number {
     const { nodes } = this;
     if (++cursor.at === nodes.count(cursor.leaf)) {
@@ -160,7 +162,7 @@ export class ScoreTree {
     return cursor.leaf === 0 ? 0 : nodes.word(cursor.leaf, KEYS + cursor.at);
   }
 
-  /** The member before, or 0 before the first. */
+  /** Steps back to the previous member and returns it, or 0 at the start. */
   previous(cursor: TreeCursor): number {
     const { nodes } = this;
     if (--cursor.at < 0) {
@@ -170,9 +172,9 @@ export class ScoreTree {
     return cursor.leaf === 0 ? 0 : nodes.word(cursor.leaf, KEYS + cursor.at);
   }
 
-  // ---- putting in ------------------------------------------------------------
+  // ---- insertion -------------------------------------------------------------
 
-  /** Puts a member into the order under a score, which becomes its own. */
+  /** Sets the score of a member and inserts it into the tree. */
   insert(r: number, m: number, score: number): void {
     const { nodes } = this;
     this.setScore(m, score);
@@ -180,7 +182,7 @@ export class ScoreTree {
     const leaf = this.descend(r, m, score, 1);
     const at = nodes.lowerBound(leaf, LEAF_SCORES, 0, m, score);
     if (nodes.count(leaf) < LEAF_CAP) return nodes.openGap(leaf, LEAF_SCORES, at, m, score);
-    // Appending at the far right leaves full leaves behind; else they split in two.
+    // Appending to the last leaf leaves it full; any other insert splits the leaf in half.
     const keep = at === LEAF_CAP && nodes.word(leaf, NEXT) === 0 ? LEAF_CAP : LEAF_CAP >> 1;
     const right = nodes.split(leaf, LEAF_SCORES, keep);
     if (at < keep) nodes.openGap(leaf, LEAF_SCORES, at, m, score);
@@ -189,8 +191,8 @@ export class ScoreTree {
   }
 
   /**
-   * Puts a leaf in front of all others: of `n` members that have their scores and sort before all that are there, the
-   * highest first.
+   * Adds a first leaf with `n` members, given in descending order. Their scores must be set, and they must sort before
+   * all members in the tree.
    */
   prepend(r: number, members: Int32Array, n: number): void {
     const { nodes } = this;
@@ -202,7 +204,7 @@ export class ScoreTree {
     if (right !== 0) this.addChild(r, this.height(r) - 2, leaf, right, LEAF_SCORES);
   }
 
-  /** After a split below depth d: hangs `right` beside `left` into the inner node there, or makes a new root. */
+  /** After a split, inserts `right` next to `left` in the parent at depth `d`, or creates a new root. */
   private addChild(r: number, d: number, left: number, right: number, scores: number): void {
     const { nodes } = this;
     const leftSize = scores === LEAF_SCORES ? nodes.count(left) : nodes.sizeBefore(left, nodes.count(left));
@@ -229,7 +231,7 @@ export class ScoreTree {
     if (sibling !== 0) this.addChild(r, d - 1, this.pathNode[d], sibling, INNER_SCORES);
   }
 
-  /** Gives a member another score: in place where its neighbours let it. */
+  /** Changes the score of a member, in place if its position stays the same. */
   update(r: number, m: number, score: number): void {
     const { nodes } = this;
     const old = this.score(m);
@@ -254,16 +256,16 @@ export class ScoreTree {
     return x < y || (x === y && this.nodes.lessMember(a, b));
   }
 
-  // ---- taking out ------------------------------------------------------------
+  // ---- removal ---------------------------------------------------------------
 
-  /** Takes a member out of the order; it stays in its table. */
+  /** Removes a member from the tree but not from the hash table. */
   remove(r: number, m: number): void {
     const score = this.score(m);
     const leaf = this.descend(r, m, score, -1);
     this.removeAt(r, leaf, this.nodes.lowerBound(leaf, LEAF_SCORES, 0, m, score));
   }
 
-  /** Takes the member of a rank out of the order, and returns it. */
+  /** Removes the member at `rank` from the tree and returns it. */
   takeAt(r: number, rank: number): number {
     let node = this.root(r);
     for (let d = 0, inner = this.height(r) - 1; d < inner; d++) {
@@ -281,7 +283,7 @@ export class ScoreTree {
     return m;
   }
 
-  /** Takes the first `n` members out of the order, as many at a time as a leaf has. */
+  /** Removes the first `n` members from the tree, a leaf at a time. */
   removeFirst(r: number, n: number): void {
     const { first, nodes } = this;
     for (let taken = 0; n > 0; n -= taken) {
@@ -302,7 +304,7 @@ export class ScoreTree {
     if (n * SPARSE < LEAF_CAP) this.settle(r, d, leaf);
   }
 
-  /** Notes in the parents, up from depth d, that a subtree of the path begins with another member. */
+  /** Records the new first member of a subtree in its ancestors, starting at depth `d` of the path. */
   private newFirst(d: number, m: number, score: number): void {
     for (; d >= 0; d--) {
       const at = this.pathPlace[d];
@@ -314,7 +316,7 @@ export class ScoreTree {
     }
   }
 
-  /** A node at depth d of the path has few or none left: joins it with a neighbour, or frees it, and so on upwards. */
+  /** Merges a sparse node at depth `d` of the path with a sibling, or frees an empty one, and continues upwards. */
   private settle(r: number, d: number, node: number): void {
     const { nodes } = this;
     if (d === 0) return this.lowerRoot(r);
@@ -334,13 +336,13 @@ export class ScoreTree {
     if (left !== 0 && n + nodes.count(left) <= room) this.join(r, d, at);
   }
 
-  /** Moves all of the node at place `at` of its parent, which is at depth d − 1 of the path, into the one before. */
+  /** Merges child `at` of the path's node at depth `d` − 1 into its left sibling. */
   private join(r: number, d: number, at: number): void {
     this.nodes.join(this.pathNode[d - 1], at, d === this.height(r) - 1 ? LEAF_SCORES : INNER_SCORES);
     this.dropChild(r, d - 1, at);
   }
 
-  /** Takes the child at a place out of the inner node at depth d of the path. */
+  /** Removes child `at` from the inner node at depth `d` of the path. */
   private dropChild(r: number, d: number, at: number): void {
     const { nodes } = this;
     const node = this.pathNode[d];
@@ -370,8 +372,8 @@ export class ScoreTree {
   // ---- whole trees -----------------------------------------------------------
 
   /**
-   * Frees up to `budget` leaves, after all inner nodes, which are few; true once all are gone. For trees that are no
-   * longer used: in between only a chain of leaves is left, and its height says so.
+   * Frees a tree that is no longer used: first all inner nodes, which are few, then up to `budget` leaves per call.
+   * Returns true when done. Between calls the height is ONLY_LEAVES.
    */
   clearSome(r: number, budget: number): boolean {
     const { nodes } = this;
@@ -387,7 +389,7 @@ export class ScoreTree {
     return leaf === 0;
   }
 
-  /** Estimates the arena's bytes for the nodes, from the first `samples` children of each that is looked at. */
+  /** Estimates the memory used by the nodes, sampling the first `samples` children of each. */
   memory(r: number, samples = Number.POSITIVE_INFINITY): number {
     return this.root(r) === 0 ? 0 : this.nodes.memory(this.root(r), this.height(r), samples);
   }

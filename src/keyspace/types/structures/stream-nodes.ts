@@ -1,18 +1,18 @@
 /**
- * The nodes of a stream: each is a whole listpack, byte for byte as Redis has it, and a head that never moves.
+ * The nodes of a stream. Each is a listpack in exactly Redis' format, plus a header that never moves.
  *
- *   record in the key's entry   │ length f64 │ added f64 │ order of nodes │ tail │ order of groups │ head │ 3 ids │
+ *   record in the key's entry   │ length f64 │ added f64 │ node index │ tail │ group index │ head │ 3 IDs │
  *
- *   head   │ next │ previous │ meta │ lens │ ms f64 │ id of the first entry │ listpack │ gone │      48 bytes
+ *   node header   │ next │ previous │ meta │ lens │ ms f64 │ master ID │ listpack │ trimmed offset │      48 bytes
  *
  *   listpack   │ count │ deleted │ fields │ field, field … │ 0 │ entry │ entry │ …          the master entry first
- *   entry      │ flags │ ms │ seq │ [fields] │ [field,] value … │ elements of this entry │         ids as differences
+ *   entry      │ flags │ ms │ seq │ [fields] │ [field,] value … │ elements of this entry │         IDs are deltas
  *
- * An entry with the same fields as the master entry has no names. A deleted entry keeps its place and gets a flag. The
- * head of a node is laid out like a scored member, so an order can hold it. A node begins to grow at a few bytes; when
- * the next one begins it is cut to its size.
+ * An entry with the same fields as the master entry omits their names. A deleted entry stays in place and is flagged.
+ * The node header has the layout of a sorted set member, so that an ordered index can hold it. The first node starts
+ * small and grows. Each node is shrunk to fit when the next one is created.
  *
- * HOT. `r` is a record, `node` a head, `p` an offset from the start of its listpack. bench: XADD
+ * HOT. `r` is a record, `node` a node header and `p` an offset from the start of its listpack. bench: XADD
  */
 import { ofAll } from '../../../base/numbers.js';
 import { Slice } from '../../../base/slice.js';
@@ -24,17 +24,17 @@ import { StreamId } from '../stream-id.js';
 import { entryNumber, LISTPACK_FRAME, LISTPACK_HEADER, Packed, skipEntry } from './listpack.js';
 import { type Order, OrderCursor } from './order.js';
 
-/** Doubles of a record. */
+/** Record fields, as indexes of doubles. */
 const R_LENGTH = 0;
 const R_ADDED = 1;
-/** Words of a record. */
+/** Record fields, as indexes of 32-bit words. */
 const R_TAIL = 7;
 const R_HEAD = 11;
-/** Ids in a record, as words. */
+/** The IDs in a record, as indexes of 32-bit words. */
 export const LAST_ID = 12;
 export const FIRST_ID = 16;
 export const MAX_DELETED_ID = 20;
-/** The two orders of a record, in units of eight bytes. */
+/** The offsets of the two ordered indexes in a record, in units of eight bytes. */
 const NODES = 2;
 export const GROUPS = 4;
 
@@ -43,28 +43,28 @@ const N_PREV = 1;
 const N_LISTPACK = 10;
 const N_GONE = 11;
 const NODE_BYTES = 48;
-/** Bytes before the id, and the bytes of an id. */
+/** The byte offset of the ID in a node header, and the size of an ID. */
 const N_ID = 24;
 export const ID_BYTES = 16;
 
-/** The room of a first node doubles up to here; the later nodes of a stream begin with it. */
+/** The capacity of the first node doubles up to this size. Later nodes start with it. */
 const ROOM_MAX = 4096;
-/** Fewer spare bytes are not worth a copy. */
+/** Shrinking a node is worth the copy only if it saves at least this many bytes. */
 const CUT_FROM = 16;
 const END = 0xff;
-/** More nodes than these are a long chain. */
+/** When more nodes than this are trimmed at once, they are freed incrementally. */
 const MANY = 256;
-/** Integers up to here are a byte of their own. */
+/** The largest integer that a listpack encodes in a single byte. */
 export const TINY = 127;
 
 export class StreamNodes {
   guard: StreamGuard | null = null;
   /**
-   * Whether ids may fall in some stream: XSETID has set one back behind deleted entries. Then a node can have entries
-   * before its own id, and where Redis finds what, and what not, takes a longer look.
+   * True once XSETID has lowered the last ID of any stream, which deleting entries makes possible. A node can then
+   * contain IDs below its master ID, and lookups need extra checks to find exactly what Redis finds.
    */
   mayFall = false;
-  /** Makes a record of zeros, whose nodes are freed little by little; null where nobody does that. */
+  /** Returns a zeroed stream record whose nodes will be freed incrementally. Null if lazy freeing is unavailable. */
   later: (() => number) | null = null;
   readonly packed = new Packed();
   private readonly key = new Slice();
@@ -109,7 +109,7 @@ export class StreamNodes {
     this.arena.f64[r >>> SEG_SHIFT][(r & SEG_MASK) + R_ADDED] = n;
   }
 
-  /** Reads and writes an id in words: of a record, or a group. */
+  /** Reads an ID stored at word `at` of a record or a group. */
   readId(r: number, at: number, out: StreamId): StreamId {
     const w = this.arena.i32[r >>> SEG_SHIFT];
     const i = ((r & SEG_MASK) << 1) + at;
@@ -139,7 +139,7 @@ export class StreamNodes {
     return this.arena.i32[node >>> SEG_SHIFT][((node & SEG_MASK) << 1) + N_LISTPACK];
   }
 
-  /** Bytes of the listpack, with header and end. */
+  /** The size of the listpack, including the header and terminator. */
   bytes(node: number): number {
     const lp = this.listpack(node);
     return this.arena.i32[lp >>> SEG_SHIFT][(lp & SEG_MASK) << 1];
@@ -149,13 +149,13 @@ export class StreamNodes {
     return out.read(this.arena.view[node >>> SEG_SHIFT], ((node & SEG_MASK) << 3) + N_ID);
   }
 
-  /** Looks at the id of a node, as bytes. */
+  /** Points `out` at the 16 bytes of a node's master ID. */
   idBytes(node: number, out: Slice): Slice {
     const seg = node >>> SEG_SHIFT;
     return out.set(this.arena.u8[seg], this.arena.view[seg], ((node & SEG_MASK) << 3) + N_ID, ID_BYTES);
   }
 
-  /** The integer at p, and the offset after the element there. */
+  /** The integer at offset `p`. */
   number(node: number, p: number): number {
     const lp = this.listpack(node);
     const seg = lp >>> SEG_SHIFT;
@@ -168,7 +168,7 @@ export class StreamNodes {
     return skipEntry(this.arena.u8[lp >>> SEG_SHIFT], this.arena.view[lp >>> SEG_SHIFT], base + p) - base;
   }
 
-  /** Entries of a node that are there, and those that are deleted. */
+  /** The number of entries in a node that are not deleted. */
   live(node: number): number {
     return this.number(node, LISTPACK_HEADER);
   }
@@ -177,7 +177,7 @@ export class StreamNodes {
     return this.number(node, this.skip(node, LISTPACK_HEADER));
   }
 
-  /** The offset before which all entries are deleted, as far as is known; 0 if none. Trimming goes on there. */
+  /** An offset before which all entries are known to be deleted, or 0. Trimming and iteration resume there. */
   gone(node: number): number {
     return this.arena.i32[node >>> SEG_SHIFT][((node & SEG_MASK) << 1) + N_GONE];
   }
@@ -186,7 +186,7 @@ export class StreamNodes {
     this.arena.i32[node >>> SEG_SHIFT][((node & SEG_MASK) << 1) + N_GONE] = p;
   }
 
-  /** Sets both counts. Everything behind moves where they need more bytes, or fewer. */
+  /** Sets the live and deleted counts. The rest of the listpack moves if their encoded size changes. */
   setCounts(node: number, live: number, deleted: number): void {
     let shift = this.setInteger(node, LISTPACK_HEADER, live);
     shift += this.setInteger(node, this.skip(node, LISTPACK_HEADER), deleted);
@@ -216,21 +216,21 @@ export class StreamNodes {
     return shift;
   }
 
-  // ---- room ------------------------------------------------------------------
+  // ---- capacity --------------------------------------------------------------
 
-  /** Bytes that the listpack of a node may have where it is. */
+  /** The size to which the listpack of a node can grow without moving. */
   room(node: number): number {
     return this.arena.capacity(this.listpack(node));
   }
 
-  /** Makes room for a listpack of n bytes, and for as much again up to a page. */
+  /** Ensures a capacity of `n` bytes. Allocates twice that, up to MAX_PREALLOC. */
   reserve(node: number, n: number): void {
     if (n <= this.room(node)) return;
     const size = n >= ROOM_MAX ? n : Math.min(ROOM_MAX, n * 2);
     this.setListpack(node, this.arena.realloc(this.listpack(node), size, this.bytes(node)));
   }
 
-  /** Gives back what a node that no longer grows does not need. */
+  /** Releases the unused capacity of a node that will not grow any more. */
   private cut(node: number): void {
     const lp = this.listpack(node);
     const n = this.bytes(node);
@@ -242,9 +242,9 @@ export class StreamNodes {
     this.arena.i32[node >>> SEG_SHIFT][((node & SEG_MASK) << 1) + N_LISTPACK] = lp;
   }
 
-  // ---- making and dropping ---------------------------------------------------
+  // ---- creating and removing nodes -------------------------------------------
 
-  /** A new node without elements, with room for n bytes, in its place in the order. `bytes` are those of its id. */
+  /** Creates an empty node with master ID `id` and a capacity of at least `n` bytes, and links it in ID order. */
   create(r: number, id: StreamId, n: number): number {
     const { arena } = this;
     const tail = this.tail(r);
@@ -276,7 +276,7 @@ export class StreamNodes {
     return node;
   }
 
-  /** Hangs a node between two others, of which either may be none. */
+  /** Links a node between `left` and `right`, either of which may be 0, and adds it to the index. */
   private link(r: number, node: number, left: number, right: number): void {
     const w = this.arena.i32[node >>> SEG_SHIFT];
     const i = (node & SEG_MASK) << 1;
@@ -287,13 +287,13 @@ export class StreamNodes {
     this.order.insert(r + NODES, node, this.idBytes(node, this.key));
   }
 
-  /** Makes the link of a neighbour, or of the record where there is none, point to `to`. */
+  /** Points a link of `neighbour` at `to`. If `neighbour` is 0, sets the head or tail of the stream instead. */
   private setLink(r: number, neighbour: number, link: number, to: number): void {
     if (neighbour !== 0) this.arena.i32[neighbour >>> SEG_SHIFT][((neighbour & SEG_MASK) << 1) + link] = to;
     else this.arena.i32[r >>> SEG_SHIFT][((r & SEG_MASK) << 1) + (link === N_NEXT ? R_HEAD : R_TAIL)] = to;
   }
 
-  /** Puts a whole listpack in as a node, in its place; false where a node has that id already. */
+  /** Adds a copy of a complete listpack as a node. Returns false if a node with that master ID exists. */
   add(r: number, id: StreamId, listpack: Slice): boolean {
     const { arena } = this;
     if (this.at(r, id) !== 0) return false;
@@ -307,7 +307,7 @@ export class StreamNodes {
     return true;
   }
 
-  /** The node in which an id would lie: the last one that begins at or before it. With RIGHT the first node if none. */
+  /** Returns the last node with a master ID <= `id`. If there is none, returns the first node for RIGHT, else 0. */
   find(r: number, id: StreamId, towards: End): number {
     const tail = this.tail(r);
     if (tail === 0 || this.id(tail, this.seen).compare(id) <= 0) return tail;
@@ -319,13 +319,13 @@ export class StreamNodes {
     return before === 0 && towards === RIGHT ? above : before;
   }
 
-  /** The node that begins with an id, 0 if none. */
+  /** Returns the node with the master ID `id`, or 0. */
   at(r: number, id: StreamId): number {
     const node = this.find(r, id, LEFT);
     return node !== 0 && this.id(node, this.seen).compare(id) === 0 ? node : 0;
   }
 
-  /** Takes a node out and frees it, unless a guard needs it yet. */
+  /** Unlinks a node and frees it, unless the snapshot guard takes ownership of it. */
   drop(r: number, node: number): void {
     const isKept = this.guard?.nodeRemoving(r, node) ?? false;
     this.setLink(r, this.previous(node), N_NEXT, this.next(node));
@@ -334,7 +334,7 @@ export class StreamNodes {
     if (!isKept) this.release(node);
   }
 
-  /** Takes the first `n` nodes out, up to `next`, and frees them, unless a guard needs them yet. */
+  /** Like `drop`, for the first `n` nodes. `next` is the first node that remains, or 0. */
   dropFirst(r: number, n: number, next: number): void {
     const { guard } = this;
     let node = this.head(r);
@@ -352,7 +352,7 @@ export class StreamNodes {
     this.setLink(r, next, N_PREV, 0);
   }
 
-  /** Frees a node that no stream has. */
+  /** Frees an unlinked node. */
   release(node: number): void {
     this.arena.free(this.listpack(node));
     this.arena.free(node);
@@ -360,7 +360,7 @@ export class StreamNodes {
 
   // ---- whole streams -----------------------------------------------------------
 
-  /** Copies all nodes and counters into a record of zeros. */
+  /** Copies all nodes and counters into a zeroed record. */
   copy(from: number, to: number): void {
     for (let node = this.head(from); node !== 0; node = this.next(node)) {
       const lp = this.listpack(node);
@@ -373,7 +373,7 @@ export class StreamNodes {
     for (let at = LAST_ID; at <= MAX_DELETED_ID; at += 4) this.writeId(to, at, this.readId(from, at, this.copied));
   }
 
-  /** Frees up to `budget` nodes of a stream that is no longer used; true once all are gone. */
+  /** Frees up to `budget` nodes of a stream that is no longer used. Returns true once all are freed. */
   clearSome(r: number, budget: number): boolean {
     let node = this.head(r);
     for (; node !== 0 && budget > 0; budget--) {
@@ -385,7 +385,7 @@ export class StreamNodes {
     return node === 0 && this.order.clearSome(r + NODES, budget);
   }
 
-  /** Estimates the arena's bytes for nodes, from the first `samples` of them. */
+  /** Estimates the memory used by all nodes from the first `samples` of them. */
   memory(r: number, samples: number): number {
     let sum = 0;
     let seen = 0;

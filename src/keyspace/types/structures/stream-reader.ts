@@ -1,13 +1,12 @@
 /**
- * Walking over the entries of a stream, either way, and reading their fields.
+ * Iterates over the entries of a stream in either direction and reads their fields.
  *
  *   … │ 0 │ flags │ ms │ seq │ name │ value │ name │ value │ elements │ flags │ …
- *         ↑ start                    ↑ field                   ↑ backwards: the number of elements leads to the start
+ *         ↑ start                    ↑ field                   ↑ the element count leads back to the start
  *
- * Names that an entry does not have are those of the master entry, which a second offset follows. Deleted entries are
- * passed over.
+ * If an entry omits its field names, a second offset reads them from the master entry. Deleted entries are skipped.
  *
- * HOT. A cursor is good until the next write to its stream. `p` is an offset in a segment's bytes. bench: XRANGE, XREAD
+ * HOT. A cursor is valid until the next write to its stream. `p` is a byte offset in a segment. bench: XRANGE, XREAD
  */
 import type { Slice } from '../../../base/slice.js';
 import { SEG_MASK, SEG_SHIFT } from '../../entry.js';
@@ -19,36 +18,36 @@ import type { StreamNodes } from './stream-nodes.js';
 const TWO_32 = 0x100000000;
 const INT_64 = 0xf4;
 const END = 0xff;
-/** Numbers of 64 bits with a high word below this are exact doubles, and so are their differences. */
+/** 64-bit numbers whose high word is below this are exact in a double, and so are their differences. */
 const SAFE_HIGH = 0x200000;
-/** Entries to look at from the end of the last node, before the search begins at its other end. */
+/** The number of entries to check from the end of the last node before searching from its start. */
 const TAIL_TRIES = 16;
 
 /** Flags of an entry. */
 export const DELETED = 1;
 export const SAME_FIELDS = 2;
 
-/** A place in a stream, and the entry there. */
+/** An iterator over a range of a stream, with the current entry. */
 export class StreamCursor {
   readonly id = new StreamId();
   fieldCount = 0;
-  /** The first and the last id to be met. */
+  /** The inclusive bounds of the range. */
   readonly from = new StreamId();
   readonly to = new StreamId();
   towards: End = RIGHT;
-  /** The node, its id, how many fields its master entry has and where, and the place of its first entry. */
+  /** The current node, its master ID, the number and offset of its master fields, and the offset of its first entry. */
   node = 0;
   readonly master = new StreamId();
   masterCount = 0;
   names = 0;
   first = 0;
-  /** The flags of the entry, its start, the place of its next name or value, and how many fields are left to read. */
+  /** The current entry: its flags, its offset, the offset of its next field, and the number of unread fields. */
   flags = 0;
   start = 0;
   field = 0;
   left = 0;
   name = 0;
-  /** Where to go on, if that is known: a walk to the left needs it first of all. */
+  /** The offset at which iteration continues while there is no current entry (`left` < 0). */
   place = 0;
 }
 
@@ -56,7 +55,7 @@ export class StreamReader {
   private u8: Uint8Array = new Uint8Array(0);
   private view: DataView = new DataView(this.u8.buffer);
   private readonly last = new StreamCursor();
-  /** The sum that `add` has made. */
+  /** The result of `add`. */
   private high = 0;
   private low = 0;
 
@@ -64,7 +63,7 @@ export class StreamReader {
 
   // ---- the node --------------------------------------------------------------
 
-  /** Looks into the listpack of a node; returns the offset where it begins. */
+  /** Selects the segment of a node's listpack and returns the listpack's offset in it. */
   private open(node: number): number {
     const lp = this.nodes.listpack(node);
     this.u8 = this.nodes.arena.u8[lp >>> SEG_SHIFT];
@@ -72,7 +71,7 @@ export class StreamReader {
     return (lp & SEG_MASK) << 3;
   }
 
-  /** Sets a cursor on a node, before its first entry or behind its last one. */
+  /** Positions a cursor before the first entry of a node, or after the last one when iterating backwards. */
   enter(cursor: StreamCursor, node: number): void {
     cursor.node = node;
     cursor.left = -1;
@@ -87,12 +86,12 @@ export class StreamReader {
     this.nodes.id(node, cursor.master);
   }
 
-  /** The offset behind the last entry of a node. */
+  /** The offset after the last entry of a node. */
   private end(node: number): number {
     return ((this.nodes.listpack(node) & SEG_MASK) << 3) + this.nodes.bytes(node) - 1;
   }
 
-  /** The offset behind n elements from p on. */
+  /** The offset after the `n` listpack elements that start at `p`. */
   private skip(p: number, n: number): number {
     const { u8, view } = this;
     for (; n > 0; n--) {
@@ -106,7 +105,7 @@ export class StreamReader {
 
   // ---- the first entry of a range --------------------------------------------
 
-  /** Passes over the entries of a node that come before the cursor's range. */
+  /** Skips the entries of the current node that precede the cursor's range. */
   passBefore(cursor: StreamCursor): void {
     const { from, master } = cursor;
     if (cursor.node === 0 || master.compare(from) >= 0) return;
@@ -129,7 +128,7 @@ export class StreamReader {
     cursor.left = -1;
   }
 
-  /** The same for the last node, from its end on: most readers follow the tail. */
+  /** Like `skipToRange`, but searches backwards from the end, because most readers follow the tail of the stream. */
   passBeforeTail(cursor: StreamCursor): void {
     if (cursor.node === 0 || cursor.master.compare(cursor.from) >= 0) return;
     const { first, place } = cursor;
@@ -149,16 +148,16 @@ export class StreamReader {
     return cursor.id.compare(cursor.from) < 0;
   }
 
-  /** The end of the entry that begins at p; the second part of its id is at `atSeq`. */
+  /** The offset after the entry at `p`. `atSeq` is the offset of its sequence delta. */
   private pass(cursor: StreamCursor, p: number, atSeq: number): number {
     if ((this.u8[p] & SAME_FIELDS) !== 0) return this.skip(atSeq, cursor.masterCount + 2);
     const count = this.skip(atSeq, 1);
     return this.skip(count, entryNumber(this.u8, this.view, count) * 2 + 2);
   }
 
-  // ---- walking ---------------------------------------------------------------
+  // ---- iteration -------------------------------------------------------------
 
-  /** Moves on to the next entry that is not deleted, within the cursor's bounds; false behind the last one. */
+  /** Advances to the next live entry in the cursor's range. Returns false at the end. */
   next(cursor: StreamCursor): boolean {
     if (cursor.node === 0) return false;
     this.open(cursor.node);
@@ -200,7 +199,7 @@ export class StreamReader {
     }
   }
 
-  /** The id of the last entry of a node, deleted or not. */
+  /** The ID of the last entry of a node, deleted or not. */
   lastIdOf(node: number, out: StreamId): StreamId {
     const { last } = this;
     last.towards = LEFT;
@@ -216,14 +215,14 @@ export class StreamReader {
     return p;
   }
 
-  /** The end of the entry that a cursor looks at. */
+  /** The offset after the cursor's current entry. */
   behind(cursor: StreamCursor): number {
     return this.skip(cursor.field, (cursor.flags & SAME_FIELDS) !== 0 ? cursor.left + 1 : cursor.left * 2 + 1);
   }
 
   // ---- one entry -------------------------------------------------------------
 
-  /** Reads flags, id and number of fields of the entry that begins at p. */
+  /** Reads the flags, the ID and the field count of the entry at `p` into the cursor. */
   private look(cursor: StreamCursor, p: number): void {
     const { id, master } = cursor;
     cursor.start = p;
@@ -248,7 +247,7 @@ export class StreamReader {
     cursor.left = cursor.fieldCount;
   }
 
-  /** Adds the difference at p to a number of 64 bits, modulo 2^64. */
+  /** Adds the delta at `p` to a 64-bit number, modulo 2^64. */
   private add(p: number, high: number, low: number): void {
     const { u8, view } = this;
     const n = entryNumber(u8, view, p);
@@ -261,7 +260,7 @@ export class StreamReader {
     this.high = (high + highPart + (low + lowPart >= TWO_32 ? 1 : 0)) >>> 0;
   }
 
-  /** Reads the next field of the entry with its value. */
+  /** Reads the next field name and value of the current entry. */
   field(cursor: StreamCursor, name: Slice, value: Slice): void {
     this.open(cursor.node);
     const { u8, view } = this;

@@ -1,8 +1,8 @@
 /**
- * Appending entries to the nodes of a stream: what lies in a node afterwards is what Redis would have there.
+ * Appends entries to the nodes of a stream, producing the same bytes as Redis' `streamAppendItem`.
  *
- * HOT. `r` is a record, `node` a node, `p` an offset in a segment's bytes; `base` is where the listpack begins. Nearly
- * all counts are a byte of their own, and nearly all values begin with a letter: those ways are short. bench: XADD
+ * HOT. `r` is a record, `p` a byte offset in a segment, and `base` the offset of the listpack. There are fast paths for
+ * single-byte counts and for values that start with a letter, which are the usual cases. bench: XADD
  */
 import { copyBytes } from '../../../base/bytes.js';
 import { type Arguments, Slice } from '../../../base/slice.js';
@@ -15,22 +15,22 @@ import { SAME_FIELDS } from './stream-reader.js';
 
 const END = 0xff;
 const COUNT_UNKNOWN = 65_535;
-/** Redis' bound for a node where the configuration has none: 1 GiB. */
+/** Redis' size limit for a node when none is configured: 1 GiB. */
 const BYTES_MAX = 1 << 30;
-/** The most that a new node with one entry takes beside names and values, then an entry, then a name or value. */
+/** The maximum overhead of a new node with one entry, of an entry, and of a single name or value. */
 const NODE_FRAME_BYTES = 32;
 const FRAME_BYTES = 40;
 const TEXT_FRAME_BYTES = 10;
-/** No integer begins with a byte above this. */
+/** A string that starts with a byte above '9' cannot be an integer. */
 const NINE = 57;
-/** The count of deleted entries stands here, if that of the others is a byte of its own. */
+/** The offset of the deleted count, provided that the live count is encoded in a single byte. */
 const DELETED_COUNT = LISTPACK_HEADER + 2;
 
 export class StreamWriter {
   private readonly master = new StreamId();
   private readonly value = new Slice();
   private readonly other = new Slice();
-  /** The listpack that is written to, and the place of its end. */
+  /** The listpack being written, and the write offset. */
   private u8: Uint8Array = new Uint8Array(0);
   private view: DataView = new DataView(this.u8.buffer);
   private base = 0;
@@ -41,7 +41,7 @@ export class StreamWriter {
     private readonly limits: TypeLimits,
   ) {}
 
-  /** Appends an entry of `fields` pairs, which the request has from argument `first` on. */
+  /** Appends an entry with `fields` field-value pairs, starting at argument `first`. */
   append(r: number, id: StreamId, request: Arguments, first: number, fields: number): void {
     const { nodes } = this;
     const stop = first + fields * 2;
@@ -52,7 +52,7 @@ export class StreamWriter {
     let begins = node === 0 || !this.takes(node, total);
     const same = begins ? nodes.at(r, id) : 0;
     if (same !== 0) {
-      // The stream was set back. Redis puts a new node in place of this one, and loses what is in it.
+      // XSETID lowered the last ID. Redis would overwrite this node and lose its entries, so append to it instead.
       begins = false;
       node = same;
       this.open(node);
@@ -80,7 +80,7 @@ export class StreamWriter {
 
   // ---- the node --------------------------------------------------------------
 
-  /** Goes to the end of a node. */
+  /** Selects a node and moves the write offset to its end. */
   private open(node: number): void {
     const { arena } = this.nodes;
     const lp = this.nodes.listpack(node);
@@ -90,7 +90,9 @@ export class StreamWriter {
     this.p = this.base + arena.i32[lp >>> SEG_SHIFT][(lp & SEG_MASK) << 1] - 1;
   }
 
-  /** Whether the open node takes an entry whose names and values have so many bytes: Redis' rule. */
+  /**
+   * Applies Redis' node limits: returns true if the open node can take an entry with `total` bytes of names and values.
+   */
   private takes(node: number, total: number): boolean {
     const { u8, base, nodes } = this;
     const { streamNodeMaxBytes: bytes, streamNodeMaxEntries: entries } = this.limits;
@@ -110,7 +112,7 @@ export class StreamWriter {
     }
   }
 
-  /** Whether the master entry has exactly the names of a request. */
+  /** Returns true if the request has exactly the field names of the master entry. */
   private hasFields(request: Arguments, first: number, fields: number): boolean {
     const { u8, view, base } = this;
     let p = base + LISTPACK_HEADER;
@@ -132,7 +134,7 @@ export class StreamWriter {
     return true;
   }
 
-  /** Writes the end of a node, its size, and how many elements have come. */
+  /** Writes the terminator and updates the header with the new size and the number of added elements. */
   private close(elements: number): void {
     const { view, base } = this;
     this.u8[this.p] = END;
@@ -151,7 +153,7 @@ export class StreamWriter {
     this.integer(0, 0);
   }
 
-  /** Writes an entry behind the last one; without names if they are those of the master entry. */
+  /** Appends an entry. The field names are omitted if they equal those of the master entry. */
   private entry(isSame: boolean, id: StreamId, request: Arguments, first: number, stop: number): void {
     const fields = (stop - first) / 2;
     this.integer(0, isSame ? SAME_FIELDS : 0);
@@ -190,14 +192,14 @@ export class StreamWriter {
     this.p = packed.write(this.u8, this.view, this.p);
   }
 
-  /** Writes a − b of 64 bits. */
+  /** Writes the 64-bit difference a − b. */
   private difference(aHigh: number, aLow: number, bHigh: number, bLow: number): void {
     const low = aLow - bLow;
     this.integer((aHigh - bHigh - (low < 0 ? 1 : 0)) | 0, low >>> 0);
   }
 }
 
-/** Bytes that are enough for names and values (step 1), or for the values alone (step 2). */
+/** An upper bound on the encoded size of the names and values (step 1), or of the values only (step 2). */
 function textBytes(request: Arguments, first: number, stop: number, step: 1 | 2): number {
   let bytes = 0;
   for (let i = stop - 1; i >= first; i -= step) bytes += textEntryBytes(request.len[i]);

@@ -1,23 +1,23 @@
 /**
- * The nodes of a sorted set's tree: what lies in them, and the steps on one or two of them.
+ * The layout of the B+-tree nodes of a sorted set, and the operations on one or two nodes.
  *
  *   leaf   1 KiB │ count │ next │ prev │ - │ member[84]                        │ score[84] │
  *   inner  1 KiB │ count │  -   │  -   │ - │ first[50] │ child[50] │ size[50]   │ score[50] │
  *                0                          16          216         416          616
  *
- * Scores stand in the node beside the member's address, so a search touches a member's bytes only among equal scores.
- * first[i] of an inner node (i > 0) is exactly the first member below child i, score[i] its score: there are no
- * separators to store or to free. first[0] is never looked at. size[i] counts the members below child i.
+ * A node stores each score next to the member's address, so a search reads member bytes only to break ties. In an inner
+ * node, first[i] (i > 0) is the first member under child i and score[i] is its score, so there are no separator keys to
+ * allocate or free. first[0] is never read. size[i] is the number of members under child i.
  *
- * HOT. `node` and members are addresses; `w`/`i` a node's words and the index of the first, `f`/`s` its doubles and the
- * index of its first score. An address is good until the next write. bench: ZADD
+ * HOT. `node` and members are addresses, valid until the next write. `w`/`i` are the words of a node's segment and the
+ * index of its first word; `f`/`s` are the doubles and the index of its first score. bench: ZADD
  */
 import { ofAll } from '../../../base/numbers.js';
 import type { Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';
 import { LENS, LONG, META, SEG_MASK, SEG_SHIFT } from '../../entry.js';
 
-/** Words of a node. */
+/** Node fields, as indexes of 32-bit words. */
 export const COUNT = 0;
 export const NEXT = 1;
 export const PREV = 2;
@@ -27,15 +27,15 @@ export const SIZE = 104;
 
 export const LEAF_CAP = 84;
 export const INNER_CAP = 50;
-/** Doubles from a node's start to its scores: they tell a leaf from an inner node, too. */
+/** The offset of the scores in a node, in doubles. Methods also use it to distinguish leaves from inner nodes. */
 export const LEAF_SCORES = 44;
 export const INNER_SCORES = 77;
 const NODE_BYTES = 1024;
 
-/** Words from a scored member's start to its bytes: header and score, and the long words where it has them. */
+/** The offset of a member's bytes in words, after the header and the score. A LONG member has its lengths here. */
 const MEMBER_WORD = 6;
 
-/** The rank that a bound means: that of the first member that equals it, or behind the last one. */
+/** Whether a search stops before (LOWER_BOUND) or after (UPPER_BOUND) the members that equal the key. */
 export const FROM = 0;
 export const BEHIND = 1;
 export type Bound = typeof FROM | typeof BEHIND;
@@ -62,9 +62,9 @@ export class TreeNodes {
     return node;
   }
 
-  // ---- order ---------------------------------------------------------------
+  // ---- comparison ----------------------------------------------------------
 
-  /** memcmp order of two members: what counts among equal scores. */
+  /** Returns true if member `a` sorts before `b` in byte order. This breaks ties between equal scores. */
   lessMember(a: number, b: number): boolean {
     const aw = this.arena.i32[a >>> SEG_SHIFT];
     const bw = this.arena.i32[b >>> SEG_SHIFT];
@@ -80,13 +80,13 @@ export class TreeNodes {
       let d = aw[i] ^ bw[k];
       if (n < 4) d &= (1 << (n * 8)) - 1;
       if (d === 0) continue;
-      const shift = (31 - Math.clz32(d & -d)) & 24; // of the first byte that differs: the lowest, in little endian
+      const shift = (31 - Math.clz32(d & -d)) & 24; // the first differing byte is the lowest one (little endian)
       return ((aw[i] >>> shift) & 255) < ((bw[k] >>> shift) & 255);
     }
     return aLength < bLength;
   }
 
-  /** Compares a member with the bytes of a slice: below zero, zero or above, as it sorts before, with or after them. */
+  /** Compares a member with `bytes`. The result is negative, zero or positive. */
   compareMember(m: number, bytes: Slice): number {
     const w = this.arena.i32[m >>> SEG_SHIFT];
     const i = (m & SEG_MASK) << 1;
@@ -107,7 +107,7 @@ export class TreeNodes {
 
   // ---- searching one node ----------------------------------------------------
 
-  /** The first place from `low` on whose (score, member) is not less than the one given. */
+  /** The first index from `low` on whose (score, member) is >= the given pair. */
   lowerBound(node: number, scores: number, low: number, m: number, score: number): number {
     const w = this.arena.i32[node >>> SEG_SHIFT];
     const f = this.arena.f64[node >>> SEG_SHIFT];
@@ -124,7 +124,7 @@ export class TreeNodes {
     return low;
   }
 
-  /** The first place from `low` on whose score is at least the one given (FROM), or above it (BEHIND). */
+  /** The first index from `low` on whose score is >= `score` (LOWER_BOUND) or > `score` (UPPER_BOUND). */
   placeOfScore(node: number, scores: number, low: number, score: number, bound: Bound): number {
     const f = this.arena.f64[node >>> SEG_SHIFT];
     const s = (node & SEG_MASK) + scores;
@@ -138,7 +138,7 @@ export class TreeNodes {
     return low;
   }
 
-  /** The first place from `low` on whose member is not before some bytes (FROM), or after them (BEHIND). */
+  /** The first index from `low` on whose member is >= `bytes` (LOWER_BOUND) or > `bytes` (UPPER_BOUND). */
   placeOfBytes(node: number, low: number, bytes: Slice, bound: Bound): number {
     const w = this.arena.i32[node >>> SEG_SHIFT];
     const i = ((node & SEG_MASK) << 1) + KEYS;
@@ -151,9 +151,9 @@ export class TreeNodes {
     return low;
   }
 
-  // ---- changing one node ------------------------------------------------------
+  // ---- modifying one node -----------------------------------------------------
 
-  /** Puts a member and its score in, moving the later ones up. */
+  /** Inserts a member and its score at index `at`. */
   openGap(node: number, scores: number, at: number, key: number, score: number): void {
     const w = this.arena.i32[node >>> SEG_SHIFT];
     const f = this.arena.f64[node >>> SEG_SHIFT];
@@ -167,7 +167,7 @@ export class TreeNodes {
     f[s] = score;
   }
 
-  /** Puts a member with its score behind the others of a leaf that is not full. */
+  /** Appends a member and its score to a leaf that is not full. */
   append(leaf: number, m: number, score: number): void {
     const w = this.arena.i32[leaf >>> SEG_SHIFT];
     const i = (leaf & SEG_MASK) << 1;
@@ -187,7 +187,7 @@ export class TreeNodes {
     f.copyWithin(s, s + 1, s + 1 + n);
   }
 
-  /** Takes so many members out of a leaf, from the first on. */
+  /** Removes the first `taken` members of a leaf. */
   closeFirst(leaf: number, taken: number): void {
     const w = this.arena.i32[leaf >>> SEG_SHIFT];
     const f = this.arena.f64[leaf >>> SEG_SHIFT];
@@ -198,7 +198,7 @@ export class TreeNodes {
     f.copyWithin(s, s + taken, s + taken + n);
   }
 
-  /** Puts a child with its first member into an inner node. */
+  /** Inserts a child, with its first member and its size, into an inner node. */
   openChild(node: number, at: number, child: number, size: number, scores: number): void {
     const w = this.arena.i32[node >>> SEG_SHIFT];
     const i = (node & SEG_MASK) << 1;
@@ -219,7 +219,7 @@ export class TreeNodes {
     this.closeGap(node, INNER_SCORES, at);
   }
 
-  /** Members to the left of place c of an inner node; of place `count`: all below it. */
+  /** The number of members under the first `c` children of an inner node. */
   sizeBefore(node: number, c: number): number {
     const w = this.arena.i32[node >>> SEG_SHIFT];
     const i = ((node & SEG_MASK) << 1) + SIZE;
@@ -230,7 +230,7 @@ export class TreeNodes {
 
   // ---- two nodes ---------------------------------------------------------------
 
-  /** Moves everything from place `keep` on into a new node, which is returned; leaves are chained. */
+  /** Moves everything from index `keep` on into a new node and returns it. A new leaf is linked after the old one. */
   split(node: number, scores: number, keep: number): number {
     const right = this.create();
     this.moveTail(node, keep, right, scores);
@@ -238,13 +238,13 @@ export class TreeNodes {
     return right;
   }
 
-  /** Moves what the child at place `at` of an inner node holds into the one before it, and frees it. */
+  /** Merges child `at` of an inner node into its left sibling and frees it. */
   join(parent: number, at: number, scores: number): void {
     const w = this.arena.i32[parent >>> SEG_SHIFT];
     const i = (parent & SEG_MASK) << 1;
     const right = w[i + CHILD + at];
     if (scores === INNER_SCORES) {
-      // first[0] of the right node was never kept: the parent has it.
+      // first[0] of the right node is not maintained, so copy it from the parent.
       this.arena.i32[right >>> SEG_SHIFT][((right & SEG_MASK) << 1) + KEYS] = w[i + KEYS + at];
       this.arena.f64[right >>> SEG_SHIFT][(right & SEG_MASK) + INNER_SCORES] = this.score(parent, INNER_SCORES, at);
     }
@@ -253,7 +253,7 @@ export class TreeNodes {
     w[i + SIZE + at - 1] += w[i + SIZE + at];
   }
 
-  /** Moves all from a place on to the end of another node. */
+  /** Moves everything from index `keep` on to the end of another node. */
   private moveTail(from: number, keep: number, to: number, scores: number): void {
     const w = this.arena.i32[from >>> SEG_SHIFT];
     const i = (from & SEG_MASK) << 1;
@@ -277,7 +277,7 @@ export class TreeNodes {
     v[k + COUNT] = at + n;
   }
 
-  /** Links a new leaf between two others, of which the right one may be none. */
+  /** Links a new leaf between `left` and `right`. `right` may be 0. */
   private chain(left: number, leaf: number, right: number): void {
     const { i32 } = this.arena;
     i32[left >>> SEG_SHIFT][((left & SEG_MASK) << 1) + NEXT] = leaf;
@@ -286,7 +286,7 @@ export class TreeNodes {
     if (right !== 0) i32[right >>> SEG_SHIFT][((right & SEG_MASK) << 1) + PREV] = leaf;
   }
 
-  /** Frees a node; a leaf leaves its chain. */
+  /** Frees a node. A leaf is unlinked from its neighbours first. */
   release(node: number, scores: number): void {
     const { i32 } = this.arena;
     if (scores === LEAF_SCORES) {
@@ -300,7 +300,7 @@ export class TreeNodes {
 
   // ---- whole trees ---------------------------------------------------------------
 
-  /** Frees the inner nodes from one down; returns its first leaf. */
+  /** Frees the inner nodes of a subtree and returns its first leaf. */
   clearInner(node: number, height: number): number {
     if (height === 1) return node;
     const n = this.count(node);
@@ -310,7 +310,7 @@ export class TreeNodes {
     return first;
   }
 
-  /** Estimates the arena's bytes for a node and those below it, from the first `samples` children of each. */
+  /** Estimates the memory used by a subtree, sampling the first `samples` children of each node. */
   memory(node: number, height: number, samples: number): number {
     const own = this.arena.capacity(node);
     if (height === 1) return own;
