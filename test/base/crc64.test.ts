@@ -1,6 +1,4 @@
-/**
- * CRC64 against its check value, and in pieces against the whole.
- */
+/** CRC64, compared with its check value and with a bitwise implementation. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { viewOf } from '../../src/base/bytes.js';
@@ -16,7 +14,7 @@ function crcOf(bytes: Uint8Array, ...cuts: number[]): string {
   return crc.toString();
 }
 
-/** The definition: bit by bit. */
+/** The bitwise reference implementation. */
 function plain(bytes: Uint8Array): string {
   let crc = 0n;
   for (const byte of bytes) {
@@ -26,9 +24,10 @@ function plain(bytes: Uint8Array): string {
   return crc.toString(16).padStart(16, '0');
 }
 
-test('123456789', () => expect(crcOf(Buffer.from('123456789'))).toBe('e9c6d914c4b8d9ca'));
+test('the CRC of 123456789 is the standard check value', () =>
+  expect(crcOf(Buffer.from('123456789'))).toBe('e9c6d914c4b8d9ca'));
 
-test('any bytes, in any pieces', () => {
+test('updating in chunks matches the bitwise implementation', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 100 }), fc.array(fc.nat(100), { maxLength: 3 }), (bytes, cuts) => {
       const inside = cuts.filter((cut) => cut <= bytes.length);
@@ -37,7 +36,7 @@ test('any bytes, in any pieces', () => {
   );
 });
 
-test('is written where it is read', () => {
+test('write stores the CRC in little-endian order and isAt verifies it', () => {
   const crc = new Crc64();
   const bytes = Buffer.from('123456789');
   crc.update(bytes, viewOf(bytes), 0, 9);

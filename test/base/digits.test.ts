@@ -1,6 +1,4 @@
-/**
- * Decimal digits: the length and the text that String() gives, for every safe integer.
- */
+/** `writeDigits` and `decimalLength`, compared with `String()`. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { decimalLength, writeDigits } from '../../src/base/bytes.js';
@@ -15,11 +13,11 @@ function written(n: number): string {
   return bytes.toString('latin1', 3, end);
 }
 
-test.each([...EDGES, 2 ** 31 - 1, 2 ** 31, Number.MAX_SAFE_INTEGER])('%i and its opposite', (n) => {
+test.each([...EDGES, 2 ** 31 - 1, 2 ** 31, Number.MAX_SAFE_INTEGER])('writeDigits formats %i and its negative', (n) => {
   expect(written(n)).toBe(String(n));
   expect(written(-n)).toBe(String(n === 0 ? 0 : -n));
 });
 
-test('any safe integer', () => {
+test('writeDigits matches String() for random safe integers', () => {
   fc.assert(fc.property(fc.maxSafeInteger(), (n) => written(n) === String(n)));
 });

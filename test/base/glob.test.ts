@@ -1,4 +1,4 @@
-/** Patterns match as `stringmatchlen` of Redis 7.0.15 does, oddities included. */
+/** Glob matches like `stringmatchlen` in Redis 7.0.15, including its quirks. */
 
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
@@ -7,7 +7,7 @@ import { Glob } from '../../src/base/glob.js';
 const bytes = (text: string): Buffer => Buffer.from(text, 'latin1');
 const matches = (pattern: string, text: string): boolean => new Glob(bytes(pattern)).matches(bytes(text));
 
-test('800 answers of the C function', () => {
+test('Glob agrees with 800 recorded results of stringmatchlen', () => {
   const table = readFileSync(new URL('../golden/glob/stringmatchlen-7.0.15.txt', import.meta.url), 'latin1');
   const rows = table
     .trim()
@@ -46,10 +46,10 @@ test.each<[string, string, boolean]>([
   ['[\\]]',       ']',        true],
   ['[]',          'a',        false],
   ['[^]',         'a',        true],
-])('%j and %j: %s', (pattern, text, expected) => expect(matches(pattern, text)).toBe(expected));
+])('pattern %j matches %j: %s', (pattern, text, expected) => expect(matches(pattern, text)).toBe(expected));
 
-describe('a part of a larger buffer', () => {
-  test('is looked at alone', () => {
+describe('matching a range of a buffer', () => {
+  test('ignores the bytes outside the range', () => {
     const buffer = bytes('xxhelloyy');
     expect(new Glob(bytes('h*o')).matches(buffer, 2, 5)).toBe(true);
     expect(new Glob(bytes('h*oy')).matches(buffer, 2, 5)).toBe(false);
@@ -58,14 +58,14 @@ describe('a part of a larger buffer', () => {
   });
 });
 
-test('crafted patterns take pattern × text steps: with backtracking they would not end', () => {
+test('patterns with many stars do not take exponential time', () => {
   const text = `${'a'.repeat(20_000)}b`;
   expect(matches(`${'a*'.repeat(200)}c`, text)).toBe(false);
   expect(matches(`${'*a'.repeat(200)}*b`, text)).toBe(true);
   expect(matches(`${'[a-z]*'.repeat(200)}c`, text)).toBe(false);
 });
 
-test('above a thousand stars nothing matches', () => {
+test('a pattern with more than 1000 stars matches nothing', () => {
   expect(matches(`${'*a'.repeat(1000)}`, 'a'.repeat(2000))).toBe(true);
   expect(matches(`${'*a'.repeat(1001)}`, 'a'.repeat(2000))).toBe(false);
 });

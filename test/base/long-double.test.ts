@@ -1,8 +1,8 @@
-/** The long double of C. The table was answered by redis-server 7.0.15 on x86-64. */
+/** The emulation of C's long double. The expected values are from redis-server 7.0.15 on x86-64. */
 import { expect, test } from 'vitest';
 import { addLongDouble, formatHuman, formatLongDouble, parseLongDouble } from '../../src/base/long-double.js';
 
-/** SET key a, INCRBYFLOAT key b. */
+/** The result of `SET key a` followed by `INCRBYFLOAT key b`. */
 function increased(a: string, b: string): string {
   const x = parseLongDouble(Buffer.from(a, 'latin1'), 0, a.length);
   const y = parseLongDouble(Buffer.from(b, 'latin1'), 0, b.length);
@@ -66,7 +66,7 @@ test.each([
   ['79228162514264337593543950336',         '1',                      '79228162514264337593543950336'],
 ])('%j + %j = %s', (a, b, sum) => expect(increased(a, b)).toBe(sum));
 
-test('sums of hundreds of digits', () => {
+test('very large and very long numbers give the same sums as in Redis', () => {
   expect(increased('1e300', '1')).toHaveLength(301);
   expect(increased('1e300', '1').slice(0, 40)).toBe('1000000000000000000008997324079559193870');
   expect(increased('1e4000', '1').slice(0, 40)).toBe('9999999999999999999965463873099623784932');

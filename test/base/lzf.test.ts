@@ -1,6 +1,6 @@
 /**
- * LZF: there and back, what cannot be shortened, and broken bytes. That the bytes are those of the C library show the
- * golden payloads of DUMP (test/commands/dump.test.ts).
+ * LZF round trips, incompressible input and corrupt input. The golden DUMP payloads (test/commands/dump.test.ts) check
+ * that the output is identical to liblzf's.
  */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -20,7 +20,7 @@ function there(bytes: Uint8Array): Uint8Array | null {
   return n === 0 ? null : compressor.out.slice(0, n);
 }
 
-test('there and back', () => {
+test('decompressing compressed data returns the input', () => {
   fc.assert(
     fc.property(fc.oneof(repetitive, fc.uint8Array({ maxLength: 600 })), (bytes) => {
       const packed = there(bytes);
@@ -35,11 +35,11 @@ test('there and back', () => {
   );
 });
 
-test('a long repetition takes three bytes for each 264', () =>
-  expect(there(Buffer.alloc(26_401, 'x'))?.length).toBe(306));
-test('what does not get shorter is left', () => expect(there(Buffer.from('abcdefghijklmnopqrstuvwxyz'))).toBeNull());
+test('a long run compresses to three bytes per 264', () => expect(there(Buffer.alloc(26_401, 'x'))?.length).toBe(306));
+test('compress rejects input that does not get shorter', () =>
+  expect(there(Buffer.from('abcdefghijklmnopqrstuvwxyz'))).toBeNull());
 
-test('places of former texts are no places of the next one', () => {
+test('the output does not depend on earlier calls', () => {
   const fresh = new LzfCompressor();
   const text = Buffer.from('abcabcabcabcabcabcabcabcabcabc');
   const n = fresh.compress(text, viewOf(text), 0, text.length, 26);
@@ -47,7 +47,7 @@ test('places of former texts are no places of the next one', () => {
   for (let i = 0; i < 5; i++) expect(there(text)).toEqual(expected);
 });
 
-test('broken bytes are refused, never more is written than there is room', () => {
+test('corrupt input never overruns the output buffer, and a wrong length is rejected', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 40 }), fc.nat(300), (bytes, length) => {
       const room = new Uint8Array(length + 8).fill(7);

@@ -1,4 +1,4 @@
-/** Numbers as Redis takes and gives them. The tables were answered by redis-server 7.0.15. */
+/** Number parsing and formatting. The expected values are from redis-server 7.0.15. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { addInt64, formatScore, parseBound, parseDouble, parseInt64, parseInteger } from '../../src/base/numbers.js';
@@ -42,7 +42,7 @@ const INTEGERS: [text: string, value: string | null][] = [
   ['012',                   null],
 ];
 
-test.each(INTEGERS)('integer %j is %j', (text, value) => {
+test.each(INTEGERS)('the integer %j parses as %j', (text, value) => {
   const exact = parseInt64(bytes(text), 0, text.length);
   expect(exact === null ? null : String(exact)).toBe(value);
   const n = parseInteger(bytes(text), 0, text.length);
@@ -51,7 +51,7 @@ test.each(INTEGERS)('integer %j is %j', (text, value) => {
   else expect(n).toBe(value.startsWith('-') ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY);
 });
 
-// ZADD key <text> member, then ZSCORE: how it is read and how it is printed (-0 by a skiplist)
+// ZADD key <text> member, then ZSCORE (with the skiplist encoding for -0)
 // biome-ignore format: a table
 const SCORES: [text: string, printed: string | null][] = [
   ['0',                      '0'],
@@ -137,7 +137,7 @@ test.each(SCORES)('double %j prints as %j', (text, expected) => {
   expect(printed(parseDouble(bytes(text), 0, text.length))).toBe(expected);
 });
 
-// ZCOUNT key -inf <text>: the bounds of ranges are read more kindly
+// ZCOUNT key -inf <text>: range bounds are parsed more leniently
 // biome-ignore format: a table
 const BOUNDS: [text: string, printed: string | null][] = [
   ['',         '0'],
@@ -160,12 +160,12 @@ const BOUNDS: [text: string, printed: string | null][] = [
   ['-',        null],
 ];
 
-test.each(BOUNDS)('bound %j is %j', (text, expected) => {
+test.each(BOUNDS)('the range bound %j parses as %j', (text, expected) => {
   expect(printed(parseBound(bytes(text), 0, text.length))).toBe(expected);
 });
 
-describe('what is printed is read again', () => {
-  test('doubles', () => {
+describe('round trips', () => {
+  test('a formatted double parses to the same value', () => {
     fc.assert(
       fc.property(fc.double({ noNaN: true }), (x) => {
         const text = formatScore(x);
@@ -176,7 +176,7 @@ describe('what is printed is read again', () => {
     );
   });
 
-  test('fractions of a few binary places have all their digits', () => {
+  test('formatScore prints short binary fractions exactly', () => {
     // printf("%.17g")
     const printedByC = [
       '0.5',
@@ -189,7 +189,7 @@ describe('what is printed is read again', () => {
     expect(printedByC.map((text) => formatScore(Number(text)))).toEqual(printedByC);
   });
 
-  test('integers, with anything around them', () => {
+  test('an integer parses correctly regardless of the surrounding bytes', () => {
     fc.assert(
       fc.property(fc.bigInt({ min: -(2n ** 64n), max: 2n ** 64n }), fc.string({ maxLength: 3 }), (n, around) => {
         const text = String(n);
@@ -205,7 +205,7 @@ describe('what is printed is read again', () => {
     );
   });
 
-  test('decimals of fifteen digits and more are those of JavaScript', () => {
+  test('parseDouble agrees with Number() on long decimals', () => {
     fc.assert(
       fc.property(fc.stringMatching(/^[+-]?[0-9]{0,20}\.?[0-9]{0,20}$/), (text) => {
         const valid = /[0-9]/.test(text);
@@ -216,7 +216,7 @@ describe('what is printed is read again', () => {
   });
 });
 
-test('sums stay within 64 bits', () => {
+test('addInt64 returns null on overflow', () => {
   expect(addInt64(2n ** 63n - 2n, 1n)).toBe(2n ** 63n - 1n);
   expect(addInt64(2n ** 63n - 1n, 1n)).toBe(null);
   expect(addInt64(-(2n ** 63n), -1n)).toBe(null);

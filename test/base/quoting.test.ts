@@ -10,7 +10,7 @@ const bytes = (text: string): Buffer => Buffer.from(text, 'latin1');
 const split = (line: string): string[] | null =>
   splitArguments(bytes(line))?.map((word) => word.toString('latin1')) ?? null;
 
-test('350 answers of the C functions', () => {
+test('splitting and quoting agree with 350 recorded results of the C functions', () => {
   const table = readFileSync(new URL('../golden/quoting/sdssplitargs-7.0.15.txt', import.meta.url), 'latin1');
   const rows = table.trim().split('\n');
   expect(rows).toHaveLength(350);
@@ -45,9 +45,9 @@ test.each<[string, string[] | null]>([
   ['a\vb',                 ['a\vb']],
   ['a \v b',               ['a', 'b']],
   ['a\0b',                 ['a']],
-])('%j → %j', (line, words) => expect(split(line)).toEqual(words));
+])('%j splits into %j', (line, words) => expect(split(line)).toEqual(words));
 
-test('whatever is quoted comes back', () => {
+test('splitArguments reverses quote', () => {
   fc.assert(
     fc.property(fc.array(fc.uint8Array({ maxLength: 20 }), { maxLength: 5 }), (words) => {
       const back = splitArguments(bytes(words.map(quote).join(' ')));
@@ -57,7 +57,7 @@ test('whatever is quoted comes back', () => {
   );
 });
 
-test('what needs no quotes comes back without', () => {
+test('a string that needs no quotes is read back unchanged', () => {
   fc.assert(
     fc.property(fc.string({ minLength: 1 }), (text) => {
       fc.pre(!needsQuotes(bytes(text)) && !text.includes("'"));

@@ -1,4 +1,4 @@
-/** Slices: what they look at, and the digits they hold themselves. */
+/** Slices that refer to other buffers, and slices that hold their own digits. */
 import { expect, test } from 'vitest';
 import { Slice } from '../../src/base/slice.js';
 import { Request } from '../../src/resp/request.js';
@@ -14,9 +14,9 @@ test.each([
   [0x200000, 1, '9007199254740993'],
   [0x7fffffff, -1, '9223372036854775807'],
   [-0x80000000, 0, '-9223372036854775808'],
-])('halves %d and %d are %s', (hi, lo, text) => expect(new Slice().int64(hi, lo).toString()).toBe(text));
+])('int64(%d, %d) is %s', (hi, lo, text) => expect(new Slice().int64(hi, lo).toString()).toBe(text));
 
-test('an argument, a copy, and what is the same', () => {
+test('a slice refers to the bytes of an argument, and copy() is independent of them', () => {
   const buf = Buffer.from('xxkeyxx');
   const request = {
     buf,
@@ -37,7 +37,7 @@ test('an argument, a copy, and what is the same', () => {
   expect(new Slice().same(a).toString()).toBe('yyy');
 });
 
-test('an argument that was hashed ahead keeps its hash until the slice is set again', () => {
+test('a slice keeps the precomputed hash of an argument until it is set again', () => {
   const request = Request.of('SADD', 'k', 'm', 'n');
   request.memberArg = 2;
   request.memberHash = 77;
@@ -48,7 +48,7 @@ test('an argument that was hashed ahead keeps its hash until the slice is set ag
   expect(new Slice().same(a.argument(request, 2)).hashed).toBe(false);
 });
 
-test('digits of its own survive when the slice they came from is used again', () => {
+test('setFrom copies digits, so they survive when the source slice is reused', () => {
   const a = new Slice().integer(-12);
   const b = new Slice().same(a);
   a.integer(345);

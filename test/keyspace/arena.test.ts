@@ -1,5 +1,4 @@
-/** The allocator: whatever is asked for and given back, nobody's bytes are another's, and what it holds is not more
- *  than it must be. */
+/** The arena: allocated blocks never overlap, and unused memory is released. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Arena } from '../../src/keyspace/arena.js';
@@ -10,7 +9,7 @@ const KIB = 1024;
 const MIB = 1024 * KIB;
 const FIRST = MIB;
 const WHOLE = 16 * MIB;
-/** Kept for what has begun, by who holds more than a little. */
+/** The reserve segment, which the arena keeps once it has outgrown its first segment. */
 const RESERVE = WHOLE;
 
 const bytesAt = (arena: Arena, addr: number, length: number): Uint8Array => {
@@ -24,7 +23,7 @@ interface Held {
   readonly mark: number;
 }
 
-/** What is held is full of its owner's mark. */
+/** Fills each allocated block with its own marker byte, and checks it before the block is freed or moved. */
 class Owners {
   readonly arena = new Arena();
   readonly held: Held[] = [];
@@ -61,7 +60,7 @@ class Owners {
   }
 }
 
-test('nobody writes over another, and in the end all is free', () => {
+test('random alloc, realloc and free calls never corrupt another block and leak nothing', () => {
   const length = fc.oneof(
     { weight: 6, arbitrary: fc.integer({ min: 1, max: 300 }) },
     { weight: 3, arbitrary: fc.integer({ min: 300, max: 20 * KIB }) },
@@ -79,14 +78,14 @@ test('nobody writes over another, and in the end all is free', () => {
       });
       while (owners.held.length > 0) owners.free(0);
       expect(owners.arena.used).toBe(0);
-      expect(owners.arena.reserved).toBeLessThanOrEqual(FIRST + WHOLE); // the last slab of a size stays
+      expect(owners.arena.reserved).toBeLessThanOrEqual(FIRST + WHOLE); // the last slab of each size class is kept
     }),
     { numRuns: tries(100) },
   );
 });
 
-describe('what is reserved', () => {
-  test('little, for who holds little', () => {
+describe('reserved memory', () => {
+  test('only the short first segment is reserved until it is full', () => {
     const arena = new Arena();
     expect(arena.reserved).toBe(0);
     for (let i = 0; i < 10; i++) arena.alloc(100 * KIB);
@@ -100,27 +99,27 @@ describe('what is reserved', () => {
   });
 
   test.each([
-    ['longer than the first segment', 3 * MIB, FIRST + WHOLE],
-    ['with a segment of its own', 20 * MIB, FIRST + 20 * MIB],
-  ])('the first thing that is asked for is %s', (_, bytes, reserved) => {
+    ['is larger than the first segment', 3 * MIB, FIRST + WHOLE],
+    ['needs its own segment', 20 * MIB, FIRST + 20 * MIB],
+  ])('the first allocation succeeds when it %s', (_, bytes, reserved) => {
     const arena = new Arena();
     const addr = arena.alloc(bytes);
     bytesAt(arena, addr, bytes).fill(7);
     expect(arena.reserved).toBe(reserved);
-    expect(arena.alloc(8)).toBeLessThan(1 << 18); // there is room before it
+    expect(arena.alloc(8)).toBeLessThan(1 << 18); // small blocks still use the first segment
     arena.free(addr);
     expect(bytesAt(arena, arena.alloc(100), 100)).toHaveLength(100);
   });
 
-  test('the first segment ends where its memory does, though pieces of it are free', () => {
+  test('a block that fits no free run of the first segment goes into a new segment', () => {
     const arena = new Arena();
     const held = Array.from({ length: 10 }, () => arena.alloc(100 * KIB));
     for (let i = 0; i < 10; i += 2) arena.free(held[i]!);
-    const addr = arena.alloc(120 * KIB); // 500 KiB are free, and the 20 at the end
+    const addr = arena.alloc(120 * KIB); // five runs of 100 KiB are free, and 20 KiB at the end
     expect([arena.reserved, bytesAt(arena, addr, 120 * KIB).length]).toEqual([FIRST + WHOLE, 120 * KIB]);
   });
 
-  test('what comes and goes takes the same memory again', () => {
+  test('a freed segment is reused by the next allocation', () => {
     const arena = new Arena();
     arena.free(arena.alloc(2 * MIB));
     const addr = arena.alloc(2 * MIB);
@@ -130,7 +129,7 @@ describe('what is reserved', () => {
     expect(bytesAt(arena, arena.alloc(2 * MIB), 1)).toEqual(Uint8Array.of(77));
   });
 
-  test("so does what is emptied as a whole; a segment of its own length is nobody else's", () => {
+  test('reset keeps standard segments for reuse and releases those of large blocks', () => {
     const arena = new Arena();
     for (let i = 0; i < 20; i++) arena.alloc(2 * MIB);
     arena.alloc(5 * MIB);
@@ -141,7 +140,7 @@ describe('what is reserved', () => {
     expect(arena.held).toBe(FIRST + 3 * WHOLE + RESERVE);
   });
 
-  test('what was not needed between two looks goes', () => {
+  test('trim releases the segments that have been idle since the previous call', () => {
     const arena = new Arena();
     const held = Array.from({ length: 20 }, () => arena.alloc(2 * MIB));
     arena.trim();
@@ -156,15 +155,15 @@ describe('what is reserved', () => {
   });
 });
 
-describe('memory ends', () => {
-  /** How many blocks there are until none is left. */
+describe('running out of memory', () => {
+  /** Allocates blocks until `canAllocate` returns false, and returns their addresses. */
   function fill(arena: Arena, bytes: number): number[] {
     const held: number[] = [];
     while (arena.canAllocate(bytes)) held.push(arena.alloc(bytes));
     return held;
   }
 
-  test('long blocks share segments when there are few left', () => {
+  test('large blocks share segments when few segment numbers are left', () => {
     const arena = new Arena();
     arena.segmentLimit = 32;
     const held = fill(arena, 5 * MIB);
@@ -174,7 +173,7 @@ describe('memory ends', () => {
     expect(marks).toEqual([...held.keys()]);
   });
 
-  test('what is small can go on for a while, and what is given back is used again', () => {
+  test('small allocations still succeed after a large one fails, and freed segments are reused', () => {
     const arena = new Arena();
     arena.segmentLimit = 6;
     const held = fill(arena, 20 * MIB);
@@ -185,7 +184,7 @@ describe('memory ends', () => {
     expect(arena.alloc(20 * MIB)).not.toBe(0);
   });
 
-  test('it is told as soon as no reserve is left, and the reserve suffices for what has begun', () => {
+  test('onShort is called when the reserve is used up, and a running command can still allocate', () => {
     const arena = new Arena();
     arena.alloc(2 * MIB);
     const told: boolean[] = [];

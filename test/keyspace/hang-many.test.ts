@@ -1,6 +1,4 @@
-/**
- * Hanging many entries at a time: all of them are found, a key that is there already is refused, and nothing is lost.
- */
+/** BulkInserter: batched inserts, duplicate keys and memory leaks. */
 import { expect, test } from 'vitest';
 import { viewOf } from '../../src/base/bytes.js';
 import { NO_EXPIRY, NONE, STRING } from '../../src/keyspace/entry.js';
@@ -14,7 +12,7 @@ function entry(db: Database, key: string, at = NO_EXPIRY): number {
   return db.newEntry(bytes, viewOf(bytes), 0, bytes.length, STRING, at, 0);
 }
 
-test('thousands of keys in two databases', () => {
+test('BulkInserter inserts thousands of keys into two databases', () => {
   const server = new Commander();
   const hangers = new BulkInserter(server.engine);
   const chance = seeded(7);
@@ -34,7 +32,7 @@ test('thousands of keys in two databases', () => {
   expect([a.size + b.size, a.volatileCount + b.volatileCount]).toEqual([5000, 5000]);
 });
 
-test('a key that is there already ends it: the ones before hang, it is given back, the ones behind are let go', () => {
+test('flush stops at a duplicate key, keeps the earlier entries and frees the later ones', () => {
   for (const twin of ['old', 'k1']) {
     const server = new Commander();
     const db = server.engine.database(0);
@@ -53,7 +51,7 @@ test('a key that is there already ends it: the ones before hang, it is given bac
   }
 });
 
-test('what waits can be let go', () => {
+test('abandon frees the entries that were not flushed', () => {
   const server = new Commander();
   const db = server.engine.database(0);
   const { used } = server.engine.arena;

@@ -1,4 +1,4 @@
-/** The slot that comes with the hash of a key: the same as that of slots/key-slot.ts, and no byte behind the key. */
+/** KeyHasher computes the same slot as slots/key-slot.ts and does not read past the key. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { viewOf } from '../../src/base/bytes.js';
@@ -8,10 +8,10 @@ import { tries } from '../support/tries.js';
 
 const hasher = new KeyHasher(0x1234_5678, 0x0fed_cba9);
 
-/** Keys of few letters, so that braces meet. */
+/** Keys from a small alphabet, so that hash tags are common. */
 const keys = fc.array(fc.constantFrom(...Buffer.from('{}ab\x00\xff', 'latin1')), { maxLength: 12 });
 
-test('whatever stands in front of a key and behind it, its slot is its own', () => {
+test('the slot of a key does not depend on the surrounding bytes', () => {
   fc.assert(
     fc.property(keys, keys, keys, (before, key, behind) => {
       const buf = Buffer.from([...before, ...key, ...behind]);
@@ -22,7 +22,7 @@ test('whatever stands in front of a key and behind it, its slot is its own', () 
   );
 });
 
-test.each(['x{y', '{', 'abcd{}ef', '{x}y'])('%s: the bytes behind it are not looked at, be they millions', (key) => {
+test.each(['x{y', '{', 'abcd{}ef', '{x}y'])('hashing %s does not read past the end of the key', (key) => {
   let last = -1;
   const buf = Buffer.from(`${key}and} more`);
   const watched = new Proxy(buf, {

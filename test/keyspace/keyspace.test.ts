@@ -1,9 +1,9 @@
 /**
- * The keyspace against a plain Map: random commands, and after each the same answer; at the end the same keys, values,
- * times of death and counts, and not one byte left behind.
+ * Model test of Database against a Map. After random operations both must have the same keys, values, expire times and
+ * counts, and no memory may leak.
  *
- * The keys of a run come from a small pool of awkward ones (empty, of 255 bytes and more, of one slot, of bytes that
- * are no text), so that they meet often. The seed stands in the title of each test.
+ * Keys come from a small pool of edge cases (empty, 255 bytes or longer, in one slot, binary), so that operations often
+ * hit the same key. Each test title contains its seed.
  */
 import { describe, expect, test } from 'vitest';
 import { SLOT_COUNT } from '../../src/slots/slot-set.js';
@@ -59,14 +59,14 @@ function play(seed: number, steps: number): void {
     twin.set('a', 'b', NO_EXPIRY);
     twin.remove('a');
   }
-  expect(kept, 'bytes left behind').toBe(fresh.arena.used);
+  expect(kept, 'leaked bytes').toBe(fresh.arena.used);
 }
 
-describe('random commands agree with a Map', () => {
+describe('random operations give the same results as a Map', () => {
   test.each(seeds(4))('seed %i', (seed) => play(seed, 3000));
 });
 
-describe('size', () => {
+describe('key and value sizes', () => {
   function roundTrip(key: string, text: string): void {
     const engine = newEngine();
     const twin = new Twin(engine, engine.database(0));
@@ -90,17 +90,19 @@ describe('size', () => {
     expect(engine.arena.used - before).toBe(SLOT_COUNT * 16);
   }
 
-  test('a value of 16 MiB less one byte, exactly, and more', () => {
+  test('values just below, at and above 16 MiB are stored intact', () => {
     for (const n of [LONG_VALUE - 1, LONG_VALUE, LONG_VALUE + 5]) roundTrip('big', 'v'.repeat(n));
   });
 
-  test('a key of 254, 255 and 256 bytes', () => {
+  test('keys of 254, 255 and 256 bytes are stored intact', () => {
     for (const n of [LONG_KEY - 1, LONG_KEY, LONG_KEY + 1]) roundTrip('k'.repeat(n), 'value');
   });
 
-  test.runIf(LONG)('a key and a value of 17 MiB', () => roundTrip('k'.repeat(17 << 20), 'v'.repeat(17 << 20)));
+  test.runIf(LONG)('a 17 MiB key with a 17 MiB value is stored intact', () =>
+    roundTrip('k'.repeat(17 << 20), 'v'.repeat(17 << 20)),
+  );
 
-  test('a collection under a key of 17 MiB keeps its record when it gets a time of death', () => {
+  test('a collection with a 17 MiB key keeps its record when it gets a TTL', () => {
     const engine = newEngine();
     const db = engine.database(0);
     const push = request('LPUSH', 'k'.repeat(17 << 20));
@@ -114,7 +116,7 @@ describe('size', () => {
     expect(db.find(push, 1)).toBe(moved);
   });
 
-  test('appending byte by byte moves the entry a few times only', () => {
+  test('appending byte by byte reallocates the entry only a few times', () => {
     const engine = newEngine();
     const db = engine.database(0);
     const append = request('APPEND', 'k', 'x');
@@ -128,7 +130,7 @@ describe('size', () => {
     expect(moves).toBeLessThan(25);
   });
 
-  test('a string that shrinks gives its memory back', () => {
+  test('overwriting a long string with a short one frees the memory', () => {
     const engine = newEngine();
     const twin = new Twin(engine, engine.database(0));
     twin.set('k', 'x'.repeat(10_000), NO_EXPIRY);
@@ -139,8 +141,8 @@ describe('size', () => {
   });
 });
 
-describe('death', () => {
-  test('a key lives through its last millisecond', () => {
+describe('expiry', () => {
+  test('a key is still valid during the millisecond of its expire time', () => {
     const engine = newEngine();
     const twin = new Twin(engine, engine.database(0));
     twin.set('k', 'v', START + 5);
@@ -151,7 +153,7 @@ describe('death', () => {
     expect([engine.expiredKeys, engine.size]).toEqual([1, 0]);
   });
 
-  test('where another node decides, a dead key is hidden, and a write replaces it', () => {
+  test('on a replica, an expired key is hidden from reads and replaced by a write', () => {
     const engine = newEngine();
     const db = engine.database(0);
     new Twin(engine, db).set('k', 'old', START + 5);
@@ -165,7 +167,7 @@ describe('death', () => {
     expect(textOf(db, db.find(set, 1))).toBe('new');
   });
 
-  test('a move keeps the clock of last use', () => {
+  test('setExpire and adopt preserve the LRU clock when they move an entry', () => {
     const engine = newEngine();
     const db = engine.database(0);
     const set = request('SET', 'k', 'v', 'to');
@@ -181,7 +183,7 @@ describe('death', () => {
 });
 
 describe('databases', () => {
-  test('exchange all they have', () => {
+  test('swap exchanges the keys and counters of two databases', () => {
     const engine = newEngine();
     const [a, b] = [new Twin(engine, engine.database(0)), new Twin(engine, engine.database(1))];
     for (let i = 0; i < 100; i++) a.set(`a${i}`, `${i}`, i % 3 === 0 ? START + 50 : NO_EXPIRY);
@@ -200,7 +202,7 @@ describe('databases', () => {
     expect(engine.database(0).volatileCount).toBe(1);
   });
 
-  test('forget all when the arena does', () => {
+  test('flushAll resets the arena and leaves the databases usable', () => {
     const engine = newEngine();
     const twin = new Twin(engine, engine.database(0));
     for (let i = 0; i < 1000; i++) twin.set(`k${i}`, 'v'.repeat(i * 20), i % 2 === 0 ? START + 50 : NO_EXPIRY);
@@ -213,7 +215,7 @@ describe('databases', () => {
     again.compareCounts();
   });
 
-  test('a kind is changed in place', () => {
+  test('setKind changes the kind and keeps the expire time', () => {
     const engine = newEngine();
     const db = engine.database(0);
     const set = request('SET', 'k', '1');
@@ -224,13 +226,13 @@ describe('databases', () => {
   });
 });
 
-describe('many keys at once', () => {
+describe('bulk deletion', () => {
   const fill = (twin: Twin): void => {
     for (let i = 0; i < 500; i++)
       twin.set(i % 2 === 0 ? `{tag}${i}` : `k${i}`, 'v'.repeat(i), i % 3 ? NO_EXPIRY : START);
   };
 
-  test('a database that is cleared is as good as new', () => {
+  test('clear frees all memory of a database and leaves it usable', () => {
     const engine = newEngine();
     const twin = new Twin(engine, engine.database(0));
     new Twin(engine, engine.database(1)).set('elsewhere', 'v', NO_EXPIRY);
@@ -245,7 +247,7 @@ describe('many keys at once', () => {
     twin.compareCounts();
   });
 
-  test('a slot that is dropped takes its keys alone', () => {
+  test('dropSlot deletes only the keys of that slot', () => {
     const engine = newEngine();
     const twin = new Twin(engine, engine.database(0));
     fill(twin);

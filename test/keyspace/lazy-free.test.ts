@@ -1,6 +1,4 @@
-/**
- * Big values are freed little by little: the work between two looks at the clock is counted, whatever the value is.
- */
+/** Large values of every type are freed in slices with a bounded number of blocks. */
 import { describe, expect, test, vi } from 'vitest';
 import { Commander } from '../support/commander.js';
 
@@ -23,7 +21,7 @@ const BIG: [string, (server: Commander) => void][] = [
   ['a list',       (server) => void server.run('RPUSH', 'big', ...numbers.map((n) => n.repeat(500)))],
 ];
 
-/** Frees all that waits; the most blocks that were freed between two looks at the clock. */
+/** Runs all pending lazy freeing, and returns the largest number of blocks freed in one slice. */
 function mostAtOnce({ engine }: Commander): number {
   const free = vi.spyOn(engine.arena, 'free');
   let most = 0;
@@ -35,7 +33,7 @@ function mostAtOnce({ engine }: Commander): number {
   return most;
 }
 
-test('what is huge and expires is freed at once', () => {
+test('a huge expired value is freed synchronously by default', () => {
   const server = new Commander();
   server.run('SET', 'small', 'x');
   const before = server.engine.arena.used;
@@ -46,7 +44,7 @@ test('what is huge and expires is freed at once', () => {
   expect(server.engine.arena.used - before).toBeLessThan(1000);
 });
 
-test('what is huge is freed little by little after DEL, too, and counts as freed', () => {
+test('DEL frees a huge value incrementally without counting it in the lazyfree statistics', () => {
   const server = new Commander();
   server.run('SET', 'small', 'x');
   const { arena, lazyFree } = server.engine;
@@ -65,8 +63,8 @@ describe.each(BIG)('%s', (_, fill) => {
 
   test.each<[string, () => void]>([
     ['UNLINK', () => server.run('UNLINK', 'big')],
-    ['with lazyfree-lazy-expire a value that has expired', () => server.run('EXISTS', 'big')],
-  ])('%s', (what, end) => {
+    ['expiry with lazyfree-lazy-expire', () => server.run('EXISTS', 'big')],
+  ])('is freed in slices after %s', (what, end) => {
     const { engine } = server;
     const before = engine.arena.used;
     engine.lazily.expire = true;

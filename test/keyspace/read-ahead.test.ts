@@ -1,6 +1,4 @@
-/**
- * Reading ahead is a hint, but for what it leaves behind: the hash and the slot of argument 1, the hash of a member.
- */
+/** The results that prefetching stores in a request: the hash and slot of argument 1, and the hash of a member. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Slice } from '../../src/base/slice.js';
@@ -19,7 +17,7 @@ function requestOf(command: number, words: string[]): Request {
   return request;
 }
 
-test('whose argument 1 is a key has its hash and its slot, also where keys repeat themselves', () => {
+test('keys() stores the hash and slot of each key argument, including repeated keys', () => {
   const key = fc.constantFrom('a', 'b', '{a}b', 'key:000000000001', 'key:000000000002', '');
   const anyRequest = fc.tuple(fc.integer({ min: -1, max: 3 }), fc.array(key, { minLength: 1, maxLength: 5 }));
   const engine = newEngine(1);
@@ -40,7 +38,7 @@ test('whose argument 1 is a key has its hash and its slot, also where keys repea
   );
 });
 
-test('a member that is looked for in a big collection is hashed once, another one is not', () => {
+test('members() precomputes the member hash only for collections that are hash tables', () => {
   const engine = newEngine(2);
   const { hasher, values } = engine;
   const db = engine.database(0);

@@ -1,6 +1,6 @@
 /**
- * Walks over the keys: SCAN meets every key that is there all the time, whatever comes and goes meanwhile; RANDOMKEY
- * gives each slot its share and comes to an end.
+ * SCAN returns every key that exists for the whole scan, despite concurrent writes. RANDOMKEY weights slots by size and
+ * always terminates.
  */
 import { describe, expect, test } from 'vitest';
 import { Engine } from '../../src/keyspace/engine.js';
@@ -35,7 +35,7 @@ function keyOf(db: Database, e: number): string {
   return Buffer.from(db.bytes(e).subarray(from, from + db.keyLength(e))).toString();
 }
 
-/** A whole SCAN; `between` is called after each step. */
+/** Runs a full SCAN and calls `between` after each step. */
 function scanAll(db: Database, count: number, between: () => void): Map<string, number> {
   const walk = new KeyScan();
   const met = new Map<string, number>();
@@ -49,7 +49,7 @@ function scanAll(db: Database, count: number, between: () => void): Map<string, 
 }
 
 describe('SCAN', () => {
-  test.each([1, 3, 10, 1000])('meets each key once while nothing changes, COUNT %i', (count) => {
+  test.each([1, 3, 10, 1000])('returns each key exactly once if nothing changes, COUNT %i', (count) => {
     const db = newDatabase();
     for (let i = 0; i < 500; i++) add(db, i % 2 === 0 ? `{one slot}${i}` : `key:${i}`);
     const met = scanAll(db, count, () => {});
@@ -62,12 +62,12 @@ describe('SCAN', () => {
     'in few slots': (i) => `{${i % 3}}${i}`,
   };
 
-  describe.each(Object.entries(NAMES))('never misses a key that stays, %s', (_, name) => {
+  describe.each(Object.entries(NAMES))('returns every key that exists for the whole scan, %s', (_, name) => {
     test.each(seeds(4))('seed %i', (seed) => {
       const db = newDatabase(seed);
       const chance = seeded(seed);
       for (let i = 0; i < 1000; i++) add(db, name(i));
-      // Waves of growth and shrinking: tables double and halve several times during one walk.
+      // Alternate inserts and deletes, so that tables grow and shrink several times during one scan.
       let next = 1000;
       let oldest = 300;
       const met = scanAll(db, 1 + Math.floor(chance() * 20), () => {
@@ -82,7 +82,7 @@ describe('SCAN', () => {
     });
   });
 
-  test('removes dead keys on its way, and shows none of them', () => {
+  test('deletes expired keys and does not return them', () => {
     const db = newDatabase();
     for (let i = 0; i < 1000; i++) add(db, `{tag}${i}`, i % 4 === 0 ? NO_EXPIRY : START + 5);
     db.engine.setClock(START + 100);
@@ -90,7 +90,7 @@ describe('SCAN', () => {
     expect([met.size, db.size, db.engine.expiredKeys]).toEqual([250, 250, 750]);
   });
 
-  test('hides dead keys where another node decides', () => {
+  test('hides expired keys on a replica without deleting them', () => {
     const db = newDatabase();
     for (let i = 0; i < 100; i++) add(db, `${i}`, START + 5);
     db.engine.setClock(START + 100);
@@ -98,7 +98,7 @@ describe('SCAN', () => {
     expect([scanAll(db, 10, () => {}).size, db.size]).toEqual([0, 100]);
   });
 
-  test('bears any cursor that a client makes up', () => {
+  test('accepts arbitrary cursors', () => {
     const db = newDatabase();
     for (let i = 0; i < 100; i++) add(db, `{tag}${i}`);
     const walk = new KeyScan();
@@ -110,7 +110,7 @@ describe('SCAN', () => {
     }
   });
 
-  test('stays short in a table that has no keys in many buckets', () => {
+  test('returns few keys per step after most keys of a table were deleted', () => {
     const db = newDatabase();
     for (let i = 0; i < 4000; i++) add(db, `{tag}${i}`);
     for (let i = 0; i < 3000; i++) drop(db, `{tag}${i}`);
@@ -120,13 +120,13 @@ describe('SCAN', () => {
     expect(scanAll(db, 1, () => {}).size).toBe(1000);
   });
 
-  test('an empty database is at its end', () => {
+  test('returns cursor 0 for an empty database', () => {
     expect(new KeyScan().step(newDatabase(), 0, 10)).toBe(0);
   });
 });
 
 describe('KEYS', () => {
-  test('visits each live key once', () => {
+  test('visits each key once and skips expired keys', () => {
     const db = newDatabase();
     for (let i = 0; i < 300; i++) add(db, `${i}`, i % 3 === 0 ? START + 5 : NO_EXPIRY);
     db.engine.setClock(START + 6);
@@ -136,8 +136,8 @@ describe('KEYS', () => {
   });
 });
 
-describe('keys of a slot', () => {
-  test('as many as asked for', () => {
+describe('keysOfSlot', () => {
+  test('returns the keys of one slot, up to the limit', () => {
     const db = newDatabase();
     for (let i = 0; i < 50; i++) add(db, `{tag}${i}`);
     add(db, 'elsewhere');
@@ -149,7 +149,7 @@ describe('keys of a slot', () => {
 });
 
 describe('RANDOMKEY', () => {
-  test('gives each slot its share', () => {
+  test('weights slots by their number of keys', () => {
     const db = newDatabase();
     for (let i = 0; i < 300; i++) add(db, `{big}${i}`);
     for (let i = 0; i < 100; i++) add(db, `small:${i}`);
@@ -159,14 +159,14 @@ describe('RANDOMKEY', () => {
     expect(big).toBeLessThan(3150);
   });
 
-  test('names any key, sooner or later', () => {
+  test('eventually returns every key', () => {
     const db = newDatabase();
     for (let i = 0; i < 20; i++) add(db, i < 10 ? `{tag}${i}` : `key${i}`);
     const named = new Set(Array.from({ length: 1000 }, () => keyOf(db, randomKey(db))));
     expect(named.size).toBe(20);
   });
 
-  test('ends where all keys are dead', () => {
+  test('returns no key if all keys have expired', () => {
     const db = newDatabase();
     for (let i = 0; i < 100; i++) add(db, `${i}`, START + 5);
     db.engine.setClock(START + 100);
@@ -174,7 +174,7 @@ describe('RANDOMKEY', () => {
     expect([db.size, db.engine.expiredKeys]).toEqual([0, 100]);
   });
 
-  test('names a dead key rather than look on for ever, where it may not remove it', () => {
+  test('returns an expired key on a replica only if there is no other key', () => {
     const db = newDatabase();
     add(db, 'dead', START + 5);
     db.engine.setClock(START + 100);

@@ -36,6 +36,6 @@ test('stableSort gives the order of Array.prototype.sort', () => {
   );
 });
 
-test('a failed allocation throws NoRoom', () => {
+test('a failed allocation throws OutOfMemoryError', () => {
   expect(() => allocate(Float64Array, 2 ** 53)).toThrow(OutOfMemoryError);
 });

@@ -1,4 +1,4 @@
-/** Whole databases that are exchanged, and how their memory comes back. */
+/** Temporary databases for a full sync, and the incremental freeing of replaced databases. */
 import { describe, expect, test } from 'vitest';
 import type { Engine } from '../../src/keyspace/engine.js';
 import { NO_EXPIRY } from '../../src/keyspace/entry.js';
@@ -19,15 +19,15 @@ function has(db: Database, key: string): boolean {
   return db.peek(Request.of('GET', key), 1) !== 0;
 }
 
-/** How many slices of work it takes. */
+/** Runs all pending lazy freeing and returns the number of slices. */
 function freeAll(engine: Engine): number {
   let slices = 1;
   while (engine.lazyFree.work(() => true)) slices++;
   return slices;
 }
 
-describe('a second set of databases', () => {
-  test('is not seen until it is adopted, and then alone', () => {
+describe('temporary databases', () => {
+  test('are invisible until they are swapped in, and then replace all keys', () => {
     const engine = newEngine();
     fill(engine.database(0), 0, 1000);
     fill(engine.database(2), 0, 10);
@@ -40,7 +40,7 @@ describe('a second set of databases', () => {
     expect([has(engine.database(0), 'k0'), has(engine.database(0), 'k599')]).toEqual([false, true]);
   });
 
-  test('gives the memory of the old ones back in slices', () => {
+  test('the replaced keys are freed in slices', () => {
     const engine = newEngine();
     fill(engine.database(0), 0, 10);
     const before = engine.arena.used;
@@ -52,7 +52,7 @@ describe('a second set of databases', () => {
     expect([engine.arena.used, engine.lazyFree.pending, engine.lazyFree.freed]).toEqual([before, 0, 2000]);
   });
 
-  test('a collection that is worth it is freed bit by bit', () => {
+  test('a large collection in a replaced database is freed in slices', () => {
     const server = new Commander();
     const before = server.engine.arena.used;
     server.run('SADD', 's', ...Array.from({ length: 5000 }, (_, i) => `m${i}`));
@@ -62,7 +62,7 @@ describe('a second set of databases', () => {
     expect([server.engine.arena.used, server.engine.lazyFree.freed]).toEqual([before, 1]);
   });
 
-  test('what was still to be freed counts as freed when everything goes', () => {
+  test('FLUSHALL counts pending lazy frees as freed', () => {
     const server = new Commander();
     server.run('SADD', 's', ...Array.from({ length: 5000 }, (_, i) => `m${i}`));
     server.run('UNLINK', 's');
@@ -72,7 +72,7 @@ describe('a second set of databases', () => {
     expect([lazyFree.pending, lazyFree.freed]).toEqual([0, 1]);
   });
 
-  test('one that a snapshot let go of is freed from its first slot on, wherever the other one was', () => {
+  test('a flushed database is fully freed when its snapshot ends while another is partly freed', () => {
     const engine = newEngine();
     engine.freeEmptyDirectories();
     const { arena, lazyFree } = engine;
@@ -80,9 +80,9 @@ describe('a second set of databases', () => {
     fill(engine.database(0), 0, 3000);
     const guard = { heldBytes: 0, progress: { keys: 0, keysAtBegin: 0, keysAhead: 0, peakBytes: 0 } };
     const walk = engine.beginSnapshot({ ...guard, willChange: () => {}, recordMoved: () => {}, keeps: () => false });
-    engine.flushAll(); // the snapshot needs these
+    engine.flushAll(); // the snapshot still needs these keys
     fill(engine.database(0), 0, 3000);
-    engine.flushAll(); // these nobody
+    engine.flushAll(); // these keys can be freed
     for (let slices = 0; slices < 5; slices++) lazyFree.work(() => true);
     expect(lazyFree.pending).toBe(6000 - 5 * 128);
     engine.endSnapshot(walk, true);
@@ -90,7 +90,7 @@ describe('a second set of databases', () => {
     expect([arena.used, lazyFree.pending, lazyFree.freed]).toEqual([before, 0, 6000]);
   });
 
-  test('goes without a trace', () => {
+  test('dropTempDatabases frees their memory and keeps the current keys', () => {
     const engine = newEngine();
     fill(engine.database(0), 0, 100);
     const before = engine.arena.used;
@@ -102,7 +102,7 @@ describe('a second set of databases', () => {
     expect(engine.openTempDatabases().database(1).size).toBe(0);
   });
 
-  test('outlives a flush', () => {
+  test('survive a flush', () => {
     const engine = newEngine();
     fill(engine.database(0), 0, 100);
     fill(engine.openTempDatabases().database(0), 0, 50);
@@ -112,16 +112,16 @@ describe('a second set of databases', () => {
     expect([engine.size, has(engine.database(0), 'k49')]).toEqual([50, true]);
   });
 
-  test('must be there to be adopted', () => {
+  test('swapInTempDatabases throws if there are none', () => {
     expect(() => newEngine().swapInTempDatabases()).toThrow('there are no temporary databases');
   });
 
   test.each([
-    ['was there', 'old', true],
-    ['is there now', 'new', true],
-    ['is in both', 'both', true],
-    ['is in neither', 'neither', false],
-  ])('a watched key that %s', (_, key, touched) => {
+    ['exists only in the old data', 'old', true],
+    ['exists only in the new data', 'new', true],
+    ['exists in both', 'both', true],
+    ['exists in neither', 'neither', false],
+  ])('swapping them in handles a watched key that %s', (_, key, touched) => {
     const server = new LoneNode();
     const client = server.connect();
     client.say('MSET old 1 both 1');
@@ -137,8 +137,8 @@ describe('a second set of databases', () => {
   });
 });
 
-describe('directories of empty databases', () => {
-  test('come back now and then, but for the first one', () => {
+describe('freeEmptyDirectories', () => {
+  test('frees the slot directory of every empty database except database 0', () => {
     const server = new Commander();
     const none = server.engine.arena.used;
     for (const db of ['0', '3']) {

@@ -1,6 +1,4 @@
-/**
- * What is remembered of keys for client-side caching, against plain Maps: who has read them, who changed them.
- */
+/** Model tests of the tables for client-side caching: the readers of each key, and the keys modified for BCAST. */
 import { describe, expect, test } from 'vitest';
 import { viewOf } from '../../src/base/bytes.js';
 import { ChangedKeys } from '../../src/keyspace/tracking/changed-keys.js';
@@ -26,8 +24,8 @@ function keyOf(n: number): string {
 const take = (keys: ReadKeys, key: string): readonly number[] =>
   keys.take(Buffer.from(`.${key}`, 'latin1'), 1, key.length);
 
-describe('who has read a key', () => {
-  test.each(seeds(4))('random reads and changes, seed %i', (seed) => {
+describe('TrackingTable', () => {
+  test.each(seeds(4))('behaves like a Map under random reads and writes, seed %i', (seed) => {
     const random = seeded(seed);
     const below = (n: number): number => Math.floor(random() * n);
     const keys = new ReadKeys(random);
@@ -52,7 +50,7 @@ describe('who has read a key', () => {
     }
   });
 
-  test('nothing is left when all is forgotten, and it can begin anew', () => {
+  test('clear frees all memory and leaves the table usable', () => {
     const keys = new ReadKeys(seeded(1));
     expect(keys.takeAny()).toBe(null);
     for (let round = 0; round < 2; round++) {
@@ -64,8 +62,8 @@ describe('who has read a key', () => {
   });
 });
 
-describe('who changed a key', () => {
-  test.each([10, 20_000])('%i keys: each once, in order, with its last change', (count) => {
+describe('ChangedKeys', () => {
+  test.each([10, 20_000])('takeAll returns each of %i keys once, sorted, with its last change', (count) => {
     const changed = new ChangedKeys(seeded(1));
     for (let turn = 0; turn < 2; turn++) {
       const before = changed.changes;

@@ -1,7 +1,7 @@
 /**
- * A database and a plain Map, changed in step: whatever one of them shows, the other has to show as well.
+ * Applies each operation to both a Database and a Map, and compares the results.
  *
- * Keys and values are latin1 texts here, one character a byte.
+ * Keys and values are Latin-1 strings, with one character per byte.
  */
 import { expect } from 'vitest';
 import { GROUP_SHIFT, type Database } from '../../src/keyspace/database.js';
@@ -27,7 +27,7 @@ export interface Value {
   at: number;
 }
 
-/** The same operations on a Map of latin1 texts. */
+/** The reference model: a Map of strings with expire times. */
 export class Model {
   readonly keys = new Map<string, Value>();
 
@@ -39,7 +39,7 @@ export class Model {
   }
 }
 
-/** One database and its model, changed in step. */
+/** A database and its model, which are updated together. */
 export class Twin {
   readonly model = new Model();
 
@@ -128,7 +128,7 @@ export class Twin {
     target.model.keys.set(to, { ...value });
   }
 
-  /** All that can be seen of the database agrees with the model. */
+  /** Checks that the keys, values and expire times match the model. */
   compare(): void {
     const { db, model } = this;
     const { now } = this.engine;
@@ -138,7 +138,7 @@ export class Twin {
     expect(found).toEqual(model.keys);
   }
 
-  /** Sizes, groups and mortal counts agree with what hangs in the tables, dead keys included. */
+  /** Checks that the size, group and volatile counters match the tables, including expired keys. */
   compareCounts(): void {
     const { db } = this;
     const groups = new Int32Array(db.groups.length);
@@ -170,7 +170,7 @@ function bytesOf(counts: Int32Array): Buffer {
 }
 
 export function textOf(db: Database, e: number): string {
-  if (db.type(e) !== TYPE_STRING) expect.fail('no string');
+  if (db.type(e) !== TYPE_STRING) expect.fail('the value is not a string');
   const from = db.valueOffset(e);
   return Buffer.from(db.bytes(e).subarray(from, from + db.valueLength(e))).toString('latin1');
 }

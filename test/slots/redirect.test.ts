@@ -1,4 +1,4 @@
-/** One fair case, and what each single change does to it. The order of the checks is part of the contract. */
+/** Truth tables for redirection. Each row varies a request that is normally served. The order of the checks matters. */
 
 import { describe, expect, test } from 'vitest';
 import type { Endpoint } from '../../src/slots/endpoint.js';
@@ -12,7 +12,7 @@ import {
 
 const SLOT = 7;
 
-/** I am A, a primary; slot 7 is mine, slot 8 is B's, slot 9 nobody's. */
+/** This node is the primary A. It owns slot 7, B owns slot 8, and slot 9 is unassigned. */
 const PRIMARY: SlotView<string> = {
   me: 'A',
   primary: null,
@@ -23,13 +23,13 @@ const PRIMARY: SlotView<string> = {
   migratingTo: () => null,
   importingFrom: () => null,
 };
-/** I am R, a replica of A. */
+/** This node is R, a replica of A. */
 const REPLICA: SlotView<string> = { ...PRIMARY, me: 'R', primary: 'A' };
 const DOWN = { ...PRIMARY, state: 'fail' } as const;
 const READS_WHEN_DOWN = { ...DOWN, allowReadsWhenDown: true };
 const MIGRATING = { ...PRIMARY, migratingTo: () => 'B' };
 const TO_MYSELF = { ...PRIMARY, migratingTo: () => PRIMARY.me };
-/** Slot 8 comes to me from B. */
+/** This node is importing slot 8 from B. */
 const IMPORTING = { ...PRIMARY, importingFrom: () => 'B' };
 
 const READ: KeyedRequest = {
@@ -59,59 +59,59 @@ function mustNotCount(): never {
 
 // biome-ignore format: a table
 const CASES: [string, KeyedRequest, SlotView<string>, string][] = [
-  ['nothing special',                          READ,                                 PRIMARY,         'serve'],
+  ['a read',                                   READ,                                 PRIMARY,         'serve'],
   ['a write',                                  WRITE,                                PRIMARY,         'serve'],
-  ['no key at all',                            { ...READ, slot: null },              DOWN,            'serve'],
-  ["another's slot",                           ELSEWHERE,                            PRIMARY,         'moved 8 B'],
-  ["another's slot, asking without import",    ASKING,                               PRIMARY,         'moved 8 B'],
-  ["nobody's slot",                            UNBOUND,                              PRIMARY,         'slot-unbound'],
-  ["nobody's slot, keys across slots",         { ...UNBOUND, otherSlot: 8 },         PRIMARY,         'slot-unbound'],
+  ['no keys',                                  { ...READ, slot: null },              DOWN,            'serve'],
+  ['a slot of B',                              ELSEWHERE,                            PRIMARY,         'moved 8 B'],
+  ['ASKING for a slot that is not importing',  ASKING,                               PRIMARY,         'moved 8 B'],
+  ['unassigned slot',                          UNBOUND,                              PRIMARY,         'slot-unbound'],
+  ['unassigned slot, keys across slots',       { ...UNBOUND, otherSlot: 8 },         PRIMARY,         'slot-unbound'],
   ['keys across slots',                        ACROSS,                               PRIMARY,         'cross-slot 7 8'],
-  ["keys across slots, first one another's",   { ...ACROSS, slot: 8, otherSlot: 7 }, PRIMARY,         'cross-slot 8 7'],
+  ['keys across slots, first slot owned by B', { ...ACROSS, slot: 8, otherSlot: 7 }, PRIMARY,         'cross-slot 8 7'],
   ['several keys in one slot',                 { ...READ, severalKeys: true },       PRIMARY,         'serve'],
   // ── the cluster is down ──────────────────────────────────────────────────
   ['down',                                     READ,                                 DOWN,            'cluster-down'],
-  ["down, another's slot",                     ELSEWHERE,                            DOWN,            'cluster-down'],
+  ['down, a slot of B',                        ELSEWHERE,                            DOWN,            'cluster-down'],
   ['down, keys across slots',                  ACROSS,                               DOWN,            'cross-slot 7 8'],
-  ["down, nobody's slot",                      UNBOUND,                              DOWN,            'slot-unbound'],
+  ['down, unassigned slot',                    UNBOUND,                              DOWN,            'slot-unbound'],
   ['down, reads allowed: a read',              READ,                                 READS_WHEN_DOWN, 'serve'],
-  ["down, reads allowed: another's slot",      ELSEWHERE,                            READS_WHEN_DOWN, 'moved 8 B'],
+  ['down, reads allowed: a slot of B',         ELSEWHERE,                            READS_WHEN_DOWN, 'moved 8 B'],
   ['down, reads allowed: a write',             WRITE,                                READS_WHEN_DOWN, 'read-only-when-down'],
   ['down, reads allowed: EXEC with a write',   EXEC_WITH_WRITE,                      READS_WHEN_DOWN, 'serve'],
   ['down, a shard channel',                    CHANNEL,                              DOWN,            'serve'],
   ['down, shard channels not allowed',         CHANNEL, { ...DOWN, allowShardChannelsWhenDown: false },     'cluster-down'],
-  ['the same, reads allowed',                  CHANNEL, { ...READS_WHEN_DOWN, allowShardChannelsWhenDown: false }, 'cluster-down'],
-  // ── my slot is migrating to B ────────────────────────────────────────────
-  ['migrating, key here',                      READ,                                 MIGRATING,       'serve'],
-  ['migrating, key gone',                      GONE,                                 MIGRATING,       'ask 7 B'],
-  ['migrating, key gone, asking',              { ...GONE, asking: true },            MIGRATING,       'ask 7 B'],
-  ['migrating, one of two keys gone',          HALF_GONE,                            MIGRATING,       'try-again 7'],
-  ['migrating, both gone',                     { ...GONE, severalKeys: true },       MIGRATING,       'ask 7 B'],
-  ['migrating to myself, key gone',           GONE,                                 TO_MYSELF,       'serve'],
-  ['migrating to myself, one of two gone',    HALF_GONE,                            TO_MYSELF,       'try-again 7'],
+  ['down, reads allowed but not shard channels', CHANNEL, { ...READS_WHEN_DOWN, allowShardChannelsWhenDown: false }, 'cluster-down'],
+  // ── slot 7 is migrating to B ─────────────────────────────────────────────
+  ['migrating, key exists',                    READ,                                 MIGRATING,       'serve'],
+  ['migrating, key missing',                   GONE,                                 MIGRATING,       'ask 7 B'],
+  ['migrating, key missing, after ASKING',     { ...GONE, asking: true },            MIGRATING,       'ask 7 B'],
+  ['migrating, one of two keys missing',       HALF_GONE,                            MIGRATING,       'try-again 7'],
+  ['migrating, both missing',                  { ...GONE, severalKeys: true },       MIGRATING,       'ask 7 B'],
+  ['migrating to itself, key missing',        GONE,                                 TO_MYSELF,       'serve'],
+  ['migrating to itself, one of two missing', HALF_GONE,                            TO_MYSELF,       'try-again 7'],
   ['migrating, MIGRATE itself',                { ...HALF_GONE, kind: 'migrate' },    MIGRATING,       'serve'],
   ['migrating, a shard channel',               CHANNEL,                              MIGRATING,       'serve'],
-  ["migrating, but another's slot",            { ...GONE, slot: 8 },                 MIGRATING,       'moved 8 B'],
+  ['migrating, but a slot of B',               { ...GONE, slot: 8 },                 MIGRATING,       'moved 8 B'],
   ['migrating, but down',                      GONE,               { ...MIGRATING, state: 'fail' },     'cluster-down'],
-  // ── I am importing slot 8 from B ─────────────────────────────────────────
-  ['importing, not asking',                    ELSEWHERE,                            IMPORTING,       'moved 8 B'],
-  ['importing, asking',                        ASKING,                               IMPORTING,       'serve'],
-  ['importing, asking for a key not here',     { ...ASKING, ...missing(1, 1) },      IMPORTING,       'serve'],
-  ['importing, asking, one of two keys here',  { ...ASKING, ...missing(2, 1) },      IMPORTING,       'try-again 8'],
-  ['importing, asking, neither here',          { ...ASKING, ...missing(2, 2) },      IMPORTING,       'try-again 8'],
-  ['importing, asking, both here',             { ...ASKING, ...missing(2, 0) },      IMPORTING,       'serve'],
-  ['importing, MIGRATE without asking',        { ...ELSEWHERE, kind: 'migrate' },    IMPORTING,       'serve'],
-  ['MIGRATE, slot neither way',                { ...ELSEWHERE, kind: 'migrate' },    PRIMARY,         'moved 8 B'],
-  ['importing, a channel, asking',             { ...CHANNEL, slot: 8, asking: true }, IMPORTING,      'serve'],
-  ['importing what is mine already',           READ,                                 IMPORTING,       'serve'],
-  // ── I am a replica of A ──────────────────────────────────────────────────
+  // ── importing slot 8 from B ──────────────────────────────────────────────
+  ['importing, without ASKING',                ELSEWHERE,                            IMPORTING,       'moved 8 B'],
+  ['importing, ASKING',                        ASKING,                               IMPORTING,       'serve'],
+  ['importing, ASKING, key missing',           { ...ASKING, ...missing(1, 1) },      IMPORTING,       'serve'],
+  ['importing, ASKING, one of two keys missing', { ...ASKING, ...missing(2, 1) },      IMPORTING,       'try-again 8'],
+  ['importing, ASKING, both keys missing',     { ...ASKING, ...missing(2, 2) },      IMPORTING,       'try-again 8'],
+  ['importing, ASKING, both keys exist',       { ...ASKING, ...missing(2, 0) },      IMPORTING,       'serve'],
+  ['importing, MIGRATE without ASKING',        { ...ELSEWHERE, kind: 'migrate' },    IMPORTING,       'serve'],
+  ['MIGRATE, slot is not open',                { ...ELSEWHERE, kind: 'migrate' },    PRIMARY,         'moved 8 B'],
+  ['importing, a channel, ASKING',             { ...CHANNEL, slot: 8, asking: true }, IMPORTING,      'serve'],
+  ['importing a slot that this node owns',     READ,                                 IMPORTING,       'serve'],
+  // ── this node is a replica of A ──────────────────────────────────────────
   ['replica',                                  READ,                                 REPLICA,         'moved 7 A'],
   ['replica after READONLY',                   readonly(READ),                       REPLICA,         'serve'],
   ['replica after READONLY, a write',          readonly(WRITE),                      REPLICA,         'moved 7 A'],
   ['replica after READONLY, EXEC with write',  readonly(EXEC_WITH_WRITE),            REPLICA,         'moved 7 A'],
-  ["replica after READONLY, another's slot",   readonly(ELSEWHERE),                  REPLICA,         'moved 8 B'],
+  ['replica after READONLY, a slot of B',      readonly(ELSEWHERE),                  REPLICA,         'moved 8 B'],
   ['replica, a shard channel',                 CHANNEL,                              REPLICA,         'serve'],
-  ["replica, another's shard channel",         { ...CHANNEL, slot: 8 },              REPLICA,         'moved 8 B'],
+  ['replica, a shard channel of B',            { ...CHANNEL, slot: 8 },              REPLICA,         'moved 8 B'],
   ['primary after READONLY',                   readonly(ELSEWHERE),                  PRIMARY,         'moved 8 B'],
 ];
 
@@ -123,7 +123,7 @@ function readonly(request: KeyedRequest): KeyedRequest {
   return { ...request, readsFromReplicas: true };
 }
 
-test.each(CASES)('%s', (_, request, view, expected) => {
+test.each(CASES)('decideRedirect: %s', (_, request, view, expected) => {
   const verdict = decideRedirect(request, view);
   const words: (string | number)[] = [verdict.serve ? 'serve' : verdict.why];
   if (!verdict.serve && (verdict.why === 'moved' || verdict.why === 'ask')) words.push(verdict.slot, verdict.to);
@@ -134,20 +134,20 @@ test.each(CASES)('%s', (_, request, view, expected) => {
 
 // biome-ignore format: a table
 test.each<[string, number, boolean, SlotView<string>, string]>([
-  ['mine',                               7, false, PRIMARY,   'serve'],
-  ["another's",                          8, false, PRIMARY,   'moved'],
-  ['being imported',                     8, false, IMPORTING, 'serve'],
-  ["nobody's",                           9, false, PRIMARY,   'slot-unbound'],
-  ["nobody's, being imported",           9, false, IMPORTING, 'serve'],
+  ['own slot',                           7, false, PRIMARY,   'serve'],
+  ['a slot of B',                        8, false, PRIMARY,   'moved'],
+  ['importing slot',                     8, false, IMPORTING, 'serve'],
+  ['unassigned slot',                    9, false, PRIMARY,   'slot-unbound'],
+  ['unassigned slot, importing',         9, false, IMPORTING, 'serve'],
   ['down, although reads are allowed',   7, true,  READS_WHEN_DOWN, 'cluster-down'],
-  ["my primary's, reads only",           7, true,  REPLICA,   'serve'],
-  ["my primary's, may write",            7, false, REPLICA,   'moved'],
-])('a client that waits for a slot: %s', (_, slot, canReadHere, view, expected) => {
+  ['replica, read-only client',          7, true,  REPLICA,   'serve'],
+  ['replica, client may write',          7, false, REPLICA,   'moved'],
+])('decideBlockedRedirect: %s', (_, slot, canReadHere, view, expected) => {
   const verdict = decideBlockedRedirect(slot, canReadHere, view);
   expect(verdict.serve ? 'serve' : verdict.why).toBe(expected);
 });
 
-describe('the reply', () => {
+describe('describeRedirect', () => {
   const endpointOf = (owner: string): Endpoint => ({ host: owner === 'B' ? '10.0.0.2' : '', port: 7002 });
 
   // biome-ignore format: a table

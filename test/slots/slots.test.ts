@@ -1,4 +1,4 @@
-/** Slots of keys, sets of slots, their owners and their moves. */
+/** Key slots, slot bitmaps, slot ownership and migration state. */
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
@@ -14,8 +14,8 @@ import { tries } from '../support/tries.js';
 const bytes = (text: string): Buffer => Buffer.from(text, 'latin1');
 const slotOf = (text: string): number => keySlot(bytes(text), 0, text.length);
 
-describe('key → slot', () => {
-  test('the check value of CRC16/XMODEM', () => {
+describe('keySlot', () => {
+  test('crc16 gives the check value of CRC16/XMODEM', () => {
     expect(crc16(bytes('123456789'), 0, 9)).toBe(0x31c3);
     expect(crc16(bytes('xx123456789yy'), 2, 9)).toBe(0x31c3);
   });
@@ -36,15 +36,15 @@ describe('key → slot', () => {
     ['foo}bar{baz}',   4813],
     ['{}',             15257],
     ['\xff\x00\xfe',   434],
-  ])('%j', (key, slot) => expect(slotOf(key)).toBe(slot));
+  ])('the slot of %j matches CLUSTER KEYSLOT', (key, slot) => expect(slotOf(key)).toBe(slot));
 
-  test('a tag is looked for inside the key alone, wherever it lies', () => {
+  test('braces outside the key are not treated as a hash tag', () => {
     const around = bytes('{a}foo{b}');
     expect(keySlot(around, 3, 3)).toBe(slotOf('foo'));
     expect(keySlot(around, 2, 6)).toBe(slotOf('}foo{b'));
   });
 
-  test('keys with the same tag share a slot', () => {
+  test('keys with the same hash tag share a slot', () => {
     const tag = fc.string({ minLength: 1 }).filter((text) => !/[{}]/.test(text));
     fc.assert(
       fc.property(tag, fc.string(), (name, rest) => slotOf(`{${name}}${rest}`) === slotOf(name)),
@@ -53,10 +53,10 @@ describe('key → slot', () => {
   });
 });
 
-describe('sets', () => {
+describe('slot bitmaps', () => {
   const slots = fc.uniqueArray(fc.integer({ min: 0, max: slotSet.SLOT_COUNT - 1 }), { maxLength: 300 });
 
-  test('bitmap, slots and ranges say the same', () => {
+  test('slotsIn, countSlots and rangesIn agree with the input slots', () => {
     fc.assert(
       fc.property(slots, (members) => {
         const sorted = [...members].sort((a, b) => a - b);
@@ -78,7 +78,7 @@ describe('sets', () => {
     [[5],                       '5'],
     [[0, 1, 2],                 '0-2'],
     [[7, 8, 10, 16383, 16382],  '7-8 10 16382-16383'],
-  ])('%j is written %j', (members, text) => {
+  ])('%j is formatted as %j', (members, text) => {
     expect(slotSet.formatRanges(slotSet.rangesIn(slotSet.bitmapOf(members)))).toBe(text);
   });
 
@@ -87,7 +87,7 @@ describe('sets', () => {
   });
 });
 
-test('owners: the three forms agree with a plain Map, whatever happens', () => {
+test('SlotMap behaves like a Map under random assignments', () => {
   const change = fc.tuple(fc.integer({ min: 0, max: 40 }), fc.constantFrom('me', 'b', 'c', null));
   fc.assert(
     fc.property(fc.array(change, { maxLength: 200 }), (changes) => {
@@ -113,7 +113,7 @@ test('owners: the three forms agree with a plain Map, whatever happens', () => {
   );
 });
 
-test('owners move as a whole, and change their names', () => {
+test('SlotMap moves all slots of an owner and renames owners', () => {
   const map = new SlotMap('me');
   map.assignFree({ from: 0, to: 9 }, 'me');
   map.assignFree({ from: 10, to: 19 }, 'b');
@@ -129,7 +129,7 @@ test('owners move as a whole, and change their names', () => {
   expect(() => map.assign(slotSet.SLOT_COUNT, 'b')).toThrow();
 });
 
-test('moves: each half is set and ends on its own', () => {
+test('SlotMoves tracks the migrating and importing states independently', () => {
   const moves = new SlotMoves();
   moves.migrate(9, 'b');
   moves.migrate(7, 'c');
@@ -158,7 +158,7 @@ test.each<[string[], number, number | 'none', boolean]>([
   [['foo', 'bar'],            12182,            5061,   true],
   [['foo', 'foo', 'bar'],     12182,            5061,   true],
   [['foo', 'bar', 'zap'],     12182,            5061,   true],
-])('the keys %j together', (keys, slot, otherSlot, severalKeys) => {
+])('KeyTally summarises the keys %j', (keys, slot, otherSlot, severalKeys) => {
   const tally = new KeyTally();
   tally.add(bytes('left over'), 0, 9);
   tally.reset();
@@ -166,7 +166,7 @@ test.each<[string[], number, number | 'none', boolean]>([
   expect(tally).toMatchObject({ slot, otherSlot: otherSlot === 'none' ? -1 : otherSlot, severalKeys });
 });
 
-test('how clients reach a node', () => {
+test('preferredHost and clientPort choose the endpoint for a client', () => {
   const node = { address: { ip: '10.0.0.1', port: 7000, plainPort: 0 }, hostname: 'one' };
   const secure = { address: { ip: '10.0.0.1', port: 7000, plainPort: 6000 }, hostname: '' };
   expect(preferredHost(node, 'ip')).toBe('10.0.0.1');
@@ -178,7 +178,7 @@ test('how clients reach a node', () => {
   ]);
 });
 
-test('a range that is assigned in one go is the same as slot by slot, wherever in a byte it begins and ends', () => {
+test('assignFree equals assigning slot by slot, for any byte alignment', () => {
   const factsOf = (map: SlotMap) => ({
     counts: [map.assignedCount, map.countOf('me')],
     ranges: map.rangesOf('me'),

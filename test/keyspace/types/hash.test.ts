@@ -1,4 +1,4 @@
-/** Hashes against a Map: random fields, values from nothing to long ones, in both forms and across the change. */
+/** Model test of hashes against a Map, in both encodings and across the conversion. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Slice } from '../../../src/base/slice.js';
@@ -39,12 +39,12 @@ const step = fc.oneof(
 );
 
 describe.each([
-  ['small', 1000, 1000, HASH_PACK],
-  ['big', 0, 0, HASH_TABLE],
-  ['growing by count', 8, 1000, null],
-  ['growing by length', 1000, 64, null],
+  ['a listpack', 1000, 1000, HASH_PACK],
+  ['a table', 0, 0, HASH_TABLE],
+  ['converted by field count', 8, 1000, null],
+  ['converted by value length', 1000, 64, null],
 ])('a hash that is %s', (_, entries, length, kind) => {
-  test('agrees with a Map', () => {
+  test('behaves like a Map', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 120 }), (steps) => {
         const w = sim();
@@ -74,7 +74,7 @@ describe.each([
   });
 });
 
-test('it grows where redis says so', () => {
+test('a hash is converted to a table above 512 fields or 64-byte values', () => {
   const w = sim();
   for (let n = 0; n < 512; n++) w.hash.set(w.e, slice(`f${n}`), slice('v'.repeat(64)));
   expect(kindOf(w.arena, w.e)).toBe(HASH_PACK);
@@ -87,7 +87,7 @@ test('it grows where redis says so', () => {
   expect(kindOf(long.arena, long.e)).toBe(HASH_TABLE);
 });
 
-test('long fields, and values around the 24 bits of the short form', () => {
+test('fields around 255 bytes and values around 16 MiB are stored intact', () => {
   const w = sim();
   const out = new Slice();
   const names = ['k'.repeat(254), 'k'.repeat(255), 'k'.repeat(256), 'k'.repeat(70_000)];
@@ -106,9 +106,9 @@ test('long fields, and values around the 24 bits of the short form', () => {
 });
 
 test.each([
-  [20, 'small'],
-  [3000, 'big'],
-])('walks, scans and samples of %d fields (%s)', (n) => {
+  [20, 'listpack'],
+  [3000, 'table'],
+])('scan returns all of %d fields and sample returns distinct ones (%s)', (n) => {
   const w = sim(7);
   const names = Array.from({ length: n }, (_, i) => `field ${i}`);
   for (const name of names) w.hash.set(w.e, slice(name), slice(name));
@@ -131,7 +131,7 @@ test.each([
   }
 });
 
-test.each([[12], [600]])('random fields of %d are evenly drawn (seed 5)', (n) => {
+test.each([[12], [600]])('random picks uniformly among %d fields (seed 5)', (n) => {
   const w = sim(5);
   for (let i = 0; i < n; i++) w.hash.set(w.e, slice(`f${i}`), slice('x'));
   if (n === 12) expect(kindOf(w.arena, w.e)).toBe(HASH_PACK);
@@ -142,12 +142,12 @@ test.each([[12], [600]])('random fields of %d are evenly drawn (seed 5)', (n) =>
     drawn.set(cursor.field.toString(), (drawn.get(cursor.field.toString()) ?? 0) + 1);
   }
   expect(drawn.size).toBe(n);
-  // Expected are 200 with a deviation of 14.
+  // The expected count is 200, with a standard deviation of 14.
   expect(Math.max(...drawn.values())).toBeLessThan(260);
   expect(Math.min(...drawn.values())).toBeGreaterThan(140);
 });
 
-test('nothing is left behind', () => {
+test('freeing a hash releases all of its memory', () => {
   const w = sim();
   const before = w.arena.used;
   for (const entries of [1000, 2]) {

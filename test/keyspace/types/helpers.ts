@@ -1,4 +1,4 @@
-/** What the tests of the types share: an arena with one collection entry in it, and slices. */
+/** Helpers for the tests of the value types. */
 import { viewOf } from '../../../src/base/bytes.js';
 import { type Arguments, Slice } from '../../../src/base/slice.js';
 import { Arena } from '../../../src/keyspace/arena.js';
@@ -11,7 +11,7 @@ import { TypeValues } from '../../../src/keyspace/types/values.js';
 import { KIND_SHIFT, RECORD_BYTES } from '../../../src/keyspace/entry.js';
 import { seeded } from '../../golden/chance.mjs';
 
-/** An entry without table: a key of `keyLength` bytes and a record of zeros, as the keyspace makes it. */
+/** Allocates an unlinked entry with a key of `keyLength` bytes and a zeroed record, as Database does. */
 export function newEntry(arena: Arena, kind: number, keyLength = 3): number {
   const start = 16 + ((keyLength + 7) & ~7);
   const e = arena.alloc(start + (RECORD_BYTES[kind] ?? 0));
@@ -27,7 +27,7 @@ export function slice(text: string | Uint8Array): Slice {
   return Slice.of(text);
 }
 
-/** All types over one arena. */
+/** Creates an arena and the value types on top of it. */
 export function newParts(seed = 1): {
   arena: Arena;
   values: TypeValues;
@@ -35,17 +35,17 @@ export function newParts(seed = 1): {
   chance: () => number;
 } {
   const arena = new Arena();
-  arena.alloc(8); // what is left of an arena is compared: let its first page be there
+  arena.alloc(8); // allocate the first page now, because tests compare memory usage
   const values = new TypeValues(arena, new TableOps(arena), new KeyHasher(seed, ~seed));
   return { arena, values, limits: values.limits, chance: seeded(seed) };
 }
 
-/** Frees what an entry holds beside itself, as the keyspace does. */
+/** Frees the value of an entry, but not the entry itself. */
 export function freeValue(arena: Arena, values: TypeValues, e: number): void {
   values.free(kindOf(arena, e), recordOf(arena, e));
 }
 
-/** Collects what is given to a sink, as latin1 text. */
+/** A sink that collects elements as Latin-1 strings. */
 export class Collected {
   readonly all: string[] = [];
   bulk(u8: Uint8Array, _view: DataView, off: number, len: number): void {
@@ -53,7 +53,7 @@ export class Collected {
   }
 }
 
-/** A request whose arguments are these texts. */
+/** Builds a request with these arguments. */
 export function request(...words: string[]): Arguments {
   const buf = Buffer.from(words.join(''), 'latin1');
   const len = Int32Array.from(words, (word) => word.length);
@@ -63,7 +63,7 @@ export function request(...words: string[]): Arguments {
 
 const WORD = 0xffffffffn;
 
-/** Ids of streams as numbers of 128 bits. */
+/** Converts a 128-bit number to a stream ID. */
 export function idOf(n: bigint): StreamId {
   return new StreamId().set(Number(n >> 96n), Number((n >> 64n) & WORD), Number((n >> 32n) & WORD), Number(n & WORD));
 }

@@ -1,4 +1,4 @@
-/** Lists against a plain array: random operations of every kind, for each way to limit a node. */
+/** Model test of lists against an array, for each kind of node size limit. */
 import { describe, expect, test } from 'vitest';
 import { Slice } from '../../../src/base/slice.js';
 import type { Arena } from '../../../src/keyspace/arena.js';
@@ -34,7 +34,7 @@ function contents({ list, e }: World): string[] {
   return out.all;
 }
 
-/** The chain as a whole: links both ways, counts, and the limits of each node. */
+/** Checks the links in both directions, the counts and the size limit of each node. */
 function checkChain({ list, e, arena, limits }: World): void {
   const r = recordOf(arena, e);
   const { nodes } = list.lists;
@@ -165,7 +165,7 @@ const STEPS: Step[] = [
 ];
 
 describe.each([-1, -2, -5, 1, 3, 128])('list-max-listpack-size %d', (fill) => {
-  test.each(seeds(2))('random operations agree with an array (seed %d)', (seed) => {
+  test.each(seeds(2))('random operations give the same results as an array (seed %d)', (seed) => {
     const w = sim(fill);
     const chance = seeded(seed * 100 + fill);
     const empty = w.arena.used;
@@ -183,7 +183,7 @@ describe.each([-1, -2, -5, 1, 3, 128])('list-max-listpack-size %d', (fill) => {
   });
 });
 
-test('elements of megabytes stand in nodes of their own', () => {
+test('multi-megabyte elements get their own nodes', () => {
   const w = sim(-2);
   const big = 'y'.repeat(5 * 1024 * 1024);
   for (const value of ['a', big, 'b', big + big]) {
@@ -200,16 +200,16 @@ test('elements of megabytes stand in nodes of their own', () => {
   expect(contents(w).map((text) => text.length)).toEqual([1, big.length * 2]);
 });
 
-test('a node is full where redis says so', () => {
+test('a node is full at the same size as in Redis', () => {
   const w = sim(-1);
   for (let n = 0; n < 100; n++) w.list.push(w.e, RIGHT, slice('x'.repeat(100)));
   const { nodes } = w.list.lists;
   const first = nodes.end(recordOf(w.arena, w.e), LEFT);
-  // Entries of 103 bytes. The 39th is let in at 38 × 103 = 3,914 (+ 7 + 100 + 8 ≤ 4,096), the 40th at 4,017 is not.
+  // Each entry takes 103 bytes. The 39th fits after 38 × 103 = 3,914 (+ 7 + 100 + 8 ≤ 4,096); the 40th does not.
   expect(nodes.count(first)).toBe(39);
 });
 
-test('a queue that is pushed and popped stays small', () => {
+test('a list used as a queue does not grow in memory', () => {
   const w = sim(-2);
   for (let n = 0; n < 10; n++) w.list.push(w.e, RIGHT, slice('job'));
   for (let n = 0; n < 10_000; n++) {
@@ -220,7 +220,7 @@ test('a queue that is pushed and popped stays small', () => {
   expect(w.list.memory(recordOf(w.arena, w.e))).toBeLessThan(1024);
 });
 
-test('a list that loses most of its elements gives their memory back', () => {
+test('removing most elements of a list frees their memory', () => {
   const w = sim(-2);
   for (let n = 0; n < 20_000; n++) w.list.push(w.e, RIGHT, slice(n % 20 === 0 ? `stays ${n}` : 'goes'));
   const before = w.list.memory(recordOf(w.arena, w.e));
@@ -229,7 +229,7 @@ test('a list that loses most of its elements gives their memory back', () => {
   checkChain(w);
 });
 
-test('a cursor walks both ways and a copy is equal', () => {
+test('a cursor iterates backwards, and a copy has the same elements', () => {
   const w = sim(2);
   for (const value of ['a', '1', 'b', '2', 'c']) w.list.push(w.e, RIGHT, slice(value));
   const cursor = new ListCursor();
@@ -246,7 +246,7 @@ test('a cursor walks both ways and a copy is equal', () => {
   expect(contents({ ...w, e: other })).toEqual(['a', '1', 'b', '2', 'c']);
 });
 
-test('a copy has the nodes of the list, however that has come to them', () => {
+test('a copy has the same node sizes as the original and is independent of it', () => {
   const w = sim(4);
   for (let n = 0; n < 40; n++) w.list.push(w.e, n % 3 === 0 ? LEFT : RIGHT, slice(`element ${n}`));
   w.list.trim(w.e, 3, 3);

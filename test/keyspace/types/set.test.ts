@@ -1,4 +1,4 @@
-/** Sets against JavaScript's: integers of all widths, texts, and the change from one form to the other. */
+/** Model test of sets against a JavaScript Set, with integers of all widths, strings and the conversion to a table. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Slice } from '../../../src/base/slice.js';
@@ -40,9 +40,9 @@ const member = fc.oneof(
 
 describe.each([
   ['integers', integer, SET_INTSET],
-  ['anything', member, null],
+  ['integers and strings', member, null],
 ])('a set of %s', (_, values, kind) => {
-  test('agrees with a Set', () => {
+  test('behaves like a Set', () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(fc.constantFrom('add', 'add', 'delete'), values), { maxLength: 150 }), (steps) => {
         const w = sim();
@@ -76,14 +76,14 @@ test.each([
   [['1', '-2147483648'],           4, 16],
   [['1', '2147483648', '-7'],      8, 32],
   [['1', '-2147483649'],           8, 24],
-])('integers %j are %d bytes wide, %d in all', (values, width, size) => {
+])('the intset %j has width %d and size %d', (values, width, size) => {
   const w = sim();
   for (const text of values) w.set.add(w.e, slice(text));
   expect(w.intsets.width(recordOf(w.arena, w.e))).toBe(width);
   expect(w.intsets.size(recordOf(w.arena, w.e))).toBe(size);
 });
 
-test('it grows where redis says so', () => {
+test('an intset is converted to a table above 512 members and is not converted back', () => {
   const w = sim();
   for (let n = 0; n < 512; n++) w.set.add(w.e, slice(String(n)));
   expect(kindOf(w.arena, w.e)).toBe(SET_INTSET);
@@ -99,15 +99,15 @@ test('it grows where redis says so', () => {
 describe.each([
   ['intset', 100, ''],
   ['table', 100, 'member '],
-  ['big table', 5000, 'member '],
-])('chance and scans: %s', (_, n, prefix) => {
+  ['large table', 5000, 'member '],
+])('scans and random members: %s', (_, n, prefix) => {
   const filled = (): World => {
     const w = sim(9);
     for (let k = 0; k < n; k++) w.set.add(w.e, slice(prefix + k));
     return w;
   };
 
-  test('SSCAN finds all', () => {
+  test('SSCAN returns all members', () => {
     const w = filled();
     const out = new Collected();
     let cursor = 0;
@@ -116,7 +116,7 @@ describe.each([
     expect(new Set(out.all).size).toBe(n);
   });
 
-  test('SSCAN misses none that stays while others go', () => {
+  test('SSCAN returns every remaining member while others are deleted', () => {
     const w = filled();
     const out = new Collected();
     let cursor = 0;
@@ -129,7 +129,7 @@ describe.each([
     for (let stay = 0; stay < n; stay += 10) expect(seen.has(prefix + stay)).toBe(true);
   });
 
-  test('samples are distinct members', () => {
+  test('sample returns distinct members', () => {
     const w = filled();
     for (const size of [0, 1, 10, n - 1, n]) {
       const out = new Collected();
@@ -140,7 +140,7 @@ describe.each([
     }
   });
 
-  test('popping takes all, each once', () => {
+  test('pop returns each member exactly once', () => {
     const w = filled();
     const out = new Collected();
     const look = new Slice();
@@ -154,7 +154,7 @@ describe.each([
   });
 });
 
-test('nothing is left behind', () => {
+test('freeing a set releases all of its memory', () => {
   const w = sim();
   const before = w.arena.used;
   for (const prefix of ['', 'm']) {

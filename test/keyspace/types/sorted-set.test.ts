@@ -1,4 +1,4 @@
-/** Sorted sets against a sorted array: scores with many ties, infinities, both forms, and ranges of all kinds. */
+/** Model test of sorted sets against a sorted array, with equal and infinite scores, in both encodings. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Slice } from '../../../src/base/slice.js';
@@ -38,7 +38,7 @@ class Scored {
   }
 }
 
-/** Everything that can be asked, of a model in order. */
+/** Compares iteration, ranks and range counts with the model. */
 function checkAll(w: World, model: Map<string, number>, bounds: number[], texts: string[]): void {
   const { zset, e } = w;
   const order = [...model].sort(inOrder);
@@ -73,11 +73,11 @@ const step = fc.oneof(
 );
 
 describe.each([
-  ['small', 10_000, ZSET_PACK],
-  ['growing', 40, null],
+  ['a listpack', 10_000, ZSET_PACK],
+  ['converted midway', 40, null],
   ['a tree', 0, ZSET_TREE],
 ])('a sorted set that is %s', (_, entries, kind) => {
-  test('agrees with an array', () => {
+  test('behaves like a sorted array', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
         const w = sim();
@@ -115,7 +115,7 @@ describe.each([
     );
   });
 
-  test('orders by bytes where scores are equal', () => {
+  test('sorts members with equal scores by their bytes', () => {
     fc.assert(
       fc.property(fc.uniqueArray(fc.string({ unit: 'binary-ascii', maxLength: 9 }), { maxLength: 120 }), (names) => {
         const w = sim();
@@ -128,7 +128,7 @@ describe.each([
   });
 });
 
-test.each(seeds(2))('a tree of thousands stays right while it grows and shrinks (seed %d)', (seed) => {
+test.each(seeds(2))('a large tree matches the model while it grows and shrinks (seed %d)', (seed) => {
   const w = sim(seed);
   const { zset, e, chance } = w;
   const model = new Map<string, number>();
@@ -154,7 +154,7 @@ test.each(seeds(2))('a tree of thousands stays right while it grows and shrinks 
       }
     }
     checkAll(w, model, [0, 3.25, 3.3, 12.5], []);
-    // No more than a quarter of what nodes hold is in use, at the worst, plus a path of near-empty ones.
+    // Allow for sparsely filled nodes, plus one path of nearly empty ones.
     const r = recordOf(w.arena, e);
     expect(w.tree.memory(r)).toBeLessThan((model.size / 10 + 10) * 1024);
   }
@@ -164,7 +164,7 @@ test.each(seeds(2))('a tree of thousands stays right while it grows and shrinks 
   expect(w.arena.used).toBe(empty);
 });
 
-test('ascending and descending scores fill the nodes', () => {
+test('ascending inserts leave the leaves full, and descending inserts half full', () => {
   for (const sign of [1, -1]) {
     const w = sim();
     for (let n = 0; n < 5000; n++) w.zset.put(w.e, slice(`m${n}`), sign * n);
@@ -174,7 +174,7 @@ test('ascending and descending scores fill the nodes', () => {
   }
 });
 
-test('members of all lengths around the short form', () => {
+test('members with lengths around the 255-byte limit of the short header sort correctly', () => {
   const w = sim();
   const model = new Map<string, number>();
   for (const n of [0, 1, 3, 4, 5, 63, 64, 65, 253, 254, 255, 256, 257, 70_000]) {
@@ -187,7 +187,7 @@ test('members of all lengths around the short form', () => {
   checkAll(w, model, [1], ['k'.repeat(254), 'k'.repeat(255), 'kkl', 'k'.repeat(70_001)]);
 });
 
-test('it grows where redis says so', () => {
+test('a sorted set is converted to a tree above 128 members', () => {
   const w = sim();
   for (let n = 0; n < 128; n++) w.zset.put(w.e, slice('m'.repeat(61) + n), n);
   expect(kindOf(w.arena, w.e)).toBe(ZSET_PACK);
@@ -197,7 +197,7 @@ test('it grows where redis says so', () => {
   expect(kindOf(w.arena, w.e)).toBe(ZSET_TREE);
 });
 
-test('minus nought is kept by trees and lost by packs, as in redis', () => {
+test('a score of -0 is kept in a tree and becomes 0 in a listpack, as in Redis', () => {
   for (const entries of [0, 128]) {
     const w = sim();
     w.limits.zsetMaxListpackEntries = entries;
@@ -210,7 +210,7 @@ test('minus nought is kept by trees and lost by packs, as in redis', () => {
 test.each([
   [100, 128],
   [2000, 128],
-])('samples and scans of %d members', (n, entries) => {
+])('sample, scan and random return valid members of a set of %d', (n, entries) => {
   const w = sim(3);
   w.limits.zsetMaxListpackEntries = entries;
   for (let k = 0; k < n; k++) w.zset.put(w.e, slice(`m${k}`), k % 10);
@@ -230,8 +230,8 @@ test.each([
   expect(w.zset.score(w.e, one.member)).toBe(one.score);
 });
 
-describe('built from the highest member down', () => {
-  /** Adds members as a file has them, which need not be in order. */
+describe('ScoreTreeLoader', () => {
+  /** Loads members in the given order, which need not be sorted. */
   function built(pairs: readonly Pair[]): World {
     const parts = sim();
     const w = { ...parts, e: newEntry(parts.arena, ZSET_TREE) };
@@ -244,7 +244,7 @@ describe('built from the highest member down', () => {
     return w;
   }
 
-  test('it is the one that is put together one by one, whatever the order', () => {
+  test('builds a correct tree even if some members are out of order', () => {
     const pairs = fc.uniqueArray(fc.tuple(member, score), { selector: ([name]) => name, minLength: 1, maxLength: 400 });
     fc.assert(
       fc.property(pairs, fc.array(fc.nat(400), { maxLength: 5 }), (some, strays) => {
@@ -259,7 +259,7 @@ describe('built from the highest member down', () => {
     );
   });
 
-  test('leaves are full, and there are several levels of them', () => {
+  test('fills the leaves of a multi-level tree', () => {
     const w = built(Array.from({ length: 20_000 }, (_, i) => [`m${i}`, -i]));
     expect(w.tree.memory(recordOf(w.arena, w.e))).toBeLessThan((20_000 / 84) * 1024 * 1.1);
     expect(contents(w, RIGHT)[0]).toEqual(['m19999', -19_999]);

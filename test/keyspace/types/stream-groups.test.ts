@@ -1,4 +1,4 @@
-/** Groups, consumers and pending entries of a stream against Maps: few and many, names of all lengths. */
+/** Model test of consumer groups, consumers and pending entries against Maps. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Slice } from '../../../src/base/slice.js';
@@ -37,7 +37,7 @@ function nameOf({ groups }: World, g: number): string {
   return name.toString();
 }
 
-/** The pending entries of a group or of a consumer, from an id on. */
+/** The pending entries of a group or consumer with an ID >= `from`. */
 function pendingFrom(w: World, gOrC: number, from: bigint): [bigint, Pending][] {
   const { groups } = w;
   const all: [bigint, Pending][] = [];
@@ -148,7 +148,7 @@ function apply(w: World, model: Groups, each: Step): void {
   }
 }
 
-test('groups agree with Maps, also copied, handed over and freed in slices', () => {
+test('consumer groups match the model, also when copied or moved, and are freed without leaks', () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), fc.bigInt({ min: 0n, max: 1n << 71n }), (steps, from) => {
       const w = sim();

@@ -1,4 +1,4 @@
-/** Ids of streams: their texts as Redis reads them, their neighbours, their order. */
+/** Parsing, formatting, incrementing and comparing stream IDs. */
 import { expect, test } from 'vitest';
 import { Slice } from '../../../src/base/slice.js';
 import { StreamId } from '../../../src/keyspace/types/stream-id.js';
@@ -6,7 +6,7 @@ import { idOf, numberOf, slice } from './helpers.js';
 
 const MAX = '18446744073709551615';
 
-/** Asked of redis-server: XADD with an id, then XRANGE. */
+/** The expected values are from redis-server: XADD with the ID, then XRANGE. */
 test.each<[text: string, first: string | null]>([
   ['5', '5-0'],
   ['5-7', '5-7'],
@@ -33,21 +33,21 @@ test.each<[text: string, first: string | null]>([
   ['5-6\0-7', '5-6'],
   [`5-${'0'.repeat(124)}7`, '5-7'],
   [`5-${'0'.repeat(125)}7`, null],
-])('reads %j', (text, wanted) => {
+])('parses or rejects %j as Redis does', (text, wanted) => {
   const id = new StreamId();
   const { u8, off, len } = slice(text);
   expect(id.parse(u8, off, len, 'first') ? String(id) : null).toBe(wanted);
   if (wanted !== null) expect(id.text(new Slice()).toString()).toBe(wanted);
 });
 
-test('a time alone means its first or its last id', () => {
+test('an ID without a sequence number can mean the last ID of that millisecond', () => {
   const { u8, off, len } = slice('12');
   const id = new StreamId();
   expect(id.parse(u8, off, len, 'last')).toBe(true);
   expect(String(id)).toBe(`12-${MAX}`);
 });
 
-test('neighbours and order, across all borders of words', () => {
+test('increment, decrement and compare work across 32-bit word boundaries', () => {
   const edges = [0n, 1n << 32n, 1n << 64n, 1n << 96n, (1n << 97n) + (1n << 64n), (1n << 128n) - 1n];
   for (const n of edges) {
     const id = idOf(n);

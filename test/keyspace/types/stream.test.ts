@@ -1,4 +1,4 @@
-/** Streams against a sorted array: ids of all sizes, both ways, deleting and trimming, nodes of a few entries. */
+/** Model test of streams against a sorted array: small and large IDs, both directions, deletion and trimming. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Slice } from '../../../src/base/slice.js';
@@ -84,11 +84,11 @@ const step = fc.oneof(
 );
 
 describe.each([
-  ['as Redis has them', 4096, 100],
+  ['of the default size', 4096, 100],
   ['of three entries', 4096, 3],
   ['of a few bytes', 60, 0],
 ])('a stream with nodes %s', (_, bytes, entries) => {
-  test('agrees with an array', () => {
+  test('behaves like an array', () => {
     fc.assert(
       fc.property(fc.array(step, { minLength: 1, maxLength: 60 }), (steps) => {
         const w = sim();
@@ -126,7 +126,7 @@ describe.each([
   });
 });
 
-test.each([1, 2, 3])('thousands of nodes are trimmed, few or many at a time (seed %i)', (seed) => {
+test.each([1, 2, 3])('trimming by length or ID removes the right nodes of a long stream (seed %i)', (seed) => {
   const w = sim(seed);
   const { arena, chance, e, limits, streams } = w;
   const before = arena.used;

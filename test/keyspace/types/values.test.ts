@@ -1,4 +1,4 @@
-/** All types behind one door: what goes by kind and record. */
+/** The operations of TypeValues, which dispatch on the kind of a value. */
 import { expect, test } from 'vitest';
 import { Arena } from '../../../src/keyspace/arena.js';
 import { HASH_PACK, type Kind, KINDS, LIST, SET_INTSET, ZSET_PACK } from '../../../src/keyspace/entry.js';

@@ -1,4 +1,4 @@
-/** Listpack entries: golden bytes from 7.0.15's listpack.c rules, and a round trip over all sizes. */
+/** Listpack entries: golden bytes derived from listpack.c of Redis 7.0.15, and round trips at each size boundary. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { viewOf } from '../../../../src/base/bytes.js';
@@ -64,7 +64,7 @@ test.each([
 
 test.each([
   0, 1, 63, 64, 125, 126, 127, 128, 4095, 4096, 16376, 16377, 16378, 16379, 2097144, 2097145, 2097146, 2097147,
-])('a text of %d bytes is walked over from both ends', (length) => {
+])('a string entry of %d bytes can be skipped in both directions and read back', (length) => {
   const text = Buffer.alloc(length, 'x');
   const entry = encode(text);
   const buf = Buffer.concat([Buffer.from('0001', 'hex'), entry, Buffer.from('7f01', 'hex')]);
@@ -88,7 +88,7 @@ test.each([
   [2_097_151, 4],
   [268_435_454, 4],
   [268_435_455, 5],
-])('the backlen of %d bytes takes %d', (n, bytes) => expect(backlenBytes(n)).toBe(bytes));
+])('the backlen for %d bytes takes %d bytes', (n, bytes) => expect(backlenBytes(n)).toBe(bytes));
 
 const value = fc.oneof(
   fc.bigInt({ min: -(2n ** 64n), max: 2n ** 64n }).map(String),
@@ -96,8 +96,8 @@ const value = fc.oneof(
   fc.string({ maxLength: 300 }),
 );
 
-describe('a whole listpack', () => {
-  test('values come back, are found, and the frame is checked', () => {
+describe('a complete listpack', () => {
+  test('passes validation and returns its values in both directions', () => {
     fc.assert(
       fc.property(fc.array(value, { maxLength: 40 }), (values) => {
         const entries = values.map(encode);
@@ -124,7 +124,7 @@ describe('a whole listpack', () => {
     );
   });
 
-  test('damaged ones are refused, never overrun', () => {
+  test('is rejected without an out-of-bounds read if it is corrupt', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         const whole = Buffer.concat([Buffer.alloc(6), bytes, Buffer.from([255])]);

@@ -1,4 +1,4 @@
-/** Packs against an array of texts: every operation by place, and what a file or a client would see of them. */
+/** Model test of Listpacks against an array of strings. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { viewOf } from '../../../../src/base/bytes.js';
@@ -29,7 +29,7 @@ const step = fc.record({
   text,
 });
 
-test('random operations agree with an array', () => {
+test('random listpack operations give the same results as an array', () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 100 }), (steps) => {
       const { arena, values } = newParts();
@@ -63,7 +63,7 @@ test('random operations agree with an array', () => {
       }
       expect(contents(packs, r)).toEqual(model);
 
-      // As a whole listpack, out and in again.
+      // Serialize it as a complete listpack and load it again.
       const entries = new Slice();
       packs.entries(r, entries);
       const whole = Buffer.concat([Buffer.alloc(6), entries.copy(), Buffer.alloc(1)]);
