@@ -1,12 +1,12 @@
 /**
- * Runs a bundle of `dist/` in this very process, with the code cache that the build left beside it.
+ * Loads a bundle from `dist/` with the V8 code cache that the build stored next to it.
  *
- * CommonJS and without any module of npm: the loader of ES modules costs 5 ms at each start. A cache fits one V8 on one
- * kind of machine, whose name it carries: others compile the program as usual, and have not read it for nothing.
+ * This file is CommonJS and has no dependencies, because the ES module loader adds 5 ms to every start. A cache is
+ * valid for one V8 version and platform, which are part of its file name. Other versions therefore never read it and
+ * compile the bundle as usual.
  *
- * Where there is no bundle, it says in one line how to get it.
- *
- * A program is `main` of its bundle, called with the folder of the package; the rest is for `import 'sextet'`.
+ * `runBundle` calls the bundle's `main` with the package directory. `loadBundle` serves `import 'sextet'`. If the
+ * bundle is missing, both explain how to build it.
  */
 const { accessSync, constants, existsSync, readFileSync, writeFileSync } = require('node:fs');
 const { join } = require('node:path');
@@ -15,20 +15,20 @@ const vm = require('node:vm');
 const ROOT = join(__dirname, '..');
 
 function runBundle(name) {
-  const obstacle = obstacleTo(name);
-  if (obstacle === '') return evaluate(name).main?.(ROOT);
-  process.stderr.write(`${obstacle}\n`);
+  const problem = missingBundleMessage(name);
+  if (problem === '') return evaluate(name).main?.(ROOT);
+  process.stderr.write(`${problem}\n`);
   process.exitCode = 1;
 }
 
-/** @returns what the bundle exports */
+/** Returns the bundle's exports. */
 function loadBundle(name) {
-  const obstacle = obstacleTo(name);
-  if (obstacle !== '') throw new Error(obstacle);
+  const problem = missingBundleMessage(name);
+  if (problem !== '') throw new Error(problem);
   return evaluate(name);
 }
 
-function obstacleTo(name) {
+function missingBundleMessage(name) {
   const isBuilt = existsSync(join(ROOT, 'dist', `${name}.cjs`));
   return isBuilt ? '' : `sextet: dist/${name}.cjs is missing: ${howToBuild()}`;
 }
@@ -36,12 +36,12 @@ function obstacleTo(name) {
 function evaluate(name) {
   const path = join(ROOT, 'dist', `${name}.cjs`);
   const script = new vm.Script(readFileSync(path, 'latin1'), {
-    // The cache brings along the name under which it was made, so it is the same wherever the package lies.
+    // The cache records the script's file name, so the name must not depend on where the package is installed.
     filename: `sextet/dist/${name}.cjs`,
-    cachedData: readIfThere(join(ROOT, 'dist', cacheName(name))),
+    cachedData: readIfExists(join(ROOT, 'dist', cacheName(name))),
     importModuleDynamically: vm.constants?.USE_MAIN_CONTEXT_DEFAULT_LOADER,
   });
-  // The build asks for the cache at the end of a run: then it also holds the functions that the run compiled.
+  // The build writes the cache at exit, so that it includes the functions compiled during the warm-up.
   const cacheTo = process.env.SEXTET_WRITE_CODE_CACHE;
   if (cacheTo) process.on('exit', () => writeFileSync(cacheTo, script.createCachedData()));
   const bundle = { exports: {} };
@@ -55,23 +55,23 @@ function cacheName(name) {
 
 function howToBuild() {
   if (!existsSync(join(ROOT, 'scripts', 'build.mjs')))
-    return 'it is made while installing, so install sextet again without --ignore-scripts';
-  const hasTools = existsSync(join(ROOT, 'node_modules', 'esbuild'));
-  const command = hasTools ? 'npm run build' : 'npm ci --include=dev';
+    return 'it is built during installation, so reinstall sextet without --ignore-scripts';
+  const hasEsbuild = existsSync(join(ROOT, 'node_modules', 'esbuild'));
+  const command = hasEsbuild ? 'npm run build' : 'npm ci --include=dev';
   if (mayWrite(ROOT)) return `run "${command}" in ${ROOT}`;
-  return `nothing can be written in ${ROOT}, so make a copy of it, and run "${command}" there`;
+  return `${ROOT} is not writable, so copy it and run "${command}" in the copy`;
 }
 
-function mayWrite(folder) {
+function mayWrite(dir) {
   try {
-    accessSync(folder, constants.W_OK);
+    accessSync(dir, constants.W_OK);
     return true;
   } catch {
     return false;
   }
 }
 
-function readIfThere(path) {
+function readIfExists(path) {
   try {
     return readFileSync(path);
   } catch {

@@ -1,6 +1,3 @@
 #!/usr/bin/env node
-/**
- * One node: takes what redis-server takes.
- * The program itself is src/server/main.ts.
- */
+/** Runs one server, with the arguments of redis-server. The implementation is in src/server/main.ts. */
 require('./run-bundle.js').runBundle('server');

@@ -1,6 +1,3 @@
 #!/usr/bin/env node
-/**
- * The toolbox: `sextet up`, `sextet status`, `sextet rdb` and others, see `sextet --help`.
- * The program itself is src/cli/main.ts.
- */
+/** The `sextet` command-line tool. The implementation is in src/cli/main.ts. */
 require('./run-bundle.js').runBundle('cli');

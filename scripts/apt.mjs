@@ -1,18 +1,18 @@
 /**
- * What the proofs need from Debian: the stock redis binaries, tclsh, and the source package with the official suite.
+ * Installs the Debian packages that the conformance checks need: the Redis binaries, tclsh, and the source package with
+ * the official test suite. Building, unit-testing and running sextet need none of them.
  *
- * Nothing here is needed to build, test or run sextet. As root on Debian or Ubuntu what is missing is installed;
- * anywhere else the caller gets a text that says what to install. A proof that cannot run must fail, so a missing
- * package is thrown as `Missing`, never returned as "skip".
+ * As root on Debian or Ubuntu, missing packages are installed. Elsewhere the caller gets a `Missing` error that says
+ * what to install. A check that cannot run must fail, so nothing is ever skipped.
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 
-/** Something of the machine is not there and cannot be had from here. The message says what to do. */
+/** A prerequisite is missing and cannot be installed automatically. The message says what to do. */
 export class Missing extends Error {}
 
-/** The Debian package that brings each program. */
+/** The Debian package that provides each program. */
 const PACKAGE_OF = {
   'redis-server': 'redis-server',
   'redis-cli': 'redis-tools',
@@ -22,19 +22,19 @@ const PACKAGE_OF = {
   pip3: 'python3-pip',
 };
 
-/** An entry of our own beside the machine's: removing it undoes what we did. */
+/** The deb-src entries go into a separate file. Removing that file undoes the change. */
 const SOURCE_LISTS = '/etc/apt/sources.list.d';
 const OUR_SOURCE_LIST = join(SOURCE_LISTS, 'sextet-deb-src.sources');
 
 const APT_LIMIT_MS = 300_000;
 
-/** Makes sure that `programs` can be called, installing their packages where that is possible. */
+/** Ensures that `programs` are on the PATH, and installs their packages if possible. */
 export function needPrograms(...programs) {
   const missing = () => programs.filter((program) => pathOf(program) === null);
   need(missing, (program) => PACKAGE_OF[program] ?? program);
 }
 
-/** The same for what is no program: a file that a package brings. */
+/** Ensures that a file exists, and installs its package if possible. */
 export function needFile(path, packageName) {
   need(
     () => (existsSync(path) ? [] : [path]),
@@ -54,26 +54,26 @@ function need(findMissing, packageOf) {
   if (still.length > 0) throw new Missing(`not found even after installing ${packages.join(' ')}: ${still.join(', ')}`);
 }
 
-/** Unpacks the source package `name` into `folder` and returns the unpacked folder's name. */
-export function fetchSource(name, folder) {
+/** Unpacks the source package `name` into `dir` and returns the name of the unpacked directory. */
+export function fetchSource(name, dir) {
   needPrograms('dpkg-source');
-  mkdirSync(folder, { recursive: true });
+  mkdirSync(dir, { recursive: true });
   if (!sourceIsListed(name)) {
     if (!canInstall())
-      throw new Missing(`apt knows no source package ${name}: add a deb-src entry, then apt-get update`);
+      throw new Missing(`apt cannot find the source package ${name}. Add a deb-src entry and run apt-get update.`);
     writeFileSync(OUR_SOURCE_LIST, sourceEntries());
     apt('update', '-qq');
   }
-  run('apt-get', ['source', '-qq', name], folder);
-  const unpacked = readdirSync(folder, { withFileTypes: true }).find((e) => e.isDirectory() && e.name.startsWith(name));
-  if (!unpacked) throw new Missing(`apt-get source ${name} left no folder in ${folder}`);
+  run('apt-get', ['source', '-qq', name], dir);
+  const unpacked = readdirSync(dir, { withFileTypes: true }).find((e) => e.isDirectory() && e.name.startsWith(name));
+  if (!unpacked) throw new Missing(`apt-get source ${name} created no directory in ${dir}`);
   return unpacked.name;
 }
 
-/** The full path of a program, or null. */
+/** Returns the full path of a program on the PATH, or null. */
 export function pathOf(program) {
-  const folders = (process.env.PATH ?? '').split(delimiter);
-  return folders.map((folder) => join(folder, program)).find((path) => existsSync(path)) ?? null;
+  const dirs = (process.env.PATH ?? '').split(delimiter);
+  return dirs.map((dir) => join(dir, program)).find((path) => existsSync(path)) ?? null;
 }
 
 function canInstall() {
@@ -84,7 +84,7 @@ function advice(packages) {
   const how = pathOf('apt-get')
     ? `sudo apt-get install ${packages.join(' ')}`
     : `install ${packages.join(', ')} (7.0.x)`;
-  return `This proof compares with the real thing and does not pass without it: ${how}`;
+  return `This check compares sextet with real Redis and cannot run without these packages: ${how}`;
 }
 
 function sourceIsListed(name) {
@@ -95,7 +95,7 @@ function sourceIsListed(name) {
   }
 }
 
-/** The `deb` entries of this machine, said again as `deb-src`: the same mirror, the same keys, no address of ours. */
+/** Converts the machine's `deb` entries to `deb-src` entries with the same mirror and keys. */
 function sourceEntries() {
   const entries = [];
   for (const name of existsSync(SOURCE_LISTS) ? readdirSync(SOURCE_LISTS) : []) {
@@ -107,11 +107,12 @@ function sourceEntries() {
   if (entries.length > 0) return `${entries.join('\n\n')}\n`;
   const oldList = existsSync('/etc/apt/sources.list') ? readFileSync('/etc/apt/sources.list', 'utf8') : '';
   const lines = [...oldList.matchAll(/^deb\s+(?:\[[^\]]*\]\s+)?(\S+)\s+(\S+)\s+.*\bmain\b/gm)];
-  if (lines.length === 0) throw new Missing('no `deb` entry found to make a `deb-src` entry from');
+  if (lines.length === 0)
+    throw new Missing('Cannot create a `deb-src` entry: the apt sources have no `deb` entry to copy');
   return lines.map(([, uri, suite]) => `Types: deb-src\nURIs: ${uri}\nSuites: ${suite}\nComponents: main\n`).join('\n');
 }
 
-/** Only what the distribution itself offers: other vendors have no sources, and asking for them fails the update. */
+/** Accepts only Debian's and Ubuntu's repositories. Other vendors publish no sources, which would fail the update. */
 function isOfDistribution(entry) {
   return /^Types:(?:.*\s)?deb(?:\s|$)/m.test(entry) && /^URIs:.*\/(?:debian|ubuntu)/m.test(entry);
 }

@@ -1,24 +1,22 @@
 /**
- * `npm run build`: one file per program in `dist/`, and beside each the code V8 made of it.
+ * `npm run build` bundles each program into one file in `dist/` and stores its V8 code cache next to it.
  *
  *   src/embed/start.ts    ─▶ dist/server.cjs + server.….cache ─▶ bin/sextet-server.js, lib/sextet.cjs
  *   src/cli/main.ts       ─▶ dist/cli.cjs    + cli.….cache    ─▶ bin/sextet.js
  *   src/embed/public.d.ts ─▶ dist/index.d.cts                 ─▶ the types of `import 'sextet'`
  *   src/embed/lib/        ─▶ lib/                             ─▶ the package's entry points (build-lib.mjs)
- *   wasmoon-lua5.1        ─▶ dist/lua51.wasm                  ─▶ read at the first script
- *   their licences        ─▶ dist/LICENSES.txt
+ *   wasmoon-lua5.1        ─▶ dist/lua51.wasm                  ─▶ loaded when the first script runs
+ *   third-party licences  ─▶ dist/LICENSES.txt
  *
- * One file, because loading two hundred modules costs 50 ms at each start. CommonJS, because only such a file can be
- * compiled through `vm.Script` with a code cache. The cache is V8's own format, for this version of it and this kind of
- * machine: others compile the program as usual.
+ * Bundling avoids loading hundreds of modules, which costs at least 50 ms per start. The bundles are CommonJS because
+ * `vm.Script`, which takes the code cache, cannot run ES modules.
  *
- * `npm ci --omit=dev` comes here as well, without the tools: then what is in `dist/` stays, and nothing has failed.
+ * `npm ci --omit=dev` also runs this script, without esbuild. It then leaves `dist/` unchanged and succeeds.
  *
  * A failed warm-up costs only the code cache: a sandbox may forbid listening on a port during installation.
  *
- * A bundle is put in place by renaming, its old cache is removed before and the new one written after, so that a build
- * that was interrupted leaves no cache of another text. Two builds of the same text at once do not touch each other's
- * files before they are whole.
+ * Files are written under a temporary name and then renamed, so concurrent builds never see a partial file. The old
+ * cache is removed before a bundle is replaced, so an interrupted build cannot leave a cache of different source text.
  */
 import { spawnSync } from 'node:child_process';
 import {
@@ -45,17 +43,17 @@ const LIB = join(ROOT, 'lib');
 
 // biome-ignore format: a table
 const PROGRAMS = [
-  // name      entry                  program                 what is run so that the cache holds what is needed at once
+  // name      entry                  program                 warm-up that fills the code cache
   ['server',   'src/embed/start.ts',  'bin/sextet-server.js', warmUpServer],
-  ['cli',      'src/cli/main.ts',     'bin/sextet.js',        askForHelp],
+  ['cli',      'src/cli/main.ts',     'bin/sextet.js',        warmUpCli],
 ];
 
 const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
 
-/** Those of every CommonJS module, and one for src/embed/error.ts; `bin/run-bundle.js` passes them. */
+/** The CommonJS module parameters, plus one for src/embed/error.ts. `bin/run-bundle.js` passes them. */
 const PARAMETERS = 'exports, require, module, __filename, __dirname, CallersError';
 
-/** An ES module asks for its own place with import.meta.url; in a bundle that is the place of the bundle. */
+/** Replaces `import.meta.url` with the URL of the bundle. */
 const BUNDLE_URL = "const __bundleUrl = require('node:url').pathToFileURL(__filename).href;";
 
 async function bundle(esbuild, name, entry) {
@@ -70,12 +68,12 @@ async function bundle(esbuild, name, entry) {
     target: 'node20.19',
     format: 'cjs',
     sourcemap: false,
-    // A field that is first defined as undefined and then set is no constant to V8, and has no known shape.
+    // V8 cannot treat a field as constant or infer its shape if it is first defined as undefined and then assigned.
     tsconfigRaw: { compilerOptions: { useDefineForClassFields: false } },
-    // Constants of other modules become literals. Names and lines stay: a stack trace is worth more than 6 ms.
+    // Inlines constants across modules. Names and line breaks stay, because readable stack traces are worth 6 ms.
     minifySyntax: true,
     legalComments: 'none',
-    // A strict function in ASCII, as it stands: the launcher needs no second copy of the text (4 MB resident).
+    // The bundle is ASCII and already wrapped in a function, so the loader needs no second copy of it (4 MB of RSS).
     charset: 'ascii',
     footer: { js: '})' },
     banner: { js: `(function (${PARAMETERS}) { 'use strict';\n${BUNDLE_URL}` },
@@ -85,45 +83,45 @@ async function bundle(esbuild, name, entry) {
   return { code: Buffer.from(result.outputFiles[0].contents), inputs: Object.keys(result.metafile.inputs) };
 }
 
-/** Where a file is written before it gets its place: who starts meanwhile finds the old one or the new one. */
-function draftOf(path) {
+/** The temporary name of a file. A program that starts during the build sees either the old or the new file. */
+function tempPathOf(path) {
   return `${path}.${process.pid}.new`;
 }
 
-function askForHelp(program, cachePath) {
+function warmUpCli(program, cachePath) {
   const args = [...program, '--help'];
   const env = { ...process.env, SEXTET_WRITE_CODE_CACHE: cachePath };
   const run = spawnSync(process.execPath, args, { env, encoding: 'utf8' });
-  if (run.status !== 0) throw new Error(`${args.join(' ')} ended with ${run.status}:\n${run.stderr}`);
+  if (run.status !== 0) throw new Error(`${args.join(' ')} exited with ${run.status}:\n${run.stderr}`);
 }
 
-/** A cache that V8 does not take is as good as none, and nobody would notice. */
-function isRefused(path, code, cache) {
+/** V8 ignores an invalid cache silently, so the build checks it. */
+function isCacheRejected(path, code, cache) {
   return new Script(code.toString('latin1'), { filename: path, cachedData: cache }).cachedDataRejected;
 }
 
-/** Also those of other versions of V8: it takes a cache for a text of the same length. */
+/** Also removes the caches of other V8 versions, because V8 accepts a cache for any source of the same length. */
 function removeCaches(name) {
   const caches = readdirSync(DIST).filter((file) => file.startsWith(`${name}.`) && file.endsWith('.cache'));
   for (const file of caches) rmSync(join(DIST, file), { force: true });
 }
 
-/** Returns what went into it. */
+/** Returns the paths of the bundled source files. */
 async function buildProgram(esbuild, name, entry, program, warmUp) {
   const [path, cachePath] = [join(DIST, `${name}.cjs`), join(DIST, cacheName(name))];
-  const [draft, cacheDraft] = [draftOf(path), draftOf(cachePath)];
+  const [tempPath, tempCachePath] = [tempPathOf(path), tempPathOf(cachePath)];
   const startedAt = performance.now();
   try {
     const { code, inputs } = await bundle(esbuild, name, entry);
-    writeFileSync(draft, code);
+    writeFileSync(tempPath, code);
     removeCaches(name);
-    renameSync(draft, path);
+    renameSync(tempPath, path);
     try {
-      await warmUp([join(ROOT, program)], cacheDraft);
-      if (isRefused(path, code, readFileSync(cacheDraft))) throw new Error(`V8 refuses ${cachePath}`);
-      renameSync(cacheDraft, cachePath);
+      await warmUp([join(ROOT, program)], tempCachePath);
+      if (isCacheRejected(path, code, readFileSync(tempCachePath))) throw new Error(`V8 rejected ${cachePath}`);
+      renameSync(tempCachePath, cachePath);
     } catch (error) {
-      say(
+      warn(
         `dist/${name}.cjs has no code cache and will start more slowly, because its warm-up failed: ${error.message}`,
       );
     }
@@ -131,54 +129,54 @@ async function buildProgram(esbuild, name, entry, program, warmUp) {
     console.log(`build: dist/${name}.cjs ${size} KB, ${ms} ms`);
     return inputs;
   } finally {
-    for (const left of [draft, cacheDraft]) rmSync(left, { force: true });
+    for (const file of [tempPath, tempCachePath]) rmSync(file, { force: true });
   }
 }
 
-/** Writes a file by `write`, and puts it in its place when it is whole. */
-function lay(path, write) {
-  write(draftOf(path));
-  renameSync(draftOf(path), path);
+/** Calls `write` with a temporary path, then renames that file to `path`. */
+function writeAtomically(path, write) {
+  write(tempPathOf(path));
+  renameSync(tempPathOf(path), path);
 }
 
-/** Lua for scripts, with our changes, which would cost the first script 40 ms (src/server/lua-module.ts). */
-async function layLua(esbuild) {
+/** Patches the Lua binary at build time. Patching at run time would add 40 ms to the first script. */
+async function buildLua(esbuild) {
   const entryPoints = [join(ROOT, 'src/scripting/wasm/lua-code.ts')];
   const { outputFiles } = await esbuild.build({ entryPoints, bundle: true, write: false, format: 'esm' });
   const { asInRedis } = await import(`data:text/javascript,${encodeURIComponent(outputFiles[0].text)}`);
   const wasm = fileURLToPath(import.meta.resolve('wasmoon-lua5.1/dist/liblua5.1.wasm'));
-  lay(join(DIST, 'lua51.wasm'), (draft) => writeFileSync(draft, asInRedis(readFileSync(wasm))));
+  writeAtomically(join(DIST, 'lua51.wasm'), (tempPath) => writeFileSync(tempPath, asInRedis(readFileSync(wasm))));
 }
 
 async function buildAll(esbuild) {
   for (const dir of [DIST, LIB]) mkdirSync(dir, { recursive: true });
   for (const [name, text] of Object.entries(await compileLib(esbuild, ROOT)))
-    lay(join(LIB, name), (draft) => writeFileSync(draft, text));
-  await layLua(esbuild);
+    writeAtomically(join(LIB, name), (tempPath) => writeFileSync(tempPath, text));
+  await buildLua(esbuild);
   const inputs = [];
   for (const row of PROGRAMS) inputs.push(...(await buildProgram(esbuild, ...row)));
-  lay(join(DIST, 'index.d.cts'), (draft) => copyFileSync(join(ROOT, 'src/embed/public.d.ts'), draft));
-  lay(join(DIST, 'LICENSES.txt'), (draft) => writeFileSync(draft, licencesOf(inputs, ROOT)));
+  writeAtomically(join(DIST, 'index.d.cts'), (tempPath) => copyFileSync(join(ROOT, 'src/embed/public.d.ts'), tempPath));
+  writeAtomically(join(DIST, 'LICENSES.txt'), (tempPath) => writeFileSync(tempPath, licencesOf(inputs, ROOT)));
 }
 
-/** One line, for what a person can put right. */
-function say(text) {
+/** Prints a one-line problem that the user can fix. */
+function warn(text) {
   process.stderr.write(`build: ${text}\n`);
 }
 
-function withoutTools() {
+function reportMissingEsbuild() {
   const isBuilt = PROGRAMS.every(([name]) => existsSync(join(DIST, `${name}.cjs`)));
-  const stays = isBuilt ? 'dist/ stays as it is' : 'there are no programs in dist/';
-  say(`esbuild is not installed, so ${stays}. To build: ${howToBuild()}`);
+  const outcome = isBuilt ? 'dist/ is left unchanged' : 'nothing was built';
+  warn(`esbuild is not installed, so ${outcome}. To build: ${howToBuild()}`);
   return process.env.npm_lifecycle_event === 'prepare' ? 0 : 1;
 }
 
 const esbuild = await import('esbuild').catch(() => null);
-if (esbuild === null) process.exitCode = withoutTools();
+if (esbuild === null) process.exitCode = reportMissingEsbuild();
 else {
   await buildAll(esbuild).catch((error) => {
     if (!['EACCES', 'EPERM', 'EROFS'].includes(error.code)) throw error;
-    say(`${error.path} cannot be written (${error.code}): make a copy of this folder that is yours, and build there`);
+    warn(`cannot write ${error.path} (${error.code}). Copy the project to a writable directory and build there.`);
     process.exitCode = 1;
   });
 }

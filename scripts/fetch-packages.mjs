@@ -1,6 +1,6 @@
 /**
- * Packages that the proofs and the bench try, and that are none of ours: fetched into a folder below `build/`, in the
- * versions that are pinned beside the program that needs them. Once, and again when a pin changes.
+ * Installs third-party packages for the conformance checks and benchmarks into a directory under `build/`. Their
+ * versions are pinned next to the script that needs them. They are reinstalled only when a pin changes.
  */
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -9,23 +9,23 @@ import { Missing } from './apt.mjs';
 
 const FETCH_LIMIT_MS = 600_000;
 
-/** The call for a package.json with its lock. */
+/** The install command for a package.json with a lock file. */
 export const NPM_CALL = 'npm ci --ignore-scripts --no-audit --no-fund';
 
-/** `pins` are paths. They are written down last: where they are still the same, all is there. */
-export function fetchPackages(shelf, pins, call) {
-  const note = join(shelf, 'fetched.txt');
+/** `pins` are the paths of the pin files. Their contents are recorded last, so a match means the install completed. */
+export function fetchPackages(dir, pins, command) {
+  const stamp = join(dir, 'fetched.txt');
   const pinned = pins.map((path) => readFileSync(path, 'utf8')).join('');
-  if (existsSync(note) && readFileSync(note, 'utf8') === pinned) return;
-  console.log(`fetching packages: ${call}`);
-  rmSync(shelf, { recursive: true, force: true });
-  mkdirSync(shelf, { recursive: true });
-  for (const path of pins) cpSync(path, join(shelf, basename(path)));
-  const [program, ...args] = call.split(' ');
+  if (existsSync(stamp) && readFileSync(stamp, 'utf8') === pinned) return;
+  console.log(`fetching packages: ${command}`);
+  rmSync(dir, { recursive: true, force: true });
+  mkdirSync(dir, { recursive: true });
+  for (const path of pins) cpSync(path, join(dir, basename(path)));
+  const [program, ...args] = command.split(' ');
   try {
-    execFileSync(program, args, { cwd: shelf, timeout: FETCH_LIMIT_MS, stdio: 'pipe', encoding: 'utf8' });
+    execFileSync(program, args, { cwd: dir, timeout: FETCH_LIMIT_MS, stdio: 'pipe', encoding: 'utf8' });
   } catch (error) {
-    throw new Missing(`${call}: ${error.message}\n${error.stdout}`);
+    throw new Missing(`${command}: ${error.message}\n${error.stdout}`);
   }
-  writeFileSync(note, pinned);
+  writeFileSync(stamp, pinned);
 }

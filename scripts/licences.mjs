@@ -1,44 +1,47 @@
 /**
- * The licences of what is in `dist/` and not ours: packages that esbuild put into the bundles, and Lua with what its
- * compiler added to it. The texts are those that lie in the packages, so the file says what was built.
+ * Builds LICENSES.txt for the third-party code in `dist/`: the bundled packages, Lua and its runtime. The licence texts
+ * are read from the installed packages, so they match what was built.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Inside `lua51.wasm`, which comes without their texts: all of them under the MIT licence. */
+/** The components of `lua51.wasm`. All are MIT-licensed, but the package does not include their licence texts. */
 const IN_LUA = [
   ['Lua 5.1', 'Copyright (C) 1994-2012 Lua.org, PUC-Rio.'],
   ['musl, the C library of Lua', 'Copyright (C) 2005-2020 Rich Felker, et al.'],
   ['Emscripten, the compiler of Lua', 'Copyright (C) 2010-2014 Emscripten authors, see AUTHORS file.'],
 ];
 
-const HEAD = `The programs of sextet hold work of others. Their licences:
+const HEADER = `sextet includes third-party software under the following licences:
 `;
 
 const PACKAGE = /^.*node_modules\/(?:@[^/]+\/)?[^/]+(?=\/)/;
 
-/** @param inputs what went into the bundles, as esbuild names it; @param root the folder of the project */
+/**
+ * @param inputs the paths of the bundled files
+ * @param root the project directory
+ */
 export function licencesOf(inputs, root) {
-  const folders = inputs.map((input) => PACKAGE.exec(input)?.[0]).filter((folder) => folder !== undefined);
-  const packages = [...new Set([...folders, 'node_modules/wasmoon-lua5.1'])].sort().map((folder) => {
-    const { name, version } = JSON.parse(readFileSync(join(root, folder, 'package.json'), 'utf8'));
-    return [`${name} ${version}`, textIn(join(root, folder))];
+  const dirs = inputs.map((input) => PACKAGE.exec(input)?.[0]).filter((dir) => dir !== undefined);
+  const packages = [...new Set([...dirs, 'node_modules/wasmoon-lua5.1'])].sort().map((dir) => {
+    const { name, version } = JSON.parse(readFileSync(join(root, dir, 'package.json'), 'utf8'));
+    return [`${name} ${version}`, licenceTextIn(join(root, dir))];
   });
   const terms = mitTerms(root);
   const inLua = IN_LUA.map(([name, copyright]) => [name, `${copyright}\n\n${terms}`]);
   return [
-    HEAD,
+    HEADER,
     ...[...packages, ...inLua].map(([name, text]) => `${'='.repeat(80)}\n${name}\n\n${text.trim()}\n`),
   ].join('\n');
 }
 
-function textIn(folder) {
-  const file = readdirSync(folder).find((name) => /^licen[cs]e/i.test(name));
-  if (file === undefined) throw new Error(`${folder} has no licence: it cannot be part of the programs`);
-  return readFileSync(join(folder, file), 'utf8');
+function licenceTextIn(dir) {
+  const file = readdirSync(dir).find((name) => /^licen[cs]e/i.test(name));
+  if (file === undefined) throw new Error(`${dir} has no licence file, so it cannot be bundled`);
+  return readFileSync(join(dir, file), 'utf8');
 }
 
-/** Without whose it is: the wording is that of our own. */
+/** The MIT licence text without a copyright line, taken from the project's own LICENSE. */
 function mitTerms(root) {
   const text = readFileSync(join(root, 'LICENSE'), 'utf8');
   return text.slice(text.indexOf('Permission is hereby granted'));

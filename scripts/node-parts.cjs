@@ -1,9 +1,6 @@
-/**
- * Parts of Node that redis-parser asks for, for its life in a browser: `assert` and `string_decoder`, as far as it uses
- * them. One module stands for both.
- */
+/** Minimal browser versions of `assert` and `string_decoder`, for redis-parser. This one module replaces both. */
 function assert(isTrue) {
-  if (!isTrue) throw new Error('redis-parser expected something else');
+  if (!isTrue) throw new Error('Assertion failed in redis-parser');
 }
 
 class StringDecoder {
@@ -11,7 +8,7 @@ class StringDecoder {
     this.decoder = new TextDecoder();
   }
 
-  /** A letter that is cut at the end waits for its rest. */
+  /** Buffers an incomplete trailing character until the next call. */
   write(bytes) {
     return this.decoder.decode(bytes, { stream: true });
   }

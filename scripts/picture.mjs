@@ -1,8 +1,8 @@
 /**
- * `node scripts/picture.mjs`: makes docs/up.svg, the picture in the README, out of a real `sextet up`.
+ * `node scripts/picture.mjs` generates docs/up.svg for the README from a real run of `sextet up`.
  *
- * The cluster comes up in a folder of its own on the ports of the tutorials, its output is taken with its colours, and
- * the cluster goes again. Nothing in the picture is written by hand but the command line.
+ * It starts a cluster on the default ports in a temporary directory, captures the coloured output and stops the
+ * cluster. Only the prompt line is hard-coded.
  */
 import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -16,7 +16,7 @@ const LINE_HEIGHT = 19;
 const MARGIN = 18;
 const TITLE_HEIGHT = 30;
 
-/** SGR codes as the toolbox writes them, as classes of the picture. */
+/** Maps the SGR codes that the CLI prints to CSS classes. */
 const CLASSES = { 1: 'bold', 2: 'dim', 31: 'red', 32: 'green', 33: 'yellow', 34: 'prompt' };
 
 const STYLE = `
@@ -26,29 +26,29 @@ const STYLE = `
   .red { fill: #ff6b6b } .green { fill: #7ee787 } .yellow { fill: #ffd866 }`;
 
 async function runOnce() {
-  const home = mkdtempSync(join(tmpdir(), 'sextet-picture-'));
+  const dir = mkdtempSync(join(tmpdir(), 'sextet-picture-'));
   const child = spawn(process.execPath, [join(ROOT, 'bin', 'sextet.js'), 'up'], {
-    cwd: home,
+    cwd: dir,
     env: { ...process.env, FORCE_COLOR: '1' },
   });
-  let shown = '';
-  const take = (bytes) => {
-    shown += bytes;
-    if (shown.includes('stops all nodes')) child.kill('SIGINT');
+  let output = '';
+  const append = (bytes) => {
+    output += bytes;
+    if (output.includes('stops all nodes')) child.kill('SIGINT');
   };
-  child.stdout.on('data', take);
+  child.stdout.on('data', append);
   child.stderr.on('data', (bytes) => {
-    if (!shown.includes('stops all nodes')) take(bytes);
+    if (!output.includes('stops all nodes')) append(bytes);
   });
   const code = await new Promise((resolve) => child.on('close', resolve));
-  rmSync(home, { recursive: true, force: true });
-  if (code !== 0) throw new Error(`sextet up ended with ${code}:\n${shown}`);
-  return shown.trimEnd().split('\n');
+  rmSync(dir, { recursive: true, force: true });
+  if (code !== 0) throw new Error(`sextet up exited with ${code}:\n${output}`);
+  return output.trimEnd().split('\n');
 }
 
 const escaped = (text) => text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
 
-/** Text with colour codes, as spans. A code that ends a style ends all of them: the toolbox does not nest. */
+/** Converts a line with SGR codes to SVG spans. Any reset code ends all styles, since the CLI does not nest them. */
 function spansOf(line) {
   return line.split(/\x1b\[(\d+)m/).reduce(
     ({ svg, style }, part, i) => {
@@ -61,7 +61,7 @@ function spansOf(line) {
   ).svg;
 }
 
-function pictureOf(lines) {
+function renderSvg(lines) {
   const plain = lines.map((line) => line.replaceAll(/\x1b\[\d+m/g, ''));
   const width = Math.ceil(Math.max(...plain.map((line) => line.length)) * CHAR_WIDTH + 2 * MARGIN);
   const height = TITLE_HEIGHT + lines.length * LINE_HEIGHT + MARGIN;
@@ -74,7 +74,7 @@ function pictureOf(lines) {
   );
   const box = `width="${width}" height="${height}" viewBox="0 0 ${width} ${height}"`;
   return `<svg xmlns="http://www.w3.org/2000/svg" ${box} role="img">
-<title>six nodes come up and form a cluster</title>
+<title>Six nodes start and form a cluster</title>
 <style>${STYLE}
 </style>
 <rect width="100%" height="100%" rx="8" fill="#0b1220"/>
@@ -85,5 +85,5 @@ ${texts.join('\n')}
 }
 
 const PROMPT = '\x1b[34m$\x1b[39m';
-writeFileSync(join(ROOT, 'docs', 'up.svg'), pictureOf([`${PROMPT} npm start`, ...(await runOnce())]));
-console.log('docs/up.svg is made');
+writeFileSync(join(ROOT, 'docs', 'up.svg'), renderSvg([`${PROMPT} npm start`, ...(await runOnce())]));
+console.log('Wrote docs/up.svg');

@@ -1,4 +1,4 @@
 /** Types of rule-code.mjs. */
 
-/** Each decider by name, with the place and the text of its function. */
+/** Returns the file, line and source text of each decision function, by name. */
 export function readDeciders(): Promise<Record<string, { file: string; line: number; text: string }>>;

@@ -1,6 +1,6 @@
 /**
- * The text of the functions that decide, cut out of `src/`: the page of the lab shows them beside the reasons they
- * give, without a network. Which ones: `src/lab/rules/reasons.ts`.
+ * Extracts the source of the decision functions listed in `src/lab/rules/reasons.ts`. The lab embeds it, so it can show
+ * the code next to each decision without a network.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,13 +8,13 @@ import { parseAst, runnerImport } from 'vite';
 
 const ROOT = join(import.meta.dirname, '..');
 
-/** Returns each decider by name, with its file, its first line there, and its text with the comment above it. */
+/** Returns the file, first line and source text (with its doc comment) of each decision function, by name. */
 export async function readDeciders() {
   const { module } = await runnerImport(join(ROOT, 'src/lab/rules/reasons.ts'), { configFile: false, root: ROOT });
-  return Object.fromEntries(Object.entries(module.DECIDERS).map(([name, file]) => [name, cutOut(name, file)]));
+  return Object.fromEntries(Object.entries(module.DECIDERS).map(([name, file]) => [name, extractFunction(name, file)]));
 }
 
-function cutOut(name, file) {
+function extractFunction(name, file) {
   const source = readFileSync(join(ROOT, file), 'utf8');
   const found = parseAst(source, { lang: 'ts' }).body.find((node) => (node.declaration ?? node).id?.name === name);
   if (found === undefined) throw new Error(`${file} has no function ${name}`);

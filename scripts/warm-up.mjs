@@ -1,13 +1,11 @@
 /**
- * What the code cache of a server holds: the functions of a start, of a cluster whose slots move, and of the commands
- * that everybody uses.
+ * Fills the server's code cache with the functions for start-up, slot migration and common commands.
  *
- * A function that is not in the cache is compiled when it is first called: a fresh server answered its first two
- * hundred SETs in twice the time. So the build starts a server, talks to it for a moment, and lets it write the cache
- * at its end.
+ * A function that is not in the cache is compiled on its first call, which doubled the latency of a fresh server's
+ * first 200 SETs. The build therefore starts a server, sends it a short workload and has it write the cache at exit.
  *
- * Between the moment in which a port was free and the start somebody may have taken it: then the server ends at once,
- * and it is tried again. It is talked to when its log says that it listens, so never somebody else at its port.
+ * Another process may take a free port before the server binds it. The server then exits and the warm-up retries.
+ * Commands are sent only after the server logs that it is ready, so they never reach another process.
  */
 import { spawn } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -16,18 +14,18 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-const LIMIT_MS = 60_000;
-const STARTS = 3;
+const TIMEOUT_MS = 60_000;
+const MAX_ATTEMPTS = 3;
 const READY = 'Ready to accept connections';
-/** In a line: the port of a server that takes every key. */
+/** A placeholder in `LINES` for the port of a fake MIGRATE target that accepts every key. */
 const TARGET = '<target>';
-/** How often all lines are said. */
+/** How many times `LINES` is sent. */
 const ROUNDS = 3;
-const VISITORS = 8;
-/** The last answer is looked for in so many characters. */
+const CONCURRENT_CLIENTS = 8;
+/** The end marker is searched for in this many trailing characters. */
 const TAIL = 64;
 const MOVED_SLOTS = 20;
-/** Nodes of a stream that is saved node by node. */
+/** The number of listpack nodes in a stream that is large enough to be saved incrementally. */
 const BIG_STREAM = 300;
 
 // biome-ignore format: a table
@@ -48,10 +46,10 @@ const LINES = [
   'UNSUBSCRIBE c', 'NOPE', 'GET',
 ];
 
-/** Bare words, as inline requests and as arrays: clients send the one, people the other. */
-function asRequest(line) {
-  const words = line.split(' ');
-  return `*${words.length}\r\n${words.map((word) => `$${Buffer.byteLength(word)}\r\n${word}\r\n`).join('')}`;
+/** Encodes a space-separated command as a RESP array. */
+function encodeCommand(line) {
+  const args = line.split(' ');
+  return `*${args.length}\r\n${args.map((word) => `$${Buffer.byteLength(word)}\r\n${word}\r\n`).join('')}`;
 }
 
 async function listen(server) {
@@ -66,78 +64,82 @@ async function freePort() {
   return port;
 }
 
-/** Says what it has to say, and waits for the last answer. Resolves with all of them. */
-function visit(port, requests, last) {
+/**
+ * Sends `requests` followed by `ECHO marker` on a new connection. Resolves with all replies once the marker arrives.
+ */
+function exchange(port, requests, marker) {
   return new Promise((done, failed) => {
-    const socket = connect(port, '127.0.0.1', () => socket.write(`${requests}${asRequest(`ECHO ${last}`)}`));
-    let heard = '';
+    const socket = connect(port, '127.0.0.1', () => socket.write(`${requests}${encodeCommand(`ECHO ${marker}`)}`));
+    let received = '';
     socket.on('error', failed);
     socket.on('data', (bytes) => {
-      heard += bytes.toString('latin1');
-      if (heard.slice(-TAIL).includes(last)) socket.end();
+      received += bytes.toString('latin1');
+      if (received.slice(-TAIL).includes(marker)) socket.end();
     });
-    socket.on('close', () => (heard.includes(last) ? done(heard) : failed(new Error('the server hung up'))));
+    socket.on('close', () =>
+      received.includes(marker) ? done(received) : failed(new Error('the server closed the connection')),
+    );
   });
 }
 
-/** `listens` resolves with whether it does: its log has said so, and it has not ended. */
-async function startServer(program, cachePath, folder) {
+/** The result's `listens()` resolves to true once the server logs that it is ready, or to false if it exits first. */
+async function startServer(program, cachePath, dir) {
   const [port, busPort] = [await freePort(), await freePort()];
   const options =
     `--port ${port} --cluster-port ${busPort} --bind 127.0.0.1 --logfile log ` +
-    '--cluster-enabled yes --cluster-allow-replica-migration no'; // a node whose last slot goes stays what it is
-  mkdirSync(folder);
-  const child = spawn(process.execPath, [...program, ...options.split(' '), '--dir', folder, '--save', ''], {
+    '--cluster-enabled yes --cluster-allow-replica-migration no'; // a node that loses its last slot stays a primary
+  mkdirSync(dir);
+  const child = spawn(process.execPath, [...program, ...options.split(' '), '--dir', dir, '--save', ''], {
     env: { ...process.env, SEXTET_WRITE_CODE_CACHE: cachePath },
     stdio: 'ignore',
   });
-  const limit = setTimeout(() => child.kill('SIGKILL'), LIMIT_MS);
-  const ended = new Promise((end) => {
+  const limit = setTimeout(() => child.kill('SIGKILL'), TIMEOUT_MS);
+  const exited = new Promise((end) => {
     child.once('exit', (code, signal) => end(code ?? signal));
     child.once('error', (error) => end(error.code));
   });
-  void ended.then(() => clearTimeout(limit));
-  const log = join(folder, 'log');
-  const said = () => (existsSync(log) ? readFileSync(log, 'utf8') : '');
-  const hasEnded = () => child.exitCode !== null || child.signalCode !== null;
+  void exited.then(() => clearTimeout(limit));
+  const log = join(dir, 'log');
+  const readLog = () => (existsSync(log) ? readFileSync(log, 'utf8') : '');
+  const hasExited = () => child.exitCode !== null || child.signalCode !== null;
   return {
     port,
     busPort,
-    said,
+    readLog,
     async listens() {
-      while (!hasEnded() && !said().includes(READY)) await sleep(10);
-      return !hasEnded();
+      while (!hasExited() && !readLog().includes(READY)) await sleep(10);
+      return !hasExited();
     },
-    ended,
+    exited,
     async stop() {
       child.kill('SIGKILL');
-      await ended;
+      await exited;
     },
   };
 }
 
 async function idOf({ port }) {
-  return /[0-9a-f]{40}/.exec(await visit(port, asRequest('CLUSTER MYID'), 'said'))[0];
+  return /[0-9a-f]{40}/.exec(await exchange(port, encodeCommand('CLUSTER MYID'), 'done'))[0];
 }
 
-async function untilKnown(id, { port, ended }) {
-  let hasEnded = false;
-  void ended.then(() => (hasEnded = true));
-  while (!hasEnded && !(await visit(port, asRequest('CLUSTER NODES'), 'said')).includes(id)) await sleep(10);
+async function untilKnown(id, { port, exited }) {
+  let hasExited = false;
+  void exited.then(() => (hasExited = true));
+  while (!hasExited && !(await exchange(port, encodeCommand('CLUSTER NODES'), 'done')).includes(id)) await sleep(10);
 }
 
 async function setSlots({ port }, what) {
   const lines = Array.from({ length: MOVED_SLOTS }, (_, slot) => `CLUSTER SETSLOT ${slot} ${what}`);
-  await visit(port, lines.map(asRequest).join(''), 'said');
+  await exchange(port, lines.map(encodeCommand).join(''), 'done');
 }
 
-/** Two nodes get to know each other, and slots move there and back as with `redis-cli --cluster reshard`. */
+/** Joins two nodes and migrates slots there and back, with the SETSLOT commands of `redis-cli --cluster reshard`. */
 async function moveSlots(server, peer) {
   const nodes = [
     { ...server, id: await idOf(server) },
     { ...peer, id: await idOf(peer) },
   ];
-  await visit(server.port, asRequest(`CLUSTER MEET 127.0.0.1 ${peer.port} ${peer.busPort}`), 'said');
+  await exchange(server.port, encodeCommand(`CLUSTER MEET 127.0.0.1 ${peer.port} ${peer.busPort}`), 'done');
   for (const [node, other] of [nodes, nodes.toReversed()]) await untilKnown(other.id, node);
   for (const [from, to] of [nodes, nodes.toReversed()]) {
     await setSlots(to, `IMPORTING ${from.id}`);
@@ -146,17 +148,17 @@ async function moveSlots(server, peer) {
   }
 }
 
-/** Saves a stream that is too big to be written at once: what runs then for the first time, clients would wait for. */
+/** Saves a large stream, so that the incremental save path is not first compiled while clients wait. */
 async function saveStream(port) {
   const entries = Array.from({ length: BIG_STREAM }, (_, i) => `XADD x ${i + 1}-0 f ${i}`);
   const lines = ['CONFIG SET stream-node-max-entries 1', ...entries, 'BGSAVE'];
-  await visit(port, lines.map(asRequest).join(''), 'begun');
-  while ((await visit(port, asRequest('INFO persistence'), 'said')).includes('rdb_bgsave_in_progress:1'))
+  await exchange(port, lines.map(encodeCommand).join(''), 'begun');
+  while ((await exchange(port, encodeCommand('INFO persistence'), 'done')).includes('rdb_bgsave_in_progress:1'))
     await sleep(10);
-  await visit(port, ['XTRIM x MAXLEN 9', 'DEL x'].map(asRequest).join(''), 'freed');
+  await exchange(port, ['XTRIM x MAXLEN 9', 'DEL x'].map(encodeCommand).join(''), 'freed');
 }
 
-async function useServer(server, peer) {
+async function runWorkload(server, peer) {
   const { port } = server;
   const target = createServer((socket) => {
     socket.on('data', () => socket.write('+OK\r\n'));
@@ -164,37 +166,37 @@ async function useServer(server, peer) {
   }).unref(); // a failed warm-up must not keep the build running
   const targetPort = await listen(target);
   const lines = LINES.map((line) => line.replace(TARGET, targetPort));
-  await visit(port, asRequest('CLUSTER ADDSLOTSRANGE 0 16383'), 'ready');
-  for (let round = 0; round < ROUNDS; round++) await visit(port, lines.map(asRequest).join(''), `round${round}`);
-  await visit(port, lines.map((line) => `${line}\r\n`).join(''), 'inline');
+  await exchange(port, encodeCommand('CLUSTER ADDSLOTSRANGE 0 16383'), 'ready');
+  for (let round = 0; round < ROUNDS; round++) await exchange(port, lines.map(encodeCommand).join(''), `round${round}`);
+  await exchange(port, lines.map((line) => `${line}\r\n`).join(''), 'inline');
   target.close();
-  await Promise.all(Array.from({ length: VISITORS }, () => visit(port, asRequest('PING'), 'crowd')));
+  await Promise.all(Array.from({ length: CONCURRENT_CLIENTS }, () => exchange(port, encodeCommand('PING'), 'crowd')));
   await saveStream(port);
   await moveSlots(server, peer);
-  await visit(port, asRequest('SHUTDOWN NOSAVE'), 'none').catch(() => {});
+  await exchange(port, encodeCommand('SHUTDOWN NOSAVE'), 'none').catch(() => {});
 }
 
-/** Runs `program` (argv of a server) so that its cache is written to `cachePath`; rejects where that fails. */
+/** Runs the server `program` (an argv array) and has it write its code cache to `cachePath`. Rejects on failure. */
 export async function warmUpServer(program, cachePath) {
-  let said = '';
-  for (let start = 0; start < STARTS; start++) {
-    const folder = mkdtempSync(join(tmpdir(), 'sextet-build-'));
+  let log = '';
+  for (let start = 0; start < MAX_ATTEMPTS; start++) {
+    const dir = mkdtempSync(join(tmpdir(), 'sextet-build-'));
     let server;
     let peer;
     try {
-      server = await startServer(program, cachePath, join(folder, 'node'));
-      peer = await startServer(program, '', join(folder, 'peer'));
+      server = await startServer(program, cachePath, join(dir, 'node'));
+      peer = await startServer(program, '', join(dir, 'peer'));
       if ((await server.listens()) && (await peer.listens())) {
-        await useServer(server, peer);
-        const code = await server.ended;
+        await runWorkload(server, peer);
+        const code = await server.exited;
         if (code === 0) return;
-        throw new Error(`the server ended with ${code}:\n${server.said()}`);
+        throw new Error(`the server exited with ${code}:\n${server.readLog()}`);
       }
-      said = server.said() + peer.said();
+      log = server.readLog() + peer.readLog();
     } finally {
       await Promise.all([server?.stop(), peer?.stop()]);
-      rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
+      rmSync(dir, { recursive: true, force: true, maxRetries: 5 });
     }
   }
-  throw new Error(`the server ended at its start, ${STARTS} times:\n${said}`);
+  throw new Error(`the server failed to start ${MAX_ATTEMPTS} times:\n${log}`);
 }

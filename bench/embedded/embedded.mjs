@@ -1,8 +1,6 @@
 /**
- * A Redis inside of a test: how long until it is there, as a fresh process sees it, and until it is empty again.
- *
- *   first server │ further server │ three primaries │ six nodes │ clear          in ms, and beside them
- *   redis-server, started and asked until it answers: what a test pays that starts Debian's own
+ * Measures the embedded API in a fresh process, in ms: starting the first server, a second server, three primaries and
+ * six nodes, and `clear()`. The start-up time of a redis-server process is shown for comparison.
  */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
@@ -10,13 +8,13 @@ import { PROJECT } from '../../test/support/launcher.mjs';
 import { fixed, median } from '../numbers.mjs';
 import { compareWithOthers } from './others.mjs';
 
-/** Runs in a process of its own, as nothing is compiled yet in that of a test. */
+/** Runs in a new process, so that it starts cold like a real test. */
 const TRIAL = `
 const { startCluster, startServer } = require(process.argv[1]);
 async function timed(run) {
-  const begunAt = performance.now();
+  const startedAt = performance.now();
   const result = await run();
-  return [performance.now() - begunAt, result];
+  return [performance.now() - startedAt, result];
 }
 (async () => {
   const [first, server] = await timed(() => startServer());
@@ -35,15 +33,15 @@ export async function measureEmbedded({ rounds, start }, verdicts) {
   const trials = [];
   const real = [];
   for (let round = 0; round < rounds; round++) {
-    const said = execFileSync(process.execPath, ['-e', TRIAL, '--', join(PROJECT, 'lib/sextet.cjs')]);
-    trials.push(JSON.parse(said.toString()));
+    const stdout = execFileSync(process.execPath, ['-e', TRIAL, '--', join(PROJECT, 'lib/sextet.cjs')]);
+    trials.push(JSON.parse(stdout.toString()));
     const server = await start('real');
     real.push(server.startedMs);
     await server.stop();
   }
-  const figures = Object.fromEntries(Object.keys(trials[0]).map((name) => [name, median(trials.map((t) => t[name]))]));
-  console.log(`\ninside of a test, median of ${rounds}, in ms; redis-server as a process: ${fixed(median(real), 0)}`);
-  for (const [name, ms] of Object.entries(figures))
+  const medians = Object.fromEntries(Object.keys(trials[0]).map((name) => [name, median(trials.map((t) => t[name]))]));
+  console.log(`\nembedded API, median of ${rounds}, in ms; redis-server as a process: ${fixed(median(real), 0)}`);
+  for (const [name, ms] of Object.entries(medians))
     console.log(`${name.padEnd(10)} ${fixed(ms, 1)}  ${verdicts.judge(`embedded ${name}`, '', ms)}`);
-  return { ...figures, real: median(real), others: compareWithOthers(rounds) };
+  return { ...medians, real: median(real), others: compareWithOthers(rounds) };
 }

@@ -1,52 +1,53 @@
 /**
- * What a test pays for its Redis, in a process where nothing is loaded yet: `node trial.mjs NAME SHELF` prints
+ * `node trial.mjs NAME PACKAGE_DIR` measures one Redis provider from a cold start and prints these times in ms:
  *
- *   first     ms until the first SET is answered, from nothing     further   the same for another one
- *   clear     ms until it is empty again
+ *   first     from loading the modules to the reply to the first SET
+ *   further   the same for a second server
+ *   clear     deleting all keys
  */
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { PROJECT } from '../../test/support/launcher.mjs';
 
-const [, , name, shelf] = process.argv;
-const take = createRequire(join(shelf, 'package.json'));
+const [, , name, packageDir] = process.argv;
+const require = createRequire(join(packageDir, 'package.json'));
 
-const WORLDS = {
+const PROVIDERS = {
   async sextet() {
-    const { startServer } = take(join(PROJECT, 'lib/sextet.cjs'));
-    const { Redis } = take('ioredis');
+    const { startServer } = require(join(PROJECT, 'lib/sextet.cjs'));
+    const { Redis } = require('ioredis');
     const server = await startServer();
     const client = new Redis(server.port, server.host);
     return { client, clear: () => server.clear(), close: () => server.close() };
   },
   async 'redis-memory-server'() {
-    const { RedisMemoryServer } = take('redis-memory-server');
-    const { Redis } = take('ioredis');
+    const { RedisMemoryServer } = require('redis-memory-server');
+    const { Redis } = require('ioredis');
     const server = new RedisMemoryServer();
     const client = new Redis(await server.getPort(), await server.getHost());
     return { client, clear: () => client.flushall(), close: () => server.stop() };
   },
   async 'ioredis-mock'() {
-    const Redis = take('ioredis-mock');
+    const Redis = require('ioredis-mock');
     const client = new Redis();
     return { client, clear: () => client.flushall(), close: () => {} };
   },
 };
 
 async function timed(run) {
-  const begunAt = performance.now();
+  const startedAt = performance.now();
   const result = await run();
-  return [performance.now() - begunAt, result];
+  return [performance.now() - startedAt, result];
 }
 
-async function begin() {
-  const world = await WORLDS[name]();
-  await world.client.set('k', 'v');
-  return world;
+async function startAndSet() {
+  const provider = await PROVIDERS[name]();
+  await provider.client.set('k', 'v');
+  return provider;
 }
 
-const [first, one] = await timed(begin);
-const [further, other] = await timed(begin);
+const [first, one] = await timed(startAndSet);
+const [further, other] = await timed(startAndSet);
 await one.clear();
 await one.client.set('k', 'v');
 const [clear] = await timed(one.clear);

@@ -18,7 +18,7 @@ import { runStatus } from './status.js';
 import { Terminal } from './terminal.js';
 import { runUp } from './up.js';
 
-export { apart } from '../embed/subprocess/start.js';
+export { subprocessStarters } from '../embed/subprocess/start.js';
 
 declare const SEXTET_VERSION: string; // put in by the build
 

@@ -1,7 +1,7 @@
 /**
- * A cluster of a test, wherever its nodes run.
+ * The base class of embedded clusters, for both in-process and subprocess nodes.
  *
- * They need not be introduced: each begins with a nodes.conf that has all of them, as after a restart.
+ * No CLUSTER MEET is needed: each node starts with a nodes.conf that lists all nodes, as it would after a restart.
  */
 import { EventEmitter } from 'node:events';
 import type { Timer } from '../base/host.js';
@@ -21,46 +21,49 @@ import { awake, isTaken, type Word } from './server.js';
 const EVENTS: readonly (keyof ClusterEvents)[] = ['failover', 'moved', 'state'];
 const ID_LETTERS = 40;
 const TRIES = 3;
-/** Time between two looks, and for all of them: a failover with the usual timeouts takes twenty seconds. */
+/** The interval at which the nodes are polled. */
 const LOOK_EVERY_MS = 100;
-/** The same while it begins: a primary serves after two seconds at the earliest. */
+/** The polling interval during start-up. It is longer because a primary waits two seconds before it serves. */
 const BORN_LOOK_MS = 550;
 const SETTLED_IN_MS = 60_000;
-/** Nodes give up a failover by hand after five seconds, too few for a very busy machine: then it is repeated. */
+/**
+ * The interval at which CLUSTER FAILOVER is repeated. A manual failover times out after 5 s, which a busy machine hits.
+ */
 const GIVEN_UP_MS = 6000;
-/** Keys that are moved at once. */
+/** The maximum number of keys in one MIGRATE. */
 const KEYS_AT_ONCE = 100;
 const MIGRATE_TIMEOUT_MS = 60_000;
 const CLEARED_IN_MS = 1000;
 
-/** A node, wherever it runs, as its cluster needs it. */
+/** What a cluster needs from its nodes. */
 export interface Member extends Claimant {
   port: number;
   busPort: number;
   readonly isAwake: boolean;
   readonly primaryId: string | null;
   rawCommand(...words: readonly Word[]): Promise<RawReply>;
-  /** The cluster as it sees it; null while it does not serve, lacks the data of its primary, or takes a dead node for
-   *  alive. */
+  /**
+   * Returns the node's view of the cluster as a comparable string. Returns null while the node is not in state `ok`, is
+   * disconnected from its primary, or has not marked all of `downIds` as FAIL.
+   */
   picture(dead: readonly string[]): string | null;
-  /** Gives it its nodes.conf, before it starts. */
+  /** Writes the node's nodes.conf. Call it before `start`. */
   remember(nodesConf: string): void;
   start(): Promise<void>;
   calm(): void;
 }
 
-/** Lines of redis.conf that make a node of a server. */
+/** The redis.conf lines that turn a server into a cluster node. */
 export function clusterLines({ busPort }: Member): readonly string[] {
   return ['cluster-enabled yes', `cluster-port ${busPort}`, 'repl-diskless-sync-delay 0'];
 }
 
 export abstract class TestCluster<N extends Member = Member> implements Cluster {
   abstract readonly nodes: readonly N[];
-  /** Ids of the nodes. */
   protected readonly ids: readonly string[];
   private readonly primaries: number;
   private readonly listeners = new EventEmitter().setMaxListeners(0);
-  /** Null until somebody listens. */
+  /** Null until the first listener is added. */
   private watch: { lookout: Lookout; timer: Timer } | null = null;
 
   constructor(
@@ -77,14 +80,14 @@ export abstract class TestCluster<N extends Member = Member> implements Cluster 
   abstract partition(...groups: readonly (readonly ClusterNode[])[]): void;
   abstract cut(from: ClusterNode, to: ClusterNode): void;
   abstract heal(): void;
-  /** The time in which the nodes live. */
+  /** The current time on the nodes' clock. */
   protected abstract nowMs(): number;
-  /** Resolves when so much of it has passed, and it is known what the nodes are then. */
+  /** Lets `ms` pass on that clock, then refreshes the state of the nodes. */
   protected abstract pass(ms: number): Promise<void>;
-  /** Calls `look` again and again in that time, when it is known what the nodes are. */
+  /** Calls `poll` at an interval on that clock, and keeps the state of the nodes up to date. */
   protected abstract lookEvery(ms: number, look: () => void): Timer;
 
-  /** Between a look at the ports and the last node somebody may have taken one: then all begin at others. */
+  /** Retries with other ports if another process takes one between the port check and a node's start. */
   async start(): Promise<void> {
     for (let tries = 1; ; tries++) {
       const failures = await this.begin();
@@ -94,7 +97,7 @@ export abstract class TestCluster<N extends Member = Member> implements Cluster 
     }
   }
 
-  /** Starts all nodes at free ports, and returns why some did not. */
+  /** Starts all nodes on free ports. Returns the errors of the nodes that failed to start. */
   private async begin(): Promise<unknown[]> {
     const ports = await freePorts(2 * this.nodes.length, this.random);
     for (const node of this.nodes) [node.port = 0, node.busPort = 0] = ports.splice(0, 2);
@@ -128,8 +131,6 @@ export abstract class TestCluster<N extends Member = Member> implements Cluster 
     };
   }
 
-  // ── who is who ────────────────────────────────────────────────────────────
-
   get addresses(): { host: string; port: number }[] {
     return this.nodes.map(({ host, port }) => ({ host, port }));
   }
@@ -140,10 +141,10 @@ export abstract class TestCluster<N extends Member = Member> implements Cluster 
 
   primaryOf(key: string): N {
     const slot = slotOf(key);
-    // Some may not know yet that they no longer have it.
+    // A former owner may still claim the slot, so the highest config epoch wins.
     const owners = this.nodes.filter(({ slots }) => slots.some(({ from, to }) => from <= slot && slot <= to));
     const [owner] = owners.sort((a, b) => b.epoch - a.epoch);
-    if (owner === undefined) throw new TestError(`no running node serves slot ${slot}`);
+    if (owner === undefined) throw new TestError(`No running node serves slot ${slot}`);
     return owner;
   }
 
@@ -153,11 +154,9 @@ export abstract class TestCluster<N extends Member = Member> implements Cluster 
 
   protected known({ id }: ClusterNode): N {
     const node = this.nodes.find((each) => each.id === id);
-    if (node === undefined) throw new TestError(`${id} is no node of this cluster`);
+    if (node === undefined) throw new TestError(`Node ${id} does not belong to this cluster`);
     return node;
   }
-
-  // ── looking in ────────────────────────────────────────────────────────────
 
   async keys(): Promise<Map<string, KeyType>> {
     const shards = await Promise.all(this.awakePrimaries.map((node) => node.keys()));
@@ -165,13 +164,13 @@ export abstract class TestCluster<N extends Member = Member> implements Cluster 
   }
 
   on<Name extends keyof ClusterEvents>(name: Name, listener: (event: ClusterEvents[Name]) => void): () => void {
-    if (!EVENTS.includes(name)) throw new TestError(`there is no event '${name}', only ${EVENTS.join(', ')}`);
+    if (!EVENTS.includes(name)) throw new TestError(`Unknown event '${name}'. Use one of: ${EVENTS.join(', ')}`);
     this.watch ??= { lookout: new Lookout(this.nodes), timer: this.lookEvery(LOOK_EVERY_MS, () => this.tellNews()) };
     this.listeners.on(name, listener);
     return () => void this.listeners.off(name, listener);
   }
 
-  /** Tells of changes when the look is over: a listener may cause the next ones. */
+  /** Emits events only after the poll has finished, because a listener may cause further changes. */
   private tellNews(): void {
     const news: [string, unknown][] = [];
     this.watch?.lookout.look((...event) => void news.push(event));
@@ -184,24 +183,24 @@ export abstract class TestCluster<N extends Member = Member> implements Cluster 
     this.listeners.removeAllListeners();
   }
 
-  // ── time ──────────────────────────────────────────────────────────────────
-
   settle(): Promise<void> {
     return awake(this.untilSettled(LOOK_EVERY_MS));
   }
 
   private async untilSettled(lookEveryMs: number): Promise<void> {
     if (await this.comesTrue(() => this.isSettled, SETTLED_IN_MS, lookEveryMs)) return;
-    throw new TestError(`the cluster has not settled\n${await this.explanation()}`);
+    throw new TestError(`The cluster did not settle in time\n${await this.explanation()}`);
   }
 
   async waitFor(wanted: Wanted, { withinMs = SETTLED_IN_MS } = {}): Promise<void> {
     const isState = wanted === 'ok' || wanted === 'fail';
-    if (!isState && typeof wanted !== 'function') throw new TestError("waitFor takes 'ok', 'fail' or a function");
+    if (!isState && typeof wanted !== 'function') throw new TestError("waitFor() expects 'ok', 'fail' or a function");
     const allHaveIt = (): boolean =>
       this.awakeNodes.length > 0 && this.awakeNodes.every(({ state }) => state === wanted);
     if (await awake(this.comesTrue(isState ? allHaveIt : wanted, withinMs, LOOK_EVERY_MS))) return;
-    throw new TestError(`not within ${withinMs} ms: ${isState ? 'state ' : ''}${wanted}\n${await this.explanation()}`);
+    throw new TestError(
+      `Timed out after ${withinMs} ms waiting for ${isState ? 'state ' : ''}${wanted}\n${await this.explanation()}`,
+    );
   }
 
   private async comesTrue(isSo: Exclude<Wanted, string>, withinMs: number, lookEveryMs: number): Promise<boolean> {
@@ -236,11 +235,10 @@ export abstract class TestCluster<N extends Member = Member> implements Cluster 
     return awakeNodes.map((node, i) => `${node.url}: ${[said[i]].flat(9).join('\n')}`).join('\n');
   }
 
-  // ── trouble ───────────────────────────────────────────────────────────────
-
   async failover(replica: ClusterNode): Promise<void> {
     for (let waited = 0; waited === 0 || replica.role === 'replica'; waited += LOOK_EVERY_MS) {
-      if (waited > SETTLED_IN_MS) throw new TestError(`${replica.url} has not taken over\n${await this.explanation()}`);
+      if (waited > SETTLED_IN_MS)
+        throw new TestError(`The replica ${replica.url} was not promoted in time\n${await this.explanation()}`);
       if (waited % GIVEN_UP_MS === 0) await replica.command('CLUSTER', 'FAILOVER');
       await awake(this.pass(LOOK_EVERY_MS));
     }
@@ -259,8 +257,6 @@ export abstract class TestCluster<N extends Member = Member> implements Cluster 
     await this.settle();
   }
 
-  // ── the end ───────────────────────────────────────────────────────────────
-
   fill(data: Data): Promise<void> {
     return fill(data, (key) => this.primaryOf(key));
   }
@@ -271,7 +267,7 @@ export abstract class TestCluster<N extends Member = Member> implements Cluster 
     await Promise.all(this.awakePrimaries.map((node) => this.clearShard(node)));
   }
 
-  /** Replicas are empty, too, when this is over, unless they cannot be reached. */
+  /** Also waits until the reachable replicas are empty. */
   private async clearShard(primary: N): Promise<void> {
     await primary.clear();
     await primary.command('WAIT', this.replicasOf(primary).length, CLEARED_IN_MS);

@@ -1,14 +1,14 @@
 /**
- * Keys as plain values: what a test wants to find.
+ * Implements `fill` and the `data` option.
  *
- *   'user:1': 'alice'     text       SET          queue: ['a', 'b']        a list   RPUSH
- *   cart: { apples: 3 }   a hash     HSET         tags: new Set(['x'])     a set    SADD
+ *   'user:1': 'alice'     string   SET          queue: ['a', 'b']        list   RPUSH
+ *   cart: { apples: 3 }   hash     HSET         tags: new Set(['x'])     set    SADD
  */
 import type { Data, Server } from './public.js';
 
 type Word = string | number;
 
-/** Gives each key to the server that `ownerOf` names. What is empty is no key. */
+/** Writes each key to the server that `ownerOf` returns. Empty collections are skipped. */
 export async function fill(data: Data, ownerOf: (key: string) => Pick<Server, 'command'>): Promise<void> {
   for (const [key, value] of Object.entries(data)) {
     const [command, ...words] = orderOf(value);

@@ -1,11 +1,11 @@
 /**
- * The class of the errors that tests get: their own `Error`.
+ * The caller's `Error` class.
  *
- * Jest gives each file of tests a realm of its own, and for what comes from outside `instanceof Error` is false there.
- * The loader of our programs runs in that realm, too, and hands its `Error` over.
+ * Jest runs each test file in its own realm, where `instanceof Error` is false for errors created outside it. The
+ * bundle loader runs in that realm too, and passes its `Error` to the bundle.
  */
 
-/** Given by bin/run-bundle.js. */
+/** Passed in by bin/run-bundle.js. Undefined when the sources run unbundled. */
 declare const CallersError: ErrorConstructor | undefined;
 
 export const TestError = typeof CallersError === 'undefined' ? Error : CallersError;

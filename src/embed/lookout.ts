@@ -1,18 +1,18 @@
 /**
- * Events of a cluster, from what has changed between two looks at its nodes.
+ * Derives cluster events by comparing two polls of the nodes.
  *
- *   a slot has another owner ─┬─ that was a replica at the last look ─▶ failover, once for all its slots
- *                             └─ that was a primary ──────────────────▶ moved, for each slot
+ *   a slot has a new owner ─┬─ a replica at the previous poll ─▶ one `failover` for all its slots
+ *                           └─ a primary at the previous poll ─▶ one `moved` per slot
  *
- * A slot whose owner is dead stays with it until another node claims the slot.
+ * A slot stays assigned to a stopped owner until another node claims it.
  */
 import { SLOT_COUNT, type SlotRange } from '../slots/slot-set.js';
 import type { ClusterEvents, ClusterNode, NodeState } from './public.js';
 
-/** A node with what it claims. */
+/** A node with its config epoch and the slots it claims. */
 export interface Claimant extends ClusterNode {
   readonly epoch: number;
-  /** The slots that it serves as a primary, in its own view. */
+  /** The slots that the node serves in its own view. Empty for a replica. */
   readonly slots: readonly SlotRange[];
 }
 
@@ -22,7 +22,7 @@ export class Lookout {
   private owners = new Array<Claimant | null>(SLOT_COUNT).fill(null);
   private replicas = new Set<Claimant>();
   private readonly states = new Map<Claimant, NodeState>();
-  /** All claims as text: while it is the same, no slot has to be looked at. */
+  /** The serialized epochs and slots of the previous poll. While they are unchanged, the slot scan is skipped. */
   private claims = '';
 
   constructor(private readonly nodes: readonly Claimant[]) {

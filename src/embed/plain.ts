@@ -1,13 +1,10 @@
-/**
- * Replies as plain values.
- * They are text, numbers, null, and lists of these.
- */
+/** Converts RESP replies to the values that `Server.command` returns. */
 import { type Reply as RawReply, ReplyError } from '../resp/reply-reader.js';
 import type { Reply } from './public.js';
 
 export function plain(reply: RawReply): Reply {
   if (Buffer.isBuffer(reply)) return reply.toString();
-  if (reply instanceof ReplyError) return reply.text; // one command of an EXEC
+  if (reply instanceof ReplyError) return reply.text; // an error inside an array, as in the reply to EXEC
   return isList(reply) ? reply.map(plain) : reply;
 }
 

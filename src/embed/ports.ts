@@ -1,8 +1,8 @@
 /**
- * Ports where nobody listens, nor will while their server is down.
+ * Finds free ports below the ephemeral range.
  *
- * Systems give outgoing connections ports from 32768 on, or higher ones. A port from there could be taken before the
- * last node of a cluster is started, or between two lives of a server.
+ * Operating systems assign ports from 32768 upwards to outgoing connections. Such a port could be taken before the last
+ * node of a cluster has started, or while a server restarts.
  */
 import { couldListen } from '../server/net/trial.js';
 import { TestError } from './error.js';
@@ -11,7 +11,7 @@ export const HOST = '127.0.0.1';
 const LOWEST = 10_000;
 const COUNT = 10_000;
 
-/** The first free ones from somewhere on, so that test workers do not meet. */
+/** Scans from a random port, so that parallel test workers rarely collide. */
 export async function freePorts(count: number, random: () => number): Promise<number[]> {
   const from = Math.floor(random() * COUNT);
   const ports: number[] = [];
@@ -20,6 +20,6 @@ export async function freePorts(count: number, random: () => number): Promise<nu
     if (await couldListen(port, HOST)) ports.push(port);
   }
   if (ports.length < count)
-    throw new TestError(`no ${count} ports are free between ${LOWEST} and ${LOWEST + COUNT - 1}`);
+    throw new TestError(`Cannot find ${count} free ports between ${LOWEST} and ${LOWEST + COUNT - 1}`);
   return ports;
 }

@@ -1,10 +1,10 @@
 /**
- * A server of a test, wherever it runs: any number of lives, one after the other, on the same port and with the same
+ * The base class of embedded servers. A server runs any number of instances in sequence, all with the same port and
  * files.
  *
- *   start ▸ life ▸ kill ▸ restart ▸ life ▸ close
+ *   start ▸ instance ▸ kill ▸ restart ▸ instance ▸ close
  *
- * `inside/` has those that run in the process of the test, `apart/` those with processes of their own.
+ * The subclasses are in `in-process/` and `subprocess/`.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { TYPE_NAMES } from '../keyspace/entry.js';
@@ -17,23 +17,23 @@ import type { Config, Data, Disturbance, KeyType, Reply, Server, ServerOptions }
 
 export type Word = string | number | Uint8Array;
 
-/** A server from its start to its end. */
+/** One run of a server, from start to exit. */
 export interface Life {
   readonly isPaused: boolean;
-  /** Resolves when it has read its data. Until then it answers commands as Redis does: LOADING. */
+  /** Resolves when the dataset has been loaded. */
   readonly loaded: Promise<void>;
-  /** Called when it has ended, in whatever way. */
+  /** Called when the instance has stopped, for any reason. */
   onEnd: () => void;
-  /** Resolves with the reply as it came, in bytes. */
+  /** Executes a command and resolves with the undecoded reply. */
   say(words: readonly Word[]): Promise<RawReply>;
-  /** Resolves when the server tells of each command that is run. */
+  /** Resolves once MONITOR is active. */
   monitor(hear: (line: string) => void): Promise<unknown>;
   disturb(command: string, how: Disturbance): void;
-  /** Ends what `disturb` has begun. */
+  /** Cancels pending `disturb` calls. */
   calm(): void;
   pause(): void;
   resume(): void;
-  /** Ends it at once. */
+  /** Stops the instance immediately, without saving. */
   end(): void;
 }
 
@@ -41,7 +41,7 @@ const KEY_TYPES: readonly KeyType[] = Object.values(TYPE_NAMES);
 const SCANNED_AT_ONCE = 10_000;
 const TRIES = 5;
 const TRIED_AGAIN_MS = 50;
-/** The time, the database and the client in a line of MONITOR. */
+/** Matches the timestamp, database and client address at the start of a MONITOR line. */
 const BEFORE_COMMAND = /^\S+ \[.*?\] /;
 
 export abstract class TestServer<L extends Life = Life> implements Server {
@@ -57,7 +57,7 @@ export abstract class TestServer<L extends Life = Life> implements Server {
     this.port = options.port ?? 0;
   }
 
-  /** Resolves with a server that listens; throws the reason where it cannot. */
+  /** Resolves with a new instance once it listens, or rejects with the reason it cannot start. */
   protected abstract begin(conf: string): Promise<L>;
 
   abstract advance(ms: number): Promise<void>;
@@ -66,7 +66,7 @@ export abstract class TestServer<L extends Life = Life> implements Server {
     return `redis://${this.host}:${this.port}`;
   }
 
-  /** Lines of redis.conf that go before those of the user. */
+  /** Extra redis.conf lines. They precede the user's, which can therefore override them. */
   protected get lines(): readonly string[] {
     return [];
   }
@@ -75,12 +75,12 @@ export abstract class TestServer<L extends Life = Life> implements Server {
     return this.life !== null;
   }
 
-  /** True while it runs and does not stand still. */
+  /** True while the server is running and not paused. */
   get isAwake(): boolean {
     return this.life?.isPaused === false;
   }
 
-  /** A process that is just being started holds our old sockets for a moment, so a port may be free only then. */
+  /** Retries if the port is in use: a child process that is being spawned briefly holds copies of closed sockets. */
   async start(): Promise<void> {
     const isAnyPort = this.port === 0;
     for (let tries = 1; this.life === null; tries++) {
@@ -99,7 +99,7 @@ export abstract class TestServer<L extends Life = Life> implements Server {
     const life = await this.begin([...ours, ...linesOf(this.options.config ?? {})].join('\n'));
     this.life = life;
     life.onEnd = () => {
-      if (this.life === life) this.life = null; // else the next one has begun
+      if (this.life === life) this.life = null; // a newer instance may already be running
     };
     await life.loaded.catch((error) => {
       life.onEnd();
@@ -108,7 +108,8 @@ export abstract class TestServer<L extends Life = Life> implements Server {
   }
 
   private get running(): L {
-    if (this.life === null) throw new TestError(`${this.url} does not run`);
+    if (this.life === null)
+      throw new TestError(`The server at ${this.url} is not running. Call restart() to start it again.`);
     return this.life;
   }
 
@@ -197,12 +198,12 @@ function wordFor(value: string | number | boolean): string {
   return value === '' ? '""' : String(value);
 }
 
-/** Whether a server could not start because somebody else has its port. */
+/** Whether a server failed to start because its port is in use. */
 export function isTaken(error: unknown): boolean {
   return String(error).includes('Address already in use');
 }
 
-/** Keeps the process alive while somebody waits: nothing else of ours does. */
+/** Keeps the process alive until `work` settles. All other timers and sockets of an embedded server are unref'd. */
 export async function awake<T>(work: Promise<T>): Promise<T> {
   const hold = setInterval(() => {}, 1000);
   try {

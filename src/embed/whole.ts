@@ -1,7 +1,4 @@
-/**
- * The start of a server or a cluster, as a test asks for it.
- * It runs and has its data, or nothing of it is left.
- */
+/** Starts a server or cluster and writes its initial data. If either step fails, it is closed again. */
 import type { Data } from './public.js';
 
 interface Startable {

@@ -1,4 +1,4 @@
-/** A cluster inside of a test: what clients meet when nodes die, slots move and the network breaks. */
+/** In-process clusters: failovers, slot migration and partitions. */
 import { Cluster as Client } from 'ioredis';
 import { createCluster } from 'redis';
 import { afterEach, expect, test } from 'vitest';
@@ -26,11 +26,11 @@ afterEach(async () => {
 function otherPrimary(cluster: Cluster, key: string): ClusterNode {
   const owner = cluster.primaryOf(key);
   const other = cluster.nodes.find((node) => node.role === 'primary' && node !== owner);
-  if (other === undefined) throw new Error('there is one primary only');
+  if (other === undefined) throw new Error('The cluster has only one primary');
   return other;
 }
 
-test('ioredis and node-redis take it for what it is', async () => {
+test('ioredis and node-redis can read and write across the cluster', async () => {
   const cluster = await start({ data: { e: 'e!', f: 'f!', g: 'g!' } });
   const client = connect(cluster);
   const other = createCluster({ rootNodes: [...cluster.rootNodes] });
@@ -43,7 +43,7 @@ test('ioredis and node-redis take it for what it is', async () => {
   await other.close();
 });
 
-test('a primary dies: its replica has the data, and it comes back as a replica', async () => {
+test('after kill() the replica is promoted with the data, and the old primary restarts as a replica', async () => {
   const cluster = await start({ replicas: 1 });
   const client = connect(cluster);
   await client.set('user:1', 'alice');
@@ -60,7 +60,7 @@ test('a primary dies: its replica has the data, and it comes back as a replica',
   expect(cluster.primaryOf('user:1')).toBe(dead);
 });
 
-test('a failover that finds no votes in time is repeated', async () => {
+test('failover() retries when the election times out', async () => {
   const cluster = await start({ replicas: 1 });
   const primary = cluster.primaryOf('k');
   const [heir = primary] = cluster.replicasOf(primary);
@@ -73,7 +73,7 @@ test('a failover that finds no votes in time is repeated', async () => {
   expect(cluster.primaryOf('k')).toBe(heir);
 });
 
-test('a slot moves with its keys, and by half', async () => {
+test('halfMoveSlot() causes ASK redirections, and moveSlot() migrates the slot with its keys', async () => {
   const cluster = await start();
   const client = connect(cluster);
   await client.set('{cart}:1', 'apple');
@@ -83,13 +83,13 @@ test('a slot moves with its keys, and by half', async () => {
     `ASK ${await from.command('CLUSTER', 'KEYSLOT', '{cart}')} ${to.host}:${to.port}`,
   );
   expect(await client.get('{cart}:1')).toBe('apple');
-  expect(await client.set('{cart}:2', 'pear')).toBe('OK'); // by way of ASK
+  expect(await client.set('{cart}:2', 'pear')).toBe('OK'); // follows ASK
   await cluster.moveSlot('{cart}', to);
   expect(cluster.primaryOf('{cart}')).toBe(to);
   expect(await client.mget('{cart}:1', '{cart}:2')).toEqual(['apple', 'pear']);
 });
 
-test('a network in two parts: the smaller one stops to serve, the other goes on without it', async () => {
+test('after partition() the minority replies CLUSTERDOWN and the majority fails over', async () => {
   const cluster = await start({ replicas: 1, config: { 'cluster-node-timeout': 2000 } });
   const lonely = cluster.primaryOf('k');
   const [heir] = cluster.replicasOf(lonely);
@@ -106,8 +106,8 @@ test('a network in two parts: the smaller one stops to serve, the other goes on 
   expect(await heir?.command('GET', 'k')).toBe('kept');
 });
 
-test('who waits for what cannot come hears what is missing', async () => {
+test('settle() rejects with an explanation when the cluster cannot recover', async () => {
   const cluster = await start();
   cluster.primaryOf('k').kill();
-  await expect(cluster.settle()).rejects.toThrow(/has not settled\nredis:.*slot/s);
+  await expect(cluster.settle()).rejects.toThrow(/did not settle in time\nredis:.*slot/s);
 });

@@ -1,4 +1,4 @@
-/** What a test can learn of its cluster: keys, events, and that something has come about. */
+/** Inspecting an in-process cluster: keys(), on() and waitFor(). */
 import { expect, onTestFinished, test } from 'vitest';
 import type { Cluster, ClusterNode, ClusterOptions } from '../../src/embed/public.js';
 import { startCluster } from '../../src/embed/start.js';
@@ -9,7 +9,7 @@ async function start(options?: ClusterOptions): Promise<Cluster> {
   return cluster;
 }
 
-/** All events from now on, with the places of their nodes. */
+/** Records all further events, with nodes identified by their index. */
 function eventsOf(cluster: Cluster): string[] {
   const events: string[] = [];
   const at = (node: ClusterNode): number => cluster.nodes.indexOf(node);
@@ -19,7 +19,7 @@ function eventsOf(cluster: Cluster): string[] {
   return events;
 }
 
-test('keys have their types, those of one node and those of all', async () => {
+test('keys() returns the keys and types of one node or of the whole cluster', async () => {
   const cluster = await start({ data: { a: 'text', b: ['x'], c: new Set(['x']), d: { x: 1 } } });
   await cluster.primaryOf('e').command('ZADD', 'e', 1, 'x');
   await cluster.primaryOf('f').command('XADD', 'f', '*', 'x', 1);
@@ -28,8 +28,8 @@ test('keys have their types, those of one node and those of all', async () => {
   expect([...(await cluster.primaryOf('c').keys())]).toEqual([['c', 'set']]);
 });
 
-test('a crash is told, then one failover; the old primary comes back without another', async () => {
-  const cluster = await start({ replicas: 1, data: { b: 'at the first' } });
+test('a crash emits a state event and one failover event, and the restart emits no second failover', async () => {
+  const cluster = await start({ replicas: 1, data: { b: 'on node 0' } });
   const events = eventsOf(cluster);
   cluster.nodes[0]!.kill();
   await cluster.settle();
@@ -40,7 +40,7 @@ test('a crash is told, then one failover; the old primary comes back without ano
   expect(events.findLast((event) => event.startsWith('state 0'))).toBe('state 0 ok');
 });
 
-test('a slot is told when it has moved, also with a key that is no text', async () => {
+test('moveSlot() emits a moved event and migrates binary keys', async () => {
   const cluster = await start();
   const key = Buffer.from('{b}\xff', 'latin1');
   const to = cluster.nodes[1]!;
@@ -51,26 +51,26 @@ test('a slot is told when it has moved, also with a key that is no text', async 
   expect(await to.command('GET', key)).toBe('v');
 });
 
-test('a listener hears nothing once it has left, or the cluster was cleared', async () => {
+test('a listener gets no events after it is removed or the cluster is cleared', async () => {
   const cluster = await start();
   const events = eventsOf(cluster);
   await cluster.clear();
-  cluster.on('state', () => events.push('has left'))();
-  cluster.on('state', () => events.push('has stayed'));
+  cluster.on('state', () => events.push('removed listener'))();
+  cluster.on('state', () => events.push('active listener'));
   cluster.nodes[0]!.pause();
   await cluster.advance(200);
-  expect(events).toEqual(['has stayed']);
-  expect(() => cluster.on('move' as 'moved', () => {})).toThrow('only failover, moved, state');
+  expect(events).toEqual(['active listener']);
+  expect(() => cluster.on('move' as 'moved', () => {})).toThrow('Use one of: failover, moved, state');
 });
 
-test('waitFor lets time pass until a state is there, or says what the nodes say', async () => {
+test('waitFor() advances the clock until the condition holds, or rejects with CLUSTER EXPLAIN output', async () => {
   const cluster = await start({ config: { 'cluster-node-timeout': 2000 } });
   const [first, second] = cluster.nodes as [ClusterNode, ClusterNode];
   first.kill();
   await cluster.waitFor('fail');
   await expect(second.command('GET', 'c')).rejects.toThrow('CLUSTERDOWN');
   await expect(cluster.waitFor('ok', { withinMs: 500 })).rejects.toThrow(
-    new RegExp(`^not within 500 ms: state ok\\n${second.url}: .*${first.id}`, 's'),
+    new RegExp(`^Timed out after 500 ms waiting for state ok\\n${second.url}: .*${first.id}`, 's'),
   );
   await first.restart();
   await cluster.waitFor('ok');

@@ -1,4 +1,4 @@
-/** A server inside of a test: its clock, its lives, and what it says where it cannot start. */
+/** In-process servers: the virtual clock, restarts and start-up errors. */
 import { Redis } from 'ioredis';
 import { afterEach, expect, test } from 'vitest';
 import { startServer } from '../../src/embed/start.js';
@@ -18,7 +18,7 @@ afterEach(async () => {
   for (const server of servers.splice(0)) await server.close();
 });
 
-test('a client and the test itself see the same keys', async () => {
+test('command() and a TCP client see the same keys', async () => {
   const server = await start();
   const client = new Redis(server.port, server.host);
   await client.set('k', 'naïve');
@@ -30,7 +30,7 @@ test('a client and the test itself see the same keys', async () => {
   client.disconnect();
 });
 
-test('data is there from the start, and can be given later', async () => {
+test('the data option and fill() write strings, lists, hashes and sets', async () => {
   const server = await start({ data: { 'user:1': 'alice', queue: ['a', 'b'], none: [] } });
   await server.fill({ cart: { apples: 3 }, tags: new Set(['x', 'y']), 'user:1': 7 });
   expect(await server.command('GET', 'user:1')).toBe('7');
@@ -40,12 +40,12 @@ test('data is there from the start, and can be given later', async () => {
   expect(await server.command('DBSIZE')).toBe(4);
 });
 
-test('time passes when it is told to: keys expire, waits end, connections stay', async () => {
+test('advance() expires keys and times out BLPOP without closing connections', async () => {
   const server = await start();
   const client = new Redis(server.port, server.host);
   await client.set('session', 'x', 'EX', 3600);
   const waits = client.blpop('queue', 60);
-  await client.duplicate().quit(); // until then the server has heard of the wait
+  await client.duplicate().quit(); // a round trip, so the server has received the BLPOP
   await server.advance(60_000);
   expect(await waits).toBeNull();
   expect(await client.ttl('session')).toBeLessThanOrEqual(3540);
@@ -54,7 +54,7 @@ test('time passes when it is told to: keys expire, waits end, connections stay',
   client.disconnect();
 });
 
-test('a key is gone when the time has passed that it had', async () => {
+test('advance() by exactly the TTL expires the key', async () => {
   const server = await start();
   const left: unknown[] = [];
   for (let i = 0; i < 50; i++) {
@@ -65,13 +65,13 @@ test('a key is gone when the time has passed that it had', async () => {
   expect(left).toEqual(Array(50).fill(null));
 });
 
-test('a crash loses what was not written, a restart nothing', async () => {
+test('kill() loses writes unless the AOF is on, and restart() keeps them', async () => {
   const [careless, careful] = [await start(), await start({ config: { appendonly: true } })];
   for (const server of [careless, careful]) {
     await server.command('SET', 'k', 'v');
     server.kill();
     expect(server.isRunning).toBe(false);
-    await expect(server.command('PING')).rejects.toThrow('does not run');
+    await expect(server.command('PING')).rejects.toThrow('is not running');
     await server.restart();
   }
   expect(await careless.command('GET', 'k')).toBeNull();
@@ -81,7 +81,7 @@ test('a crash loses what was not written, a restart nothing', async () => {
   expect(await careless.command('GET', 'k')).toBe('v');
 });
 
-test('directives are those of redis.conf, and a wrong one is refused in its words', async () => {
+test('config applies redis.conf directives, and an unknown directive fails the start', async () => {
   const server = await start({
     config: {
       maxmemory: '10mb',
@@ -95,16 +95,16 @@ test('directives are those of redis.conf, and a wrong one is refused in its word
   await expect(startServer({ config: { 'max-memory': 1 } })).rejects.toThrow(/max-memory 1'\nBad directive/);
 });
 
-test('a file that cannot be loaded is a reason not to start', async () => {
+test('restart() rejects when the AOF is corrupt', async () => {
   const server = (await start({ config: { appendonly: true } })) as EmbeddedServer;
   await server.command('SET', 'k', 'v');
   server.kill();
   server.files.append('appendonlydir/appendonly.aof.1.incr.aof', Buffer.from('no command'));
-  await expect(server.restart()).rejects.toThrow(/ended while it loaded its data\n.*Bad file format/s);
+  await expect(server.restart()).rejects.toThrow(/stopped while loading its data\n.*Bad file format/s);
   expect(server.isRunning).toBe(false);
 });
 
-test('a server that reads its data runs, and says LOADING', async () => {
+test('a server that is loading its dataset is running and replies LOADING', async () => {
   const server = await start({
     config: { 'key-load-delay': 60_000_000, 'loading-process-events-interval-bytes': 1024 },
   });
@@ -118,7 +118,7 @@ test('a server that reads its data runs, and says LOADING', async () => {
   expect(await server.command('GET', 'k1')).toBe('x');
 });
 
-test('others can throw out the test as well, or keep it out', async () => {
+test('command() is subject to maxclients and reconnects after CLIENT KILL', async () => {
   const server = await start({ config: { maxclients: 1 } });
   const client = new Redis(server.port);
   await client.ping();
@@ -130,31 +130,31 @@ test('others can throw out the test as well, or keep it out', async () => {
   client.disconnect();
 });
 
-test('a paused server that needs a password can be ended', async () => {
+test('kill() rejects the pending command of a paused server with requirepass', async () => {
   const server = await start({ config: { requirepass: 's' } });
   server.pause();
   const waits = server.command('PING');
   server.kill();
-  await expect(waits).rejects.toThrow('the server has ended');
+  await expect(waits).rejects.toThrow('The server has stopped');
 });
 
-test('data that cannot be written leaves no server', async () => {
+test('startServer() leaks no resources when the initial data cannot be written', async () => {
   const before = process.getActiveResourcesInfo().length;
   await expect(startServer({ config: { maxmemory: 1 }, data: { k: 'v' } })).rejects.toThrow('OOM');
   expect(process.getActiveResourcesInfo().length).toBeLessThanOrEqual(before);
 });
 
-test('a port that is taken is named', async () => {
+test('startServer() rejects when the port is in use', async () => {
   const { port } = await start();
   await expect(startServer({ port })).rejects.toThrow('Address already in use');
 });
 
-test('SHUTDOWN ends it, and its clients hear of it', async () => {
+test('SHUTDOWN stops the server and disconnects its clients', async () => {
   const server = await start();
   const client = new Redis(server.port, server.host, { retryStrategy: () => null });
   await client.ping();
   const ended = new Promise((resolve) => client.once('end', resolve));
-  await expect(server.command('SHUTDOWN', 'NOSAVE')).rejects.toThrow('the server has ended');
+  await expect(server.command('SHUTDOWN', 'NOSAVE')).rejects.toThrow('The server has stopped');
   await ended;
   expect(server.isRunning).toBe(false);
 });

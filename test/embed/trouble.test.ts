@@ -1,4 +1,4 @@
-/** Trouble on demand: a server that stands still, answers that fail or are late, a network that is cut one way. */
+/** Fault injection: pause(), disturb() and cut(). */
 import { Redis } from 'ioredis';
 import { afterEach, expect, test } from 'vitest';
 import { startCluster, startServer } from '../../src/embed/start.js';
@@ -20,7 +20,7 @@ afterEach(async () => {
   for (const each of open.splice(0)) await each.close();
 });
 
-test('a paused server reads nothing, expires nothing and lets clients wait, old and new ones', async () => {
+test('a paused server replies to no client and fires no timeout until resume()', async () => {
   const server = left(await startServer());
   const [old, other] = [connect(server.port), connect(server.port)];
   await old.blpop('none', 0.001);
@@ -38,7 +38,7 @@ test('a paused server reads nothing, expires nothing and lets clients wait, old 
   expect(await Promise.all(asked)).toEqual(['v', 'v', 'v', null]);
 });
 
-test('a paused server can be ended, and restarted', async () => {
+test('a paused server can be restarted and killed', async () => {
   const server = left(await startServer());
   await server.command('SET', 'k', 'v');
   server.pause();
@@ -47,10 +47,10 @@ test('a paused server can be ended, and restarted', async () => {
   server.pause();
   const asked = server.command('GET', 'k');
   server.kill();
-  await expect(asked).rejects.toThrow('the server has ended');
+  await expect(asked).rejects.toThrow('The server has stopped');
 });
 
-test('peers take a paused primary for dead, and it learns that when it goes on', async () => {
+test('a paused primary is failed over and becomes a replica after resume()', async () => {
   const cluster = left(await startCluster({ replicas: 1 }));
   const stopped = cluster.primaryOf('k');
   const [heir] = cluster.replicasOf(stopped);
@@ -63,7 +63,7 @@ test('peers take a paused primary for dead, and it learns that when it goes on',
   expect([stopped.role, cluster.primaryOf('k')]).toEqual(['replica', heir]);
 });
 
-test('the next calls of a command fail, those of others do not', async () => {
+test('disturb() fails the given number of calls of one command only', async () => {
   const server = left(await startServer());
   const client = connect(server.port);
   const error = 'LOADING Redis is loading the dataset in memory';
@@ -74,19 +74,19 @@ test('the next calls of a command fail, those of others do not', async () => {
   expect(await client.incr('n')).toBe(6);
   server.disturb('CONFIG GET', { error: 'ERR no' });
   await expect(client.config('GET', 'port')).rejects.toThrow('ERR no');
-  expect(() => server.disturb('GTE', {})).toThrow("there is no command 'GTE'");
+  expect(() => server.disturb('GTE', {})).toThrow("unknown command 'GTE'");
 });
 
-test('an answer is late by time that passes for all, and what stands behind it waits with it', async () => {
+test('disturb() delays a reply on the virtual clock, along with later replies on that connection', async () => {
   const server = left(await startServer());
   const [slow, quick] = [connect(server.port), connect(server.port)];
-  await slow.ping(); // what it says from now on is sent at once
+  await slow.ping(); // once connected, ioredis sends commands immediately
   const answered: unknown[] = [];
   server.disturb('EXEC', { delayMs: 60_000 });
   const late = slow.multi().incr('n').exec();
   const behind = slow.incr('n');
   for (const each of [late, behind]) void each.then((answer) => answered.push(answer));
-  await slow.duplicate().quit(); // until then the server has heard of it
+  await slow.duplicate().quit(); // a round trip, so the server has received both
   expect(await quick.get('n')).toBe('2');
   await server.advance(59_000);
   expect(answered).toEqual([]);
@@ -96,7 +96,7 @@ test('an answer is late by time that passes for all, and what stands behind it w
   expect(answered).toContain(2);
 });
 
-test('whoever wants to know what a client says reads it', async () => {
+test('monitor() records the commands that a client sends', async () => {
   const server = left(await startServer());
   const client = connect(server.port);
   await client.ping();
@@ -105,7 +105,7 @@ test('whoever wants to know what a client says reads it', async () => {
   expect(said).toEqual(['"set" "k" "a \\"word\\""']);
 });
 
-test('a network that is cut one way: a replica no longer hears its primary, which nobody takes for dead', async () => {
+test('cut() from a replica to its primary stops replication without a failover', async () => {
   const cluster = left(await startCluster({ replicas: 1 }));
   const primary = cluster.primaryOf('k');
   const [replica = primary] = cluster.replicasOf(primary);

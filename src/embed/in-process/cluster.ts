@@ -1,6 +1,6 @@
 /**
- * A cluster in the process of the test: the nodes share their time and this process, and nothing else. So the test can
- * look into them, and cut the network between them.
+ * A cluster inside the test process. Its nodes share only the process and a virtual clock, so the test can read their
+ * state directly and partition the network between them.
  */
 import type { Timer } from '../../base/host.js';
 import { pictureOf } from '../../gossip/text/picture.js';
@@ -12,14 +12,14 @@ import { awake } from '../server.js';
 import { EmbeddedServer } from './server.js';
 import { Time } from './time.js';
 
-/** Steps in which a node timeout passes. */
+/** The clock takes at least this many steps per node timeout, so that heartbeats arrive in time. */
 const STEPS_A_TIMEOUT = 20;
-/** That of redis.conf. */
+/** The default of `cluster-node-timeout`. */
 const NODE_TIMEOUT_MS = 15_000;
 
 class EmbeddedNode extends EmbeddedServer implements Member {
   group = 0;
-  /** Nodes that it cannot reach although they are of its group. */
+  /** Nodes that this node cannot reach even if they are in its partition. */
   readonly cutFrom = new Set<ClusterNode>();
   busPort = 0;
 

@@ -1,8 +1,8 @@
 /**
- * A node whose commands can be disturbed: a few calls end in an error, or their answers are late.
+ * A node with fault injection for commands: the next calls fail, or their replies are delayed.
  *
- * Another handler stands in for that of the command until the calls are over. So all checks come before it, as for any
- * command, and nodes without trouble have no cost.
+ * The command's handler is replaced until those calls are used up. All the usual checks therefore run first, and
+ * undisturbed commands cost nothing extra.
  */
 import type { Handler, Session } from '../../commands/handler.js';
 import type { Client, Connection } from '../../node/connections/client.js';
@@ -12,7 +12,7 @@ import { TestError } from '../error.js';
 import type { Disturbance } from '../public.js';
 
 export class DisturbedNode extends Node {
-  /** The handlers that others stand in for, by the id of their command. */
+  /** The replaced handlers, by command ID. */
   private readonly away = new Map<number, Handler>();
 
   override accept(link: Connection): Client | null {
@@ -21,7 +21,7 @@ export class DisturbedNode extends Node {
 
   disturb(name: string, { delayMs = 0, error, times = 1 }: Disturbance): void {
     const command = this.table.byName(Buffer.from(name.replace(' ', '|')));
-    if (command === null) throw new TestError(`there is no command '${name}'`);
+    if (command === null) throw new TestError(`Cannot disturb unknown command '${name}'`);
     const { handlers } = this.table;
     const { id, run } = command;
     this.away.set(id, run);
@@ -36,14 +36,14 @@ export class DisturbedNode extends Node {
     };
   }
 
-  /** Ends all trouble with commands. */
+  /** Restores all replaced handlers. */
   calm(): void {
     for (const [id, run] of this.away) this.table.handlers[id] = run;
     this.away.clear();
   }
 }
 
-/** The link of a client; null for scripts, files and our primary, which nobody disturbs. */
+/** Returns the client's connection, or null for scripts, the AOF and the primary, which are never disturbed. */
 function linkOf(session: Session): LateLink | null {
   const { link } = session as Client;
   return link instanceof LateLink ? link : null;

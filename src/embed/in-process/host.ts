@@ -1,8 +1,7 @@
 /**
- * The world of a node inside of another program: the machine's sockets and chance, files in memory, shared time.
+ * The `Host` of an in-process node: real sockets and randomness, files in memory and a shared virtual clock.
  *
- * All that a node has begun ends with `end`: timers, links, what was to run at the end of a turn. Between `standStill`
- * and `goOn` none of it runs.
+ * `stop` cancels the node's timers, links and pending callbacks. Between `pause` and `resume` they are deferred.
  */
 import { randomBytes } from 'node:crypto';
 import type {
@@ -20,19 +19,19 @@ import type { RealHost } from '../../server/real-host.js';
 import type { Tls } from '../../server/tls/tls.js';
 import type { Time } from './time.js';
 
-/** The world that servers of a program share. */
+/** What a node gets from its server or cluster. */
 export interface Surroundings {
   readonly machine: RealHost;
   readonly time: Time;
-  /** Whether the network lets a node reach a port. */
+  /** Whether the node can reach a port under the current partitions and cuts. */
   reaches(port: number): boolean;
 }
 
 const LEVELS: readonly LogLevel[] = ['debug', 'verbose', 'notice', 'warning'];
-/** Lines of the log that are kept at least. */
+/** The log keeps at least this many lines. */
 const KEPT_LINES = 10_000;
 
-/** A link that never comes up. */
+/** A link that never connects. */
 export const TO_NOBODY: ByteLink = {
   write: () => {},
   queuedBytes: () => 0,
@@ -52,7 +51,7 @@ export class EmbeddedHost implements Host {
   tls: Tls | null = null;
   private isOver = false;
   private isStill = false;
-  /** Events that came up while the node stood still, in their order. A timer that rang many times is there once. */
+  /** Callbacks deferred during a pause, in order. A repeating timer appears once, however often it fired. */
   private readonly missed = new Set<() => void>();
   private readonly timers = new Set<Timer>();
   private readonly links = new Map<ByteLink, number>();
@@ -89,7 +88,7 @@ export class EmbeddedHost implements Host {
     }
   }
 
-  /** Runs it at once, or when the node goes on; never after its end. */
+  /** Runs the callback now, or on `resume` if the node is paused. Does nothing after `stop`. */
   whenAwake(run: () => void): void {
     if (this.isOver) return;
     if (this.isStill) this.missed.add(run);
@@ -128,7 +127,7 @@ export class EmbeddedHost implements Host {
     };
   }
 
-  /** The events of a link, for a node that may stand still: even that there is a link it learns when it goes on. */
+  /** Defers a link's events while the node is paused. That includes `createEvents`, which announces the link. */
   heardAwake(meet: () => LinkEvents): LinkEvents {
     let events: LinkEvents | null = null;
     this.whenAwake(() => {
@@ -157,7 +156,7 @@ export class EmbeddedHost implements Host {
     return link;
   }
 
-  /** A link into a network that is cut. */
+  /** Returns a link that fails as if the host were unreachable. */
   private lost(events: LinkEvents): ByteLink {
     let isOpen = true;
     const close = (): void => {
@@ -168,7 +167,7 @@ export class EmbeddedHost implements Host {
     return { ...TO_NOBODY, close };
   }
 
-  /** Ends the links that a cut network no longer carries. */
+  /** Closes the links that cross a new partition or cut. */
   networkChanged(): void {
     for (const [link, port] of this.links) if (!this.around.reaches(port)) link.close();
   }

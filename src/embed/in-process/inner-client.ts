@@ -1,6 +1,5 @@
 /**
- * A client without a network: commands that the program itself gives to a node, and their replies.
- * It is the only one that needs no port, and that no broken network holds up.
+ * The client behind `Server.command`. It calls the node directly, so it needs no port and partitions do not affect it.
  */
 import type { Client, Connection } from '../../node/connections/client.js';
 import type { Node } from '../../node/node.js';
@@ -21,18 +20,18 @@ export class InnerClient implements Connection {
   readonly local: string;
   readonly descriptor = -1;
   readonly unsentBytes = 0;
-  /** Called with what answers no command: the lines of MONITOR. */
+  /** Called with unsolicited replies, which are the lines of MONITOR. */
   onMessage: (message: Reply) => void = () => {};
   private readonly client: Client | null;
-  /** The last word of the server where it did not take us in. */
-  private refusal = 'the connection was closed';
+  /** The error for further commands. If the server rejects the connection, this is the text it sent. */
+  private refusal = 'The connection was closed';
   private readonly waiting: Waiting[] = [];
   private readonly reader = new ReplyReader({
     onReply: (reply) => this.heard(reply),
-    onGarbage: (reason) => this.lose(`the reply is no RESP2: ${reason}`),
+    onGarbage: (reason) => this.lose(`The server sent an invalid RESP2 reply: ${reason}`),
   });
 
-  /** `whenAwake` runs what is said once the node listens. */
+  /** `whenActive` defers a request while the node is paused. */
   constructor(
     private readonly node: Node,
     private readonly whenAwake: (run: () => void) => void,
@@ -40,11 +39,11 @@ export class InnerClient implements Connection {
     const { port, requirepass } = node.config;
     this.local = `127.0.0.1:${port}`;
     this.client = node.accept(this);
-    // Where that fails, each command says so.
+    // If AUTH fails, every later command reports NOAUTH.
     if (requirepass !== '') this.say(['AUTH', Buffer.from(requirepass, 'latin1')]).catch(() => {});
   }
 
-  /** True if it was turned away, or thrown out. */
+  /** True if the server rejected or closed the connection. */
   get isGone(): boolean {
     return this.client === null || this.client.gone;
   }
@@ -63,7 +62,7 @@ export class InnerClient implements Connection {
   }
 
   write(bytes: Buffer): void {
-    this.reader.feed(Buffer.from(bytes)); // the node uses its buffer again
+    this.reader.feed(Buffer.from(bytes)); // copy, because the node reuses its buffer
   }
 
   private heard(reply: RawReply): void {
@@ -79,7 +78,7 @@ export class InnerClient implements Connection {
   }
 
   end(): void {
-    this.lose('the connection was closed');
+    this.lose('The connection was closed');
   }
 
   close(): void {

@@ -1,13 +1,13 @@
 /**
- * The connection of a client whose answers may be late: the command has run, and the client does not know it yet.
+ * A client connection that can delay replies to commands that have already been executed.
  *
- *   answer ▸ answer ▸ ┃ late answer ▸ answer ▸ …     what stands behind a bar goes out when its time is over
+ *   reply ▸ reply ▸ ┃ delayed reply ▸ reply ▸ …     everything after a barrier is sent when its delay ends
  */
 import type { Host } from '../../base/host.js';
 import type { Connection } from '../../node/connections/client.js';
 
 export class LateLink implements Connection {
-  /** Steps that wait, in their order. A bar stays where it is, and says so, until its time is over. */
+  /** Queued writes and barriers, in order. A barrier returns false and stays queued until its delay ends. */
   private readonly steps: (() => boolean)[] = [];
 
   constructor(
@@ -15,7 +15,7 @@ export class LateLink implements Connection {
     private readonly host: Host,
   ) {}
 
-  /** Makes all that is written from now on late by this time. */
+  /** Holds back all further writes for `ms`. */
   delay(ms: number): void {
     let isOver = false;
     this.steps.push(() => isOver);
@@ -38,7 +38,7 @@ export class LateLink implements Connection {
   }
 
   write(bytes: Buffer): void {
-    const kept = this.steps.length === 0 ? bytes : Buffer.from(bytes); // the node uses its buffer again
+    const kept = this.steps.length === 0 ? bytes : Buffer.from(bytes); // copy, because the node reuses its buffer
     this.inTurn(() => this.link.write(kept));
   }
 

@@ -1,7 +1,7 @@
 /**
- * A node in the process of the test, from its start to its end, with its doors and all who came in.
+ * One run of an in-process node, with its listeners and client sockets.
  *
- *   configuration ▸ node ▸ cluster ▸ doors ▸ data from its files ▸ ready ▸ … ▸ end
+ *   parse config ▸ create node ▸ join cluster ▸ listen ▸ load data ▸ ready ▸ … ▸ stop
  */
 import type { Server as Door, Socket } from 'node:net';
 import { displayText } from '../../base/text.js';
@@ -51,7 +51,7 @@ export class InnerLife implements Life {
     };
   }
 
-  /** Resolves when it listens; throws the reason, and leaves nothing, where it cannot. */
+  /** Resolves once the node listens. On failure, releases everything and rejects with the reason. */
   static async begin(host: EmbeddedHost, conf: string, sleep: (ms: number) => void): Promise<InnerLife> {
     const life = new InnerLife(host, conf, sleep);
     try {
@@ -84,7 +84,7 @@ export class InnerLife implements Life {
     });
   }
 
-  /** The node as its peers find it. */
+  /** The node's cluster bus handlers, wrapped so that a pause defers inbound links. */
   private get bus(): BusHost {
     const { config, membership } = this.node;
     if (membership === null) return { config, membership };
@@ -95,7 +95,7 @@ export class InnerLife implements Life {
     this.doors.push(door.unref());
     door.on('connection', (guest) => {
       this.guests.add(guest.unref());
-      if (this.isPaused) process.nextTick(() => this.isPaused && guest.pause()); // its first read begins in this turn
+      if (this.isPaused) process.nextTick(() => this.isPaused && guest.pause()); // its first read starts in this tick
       guest.once('close', () => this.guests.delete(guest));
     });
   }
@@ -123,7 +123,7 @@ export class InnerLife implements Life {
     this.node.calm();
   }
 
-  /** Stands still as a process does that was stopped: the system still accepts connections, and keeps what they say. */
+  /** Behaves like SIGSTOP: the kernel still accepts connections and buffers their data. */
   pause(): void {
     this.isPaused = true;
     this.host.standStill();
@@ -147,8 +147,8 @@ export class InnerLife implements Life {
     this.host.end();
     for (const door of this.doors) door.close();
     for (const guest of this.guests) guest.destroy();
-    this.console?.lose('the server has ended');
-    this.refuse(new TestError(`it ended while it loaded its data\n${this.host.lines.slice(-3).join('\n')}`));
+    this.console?.lose('The server has stopped');
+    this.refuse(new TestError(`The server stopped while loading its data\n${this.host.lines.slice(-3).join('\n')}`));
     this.onEnd();
   }
 }

@@ -1,14 +1,14 @@
 /**
- * Files in memory, for a node that leaves nothing behind. They outlive it, so that the next one finds its data.
+ * An in-memory file system for in-process nodes. It outlives an instance, so a restarted node finds its data.
  *
- * `pages` has the bytes of each path. Nothing is ever lost: a sync has nothing to do.
+ * Every write is durable at once, so syncing does nothing.
  */
 import { FileError, type Files, type LogFile } from '../../base/host.js';
 
 export class MemoryFiles implements Files {
   private readonly folders = new Set<string>();
   private readonly logs = new Set<MemoryLog>();
-  /** Where the file ends in a buffer that has room behind it. */
+  /** The used length of each buffer that has spare capacity. */
   private readonly ends = new WeakMap<ArrayBufferLike, number>();
 
   constructor(
@@ -53,7 +53,7 @@ export class MemoryFiles implements Files {
     return this.pages.get(path)?.length ?? null;
   }
 
-  /** Adds in place where the file ends in room of its own: who has read it sees no more than before. */
+  /** Appends in place if the file owns the spare capacity after it. Views from earlier reads keep their length. */
   append(path: string, bytes: Uint8Array): void {
     let page = this.pages.get(path) ?? new Uint8Array(0);
     const end = page.length + bytes.length;
@@ -102,7 +102,7 @@ export class MemoryFiles implements Files {
   }
 }
 
-/** An open file; it keeps its bytes under whatever name they get. */
+/** An open file. Like a file descriptor, it follows the file across a rename. */
 class MemoryLog implements LogFile {
   constructor(
     private readonly files: Files,

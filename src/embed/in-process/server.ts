@@ -1,7 +1,4 @@
-/**
- * A server in the process of the test.
- * Its time belongs to the test, and its files are in memory.
- */
+/** A server inside the test process, with a virtual clock and files in memory. */
 import type { ServerOptions } from '../public.js';
 import { awake, TestServer } from '../server.js';
 import { EmbeddedHost, type Surroundings } from './host.js';

@@ -1,21 +1,24 @@
 /**
- * Time that passes by itself, and can be made to pass: all nodes of a test share one.
+ * The virtual clock that the nodes of a cluster share. It runs at real speed, and `advance` moves it ahead.
  *
- *   real     ──────────────────────▶
- *   ours     ────▶┄┄ advance(5000) ┄┄▶──────▶     timers in between run in their order, packets travel in between
+ *   real      ──────────────────────▶
+ *   virtual   ────▶┄┄ advance(5000) ┄┄▶──────▶     timers fire in order, and packets are delivered between steps
  *
- * No timer keeps the process alive.
+ * Its timers do not keep the process alive.
  */
 import type { Timer } from '../../base/host.js';
 
-/** Steps in which a long time passes: what is due within one runs at its end. Ten seconds are passed tick by tick. */
+/**
+ * The default number of steps per `advance`. Timers that fall due within a step fire at its end. Up to ten seconds, no
+ * cron tick is skipped.
+ */
 const MOST_STEPS = 100;
 /**
- * Moment that passes as well, since clocks are cut to whole milliseconds: what had just so long to live is gone then,
- * as it is for whoever has slept.
+ * Extra time added by `advance(ms)`. Clocks are truncated to milliseconds, and a key with a TTL of exactly `ms` must
+ * have expired afterwards.
  */
 const MOMENT_MS = 2;
-/** Turns of the event loop in which a question between nodes is asked, read, answered and heard. */
+/** The event-loop iterations needed for one request and its reply between two nodes. */
 const TURNS_FOR_PACKETS = 4;
 
 interface Due {
@@ -26,11 +29,13 @@ interface Due {
 }
 
 export class Time {
-  /** By how much we are ahead of the machine. */
+  /** How far this clock is ahead of the real one. */
   private aheadMs = 0;
   private readonly timers = new Set<Due>();
 
-  /** `longestStepMs`: nodes that hear nothing of each other for longer may take each other for dead. */
+  /**
+   * `maxStepMs` limits one step of `advance`. With longer gaps between heartbeats, nodes would flag each other PFAIL.
+   */
   constructor(private readonly longestStepMs = Number.POSITIVE_INFINITY) {}
 
   monotonicMs(): number {
@@ -41,7 +46,7 @@ export class Time {
     return Date.now() + Math.floor(this.aheadMs);
   }
 
-  /** Lets time pass in which nobody does anything. */
+  /** Moves the clock ahead without firing timers. */
   skip(ms: number): void {
     this.aheadMs += ms;
   }
@@ -57,10 +62,10 @@ export class Time {
   private begin(timer: Due): Timer {
     this.timers.add(timer);
     this.arm(timer);
-    return { cancel: () => this.end(timer) };
+    return { cancel: () => this.cancel(timer) };
   }
 
-  private end(timer: Due): void {
+  private cancel(timer: Due): void {
     this.timers.delete(timer);
     if (timer.alarm !== null) clearTimeout(timer.alarm);
   }
@@ -71,7 +76,7 @@ export class Time {
   }
 
   private ring(timer: Due): void {
-    if (timer.everyMs === null) this.end(timer);
+    if (timer.everyMs === null) this.cancel(timer);
     else {
       timer.at = Math.max(timer.at + timer.everyMs, this.monotonicMs());
       this.arm(timer);
@@ -79,7 +84,10 @@ export class Time {
     timer.run();
   }
 
-  /** Lets so much time pass at once, in so many steps at most. What is due meanwhile runs in its order. */
+  /**
+   * Moves the clock ahead by `ms` and fires due timers in order. Takes about `steps` steps, or more if `maxStepMs`
+   * requires it.
+   */
   async advance(ms: number, steps = MOST_STEPS): Promise<void> {
     const end = this.monotonicMs() + ms + MOMENT_MS;
     const step = Math.min(ms / steps, this.longestStepMs);

@@ -12,7 +12,7 @@ type Starters = Pick<typeof api, 'startServer' | 'startCluster'>;
 
 interface Bundles {
   server: Starters;
-  cli: { apart(packageRoot: string): Starters };
+  cli: { subprocessStarters(packageRoot: string): Starters };
 }
 
 const { loadBundle }: { loadBundle<Name extends keyof Bundles>(name: Name): Bundles[Name] } =
@@ -24,7 +24,7 @@ let subprocess: Starters | null = null;
 function startersFor(isolation: string = 'none'): Starters {
   if (isolation === 'none') return inProcess;
   if (isolation !== 'process') throw new TypeError(`isolation must be 'none' or 'process', not '${isolation}'`);
-  subprocess ??= loadBundle('cli').apart(path.join(__dirname, '..'));
+  subprocess ??= loadBundle('cli').subprocessStarters(path.join(__dirname, '..'));
   return subprocess;
 }
 

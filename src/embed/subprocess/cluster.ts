@@ -1,6 +1,6 @@
 /**
- * A cluster whose nodes have processes of their own. They are asked what they are, so what the test reads without a
- * question (who is a primary, who has a key) is what they said when the cluster last settled.
+ * A cluster whose nodes run in child processes. Their state is polled, so synchronous accessors such as `role` and
+ * `primaryOf` return the result of the latest poll.
  */
 import type { Timer } from '../../base/host.js';
 import { fieldOf } from '../../tools/manager.js';
@@ -18,7 +18,7 @@ const QUESTIONS = [['CLUSTER', 'NODES'], ['CLUSTER', 'INFO'], ['INFO']];
 
 class ProcessNode extends ProcessServer implements Member {
   busPort = 0;
-  /** True while a look waits for its answers. */
+  /** True while a poll waits for its replies. */
   isAsked = false;
   private view: View | null = null;
   private serves = false;
@@ -40,14 +40,14 @@ class ProcessNode extends ProcessServer implements Member {
     this.lay('nodes.conf', nodesConf);
   }
 
-  /** Asks it how it sees the cluster. Of one that was stopped, the last word stays. */
+  /** Refreshes the node's view of the cluster. A paused node keeps its last view. */
   async look(): Promise<void> {
     if (!this.isRunning) this.view = null;
     if (!this.isAwake) return;
     this.isAsked = true;
     const said = await Promise.all(QUESTIONS.map((words) => this.life?.say(words))).catch(() => null);
     this.isAsked = false;
-    if (said === null) return; // it has just ended, as the next look will find
+    if (said === null) return; // the node has just exited; the next poll will notice
     const [nodes = '', cluster = '', info = ''] = said.map(String);
     this.view = parseView(nodes);
     this.serves = fieldOf(cluster, 'cluster_state') === 'ok';
@@ -112,7 +112,7 @@ export class ProcessCluster extends TestCluster<ProcessNode> {
   protected override lookEvery(ms: number, look: () => void): Timer {
     const timer = setInterval(() => {
       look();
-      for (const node of this.nodes) if (!node.isAsked) void node.look(); // one that was stopped holds up no other
+      for (const node of this.nodes) if (!node.isAsked) void node.look(); // a paused node must not delay the others
     }, ms).unref();
     return { cancel: () => clearInterval(timer) };
   }
@@ -129,6 +129,6 @@ export class ProcessCluster extends TestCluster<ProcessNode> {
     throw notApart('cut');
   }
 
-  /** Nothing can be broken. */
+  /** Does nothing, because `partition` and `cut` are not supported. */
   override heal(): void {}
 }

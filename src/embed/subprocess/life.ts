@@ -1,10 +1,11 @@
 /**
- * A server with a process of its own, from its start to its end. It is asked as any client would, and told by signals.
+ * One run of a server in a child process. It is controlled through a client connection and signals.
  *
- * It ends with the test, however that ends. A stopped process would not even notice, so a guard waits beside it:
+ * The server exits when its pipe to the test process closes. A paused process cannot notice that, so a watchdog runs
+ * during a pause:
  *
- *   test ──line──▶ server (stopped)           the test has gone ▸ guard: SIGCONT ▸ server goes, too
- *     └────line──▶ guard
+ *   test ──pipe──▶ server (paused)         the test exits ▸ the watchdog sends SIGCONT ▸ the server exits
+ *     └────pipe──▶ watchdog
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readFileSync, rmSync } from 'node:fs';
@@ -18,14 +19,14 @@ import { HOST } from '../ports.js';
 import type { Life, Word } from '../server.js';
 import { notApart } from './refusal.js';
 
-/** A server that answers nobody any more is about to end, which takes a busy machine its time. */
+/** How long to wait for the exit of a server that has stopped accepting connections. A busy machine needs a while. */
 const ENDS_IN_MS = 10_000;
 
 export class ProcessLife implements Life {
   isPaused = false;
   onEnd: () => void = () => {};
   readonly loaded: Promise<void>;
-  /** Resolves when the process has ended. */
+  /** Resolves when the process has exited. */
   readonly gone: Promise<void>;
   private console: Promise<Connection>;
   private readonly ears: Connection[] = [];
@@ -43,18 +44,18 @@ export class ProcessLife implements Life {
     this.loaded = this.console.then(() => {});
   }
 
-  /** The text of its log file, with those of earlier lives. */
+  /** The contents of the log file, including earlier instances. */
   get log(): string {
     return readFileSync(this.node.log, 'utf8');
   }
 
   async say(words: readonly Word[]): Promise<Reply> {
     const { console } = this;
-    if ((await console).isLost && this.console === console) this.console = this.newcomer(); // others have thrown it out
+    if ((await console).isLost && this.console === console) this.console = this.newcomer(); // killed by another client
     return this.ask(await this.console, words);
   }
 
-  /** Ends a server that does not answer: for the test it has never begun, so nobody else would. */
+  /** Kills a server that never became ready. The test has no handle to it, so nothing else would. */
   private giveUp(error: unknown): never {
     this.end();
     return fail(error);
@@ -79,10 +80,10 @@ export class ProcessLife implements Life {
     return reply;
   }
 
-  /** Tells why a connection was lost: a server that ends closes it first. */
+  /** Rejects with the reason for a lost connection. A server that shuts down closes its connections before it exits. */
   private async explain(error: unknown): Promise<Reply> {
     if (await this.answers()) return fail(error);
-    return fail((await within(ENDS_IN_MS, this.node.ended)) === null ? error : new Error('the server has ended'));
+    return fail((await within(ENDS_IN_MS, this.node.ended)) === null ? error : new Error('The server has stopped'));
   }
 
   private async answers(): Promise<boolean> {
@@ -116,22 +117,22 @@ export class ProcessLife implements Life {
     this.isPaused = false;
   }
 
-  /** Ends it by force: its word could come when the server has been stopped again. */
+  /** Uses SIGKILL. If the pipe were closed instead, the watchdog's SIGCONT could arrive during the next pause. */
   private dismissGuard(): void {
     this.guard?.kill('SIGKILL');
     this.guard = null;
   }
 
   end(): void {
-    if (this.isOver) return; // its pid may be that of another one
+    if (this.isOver) return; // the PID may have been reused
     sendSignal(this.node.pid, 'SIGKILL');
     this.over();
   }
 
-  /** Removes the folder at the end of the test, as a running server does by itself. One just killed may still write. */
+  /** Removes the directory when the test process exits. It retries because a killed server may still be writing. */
   private readonly tidy = (): void => rmSync(this.node.home, { recursive: true, force: true, maxRetries: 9 });
 
-  /** Leaves the folder to the next life, or to whoever removes it now. */
+  /** Cancels the removal at exit, because the next instance or `close` takes over the directory. */
   handOver(): void {
     process.off('exit', this.tidy);
   }
@@ -144,13 +145,13 @@ export class ProcessLife implements Life {
     for (const ear of this.ears) ear.close();
     this.console.then(
       (console) => console.close(),
-      () => {}, // who waits for the start is told
+      () => {}, // `loaded` reports the error
     );
     this.onEnd();
   }
 }
 
-/** Throws what kit has thrown, as an error of the test. */
+/** Rethrows an error as an instance of the caller's `Error` class. */
 function fail(error: unknown): never {
   throw new TestError(error instanceof Error ? error.message : String(error));
 }
@@ -160,7 +161,9 @@ function unheld(connection: Connection): Connection {
   return connection;
 }
 
-/** Wakes the process when nobody holds the line any more. In a group of its own no Ctrl-C ends it before. */
+/**
+ * Spawns a shell that sends SIGCONT to `pid` once its stdin closes. It is detached, so Ctrl-C does not kill it first.
+ */
 function guardOf(pid: number): ChildProcess {
   const guard = spawn('sh', ['-c', 'read -r _; kill -CONT "$1"', 'sh', String(pid)], {
     stdio: ['pipe', 'ignore', 'ignore'],

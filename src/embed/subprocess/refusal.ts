@@ -1,18 +1,15 @@
-/**
- * Calls that need a server in the process of the test.
- * Each has its reason.
- */
+/** The errors for methods that require an in-process server. */
 import { TestError } from '../error.js';
 
 // biome-ignore format: a table
 const REASONS = {
-  advance:   'its time is that of the machine',
-  disturb:   'its commands are its own',
-  partition: 'its network is that of the machine',
-  cut:       'its network is that of the machine',
-  pause:     'Windows cannot stop a process',
+  advance:   'a child process uses the real clock',
+  disturb:   'the command handlers of a child process cannot be replaced',
+  partition: 'child processes use the real network',
+  cut:       'child processes use the real network',
+  pause:     'Windows has no SIGSTOP',
 };
 
 export function notApart(call: keyof typeof REASONS): Error {
-  return new TestError(`${call} cannot be had with isolation: 'process', as ${REASONS[call]}`);
+  return new TestError(`${call}() is not supported with isolation: 'process', because ${REASONS[call]}`);
 }

@@ -1,7 +1,4 @@
-/**
- * A server with a process of its own.
- * Its files are in a folder for temporary ones, which is there until `close`.
- */
+/** A server in a child process. Its files are in a temporary directory that `close` removes. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
@@ -16,7 +13,7 @@ import { notApart } from './refusal.js';
 export class ProcessServer extends TestServer<ProcessLife> {
   private home: string | null = null;
   private last: ProcessLife | null = null;
-  /** The log of all lives, once its file is gone. */
+  /** The log, kept after `close` has removed the file. */
   private logged = '';
 
   constructor(
@@ -26,7 +23,7 @@ export class ProcessServer extends TestServer<ProcessLife> {
     super(Math.random, options);
   }
 
-  /** Writes a file that the server finds when it starts, and returns its folder. */
+  /** Writes a file to the server's directory, which is created on first use. Returns the directory. */
   protected lay(name: string, text: string): string {
     this.home ??= mkdtempSync(join(tmpdir(), 'sextet-'));
     writeFileSync(join(this.home, name), text);

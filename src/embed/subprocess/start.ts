@@ -1,15 +1,15 @@
 /**
- * `startServer` and `startCluster` with `isolation: 'process'`.
- * Few tests need it, so it is no part of dist/server.cjs, which is loaded for all of them, but of dist/cli.cjs.
+ * `startServer` and `startCluster` for `isolation: 'process'`. Few tests need them, so they are bundled in dist/cli.cjs
+ * and not in dist/server.cjs, which every test loads.
  */
 import { serverCommand } from '../../tools/launch.js';
-import type * as promised from '../public.js';
+import type * as api from '../public.js';
 import { whole } from '../whole.js';
 import { ProcessCluster } from './cluster.js';
 import { ProcessServer } from './server.js';
 
-/** `root` is the folder of the package. */
-export function apart(root: string): Pick<typeof promised, 'startServer' | 'startCluster'> {
+/** `root` is the package's directory. */
+export function subprocessStarters(root: string): Pick<typeof api, 'startServer' | 'startCluster'> {
   const program = serverCommand(root, {});
   return {
     startServer: (options = {}) => whole(new ProcessServer(program, options), options),

@@ -1,4 +1,4 @@
-/** Servers and clusters inside of a program, one after the other: nothing of them is left when they are closed. */
+/** Starts and closes many in-process servers and clusters, and checks for leaks. */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -8,38 +8,40 @@ const LIBRARY = join(import.meta.dirname, '..', '..', '..', 'lib', 'sextet.cjs')
 const SERVERS = tries(100);
 const CLUSTERS = tries(10);
 
-/** Runs in a process of its own, whose memory nobody else uses. Each server has a guest that stays to the end, a script
- *  and a late answer; all have the port of the first one, which must therefore be free again. */
+/**
+ * Runs in its own process, so that memory can be measured. Each server has an open connection, a script and a delayed
+ * reply when it is closed. All servers reuse the first one's port, which shows that it was released.
+ */
 const PROGRAM = `
 const { connect } = require('node:net');
 const { setTimeout: delay } = require('node:timers/promises');
 const { startCluster, startServer } = require(process.argv[1]);
-const seen = [];
+const refs = [];
 let port = 0;
 
-async function serve(i) {
+async function cycleServer(i) {
   const server = await startServer({ port });
   port = server.port;
-  seen.push(new WeakRef(server));
-  const guest = connect(port, server.host).on('error', () => {}).resume();
-  const gone = new Promise((resolve) => guest.once('close', resolve));
-  guest.write('SUBSCRIBE news\\r\\n');
+  refs.push(new WeakRef(server));
+  const socket = connect(port, server.host).on('error', () => {}).resume();
+  const closed = new Promise((resolve) => socket.once('close', resolve));
+  socket.write('SUBSCRIBE news\\r\\n');
   await server.command('EVAL', "return redis.call('SET', KEYS[1], ARGV[1])", 1, 'k', 'x'.repeat(100000));
   server.disturb('GET', { delayMs: 3600000 });
   server.command('GET', 'k').catch(() => {});
   if (i % 2 === 0) server.pause();
   await server.close();
-  await gone;
+  await closed;
 }
 
-async function gather() {
+async function cycleCluster() {
   const cluster = await startCluster();
-  seen.push(new WeakRef(cluster), ...cluster.nodes.map((node) => new WeakRef(node)));
+  refs.push(new WeakRef(cluster), ...cluster.nodes.map((node) => new WeakRef(node)));
   await cluster.primaryOf('k').command('SET', 'k', 'v');
   await cluster.close();
 }
 
-/** The pipe to the test is there from the beginning. */
+/** The pipe to the test process is always active. */
 const active = () => process.getActiveResourcesInfo();
 const first = active();
 
@@ -47,9 +49,9 @@ const first = active();
 async function measure() {
   let alive;
   for (let i = 0; i < 200 && (alive !== 0 || active().length > first.length); i++) {
-    await delay(10); // a WeakRef keeps its target until the end of the turn
+    await delay(10); // a WeakRef keeps its target until the end of the current job
     gc();
-    alive = seen.filter((each) => each.deref() !== undefined).length;
+    alive = refs.filter((each) => each.deref() !== undefined).length;
   }
   gc(); // finishes the concurrent release of array buffers
   const { arrayBuffers, heapUsed } = process.memoryUsage();
@@ -57,12 +59,12 @@ async function measure() {
 }
 
 (async () => {
-  for (let i = 0; i < 4; i++) await serve(i);
-  await gather();
+  for (let i = 0; i < 4; i++) await cycleServer(i);
+  await cycleCluster();
   const before = await measure();
-  for (let i = 0; i < ${SERVERS}; i++) await serve(i);
-  for (let i = 0; i < ${CLUSTERS}; i++) await gather();
-  console.log(JSON.stringify({ first, before, after: await measure(), count: seen.length }));
+  for (let i = 0; i < ${SERVERS}; i++) await cycleServer(i);
+  for (let i = 0; i < ${CLUSTERS}; i++) await cycleCluster();
+  console.log(JSON.stringify({ first, before, after: await measure(), count: refs.length }));
 })();`;
 
 const MB = 1024 * 1024;

@@ -1,4 +1,4 @@
-/** Servers and clusters whose nodes have processes of their own: what is the same, what is refused, and their end. */
+/** Servers and clusters with `isolation: 'process'`: supported and unsupported methods, and cleanup. */
 import { execFileSync, spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -6,25 +6,25 @@ import { basename, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { Redis } from 'ioredis';
 import { expect, onTestFinished, test } from 'vitest';
-import type * as promised from '../../../src/embed/public.js';
+import type * as api from '../../../src/embed/public.js';
 import { isAlive } from '../../../src/tools/launch.js';
 import { until } from '../../../src/tools/wait.js';
 
 const LIBRARY = join(import.meta.dirname, '..', '..', '..', 'lib', 'sextet.cjs');
-const { startCluster, startServer }: typeof promised = createRequire(import.meta.url)(LIBRARY);
+const { startCluster, startServer }: typeof api = createRequire(import.meta.url)(LIBRARY);
 const isolation = 'process';
 const onPosix = test.skipIf(process.platform === 'win32');
 const PATIENCE = { everyMs: 20, atMostMs: 60_000 };
 
-async function pidOf(server: promised.Server): Promise<number> {
+async function pidOf(server: api.Server): Promise<number> {
   return Number(/process_id:(\d+)/.exec(String(await server.command('INFO', 'server')))?.[1]);
 }
 
-async function folderOf(server: promised.Server): Promise<string> {
+async function folderOf(server: api.Server): Promise<string> {
   return String(((await server.command('CONFIG', 'GET', 'dir')) as string[])[1]);
 }
 
-test('a server has the same calls, and leaves nothing when it is closed', async () => {
+test('a subprocess server supports the Server API, and close() removes its process and directory', async () => {
   const server = await startServer({ isolation, config: { requirepass: 's' }, data: { k: 'v', queue: ['a', 'b'] } });
   onTestFinished(() => server.close());
   const [pid, folder] = [await pidOf(server), await folderOf(server)];
@@ -33,7 +33,7 @@ test('a server has the same calls, and leaves nothing when it is closed', async 
   const client = new Redis(server.port, { password: 's' });
   await client.set('other', 1);
   await client.client('KILL', 'ID', String(await server.command('CLIENT', 'ID')));
-  expect(await until(async () => server.command('PING').catch(() => null), PATIENCE)).toBe('PONG'); // by another way
+  expect(await until(async () => server.command('PING').catch(() => null), PATIENCE)).toBe('PONG'); // reconnects
   client.disconnect();
   expect(await until(async () => said.find((line) => line.includes('other')) ?? null, PATIENCE)).toBe(
     '"set" "other" "1"',
@@ -45,17 +45,17 @@ test('a server has the same calls, and leaves nothing when it is closed', async 
   await server.command('SET', 'k', 'lost');
   server.kill();
   expect(server.isRunning).toBe(false);
-  await expect(server.command('PING')).rejects.toThrow('does not run');
+  await expect(server.command('PING')).rejects.toThrow('is not running');
   await server.restart();
   expect(await server.command('GET', 'k')).toBe('v');
-  await expect(server.command('SHUTDOWN', 'NOSAVE')).rejects.toThrow('the server has ended');
+  await expect(server.command('SHUTDOWN', 'NOSAVE')).rejects.toThrow('The server has stopped');
   expect(server.isRunning).toBe(false);
   await server.close();
   expect([isAlive(pid), existsSync(folder)]).toEqual([false, false]);
   expect(server.log.filter((line) => line.includes('Ready to accept connections'))).toHaveLength(3);
 });
 
-onPosix('a primary stops, and its replica takes over; a slot moves', async () => {
+onPosix('a subprocess cluster supports pause(), failover() and moveSlot(), and rejects advance()', async () => {
   const cluster = await startCluster({ isolation, replicas: 1, config: { 'cluster-node-timeout': 3000 } });
   onTestFinished(() => cluster.close());
   await cluster.fill({ k: 'v', '{cart}:1': 'apple' });
@@ -73,17 +73,17 @@ onPosix('a primary stops, and its replica takes over; a slot moves', async () =>
   await cluster.moveSlot('{cart}', to);
   expect(await cluster.primaryOf('{cart}').command('GET', '{cart}:1')).toBe('apple');
   expect(cluster.primaryOf('{cart}')).toBe(to);
-  await expect(cluster.advance(1)).rejects.toThrow('its time is that of the machine');
-  expect(() => cluster.partition([first])).toThrow("partition cannot be had with isolation: 'process'");
+  await expect(cluster.advance(1)).rejects.toThrow('a child process uses the real clock');
+  expect(() => cluster.partition([first])).toThrow("partition() is not supported with isolation: 'process'");
 });
 
-test('what cannot be had is refused', async () => {
+test('unsupported methods and invalid options are rejected', async () => {
   const shut = startServer({ isolation, config: { user: 'default off' } });
-  const isGivenUp = expect(shut).rejects.toThrow('does not answer'); // which takes twenty seconds
+  const isGivenUp = expect(shut).rejects.toThrow('does not answer'); // takes twenty seconds
   const server = await startServer({ isolation });
   onTestFinished(() => server.close());
-  await expect(server.advance(1)).rejects.toThrow("advance cannot be had with isolation: 'process'");
-  expect(() => server.disturb('GET', {})).toThrow('its commands are its own');
+  await expect(server.advance(1)).rejects.toThrow("advance() is not supported with isolation: 'process'");
+  expect(() => server.disturb('GET', {})).toThrow('disturb() is not supported');
   await expect(startServer({ isolation, config: { 'max-memory': 1 } })).rejects.toThrow(/max-memory 1'\nBad directive/);
   for (const config of [{}, { requirepass: 's' }])
     await expect(startServer({ isolation, port: server.port, config })).rejects.toThrow('Address already in use');
@@ -91,7 +91,7 @@ test('what cannot be had is refused', async () => {
   await isGivenUp;
 });
 
-test('one that was killed leaves nothing, though nobody closes it', () => {
+test('the directory of a killed server is removed at exit, even without close()', () => {
   const killed = `require(process.argv[1]).startServer({ isolation: 'process' }).then(async (server) => {
     console.log((await server.command('CONFIG', 'GET', 'dir'))[1]);
     server.kill();
@@ -100,7 +100,7 @@ test('one that was killed leaves nothing, though nobody closes it', () => {
   expect([basename(folder).slice(0, 7), existsSync(folder)]).toEqual(['sextet-', false]);
 });
 
-/** Leaves a server open that runs, and one that was stopped. */
+/** Leaves one running and one paused server open. */
 const FORGETFUL = `
 const { startServer } = require(process.argv[1]);
 (async () => {
@@ -111,10 +111,10 @@ const { startServer } = require(process.argv[1]);
   }
   servers[1].pause();
   console.log('done');
-  if (process.argv[2] === 'stay') setInterval(() => {}, 1000);
+  if (process.argv[2] === 'is killed') setInterval(() => {}, 1000);
 })();`;
 
-onPosix.each(['end', 'stay'])('servers end with the process that started them, which is to %s', async (how) => {
+onPosix.each(['exits', 'is killed'])('running and paused servers exit when their parent %s', async (how) => {
   const child = spawn(process.execPath, ['-e', FORGETFUL, '--', LIBRARY, how], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
@@ -122,14 +122,14 @@ onPosix.each(['end', 'stay'])('servers end with the process that started them, w
   const servers: string[][] = [];
   for await (const line of createInterface(child.stdout)) {
     if (line !== 'done') servers.push(line.split(' '));
-    else if (how === 'stay') child.kill('SIGKILL');
+    else if (how === 'is killed') child.kill('SIGKILL');
   }
-  expect([await ended, servers.length]).toEqual([how === 'stay' ? 'SIGKILL' : 0, 2]);
+  expect([await ended, servers.length]).toEqual([how === 'is killed' ? 'SIGKILL' : 0, 2]);
   const areGone = (): boolean => servers.every(([pid, folder = '']) => !isAlive(Number(pid)) && !existsSync(folder));
   expect(await until(async () => areGone() || null, PATIENCE)).toBe(true);
 });
 
-test('a cluster tells of a failover that nobody waits for', async () => {
+test('a subprocess cluster emits a failover event without settle() or waitFor()', async () => {
   const cluster = await startCluster({ isolation, primaries: 1, replicas: 1, data: { k: 'v' } });
   onTestFinished(() => cluster.close());
   const [from, to] = cluster.nodes;

@@ -1,6 +1,6 @@
 /**
- * The fixtures for test runners, in a project that has installed the package: the examples of docs/IN-TESTS.md, and
- * what one test leaves behind for the next. Jest is no package of ours: Vitest has the same globals, and stands in.
+ * Runs the test-runner fixtures, including their examples in the docs, in a project that has installed the package.
+ * Jest is not a dependency, so Vitest with `--globals` runs the `sextet/jest` tests.
  */
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -13,17 +13,17 @@ import { ROOT } from '../cli/cli-runner.js';
 const OPTIONS = ["{ config: { maxmemory: '3mb' }, data: { here: 'always' } }", '{ primaries: 1, replicas: 1 }'];
 const HOOKS = `const [server, cluster] = [useServer(${OPTIONS[0]}), useCluster(${OPTIONS[1]})];`;
 
-/** For all runners: the first test leaves keys, crashes and a wrong answer behind. */
+/** A test file for any runner. The first test leaves keys and faults behind, and the second checks the reset. */
 const suite = (head: string, context = ''): string => `
   import assert from 'node:assert/strict';
   ${head}
-  test('leaves much behind', async (${context}) => {
+  test('leaves keys and faults behind', async (${context}) => {
     for (const one of [server, cluster.nodes[0]]) await one.command('SET', 'k', 'v');
     server.disturb('GET', { error: 'no' });
     server.pause();
     cluster.nodes[0].kill();
   });
-  test('begins anew', async (${context}) => {
+  test('starts from the initial state', async (${context}) => {
     for (const one of cluster.nodes) assert.equal(await one.command('DBSIZE'), 0);
     assert.deepEqual(await server.command('KEYS', '*'), ['here']);
     assert.equal(await server.command('GET', 'here'), 'always');
@@ -43,7 +43,7 @@ const SUITES = {
   ),
 };
 
-/** The example of a runner. */
+/** The example for a runner in docs/IN-TESTS.md. */
 function exampleFor(runner: string): string {
   const page = readFileSync(join(ROOT, 'docs', 'IN-TESTS.md'), 'utf8');
   const blocks = [...page.matchAll(/^```m?[jt]s\n(.*?)^```/gms)].map(([, code = '']) => code);
@@ -82,21 +82,21 @@ beforeAll(() => {
 
 afterAll(() => rmSync(above, { recursive: true, force: true }));
 
-test('Vitest, and Jest by its globals', () => {
+test('sextet/vitest and sextet/jest reset state between tests and run their documented examples', () => {
   const vitest = [join('node_modules', 'vitest', 'vitest.mjs'), 'run', '--globals', '--no-isolate', '--maxWorkers=1'];
   const { code, out, err } = run(project, process.execPath, ...vitest, '--reporter=tap-flat');
   expect(`${out}${err}`.match(/^(not )?ok/gm), `${out}${err}`).toEqual(Array(10).fill('ok'));
   expect(code).toBe(0);
 });
 
-test('node:test', () => {
+test('sextet/node-test resets state between tests and runs its documented examples', () => {
   const files = ['node.mjs', 'node.doc.mjs', 'node.api.mjs'];
   const { code, out } = run(project, process.execPath, '--test', '--test-reporter=tap', ...files);
   expect(out).toMatch(/^# pass 5\n# fail 0$/m);
   expect(code).toBe(0);
 });
 
-/** For all runners: the first test fails; the second one finds the client of the first one ended. */
+/** A test file for any runner. The first test fails, and the second checks that the first one's client was closed. */
 const failing = (head: string, context = ''): string => `
   import { Redis } from 'ioredis';
   const clients = [];
@@ -123,7 +123,7 @@ test.each([
       const server = useServer(); const client = useClient(() => connect(server));`),
     ['--test', '--test-reporter=tap'],
   ],
-])('%s: each test has its client, and one that fails has the log of its server', (_, text, runner) => {
+])('%s: each test gets its own client, and a failure report includes the server log', (_, text, runner) => {
   const file = join(project, 'failing.test.mjs');
   writeFileSync(file, text);
   const { code, out, err } = run(project, process.execPath, ...runner, file);
@@ -133,7 +133,7 @@ test.each([
   expect(code).toBe(1);
 });
 
-/** Loads modules as Jest does, into a realm whose `Error` is another one. */
+/** Loads modules as Jest does, into a realm with its own `Error` class. */
 const REALM = `
   const { readFileSync } = require('node:fs');
   const { createRequire } = require('node:module');
@@ -152,25 +152,25 @@ const REALM = `
 
 const ERRORS = `
   const { startServer } = require('sextet');
-  const say = (error) => console.log(error instanceof Error);
+  const print = (error) => console.log(error instanceof Error);
   (async () => {
     for (const isolation of ['none', 'process']) {
       const server = await startServer({ isolation });
-      await server.command('NONE').catch(say);
-      await startServer({ isolation, config: { none: 1 } }).catch(say);
+      await server.command('NONE').catch(print);
+      await startServer({ isolation, config: { none: 1 } }).catch(print);
       await server.close();
-      await server.command('PING').catch(say);
+      await server.command('PING').catch(print);
     }
   })();`;
 
-test('errors are those of the test, also where Jest has given it others', () => {
+test('errors are instances of the Error class of the calling realm', () => {
   writeFileSync(join(project, 'realm.cjs'), REALM);
   writeFileSync(join(project, 'errors.cjs'), ERRORS);
   const { out, err } = run(project, process.execPath, 'realm.cjs', join(project, 'errors.cjs'));
   expect([out, err]).toEqual(['true\n'.repeat(6), '']);
 });
 
-/** What TypeScript makes of the interface, as ES modules and as CommonJS see it. */
+/** Valid and invalid uses of the public types. It is compiled as both an ES module and CommonJS. */
 const TYPES = `
   import { startCluster, startServer, type Cluster, type Reply, type Server } from 'sextet';
   import { useCluster } from 'sextet/jest';
@@ -182,9 +182,9 @@ const TYPES = `
     const cluster: Cluster = await startCluster({ primaries: 3, isolation: 'process', data: { tags: new Set(['x']) } });
     // @ts-expect-error: a port is a number
     await startServer({ port: '6379' });
-    // @ts-expect-error: only these two
+    // @ts-expect-error: not a valid isolation mode
     await startServer({ isolation: 'thread' });
-    // @ts-expect-error: nobody else says where it is
+    // @ts-expect-error: the port is read-only
     server.port = 1;
     const { role }: { role: 'primary' | 'replica' } = cluster.primaryOf('k');
     return [role, await server.command('SET', 'k', 1, 'EX', new Uint8Array(1)), await useServer().command('PING')];
@@ -199,14 +199,14 @@ const COMPILED = '--noEmit --strict --target es2022 --lib esnext,dom --module no
   ' ',
 );
 
-test('types', () => {
+test('the declarations type-check from ES modules and from CommonJS', () => {
   for (const name of ['types.mts', 'types.cts']) writeFileSync(join(project, name), TYPES);
   const [tsc, types] = ['typescript/bin/tsc', '@types'].map((name) => join(ROOT, 'node_modules', name));
   const { code, out } = run(project, process.execPath, tsc ?? '', ...COMPILED, types ?? '', 'types.mts', 'types.cts');
   expect([code, out]).toEqual([0, '']);
 });
 
-test('one that nobody closes keeps no process from ending', () => {
+test('a fixture that is never closed does not keep the process alive', () => {
   writeFileSync(
     join(project, 'open.cjs'),
     `const begin = [];

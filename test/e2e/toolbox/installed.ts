@@ -1,4 +1,4 @@
-/** The package as others get it: packed, and installed in a folder of its own without a network. */
+/** Packs the package and installs it offline in a new project. */
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,7 +18,7 @@ function copyWithoutPrepare(to: string): string {
   return to;
 }
 
-/** Makes a project in `above`, and returns its folder. */
+/** Creates the project under `parentDir` and returns its directory. */
 export function projectWithSextet(above: string): string {
   const [app, quiet] = [join(above, 'app'), ['--ignore-scripts', '--offline', '--no-audit', '--no-fund']];
   mkdirSync(app);

@@ -1,7 +1,4 @@
-/**
- * The package as others get it: packed, installed in an empty folder without a network, and run from there. And what is
- * said where the programs were never built.
- */
+/** Packs the package, installs it offline in an empty project and runs it there. */
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -23,7 +20,7 @@ beforeAll(() => {
 
 afterAll(() => rmSync(above, { recursive: true, force: true }));
 
-test('it needs no other package, and holds no path of this machine', () => {
+test('the package has no dependencies and contains no paths of the build machine', () => {
   expect(readdirSync(join(installed, '..')).filter((name) => !name.startsWith('.'))).toEqual(['sextet']);
   expect(readdirSync(installed).sort()).toEqual(['LICENSE', 'README.md', 'bin', 'dist', 'docs', 'lib', 'package.json']);
   for (const entry of readdirSync(installed, { recursive: true, withFileTypes: true })) {
@@ -33,7 +30,7 @@ test('it needs no other package, and holds no path of this machine', () => {
   }
 });
 
-test('it has the licences of all that is in its programs', () => {
+test('LICENSES.txt covers every bundled package', () => {
   const licences = readFileSync(join(installed, 'dist', 'LICENSES.txt'), 'utf8');
   const inside = new Set<string>();
   for (const name of ['server.cjs', 'cli.cjs']) {
@@ -45,7 +42,7 @@ test('it has the licences of all that is in its programs', () => {
   expect(licences).toContain('Copyright (C) 1994-2012 Lua.org, PUC-Rio.\n\nPermission is hereby granted');
 });
 
-test('its server runs, and scripts in it', async () => {
+test('the installed sextet-server starts and executes EVAL', async () => {
   const port = await freePort();
   const program = join(installed, 'bin', 'sextet-server.js');
   const server = new RunningProcess(process.execPath, [program, '--port', String(port), '--save', ''], { cwd: above });
@@ -57,7 +54,7 @@ test('its server runs, and scripts in it', async () => {
   expect(await server.ended).toBe(0);
 });
 
-test('its library is also found where it lay once', () => {
+test('sextet/lib/index.cjs resolves to the main entry point', () => {
   const same = "console.log(require('sextet/lib/index.cjs') === require('sextet'))";
   expect(run(join(installed, '..', '..'), process.execPath, '-e', same).out).toBe('true\n');
 });
@@ -71,7 +68,7 @@ test('lib/ has every file that earlier releases exposed through `exports`', () =
 });
 
 test.each(['sextet', 'sextet/node-test'])(
-  '%s exports what it declares, to `import` and writable to `require`',
+  '%s has the declared exports for import, and they are writable for require',
   (name) => {
     const { entries } = readApi().find(({ names }) => names.includes(name))!;
     const names = entries.flatMap((entry) => (entry.isValue ? [entry.name] : [])).sort();
@@ -85,8 +82,8 @@ test.each(['sextet', 'sextet/node-test'])(
   },
 );
 
-/** As npm does for a git URL: it clones, installs what the build needs, and packs. The second step is left out. */
-test.runIf(LONG)('a clone of its repository builds it while it is packed', () => {
+/** Follows npm's steps for a git URL: clone, install the build tools, pack. A symlink replaces the second step. */
+test.runIf(LONG)('npm pack builds the package in a fresh clone', () => {
   const clone = join(above, 'clone');
   expect(run(above, 'git', 'clone', '--quiet', ROOT, clone)).toMatchObject({ code: 0 });
   symlinkSync(join(ROOT, 'node_modules'), join(clone, 'node_modules'), 'junction');
@@ -96,7 +93,7 @@ test.runIf(LONG)('a clone of its repository builds it while it is packed', () =>
   for (const name of ['sextet.cjs', 'vitest.mjs', 'jest.d.cts']) expect(out).toContain(`"lib/${name}"`);
 });
 
-test('without its programs it says in one line how to get them', () => {
+test('without a build, the programs print one line that explains how to build them', () => {
   const bare = join(above, 'bare');
   for (const folder of ['bin', 'scripts']) cpSync(join(ROOT, folder), join(bare, folder), { recursive: true });
   const started = run(above, process.execPath, join(bare, 'bin', 'sextet.js'), 'up');

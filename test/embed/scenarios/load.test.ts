@@ -1,11 +1,11 @@
-/** A primary dies while it has calls to answer. They have run, and its replica knows; their callers do not. */
+/** Scenario: a primary crashes after executing and replicating commands, but before replying to them. */
 import { expect, test } from 'vitest';
 import { until } from '../../support/until.mjs';
 import { aCluster, ioredisCluster, nodeRedisCluster } from './stage.js';
 
 const CALLS = Array.from({ length: 10 });
 
-test('ioredis repeats them, so that they count twice; node-redis leaves that to its callers', async () => {
+test('ioredis resends the commands, so they execute twice; node-redis rejects them', async () => {
   const cluster = await aCluster();
   const [ioredis, nodeRedis] = [ioredisCluster(cluster), await nodeRedisCluster(cluster)];
   const primary = cluster.primaryOf('{visits}');

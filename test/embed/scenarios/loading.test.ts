@@ -1,13 +1,13 @@
-/** A server is back after a restart, and has not read its data yet. */
+/** Scenario: a restarted server is still loading its dataset. */
 import { expect, test } from 'vitest';
 import { aServer, ioredis, nodeRedis } from './stage.js';
 
 const MINUTE_MS = 60_000;
 const KEYS = 100;
-/** A minute for each key, and others are served in between. */
+/** Loading takes one minute per key, and the server handles clients in between. */
 const SLOWLY = { 'key-load-delay': MINUTE_MS * 1000, 'loading-process-events-interval-bytes': 1024 };
 
-test('ioredis waits until it has, node-redis is told LOADING', async () => {
+test('ioredis waits until loading ends; node-redis rejects with LOADING', async () => {
   const server = await aServer({ config: SLOWLY });
   const patient = ioredis(server, { maxLoadingRetryTime: 1 });
   const hasty = await nodeRedis(server);

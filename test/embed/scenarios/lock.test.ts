@@ -1,10 +1,10 @@
-/** A worker holds a lock, and takes longer than the lock lives. */
+/** Scenario: a worker holds a lock for longer than its TTL. */
 import { expect, test } from 'vitest';
 import { aServer, ioredis } from './stage.js';
 
 const UNLOCK = `return redis.call('GET', KEYS[1]) == ARGV[1] and redis.call('DEL', KEYS[1]) or 0`;
 
-test('whoever comes late releases only a lock of its own', async () => {
+test('a compare-and-delete script does not release the lock of the next holder', async () => {
   const server = await aServer();
   const [slow, quick] = [ioredis(server), ioredis(server)];
   expect(await slow.set('lock', 'slow', 'PX', 30_000, 'NX')).toBe('OK');

@@ -1,8 +1,8 @@
-/** A server is full, and evicts nothing. */
+/** Scenario: a server reaches maxmemory with the noeviction policy. */
 import { expect, test } from 'vitest';
 import { aServer, ioredis, nodeRedis } from './stage.js';
 
-test('writes fail, reads and deletions do not, and a transaction fails as a whole', async () => {
+test('writes and transactions fail, while reads and DEL succeed', async () => {
   const server = await aServer();
   const [client, other] = [ioredis(server), await nodeRedis(server)];
   await client.set('old', 'x');

@@ -1,8 +1,8 @@
-/** A primary is cut off from the others, with a client on its side. Both sides write. */
+/** Scenario: a partition isolates a primary and one client, and both sides accept writes. */
 import { expect, test } from 'vitest';
 import { aCluster, ioredis, ioredisCluster } from './stage.js';
 
-test('the client in the smaller part is served for a while, and what it wrote is lost', async () => {
+test('the isolated primary accepts writes until the node timeout, and they are lost', async () => {
   const cluster = await aCluster();
   const lonely = cluster.primaryOf('stock');
   const inside = ioredis(lonely);

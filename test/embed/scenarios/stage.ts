@@ -1,11 +1,11 @@
-/** The people and things of the stories. Each leaves when its test is over. */
+/** Servers, clusters and clients for the scenarios. Each is closed when its test ends. */
 import { Cluster as ClusterClient, type ClusterOptions as ClientOptions, Redis, type RedisOptions } from 'ioredis';
 import { createClient, createCluster } from 'redis';
 import { onTestFinished } from 'vitest';
 import { startCluster, startServer } from '../../../src/embed/start.js';
 import type { Cluster, ClusterNode, ClusterOptions, Server, ServerOptions } from '../../../src/embed/public.js';
 
-/** Else a client gives up after 1.6 seconds without a primary: those are real, and a machine may be busy. */
+/** By default ioredis gives up after 1.6 real seconds without a primary, which is too short on a busy machine. */
 const PATIENT: ClientOptions = { maxRedirections: 1000, retryDelayOnFailover: 50 };
 
 const SHORT_OF_PATIENCE: ClusterOptions = { replicas: 1, config: { 'cluster-node-timeout': 2000 } };
@@ -16,7 +16,7 @@ export async function aServer(options?: ServerOptions): Promise<Server> {
   return server;
 }
 
-/** Without options it has three primaries with a replica each, and a failover takes few steps. */
+/** Default: three primaries with one replica each, and a short node timeout. */
 export async function aCluster(options: ClusterOptions = SHORT_OF_PATIENCE): Promise<Cluster> {
   const cluster = await startCluster(options);
   onTestFinished(() => cluster.close());
@@ -25,14 +25,14 @@ export async function aCluster(options: ClusterOptions = SHORT_OF_PATIENCE): Pro
 
 export function ioredis(server: Server, options: RedisOptions = {}): Redis {
   const client = new Redis(server.port, options);
-  client.on('error', () => {}); // the connection is lost: it connects again
+  client.on('error', () => {}); // ioredis reconnects by itself
   onTestFinished(() => client.disconnect());
   return client;
 }
 
 export function ioredisCluster(cluster: Cluster, options: ClientOptions = {}): ClusterClient {
   const client = new ClusterClient([...cluster.addresses], { ...PATIENT, ...options });
-  client.on('error', () => {}); // no node is reachable just now: it tries again
+  client.on('error', () => {}); // ioredis retries while no node is reachable
   onTestFinished(() => client.disconnect());
   return client;
 }
@@ -55,6 +55,6 @@ export async function nodeRedisCluster({ rootNodes }: Cluster): Promise<ReturnTy
 
 export function anotherPrimary({ nodes }: Cluster, than: ClusterNode): ClusterNode {
   const other = nodes.find((node) => node.role === 'primary' && node !== than);
-  if (other === undefined) throw new Error('there is one primary only');
+  if (other === undefined) throw new Error('The cluster has only one primary');
   return other;
 }

@@ -1,17 +1,19 @@
-/** The node dies at which a client listens. Any node would do, as each hears what is published at the others. */
+/**
+ * Scenario: the node that a client subscribed on crashes. Any other node could serve it, since PUBLISH is broadcast.
+ */
 import { expect, test } from 'vitest';
 import type { Cluster } from '../../../src/embed/public.js';
 import { until } from '../../support/until.mjs';
 import { aCluster, ioredisCluster, nodeRedisCluster } from './stage.js';
 
-/** The nodes at which somebody listens to a channel. */
+/** The running nodes that have a subscriber to the channel. */
 async function listenersOf({ nodes }: Cluster, channel: string) {
   const running = nodes.filter(({ isRunning }) => isRunning);
   const counts = await Promise.all(running.map((node) => node.command('PUBSUB', 'NUMSUB', channel)));
   return running.filter((_, i) => String(counts[i]) !== `${channel},0`);
 }
 
-test('ioredis goes on listening at another node, and misses what was said meanwhile', async () => {
+test('ioredis resubscribes on another node', async () => {
   const cluster = await aCluster();
   const client = ioredisCluster(cluster);
   const heard: string[] = [];
@@ -28,7 +30,7 @@ test('ioredis goes on listening at another node, and misses what was said meanwh
   await until(() => heard.includes('late'));
 });
 
-test('node-redis listens again when that very node is back', async () => {
+test('node-redis resubscribes only when the same node restarts', async () => {
   const cluster = await aCluster();
   const client = await nodeRedisCluster(cluster);
   const heard: string[] = [];

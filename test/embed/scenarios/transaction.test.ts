@@ -1,8 +1,8 @@
-/** A slot is on its way, and a transaction needs keys of it: the old node has some, the new one the others. */
+/** Scenario: a transaction uses keys of a migrating slot. Some are on the source and some on the target. */
 import { expect, test } from 'vitest';
 import { aCluster, anotherPrimary, ioredisCluster, nodeRedisCluster } from './stage.js';
 
-test('ioredis takes a transaction to the new node as a whole, node-redis gives up', async () => {
+test('ioredis follows ASK with the whole transaction; node-redis rejects with ASK', async () => {
   const cluster = await aCluster({ primaries: 3 });
   const [ioredis, nodeRedis] = [ioredisCluster(cluster), await nodeRedisCluster(cluster)];
   await ioredis.set('{cart}:old', 'apple');
@@ -15,5 +15,5 @@ test('ioredis takes a transaction to the new node as a whole, node-redis gives u
 
   const address = `${to.host}:${to.port}`;
   await expect(nodeRedis.multi().incr('{cart}:new').exec()).rejects.toThrow(`ASK 15997 ${address}`);
-  expect(await nodeRedis.incr('{cart}:new')).toBe(2); // a command by itself is taken there
+  expect(await nodeRedis.incr('{cart}:new')).toBe(2); // a single command follows ASK
 });

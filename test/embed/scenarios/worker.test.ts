@@ -1,9 +1,9 @@
-/** A worker waits for a job, and the node at which it waits dies. */
+/** Scenario: a primary crashes while a worker is blocked on it in BLPOP. */
 import { expect, test } from 'vitest';
 import { until } from '../../support/until.mjs';
 import { aCluster, ioredisCluster, nodeRedisCluster } from './stage.js';
 
-test('ioredis waits at the next primary, node-redis wakes its caller with an error', async () => {
+test('ioredis blocks again on the promoted replica; node-redis rejects', async () => {
   const cluster = await aCluster();
   const [ioredis, nodeRedis] = [ioredisCluster(cluster), await nodeRedisCluster(cluster)];
   const primary = cluster.primaryOf('{jobs}');
