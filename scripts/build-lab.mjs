@@ -14,7 +14,7 @@ const OUT = join(ROOT, 'dist', 'lab');
 const PACKAGES = join(ROOT, 'node_modules');
 
 /** Browser replacements for the Node.js modules that the server code imports. */
-const NODE_SHIMS = join(import.meta.dirname, 'node-parts.cjs');
+const NODE_SHIMS = join(import.meta.dirname, 'node-shims.cjs');
 const BUFFER = join(PACKAGES, 'buffer', 'index.js');
 const BROWSER_ALIASES = {
   'node:buffer': BUFFER,

@@ -38,7 +38,9 @@ export function compareWithOthers(rounds) {
 
 function runTrial(name) {
   const env = { ...process.env, REDISMS_SYSTEM_BINARY: pathOf('redis-server') };
-  return JSON.parse(execFileSync(process.execPath, [join(import.meta.dirname, 'trial.mjs'), name, PACKAGE_DIR], { env }));
+  return JSON.parse(
+    execFileSync(process.execPath, [join(import.meta.dirname, 'trial.mjs'), name, PACKAGE_DIR], { env }),
+  );
 }
 
 function printMedians(name, trials) {

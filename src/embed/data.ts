@@ -6,23 +6,23 @@
  */
 import type { Data, Server } from './public.js';
 
-type Word = string | number;
+type CommandArg = string | number;
 
 /** Writes each key to the server that `ownerOf` returns. Empty collections are skipped. */
 export async function fill(data: Data, ownerOf: (key: string) => Pick<Server, 'command'>): Promise<void> {
   for (const [key, value] of Object.entries(data)) {
-    const [command, ...words] = orderOf(value);
-    if (words.length > 0) await ownerOf(key).command(command, key, ...words);
+    const [command, ...args] = commandFor(value);
+    if (args.length > 0) await ownerOf(key).command(command, key, ...args);
   }
 }
 
-function orderOf(value: Data[string]): [command: string, ...words: Word[]] {
+function commandFor(value: Data[string]): [command: string, ...words: CommandArg[]] {
   if (typeof value !== 'object') return ['SET', value];
   if (value instanceof Set) return ['SADD', ...value];
   if (isList(value)) return ['RPUSH', ...value];
   return ['HSET', ...Object.entries(value).flat()];
 }
 
-function isList(value: object): value is readonly Word[] {
+function isList(value: object): value is readonly CommandArg[] {
   return Array.isArray(value);
 }

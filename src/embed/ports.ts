@@ -8,18 +8,18 @@ import { couldListen } from '../server/net/trial.js';
 import { TestError } from './error.js';
 
 export const HOST = '127.0.0.1';
-const LOWEST = 10_000;
-const COUNT = 10_000;
+const FIRST_PORT = 10_000;
+const PORT_COUNT = 10_000;
 
 /** Scans from a random port, so that parallel test workers rarely collide. */
 export async function freePorts(count: number, random: () => number): Promise<number[]> {
-  const from = Math.floor(random() * COUNT);
+  const from = Math.floor(random() * PORT_COUNT);
   const ports: number[] = [];
-  for (let i = 0; i < COUNT && ports.length < count; i++) {
-    const port = LOWEST + ((from + i) % COUNT);
+  for (let i = 0; i < PORT_COUNT && ports.length < count; i++) {
+    const port = FIRST_PORT + ((from + i) % PORT_COUNT);
     if (await couldListen(port, HOST)) ports.push(port);
   }
   if (ports.length < count)
-    throw new TestError(`Cannot find ${count} free ports between ${LOWEST} and ${LOWEST + COUNT - 1}`);
+    throw new TestError(`Cannot find ${count} free ports between ${FIRST_PORT} and ${FIRST_PORT + PORT_COUNT - 1}`);
   return ports;
 }

@@ -11,44 +11,44 @@ import { TYPE_NAMES } from '../keyspace/entry.js';
 import type { Reply as RawReply } from '../resp/reply-reader.js';
 import { fill } from './data.js';
 import { TestError } from './error.js';
-import { plain } from './plain.js';
+import { decodeReply } from './decode-reply.js';
 import { freePorts, HOST } from './ports.js';
 import type { Config, Data, Disturbance, KeyType, Reply, Server, ServerOptions } from './public.js';
 
-export type Word = string | number | Uint8Array;
+export type CommandArg = string | number | Uint8Array;
 
 /** One run of a server, from start to exit. */
-export interface Life {
+export interface Instance {
   readonly isPaused: boolean;
   /** Resolves when the dataset has been loaded. */
   readonly loaded: Promise<void>;
   /** Called when the instance has stopped, for any reason. */
-  onEnd: () => void;
+  onStop: () => void;
   /** Executes a command and resolves with the undecoded reply. */
-  say(words: readonly Word[]): Promise<RawReply>;
+  execute(args: readonly CommandArg[]): Promise<RawReply>;
   /** Resolves once MONITOR is active. */
-  monitor(hear: (line: string) => void): Promise<unknown>;
-  disturb(command: string, how: Disturbance): void;
+  monitor(onLine: (line: string) => void): Promise<unknown>;
+  disturb(command: string, disturbance: Disturbance): void;
   /** Cancels pending `disturb` calls. */
-  calm(): void;
+  clearDisturbances(): void;
   pause(): void;
   resume(): void;
   /** Stops the instance immediately, without saving. */
-  end(): void;
+  stop(): void;
 }
 
 const KEY_TYPES: readonly KeyType[] = Object.values(TYPE_NAMES);
-const SCANNED_AT_ONCE = 10_000;
-const TRIES = 5;
-const TRIED_AGAIN_MS = 50;
+const SCAN_COUNT = 10_000;
+const MAX_ATTEMPTS = 5;
+const RETRY_DELAY_MS = 50;
 /** Matches the timestamp, database and client address at the start of a MONITOR line. */
-const BEFORE_COMMAND = /^\S+ \[.*?\] /;
+const MONITOR_PREFIX = /^\S+ \[.*?\] /;
 
-export abstract class TestServer<L extends Life = Life> implements Server {
+export abstract class TestServer<I extends Instance = Instance> implements Server {
   readonly host = HOST;
   port: number;
   abstract readonly log: readonly string[];
-  protected life: L | null = null;
+  protected instance: I | null = null;
 
   constructor(
     private readonly random: () => number,
@@ -58,7 +58,7 @@ export abstract class TestServer<L extends Life = Life> implements Server {
   }
 
   /** Resolves with a new instance once it listens, or rejects with the reason it cannot start. */
-  protected abstract begin(conf: string): Promise<L>;
+  protected abstract startInstance(conf: string): Promise<I>;
 
   abstract advance(ms: number): Promise<void>;
 
@@ -67,58 +67,58 @@ export abstract class TestServer<L extends Life = Life> implements Server {
   }
 
   /** Extra redis.conf lines. They precede the user's, which can therefore override them. */
-  protected get lines(): readonly string[] {
+  protected get extraConfig(): readonly string[] {
     return [];
   }
 
   get isRunning(): boolean {
-    return this.life !== null;
+    return this.instance !== null;
   }
 
   /** True while the server is running and not paused. */
-  get isAwake(): boolean {
-    return this.life?.isPaused === false;
+  get isActive(): boolean {
+    return this.instance?.isPaused === false;
   }
 
   /** Retries if the port is in use: a child process that is being spawned briefly holds copies of closed sockets. */
   async start(): Promise<void> {
     const isAnyPort = this.port === 0;
-    for (let tries = 1; this.life === null; tries++) {
+    for (let attempt = 1; this.instance === null; attempt++) {
       if (isAnyPort) [this.port = 0] = await freePorts(1, this.random);
       try {
-        await awake(this.live());
+        await keepAlive(this.startAndLoad());
       } catch (error) {
-        if (tries === TRIES || !isTaken(error)) throw error;
-        await awake(pause(TRIED_AGAIN_MS));
+        if (attempt === MAX_ATTEMPTS || !isPortInUse(error)) throw error;
+        await keepAlive(pause(RETRY_DELAY_MS));
       }
     }
   }
 
-  private async live(): Promise<void> {
-    const ours = [`port ${this.port}`, `bind ${HOST}`, 'save ""', ...this.lines];
-    const life = await this.begin([...ours, ...linesOf(this.options.config ?? {})].join('\n'));
-    this.life = life;
-    life.onEnd = () => {
-      if (this.life === life) this.life = null; // a newer instance may already be running
+  private async startAndLoad(): Promise<void> {
+    const defaults = [`port ${this.port}`, `bind ${HOST}`, 'save ""', ...this.extraConfig];
+    const instance = await this.startInstance([...defaults, ...configLines(this.options.config ?? {})].join('\n'));
+    this.instance = instance;
+    instance.onStop = () => {
+      if (this.instance === instance) this.instance = null; // a newer instance may already be running
     };
-    await life.loaded.catch((error) => {
-      life.onEnd();
+    await instance.loaded.catch((error) => {
+      instance.onStop();
       throw error;
     });
   }
 
-  private get running(): L {
-    if (this.life === null)
+  private get running(): I {
+    if (this.instance === null)
       throw new TestError(`The server at ${this.url} is not running. Call restart() to start it again.`);
-    return this.life;
+    return this.instance;
   }
 
-  async command(...words: readonly Word[]): Promise<Reply> {
-    return plain(await this.rawCommand(...words));
+  async command(...args: readonly CommandArg[]): Promise<Reply> {
+    return decodeReply(await this.rawCommand(...args));
   }
 
-  async rawCommand(...words: readonly Word[]): Promise<RawReply> {
-    return awake(this.running.say(words));
+  async rawCommand(...args: readonly CommandArg[]): Promise<RawReply> {
+    return keepAlive(this.running.execute(args));
   }
 
   async keys(): Promise<Map<string, KeyType>> {
@@ -126,7 +126,7 @@ export abstract class TestServer<L extends Life = Life> implements Server {
     for (const type of KEY_TYPES) {
       let cursor = '0';
       do {
-        const page = (await this.command('SCAN', cursor, 'COUNT', SCANNED_AT_ONCE, 'TYPE', type)) as [string, string[]];
+        const page = (await this.command('SCAN', cursor, 'COUNT', SCAN_COUNT, 'TYPE', type)) as [string, string[]];
         cursor = page[0];
         for (const key of page[1]) keys.set(key, type);
       } while (cursor !== '0');
@@ -136,7 +136,7 @@ export abstract class TestServer<L extends Life = Life> implements Server {
 
   async monitor(): Promise<readonly string[]> {
     const lines: string[] = [];
-    await awake(this.running.monitor((line) => void lines.push(line.replace(BEFORE_COMMAND, ''))));
+    await keepAlive(this.running.monitor((line) => void lines.push(line.replace(MONITOR_PREFIX, ''))));
     return lines;
   }
 
@@ -144,35 +144,35 @@ export abstract class TestServer<L extends Life = Life> implements Server {
     return fill(data, () => this);
   }
 
-  calm(): void {
-    this.life?.calm();
+  clearDisturbances(): void {
+    this.instance?.clearDisturbances();
   }
 
   async clear(): Promise<void> {
-    this.calm();
+    this.clearDisturbances();
     await this.command('FLUSHALL');
     await this.command('FUNCTION', 'FLUSH');
   }
 
-  disturb(command: string, how: Disturbance): void {
-    this.running.disturb(command, how);
+  disturb(command: string, disturbance: Disturbance): void {
+    this.running.disturb(command, disturbance);
   }
 
   pause(): void {
-    this.life?.pause();
+    this.instance?.pause();
   }
 
   resume(): void {
-    this.life?.resume();
+    this.instance?.resume();
   }
 
   kill(): void {
-    this.life?.end();
+    this.instance?.stop();
   }
 
   async restart(): Promise<void> {
     this.resume();
-    if (this.life !== null) await this.command('SAVE');
+    if (this.instance !== null) await this.command('SAVE');
     this.kill();
     await this.start();
   }
@@ -186,29 +186,29 @@ export abstract class TestServer<L extends Life = Life> implements Server {
   }
 }
 
-function linesOf(config: Config): string[] {
+function configLines(config: Config): string[] {
   return Object.entries(config).flatMap(([name, value]) => {
     const values = Array.isArray(value) ? value : [value];
-    return values.map((each) => `${name} ${wordFor(each)}`);
+    return values.map((each) => `${name} ${formatValue(each)}`);
   });
 }
 
-function wordFor(value: string | number | boolean): string {
+function formatValue(value: string | number | boolean): string {
   if (typeof value === 'boolean') return value ? 'yes' : 'no';
   return value === '' ? '""' : String(value);
 }
 
 /** Whether a server failed to start because its port is in use. */
-export function isTaken(error: unknown): boolean {
+export function isPortInUse(error: unknown): boolean {
   return String(error).includes('Address already in use');
 }
 
 /** Keeps the process alive until `work` settles. All other timers and sockets of an embedded server are unref'd. */
-export async function awake<T>(work: Promise<T>): Promise<T> {
-  const hold = setInterval(() => {}, 1000);
+export async function keepAlive<T>(work: Promise<T>): Promise<T> {
+  const timer = setInterval(() => {}, 1000);
   try {
     return await work;
   } finally {
-    clearInterval(hold);
+    clearInterval(timer);
   }
 }

@@ -5,22 +5,25 @@
 import { RealHost } from '../server/real-host.js';
 import { EmbeddedCluster } from './in-process/cluster.js';
 import { EmbeddedServer } from './in-process/server.js';
-import { Time } from './in-process/time.js';
+import { VirtualClock } from './in-process/virtual-clock.js';
 import type * as api from './public.js';
-import { whole } from './whole.js';
+import { startWithData } from './start-with-data.js';
 
 export { main } from '../server/main.js';
 
 export const startServer: typeof api.startServer = (options = {}) =>
-  whole(new EmbeddedServer({ machine: theMachine(), time: new Time(), reaches: () => true }, options), options);
+  startWithData(
+    new EmbeddedServer({ realHost: sharedRealHost(), clock: new VirtualClock(), reaches: () => true }, options),
+    options,
+  );
 
 export const startCluster: typeof api.startCluster = (options = {}) =>
-  whole(new EmbeddedCluster(theMachine(), options), options);
+  startWithData(new EmbeddedCluster(sharedRealHost(), options), options);
 
-let machine: RealHost | null = null;
+let realHost: RealHost | null = null;
 
 /** All servers in the process share one `RealHost`, so Lua is compiled only once. */
-function theMachine(): RealHost {
-  machine ??= new RealHost({ log: () => {} }, '');
-  return machine;
+function sharedRealHost(): RealHost {
+  realHost ??= new RealHost({ log: () => {} }, '');
+  return realHost;
 }

@@ -48,14 +48,14 @@ test('after kill() the replica is promoted with the data, and the old primary re
   const client = connect(cluster);
   await client.set('user:1', 'alice');
   const dead = cluster.primaryOf('user:1');
-  const [heir] = cluster.replicasOf(dead);
+  const [promoted] = cluster.replicasOf(dead);
   dead.kill();
   await cluster.settle();
-  expect(cluster.primaryOf('user:1')).toBe(heir);
+  expect(cluster.primaryOf('user:1')).toBe(promoted);
   expect(await client.get('user:1')).toBe('alice');
   await dead.restart();
   await cluster.settle();
-  expect([dead.role, cluster.replicasOf(heir as ClusterNode)]).toEqual(['replica', [dead]]);
+  expect([dead.role, cluster.replicasOf(promoted as ClusterNode)]).toEqual(['replica', [dead]]);
   await cluster.failover(dead);
   expect(cluster.primaryOf('user:1')).toBe(dead);
 });
@@ -63,14 +63,14 @@ test('after kill() the replica is promoted with the data, and the old primary re
 test('failover() retries when the election times out', async () => {
   const cluster = await start({ replicas: 1 });
   const primary = cluster.primaryOf('k');
-  const [heir = primary] = cluster.replicasOf(primary);
-  for (const node of cluster.nodes) if (node !== primary && node !== heir) cluster.cut(heir, node);
-  const failover = cluster.failover(heir);
+  const [promoted = primary] = cluster.replicasOf(primary);
+  for (const node of cluster.nodes) if (node !== primary && node !== promoted) cluster.cut(promoted, node);
+  const failover = cluster.failover(promoted);
   await cluster.advance(5500);
-  expect(heir.role).toBe('replica');
+  expect(promoted.role).toBe('replica');
   cluster.heal();
   await failover;
-  expect(cluster.primaryOf('k')).toBe(heir);
+  expect(cluster.primaryOf('k')).toBe(promoted);
 });
 
 test('halfMoveSlot() causes ASK redirections, and moveSlot() migrates the slot with its keys', async () => {
@@ -91,19 +91,19 @@ test('halfMoveSlot() causes ASK redirections, and moveSlot() migrates the slot w
 
 test('after partition() the minority replies CLUSTERDOWN and the majority fails over', async () => {
   const cluster = await start({ replicas: 1, config: { 'cluster-node-timeout': 2000 } });
-  const lonely = cluster.primaryOf('k');
-  const [heir] = cluster.replicasOf(lonely);
+  const isolated = cluster.primaryOf('k');
+  const [promoted] = cluster.replicasOf(isolated);
   cluster.partition(
-    [lonely],
-    cluster.nodes.filter((node) => node !== lonely),
+    [isolated],
+    cluster.nodes.filter((node) => node !== isolated),
   );
   await cluster.advance(10_000);
-  await expect(lonely.command('SET', 'k', 'lost')).rejects.toThrow('CLUSTERDOWN');
-  expect(await heir?.command('SET', 'k', 'kept')).toBe('OK');
+  await expect(isolated.command('SET', 'k', 'lost')).rejects.toThrow('CLUSTERDOWN');
+  expect(await promoted?.command('SET', 'k', 'kept')).toBe('OK');
   cluster.heal();
   await cluster.settle();
-  expect([lonely.role, cluster.primaryOf('k')]).toEqual(['replica', heir]);
-  expect(await heir?.command('GET', 'k')).toBe('kept');
+  expect([isolated.role, cluster.primaryOf('k')]).toEqual(['replica', promoted]);
+  expect(await promoted?.command('GET', 'k')).toBe('kept');
 });
 
 test('settle() rejects with an explanation when the cluster cannot recover', async () => {

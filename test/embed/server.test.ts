@@ -3,7 +3,7 @@ import { Redis } from 'ioredis';
 import { afterEach, expect, test } from 'vitest';
 import { startServer } from '../../src/embed/start.js';
 import type { EmbeddedServer } from '../../src/embed/in-process/server.js';
-import { nextTurn } from '../../src/embed/in-process/time.js';
+import { nextIteration } from '../../src/embed/in-process/virtual-clock.js';
 import type { Server, ServerOptions } from '../../src/embed/public.js';
 
 const servers: Server[] = [];
@@ -44,10 +44,10 @@ test('advance() expires keys and times out BLPOP without closing connections', a
   const server = await start();
   const client = new Redis(server.port, server.host);
   await client.set('session', 'x', 'EX', 3600);
-  const waits = client.blpop('queue', 60);
+  const blocked = client.blpop('queue', 60);
   await client.duplicate().quit(); // a round trip, so the server has received the BLPOP
   await server.advance(60_000);
-  expect(await waits).toBeNull();
+  expect(await blocked).toBeNull();
   expect(await client.ttl('session')).toBeLessThanOrEqual(3540);
   await server.advance(3_540_000);
   expect(await client.exists('session')).toBe(0);
@@ -66,19 +66,19 @@ test('advance() by exactly the TTL expires the key', async () => {
 });
 
 test('kill() loses writes unless the AOF is on, and restart() keeps them', async () => {
-  const [careless, careful] = [await start(), await start({ config: { appendonly: true } })];
-  for (const server of [careless, careful]) {
+  const [withoutAof, withAof] = [await start(), await start({ config: { appendonly: true } })];
+  for (const server of [withoutAof, withAof]) {
     await server.command('SET', 'k', 'v');
     server.kill();
     expect(server.isRunning).toBe(false);
     await expect(server.command('PING')).rejects.toThrow('is not running');
     await server.restart();
   }
-  expect(await careless.command('GET', 'k')).toBeNull();
-  expect(await careful.command('GET', 'k')).toBe('v');
-  await careless.command('SET', 'k', 'v');
-  await careless.restart();
-  expect(await careless.command('GET', 'k')).toBe('v');
+  expect(await withoutAof.command('GET', 'k')).toBeNull();
+  expect(await withAof.command('GET', 'k')).toBe('v');
+  await withoutAof.command('SET', 'k', 'v');
+  await withoutAof.restart();
+  expect(await withoutAof.command('GET', 'k')).toBe('v');
 });
 
 test('config applies redis.conf directives, and an unknown directive fails the start', async () => {
@@ -110,7 +110,7 @@ test('a server that is loading its dataset is running and replies LOADING', asyn
   });
   await server.fill(Object.fromEntries(Array.from({ length: 99 }, (_, i) => [`k${i}`, 'x'.repeat(i)])));
   const restarted = server.restart();
-  while (!server.log.some((line) => line.includes('Loading RDB'))) await nextTurn();
+  while (!server.log.some((line) => line.includes('Loading RDB'))) await nextIteration();
   expect(server.isRunning).toBe(true);
   await expect(server.command('GET', 'k1')).rejects.toThrow('LOADING Redis is loading the dataset in memory');
   await server.advance(200 * 60_000);
@@ -133,9 +133,9 @@ test('command() is subject to maxclients and reconnects after CLIENT KILL', asyn
 test('kill() rejects the pending command of a paused server with requirepass', async () => {
   const server = await start({ config: { requirepass: 's' } });
   server.pause();
-  const waits = server.command('PING');
+  const blocked = server.command('PING');
   server.kill();
-  await expect(waits).rejects.toThrow('The server has stopped');
+  await expect(blocked).rejects.toThrow('The server has stopped');
 });
 
 test('startServer() leaks no resources when the initial data cannot be written', async () => {

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { connect, type ConnectionOptions, createServer, type TLSSocket } from 'node:tls';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import type { Config, Server } from '../../src/embed/public.js';
-import { isTaken } from '../../src/embed/server.js';
+import { isPortInUse } from '../../src/embed/server.js';
 import { startServer } from '../../src/embed/start.js';
 import { choosePorts, portIsFree, startAnywhere, takenOf } from '../../src/tools/ports.js';
 import { certify, type Identity, makeAuthority } from '../../src/tools/tls/certificates.js';
@@ -79,7 +79,7 @@ async function start(config: Config = {}): Promise<{ server: Server; port: numbe
     servers.push(server);
     return { server, port };
   } catch (error) {
-    if (isTaken(error)) return start(config);
+    if (isPortInUse(error)) return start(config);
     throw error;
   }
 }

@@ -6,18 +6,18 @@ import type { Timer } from '../../base/host.js';
 import { pictureOf } from '../../gossip/text/picture.js';
 import type { RealHost } from '../../server/real-host.js';
 import type { SlotRange } from '../../slots/slot-set.js';
-import { clusterLines, type Member, TestCluster } from '../cluster.js';
+import { clusterLines, type TestClusterNode, TestCluster } from '../cluster.js';
 import type { ClusterNode, ClusterOptions, NodeState } from '../public.js';
-import { awake } from '../server.js';
+import { keepAlive } from '../server.js';
 import { EmbeddedServer } from './server.js';
-import { Time } from './time.js';
+import { VirtualClock } from './virtual-clock.js';
 
 /** The clock takes at least this many steps per node timeout, so that heartbeats arrive in time. */
-const STEPS_A_TIMEOUT = 20;
+const STEPS_PER_NODE_TIMEOUT = 20;
 /** The default of `cluster-node-timeout`. */
 const NODE_TIMEOUT_MS = 15_000;
 
-class EmbeddedNode extends EmbeddedServer implements Member {
+class EmbeddedNode extends EmbeddedServer implements TestClusterNode {
   group = 0;
   /** Nodes that this node cannot reach even if they are in its partition. */
   readonly cutFrom = new Set<ClusterNode>();
@@ -26,23 +26,23 @@ class EmbeddedNode extends EmbeddedServer implements Member {
   constructor(
     readonly id: string,
     cluster: EmbeddedCluster,
-    machine: RealHost,
+    realHost: RealHost,
     options: ClusterOptions,
   ) {
-    const around = { machine, time: cluster.time, reaches: (port: number) => cluster.reaches(this, port) };
-    super(around, options.config === undefined ? {} : { config: options.config });
+    const context = { realHost, clock: cluster.clock, reaches: (port: number) => cluster.reaches(this, port) };
+    super(context, options.config === undefined ? {} : { config: options.config });
   }
 
-  protected override get lines(): readonly string[] {
+  protected override get extraConfig(): readonly string[] {
     return clusterLines(this);
   }
 
-  remember(nodesConf: string): void {
+  writeNodesConf(nodesConf: string): void {
     this.files.write('nodes.conf', Buffer.from(nodesConf));
   }
 
   private get core() {
-    return this.life?.node.membership?.cluster ?? null;
+    return this.instance?.node.membership?.cluster ?? null;
   }
 
   get role(): 'primary' | 'replica' {
@@ -62,42 +62,44 @@ class EmbeddedNode extends EmbeddedServer implements Member {
   }
 
   get state(): NodeState {
-    return (this.isAwake && this.core?.health.state) || 'down';
+    return (this.isActive && this.core?.health.state) || 'down';
   }
 
-  picture(dead: readonly string[]): string | null {
-    const { life, core } = this;
-    if (life === null || core === null) return null;
-    if (this.role === 'replica' && !life.node.replication.isConnected) return null;
-    const isDeceived = core.facts.table.all().some(({ health, id }) => health !== 'failed' && dead.includes(id));
-    return isDeceived ? null : pictureOf(core);
+  clusterView(downIds: readonly string[]): string | null {
+    const { instance, core } = this;
+    if (instance === null || core === null) return null;
+    if (this.role === 'replica' && !instance.node.replication.isConnected) return null;
+    const missesFailure = core.facts.table.all().some(({ health, id }) => health !== 'failed' && downIds.includes(id));
+    return missesFailure ? null : pictureOf(core);
   }
 }
 
 export class EmbeddedCluster extends TestCluster<EmbeddedNode> {
-  readonly time: Time;
+  readonly clock: VirtualClock;
   readonly nodes: readonly EmbeddedNode[];
 
-  constructor(machine: RealHost, options: ClusterOptions) {
-    super(() => machine.random(), options);
-    this.time = new Time(Number(options.config?.['cluster-node-timeout'] ?? NODE_TIMEOUT_MS) / STEPS_A_TIMEOUT);
-    this.nodes = this.ids.map((id) => new EmbeddedNode(id, this, machine, options));
+  constructor(realHost: RealHost, options: ClusterOptions) {
+    super(() => realHost.random(), options);
+    this.clock = new VirtualClock(
+      Number(options.config?.['cluster-node-timeout'] ?? NODE_TIMEOUT_MS) / STEPS_PER_NODE_TIMEOUT,
+    );
+    this.nodes = this.ids.map((id) => new EmbeddedNode(id, this, realHost, options));
   }
 
   advance(ms: number): Promise<void> {
-    return awake(this.time.advance(ms));
+    return keepAlive(this.clock.advance(ms));
   }
 
   protected override nowMs(): number {
-    return this.time.monotonicMs();
+    return this.clock.monotonicMs();
   }
 
-  protected override pass(ms: number): Promise<void> {
-    return this.time.advance(ms, 1);
+  protected override elapse(ms: number): Promise<void> {
+    return this.clock.advance(ms, 1);
   }
 
-  protected override lookEvery(ms: number, look: () => void): Timer {
-    return this.time.every(ms, look);
+  protected override pollEvery(ms: number, poll: () => void): Timer {
+    return this.clock.every(ms, poll);
   }
 
   partition(...groups: readonly (readonly ClusterNode[])[]): void {
@@ -105,13 +107,13 @@ export class EmbeddedCluster extends TestCluster<EmbeddedNode> {
       node.group = 0;
       node.cutFrom.clear();
     }
-    for (const [i, group] of groups.entries()) for (const node of group) this.known(node).group = i + 1;
+    for (const [i, group] of groups.entries()) for (const node of group) this.ownNode(node).group = i + 1;
     for (const node of this.nodes) node.networkChanged();
   }
 
   cut(from: ClusterNode, to: ClusterNode): void {
-    this.known(from).cutFrom.add(to);
-    this.known(from).networkChanged();
+    this.ownNode(from).cutFrom.add(to);
+    this.ownNode(from).networkChanged();
   }
 
   heal(): void {

@@ -7,16 +7,16 @@
 import type { Handler, Session } from '../../commands/handler.js';
 import type { Client, Connection } from '../../node/connections/client.js';
 import { Node } from '../../node/node.js';
-import { LateLink } from './late-link.js';
+import { DelayedConnection } from './delayed-connection.js';
 import { TestError } from '../error.js';
 import type { Disturbance } from '../public.js';
 
 export class DisturbedNode extends Node {
   /** The replaced handlers, by command ID. */
-  private readonly away = new Map<number, Handler>();
+  private readonly originalHandlers = new Map<number, Handler>();
 
   override accept(link: Connection): Client | null {
-    return super.accept(new LateLink(link, this.host));
+    return super.accept(new DelayedConnection(link, this.host));
   }
 
   disturb(name: string, { delayMs = 0, error, times = 1 }: Disturbance): void {
@@ -24,7 +24,7 @@ export class DisturbedNode extends Node {
     if (command === null) throw new TestError(`Cannot disturb unknown command '${name}'`);
     const { handlers } = this.table;
     const { id, run } = command;
-    this.away.set(id, run);
+    this.originalHandlers.set(id, run);
     let left = times;
     handlers[id] = (request, reply, db, session) => {
       const link = linkOf(session);
@@ -37,14 +37,14 @@ export class DisturbedNode extends Node {
   }
 
   /** Restores all replaced handlers. */
-  calm(): void {
-    for (const [id, run] of this.away) this.table.handlers[id] = run;
-    this.away.clear();
+  clearDisturbances(): void {
+    for (const [id, run] of this.originalHandlers) this.table.handlers[id] = run;
+    this.originalHandlers.clear();
   }
 }
 
 /** Returns the client's connection, or null for scripts, the AOF and the primary, which are never disturbed. */
-function linkOf(session: Session): LateLink | null {
+function linkOf(session: Session): DelayedConnection | null {
   const { link } = session as Client;
-  return link instanceof LateLink ? link : null;
+  return link instanceof DelayedConnection ? link : null;
 }

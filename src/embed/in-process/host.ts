@@ -17,22 +17,22 @@ import type {
 import { displayText } from '../../base/text.js';
 import type { RealHost } from '../../server/real-host.js';
 import type { Tls } from '../../server/tls/tls.js';
-import type { Time } from './time.js';
+import type { VirtualClock } from './virtual-clock.js';
 
 /** What a node gets from its server or cluster. */
-export interface Surroundings {
-  readonly machine: RealHost;
-  readonly time: Time;
+export interface NodeContext {
+  readonly realHost: RealHost;
+  readonly clock: VirtualClock;
   /** Whether the node can reach a port under the current partitions and cuts. */
   reaches(port: number): boolean;
 }
 
 const LEVELS: readonly LogLevel[] = ['debug', 'verbose', 'notice', 'warning'];
 /** The log keeps at least this many lines. */
-const KEPT_LINES = 10_000;
+const MIN_LOG_LINES = 10_000;
 
 /** A link that never connects. */
-export const TO_NOBODY: ByteLink = {
+export const DEAD_LINK: ByteLink = {
   write: () => {},
   queuedBytes: () => 0,
   close: () => {},
@@ -49,134 +49,134 @@ export class EmbeddedHost implements Host {
   readonly process: ProcessInfo;
   readonly log: { log(level: LogLevel, text: string): void };
   tls: Tls | null = null;
-  private isOver = false;
-  private isStill = false;
+  private isStopped = false;
+  private isPaused = false;
   /** Callbacks deferred during a pause, in order. A repeating timer appears once, however often it fired. */
-  private readonly missed = new Set<() => void>();
+  private readonly deferred = new Set<() => void>();
   private readonly timers = new Set<Timer>();
   private readonly links = new Map<ByteLink, number>();
 
   constructor(
-    private readonly around: Surroundings,
+    private readonly context: NodeContext,
     readonly files: Files,
     readonly lines: string[],
   ) {
-    this.process = { ...around.machine.process, runId: randomBytes(20).toString('hex') };
+    this.process = { ...context.realHost.process, runId: randomBytes(20).toString('hex') };
     this.log = {
       log: (level, text) => {
         if (LEVELS.indexOf(level) < LEVELS.indexOf(this.loglevel)) return;
         lines.push(`${level}: ${displayText(text)}`);
-        if (lines.length > KEPT_LINES * 2) lines.splice(0, KEPT_LINES);
+        if (lines.length > MIN_LOG_LINES * 2) lines.splice(0, MIN_LOG_LINES);
       },
     };
   }
 
-  readonly random = (): number => this.around.machine.random();
-  readonly luaModule = (): ReturnType<Host['luaModule']> => this.around.machine.luaModule();
-  readonly monotonicMs = (): number => this.around.time.monotonicMs();
-  readonly wallMs = (): number => this.around.time.wallMs();
+  readonly random = (): number => this.context.realHost.random();
+  readonly luaModule = (): ReturnType<Host['luaModule']> => this.context.realHost.luaModule();
+  readonly monotonicMs = (): number => this.context.clock.monotonicMs();
+  readonly wallMs = (): number => this.context.clock.wallMs();
 
-  standStill(): void {
-    this.isStill = true;
+  pause(): void {
+    this.isPaused = true;
   }
 
-  goOn(): void {
-    this.isStill = false;
-    for (const run of this.missed) {
-      this.missed.delete(run);
+  resume(): void {
+    this.isPaused = false;
+    for (const run of this.deferred) {
+      this.deferred.delete(run);
       run();
     }
   }
 
   /** Runs the callback now, or on `resume` if the node is paused. Does nothing after `stop`. */
-  whenAwake(run: () => void): void {
-    if (this.isOver) return;
-    if (this.isStill) this.missed.add(run);
+  whenActive(run: () => void): void {
+    if (this.isStopped) return;
+    if (this.isPaused) this.deferred.add(run);
     else run();
   }
 
   endOfTurn(run: () => void): void {
-    setImmediate(() => this.whenAwake(() => run()));
+    setImmediate(() => this.whenActive(() => run()));
   }
 
   after(ms: number, run: () => void): Timer {
-    const ring = (): void => {
+    const fire = (): void => {
       this.timers.delete(timer);
       run();
     };
-    const timer = this.around.time.after(ms, () => this.whenAwake(ring));
-    return this.kept(timer, ring);
+    const timer = this.context.clock.after(ms, () => this.whenActive(fire));
+    return this.tracked(timer, fire);
   }
 
   every(ms: number, run: () => void): Timer {
-    const ring = (): void => run();
-    return this.kept(
-      this.around.time.every(ms, () => this.whenAwake(ring)),
-      ring,
+    const fire = (): void => run();
+    return this.tracked(
+      this.context.clock.every(ms, () => this.whenActive(fire)),
+      fire,
     );
   }
 
-  private kept(timer: Timer, ring: () => void): Timer {
+  private tracked(timer: Timer, fire: () => void): Timer {
     this.timers.add(timer);
     return {
       cancel: () => {
         this.timers.delete(timer);
-        this.missed.delete(ring);
+        this.deferred.delete(fire);
         timer.cancel();
       },
     };
   }
 
   /** Defers a link's events while the node is paused. That includes `createEvents`, which announces the link. */
-  heardAwake(meet: () => LinkEvents): LinkEvents {
+  deferWhilePaused(createEvents: () => LinkEvents): LinkEvents {
     let events: LinkEvents | null = null;
-    this.whenAwake(() => {
-      events = meet();
+    this.whenActive(() => {
+      events = createEvents();
     });
     return {
-      onUp: () => this.whenAwake(() => events?.onUp()),
-      onBytes: (lent) => {
-        const bytes = this.isStill ? Buffer.from(lent) : lent;
-        this.whenAwake(() => events?.onBytes(bytes));
+      onUp: () => this.whenActive(() => events?.onUp()),
+      onBytes: (borrowed) => {
+        const bytes = this.isPaused ? Buffer.from(borrowed) : borrowed;
+        this.whenActive(() => events?.onBytes(bytes));
       },
-      onDown: (reason) => this.whenAwake(() => events?.onDown(reason)),
+      onDown: (reason) => this.whenActive(() => events?.onDown(reason)),
     };
   }
 
   connect(address: StreamAddress, events: LinkEvents): ByteLink {
-    if (!this.around.reaches(address.port)) return this.lost(events);
-    const heard = this.heardAwake(() => events);
+    if (!this.context.reaches(address.port)) return this.unreachableLink(events);
+    const deferredEvents = this.deferWhilePaused(() => events);
     const onDown = (reason: string): void => {
       this.links.delete(link);
-      heard.onDown(reason);
+      deferredEvents.onDown(reason);
     };
-    const link = this.around.machine.connect(address, { ...heard, onDown }, this.tls);
+    const link = this.context.realHost.connect(address, { ...deferredEvents, onDown }, this.tls);
     link.unref();
     this.links.set(link, address.port);
     return link;
   }
 
   /** Returns a link that fails as if the host were unreachable. */
-  private lost(events: LinkEvents): ByteLink {
+  private unreachableLink(events: LinkEvents): ByteLink {
     let isOpen = true;
     const close = (): void => {
       if (isOpen) this.endOfTurn(() => events.onDown('No route to host'));
       isOpen = false;
     };
     close();
-    return { ...TO_NOBODY, close };
+    return { ...DEAD_LINK, close };
   }
 
   /** Closes the links that cross a new partition or cut. */
   networkChanged(): void {
-    for (const [link, port] of this.links) if (!this.around.reaches(port)) link.close();
+    for (const [link, port] of this.links) if (!this.context.reaches(port)) link.close();
   }
 
-  end(): void {
-    this.isOver = true;
+  stop(): void {
+    this.isStopped = true;
     for (const timer of this.timers) timer.cancel();
     for (const link of this.links.keys()) link.close();
     this.timers.clear();
-    this.missed.clear();
+    this.deferred.clear();
   }
 }

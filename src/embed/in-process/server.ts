@@ -1,34 +1,34 @@
 /** A server inside the test process, with a virtual clock and files in memory. */
 import type { ServerOptions } from '../public.js';
-import { awake, TestServer } from '../server.js';
-import { EmbeddedHost, type Surroundings } from './host.js';
-import { InnerLife } from './life.js';
+import { keepAlive, TestServer } from '../server.js';
+import { EmbeddedHost, type NodeContext } from './host.js';
+import { InProcessInstance } from './instance.js';
 import { MemoryFiles } from './memory-files.js';
 
-export class EmbeddedServer extends TestServer<InnerLife> {
+export class EmbeddedServer extends TestServer<InProcessInstance> {
   readonly log: string[] = [];
   readonly files: MemoryFiles;
-  private hostNow: EmbeddedHost | null = null;
+  private currentHost: EmbeddedHost | null = null;
 
   constructor(
-    private readonly around: Surroundings,
+    private readonly context: NodeContext,
     options: ServerOptions,
   ) {
-    super(() => around.machine.random(), options);
-    this.files = new MemoryFiles(new Map(), (ms, run) => void this.hostNow?.after(ms, run));
+    super(() => context.realHost.random(), options);
+    this.files = new MemoryFiles(new Map(), (ms, run) => void this.currentHost?.after(ms, run));
   }
 
-  protected override begin(conf: string): Promise<InnerLife> {
-    const { around, files, log } = this;
-    this.hostNow = new EmbeddedHost(around, files, log);
-    return InnerLife.begin(this.hostNow, conf, (ms) => around.time.skip(ms));
+  protected override startInstance(conf: string): Promise<InProcessInstance> {
+    const { context, files, log } = this;
+    this.currentHost = new EmbeddedHost(context, files, log);
+    return InProcessInstance.start(this.currentHost, conf, (ms) => context.clock.skip(ms));
   }
 
   override advance(ms: number): Promise<void> {
-    return awake(this.around.time.advance(ms));
+    return keepAlive(this.context.clock.advance(ms));
   }
 
   networkChanged(): void {
-    this.hostNow?.networkChanged();
+    this.currentHost?.networkChanged();
   }
 }

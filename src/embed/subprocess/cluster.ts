@@ -9,20 +9,20 @@ import { formatRanges } from '../../tools/plan.js';
 import { type NodeLine, parseView, type View } from '../../tools/topology.js';
 import { pause } from '../../tools/wait.js';
 import type { SlotRange } from '../../slots/slot-set.js';
-import { clusterLines, type Member, TestCluster } from '../cluster.js';
+import { clusterLines, type TestClusterNode, TestCluster } from '../cluster.js';
 import type { ClusterOptions, NodeState } from '../public.js';
-import { notApart } from './refusal.js';
+import { unsupportedError } from './unsupported.js';
 import { ProcessServer } from './server.js';
 
-const QUESTIONS = [['CLUSTER', 'NODES'], ['CLUSTER', 'INFO'], ['INFO']];
+const POLL_COMMANDS = [['CLUSTER', 'NODES'], ['CLUSTER', 'INFO'], ['INFO']];
 
-class ProcessNode extends ProcessServer implements Member {
+class ProcessNode extends ProcessServer implements TestClusterNode {
   busPort = 0;
   /** True while a poll waits for its replies. */
-  isAsked = false;
+  isPolling = false;
   private view: View | null = null;
   private serves = false;
-  private isWhole = false;
+  private isReady = false;
 
   constructor(
     readonly id: string,
@@ -32,26 +32,26 @@ class ProcessNode extends ProcessServer implements Member {
     super(program, options.config === undefined ? {} : { config: options.config });
   }
 
-  protected override get lines(): readonly string[] {
+  protected override get extraConfig(): readonly string[] {
     return clusterLines(this);
   }
 
-  remember(nodesConf: string): void {
-    this.lay('nodes.conf', nodesConf);
+  writeNodesConf(nodesConf: string): void {
+    this.writeFile('nodes.conf', nodesConf);
   }
 
   /** Refreshes the node's view of the cluster. A paused node keeps its last view. */
-  async look(): Promise<void> {
+  async poll(): Promise<void> {
     if (!this.isRunning) this.view = null;
-    if (!this.isAwake) return;
-    this.isAsked = true;
-    const said = await Promise.all(QUESTIONS.map((words) => this.life?.say(words))).catch(() => null);
-    this.isAsked = false;
-    if (said === null) return; // the node has just exited; the next poll will notice
-    const [nodes = '', cluster = '', info = ''] = said.map(String);
+    if (!this.isActive) return;
+    this.isPolling = true;
+    const replies = await Promise.all(POLL_COMMANDS.map((args) => this.instance?.execute(args))).catch(() => null);
+    this.isPolling = false;
+    if (replies === null) return; // the node has just exited; the next poll will notice
+    const [nodes = '', cluster = '', info = ''] = replies.map(String);
     this.view = parseView(nodes);
     this.serves = fieldOf(cluster, 'cluster_state') === 'ok';
-    this.isWhole = this.serves && fieldOf(info, 'master_link_status') !== 'down';
+    this.isReady = this.serves && fieldOf(info, 'master_link_status') !== 'down';
   }
 
   private get self(): NodeLine | null {
@@ -75,19 +75,19 @@ class ProcessNode extends ProcessServer implements Member {
   }
 
   get state(): NodeState {
-    if (!this.isAwake) return 'down';
+    if (!this.isActive) return 'down';
     return this.serves ? 'ok' : 'fail';
   }
 
-  picture(dead: readonly string[]): string | null {
-    if (this.view === null || !this.isWhole) return null;
+  clusterView(downIds: readonly string[]): string | null {
+    if (this.view === null || !this.isReady) return null;
     const lines = [...this.view.lines.values()];
-    const isDeceived = lines.some(({ flags, id }) => dead.includes(id) && !flags.includes('fail'));
-    return isDeceived ? null : lines.map(pictureOf).sort().join('\n');
+    const missesFailure = lines.some(({ flags, id }) => downIds.includes(id) && !flags.includes('fail'));
+    return missesFailure ? null : lines.map(summarize).sort().join('\n');
   }
 }
 
-function pictureOf({ configEpoch, flags, id, primaryId, slots }: NodeLine): string {
+function summarize({ configEpoch, flags, id, primaryId, slots }: NodeLine): string {
   const health = flags.filter((flag) => flag.startsWith('fail'));
   return `${id} ${primaryId} ${health} ${slots.length > 0 ? configEpoch : ''} ${formatRanges(slots)}`;
 }
@@ -104,29 +104,29 @@ export class ProcessCluster extends TestCluster<ProcessNode> {
     return performance.now();
   }
 
-  protected override async pass(ms: number): Promise<void> {
+  protected override async elapse(ms: number): Promise<void> {
     await pause(ms);
-    await Promise.all(this.nodes.map((node) => node.look()));
+    await Promise.all(this.nodes.map((node) => node.poll()));
   }
 
-  protected override lookEvery(ms: number, look: () => void): Timer {
+  protected override pollEvery(ms: number, poll: () => void): Timer {
     const timer = setInterval(() => {
-      look();
-      for (const node of this.nodes) if (!node.isAsked) void node.look(); // a paused node must not delay the others
+      poll();
+      for (const node of this.nodes) if (!node.isPolling) void node.poll(); // a paused node must not delay the others
     }, ms).unref();
     return { cancel: () => clearInterval(timer) };
   }
 
   override async advance(): Promise<void> {
-    throw notApart('advance');
+    throw unsupportedError('advance');
   }
 
   override partition(): void {
-    throw notApart('partition');
+    throw unsupportedError('partition');
   }
 
   override cut(): void {
-    throw notApart('cut');
+    throw unsupportedError('cut');
   }
 
   /** Does nothing, because `partition` and `cut` are not supported. */

@@ -6,15 +6,15 @@ import { ClusterFolder } from '../../tools/folder.js';
 import { type ServerCommand, startNode } from '../../tools/launch.js';
 import { passwordIn } from '../../tools/redis-conf.js';
 import type { ServerOptions } from '../public.js';
-import { awake, TestServer } from '../server.js';
-import { ProcessLife } from './life.js';
-import { notApart } from './refusal.js';
+import { keepAlive, TestServer } from '../server.js';
+import { ProcessInstance } from './instance.js';
+import { unsupportedError } from './unsupported.js';
 
-export class ProcessServer extends TestServer<ProcessLife> {
-  private home: string | null = null;
-  private last: ProcessLife | null = null;
+export class ProcessServer extends TestServer<ProcessInstance> {
+  private dir: string | null = null;
+  private last: ProcessInstance | null = null;
   /** The log, kept after `close` has removed the file. */
-  private logged = '';
+  private savedLog = '';
 
   constructor(
     private readonly program: ServerCommand,
@@ -24,38 +24,38 @@ export class ProcessServer extends TestServer<ProcessLife> {
   }
 
   /** Writes a file to the server's directory, which is created on first use. Returns the directory. */
-  protected lay(name: string, text: string): string {
-    this.home ??= mkdtempSync(join(tmpdir(), 'sextet-'));
-    writeFileSync(join(this.home, name), text);
-    return this.home;
+  protected writeFile(name: string, text: string): string {
+    this.dir ??= mkdtempSync(join(tmpdir(), 'sextet-'));
+    writeFileSync(join(this.dir, name), text);
+    return this.dir;
   }
 
-  protected override async begin(conf: string): Promise<ProcessLife> {
-    await this.last?.gone;
-    this.last?.handOver();
-    const home = this.lay('redis.conf', `${conf}\n`);
-    const node = startNode(new ClusterFolder(dirname(home)), { name: basename(home), port: this.port }, this.program);
-    this.last = new ProcessLife(node, { password: passwordIn(conf) || null, tls: null });
+  protected override async startInstance(conf: string): Promise<ProcessInstance> {
+    await this.last?.exited;
+    this.last?.keepDirectory();
+    const dir = this.writeFile('redis.conf', `${conf}\n`);
+    const node = startNode(new ClusterFolder(dirname(dir)), { name: basename(dir), port: this.port }, this.program);
+    this.last = new ProcessInstance(node, { password: passwordIn(conf) || null, tls: null });
     return this.last;
   }
 
   get log(): readonly string[] {
-    return (this.last?.log ?? this.logged).split('\n').slice(0, -1);
+    return (this.last?.log ?? this.savedLog).split('\n').slice(0, -1);
   }
 
   override async advance(): Promise<void> {
-    throw notApart('advance');
+    throw unsupportedError('advance');
   }
 
   override async close(): Promise<void> {
     this.kill();
     if (this.last !== null) {
-      await awake(this.last.gone);
-      this.last.handOver();
-      this.logged = this.last.log;
+      await keepAlive(this.last.exited);
+      this.last.keepDirectory();
+      this.savedLog = this.last.log;
       this.last = null;
     }
-    if (this.home !== null) rmSync(this.home, { recursive: true, force: true });
-    this.home = null;
+    if (this.dir !== null) rmSync(this.dir, { recursive: true, force: true });
+    this.dir = null;
   }
 }

@@ -4,7 +4,7 @@
  */
 import { serverCommand } from '../../tools/launch.js';
 import type * as api from '../public.js';
-import { whole } from '../whole.js';
+import { startWithData } from '../start-with-data.js';
 import { ProcessCluster } from './cluster.js';
 import { ProcessServer } from './server.js';
 
@@ -12,7 +12,7 @@ import { ProcessServer } from './server.js';
 export function subprocessStarters(root: string): Pick<typeof api, 'startServer' | 'startCluster'> {
   const program = serverCommand(root, {});
   return {
-    startServer: (options = {}) => whole(new ProcessServer(program, options), options),
-    startCluster: (options = {}) => whole(new ProcessCluster(program, options), options),
+    startServer: (options = {}) => startWithData(new ProcessServer(program, options), options),
+    startCluster: (options = {}) => startWithData(new ProcessCluster(program, options), options),
   };
 }

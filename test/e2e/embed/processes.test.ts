@@ -14,28 +14,28 @@ const LIBRARY = join(import.meta.dirname, '..', '..', '..', 'lib', 'sextet.cjs')
 const { startCluster, startServer }: typeof api = createRequire(import.meta.url)(LIBRARY);
 const isolation = 'process';
 const onPosix = test.skipIf(process.platform === 'win32');
-const PATIENCE = { everyMs: 20, atMostMs: 60_000 };
+const POLLING = { everyMs: 20, atMostMs: 60_000 };
 
 async function pidOf(server: api.Server): Promise<number> {
   return Number(/process_id:(\d+)/.exec(String(await server.command('INFO', 'server')))?.[1]);
 }
 
-async function folderOf(server: api.Server): Promise<string> {
+async function dirOf(server: api.Server): Promise<string> {
   return String(((await server.command('CONFIG', 'GET', 'dir')) as string[])[1]);
 }
 
 test('a subprocess server supports the Server API, and close() removes its process and directory', async () => {
   const server = await startServer({ isolation, config: { requirepass: 's' }, data: { k: 'v', queue: ['a', 'b'] } });
   onTestFinished(() => server.close());
-  const [pid, folder] = [await pidOf(server), await folderOf(server)];
+  const [pid, dir] = [await pidOf(server), await dirOf(server)];
   expect(pid).not.toBe(process.pid);
-  const said = await server.monitor();
+  const recorded = await server.monitor();
   const client = new Redis(server.port, { password: 's' });
   await client.set('other', 1);
   await client.client('KILL', 'ID', String(await server.command('CLIENT', 'ID')));
-  expect(await until(async () => server.command('PING').catch(() => null), PATIENCE)).toBe('PONG'); // reconnects
+  expect(await until(async () => server.command('PING').catch(() => null), POLLING)).toBe('PONG'); // reconnects
   client.disconnect();
-  expect(await until(async () => said.find((line) => line.includes('other')) ?? null, PATIENCE)).toBe(
+  expect(await until(async () => recorded.find((line) => line.includes('other')) ?? null, POLLING)).toBe(
     '"set" "other" "1"',
   );
   await expect(server.command('INCR', 'queue')).rejects.toThrow('WRONGTYPE');
@@ -51,7 +51,7 @@ test('a subprocess server supports the Server API, and close() removes its proce
   await expect(server.command('SHUTDOWN', 'NOSAVE')).rejects.toThrow('The server has stopped');
   expect(server.isRunning).toBe(false);
   await server.close();
-  expect([isAlive(pid), existsSync(folder)]).toEqual([false, false]);
+  expect([isAlive(pid), existsSync(dir)]).toEqual([false, false]);
   expect(server.log.filter((line) => line.includes('Ready to accept connections'))).toHaveLength(3);
 });
 
@@ -60,10 +60,10 @@ onPosix('a subprocess cluster supports pause(), failover() and moveSlot(), and r
   onTestFinished(() => cluster.close());
   await cluster.fill({ k: 'v', '{cart}:1': 'apple' });
   const first = cluster.primaryOf('k');
-  const [heir = first] = cluster.replicasOf(first);
+  const [promoted = first] = cluster.replicasOf(first);
   first.pause();
   await cluster.settle();
-  expect(cluster.primaryOf('k')).toBe(heir);
+  expect(cluster.primaryOf('k')).toBe(promoted);
   first.resume();
   await cluster.settle();
   expect(first.role).toBe('replica');
@@ -78,8 +78,8 @@ onPosix('a subprocess cluster supports pause(), failover() and moveSlot(), and r
 });
 
 test('unsupported methods and invalid options are rejected', async () => {
-  const shut = startServer({ isolation, config: { user: 'default off' } });
-  const isGivenUp = expect(shut).rejects.toThrow('does not answer'); // takes twenty seconds
+  const locked = startServer({ isolation, config: { user: 'default off' } });
+  const timedOut = expect(locked).rejects.toThrow('does not answer'); // takes twenty seconds
   const server = await startServer({ isolation });
   onTestFinished(() => server.close());
   await expect(server.advance(1)).rejects.toThrow("advance() is not supported with isolation: 'process'");
@@ -88,7 +88,7 @@ test('unsupported methods and invalid options are rejected', async () => {
   for (const config of [{}, { requirepass: 's' }])
     await expect(startServer({ isolation, port: server.port, config })).rejects.toThrow('Address already in use');
   await expect(startServer({ isolation: 'thread' as 'process' })).rejects.toThrow("'none' or 'process', not 'thread'");
-  await isGivenUp;
+  await timedOut;
 });
 
 test('the directory of a killed server is removed at exit, even without close()', () => {
@@ -96,12 +96,12 @@ test('the directory of a killed server is removed at exit, even without close()'
     console.log((await server.command('CONFIG', 'GET', 'dir'))[1]);
     server.kill();
   });`;
-  const folder = execFileSync(process.execPath, ['-e', killed, '--', LIBRARY], { encoding: 'utf8' }).trim();
-  expect([basename(folder).slice(0, 7), existsSync(folder)]).toEqual(['sextet-', false]);
+  const dir = execFileSync(process.execPath, ['-e', killed, '--', LIBRARY], { encoding: 'utf8' }).trim();
+  expect([basename(dir).slice(0, 7), existsSync(dir)]).toEqual(['sextet-', false]);
 });
 
 /** Leaves one running and one paused server open. */
-const FORGETFUL = `
+const UNCLOSED_SERVERS = `
 const { startServer } = require(process.argv[1]);
 (async () => {
   const servers = [await startServer({ isolation: 'process' }), await startServer({ isolation: 'process' })];
@@ -115,7 +115,7 @@ const { startServer } = require(process.argv[1]);
 })();`;
 
 onPosix.each(['exits', 'is killed'])('running and paused servers exit when their parent %s', async (how) => {
-  const child = spawn(process.execPath, ['-e', FORGETFUL, '--', LIBRARY, how], {
+  const child = spawn(process.execPath, ['-e', UNCLOSED_SERVERS, '--', LIBRARY, how], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   const ended = new Promise((resolve) => child.once('exit', (code, signal) => resolve(code ?? signal)));
@@ -125,8 +125,8 @@ onPosix.each(['exits', 'is killed'])('running and paused servers exit when their
     else if (how === 'is killed') child.kill('SIGKILL');
   }
   expect([await ended, servers.length]).toEqual([how === 'is killed' ? 'SIGKILL' : 0, 2]);
-  const areGone = (): boolean => servers.every(([pid, folder = '']) => !isAlive(Number(pid)) && !existsSync(folder));
-  expect(await until(async () => areGone() || null, PATIENCE)).toBe(true);
+  const areGone = (): boolean => servers.every(([pid, dir = '']) => !isAlive(Number(pid)) && !existsSync(dir));
+  expect(await until(async () => areGone() || null, POLLING)).toBe(true);
 });
 
 test('a subprocess cluster emits a failover event without settle() or waitFor()', async () => {
@@ -134,9 +134,9 @@ test('a subprocess cluster emits a failover event without settle() or waitFor()'
   onTestFinished(() => cluster.close());
   const [from, to] = cluster.nodes;
   await from?.command('WAIT', 1, 0);
-  const told = new Promise((resolve) => cluster.on('failover', (event) => resolve([event.from.id, event.to.id])));
+  const emitted = new Promise((resolve) => cluster.on('failover', (event) => resolve([event.from.id, event.to.id])));
   await to?.command('CLUSTER', 'FAILOVER', 'TAKEOVER');
-  expect(await told).toEqual([from?.id, to?.id]);
+  expect(await emitted).toEqual([from?.id, to?.id]);
   await cluster.waitFor('ok');
   expect([...(await cluster.primaryOf('k').keys())]).toEqual([['k', 'string']]);
 });

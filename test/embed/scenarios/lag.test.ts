@@ -1,9 +1,9 @@
 /** Scenario: a replica is disconnected from its primary while clients read from it. */
 import { expect, test } from 'vitest';
-import { aCluster, ioredis, ioredisCluster } from './stage.js';
+import { startTestCluster, ioredis, ioredisCluster } from './helpers.js';
 
 test('reads from the replica are stale, and WAIT reports that it lags', async () => {
-  const cluster = await aCluster({ replicas: 1 });
+  const cluster = await startTestCluster({ replicas: 1 });
   const primary = cluster.primaryOf('price');
   const [replica = primary] = cluster.replicasOf(primary);
   const writer = ioredis(primary);

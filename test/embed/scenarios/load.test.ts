@@ -1,12 +1,12 @@
 /** Scenario: a primary crashes after executing and replicating commands, but before replying to them. */
 import { expect, test } from 'vitest';
 import { until } from '../../support/until.mjs';
-import { aCluster, ioredisCluster, nodeRedisCluster } from './stage.js';
+import { startTestCluster, ioredisCluster, nodeRedisCluster } from './helpers.js';
 
 const CALLS = Array.from({ length: 10 });
 
 test('ioredis resends the commands, so they execute twice; node-redis rejects them', async () => {
-  const cluster = await aCluster();
+  const cluster = await startTestCluster();
   const [ioredis, nodeRedis] = [ioredisCluster(cluster), await nodeRedisCluster(cluster)];
   const primary = cluster.primaryOf('{visits}');
   primary.disturb('INCR', { delayMs: 3_600_000, times: 2 * CALLS.length });

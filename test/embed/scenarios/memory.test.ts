@@ -1,9 +1,9 @@
 /** Scenario: a server reaches maxmemory with the noeviction policy. */
 import { expect, test } from 'vitest';
-import { aServer, ioredis, nodeRedis } from './stage.js';
+import { startTestServer, ioredis, nodeRedis } from './helpers.js';
 
 test('writes and transactions fail, while reads and DEL succeed', async () => {
-  const server = await aServer();
+  const server = await startTestServer();
   const [client, other] = [ioredis(server), await nodeRedis(server)];
   await client.set('old', 'x');
   await server.command('CONFIG', 'SET', 'maxmemory', 1);

@@ -1,17 +1,17 @@
 /** Scenario: a client with a stale slot map sends a pipeline for a slot that is migrating or has moved. */
 import { expect, test } from 'vitest';
-import { aCluster, anotherPrimary, ioredisCluster, nodeRedisCluster } from './stage.js';
+import { startTestCluster, anotherPrimary, ioredisCluster, nodeRedisCluster } from './helpers.js';
 
 test('ioredis redirects the whole pipeline; node-redis rejects with MOVED', async () => {
-  const cluster = await aCluster({ primaries: 3 });
+  const cluster = await startTestCluster({ primaries: 3 });
   const [ioredis, nodeRedis] = [ioredisCluster(cluster), await nodeRedisCluster(cluster)];
   await ioredis.set('{cart}:1', 'apple');
   await nodeRedis.get('{cart}:1');
   const to = anotherPrimary(cluster, cluster.primaryOf('{cart}'));
   await cluster.moveSlot('{cart}', to);
 
-  const answers = await ioredis.pipeline().get('{cart}:1').set('{cart}:2', 'pear').exec();
-  expect(answers).toEqual([
+  const replies = await ioredis.pipeline().get('{cart}:1').set('{cart}:2', 'pear').exec();
+  expect(replies).toEqual([
     [null, 'apple'],
     [null, 'OK'],
   ]);
@@ -22,14 +22,14 @@ test('ioredis redirects the whole pipeline; node-redis rejects with MOVED', asyn
 });
 
 test('during a migration, an ioredis pipeline reads null for a key that exists', async () => {
-  const cluster = await aCluster({ primaries: 3 });
+  const cluster = await startTestCluster({ primaries: 3 });
   const client = ioredisCluster(cluster);
   await client.set('{cart}:1', 'apple');
   await cluster.halfMoveSlot('{cart}', anotherPrimary(cluster, cluster.primaryOf('{cart}')));
   await client.set('{cart}:2', 'pear'); // follows ASK
 
-  const answers = await client.pipeline().get('{cart}:1').get('{cart}:2').exec();
-  expect(answers).toEqual([
+  const replies = await client.pipeline().get('{cart}:1').get('{cart}:2').exec();
+  expect(replies).toEqual([
     [null, null], // ioredis resent both commands to the target
     [null, 'pear'],
   ]);

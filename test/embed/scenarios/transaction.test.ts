@@ -1,9 +1,9 @@
 /** Scenario: a transaction uses keys of a migrating slot. Some are on the source and some on the target. */
 import { expect, test } from 'vitest';
-import { aCluster, anotherPrimary, ioredisCluster, nodeRedisCluster } from './stage.js';
+import { startTestCluster, anotherPrimary, ioredisCluster, nodeRedisCluster } from './helpers.js';
 
 test('ioredis follows ASK with the whole transaction; node-redis rejects with ASK', async () => {
-  const cluster = await aCluster({ primaries: 3 });
+  const cluster = await startTestCluster({ primaries: 3 });
   const [ioredis, nodeRedis] = [ioredisCluster(cluster), await nodeRedisCluster(cluster)];
   await ioredis.set('{cart}:old', 'apple');
   const to = anotherPrimary(cluster, cluster.primaryOf('{cart}'));

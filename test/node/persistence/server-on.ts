@@ -1,7 +1,7 @@
 /**
  * A lone node on files that are there already: what a restart finds.
  */
-import { TO_NOBODY } from '../../../src/embed/in-process/host.js';
+import { DEAD_LINK } from '../../../src/embed/in-process/host.js';
 import { FileError, type Files, type LogFile } from '../../../src/base/host.js';
 import type { Node } from '../../../src/node/node.js';
 import { nodeOn, TestConnection, TestHost } from '../../support/lone-node.js';
@@ -78,7 +78,7 @@ export class ServerOn {
     for (const [path, bytes] of pages) host.pages.set(path, bytes);
     const files = options.files ?? host.files;
     this.host = Object.assign(host, {
-      connect: () => TO_NOBODY,
+      connect: () => DEAD_LINK,
       files: fails === undefined ? files : failing(files, fails, error),
     });
     this.node = nodeOn(this.host, ['enable-debug-command yes', ...conf]);

@@ -2,10 +2,10 @@
 import { type Reply as RawReply, ReplyError } from '../resp/reply-reader.js';
 import type { Reply } from './public.js';
 
-export function plain(reply: RawReply): Reply {
+export function decodeReply(reply: RawReply): Reply {
   if (Buffer.isBuffer(reply)) return reply.toString();
   if (reply instanceof ReplyError) return reply.text; // an error inside an array, as in the reply to EXEC
-  return isList(reply) ? reply.map(plain) : reply;
+  return isList(reply) ? reply.map(decodeReply) : reply;
 }
 
 function isList(reply: RawReply): reply is readonly RawReply[] {

@@ -5,16 +5,16 @@ import type { Client, Connection } from '../../node/connections/client.js';
 import type { Node } from '../../node/node.js';
 import { encodeRequest, type Reply as RawReply, ReplyError, ReplyReader } from '../../resp/reply-reader.js';
 import { TestError } from '../error.js';
-import { plain } from '../plain.js';
+import { decodeReply } from '../decode-reply.js';
 import type { Reply } from '../public.js';
-import type { Word } from '../server.js';
+import type { CommandArg } from '../server.js';
 
-interface Waiting {
+interface PendingRequest {
   resolve(reply: RawReply): void;
   reject(error: Error): void;
 }
 
-export class InnerClient implements Connection {
+export class DirectClient implements Connection {
   readonly kind = 'tcp';
   readonly remote = '127.0.0.1:0';
   readonly local: string;
@@ -25,22 +25,22 @@ export class InnerClient implements Connection {
   private readonly client: Client | null;
   /** The error for further commands. If the server rejects the connection, this is the text it sent. */
   private refusal = 'The connection was closed';
-  private readonly waiting: Waiting[] = [];
+  private readonly pending: PendingRequest[] = [];
   private readonly reader = new ReplyReader({
-    onReply: (reply) => this.heard(reply),
-    onGarbage: (reason) => this.lose(`The server sent an invalid RESP2 reply: ${reason}`),
+    onReply: (reply) => this.onReply(reply),
+    onGarbage: (reason) => this.rejectPending(`The server sent an invalid RESP2 reply: ${reason}`),
   });
 
   /** `whenActive` defers a request while the node is paused. */
   constructor(
     private readonly node: Node,
-    private readonly whenAwake: (run: () => void) => void,
+    private readonly whenActive: (run: () => void) => void,
   ) {
     const { port, requirepass } = node.config;
     this.local = `127.0.0.1:${port}`;
     this.client = node.accept(this);
     // If AUTH fails, every later command reports NOAUTH.
-    if (requirepass !== '') this.say(['AUTH', Buffer.from(requirepass, 'latin1')]).catch(() => {});
+    if (requirepass !== '') this.execute(['AUTH', Buffer.from(requirepass, 'latin1')]).catch(() => {});
   }
 
   /** True if the server rejected or closed the connection. */
@@ -48,14 +48,14 @@ export class InnerClient implements Connection {
     return this.client === null || this.client.gone;
   }
 
-  say(words: readonly Word[]): Promise<RawReply> {
+  execute(args: readonly CommandArg[]): Promise<RawReply> {
     const { client, node } = this;
     return new Promise((resolve, reject) => {
       if (client === null || client.gone) return reject(new TestError(this.refusal));
-      this.waiting.push({ resolve, reject });
-      const bytes = encodeRequest(words.map((word) => (typeof word === 'number' ? String(word) : word)));
+      this.pending.push({ resolve, reject });
+      const bytes = encodeRequest(args.map((arg) => (typeof arg === 'number' ? String(arg) : arg)));
       const { shared } = node.requestHandler;
-      this.whenAwake(() => {
+      this.whenActive(() => {
         for (let at = 0; at < bytes.length; at += shared.length) node.received(client, bytes.copy(shared, 0, at));
       });
     });
@@ -65,10 +65,10 @@ export class InnerClient implements Connection {
     this.reader.feed(Buffer.from(bytes)); // copy, because the node reuses its buffer
   }
 
-  private heard(reply: RawReply): void {
-    const first = this.waiting.shift();
+  private onReply(reply: RawReply): void {
+    const first = this.pending.shift();
     if (first === undefined && reply instanceof ReplyError) this.refusal = reply.text;
-    else if (first === undefined) this.onMessage(plain(reply));
+    else if (first === undefined) this.onMessage(decodeReply(reply));
     else if (reply instanceof ReplyError) first.reject(new TestError(reply.text));
     else first.resolve(reply);
   }
@@ -78,14 +78,14 @@ export class InnerClient implements Connection {
   }
 
   end(): void {
-    this.lose('The connection was closed');
+    this.rejectPending('The connection was closed');
   }
 
   close(): void {
     this.end();
   }
 
-  lose(reason: string): void {
-    for (const { reject } of this.waiting.splice(0)) reject(new TestError(reason));
+  rejectPending(reason: string): void {
+    for (const { reject } of this.pending.splice(0)) reject(new TestError(reason));
   }
 }

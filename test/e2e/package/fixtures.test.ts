@@ -14,9 +14,9 @@ const OPTIONS = ["{ config: { maxmemory: '3mb' }, data: { here: 'always' } }", '
 const HOOKS = `const [server, cluster] = [useServer(${OPTIONS[0]}), useCluster(${OPTIONS[1]})];`;
 
 /** A test file for any runner. The first test leaves keys and faults behind, and the second checks the reset. */
-const suite = (head: string, context = ''): string => `
+const suite = (imports: string, context = ''): string => `
   import assert from 'node:assert/strict';
-  ${head}
+  ${imports}
   test('leaves keys and faults behind', async (${context}) => {
     for (const one of [server, cluster.nodes[0]]) await one.command('SET', 'k', 'v');
     server.disturb('GET', { error: 'no' });
@@ -63,12 +63,12 @@ function referenceExamples(module: string, imports: string): string {
     ${blocks.join('\n')}`;
 }
 
-let above = '';
+let parentDir = '';
 let project = '';
 
 beforeAll(() => {
-  above = mkdtempSync(join(tmpdir(), 'sextet-fixtures-'));
-  project = projectWithSextet(above);
+  parentDir = mkdtempSync(join(tmpdir(), 'sextet-fixtures-'));
+  project = projectWithSextet(parentDir);
   for (const name of ['vitest', 'ioredis'])
     symlinkSync(join(ROOT, 'node_modules', name), join(project, 'node_modules', name), 'junction');
   for (const [name, text] of Object.entries(SUITES)) writeFileSync(join(project, name), text);
@@ -80,7 +80,7 @@ beforeAll(() => {
   writeFileSync(join(project, 'node.api.mjs'), referenceExamples('sextet/node-test', nodeImports));
 });
 
-afterAll(() => rmSync(above, { recursive: true, force: true }));
+afterAll(() => rmSync(parentDir, { recursive: true, force: true }));
 
 test('sextet/vitest and sextet/jest reset state between tests and run their documented examples', () => {
   const vitest = [join('node_modules', 'vitest', 'vitest.mjs'), 'run', '--globals', '--no-isolate', '--maxWorkers=1'];
@@ -97,11 +97,11 @@ test('sextet/node-test resets state between tests and runs its documented exampl
 });
 
 /** A test file for any runner. The first test fails, and the second checks that the first one's client was closed. */
-const failing = (head: string, context = ''): string => `
+const failing = (imports: string, context = ''): string => `
   import { Redis } from 'ioredis';
   const clients = [];
   const connect = ({ port }) => (clients[clients.length] = new Redis(port));
-  ${head}
+  ${imports}
   test('fails', async (${context}) => {
     await client.save();
     throw new Error('on purpose');

@@ -6,18 +6,18 @@ import { startCluster, startServer } from '../../../src/embed/start.js';
 import type { Cluster, ClusterNode, ClusterOptions, Server, ServerOptions } from '../../../src/embed/public.js';
 
 /** By default ioredis gives up after 1.6 real seconds without a primary, which is too short on a busy machine. */
-const PATIENT: ClientOptions = { maxRedirections: 1000, retryDelayOnFailover: 50 };
+const PERSISTENT_RETRIES: ClientOptions = { maxRedirections: 1000, retryDelayOnFailover: 50 };
 
-const SHORT_OF_PATIENCE: ClusterOptions = { replicas: 1, config: { 'cluster-node-timeout': 2000 } };
+const FAST_FAILOVER: ClusterOptions = { replicas: 1, config: { 'cluster-node-timeout': 2000 } };
 
-export async function aServer(options?: ServerOptions): Promise<Server> {
+export async function startTestServer(options?: ServerOptions): Promise<Server> {
   const server = await startServer(options);
   onTestFinished(() => server.close());
   return server;
 }
 
 /** Default: three primaries with one replica each, and a short node timeout. */
-export async function aCluster(options: ClusterOptions = SHORT_OF_PATIENCE): Promise<Cluster> {
+export async function startTestCluster(options: ClusterOptions = FAST_FAILOVER): Promise<Cluster> {
   const cluster = await startCluster(options);
   onTestFinished(() => cluster.close());
   return cluster;
@@ -31,7 +31,7 @@ export function ioredis(server: Server, options: RedisOptions = {}): Redis {
 }
 
 export function ioredisCluster(cluster: Cluster, options: ClientOptions = {}): ClusterClient {
-  const client = new ClusterClient([...cluster.addresses], { ...PATIENT, ...options });
+  const client = new ClusterClient([...cluster.addresses], { ...PERSISTENT_RETRIES, ...options });
   client.on('error', () => {}); // ioredis retries while no node is reachable
   onTestFinished(() => client.disconnect());
   return client;

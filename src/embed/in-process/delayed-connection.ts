@@ -6,7 +6,7 @@
 import type { Host } from '../../base/host.js';
 import type { Connection } from '../../node/connections/client.js';
 
-export class LateLink implements Connection {
+export class DelayedConnection implements Connection {
   /** Queued writes and barriers, in order. A barrier returns false and stays queued until its delay ends. */
   private readonly steps: (() => boolean)[] = [];
 
@@ -17,19 +17,19 @@ export class LateLink implements Connection {
 
   /** Holds back all further writes for `ms`. */
   delay(ms: number): void {
-    let isOver = false;
-    this.steps.push(() => isOver);
+    let isDone = false;
+    this.steps.push(() => isDone);
     this.host.after(ms, () => {
-      isOver = true;
-      this.goOn();
+      isDone = true;
+      this.flush();
     });
   }
 
-  private goOn(): void {
+  private flush(): void {
     while (this.steps[0]?.() === true) this.steps.shift();
   }
 
-  private inTurn(run: () => void): void {
+  private enqueue(run: () => void): void {
     if (this.steps.length === 0) return run();
     this.steps.push(() => {
       run();
@@ -38,12 +38,12 @@ export class LateLink implements Connection {
   }
 
   write(bytes: Buffer): void {
-    const kept = this.steps.length === 0 ? bytes : Buffer.from(bytes); // copy, because the node reuses its buffer
-    this.inTurn(() => this.link.write(kept));
+    const chunk = this.steps.length === 0 ? bytes : Buffer.from(bytes); // copy, because the node reuses its buffer
+    this.enqueue(() => this.link.write(chunk));
   }
 
   end(): void {
-    this.inTurn(() => this.link.end());
+    this.enqueue(() => this.link.end());
   }
 
   close(): void {

@@ -10,6 +10,6 @@ const REASONS = {
   pause:     'Windows has no SIGSTOP',
 };
 
-export function notApart(call: keyof typeof REASONS): Error {
-  return new TestError(`${call}() is not supported with isolation: 'process', because ${REASONS[call]}`);
+export function unsupportedError(method: keyof typeof REASONS): Error {
+  return new TestError(`${method}() is not supported with isolation: 'process', because ${REASONS[method]}`);
 }

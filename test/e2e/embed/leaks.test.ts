@@ -70,8 +70,8 @@ async function measure() {
 const MB = 1024 * 1024;
 
 test('closed servers and clusters leave no port, timer or memory behind', () => {
-  const said = execFileSync(process.execPath, ['--expose-gc', '-e', PROGRAM, '--', LIBRARY], { encoding: 'utf8' });
-  const { after, before, count, first } = JSON.parse(said);
+  const recorded = execFileSync(process.execPath, ['--expose-gc', '-e', PROGRAM, '--', LIBRARY], { encoding: 'utf8' });
+  const { after, before, count, first } = JSON.parse(recorded);
   expect(count).toBe(4 + SERVERS + (1 + CLUSTERS) * 4);
   expect([after.alive, after.active]).toEqual([0, first]);
   expect(after.arrayBuffers - before.arrayBuffers).toBeLessThan(MB);

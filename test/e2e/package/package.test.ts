@@ -10,15 +10,15 @@ import { freePort } from '../../support/launcher.mjs';
 import { projectWithSextet, run } from './installed.js';
 import { ROOT, RunningProcess } from '../cli/cli-runner.js';
 
-let above = '';
+let parentDir = '';
 let installed = '';
 
 beforeAll(() => {
-  above = mkdtempSync(join(tmpdir(), 'sextet-package-'));
-  installed = join(projectWithSextet(above), 'node_modules', 'sextet');
+  parentDir = mkdtempSync(join(tmpdir(), 'sextet-package-'));
+  installed = join(projectWithSextet(parentDir), 'node_modules', 'sextet');
 });
 
-afterAll(() => rmSync(above, { recursive: true, force: true }));
+afterAll(() => rmSync(parentDir, { recursive: true, force: true }));
 
 test('the package has no dependencies and contains no paths of the build machine', () => {
   expect(readdirSync(join(installed, '..')).filter((name) => !name.startsWith('.'))).toEqual(['sextet']);
@@ -26,26 +26,28 @@ test('the package has no dependencies and contains no paths of the build machine
   for (const entry of readdirSync(installed, { recursive: true, withFileTypes: true })) {
     if (!entry.isFile()) continue;
     const bytes = readFileSync(join(entry.parentPath, entry.name));
-    for (const path of [ROOT, above]) expect(`${entry.name} ${bytes.includes(path)}`).toMatch(/ false$/);
+    for (const path of [ROOT, parentDir]) expect(`${entry.name} ${bytes.includes(path)}`).toMatch(/ false$/);
   }
 });
 
 test('LICENSES.txt covers every bundled package', () => {
   const licences = readFileSync(join(installed, 'dist', 'LICENSES.txt'), 'utf8');
-  const inside = new Set<string>();
+  const bundled = new Set<string>();
   for (const name of ['server.cjs', 'cli.cjs']) {
     const text = readFileSync(join(installed, 'dist', name), 'utf8');
-    for (const [, one = ''] of text.matchAll(/^\s*\/\/ node_modules\/((?:@[^/]+\/)?[^/\n]+)\//gm)) inside.add(one);
+    for (const [, one = ''] of text.matchAll(/^\s*\/\/ node_modules\/((?:@[^/]+\/)?[^/\n]+)\//gm)) bundled.add(one);
   }
-  expect([...inside]).toEqual(expect.arrayContaining(['denque', 'pino', 'redis-parser']));
-  for (const name of [...inside, 'wasmoon-lua5.1']) expect(licences).toContain(`\n${name} `);
+  expect([...bundled]).toEqual(expect.arrayContaining(['denque', 'pino', 'redis-parser']));
+  for (const name of [...bundled, 'wasmoon-lua5.1']) expect(licences).toContain(`\n${name} `);
   expect(licences).toContain('Copyright (C) 1994-2012 Lua.org, PUC-Rio.\n\nPermission is hereby granted');
 });
 
 test('the installed sextet-server starts and executes EVAL', async () => {
   const port = await freePort();
   const program = join(installed, 'bin', 'sextet-server.js');
-  const server = new RunningProcess(process.execPath, [program, '--port', String(port), '--save', ''], { cwd: above });
+  const server = new RunningProcess(process.execPath, [program, '--port', String(port), '--save', ''], {
+    cwd: parentDir,
+  });
   await server.waitForOutput('Ready to accept connections');
   const client = await Connection.open({ host: '127.0.0.1', port }, null);
   expect(await client.ask('EVAL', 'return 1', 0)).toBe(1);
@@ -84,8 +86,8 @@ test.each(['sextet', 'sextet/node-test'])(
 
 /** Follows npm's steps for a git URL: clone, install the build tools, pack. A symlink replaces the second step. */
 test.runIf(LONG)('npm pack builds the package in a fresh clone', () => {
-  const clone = join(above, 'clone');
-  expect(run(above, 'git', 'clone', '--quiet', ROOT, clone)).toMatchObject({ code: 0 });
+  const clone = join(parentDir, 'clone');
+  expect(run(parentDir, 'git', 'clone', '--quiet', ROOT, clone)).toMatchObject({ code: 0 });
   symlinkSync(join(ROOT, 'node_modules'), join(clone, 'node_modules'), 'junction');
   const { code, out } = run(clone, 'npm', 'pack', '--json', '--offline');
   expect(code).toBe(0);
@@ -94,9 +96,9 @@ test.runIf(LONG)('npm pack builds the package in a fresh clone', () => {
 });
 
 test('without a build, the programs print one line that explains how to build them', () => {
-  const bare = join(above, 'bare');
-  for (const folder of ['bin', 'scripts']) cpSync(join(ROOT, folder), join(bare, folder), { recursive: true });
-  const started = run(above, process.execPath, join(bare, 'bin', 'sextet.js'), 'up');
+  const bare = join(parentDir, 'bare');
+  for (const dir of ['bin', 'scripts']) cpSync(join(ROOT, dir), join(bare, dir), { recursive: true });
+  const started = run(parentDir, process.execPath, join(bare, 'bin', 'sextet.js'), 'up');
   expect(started.err).toBe(`sextet: dist/cli.cjs is missing: run "npm ci --include=dev" in ${bare}\n`);
   expect(started.code).toBe(1);
   cpSync(join(ROOT, 'package.json'), join(bare, 'package.json'));
@@ -104,6 +106,6 @@ test('without a build, the programs print one line that explains how to build th
   expect(built.err).toMatch(/^build: esbuild is not installed, .*: run "npm ci --include=dev" in .*\n$/);
   expect(built.code).toBe(1);
   rmSync(join(bare, 'scripts'), { recursive: true });
-  const fromGit = run(above, process.execPath, join(bare, 'bin', 'sextet-server.js'));
+  const fromGit = run(parentDir, process.execPath, join(bare, 'bin', 'sextet-server.js'));
   expect(fromGit.err).toMatch(/^sextet: dist\/server.cjs is missing: .* without --ignore-scripts\n$/);
 });

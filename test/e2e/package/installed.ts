@@ -19,11 +19,11 @@ function copyWithoutPrepare(to: string): string {
 }
 
 /** Creates the project under `parentDir` and returns its directory. */
-export function projectWithSextet(above: string): string {
-  const [app, quiet] = [join(above, 'app'), ['--ignore-scripts', '--offline', '--no-audit', '--no-fund']];
+export function projectWithSextet(parentDir: string): string {
+  const [app, quiet] = [join(parentDir, 'app'), ['--ignore-scripts', '--offline', '--no-audit', '--no-fund']];
   mkdirSync(app);
-  const packed = run(above, 'npm', 'pack', ...quiet, '--silent', copyWithoutPrepare(join(above, 'source')));
-  const done = run(app, 'npm', 'install', ...quiet, join(above, packed.out.trim()));
+  const packed = run(parentDir, 'npm', 'pack', ...quiet, '--silent', copyWithoutPrepare(join(parentDir, 'source')));
+  const done = run(app, 'npm', 'install', ...quiet, join(parentDir, packed.out.trim()));
   if (done.code !== 0) throw new Error(packed.err + done.err);
   return app;
 }

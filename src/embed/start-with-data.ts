@@ -7,13 +7,16 @@ interface Startable {
   close(): Promise<void>;
 }
 
-export async function whole<T extends Startable>(one: T, { data = {} }: { readonly data?: Data }): Promise<T> {
+export async function startWithData<T extends Startable>(
+  target: T,
+  { data = {} }: { readonly data?: Data },
+): Promise<T> {
   try {
-    await one.start();
-    await one.fill(data);
-    return one;
+    await target.start();
+    await target.fill(data);
+    return target;
   } catch (error) {
-    await one.close();
+    await target.close();
     throw error;
   }
 }

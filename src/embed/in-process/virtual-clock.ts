@@ -12,31 +12,31 @@ import type { Timer } from '../../base/host.js';
  * The default number of steps per `advance`. Timers that fall due within a step fire at its end. Up to ten seconds, no
  * cron tick is skipped.
  */
-const MOST_STEPS = 100;
+const DEFAULT_STEPS = 100;
 /**
  * Extra time added by `advance(ms)`. Clocks are truncated to milliseconds, and a key with a TTL of exactly `ms` must
  * have expired afterwards.
  */
-const MOMENT_MS = 2;
+const ROUNDING_MARGIN_MS = 2;
 /** The event-loop iterations needed for one request and its reply between two nodes. */
-const TURNS_FOR_PACKETS = 4;
+const ITERATIONS_PER_ROUND_TRIP = 4;
 
-interface Due {
+interface VirtualTimer {
   at: number;
   readonly everyMs: number | null;
   readonly run: () => void;
-  alarm: NodeJS.Timeout | null;
+  realTimer: NodeJS.Timeout | null;
 }
 
-export class Time {
+export class VirtualClock {
   /** How far this clock is ahead of the real one. */
   private aheadMs = 0;
-  private readonly timers = new Set<Due>();
+  private readonly timers = new Set<VirtualTimer>();
 
   /**
    * `maxStepMs` limits one step of `advance`. With longer gaps between heartbeats, nodes would flag each other PFAIL.
    */
-  constructor(private readonly longestStepMs = Number.POSITIVE_INFINITY) {}
+  constructor(private readonly maxStepMs = Number.POSITIVE_INFINITY) {}
 
   monotonicMs(): number {
     return performance.now() + this.aheadMs;
@@ -52,30 +52,30 @@ export class Time {
   }
 
   after(ms: number, run: () => void): Timer {
-    return this.begin({ at: this.monotonicMs() + ms, everyMs: null, run, alarm: null });
+    return this.add({ at: this.monotonicMs() + ms, everyMs: null, run, realTimer: null });
   }
 
   every(ms: number, run: () => void): Timer {
-    return this.begin({ at: this.monotonicMs() + ms, everyMs: ms, run, alarm: null });
+    return this.add({ at: this.monotonicMs() + ms, everyMs: ms, run, realTimer: null });
   }
 
-  private begin(timer: Due): Timer {
+  private add(timer: VirtualTimer): Timer {
     this.timers.add(timer);
     this.arm(timer);
     return { cancel: () => this.cancel(timer) };
   }
 
-  private cancel(timer: Due): void {
+  private cancel(timer: VirtualTimer): void {
     this.timers.delete(timer);
-    if (timer.alarm !== null) clearTimeout(timer.alarm);
+    if (timer.realTimer !== null) clearTimeout(timer.realTimer);
   }
 
-  private arm(timer: Due): void {
-    if (timer.alarm !== null) clearTimeout(timer.alarm);
-    timer.alarm = setTimeout(() => this.ring(timer), Math.max(0, timer.at - this.monotonicMs())).unref();
+  private arm(timer: VirtualTimer): void {
+    if (timer.realTimer !== null) clearTimeout(timer.realTimer);
+    timer.realTimer = setTimeout(() => this.fire(timer), Math.max(0, timer.at - this.monotonicMs())).unref();
   }
 
-  private ring(timer: Due): void {
+  private fire(timer: VirtualTimer): void {
     if (timer.everyMs === null) this.cancel(timer);
     else {
       timer.at = Math.max(timer.at + timer.everyMs, this.monotonicMs());
@@ -88,21 +88,21 @@ export class Time {
    * Moves the clock ahead by `ms` and fires due timers in order. Takes about `steps` steps, or more if `maxStepMs`
    * requires it.
    */
-  async advance(ms: number, steps = MOST_STEPS): Promise<void> {
-    const end = this.monotonicMs() + ms + MOMENT_MS;
-    const step = Math.min(ms / steps, this.longestStepMs);
+  async advance(ms: number, steps = DEFAULT_STEPS): Promise<void> {
+    const end = this.monotonicMs() + ms + ROUNDING_MARGIN_MS;
+    const step = Math.min(ms / steps, this.maxStepMs);
     for (let now = this.monotonicMs(); now < end; now = this.monotonicMs()) {
       const first = Math.min(...[...this.timers].map(({ at }) => at));
       const next = Math.min(end, Math.max(first, now + step));
       this.aheadMs += Math.max(0, next - now);
       const due = [...this.timers].filter(({ at }) => at <= next).sort((a, b) => a.at - b.at);
-      for (const timer of due) if (this.timers.has(timer)) this.ring(timer);
-      for (let turn = 0; turn < TURNS_FOR_PACKETS; turn++) await nextTurn();
+      for (const timer of due) if (this.timers.has(timer)) this.fire(timer);
+      for (let i = 0; i < ITERATIONS_PER_ROUND_TRIP; i++) await nextIteration();
     }
     for (const timer of this.timers) this.arm(timer);
   }
 }
 
-export function nextTurn(): Promise<void> {
+export function nextIteration(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }

@@ -16,32 +16,32 @@ import { within } from '../../tools/wait.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import { TestError } from '../error.js';
 import { HOST } from '../ports.js';
-import type { Life, Word } from '../server.js';
-import { notApart } from './refusal.js';
+import type { Instance, CommandArg } from '../server.js';
+import { unsupportedError } from './unsupported.js';
 
 /** How long to wait for the exit of a server that has stopped accepting connections. A busy machine needs a while. */
-const ENDS_IN_MS = 10_000;
+const EXIT_TIMEOUT_MS = 10_000;
 
-export class ProcessLife implements Life {
+export class ProcessInstance implements Instance {
   isPaused = false;
-  onEnd: () => void = () => {};
+  onStop: () => void = () => {};
   readonly loaded: Promise<void>;
   /** Resolves when the process has exited. */
-  readonly gone: Promise<void>;
-  private console: Promise<Connection>;
-  private readonly ears: Connection[] = [];
-  private guard: ChildProcess | null = null;
-  private isOver = false;
+  readonly exited: Promise<void>;
+  private client: Promise<Connection>;
+  private readonly monitors: Connection[] = [];
+  private watchdog: ChildProcess | null = null;
+  private isStopped = false;
 
   constructor(
     private readonly node: NodeProcess,
     private readonly login: Login | null,
   ) {
     node.lend();
-    const over = (): void => this.over();
-    this.gone = node.ended.then(over, over);
-    this.console = whenReady(node, login).then(unheld, (error) => this.giveUp(error));
-    this.loaded = this.console.then(() => {});
+    const onExit = (): void => this.onExit();
+    this.exited = node.ended.then(onExit, onExit);
+    this.client = whenReady(node, login).then(unref, (error) => this.giveUp(error));
+    this.loaded = this.client.then(() => {});
   }
 
   /** The contents of the log file, including earlier instances. */
@@ -49,47 +49,49 @@ export class ProcessLife implements Life {
     return readFileSync(this.node.log, 'utf8');
   }
 
-  async say(words: readonly Word[]): Promise<Reply> {
-    const { console } = this;
-    if ((await console).isLost && this.console === console) this.console = this.newcomer(); // killed by another client
-    return this.ask(await this.console, words);
+  async execute(args: readonly CommandArg[]): Promise<Reply> {
+    const { client } = this;
+    if ((await client).isLost && this.client === client) this.client = this.connect(); // killed by another client
+    return this.ask(await this.client, args);
   }
 
   /** Kills a server that never became ready. The test has no handle to it, so nothing else would. */
   private giveUp(error: unknown): never {
-    this.end();
+    this.stop();
     return fail(error);
   }
 
-  private newcomer(): Promise<Connection> {
+  private connect(): Promise<Connection> {
     const { port } = this.node.member;
-    return Connection.open({ host: HOST, port }, this.login).then(unheld, fail);
+    return Connection.open({ host: HOST, port }, this.login).then(unref, fail);
   }
 
-  async monitor(hear: (line: string) => void): Promise<Reply> {
+  async monitor(onLine: (line: string) => void): Promise<Reply> {
     await this.loaded;
-    const ear = await this.newcomer();
-    this.ears.push(ear);
-    ear.onMessage = (line) => hear(String(line));
-    return this.ask(ear, ['MONITOR']);
+    const monitor = await this.connect();
+    this.monitors.push(monitor);
+    monitor.onMessage = (line) => onLine(String(line));
+    return this.ask(monitor, ['MONITOR']);
   }
 
-  private async ask(connection: Connection, words: readonly Word[]): Promise<Reply> {
-    const reply = await connection.ask(...words).catch((error) => this.explain(error));
+  private async ask(connection: Connection, args: readonly CommandArg[]): Promise<Reply> {
+    const reply = await connection.ask(...args).catch((error) => this.explain(error));
     if (reply instanceof ReplyError) throw new TestError(reply.text);
     return reply;
   }
 
   /** Rejects with the reason for a lost connection. A server that shuts down closes its connections before it exits. */
   private async explain(error: unknown): Promise<Reply> {
-    if (await this.answers()) return fail(error);
-    return fail((await within(ENDS_IN_MS, this.node.ended)) === null ? error : new Error('The server has stopped'));
+    if (await this.isResponding()) return fail(error);
+    return fail(
+      (await within(EXIT_TIMEOUT_MS, this.node.ended)) === null ? error : new Error('The server has stopped'),
+    );
   }
 
-  private async answers(): Promise<boolean> {
+  private async isResponding(): Promise<boolean> {
     try {
-      const visitor = await this.newcomer();
-      await visitor.ask('PING').finally(() => visitor.close());
+      const probe = await this.connect();
+      await probe.ask('PING').finally(() => probe.close());
       return true;
     } catch {
       return false;
@@ -97,57 +99,58 @@ export class ProcessLife implements Life {
   }
 
   disturb(): void {
-    throw notApart('disturb');
+    throw unsupportedError('disturb');
   }
 
-  calm(): void {}
+  clearDisturbances(): void {}
 
   pause(): void {
     if (this.isPaused) return;
-    if (process.platform === 'win32') throw notApart('pause');
-    this.guard = guardOf(this.node.pid);
+    if (process.platform === 'win32') throw unsupportedError('pause');
+    this.watchdog = spawnWatchdog(this.node.pid);
     sendSignal(this.node.pid, 'SIGSTOP');
     this.isPaused = true;
   }
 
   resume(): void {
     if (process.platform === 'win32') return; // Windows has no SIGCONT, and pause() throws there
-    this.dismissGuard();
+    this.killWatchdog();
     sendSignal(this.node.pid, 'SIGCONT');
     this.isPaused = false;
   }
 
   /** Uses SIGKILL. If the pipe were closed instead, the watchdog's SIGCONT could arrive during the next pause. */
-  private dismissGuard(): void {
-    this.guard?.kill('SIGKILL');
-    this.guard = null;
+  private killWatchdog(): void {
+    this.watchdog?.kill('SIGKILL');
+    this.watchdog = null;
   }
 
-  end(): void {
-    if (this.isOver) return; // the PID may have been reused
+  stop(): void {
+    if (this.isStopped) return; // the PID may have been reused
     sendSignal(this.node.pid, 'SIGKILL');
-    this.over();
+    this.onExit();
   }
 
   /** Removes the directory when the test process exits. It retries because a killed server may still be writing. */
-  private readonly tidy = (): void => rmSync(this.node.home, { recursive: true, force: true, maxRetries: 9 });
+  private readonly removeDirectory = (): void =>
+    rmSync(this.node.home, { recursive: true, force: true, maxRetries: 9 });
 
   /** Cancels the removal at exit, because the next instance or `close` takes over the directory. */
-  handOver(): void {
-    process.off('exit', this.tidy);
+  keepDirectory(): void {
+    process.off('exit', this.removeDirectory);
   }
 
-  private over(): void {
-    if (this.isOver) return;
-    this.isOver = true;
-    process.once('exit', this.tidy);
-    this.dismissGuard();
-    for (const ear of this.ears) ear.close();
-    this.console.then(
-      (console) => console.close(),
+  private onExit(): void {
+    if (this.isStopped) return;
+    this.isStopped = true;
+    process.once('exit', this.removeDirectory);
+    this.killWatchdog();
+    for (const monitor of this.monitors) monitor.close();
+    this.client.then(
+      (client) => client.close(),
       () => {}, // `loaded` reports the error
     );
-    this.onEnd();
+    this.onStop();
   }
 }
 
@@ -156,7 +159,7 @@ function fail(error: unknown): never {
   throw new TestError(error instanceof Error ? error.message : String(error));
 }
 
-function unheld(connection: Connection): Connection {
+function unref(connection: Connection): Connection {
   connection.unref();
   return connection;
 }
@@ -164,12 +167,12 @@ function unheld(connection: Connection): Connection {
 /**
  * Spawns a shell that sends SIGCONT to `pid` once its stdin closes. It is detached, so Ctrl-C does not kill it first.
  */
-function guardOf(pid: number): ChildProcess {
-  const guard = spawn('sh', ['-c', 'read -r _; kill -CONT "$1"', 'sh', String(pid)], {
+function spawnWatchdog(pid: number): ChildProcess {
+  const watchdog = spawn('sh', ['-c', 'read -r _; kill -CONT "$1"', 'sh', String(pid)], {
     stdio: ['pipe', 'ignore', 'ignore'],
     detached: true,
   });
-  if (guard.stdin instanceof Socket) guard.stdin.unref();
-  guard.unref();
-  return guard;
+  if (watchdog.stdin instanceof Socket) watchdog.stdin.unref();
+  watchdog.unref();
+  return watchdog;
 }

@@ -10,49 +10,49 @@ import { SLOT_COUNT, type SlotRange } from '../slots/slot-set.js';
 import type { ClusterEvents, ClusterNode, NodeState } from './public.js';
 
 /** A node with its config epoch and the slots it claims. */
-export interface Claimant extends ClusterNode {
+export interface SlotClaimer extends ClusterNode {
   readonly epoch: number;
   /** The slots that the node serves in its own view. Empty for a replica. */
   readonly slots: readonly SlotRange[];
 }
 
-export type Tell = <Name extends keyof ClusterEvents>(name: Name, event: ClusterEvents[Name]) => void;
+export type Emit = <Name extends keyof ClusterEvents>(name: Name, event: ClusterEvents[Name]) => void;
 
-export class Lookout {
-  private owners = new Array<Claimant | null>(SLOT_COUNT).fill(null);
-  private replicas = new Set<Claimant>();
-  private readonly states = new Map<Claimant, NodeState>();
+export class EventPoller {
+  private owners = new Array<SlotClaimer | null>(SLOT_COUNT).fill(null);
+  private replicas = new Set<SlotClaimer>();
+  private readonly states = new Map<SlotClaimer, NodeState>();
   /** The serialized epochs and slots of the previous poll. While they are unchanged, the slot scan is skipped. */
   private claims = '';
 
-  constructor(private readonly nodes: readonly Claimant[]) {
-    this.look(() => {});
+  constructor(private readonly nodes: readonly SlotClaimer[]) {
+    this.poll(() => {});
   }
 
-  look(tell: Tell): void {
+  poll(emit: Emit): void {
     const claims = JSON.stringify(this.nodes.map(({ epoch, slots }) => [epoch, slots]));
-    if (claims !== this.claims) this.compareOwners(tell);
+    if (claims !== this.claims) this.compareOwners(emit);
     this.claims = claims;
     this.replicas = new Set(this.nodes.filter(({ role }) => role === 'replica'));
     for (const node of this.nodes) {
       const { state } = node;
-      if (state !== this.states.get(node)) tell('state', { node, state });
+      if (state !== this.states.get(node)) emit('state', { node, state });
       this.states.set(node, state);
     }
   }
 
-  private compareOwners(tell: Tell): void {
+  private compareOwners(emit: Emit): void {
     const before = this.owners;
     this.owners = before.slice();
     for (const node of this.nodes.toSorted((a, b) => a.epoch - b.epoch))
       for (const { from, to } of node.slots) this.owners.fill(node, from, to + 1);
-    const replaced = new Map<Claimant, Claimant>();
+    const replaced = new Map<SlotClaimer, SlotClaimer>();
     for (const [slot, to] of this.owners.entries()) {
       const from = before[slot];
       if (!from || !to || from === to) continue;
       if (this.replicas.has(to)) replaced.set(to, from);
-      else tell('moved', { slot, from, to });
+      else emit('moved', { slot, from, to });
     }
-    for (const [to, from] of replaced) tell('failover', { from, to });
+    for (const [to, from] of replaced) emit('failover', { from, to });
   }
 }

@@ -1,0 +1,166 @@
+/**
+ * One run of an in-process node, with its listeners and client sockets.
+ *
+ *   parse config ▸ create node ▸ join cluster ▸ listen ▸ load data ▸ ready ▸ … ▸ stop
+ */
+import type { Server as Listener, Socket } from 'node:net';
+import { displayText } from '../../base/text.js';
+import { parseCommandLine } from '../../node/config/command-line.js';
+import type { Config } from '../../node/config/config.js';
+import { startRefusal } from '../../node/config/unserved.js';
+import { pagesWorld } from '../../node/config/env.js';
+import type { Reply } from '../../resp/reply-reader.js';
+import { type BusHost, openBusPort, openClientPorts } from '../../server/net/doors.js';
+import { Tls } from '../../server/tls/tls.js';
+import { TestError } from '../error.js';
+import type { Disturbance } from '../public.js';
+import type { Instance, CommandArg } from '../server.js';
+import { DisturbedNode } from './disturbed-node.js';
+import type { EmbeddedHost } from './host.js';
+import { DirectClient } from './direct-client.js';
+
+const CONFIG_PATH = '/redis.conf';
+
+export class InProcessInstance implements Instance {
+  readonly node: DisturbedNode;
+  isStopped = false;
+  isPaused = false;
+  loaded: Promise<void> = Promise.resolve();
+  onStop: () => void = () => {};
+  private rejectLoad: (reason: Error) => void = () => {};
+  private readonly listeners: Listener[] = [];
+  private readonly sockets = new Set<Socket>();
+  private client: DirectClient | null = null;
+
+  private constructor(
+    private readonly host: EmbeddedHost,
+    conf: string,
+    sleep: (ms: number) => void,
+  ) {
+    const config = configOf(conf);
+    const applyLogLevel = (): void => void (host.loglevel = config.loglevel);
+    applyLogLevel();
+    config.onChange(applyLogLevel);
+    this.node = new DisturbedNode(host, config);
+    this.node.fatal = (reason) => this.crash(reason);
+    this.node.machine = {
+      block: sleep,
+      tidy: () => {},
+      crash: (reason) => this.crash(reason),
+      exit: () => this.stop(),
+    };
+  }
+
+  /** Resolves once the node listens. On failure, releases everything and rejects with the reason. */
+  static async start(host: EmbeddedHost, conf: string, sleep: (ms: number) => void): Promise<InProcessInstance> {
+    const instance = new InProcessInstance(host, conf, sleep);
+    try {
+      await instance.open();
+      return instance;
+    } catch (error) {
+      instance.stop();
+      throw error;
+    }
+  }
+
+  private async open(): Promise<void> {
+    const { node } = this;
+    const refusal =
+      node.access.refusal ?? startRefusal(node.config) ?? (node.config.clusterEnabled ? node.join() : null);
+    if (refusal !== null) throw new TestError(refusal.join('\n'));
+    const warnings: string[] = [];
+    const note = (text: string): void => {
+      warnings.push(text);
+      this.host.log.log('warning', text);
+    };
+    const tls = new Tls(node.config, note);
+    this.host.tls = tls;
+    const hooks = { tls, note, needsSockets: true, opened: (listener: Listener) => this.opened(listener) };
+    if (!tls.begin() || !(await openClientPorts(node, hooks)) || !(await openBusPort(this.bus, hooks)))
+      throw new TestError(warnings.join('\n'));
+    this.loaded = new Promise((ready, rejectLoad) => {
+      this.rejectLoad = rejectLoad;
+      node.start(ready);
+    });
+  }
+
+  /** The node's cluster bus handlers, wrapped so that a pause defers inbound links. */
+  private get bus(): BusHost {
+    const { config, membership } = this.node;
+    if (membership === null) return { config, membership };
+    return { config, membership: { accept: (link) => this.host.deferWhilePaused(() => membership.accept(link)) } };
+  }
+
+  private opened(listener: Listener): void {
+    this.listeners.push(listener.unref());
+    listener.on('connection', (socket) => {
+      this.sockets.add(socket.unref());
+      if (this.isPaused) process.nextTick(() => this.isPaused && socket.pause()); // its first read starts in this tick
+      socket.once('close', () => this.sockets.delete(socket));
+    });
+  }
+
+  execute(args: readonly CommandArg[]): Promise<Reply> {
+    if (this.client === null || this.client.isGone) this.client = this.connect();
+    return this.client.execute(args);
+  }
+
+  monitor(onLine: (line: string) => void): Promise<Reply> {
+    const monitor = this.connect();
+    monitor.onMessage = (line) => onLine(String(line));
+    return monitor.execute(['MONITOR']);
+  }
+
+  private connect(): DirectClient {
+    return new DirectClient(this.node, (run) => this.host.whenActive(run));
+  }
+
+  disturb(command: string, disturbance: Disturbance): void {
+    this.node.disturb(command, disturbance);
+  }
+
+  clearDisturbances(): void {
+    this.node.clearDisturbances();
+  }
+
+  /** Behaves like SIGSTOP: the kernel still accepts connections and buffers their data. */
+  pause(): void {
+    this.isPaused = true;
+    this.host.pause();
+    for (const socket of this.sockets) socket.pause();
+  }
+
+  resume(): void {
+    this.isPaused = false;
+    this.host.resume();
+    for (const socket of this.sockets) socket.resume();
+  }
+
+  private crash(reason: string): void {
+    this.node.log('warning', reason);
+    this.stop();
+  }
+
+  stop(): void {
+    if (this.isStopped) return;
+    this.isStopped = true;
+    this.host.stop();
+    for (const listener of this.listeners) listener.close();
+    for (const socket of this.sockets) socket.destroy();
+    this.client?.rejectPending('The server has stopped');
+    this.rejectLoad(
+      new TestError(`The server stopped while loading its data\n${this.host.lines.slice(-3).join('\n')}`),
+    );
+    this.onStop();
+  }
+}
+
+function configOf(conf: string): Config {
+  const file = Buffer.from(conf);
+  const line = parseCommandLine(
+    [CONFIG_PATH],
+    pagesWorld((path) => (path === CONFIG_PATH ? file : null)),
+  );
+  if (line.ok && line.run) return line.config;
+  throw new TestError(line.ok ? line.print : displayText(line.stderr || line.log).trim());
+}
