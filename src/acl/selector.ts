@@ -8,8 +8,8 @@
  * command table says are keys.
  */
 import { Glob } from '../base/glob.js';
-import type { Lack } from '../commands/acl/api.js';
-import { findKeysFrom, type KeyPlaces } from '../commands/keys.js';
+import type { DeniedResource } from '../commands/acl/api.js';
+import { findKeysFrom, type KeyPositions } from '../commands/keys.js';
 import { FLAG, KEY_FLAG } from '../commands/row.js';
 import type { Command } from '../commands/table.js';
 import type { Request } from '../resp/request.js';
@@ -35,13 +35,13 @@ export interface Case {
   readonly request: Request;
   readonly command: Command;
   readonly from: number;
-  readonly keys: KeyPlaces;
+  readonly keys: KeyPositions;
   /** The argument that was refused last. */
   refused: number;
 }
 
 /** Puts a request before the judge. Its keys are looked for when the first selector asks. */
-export function caseOf(command: Command, request: Request, from: number, keys: KeyPlaces): Case {
+export function caseOf(command: Command, request: Request, from: number, keys: KeyPositions): Case {
   keys.count = NOT_FOUND_YET;
   return { request, command, from, keys, refused: 0 };
 }
@@ -157,7 +157,7 @@ export class Selector {
   // ── checks ────────────────────────────────────────────────────────────────
 
   /** Null where the request is allowed. */
-  judge(asked: Case): Lack | null {
+  judge(asked: Case): DeniedResource | null {
     const { command, request, from } = asked;
     const isFree = (command.flags & FLAG.NO_AUTH) !== 0; // whoever may do nothing may still log in as another
     if (!isFree && !this.commands.allows(command.id, request, from)) return 'command';

@@ -8,7 +8,7 @@
  */
 import { splitArguments } from '../base/quoting.js';
 import { sha256 } from '../base/sha256.js';
-import type { Lack, UserFacts } from '../commands/acl/api.js';
+import type { DeniedResource, UserInfo } from '../commands/acl/api.js';
 import { AllowedCommands } from './allowed-commands.js';
 import type { CommandCatalog } from './command-book.js';
 import { lowerCase, RULE_ERRORS, type RuleError } from './rule-error.js';
@@ -20,7 +20,7 @@ const isDigest = (text: string): boolean =>
 /** Digest of a password. Texts are byte strings. */
 const digestOf = (password: string): string => sha256(Buffer.from(password, 'latin1'));
 
-const RANK: Readonly<Record<Lack, number>> = { command: 1, key: 2, channel: 3 };
+const RANK: Readonly<Record<DeniedResource, number>> = { command: 1, key: 2, channel: 3 };
 
 /** The server's part in new selectors. */
 export interface Origin {
@@ -33,7 +33,7 @@ export interface Origin {
 const newSelector = ({ book, opensChannels }: Origin): Selector =>
   new Selector(new AllowedCommands(book), opensChannels);
 
-export class User implements UserFacts {
+export class User implements UserInfo {
   enabled = false;
   /** True if any password is right, and none is needed. */
   noPassword = false;
@@ -190,7 +190,7 @@ export class User implements UserFacts {
    * Judges a request: null where one selector allows it as a whole. Where all refuse it, that counts which came
    * furthest.
    */
-  judge(asked: Case): Lack | null {
+  judge(asked: Case): DeniedResource | null {
     let lack = this.root.judge(asked);
     let { refused } = asked;
     for (let i = 0; lack !== null && i < this.others.length; i++) {

@@ -67,10 +67,10 @@ export function readDatabase(request: Request, i: number, databaseCount: number,
  * Parses an integer of at least `min`, such as `numkeys` or COUNT. For any other argument, replies with the given error
  * and returns NaN.
  */
-export function readAtLeast(request: Request, i: number, min: number, refusal: string, reply: ReplyWriter): number {
+export function readAtLeast(request: Request, i: number, min: number, error: string, reply: ReplyWriter): number {
   const n = integerAt(request, i);
   if (n >= min) return n;
-  reply.error(refusal);
+  reply.error(error);
   return Number.NaN;
 }
 
@@ -89,18 +89,18 @@ export function readCountOption(request: Request, from: number, reply: ReplyWrit
 }
 
 /** The cap for huge counts. No reply of this length can finish, and twice the value is still exact. */
-const ENDLESS = 2 ** 52;
+const MAX_COUNT = 2 ** 52;
 
 /** Parses the signed count of SRANDMEMBER, HRANDFIELD and ZRANDMEMBER. Rejects -2⁶³, which cannot be negated. */
 export function readSignedCount(request: Request, i: number, reply: ReplyWriter): number {
   const n = readInteger(request, i, reply);
-  if (n !== Number.NEGATIVE_INFINITY || int64At(request, i) !== INT64_MIN) return Math.max(n, -ENDLESS);
+  if (n !== Number.NEGATIVE_INFINITY || int64At(request, i) !== INT64_MIN) return Math.max(n, -MAX_COUNT);
   reply.error(ERRORS.COUNT_BETWEEN);
   return Number.NaN;
 }
 
 /** Whether twice the value of argument i fits in 64 bits. WITHSCORES and WITHVALUES double the reply length. */
-export function fitsTwice(request: Request, i: number): boolean {
+export function fitsWhenDoubled(request: Request, i: number): boolean {
   if (Number.isFinite(integerAt(request, i))) return true;
   const n = int64At(request, i);
   return n !== null && n <= HALF_INT64_MAX && n >= -HALF_INT64_MAX;
@@ -145,7 +145,7 @@ export function sizeOf({ argc, len, off, start }: Request): number {
 }
 
 /** Estimates the memory needed to store all arguments of a request. */
-export function takenBy(request: Request): number {
+export function estimateMemory(request: Request): number {
   return sizeOf(request) + request.argc * ELEMENT_BYTES;
 }
 
@@ -166,7 +166,7 @@ export function isTooLong(request: Request, name: string, flags: number): boolea
  * Whether the node can safely continue after a handler threw. Read-only commands are always safe. Other commands that
  * write no keys are safe only after a RangeError, which means a failed allocation or an oversized string.
  */
-export function isHarmless(error: unknown, flags: number): boolean {
+export function isRecoverable(error: unknown, flags: number): boolean {
   if ((flags & FLAG.READONLY) !== 0) return true;
   return (flags & FLAG.WRITE) === 0 && error instanceof RangeError;
 }
@@ -177,7 +177,7 @@ export function isHttp(request: Request): boolean {
 }
 
 /** Returns the error message for an unknown command or subcommand. */
-export function unknownTo(request: Request): string {
+export function unknownCommandError(request: Request): string {
   const name = request.text(0);
   if (request.command !== UNKNOWN_COMMAND) return unknownSubcommand(name.toUpperCase(), request.text(1));
   return unknownCommand(name, argumentTexts(request));

@@ -12,8 +12,8 @@ export const ALERT = {
   memory: 2,
   paused: 4,
   monitored: 8,
-  closely: 16, // time each command individually
-  refusesSome: 32, // some commands are rejected: replica role, loading, a failed RDB or AOF write, too few replicas
+  timeEach: 16, // time each command individually
+  rejectsSome: 32, // some commands are rejected: replica role, loading, a failed RDB or AOF write, too few replicas
   replicas: 64, // replicas are connected
   ready: 128, // a key that a client is blocked on is ready, or invalidation messages are pending
   tracked: 256, // a client uses CLIENT TRACKING
@@ -24,48 +24,48 @@ export const ALERT = {
 export interface CommandChecks<S extends Session> {
   alert: number;
   /** Checks the ACL rules for a session whose user is restricted. */
-  userRefusal(request: Request, session: S): string | null;
+  checkAcl(request: Request, session: S): string | null;
   /** In cluster mode, returns the error that redirects the client to another node, if any. */
   redirect(request: Request, id: number, session: S): string | null;
   /**
    * Frees memory for a command that may need `bytes`, and returns false if that fails. As in Redis, only `maxmemory`
    * applies to commands from the primary.
    */
-  haveMemory(bytes: number, session: S): boolean;
+  ensureMemory(bytes: number, session: S): boolean;
   /** Whether this many more bytes fit on the JavaScript heap. */
-  haveHeap(bytes: number): boolean;
+  hasHeap(bytes: number): boolean;
   /** Whether the request has any of these flags, including those of its script or of the commands that EXEC runs. */
   wouldRun(flags: number, request: Request, session: S): boolean;
   /** Stops the node because it has no memory for a command from its primary. */
-  cannotObey(command: string, why: string): void;
+  failPrimaryCommand(command: string, why: string): void;
   /** Blocks the session and returns true if the request must wait for a client pause to end. */
   postpone(request: Request, session: S): boolean;
   /** Rejects commands that cannot run on a replica, or on a primary with too few replicas. */
-  roleRefusal(request: Request, id: number, session: S): string | null;
+  checkRole(request: Request, id: number, session: S): string | null;
   /** Rejects DEBUG and MODULE as configured, and commands that only the primary may send. */
-  protectedRefusal(name: string, session: S): string | null;
+  checkProtected(name: string, session: S): string | null;
   /**
    * Reports a command's duration to the slow log and the latency monitor. Skipped for fast commands unless `closely` is
    * set.
    */
-  took(request: Request, id: number, session: S, micros: number): void;
+  reportDuration(request: Request, id: number, session: S, micros: number): void;
   /** Suspends a running EXEC or script and holds back the replies written since `mark`. */
-  hold(request: Request, session: S, mark: number): void;
+  suspend(request: Request, session: S, mark: number): void;
   /** Sends a command to MONITOR clients after its reply is written. */
   feedMonitors(request: Request, session: S): void;
   /** Called after a command's reply is written, while `monitored` or `tracked` is set. */
-  hasRun(request: Request, session: S): void;
+  afterCommand(request: Request, session: S): void;
   /** Evicts keys from the tracking table if it is over its limit. */
   limitTracking(session: S): void;
   /**
    * Called after a command or EXEC finishes or is rejected, while `ready` or `tracked` is set. Sends the client its
    * pending invalidations and serves the clients blocked on ready keys.
    */
-  commandOver(id: number, session: S): void;
+  afterRequest(id: number, session: S): void;
   /** Closes a connection that sent `POST` or `Host:` as a command, which suggests a cross-protocol attack. */
-  httpSpoken(session: S): void;
+  rejectHttp(session: S): void;
   monotonicMs(): number;
   /** Updates the cached time after a slow command. The time used for expiry stays frozen during EXEC. */
-  timePassed(nowMs: number, inExec: boolean): void;
+  updateTime(nowMs: number, inExec: boolean): void;
   readonly latencyTracking: boolean;
 }

@@ -56,7 +56,7 @@ export function readScanOptions(
   request: Request,
   from: number,
   reply: ReplyWriter,
-  mayAskType: 'type' | 'no type',
+  typeOption: 'type' | 'no type',
 ): ScanOptions | null {
   let glob: Glob | null = null;
   let count = DEFAULT_COUNT;
@@ -66,10 +66,10 @@ export function readScanOptions(
     if (hasValue && request.is(i, 'count')) {
       count = readInteger(request, i + 1, reply);
       if (Number.isNaN(count)) return null;
-      if (count < 1) return wrong(reply);
+      if (count < 1) return syntaxError(reply);
     } else if (hasValue && request.is(i, 'match')) glob = globOf(request, i + 1);
-    else if (hasValue && mayAskType === 'type' && request.is(i, 'type')) type = request.text(i + 1).toLowerCase();
-    else return wrong(reply);
+    else if (hasValue && typeOption === 'type' && request.is(i, 'type')) type = request.text(i + 1).toLowerCase();
+    else return syntaxError(reply);
   }
   return { glob, count, type };
 }
@@ -80,7 +80,7 @@ export function globOf(request: Request, i: number): Glob | null {
   return isStar ? null : new Glob(request.bytes(i));
 }
 
-function wrong(reply: ReplyWriter): null {
+function syntaxError(reply: ReplyWriter): null {
   reply.error(ERRORS.SYNTAX);
   return null;
 }

@@ -20,7 +20,7 @@ import type { ReadAhead } from '../keyspace/read-ahead.js';
 import { OutOfMemoryError } from '../keyspace/memory/segment-pool.js';
 import type { Request } from '../resp/request.js';
 import type { ReplyWriter } from '../resp/writer.js';
-import { isHarmless, isHttp, isTooLong, sizeOf, takenBy, unknownTo } from './arguments.js';
+import { isRecoverable, isHttp, isTooLong, sizeOf, estimateMemory, unknownCommandError } from './arguments.js';
 import { CommandStats } from './statistics/command-stats.js';
 import { ALERT, type CommandChecks } from './command-checks.js';
 import type { Handler, NodeApi, Session } from './handler.js';
@@ -48,10 +48,10 @@ const WHILE_SUBSCRIBED: ReadonlySet<string> = new Set(
 /** A command that takes longer than this updates the cached time used for expiry. */
 const LONG_MICROS = 500;
 /** Alerts that do not force ordinary clients off the fast path. */
-const HOLDS_NOBODY = ALERT.replicas | ALERT.closely;
+const FAST_PATH_ALERTS = ALERT.replicas | ALERT.timeEach;
 /** Alerts that need a hook after each command, and after each top-level request. */
-const HAS_RUN = ALERT.monitored | ALERT.tracked;
-const IS_OVER = ALERT.ready | ALERT.tracked;
+const AFTER_COMMAND = ALERT.monitored | ALERT.tracked;
+const AFTER_REQUEST = ALERT.ready | ALERT.tracked;
 
 export class Dispatcher<S extends Session> {
   readonly stats: CommandStats;
@@ -72,27 +72,27 @@ export class Dispatcher<S extends Session> {
   private untimedCount = 0;
   startedMs = 0;
   /** The number of error replies already counted, so that a queued command's error is not also charged to EXEC. */
-  private errorsNoted = 0;
-  private isTelling = false;
+  private errorsCounted = 0;
+  private isPropagating = false;
 
   constructor(
     private readonly table: CommandTable,
     private readonly out: ReplyWriter,
-    door: NodeApi,
+    node: NodeApi,
     private readonly checks: CommandChecks<S>,
     private readonly ahead: ReadAhead,
   ) {
     this.stats = new CommandStats(table.commands.length);
-    this.engine = door.engine;
-    this.propagation = new Propagation(door.engine);
+    this.engine = node.engine;
+    this.propagation = new Propagation(node.engine);
     this.handlers = table.handlers;
-    this.quick = table.marking(
+    this.quick = table.maskOf(
       ({ name, flags }) =>
         ((flags & FLAG.FAST) !== 0 || name === 'set') && (flags & (FLAG.ADMIN | FLAG.BLOCKING)) === 0,
     );
-    this.whileSubscribed = table.marking(({ name }) => WHILE_SUBSCRIBED.has(name));
-    this.runsOthers = table.marking(({ name }) => RUNS_OTHERS.has(name));
-    this.keepsObjects = table.marking(({ name }) => KEEPS_OBJECTS.has(name));
+    this.whileSubscribed = table.maskOf(({ name }) => WHILE_SUBSCRIBED.has(name));
+    this.runsOthers = table.maskOf(({ name }) => RUNS_OTHERS.has(name));
+    this.keepsObjects = table.maskOf(({ name }) => KEEPS_OBJECTS.has(name));
     this.execId = table.byName(Buffer.from('exec'))?.id ?? UNKNOWN_COMMAND;
   }
 
@@ -124,28 +124,28 @@ export class Dispatcher<S extends Session> {
   /** Checks and runs one request whose command has been looked up. */
   execute(request: Request, session: S): void {
     const id = request.command;
-    if (id < 0 && isHttp(request)) return this.checks.httpSpoken(session);
+    if (id < 0 && isHttp(request)) return this.checks.rejectHttp(session);
     session.lastCommand = id;
-    if (id < 0) return this.refuse(request, session, unknownTo(request), id);
+    if (id < 0) return this.replyError(request, session, unknownCommandError(request), id);
     const arity = this.table.arity[id];
     if (arity > 0 ? request.argc !== arity : request.argc < -arity)
       return this.reject(request, session, wrongArity(this.table.commands[id].name), id);
     if ((this.table.flags[id] & FLAG.PROTECTED) !== 0) {
-      const refusal = this.checks.protectedRefusal(this.table.commands[id].name, session);
-      if (refusal !== null) return this.refuse(request, session, refusal, id);
+      const error = this.checks.checkProtected(this.table.commands[id].name, session);
+      if (error !== null) return this.replyError(request, session, error, id);
     }
-    if (!session.mayDoAll) {
-      const refusal = this.checks.userRefusal(request, session);
-      if (refusal !== null) return this.reject(request, session, refusal, id);
+    if (!session.isUnrestricted) {
+      const error = this.checks.checkAcl(request, session);
+      if (error !== null) return this.reject(request, session, error, id);
     }
-    if (!this.isUsual(session) && !this.mayRun(request, id, session)) return;
+    if (!this.isFastPath(session) && !this.mayRun(request, id, session)) return;
     this.call(request, session);
-    if ((this.checks.alert & IS_OVER) !== 0) this.checks.commandOver(id, session);
+    if ((this.checks.alert & AFTER_REQUEST) !== 0) this.checks.afterRequest(id, session);
   }
 
-  private isUsual(session: S): boolean {
+  private isFastPath(session: S): boolean {
     const { alert } = this.checks;
-    if (session.transaction !== null || session.isSubscribed || (alert & ~HOLDS_NOBODY) !== 0) return false;
+    if (session.transaction !== null || session.isSubscribed || (alert & ~FAST_PATH_ALERTS) !== 0) return false;
     return alert === 0 || !session.isReplica;
   }
 
@@ -154,21 +154,21 @@ export class Dispatcher<S extends Session> {
     const { checks } = this;
     const flags = this.table.flags[id];
     const { transaction } = session;
-    if (session.fromPrimary) return this.obey(request, id, session);
+    if (session.fromPrimary) return this.mayRunFromPrimary(request, id, session);
     if (transaction !== null && (flags & FLAG.NO_MULTI) !== 0) {
-      this.refuse(request, session, ERRORS.NOT_IN_MULTI, id);
+      this.replyError(request, session, ERRORS.NOT_IN_MULTI, id);
       return false;
     }
     if ((checks.alert & ALERT.cluster) !== 0) {
-      const refusal = checks.redirect(request, id, session);
-      if (refusal !== null) {
-        this.refuse(request, session, refusal, id);
+      const error = checks.redirect(request, id, session);
+      if (error !== null) {
+        this.replyError(request, session, error, id);
         if (id === this.execId) session.discardTransaction();
         return false;
       }
     }
-    const isTold = (checks.alert & ALERT.memory) !== 0; // also enables the check for oversized arguments
-    if (isTold && isTooLong(request, this.table.commands[id].name, flags)) {
+    const checksMemory = (checks.alert & ALERT.memory) !== 0; // also enables the check for oversized arguments
+    if (checksMemory && isTooLong(request, this.table.commands[id].name, flags)) {
       this.reject(request, session, ERRORS.TEXT_TOO_LONG, id);
       return false;
     }
@@ -176,15 +176,15 @@ export class Dispatcher<S extends Session> {
       this.reject(request, session, ERRORS.OUT_OF_MEMORY, id);
       return false;
     }
-    if ((checks.alert & ALERT.heap) !== 0 && CACHES_SCRIPT.has(this.table.commands[id].name) && !checks.haveHeap(0)) {
+    if ((checks.alert & ALERT.heap) !== 0 && CACHES_SCRIPT.has(this.table.commands[id].name) && !checks.hasHeap(0)) {
       this.reject(request, session, ERRORS.HEAP_FULL, id);
       return false;
     }
     if ((checks.alert & ALERT.tracked) !== 0) checks.limitTracking(session);
-    if ((checks.alert & ALERT.refusesSome) !== 0) {
-      const refusal = checks.roleRefusal(request, id, session);
-      if (refusal !== null) {
-        this.reject(request, session, refusal, id);
+    if ((checks.alert & ALERT.rejectsSome) !== 0) {
+      const error = checks.checkRole(request, id, session);
+      if (error !== null) {
+        this.reject(request, session, error, id);
         return false;
       }
     }
@@ -206,7 +206,7 @@ export class Dispatcher<S extends Session> {
   }
 
   /** Checks a command from the primary, which has already validated it. Only MULTI and the memory limit apply. */
-  private obey(request: Request, id: number, session: S): boolean {
+  private mayRunFromPrimary(request: Request, id: number, session: S): boolean {
     if (!this.hasMemoryFor(request, id, session)) {
       this.reject(request, session, ERRORS.OUT_OF_MEMORY, id);
       return false;
@@ -219,9 +219,9 @@ export class Dispatcher<S extends Session> {
   private hasMemoryFor(request: Request, id: number, session: S): boolean {
     const { checks } = this;
     if ((checks.alert & ALERT.memory) === 0) return true;
-    let bytes = takenBy(request);
-    if (id === this.execId) for (const queued of session.transaction?.queued ?? []) bytes += takenBy(queued);
-    return checks.haveMemory(bytes, session) || !this.takesMemory(request, id, session);
+    let bytes = estimateMemory(request);
+    if (id === this.execId) for (const queued of session.transaction?.queued ?? []) bytes += estimateMemory(queued);
+    return checks.ensureMemory(bytes, session) || !this.takesMemory(request, id, session);
   }
 
   /**
@@ -233,7 +233,7 @@ export class Dispatcher<S extends Session> {
     if (!keeps && request.argc <= FEW_ARGUMENTS && sizeOf(request) <= QUICK_BYTES) return true;
     if (session.fromPrimary || this.runsOthers[id] === 1) return true;
     const bytes = heapBytesOf(request, this.table.commands[id]);
-    return (!keeps && bytes <= QUICK_BYTES) || this.checks.haveHeap(bytes);
+    return (!keeps && bytes <= QUICK_BYTES) || this.checks.hasHeap(bytes);
   }
 
   /** Whether a command may need memory. Anything that MULTI queues counts as if it did. */
@@ -256,38 +256,38 @@ export class Dispatcher<S extends Session> {
   call(request: Request, session: S): void {
     const { out, checks, engine, propagation } = this;
     const id = request.command;
-    const alone = this.quick[id] === 0 || sizeOf(request) > QUICK_BYTES || (checks.alert & ALERT.closely) !== 0;
-    if (alone) this.settle();
+    const isTimedAlone = this.quick[id] === 0 || sizeOf(request) > QUICK_BYTES || (checks.alert & ALERT.timeEach) !== 0;
+    if (isTimedAlone) this.flushTimings();
     const began = this.startedMs;
     const mark = out.mark();
-    this.errorsNoted = out.errorCount;
+    this.errorsCounted = out.errorCount;
     const { dirty } = engine;
     // An EXEC keeps the replies written before a CLIENT REPLY OFF inside it. A resumed EXEC has already dropped the
     // replies that it had to.
-    const wasHeard = session.replies === 'on' || (id === this.execId && session.inExec);
+    const keepsReplies = session.replies === 'on' || (id === this.execId && session.inExec);
     propagation.inCommand = true;
     try {
-      if (alone && !this.hasHeapFor(request, id, session)) out.error(ERRORS.HEAP_FULL);
+      if (isTimedAlone && !this.hasHeapFor(request, id, session)) out.error(ERRORS.HEAP_FULL);
       else this.handlers[id](request, out, engine.database(session.database), session);
     } catch (error) {
-      this.refuseLate(error, id, session, mark, engine.dirty > dirty);
+      this.recoverFromThrow(error, id, session, mark, engine.dirty > dirty);
     }
-    if (alone && session.waiting && (session.inExec || this.runsOthers[id] === 1))
-      return this.hold(request, session, mark);
+    if (isTimedAlone && session.waiting && (session.inExec || this.runsOthers[id] === 1))
+      return this.suspend(request, session, mark);
     this.processed++;
     propagation.inCommand = session.inExec;
     if (engine.changes !== null) this.propagate(request, id, session, engine.dirty > dirty);
-    if (out.errorCount !== this.errorsNoted) this.noteFailure(id);
+    if (out.errorCount !== this.errorsCounted) this.countFailure(id);
     if (session.asking) session.commandDone(id);
-    if ((checks.alert & HAS_RUN) !== 0) checks.hasRun(request, session);
+    if ((checks.alert & AFTER_COMMAND) !== 0) checks.afterCommand(request, session);
     const wrote = out.mark() - mark;
-    if (session.replies !== 'on') this.applyReplyMode(session, wasHeard ? out.mark() : mark);
-    if (!alone && wrote <= QUICK_BYTES) {
+    if (session.replies !== 'on') this.applyReplyMode(session, keepsReplies ? out.mark() : mark);
+    if (!isTimedAlone && wrote <= QUICK_BYTES) {
       this.untimed[this.untimedCount++] = id;
-      if (this.untimedCount === BATCH) this.settle();
+      if (this.untimedCount === BATCH) this.flushTimings();
       return;
     }
-    if (alone) this.share(checks.monotonicMs());
+    if (isTimedAlone) this.divideTime(checks.monotonicMs());
     else this.startedMs = checks.monotonicMs();
     this.timeOne(request, id, session, began);
   }
@@ -296,10 +296,11 @@ export class Dispatcher<S extends Session> {
    * Replies with an error if a handler threw before changing any key, either out of memory or in a read-only command. A
    * command from the primary cannot be rejected for lack of memory, because the replica would diverge.
    */
-  private refuseLate(error: unknown, id: number, session: S, mark: number, hasWritten: boolean): void {
+  private recoverFromThrow(error: unknown, id: number, session: S, mark: number, hasWritten: boolean): void {
     const isFull = error instanceof OutOfMemoryError;
-    if (isFull && session.fromPrimary) return this.checks.cannotObey(this.table.commands[id].name, error.message);
-    if (hasWritten || !(isFull || (id !== this.execId && isHarmless(error, this.table.flags[id])))) throw error;
+    if (isFull && session.fromPrimary)
+      return this.checks.failPrimaryCommand(this.table.commands[id].name, error.message);
+    if (hasWritten || !(isFull || (id !== this.execId && isRecoverable(error, this.table.flags[id])))) throw error;
     this.out.dropFrom(mark);
     this.out.error(isFull ? ERRORS.OUT_OF_MEMORY : ERRORS.STUMBLED);
     if (!isFull) session.node.log('warning', `Unexpected ${error instanceof Error ? error.stack : error}`);
@@ -309,8 +310,8 @@ export class Dispatcher<S extends Session> {
    * Suspends a running command: a long script, or a MIGRATE in EXEC that waits for the target server. The outermost
    * command is saved and called again later.
    */
-  private hold(request: Request, session: S, mark: number): void {
-    if (request.command === this.execId || !session.inExec) this.checks.hold(request, session, mark);
+  private suspend(request: Request, session: S, mark: number): void {
+    if (request.command === this.execId || !session.inExec) this.checks.suspend(request, session, mark);
   }
 
   /** Replays a command from the AOF, without checks, statistics or propagation. */
@@ -322,38 +323,38 @@ export class Dispatcher<S extends Session> {
   /** Propagates a command's changes. EXEC and scripts propagate the commands that they ran, as one unit. */
   private propagate(request: Request, id: number, session: S, changed: boolean): void {
     const { propagation } = this;
-    this.isTelling = true;
-    if (changed && (this.table.flags[id] & FLAG.OURS) !== 0) propagation.mustHaveSpoken();
+    this.isPropagating = true;
+    if (changed && (this.table.flags[id] & FLAG.EXTENSION) !== 0) propagation.assertRewritten();
     if (this.runsOthers[id] === 1) {
       if (!session.inExec) propagation.endUnit(false);
-    } else if (session.inExec) propagation.ran(request, session.database, changed);
+    } else if (session.inExec) propagation.addCommand(request, session.database, changed);
     else
-      propagation.ranAlone(
+      propagation.propagateCommand(
         request,
         session.database,
         changed,
         (this.table.flags[id] & FLAG.TOUCHES_ARBITRARY_KEYS) !== 0,
       );
-    this.isTelling = false;
+    this.isPropagating = false;
   }
 
   /** True while a handler runs or its changes are propagated. Stays true if either throws. */
   get inCommand(): boolean {
-    return this.propagation.inCommand || this.isTelling;
+    return this.propagation.inCommand || this.isPropagating;
   }
 
   /** Divides the time since the last clock read among the quick commands that ran. */
-  settle(): void {
-    if (this.untimedCount > 0) this.share(this.checks.monotonicMs());
+  flushTimings(): void {
+    if (this.untimedCount > 0) this.divideTime(this.checks.monotonicMs());
   }
 
-  private share(now: number): void {
+  private divideTime(now: number): void {
     const n = this.untimedCount;
     const micros = ((now - this.startedMs) * 1000) / n;
     for (let k = 0, from = 0; k < n; from = k) {
       const id = this.untimed[k];
       while (k < n && this.untimed[k] === id) k++;
-      this.stats.ran(id, k - from, micros, this.checks.latencyTracking);
+      this.stats.recordCalls(id, k - from, micros, this.checks.latencyTracking);
     }
     this.untimedCount = 0;
     this.startedMs = now;
@@ -362,23 +363,23 @@ export class Dispatcher<S extends Session> {
   /** Records the duration of one command. Quick commands before a long reply are timed with those after it. */
   private timeOne(request: Request, id: number, session: S, began: number): void {
     const micros = (this.startedMs - began) * 1000;
-    if (micros > LONG_MICROS) this.checks.timePassed(this.startedMs, session.inExec);
-    this.stats.ran(id, 1, micros, this.checks.latencyTracking && !session.waiting);
-    this.checks.took(request, id, session, micros);
+    if (micros > LONG_MICROS) this.checks.updateTime(this.startedMs, session.inExec);
+    this.stats.recordCalls(id, 1, micros, this.checks.latencyTracking && !session.waiting);
+    this.checks.reportDuration(request, id, session, micros);
   }
 
   /** Counts an error sent to a blocked client, without charging it to the running command. */
-  erredElsewhere(text: string): void {
+  countBlockedError(text: string): void {
     this.out.errorCount++;
-    this.errorsNoted++;
-    this.stats.erred(text);
+    this.errorsCounted++;
+    this.stats.recordError(text);
   }
 
-  private noteFailure(id: number): void {
+  private countFailure(id: number): void {
     const { out } = this;
-    this.errorsNoted = out.errorCount;
+    this.errorsCounted = out.errorCount;
     this.stats.failed[id]++;
-    if (!out.isRepeated) this.stats.erred(out.lastError);
+    if (!out.isRepeated) this.stats.recordError(out.lastError);
     out.isRepeated = false;
   }
 
@@ -387,23 +388,23 @@ export class Dispatcher<S extends Session> {
    * monitors.
    */
   private reject(request: Request, session: S, text: string, id: number): void {
-    if (id !== this.execId) return this.refuse(request, session, text, id);
+    if (id !== this.execId) return this.replyError(request, session, text, id);
     const why = text.startsWith('ERR ') ? text.slice('ERR '.length) : text;
-    this.refuse(request, session, `EXECABORT Transaction discarded because of: ${why}`, id);
+    this.replyError(request, session, `EXECABORT Transaction discarded because of: ${why}`, id);
     session.discardTransaction(); // also unwatches keys, even without a MULTI
     if ((this.checks.alert & ALERT.monitored) !== 0) this.checks.feedMonitors(request, session);
   }
 
   /** Replies with an error instead of running the request, and marks an open transaction as failed. */
-  private refuse(_request: Request, session: S, text: string, id: number): void {
+  private replyError(_request: Request, session: S, text: string, id: number): void {
     const mark = this.out.mark();
     this.out.error(text);
-    this.stats.erred(text);
+    this.stats.recordError(text);
     if (id >= 0) this.stats.rejected[id]++;
-    if (session.transaction !== null) session.transaction.broken = true;
+    if (session.transaction !== null) session.transaction.hasErrors = true;
     if (session.asking) session.commandDone(id);
     if (session.replies !== 'on') this.applyReplyMode(session, mark);
-    if ((this.checks.alert & ALERT.tracked) !== 0) this.checks.commandOver(id, session);
+    if ((this.checks.alert & ALERT.tracked) !== 0) this.checks.afterRequest(id, session);
   }
 
   /**

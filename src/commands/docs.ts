@@ -8,7 +8,7 @@
  */
 import type { ReplyWriter } from '../resp/writer.js';
 import { type Argument, parseSyntax } from './docs-syntax.js';
-import { categoryWords, flagWords, type KeySpec, keyFlagWords } from './row.js';
+import { categoryNames, flagNames, type KeySpec, keyFlagNames } from './row.js';
 import type { Command, CommandTable } from './table.js';
 
 export function writeInfo(reply: ReplyWriter, table: CommandTable, command: Command): void {
@@ -17,11 +17,11 @@ export function writeInfo(reply: ReplyWriter, table: CommandTable, command: Comm
   reply.arrayHeader(10);
   reply.bulkText(command.name);
   reply.integer(command.arity);
-  writeWords(reply, flagWords(command.flags));
+  writeSimpleSet(reply, flagNames(command.flags));
   reply.integer(range.first);
   reply.integer(range.last);
   reply.integer(range.step);
-  writeWords(reply, categoryWords(command.categories));
+  writeSimpleSet(reply, categoryNames(command.categories));
   writeTips(reply, extras?.tips);
   writeKeySpecs(reply, command.keySpecs, extras?.keyNote);
   if (subcommands.length === 0) return reply.setHeader(0); // Redis uses a set if empty, otherwise an array
@@ -30,7 +30,7 @@ export function writeInfo(reply: ReplyWriter, table: CommandTable, command: Comm
 }
 
 /** Writes a set of simple strings. */
-function writeWords(reply: ReplyWriter, words: readonly string[]): void {
+function writeSimpleSet(reply: ReplyWriter, words: readonly string[]): void {
   reply.setHeader(words.length);
   for (const word of words) reply.simple(word);
 }
@@ -56,7 +56,7 @@ function writeKeySpecs(reply: ReplyWriter, specs: readonly KeySpec[], note: stri
 }
 
 export function writeKeyFlags(reply: ReplyWriter, flags: number): void {
-  writeWords(reply, keyFlagWords(flags));
+  writeSimpleSet(reply, keyFlagNames(flags));
 }
 
 function writeBegin(reply: ReplyWriter, spec: KeySpec): void {
@@ -137,7 +137,7 @@ function writeNumber(reply: ReplyWriter, name: string, n: number): void {
 
 function writeDocFlags(reply: ReplyWriter, flag: string): 1 {
   reply.bulkText('doc_flags');
-  writeWords(reply, [flag]);
+  writeSimpleSet(reply, [flag]);
   return 1;
 }
 
@@ -171,7 +171,7 @@ function writeArgument(reply: ReplyWriter, argument: Argument): void {
   if (deprecatedSince !== '') fields += writePair(reply, 'deprecated_since', deprecatedSince);
   if (flags.length > 0) {
     reply.bulkText('flags');
-    writeWords(reply, flags);
+    writeSimpleSet(reply, flags);
     fields++;
   }
   if (parts.length > 0) {

@@ -29,7 +29,7 @@ import type { ScriptingApi } from './scripts/api.js';
 import type { ConfigApi } from './server/config.js';
 import type { ServerApi } from './server/api.js';
 import type { CommandTable } from './table.js';
-import type { Wait } from './waiting.js';
+import type { Wait } from './blocking.js';
 
 export type Handler = (request: Request, reply: ReplyWriter, db: Database, session: Session) => void;
 
@@ -46,7 +46,7 @@ export interface Session {
   /** True if the client has authenticated or does not need to. */
   readonly authenticated: boolean;
   /** True if the client is authenticated as an unrestricted user, so ACL checks can be skipped. */
-  readonly mayDoAll: boolean;
+  readonly isUnrestricted: boolean;
   /** Whether the user may run this request with read access to every key, not only the keys it names. */
   mayReadAllKeys(request: Request): boolean;
   /** Set by READONLY: a replica may serve reads for its primary's slots. */
@@ -116,7 +116,7 @@ export interface Transaction {
   /** The total size of the queued arguments. */
   readonly bytes: number;
   /** True if a command was rejected while queuing. EXEC then fails with EXECABORT. */
-  broken: boolean;
+  hasErrors: boolean;
 }
 
 /** The node's services for command handlers, with one member per command group. */

@@ -26,7 +26,7 @@ import type { Command } from './table.js';
 const SAFE_DIGITS = 9;
 
 /** The argument indexes and access flags of a request's keys. One instance is reused for many requests. */
-export class KeyPlaces {
+export class KeyPositions {
   count = 0;
   at = new Int32Array(32);
   /** Bits of KEY_FLAG. */
@@ -52,7 +52,7 @@ const READ = KEY_FLAG.RO | KEY_FLAG.ACCESS;
 const STORED = KEY_FLAG.OW | KEY_FLAG.UPDATE;
 
 /** Commands whose key positions depend on their options, each with the function that finds the keys. */
-const BY_OPTIONS: ReadonlyMap<string, (request: Request, from: number, keys: KeyPlaces) => void> = new Map([
+const BY_OPTIONS: ReadonlyMap<string, (request: Request, from: number, keys: KeyPositions) => void> = new Map([
   ['xread', addStreams],
   ['xreadgroup', addStreams],
   ['georadius', addRadiusKeys],
@@ -60,7 +60,7 @@ const BY_OPTIONS: ReadonlyMap<string, (request: Request, from: number, keys: Key
 ]);
 
 /** Fills `keys` with the keys that the handler will use, and returns their number. */
-export function findKeys(command: Command, request: Request, keys: KeyPlaces): number {
+export function findKeys(command: Command, request: Request, keys: KeyPositions): number {
   const add = BY_OPTIONS.get(command.name);
   if (add === undefined) return findBySpecs(command, request, 0, keys);
   keys.count = 0;
@@ -72,7 +72,7 @@ export function findKeys(command: Command, request: Request, keys: KeyPlaces): n
  * Fills `keys` with the keys from the key specs plus any others that the handler will use. The command starts at
  * argument `from`, and indexes count from the start of the request.
  */
-export function findKeysFrom(command: Command, request: Request, from: number, keys: KeyPlaces): number {
+export function findKeysFrom(command: Command, request: Request, from: number, keys: KeyPositions): number {
   const count = findBySpecs(command, request, from, keys);
   const add = BY_OPTIONS.get(command.name);
   if (add === undefined) return count;
@@ -84,26 +84,26 @@ export function findKeysFrom(command: Command, request: Request, from: number, k
 }
 
 /** Whether the specs of a BY_OPTIONS command found this index. They yield a range of streams or up to three keys. */
-function isNamed(place: number, named: Int32Array, count: number): boolean {
-  if (count > 3) return place >= named[0] && place <= named[count - 1];
-  for (let k = 0; k < count; k++) if (named[k] === place) return true;
+function isNamed(index: number, named: Int32Array, count: number): boolean {
+  if (count > 3) return index >= named[0] && index <= named[count - 1];
+  for (let k = 0; k < count; k++) if (named[k] === index) return true;
   return false;
 }
 
 /** Fills `keys` from the key specs only, as COMMAND GETKEYS reports them. */
-export function findBySpecs(command: Command, request: Request, from: number, keys: KeyPlaces): number {
+export function findBySpecs(command: Command, request: Request, from: number, keys: KeyPositions): number {
   keys.count = 0;
   const { keySpecs } = command;
   for (let i = 0; i < keySpecs.length; i++) {
     const spec = keySpecs[i];
     if ((spec.flags & KEY_FLAG.NOT_KEY) !== 0) continue;
     if ((spec.flags & KEY_FLAG.INCOMPLETE) !== 0) {
-      if (placeBehind(spec, request, from) < 0) continue;
-      return findMigrated(spec, request, from, keys);
+      if (indexAfterKeyword(spec, request, from) < 0) continue;
+      return findMigrateKeys(spec, request, from, keys);
     }
-    if (spec.begin === 'unknown') return command.name === 'sort' ? findSorted(request, from, keys) : keys.count;
+    if (spec.begin === 'unknown') return command.name === 'sort' ? findSortKeys(request, from, keys) : keys.count;
     if (!applySpec(spec, request, from, keys)) return (keys.count = 0);
-    if ((spec.flags & KEY_FLAG.VARIABLE_FLAGS) !== 0) keys.flags[0] = useOf(command, request, keys.at[0]);
+    if ((spec.flags & KEY_FLAG.VARIABLE_FLAGS) !== 0) keys.flags[0] = keyFlagsOf(command, request, keys.at[0]);
   }
   return keys.count;
 }
@@ -112,7 +112,7 @@ export function findBySpecs(command: Command, request: Request, from: number, ke
  * MIGRATE takes either one key or all arguments after the KEYS option. Key specs cannot express this, because "KEYS"
  * could also be a password. A request with both forms has no keys, and the handler rejects it.
  */
-function findMigrated(spec: KeySpec, request: Request, from: number, keys: KeyPlaces): number {
+function findMigrateKeys(spec: KeySpec, request: Request, from: number, keys: KeyPositions): number {
   const flags = spec.flags & ~KEY_FLAG.INCOMPLETE;
   const key = from + 3;
   keys.count = 0;
@@ -129,7 +129,7 @@ function findMigrated(spec: KeySpec, request: Request, from: number, keys: KeyPl
 }
 
 /** The destination of SORT follows the last STORE that is not an argument of another option. */
-function findSorted(request: Request, from: number, keys: KeyPlaces): number {
+function findSortKeys(request: Request, from: number, keys: KeyPositions): number {
   let store = 0;
   for (let i = from + 2; i < request.argc; i++) {
     if (request.is(i, 'limit')) i += 2;
@@ -141,7 +141,7 @@ function findSorted(request: Request, from: number, keys: KeyPlaces): number {
 }
 
 /** The destination of GEORADIUS follows the last STORE or STOREDIST. */
-function addRadiusKeys(request: Request, from: number, keys: KeyPlaces): void {
+function addRadiusKeys(request: Request, from: number, keys: KeyPositions): void {
   let store = 0;
   for (let i = from + 5; i < request.argc - 1; i++)
     if (request.is(i, 'store') || request.is(i, 'storedist')) store = ++i;
@@ -150,15 +150,15 @@ function addRadiusKeys(request: Request, from: number, keys: KeyPlaces): void {
 }
 
 /** The keys and IDs of XREAD follow the first STREAMS that is not an argument of another option. */
-function addStreams(request: Request, from: number, keys: KeyPlaces): void {
+function addStreams(request: Request, from: number, keys: KeyPositions): void {
   let i = from + 1;
   for (; i < request.argc && !request.is(i, 'streams'); i++) {
     if (request.is(i, 'group')) i += 2;
     else if (request.is(i, 'count') || request.is(i, 'block')) i++;
     else if (!request.is(i, 'noack')) return;
   }
-  const words = request.argc - i - 1;
-  if (words % 2 === 0) for (let k = 1; k <= words / 2; k++) keys.push(i + k, READ);
+  const remaining = request.argc - i - 1;
+  if (remaining % 2 === 0) for (let k = 1; k <= remaining / 2; k++) keys.push(i + k, READ);
 }
 
 /** Whether any key spec describes real keys, as opposed to shard channels. */
@@ -167,10 +167,10 @@ export function hasKeys(command: Command): boolean {
 }
 
 /** Adds the keys of one spec. Returns false if the arguments do not fit the spec. */
-function applySpec(spec: KeySpec, request: Request, from: number, keys: KeyPlaces): boolean {
+function applySpec(spec: KeySpec, request: Request, from: number, keys: KeyPositions): boolean {
   let first = spec.at + from;
   if (spec.begin === 'keyword') {
-    first = placeBehind(spec, request, from);
+    first = indexAfterKeyword(spec, request, from);
     if (first < 0) return true; // the keyword is optional, and so is its key
   }
   const end = request.argc;
@@ -207,7 +207,7 @@ function lastOfRange(spec: KeySpec, first: number, end: number): number {
 }
 
 /** Returns the index after the spec's keyword, or -1 if it is absent. Like Redis, skips the last position. */
-function placeBehind(spec: KeySpec, request: Request, from: number): number {
+function indexAfterKeyword(spec: KeySpec, request: Request, from: number): number {
   const { argc } = request;
   if (spec.at > 0) {
     for (let at = from + spec.at; at < argc - 1; at++) if (request.is(at, spec.keyword)) return at + 1;
@@ -244,7 +244,7 @@ function wrappedCount(digits: Uint8Array, isNegative: boolean): number {
 }
 
 /** The key flags of SET and BITFIELD depend on their options. Their rows list all possible flags. */
-function useOf(command: Command, request: Request, key: number): number {
+function keyFlagsOf(command: Command, request: Request, key: number): number {
   if (command.name === 'bitfield' && onlyReads(request, key)) return READ;
   if (command.name === 'set' && !readsOld(request, key)) return STORED;
   return KEY_FLAG.RW | KEY_FLAG.ACCESS | KEY_FLAG.UPDATE;

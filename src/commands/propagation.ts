@@ -23,10 +23,10 @@ import type { Slice } from '../base/slice.js';
 import type { Changes, PropagationScope, ArgsBuilder } from '../keyspace/changes.js';
 import type { Engine } from '../keyspace/engine.js';
 import type { Request } from '../resp/request.js';
-import { AUDIENCE, Audiences, type ChangeSink, EXEC, MULTI, SELECT } from './audience.js';
+import { TARGET, CommandTargets, type ChangeSink, EXEC, MULTI, SELECT } from './propagation-targets.js';
 
 /** The two propagation targets: the replication stream and the AOF. */
-export type ReaderName = 'stream' | 'log';
+export type TargetName = 'stream' | 'log';
 
 /** The unfinished unit of a suspended EXEC or script. */
 export interface OpenUnit {
@@ -34,10 +34,10 @@ export interface OpenUnit {
   readonly count: number;
   readonly firstDatabase: number;
   readonly lastDatabase: number;
-  readonly audiences: Audiences;
+  readonly commandTargets: CommandTargets;
 }
 
-class Reader {
+class Target {
   /** Null while the target is not attached. */
   sink: ChangeSink | null = null;
   selected = NO_DATABASE;
@@ -54,68 +54,68 @@ const COUNT_BYTES = 13;
 
 /** The space reserved before a unit for a SELECT with the longest index and a MULTI. */
 const FRONT = SELECT.length + 2 * COUNT_BYTES + MULTI.length;
-const SIZE_AT_FIRST = 4096;
+const INITIAL_BYTES = 4096;
 /** A buffer that grew beyond this size is replaced with a small one when the unit ends. */
-const SIZE_TO_KEEP = 1 << 20;
+const MAX_RETAINED_BYTES = 1 << 20;
 const NO_DATABASE = -1;
 
 export class Propagation implements Changes, ArgsBuilder {
   /** True while a handler runs. Stays true if the handler throws. */
   inCommand = false;
-  private readonly readers = { stream: new Reader(), log: new Reader() };
+  private readonly targets = { stream: new Target(), log: new Target() };
   private isMuted = false;
-  private isHeard = false;
-  private buf = Buffer.allocUnsafeSlow(SIZE_AT_FIRST);
+  private isActive = false;
+  private buf = Buffer.allocUnsafeSlow(INITIAL_BYTES);
   private view = viewOf(this.buf);
   private at = FRONT;
   /** The number of commands in the current unit. */
   private count = 0;
   private firstDatabase = NO_DATABASE;
   private lastDatabase = NO_DATABASE;
-  private readonly audiences = new Audiences();
+  private readonly commandTargets = new CommandTargets();
   /** True if the handler has replaced or suppressed the propagation of the current command. */
-  private hasSpoken = false;
+  private isOverridden = false;
   /** The targets that get the current command even if it changed nothing. */
-  private insists: 'no' | PropagationScope = 'no';
+  private forced: 'no' | PropagationScope = 'no';
 
   constructor(private readonly engine: Engine) {}
 
-  sinkOf(reader: ReaderName): ChangeSink | null {
-    return this.readers[reader].sink;
+  sinkOf(target: TargetName): ChangeSink | null {
+    return this.targets[target].sink;
   }
 
   /** Attaches a sink, or detaches it if null. Without any sink, nothing is encoded. */
-  setSink(reader: ReaderName, sink: ChangeSink | null): void {
-    this.readers[reader].sink = sink;
-    this.followReaders();
+  setSink(target: TargetName, sink: ChangeSink | null): void {
+    this.targets[target].sink = sink;
+    this.updateActive();
   }
 
   /** Suspends all propagation while the AOF is replayed. */
   mute(isMuted: boolean): void {
     this.isMuted = isMuted;
-    this.followReaders();
+    this.updateActive();
   }
 
   /** Implements `redis.set_repl`: sets the target bits for the following commands. */
-  tellOnly(whom: number): void {
-    this.audiences.present = whom;
+  setTargets(whom: number): void {
+    this.commandTargets.current = whom;
   }
 
-  private followReaders(): void {
-    const { stream, log } = this.readers;
-    this.isHeard = !this.isMuted && (stream.sink !== null || log.sink !== null);
-    this.engine.changes = this.isHeard ? this : null;
-    if (!this.isHeard) this.forgetUnit();
+  private updateActive(): void {
+    const { stream, log } = this.targets;
+    this.isActive = !this.isMuted && (stream.sink !== null || log.sink !== null);
+    this.engine.changes = this.isActive ? this : null;
+    if (!this.isActive) this.resetUnit();
   }
 
   /** The database selected in the replication stream, or 0 if the next command will emit a SELECT anyway. */
   get selectedDatabase(): number {
-    return Math.max(0, this.readers.stream.selected);
+    return Math.max(0, this.targets.stream.selected);
   }
 
   /** Forces a SELECT before the next command, because a new replica or AOF file has no database selected. */
-  forgetDatabase(reader: ReaderName): void {
-    this.readers[reader].selected = NO_DATABASE;
+  forceSelect(target: TargetName): void {
+    this.targets[target].selected = NO_DATABASE;
   }
 
   /** Sends replicas a command that belongs to no database, such as PING or REPLCONF GETACK. */
@@ -125,132 +125,132 @@ export class Propagation implements Changes, ArgsBuilder {
 
   private toReplicas(parts: readonly Uint8Array[]): void {
     const bytes = parts.flatMap((part) => [Buffer.from(`$${part.length}\r\n`), part, Buffer.from('\r\n')]);
-    const whole = Buffer.concat([Buffer.from(`*${parts.length}\r\n`), ...bytes]);
-    this.readers.stream.sink?.append(whole, 0, whole.length, viewOf(whole));
+    const encoded = Buffer.concat([Buffer.from(`*${parts.length}\r\n`), ...bytes]);
+    this.targets.stream.sink?.append(encoded, 0, encoded.length, viewOf(encoded));
   }
 
   // ── called by the dispatcher ──────────────────────────────────────────────
 
   /** Throws if an extension command wrote without propagating a Redis command. A Redis replica could not run it. */
-  mustHaveSpoken(): void {
-    if (!this.hasSpoken)
+  assertRewritten(): void {
+    if (!this.isOverridden)
       throw new Error('an extension command that writes must propagate a Redis command with changes.instead');
   }
 
   /** Adds an executed command to the current unit, if it needs to be propagated. */
-  ran(request: Request, database: number, changed: boolean): void {
-    const whom = changed ? 'all' : this.insists;
-    const goesOut = whom !== 'no' && !this.hasSpoken;
-    this.hasSpoken = false;
-    this.insists = 'no';
-    if (!goesOut) return;
-    const { present } = this.audiences;
-    if (whom === 'replicas') this.audiences.present &= AUDIENCE.STREAM;
-    this.repeat(request, database);
-    this.audiences.present = present;
+  addCommand(request: Request, database: number, changed: boolean): void {
+    const whom = changed ? 'all' : this.forced;
+    const isPropagated = whom !== 'no' && !this.isOverridden;
+    this.isOverridden = false;
+    this.forced = 'no';
+    if (!isPropagated) return;
+    const { current } = this.commandTargets;
+    if (whom === 'replicas') this.commandTargets.current &= TARGET.REPLICAS;
+    this.addRequest(request, database);
+    this.commandTargets.current = current;
   }
 
   /** Propagates a command that ran outside EXEC and ends the unit. `unwrapped` suppresses MULTI/EXEC. */
-  ranAlone(request: Request, database: number, changed: boolean, apart: boolean): void {
-    const whom = changed ? 'all' : this.insists;
-    const goesOut = whom !== 'no' && !this.hasSpoken && this.count === 0;
-    if (goesOut && this.haveSelected(whom, database) && isCanonical(request)) {
-      const { stream, log } = this.readers;
-      this.insists = 'no';
+  propagateCommand(request: Request, database: number, changed: boolean, unwrapped: boolean): void {
+    const whom = changed ? 'all' : this.forced;
+    const isPropagated = whom !== 'no' && !this.isOverridden && this.count === 0;
+    if (isPropagated && this.haveSelected(whom, database) && isCanonical(request)) {
+      const { stream, log } = this.targets;
+      this.forced = 'no';
       if (whom === 'all') log.sink?.append(request.buf, request.start, endOf(request), request.view);
       stream.sink?.append(request.buf, request.start, endOf(request), request.view);
       return;
     }
-    this.ran(request, database, changed);
-    this.endUnit(apart);
+    this.addCommand(request, database, changed);
+    this.endUnit(unwrapped);
   }
 
   /** Whether every target in the scope has this database selected. */
   private haveSelected(whom: PropagationScope, database: number): boolean {
-    const { stream, log } = this.readers;
+    const { stream, log } = this.targets;
     if (whom === 'all' && log.sink !== null && log.selected !== database) return false;
     return stream.sink === null || stream.selected === database;
   }
 
   /** Runs the callback that serves a blocked client, and propagates its effects as a separate unit. */
-  serving(database: number, request: Request, serve: () => void): void {
+  serveBlocked(database: number, request: Request, serve: () => void): void {
     this.inCommand = true;
     serve();
     this.inCommand = false;
-    this.ranAlone(request, database, false, false);
+    this.propagateCommand(request, database, false, false);
   }
 
   /** Appends the current unit to the sinks. */
-  endUnit(apart: boolean): void {
+  endUnit(unwrapped: boolean): void {
     if (this.count === 0) return;
-    if (!this.audiences.areAll) return this.endParted(apart);
-    const { stream, log } = this.readers;
+    if (!this.commandTargets.isUniform) return this.endSplitUnit(unwrapped);
+    const { stream, log } = this.targets;
     let from = FRONT;
-    if (this.count > 1 && !apart) {
+    if (this.count > 1 && !unwrapped) {
       from -= MULTI.length;
       MULTI.copy(this.buf, from);
-      this.room(EXEC.length);
+      this.reserve(EXEC.length);
       EXEC.copy(this.buf, this.at);
       this.at += EXEC.length;
     }
-    this.giveTo(log, from);
-    this.giveTo(stream, from);
-    this.forgetUnit();
+    this.appendTo(log, from);
+    this.appendTo(stream, from);
+    this.resetUnit();
   }
 
-  private giveTo(reader: Reader, from: number): void {
-    if (reader.sink !== null) reader.sink.append(this.buf, this.lead(reader, from), this.at, this.view);
+  private appendTo(target: Target, from: number): void {
+    if (target.sink !== null) target.sink.append(this.buf, this.prependSelect(target, from), this.at, this.view);
   }
 
   /** Prepends a SELECT if the target needs one, and returns the unit's start offset for that target. */
-  private lead(reader: Reader, from: number): number {
-    const begin = this.firstDatabase === reader.selected ? from : from - selectLength(this.firstDatabase);
+  private prependSelect(target: Target, from: number): number {
+    const begin = this.firstDatabase === target.selected ? from : from - selectLength(this.firstDatabase);
     if (begin < from) this.putSelect(begin, this.firstDatabase);
-    reader.selected = this.lastDatabase;
+    target.selected = this.lastDatabase;
     return begin;
   }
 
   /** Ends a unit in which some commands do not go to both targets. */
-  private endParted(apart: boolean): void {
-    const { audiences, readers, firstDatabase: database } = this;
-    const isOne = this.count - audiences.unheard > 1 && !apart;
-    const unit = { bytes: this.buf.subarray(0, this.at), from: FRONT, database, isOne };
-    audiences.giveTo(readers.log, AUDIENCE.LOG, unit);
-    audiences.giveTo(readers.stream, AUDIENCE.STREAM, unit);
-    this.forgetUnit();
+  private endSplitUnit(unwrapped: boolean): void {
+    const { commandTargets, targets, firstDatabase: database } = this;
+    const isWrapped = this.count - commandTargets.droppedCount > 1 && !unwrapped;
+    const unit = { bytes: this.buf.subarray(0, this.at), from: FRONT, database, isOne: isWrapped };
+    commandTargets.appendTo(targets.log, TARGET.AOF, unit);
+    commandTargets.appendTo(targets.stream, TARGET.REPLICAS, unit);
+    this.resetUnit();
   }
 
   /** Detaches the unfinished unit until `resume`, so that changes made in the meantime form their own units. */
-  setAside(): OpenUnit {
+  suspend(): OpenUnit {
     const { count, firstDatabase, lastDatabase } = this;
     const bytes = Buffer.from(this.buf.subarray(FRONT, this.at));
-    const unit = { bytes, count, firstDatabase, lastDatabase, audiences: this.audiences.setAside() };
-    this.forgetUnit();
+    const unit = { bytes, count, firstDatabase, lastDatabase, commandTargets: this.commandTargets.suspend() };
+    this.resetUnit();
     this.inCommand = false;
     return unit;
   }
 
-  goOn(unit: OpenUnit): void {
-    this.room(unit.bytes.length);
+  resume(unit: OpenUnit): void {
+    this.reserve(unit.bytes.length);
     unit.bytes.copy(this.buf, FRONT);
     this.at = FRONT + unit.bytes.length;
     this.count = unit.count;
     this.firstDatabase = unit.firstDatabase;
     this.lastDatabase = unit.lastDatabase;
-    this.audiences.goOn(unit.audiences);
+    this.commandTargets.resume(unit.commandTargets);
   }
 
-  private forgetUnit(): void {
+  private resetUnit(): void {
     this.count = 0;
-    this.audiences.forget();
+    this.commandTargets.reset();
     this.at = FRONT;
-    if (this.buf.length > SIZE_TO_KEEP) this.resize(SIZE_AT_FIRST);
+    if (this.buf.length > MAX_RETAINED_BYTES) this.resize(INITIAL_BYTES);
   }
 
   // ── called by handlers (Changes) ──────────────────────────────────────────
 
   instead(database: number, count: number): ArgsBuilder {
-    this.hasSpoken = this.inCommand; // outside a command there is nothing to replace
+    this.isOverridden = this.inCommand; // outside a command there is nothing to replace
     return this.begin(database, count);
   }
 
@@ -259,25 +259,25 @@ export class Propagation implements Changes, ArgsBuilder {
   }
 
   /** Starts a command that the node itself generates, outside any client command. `endDeletions` flushes it. */
-  aside(database: number, count: number): ArgsBuilder {
+  beginInternal(database: number, count: number): ArgsBuilder {
     return this.begin(database, count);
   }
 
   prevent(): void {
-    this.hasSpoken = true;
+    this.isOverridden = true;
   }
 
   force(whom: PropagationScope): void {
-    this.insists = whom;
+    this.forced = whom;
   }
 
   removed(database: number, bytes: Uint8Array, view: DataView, offset: number, length: number, lazily: boolean): void {
-    const { present } = this.audiences;
-    this.audiences.present = AUDIENCE.ALL; // ignore redis.set_repl
+    const { current } = this.commandTargets;
+    this.commandTargets.current = TARGET.ALL; // ignore redis.set_repl
     this.begin(database, 2)
       .word(lazily ? 'UNLINK' : 'DEL')
       .bytes(bytes, view, offset, length);
-    this.audiences.present = present;
+    this.commandTargets.current = current;
   }
 
   endDeletions(): void {
@@ -290,20 +290,20 @@ export class Propagation implements Changes, ArgsBuilder {
     if (this.count++ === 0) this.firstDatabase = database;
     else if (database !== this.lastDatabase) {
       const n = selectLength(database);
-      this.room(n);
+      this.reserve(n);
       this.putSelect(this.at, database);
       this.at += n;
     }
     this.lastDatabase = database;
-    this.audiences.begins(this.at);
-    this.room(COUNT_BYTES);
+    this.commandTargets.recordCommand(this.at);
+    this.reserve(COUNT_BYTES);
     this.putCount(STAR, count);
     return this;
   }
 
   word(text: string): ArgsBuilder {
     const n = text.length;
-    this.room(n + 2 * COUNT_BYTES);
+    this.reserve(n + 2 * COUNT_BYTES);
     this.putCount(DOLLAR, n);
     for (let i = 0; i < n; i++) this.buf[this.at++] = text.charCodeAt(i);
     return this.endLine();
@@ -315,7 +315,7 @@ export class Propagation implements Changes, ArgsBuilder {
 
   integer(n: number): ArgsBuilder {
     if (!Number.isSafeInteger(n)) return this.word(BigInt(n).toString());
-    this.room(4 * COUNT_BYTES);
+    this.reserve(4 * COUNT_BYTES);
     this.putCount(DOLLAR, decimalLength(n));
     this.at = writeDigits(this.buf, this.at, n);
     return this.endLine();
@@ -326,7 +326,7 @@ export class Propagation implements Changes, ArgsBuilder {
   }
 
   bytes(bytes: Uint8Array, view: DataView, offset: number, length: number): ArgsBuilder {
-    this.room(length + 2 * COUNT_BYTES);
+    this.reserve(length + 2 * COUNT_BYTES);
     this.putCount(DOLLAR, length);
     copyBytes(this.buf, this.view, this.at, bytes, view, offset, length);
     this.at += length;
@@ -334,7 +334,7 @@ export class Propagation implements Changes, ArgsBuilder {
   }
 
   /** Adds the command with the arguments that the client sent. */
-  private repeat(request: Request, database: number): void {
+  private addRequest(request: Request, database: number): void {
     this.begin(database, request.argc);
     for (let i = 0; i < request.argc; i++) this.argument(request, i);
   }
@@ -361,7 +361,7 @@ export class Propagation implements Changes, ArgsBuilder {
     return this;
   }
 
-  private room(n: number): void {
+  private reserve(n: number): void {
     if (this.at + n > this.buf.length) this.resize(Math.max(this.at + n, this.buf.length * 2));
   }
 

@@ -58,11 +58,11 @@ export const FLAG = {
   ALLOW_BUSY: 1 << 21,
   TOUCHES_ARBITRARY_KEYS: 1 << 22,
   /** Redis 7.0 lacks this command. If it writes, it must propagate a Redis command with `changes.instead`. */
-  OURS: 1 << 23,
+  EXTENSION: 1 << 23,
 } as const;
 
 /** Internal flags that COMMAND INFO does not show. */
-const HIDDEN_FLAGS = FLAG.MAY_REPLICATE | FLAG.PROTECTED | FLAG.TOUCHES_ARBITRARY_KEYS | FLAG.OURS;
+const HIDDEN_FLAGS = FLAG.MAY_REPLICATE | FLAG.PROTECTED | FLAG.TOUCHES_ARBITRARY_KEYS | FLAG.EXTENSION;
 
 /** ACL categories, in the order of COMMAND INFO. */
 export const CATEGORY = {
@@ -167,11 +167,11 @@ export function parseKeys(column: string): Keys {
 
 function parseKeySpec(text: string): KeySpec {
   const words = text.split(' ');
-  const place = words[words.length - 1];
-  if (!place.startsWith('@')) throw new Error(`missing position in key spec '${text}'`);
-  if (place === '@?')
+  const position = words[words.length - 1];
+  if (!position.startsWith('@')) throw new Error(`missing position in key spec '${text}'`);
+  if (position === '@?')
     return { ...parseKeySpec([...words.slice(0, -1), '@1'].join(' ')), begin: 'unknown', find: 'unknown' };
-  const [start, counted] = place.slice(1).split(':');
+  const [start, counted] = position.slice(1).split(':');
   const [begin, range = '+0'] = start.split('..');
   const [last, step = '1'] = range.split('%')[0].split('/');
   const [from, keyword = ''] = begin.split('>').reverse();
@@ -180,16 +180,16 @@ function parseKeySpec(text: string): KeySpec {
   return {
     flags,
     begin: keyword === '' ? 'index' : 'keyword',
-    at: whole(from, text),
+    at: parseWhole(from, text),
     keyword: keyword.toLowerCase(),
     find: counted === 'numkeys' ? 'keynum' : 'range',
-    last: whole(last, text),
-    limit: whole(range.split('%')[1] ?? '0', text),
-    step: whole(step, text),
+    last: parseWhole(last, text),
+    limit: parseWhole(range.split('%')[1] ?? '0', text),
+    step: parseWhole(step, text),
   };
 }
 
-function whole(digits: string, text: string): number {
+function parseWhole(digits: string, text: string): number {
   const n = Number(digits);
   if (digits === '' || !Number.isInteger(n)) throw new Error(`invalid number '${digits}' in key spec '${text}'`);
   return n;
@@ -202,8 +202,8 @@ function bitOf(bits: Readonly<Record<string, number>>, word: string): number {
 }
 
 /** Returns the flag names that COMMAND INFO shows. */
-export function flagWords(flags: number): string[] {
-  return wordsOf(FLAG, flags & ~HIDDEN_FLAGS).map((word) => word.toLowerCase());
+export function flagNames(flags: number): string[] {
+  return namesOf(FLAG, flags & ~HIDDEN_FLAGS).map((word) => word.toLowerCase());
 }
 
 /** The categories by name, in the order of ACL CAT. */
@@ -211,15 +211,15 @@ export const CATEGORIES: ReadonlyMap<string, number> = new Map(
   Object.entries(CATEGORY).map(([name, bit]) => [name.toLowerCase(), bit]),
 );
 
-export function categoryWords(categories: number): string[] {
-  return wordsOf(CATEGORY, categories).map((word) => `@${word.toLowerCase()}`);
+export function categoryNames(categories: number): string[] {
+  return namesOf(CATEGORY, categories).map((word) => `@${word.toLowerCase()}`);
 }
 
 /** Redis prints RO, RW, OW and RM in upper case and the other key flags in lower case. */
-export function keyFlagWords(flags: number): string[] {
-  return wordsOf(KEY_FLAG, flags).map((word) => (word.length === 2 ? word : word.toLowerCase()));
+export function keyFlagNames(flags: number): string[] {
+  return namesOf(KEY_FLAG, flags).map((word) => (word.length === 2 ? word : word.toLowerCase()));
 }
 
-function wordsOf(bits: Readonly<Record<string, number>>, value: number): string[] {
+function namesOf(bits: Readonly<Record<string, number>>, value: number): string[] {
   return Object.keys(bits).filter((word) => (value & bits[word]) !== 0);
 }

@@ -22,12 +22,12 @@ export const UNKNOWN_COMMAND = -1;
 export const UNKNOWN_SUBCOMMAND = -2;
 
 /** A power of two and at least three times the number of commands, to keep probe sequences short. */
-const PLACES = 2048;
+const BUCKETS = 2048;
 /** The longest name, `count-failure-reports`, has 21 characters. */
 const NAME_MAX = 24;
 const NO_CONTAINER = -1;
 /** The container ID of a renamed command. No lookup uses it, so the old name no longer matches. */
-const NOWHERE = -2;
+const RENAMED = -2;
 
 export interface CommandGroup {
   /** The name of the group in COMMAND DOCS. */
@@ -80,7 +80,7 @@ export class CommandTable {
   /** A KEYED value that tells the prefetcher which key to load. */
   readonly keyed: Uint8Array;
 
-  private readonly places = new Int16Array(PLACES).fill(UNKNOWN_COMMAND);
+  private readonly buckets = new Int16Array(BUCKETS).fill(UNKNOWN_COMMAND);
   private readonly names: Uint8Array;
   private readonly nameLengths: Uint8Array;
   private readonly containers: Int16Array;
@@ -93,7 +93,7 @@ export class CommandTable {
   constructor(private readonly groups: readonly CommandGroup[]) {
     const commands = commandsOf(groups);
     const count = commands.length;
-    if (count * 3 > PLACES) throw new Error('too many commands for the command table');
+    if (count * 3 > BUCKETS) throw new Error('too many commands for the command table');
     this.commands = commands;
     this.handlers = commands.map(({ run }) => run);
     this.topLevel = commands.filter((command) => command.container === null);
@@ -108,10 +108,10 @@ export class CommandTable {
     this.nameLengths = new Uint8Array(count);
     this.containers = new Int16Array(count);
     this.isContainer = new Uint8Array(count);
-    for (const command of commands) this.enter(command);
+    for (const command of commands) this.register(command);
   }
 
-  private enter(command: Command): void {
+  private register(command: Command): void {
     const { id, range } = command;
     this.arity[id] = command.arity;
     this.flags[id] = command.flags;
@@ -122,10 +122,10 @@ export class CommandTable {
     this.keyed[id] = keyedOf(command);
     this.containers[id] = command.container === null ? NO_CONTAINER : command.container.id;
     this.isContainer[id] = command.subcommands.length > 0 ? 1 : 0;
-    this.enterName(command);
+    this.registerName(command);
   }
 
-  private enterName({ id, name }: Command): void {
+  private registerName({ id, name }: Command): void {
     const container = this.containers[id];
     const start = name.indexOf('|') + 1;
     const length = name.length - start;
@@ -134,13 +134,13 @@ export class CommandTable {
     for (let i = 0; i < length; i++) this.names[at + i] = name.charCodeAt(start + i);
     if (this.lookUp(container, this.names, at, length) >= 0) throw new Error(`two rows for '${name}'`);
     this.nameLengths[id] = length;
-    let place = hashName(container, this.names, at, length);
-    while (this.places[place] >= 0) place = (place + 1) & (PLACES - 1);
-    this.places[place] = id;
+    let bucket = hashName(container, this.names, at, length);
+    while (this.buckets[bucket] >= 0) bucket = (bucket + 1) & (BUCKETS - 1);
+    this.buckets[bucket] = id;
   }
 
   /** Returns an array indexed by command ID, with 1 for each command that matches the predicate. */
-  marking(isTrue: (command: Command) => boolean): Uint8Array {
+  maskOf(isTrue: (command: Command) => boolean): Uint8Array {
     const marks = new Uint8Array(this.commands.length);
     for (let id = 0; id < marks.length; id++) if (isTrue(this.commands[id])) marks[id] = 1;
     return marks;
@@ -186,7 +186,7 @@ export class CommandTable {
   rename(from: Uint8Array, to: Uint8Array): void {
     const command = this.byName(from);
     if (command === null) return; // sextet does not have this command
-    this.containers[command.id] = NOWHERE;
+    this.containers[command.id] = RENAMED;
     this.newNames ??= new Map();
     for (const [name, id] of this.newNames) if (id === command.id) this.newNames.delete(name);
     if (to.length > 0) this.newNames.set(lowerCase(to, 0, to.length), command.id);
@@ -205,13 +205,13 @@ export class CommandTable {
   }
 
   private lookUp(container: number, buf: Uint8Array, at: number, length: number): number {
-    let place = hashName(container, buf, at, length);
+    let bucket = hashName(container, buf, at, length);
     for (;;) {
-      const id = this.places[place];
+      const id = this.buckets[bucket];
       if (id < 0) return UNKNOWN_COMMAND;
       if (this.nameLengths[id] === length && this.containers[id] === container && this.isNamed(id, buf, at, length))
         return id;
-      place = (place + 1) & (PLACES - 1);
+      bucket = (bucket + 1) & (BUCKETS - 1);
     }
   }
 
@@ -240,19 +240,19 @@ function hashName(container: number, buf: Uint8Array, at: number, length: number
   if (length > NAME_MAX) return 0;
   let hash = length + container * 7919; // any prime; separates equal names in different containers
   for (let i = 0; i < length; i++) hash = Math.imul(hash, 31) + (buf[at + i] | 0x20);
-  return (hash ^ (hash >>> 11)) & (PLACES - 1);
+  return (hash ^ (hash >>> 11)) & (BUCKETS - 1);
 }
 
 /** Caches the parsed rows. Commands are immutable, so all nodes in a process share them. */
-const READ = new WeakMap<readonly CommandGroup[], readonly Command[]>();
+const PARSED = new WeakMap<readonly CommandGroup[], readonly Command[]>();
 
 /** Parses all rows into commands, without building a lookup table. */
 export function commandsOf(groups: readonly CommandGroup[]): readonly Command[] {
-  const known = READ.get(groups);
+  const known = PARSED.get(groups);
   if (known !== undefined) return known;
   const reader = new RowReader();
   for (const group of groups) for (const row of group.rows) reader.read(row, group.name);
-  READ.set(groups, reader.commands);
+  PARSED.set(groups, reader.commands);
   return reader.commands;
 }
 
@@ -263,7 +263,7 @@ class RowReader {
   private made: Command | null = null;
   // Many rows have identical columns, so each distinct column is parsed once.
   private readonly flags = new Map<string, Flags>();
-  private readonly keys = new Map<string, KeyFacts>();
+  private readonly keys = new Map<string, KeyInfo>();
 
   read(row: Row, group: string): void {
     const name = row[0];
@@ -309,7 +309,7 @@ class RowReader {
     return read;
   }
 
-  private keysOf(column: string): KeyFacts {
+  private keysOf(column: string): KeyInfo {
     let read = this.keys.get(column);
     if (read === undefined) this.keys.set(column, (read = readKeys(column)));
     return read;
@@ -321,16 +321,16 @@ const noHandler: Handler = () => {
   throw new Error('a container command was executed');
 };
 
-interface KeyFacts {
+interface KeyInfo {
   readonly keySpecs: readonly KeySpec[];
   readonly range: KeyRange;
   readonly movable: boolean;
   readonly memberArg: number;
 }
 
-function readKeys(column: string): KeyFacts {
+function readKeys(column: string): KeyInfo {
   const { specs, memberArg } = parseKeys(column);
-  const { range, movable } = plainRange(specs);
+  const { range, movable } = legacyRange(specs);
   return { keySpecs: specs, range, movable, memberArg };
 }
 
@@ -338,7 +338,7 @@ function readKeys(column: string): KeyFacts {
  * Computes the legacy (first, last, step) key range, and whether any keys fall outside it. Several specs merge into one
  * range only if they are adjacent.
  */
-function plainRange(specs: readonly KeySpec[]): { range: KeyRange; movable: boolean } {
+function legacyRange(specs: readonly KeySpec[]): { range: KeyRange; movable: boolean } {
   let first = 0;
   let last = 0;
   let step = 0;

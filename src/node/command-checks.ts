@@ -44,11 +44,11 @@ export class NodeCommandChecks implements CommandChecks<Client> {
     return this.node.host.monotonicMs();
   }
 
-  timePassed(nowMs: number, inExec: boolean): void {
+  updateTime(nowMs: number, inExec: boolean): void {
     this.node.noteTime(nowMs, inExec);
   }
 
-  userRefusal(request: Request, client: Client): string | null {
+  checkAcl(request: Request, client: Client): string | null {
     const flags = this.node.table.flags[request.command] ?? 0;
     if (!client.authenticated && (flags & FLAG.NO_AUTH) === 0) return 'NOAUTH Authentication required.';
     if (client.transaction !== null && (flags & FLAG.NO_MULTI) !== 0) return null; // which is refused to everybody
@@ -60,7 +60,7 @@ export class NodeCommandChecks implements CommandChecks<Client> {
   }
 
   /** Makes room for a command. Clients are evicted before keys, and nothing is evicted in a pause. */
-  haveMemory(bytes: number, client: Client): boolean {
+  ensureMemory(bytes: number, client: Client): boolean {
     const { clientEviction, requestHandler, memory } = this.node;
     clientEviction.relieve(requestHandler.served);
     if (this.pause === null) {
@@ -71,17 +71,17 @@ export class NodeCommandChecks implements CommandChecks<Client> {
     return memory.hasRoomFor(bytes) || client.fromPrimary;
   }
 
-  haveHeap(bytes: number): boolean {
+  hasHeap(bytes: number): boolean {
     const hasRoom = this.node.host.process.heap?.hasRoomFor(bytes) ?? true;
     if (hasRoom) this.set('heap', false);
     return hasRoom;
   }
 
-  cannotObey(command: string, why: string): void {
+  failPrimaryCommand(command: string, why: string): void {
     this.node.fatal(`No memory for the command '${command}' of our primary: ${why}`);
   }
 
-  took(request: Request, id: number, client: Client, micros: number): void {
+  reportDuration(request: Request, id: number, client: Client, micros: number): void {
     this.node.diagnosis.took(request, id, client, micros);
   }
 
@@ -89,11 +89,11 @@ export class NodeCommandChecks implements CommandChecks<Client> {
     this.node.diagnosis.ran(request, client);
   }
 
-  hold(request: Request, client: Client, mark: number): void {
+  suspend(request: Request, client: Client, mark: number): void {
     this.node.migration.hold(request, client, mark);
   }
 
-  hasRun(request: Request, client: Client): void {
+  afterCommand(request: Request, client: Client): void {
     if ((this.alert & ALERT.monitored) !== 0) this.feedMonitors(request, client);
     if ((this.alert & ALERT.tracked) !== 0) this.node.tracking.hasRun(request, client);
   }
@@ -103,17 +103,17 @@ export class NodeCommandChecks implements CommandChecks<Client> {
     this.node.tracking.tellNow(client);
   }
 
-  commandOver(id: number, client: Client): void {
+  afterRequest(id: number, client: Client): void {
     this.node.tracking.commandOver(id, client);
     if ((this.alert & ALERT.ready) !== 0) this.node.blocking.serveReady();
   }
 
-  httpSpoken(client: Client): void {
+  rejectHttp(client: Client): void {
     this.node.clientLimits.httpSpoken(client);
   }
 
   /** The refusal that follows from the node's role; EXEC is judged by all commands that it would run. */
-  roleRefusal(request: Request, id: number, client: Client): string | null {
+  checkRole(request: Request, id: number, client: Client): string | null {
     const queued = this.node.table.commands[id]?.name === 'exec' ? (client.transaction?.queued ?? []) : [];
     let all = this.flagsOf(request);
     let lacks = ~all;
@@ -142,7 +142,7 @@ export class NodeCommandChecks implements CommandChecks<Client> {
     return (flags & ~(FLAG.WRITE | FLAG.MAY_REPLICATE | FLAG.STALE)) | writes | takesMemory | isForStale;
   }
 
-  protectedRefusal(name: string, client: Client): string | null {
+  checkProtected(name: string, client: Client): string | null {
     const top = name.split('|', 1)[0] ?? name;
     const option = top === 'debug' ? 'enable-debug-command' : 'enable-module-command';
     const { enableDebugCommand, enableModuleCommand } = this.node.config;

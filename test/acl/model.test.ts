@@ -7,7 +7,7 @@ import { expect, test } from 'vitest';
 import { CommandCatalog } from '../../src/acl/command-book.js';
 import { caseOf } from '../../src/acl/selector.js';
 import { User } from '../../src/acl/user.js';
-import { KeyPlaces } from '../../src/commands/keys.js';
+import { KeyPositions } from '../../src/commands/keys.js';
 import { Request } from '../../src/resp/request.js';
 import { ALL, commandNamed } from '../commands/table-of-all.js';
 import { tries } from '../support/tries.js';
@@ -125,7 +125,7 @@ function userOf(rules: readonly string[]): User {
 
 function mayRun(user: User, command: string, args: readonly string[]): boolean {
   const request = Request.of(...command.split('|'), ...args);
-  return user.judge(caseOf(commandNamed(command), request, 0, new KeyPlaces())) === null;
+  return user.judge(caseOf(commandNamed(command), request, 0, new KeyPositions())) === null;
 }
 
 test('a user may do what the manual says, and its description makes it again', () => {

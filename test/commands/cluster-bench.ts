@@ -82,8 +82,8 @@ export class ClusterBench {
       links: () =>
         cluster.describeLinks(CLOCKS).map((link) => ({ ...link, queuedBytes: link.direction === 'to' ? 0 : 42 })),
       explain: (subject) => cluster.explainSubject(subject, CLOCKS),
-      give: (order) => this.give(order),
-      isConfirmedLater: () => false,
+      execute: (order) => this.give(order),
+      defersReply: () => false,
       dropPackets: () => {},
       killLinks: () => {},
     };

@@ -50,7 +50,7 @@ describe('what RESTORE announces, how many changes it counts, and what replicas 
     const { dirty } = server.engine;
     propagation.inCommand = true;
     server.run(...args);
-    propagation.ranAlone(Request.of(...args), 0, server.engine.dirty > dirty, false);
+    propagation.propagateCommand(Request.of(...args), 0, server.engine.dirty > dirty, false);
     expect([server.events, server.engine.dirty - dirty]).toEqual([events, changes]);
     const commands = commandsIn(Buffer.from(sent.join(''), 'latin1')).filter((words) => String(words[0]) !== 'SELECT');
     const lines = commands.map((words) => words.map((word) => (word.equals(payload) ? '…' : word)).join(' '));

@@ -70,7 +70,7 @@ describe('a write command that Redis does not have', () => {
   const runAsOurs = (name: string, ...args: string[]): string => {
     const { server, client, lines } = started();
     const { table } = server.node;
-    table.flags[table.byName(Buffer.from(name))!.id]! |= FLAG.OURS;
+    table.flags[table.byName(Buffer.from(name))!.id]! |= FLAG.EXTENSION;
     client.run(name, ...args);
     return lines().join(', ');
   };
@@ -121,7 +121,7 @@ describe('the form, by hand', () => {
     const { server, client, lines } = started();
     client.say('SET k v');
     lines();
-    server.node.dispatcher.propagation.forgetDatabase('stream');
+    server.node.dispatcher.propagation.forceSelect('stream');
     client.say('SET k v');
     expect(lines()).toEqual(['SELECT 0', 'SET k v']);
   });
@@ -165,7 +165,7 @@ describe('the log beside the stream', () => {
       ['SELECT 0', 'SET k v'],
       ['SELECT 0', 'SET k v'],
     ]);
-    propagation.forgetDatabase('log');
+    propagation.forceSelect('log');
     client.say('SET k w');
     expect([stream(), log()]).toEqual([['SET k w'], ['SELECT 0', 'SET k w']]);
     client.say('SET k x');

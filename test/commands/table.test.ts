@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { GROUPS } from '../../src/commands/groups.js';
 import type { Handler } from '../../src/commands/handler.js';
-import { categoryWords, flagWords, parseFlags, parseKeys, type Row } from '../../src/commands/row.js';
+import { categoryNames, flagNames, parseFlags, parseKeys, type Row } from '../../src/commands/row.js';
 import { CommandTable, UNKNOWN_COMMAND, UNKNOWN_SUBCOMMAND } from '../../src/commands/table.js';
 import { Request } from '../../src/resp/request.js';
 import { ALL, commandNamed } from './table-of-all.js';
@@ -178,8 +178,8 @@ test.each<[column: string, flags: string, categories: string]>([
   ['fast protected',        'fast',            '@fast'],
 ])('the flags column %j', (column, flags, categories) => {
   const read = parseFlags(column);
-  expect(flagWords(read.flags).join(' ')).toBe(flags);
-  expect(categoryWords(read.categories).join(' ')).toBe(categories);
+  expect(flagNames(read.flags).join(' ')).toBe(flags);
+  expect(categoryNames(read.categories).join(' ')).toBe(categories);
 });
 
 describe('the rows', () => {

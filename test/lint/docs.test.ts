@@ -75,8 +75,8 @@ describe('each difference', () => {
   test('there are some', () => expect(rows.length).toBeGreaterThan(30));
 
   test('what its row calls ours is named among what is only here', () => {
-    const commands = GROUPS.flatMap(({ rows }) => rows).filter(([, , flags]) => flags.split(' ').includes('ours'));
-    const directives = DIRECTIVES.filter(([, , , , change]) => change.split(' ').includes('ours'));
+    const commands = GROUPS.flatMap(({ rows }) => rows).filter(([, , flags]) => flags.split(' ').includes('extension'));
+    const directives = DIRECTIVES.filter(([, , , , change]) => change.split(' ').includes('extension'));
     const names = [
       ...commands.map(([name]) => name.replace('|', ' ').toUpperCase()),
       ...directives.map(([name]) => name),

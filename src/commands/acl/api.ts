@@ -7,30 +7,30 @@ import type { Request } from '../../resp/request.js';
 import type { Session } from '../handler.js';
 
 /** The permissions of one selector, formatted as ACL rules. */
-export interface SelectorFacts {
+export interface SelectorInfo {
   readonly commandRules: string;
   readonly keyRules: string;
   readonly channelRules: string;
 }
 
-export interface UserFacts {
+export interface UserInfo {
   readonly name: string;
   readonly flags: readonly string[];
   /** The SHA-256 hashes of the user's passwords. */
   readonly digests: ReadonlySet<string>;
-  readonly root: SelectorFacts;
-  readonly others: readonly SelectorFacts[];
+  readonly root: SelectorInfo;
+  readonly others: readonly SelectorInfo[];
   /** Formats the whole user as ACL rules. */
   describe(): string;
 }
 
 /** The kind of permission that a request is missing. */
-export type Lack = 'command' | 'key' | 'channel';
+export type DeniedResource = 'command' | 'key' | 'channel';
 
 /** An ACL LOG entry: one denied request, or several similar ones. */
 export interface Denial {
   readonly count: number;
-  readonly reason: Lack | 'auth';
+  readonly reason: DeniedResource | 'auth';
   readonly context: 'toplevel' | 'multi' | 'lua';
   /** The command, key or channel that was denied. */
   readonly object: string;
@@ -43,10 +43,10 @@ export interface Denial {
 
 export interface AclApi {
   /** Returns all users, sorted by name. */
-  all(): readonly UserFacts[];
-  find(name: string): UserFacts | null;
+  all(): readonly UserInfo[];
+  find(name: string): UserInfo | null;
   /** Returns the session's user, or null for an internal client that has none. */
-  userOf(session: Session): UserFacts | null;
+  userOf(session: Session): UserInfo | null;
   /** Creates or modifies a user. Applies all rules or none. */
   set(name: string, rules: readonly string[]): string | null;
   /** Deletes users and closes their connections. Returns the number of users deleted. */
@@ -55,9 +55,13 @@ export interface AclApi {
   load(session: Session): string | null;
   save(): string | null;
   /** Checks the command that starts at argument `from`. Returns null if it is allowed; `at` is the denied argument. */
-  lackOf(user: UserFacts, request: Request, from: number): { readonly lack: Lack; readonly at: number } | null;
+  checkPermissions(
+    user: UserInfo,
+    request: Request,
+    from: number,
+  ): { readonly lack: DeniedResource; readonly at: number } | null;
   /** Returns the ACL LOG entries, newest first. */
   denials(): readonly Denial[];
-  forgetDenials(): void;
+  resetLog(): void;
   wallMs(): number;
 }

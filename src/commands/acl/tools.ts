@@ -15,15 +15,15 @@ export const aclCat: Handler = (request, reply, _db, session) => {
     for (const name of CATEGORIES.keys()) reply.bulkText(name);
     return;
   }
-  const asked = [...CATEGORIES].find(([name]) => request.is(2, name));
-  if (asked === undefined) return reply.error(`ERR Unknown category '${quoted(request.text(2)).slice(0, 128)}'`);
-  const found = session.node.table.commands.filter(({ categories }) => (categories & asked[1]) !== 0);
+  const category = [...CATEGORIES].find(([name]) => request.is(2, name));
+  if (category === undefined) return reply.error(`ERR Unknown category '${quoted(request.text(2)).slice(0, 128)}'`);
+  const found = session.node.table.commands.filter(({ categories }) => (categories & category[1]) !== 0);
   reply.arrayHeader(found.length);
   for (const { name } of found) reply.bulkText(name);
 };
 
 const PASSWORD_BITS = 256;
-const MOST_BITS = 4096;
+const MAX_BITS = 4096;
 const HEX_BITS = 4;
 
 /** ACL GENPASS [bits]. */
@@ -31,10 +31,10 @@ export const aclGenPass: Handler = (request, reply, _db, session) => {
   if (request.argc > 3) return reply.error(wrongSubcommand('ACL', request.text(1)));
   const bits = request.argc === 3 ? readInteger(request, 2, reply) : PASSWORD_BITS;
   if (Number.isNaN(bits)) return;
-  if (bits <= 0 || bits > MOST_BITS)
+  if (bits <= 0 || bits > MAX_BITS)
     return reply.error(
       'ERR ACL GENPASS argument must be the number of bits for the output password, a positive number up to ' +
-        `${MOST_BITS}`,
+        `${MAX_BITS}`,
     );
   const { random } = session.node.engine;
   const digits = Array.from({ length: Math.ceil(bits / HEX_BITS) }, () => Math.floor(random() * 16).toString(16));
@@ -42,15 +42,15 @@ export const aclGenPass: Handler = (request, reply, _db, session) => {
 };
 
 export const aclLoad: Handler = (_request, reply, _db, session) => {
-  const wrong = session.node.acl.load(session);
-  if (wrong === null) reply.ok();
-  else reply.error(`ERR ${wrong}`);
+  const error = session.node.acl.load(session);
+  if (error === null) reply.ok();
+  else reply.error(`ERR ${error}`);
 };
 
 export const aclSave: Handler = (_request, reply, _db, session) => {
-  const wrong = session.node.acl.save();
-  if (wrong === null) reply.ok();
-  else reply.error(`ERR ${wrong}`);
+  const error = session.node.acl.save();
+  if (error === null) reply.ok();
+  else reply.error(`ERR ${error}`);
 };
 
 const DEFAULT_COUNT = 10;
@@ -60,7 +60,7 @@ export const aclLog: Handler = (request, reply, _db, session) => {
   const { acl } = session.node;
   if (request.argc > 3) return reply.error(wrongSubcommand('ACL', request.text(1)));
   if (request.argc === 3 && request.is(2, 'reset')) {
-    acl.forgetDenials();
+    acl.resetLog();
     return reply.ok();
   }
   const count = request.argc === 3 ? readInteger(request, 2, reply) : DEFAULT_COUNT;

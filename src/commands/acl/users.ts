@@ -4,12 +4,12 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { textsFrom } from '../arguments.js';
 import type { Handler } from '../handler.js';
-import type { Lack, SelectorFacts } from './api.js';
+import type { DeniedResource, SelectorInfo } from './api.js';
 
 export const aclSetUser: Handler = (request, reply, _db, session) => {
-  const wrong = session.node.acl.set(request.text(2), textsFrom(request, 3));
-  if (wrong === null) reply.ok();
-  else reply.error(`ERR ${wrong}`);
+  const error = session.node.acl.set(request.text(2), textsFrom(request, 3));
+  if (error === null) reply.ok();
+  else reply.error(`ERR ${error}`);
 };
 
 /** ACL DELUSER name …. Deletes nothing if `default` is one of the names. */
@@ -38,7 +38,7 @@ export const aclGetUser: Handler = (request, reply, _db, session) => {
 };
 
 /** Writes three map entries. */
-function writeSelector({ commandRules, keyRules, channelRules }: SelectorFacts, reply: ReplyWriter): void {
+function writeSelector({ commandRules, keyRules, channelRules }: SelectorInfo, reply: ReplyWriter): void {
   for (const text of ['commands', commandRules, 'keys', keyRules, 'channels', channelRules]) reply.bulkText(text);
 }
 
@@ -75,17 +75,18 @@ export const aclDryRun: Handler = (request, reply, _db, session) => {
   const command = table.commands[table.findAt(request, FIRST)];
   if (command === undefined) return reply.error(`ERR Command '${quoted(request.text(FIRST))}' not found`);
   const count = request.argc - FIRST;
-  const isRight = command.arity > 0 ? count === command.arity : count >= -command.arity;
-  if (!isRight) return reply.error(`ERR wrong number of arguments for '${command.name}' command`);
-  const denied = acl.lackOf(user, request, FIRST);
+  const arityMatches = command.arity > 0 ? count === command.arity : count >= -command.arity;
+  if (!arityMatches) return reply.error(`ERR wrong number of arguments for '${command.name}' command`);
+  const denied = acl.checkPermissions(user, request, FIRST);
   if (denied === null) reply.ok();
-  else reply.bulkText(`This user has no permissions to ${WANTED[denied.lack](command.name, request, denied.at)}`);
+  else
+    reply.bulkText(`This user has no permissions to ${DENIED_ACTION[denied.lack](command.name, request, denied.at)}`);
 };
 
 /** The index at which the tested command starts in ACL DRYRUN. */
 const FIRST = 3;
 
-const WANTED: Readonly<Record<Lack, (command: string, request: Request, at: number) => string>> = {
+const DENIED_ACTION: Readonly<Record<DeniedResource, (command: string, request: Request, at: number) => string>> = {
   command: (command) => `run the '${command}' command`,
   key: (_command, request, at) => `access the '${quoted(request.text(at))}' key`,
   channel: (_command, request, at) => `access the '${quoted(request.text(at))}' channel`,

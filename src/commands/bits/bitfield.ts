@@ -14,7 +14,7 @@ import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { int64At } from '../arguments.js';
-import { lengthen } from './places.js';
+import { growString } from './offsets.js';
 
 type Overflow = 'wrap' | 'sat' | 'fail';
 
@@ -26,7 +26,7 @@ interface Field {
 }
 
 interface Step extends Field {
-  readonly does: 'get' | 'set' | 'incrby';
+  readonly operation: 'get' | 'set' | 'incrby';
   readonly operand: bigint;
   readonly overflow: Overflow;
 }
@@ -40,18 +40,21 @@ export const bitfield = (request: Request, reply: ReplyWriter, db: Database): vo
 export const bitfieldReadOnly = (request: Request, reply: ReplyWriter, db: Database): void =>
   run(request, reply, db, true);
 
-function run(request: Request, reply: ReplyWriter, db: Database, readsOnly: boolean): void {
-  const steps = readSteps(request, reply, db, readsOnly);
+function run(request: Request, reply: ReplyWriter, db: Database, isReadOnly: boolean): void {
+  const steps = readSteps(request, reply, db, isReadOnly);
   if (steps === null) return;
-  const writes = steps.some(({ does }) => does !== 'get');
+  const writes = steps.some(({ operation }) => operation !== 'get');
   let e = writes ? db.findOf(request, 1, TYPE_STRING, reply) : db.lookupOf(request, 1, TYPE_STRING, reply);
   if (e === WRONG) return;
   let grows = false;
   if (writes) {
-    const end = steps.reduce((last, { does, at, width }) => (does === 'get' ? last : Math.max(last, at + width)), 0);
+    const end = steps.reduce(
+      (last, { operation, at, width }) => (operation === 'get' ? last : Math.max(last, at + width)),
+      0,
+    );
     const length = Math.ceil(end / 8);
     grows = e === NONE || db.valueLength(e) < length;
-    e = lengthen(e, request, db, length);
+    e = growString(e, request, db, length);
     db.setKind(e, STRING_RAW);
   }
   reply.arrayHeader(steps.length);
@@ -63,7 +66,7 @@ function run(request: Request, reply: ReplyWriter, db: Database, readsOnly: bool
 
 // ── parsing ─────────────────────────────────────────────────────────────────
 
-function readSteps(request: Request, reply: ReplyWriter, db: Database, readsOnly: boolean): Step[] | null {
+function readSteps(request: Request, reply: ReplyWriter, db: Database, isReadOnly: boolean): Step[] | null {
   const steps: Step[] = [];
   let overflow: Overflow = 'wrap';
   const fail = (text: string): null => {
@@ -79,18 +82,18 @@ function readSteps(request: Request, reply: ReplyWriter, db: Database, readsOnly
       i += 2;
       continue;
     }
-    const does = OPERATIONS.find((name) => request.is(i, name));
-    if (does === undefined || left < (does === 'get' ? 2 : 3)) return fail(ERRORS.SYNTAX);
+    const operation = OPERATIONS.find((name) => request.is(i, name));
+    if (operation === undefined || left < (operation === 'get' ? 2 : 3)) return fail(ERRORS.SYNTAX);
     const type = readType(request, i + 1);
     if (type === null) return fail(ERRORS.BITFIELD_TYPE);
-    const at = readPlace(request, i + 2, type.width, db);
+    const at = readFieldOffset(request, i + 2, type.width, db);
     if (at === null) return fail(ERRORS.BIT_OFFSET);
-    const operand = does === 'get' ? 0n : int64At(request, i + 3);
+    const operand = operation === 'get' ? 0n : int64At(request, i + 3);
     if (operand === null) return fail(ERRORS.NOT_INTEGER);
-    steps.push({ isSigned: type.isSigned, width: type.width, at, does, operand, overflow });
-    i += does === 'get' ? 3 : 4;
+    steps.push({ isSigned: type.isSigned, width: type.width, at, operation, operand, overflow });
+    i += operation === 'get' ? 3 : 4;
   }
-  if (readsOnly && steps.some(({ does }) => does !== 'get')) return fail(ERRORS.BITFIELD_READS);
+  if (isReadOnly && steps.some(({ operation }) => operation !== 'get')) return fail(ERRORS.BITFIELD_READS);
   return steps;
 }
 
@@ -104,7 +107,7 @@ function readType(request: Request, i: number): { isSigned: boolean; width: numb
 }
 
 /** Parses a bit offset. A `#` prefix multiplies it by the field width. */
-function readPlace(request: Request, i: number, width: number, db: Database): number | null {
+function readFieldOffset(request: Request, i: number, width: number, db: Database): number | null {
   const isCounted = request.buf[request.off[i]] === 35;
   const skip = isCounted ? 1 : 0;
   const n = parseInteger(request.buf, request.off[i] + skip, request.len[i] - skip);
@@ -117,24 +120,24 @@ function readPlace(request: Request, i: number, width: number, db: Database): nu
 /** Runs one operation and writes its reply. Returns true if it changed the value or wrote to a string that grew. */
 function perform(step: Step, e: number, reply: ReplyWriter, db: Database, hasGrown: boolean): boolean {
   const before = read(step, e, db);
-  if (step.does === 'get') {
-    answer(before, reply);
+  if (step.operation === 'get') {
+    writeValue(before, reply);
     return false;
   }
   // For an unsigned field, Redis casts the SET operand to uint64, so -1 becomes a large number.
-  const operand = step.does === 'set' && !step.isSigned ? BigInt.asUintN(64, step.operand) : step.operand;
-  const wanted = step.does === 'set' ? operand : before + operand;
+  const operand = step.operation === 'set' && !step.isSigned ? BigInt.asUintN(64, step.operand) : step.operand;
+  const wanted = step.operation === 'set' ? operand : before + operand;
   const value = fitted(wanted, step);
   if (value === null) {
     reply.nil();
     return false;
   }
   write(step, e, value, db);
-  answer(step.does === 'set' ? before : value, reply);
+  writeValue(step.operation === 'set' ? before : value, reply);
   return hasGrown || value !== before;
 }
 
-function answer(n: bigint, reply: ReplyWriter): void {
+function writeValue(n: bigint, reply: ReplyWriter): void {
   const small = Number(n);
   if (Number.isSafeInteger(small)) reply.integer(small);
   else reply.bigInteger(n);
@@ -184,8 +187,8 @@ function writeBits(from: number, to: number, e: number, value: number, db: Datab
     const shift = -end & 7;
     const n = Math.min(8 - shift, end - from);
     const mask = ((1 << n) - 1) << shift;
-    const place = offset + Math.floor((end - 1) / 8);
-    bytes[place] = (bytes[place] & ~mask) | ((rest << shift) & mask);
+    const index = offset + Math.floor((end - 1) / 8);
+    bytes[index] = (bytes[index] & ~mask) | ((rest << shift) & mask);
     rest >>= n;
     end -= n;
   }

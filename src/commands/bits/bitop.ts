@@ -5,7 +5,7 @@ import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
-import { PIECE_BYTES, theWorkbench } from './workbench.js';
+import { CHUNK_BYTES, getKernel } from './kernel.js';
 
 type Operation = 'and' | 'or' | 'xor' | 'not';
 
@@ -38,27 +38,27 @@ export function bitop(request: Request, reply: ReplyWriter, db: Database): void 
 
 /** Computes the result one chunk at a time. */
 function combine(operation: Operation, db: Database, sources: readonly number[], to: number, length: number): void {
-  const bench = theWorkbench();
+  const bits = getKernel();
   const result = db.bytes(to);
   const first = db.valueOffset(to);
-  for (let at = 0; at < length; at += PIECE_BYTES) {
-    const size = Math.min(PIECE_BYTES, length - at);
-    readPiece(db, sources[0], at, size, bench.into);
+  for (let at = 0; at < length; at += CHUNK_BYTES) {
+    const size = Math.min(CHUNK_BYTES, length - at);
+    readChunk(db, sources[0], at, size, bits.into);
     if (operation === 'not') {
-      bench.from.fill(0xff, 0, size);
-      bench.xor(size);
+      bits.from.fill(0xff, 0, size);
+      bits.xor(size);
     } else
       for (let i = 1; i < sources.length; i++) {
-        readPiece(db, sources[i], at, size, bench.from);
-        bench[operation](size);
+        readChunk(db, sources[i], at, size, bits.from);
+        bits[operation](size);
       }
-    result.set(size < PIECE_BYTES ? bench.into.subarray(0, size) : bench.into, first + at);
+    result.set(size < CHUNK_BYTES ? bits.into.subarray(0, size) : bits.into, first + at);
   }
 }
 
 /** Copies `size` bytes of a string from offset `at`, padding with zeros past its end. */
-function readPiece(db: Database, e: number, at: number, size: number, piece: Uint8Array): void {
+function readChunk(db: Database, e: number, at: number, size: number, chunk: Uint8Array): void {
   const n = e === NONE ? 0 : Math.max(0, Math.min(size, db.valueLength(e) - at));
-  if (n > 0) piece.set(db.bytes(e).subarray(db.valueOffset(e) + at, db.valueOffset(e) + at + n));
-  if (n < size) piece.fill(0, n, size);
+  if (n > 0) chunk.set(db.bytes(e).subarray(db.valueOffset(e) + at, db.valueOffset(e) + at + n));
+  if (n < size) chunk.fill(0, n, size);
 }

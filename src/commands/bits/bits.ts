@@ -13,8 +13,8 @@ import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { integerAt, readInteger } from '../arguments.js';
-import { type BitRange, lengthen, rangeOf, readOffset, readUnit } from './places.js';
-import { onesIn, PIECE_BYTES, theWorkbench } from './workbench.js';
+import { type BitRange, growString, rangeOf, readOffset, readUnit } from './offsets.js';
+import { popcount, CHUNK_BYTES, getKernel } from './kernel.js';
 
 /** The minimum length at which the faster kernel outweighs the cost of copying the string into it. */
 const LONG_BYTES = 512;
@@ -29,7 +29,7 @@ export function setbit(request: Request, reply: ReplyWriter, db: Database): void
   const byte = Math.floor(offset / 8);
   const mask = 0x80 >> (offset % 8);
   const grows = e === NONE || db.valueLength(e) <= byte;
-  const to = lengthen(e, request, db, byte + 1);
+  const to = growString(e, request, db, byte + 1);
   db.setKind(to, STRING_RAW);
   const at = db.valueOffset(to) + byte;
   const bytes = db.bytes(to);
@@ -76,26 +76,26 @@ function countBits(db: Database, e: number, { from, to }: BitRange): number {
   const offset = db.valueOffset(e);
   const at = offset + Math.floor(from / 8);
   const last = offset + Math.floor(to / 8);
-  const behind = 7 - (to % 8);
+  const trailingBits = 7 - (to % 8);
   const first = bytes[at] & (0xff >> (from % 8));
-  if (at === last) return onesIn(first >> behind);
-  return onesIn(first) + onesInBytes(bytes, db.view(e), at + 1, last) + onesIn(bytes[last] >> behind);
+  if (at === last) return popcount(first >> trailingBits);
+  return popcount(first) + popcountBytes(bytes, db.view(e), at + 1, last) + popcount(bytes[last] >> trailingBits);
 }
 
-function onesInBytes(bytes: Uint8Array, view: DataView, at: number, end: number): number {
+function popcountBytes(bytes: Uint8Array, view: DataView, at: number, end: number): number {
   let count = 0;
   if (end - at >= LONG_BYTES) {
-    const bench = theWorkbench();
-    for (; at < end; at += PIECE_BYTES) {
-      const n = Math.min(PIECE_BYTES, end - at);
-      bench.into.set(bytes.subarray(at, at + n));
-      if (n < PIECE_BYTES) bench.into.fill(0, n);
-      count += bench.ones(n);
+    const bits = getKernel();
+    for (; at < end; at += CHUNK_BYTES) {
+      const n = Math.min(CHUNK_BYTES, end - at);
+      bits.into.set(bytes.subarray(at, at + n));
+      if (n < CHUNK_BYTES) bits.into.fill(0, n);
+      count += bits.ones(n);
     }
     return count;
   }
-  for (; at + 4 <= end; at += 4) count += onesIn(view.getInt32(at));
-  for (; at < end; at++) count += onesIn(bytes[at]);
+  for (; at + 4 <= end; at += 4) count += popcount(view.getInt32(at));
+  for (; at < end; at++) count += popcount(bytes[at]);
   return count;
 }
 

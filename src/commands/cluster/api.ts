@@ -32,9 +32,9 @@ export interface ClusterApi {
   links(): LinkReport[];
   /** Returns null for an unknown node. */
   explain(subject: ExplainSubject): Told;
-  give(order: Order): OrderAnswer;
+  execute(command: Order): OrderAnswer;
   /** Whether the reply to the last admin command must wait for nodes.conf. If so, the node unblocks the session. */
-  isConfirmedLater(session: Session): boolean;
+  defersReply(session: Session): boolean;
   /** For DEBUG: drops incoming packets of this type. -1 turns the filter off. */
   dropPackets(type: number): void;
   /** For DEBUG: closes the outbound link, the inbound link or both. They are reconnected. */

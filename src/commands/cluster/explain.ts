@@ -19,9 +19,9 @@ import { inCluster, wrongSubcommandForm } from './in-cluster.js';
 export const explain: Handler = inCluster((call) => {
   const { request, reply, cluster } = call;
   if (request.argc > 3) return wrongSubcommandForm(call);
-  const told = cluster.explain(subjectOf(request));
-  if (told === null) return reply.error(`ERR Unknown node ${quotedLast(request.text(2))}`);
-  write(told, reply);
+  const value = cluster.explain(subjectOf(request));
+  if (value === null) return reply.error(`ERR Unknown node ${quotedLast(request.text(2))}`);
+  write(value, reply);
 });
 
 /** A node ID has 40 characters, so it cannot be mistaken for a slot number. */
@@ -31,13 +31,13 @@ function subjectOf(request: Request): ExplainSubject {
   return slot >= 0 && slot < SLOT_COUNT ? { kind: 'slot', slot } : { kind: 'node', id: request.text(2) };
 }
 
-function write(told: Told, reply: ReplyWriter): void {
-  if (told === null) return reply.nil();
-  if (typeof told === 'number') return reply.integer(told);
-  if (typeof told === 'string') return reply.bulkText(told);
-  if (told instanceof Map) return writeMap(told, reply);
-  reply.arrayHeader(told.length);
-  for (const item of told) write(item, reply);
+function write(value: Told, reply: ReplyWriter): void {
+  if (value === null) return reply.nil();
+  if (typeof value === 'number') return reply.integer(value);
+  if (typeof value === 'string') return reply.bulkText(value);
+  if (value instanceof Map) return writeMap(value, reply);
+  reply.arrayHeader(value.length);
+  for (const item of value) write(item, reply);
 }
 
 function writeMap(map: ReadonlyMap<string, Told>, reply: ReplyWriter): void {

@@ -33,16 +33,16 @@ export function inCluster(run: (call: ClusterCall) => void): Handler {
 }
 
 /** Runs an admin command. Replies immediately, or after the result is persisted if the node requires that. */
-export function giveOrder({ request, reply, session, cluster }: ClusterCall, order: Order): void {
-  const answer = cluster.give(order);
-  if (!answer.ok || !cluster.isConfirmedLater(session)) return writeAnswer(reply, answer);
-  session.block(request, { timeoutMs: 0, keys: null, timedOut: (later) => writeAnswer(later, answer) });
+export function runAdminCommand({ request, reply, session, cluster }: ClusterCall, command: Order): void {
+  const result = cluster.execute(command);
+  if (!result.ok || !cluster.defersReply(session)) return writeResult(reply, result);
+  session.block(request, { timeoutMs: 0, keys: null, timedOut: (later) => writeResult(later, result) });
 }
 
-function writeAnswer(reply: ReplyWriter, answer: OrderAnswer): void {
-  if (!answer.ok) return reply.error(`ERR ${quotedLast(describeOrderRefusal(answer.refusal))}`);
-  if (answer.text === 'OK') reply.ok();
-  else reply.simple(answer.text);
+function writeResult(reply: ReplyWriter, result: OrderAnswer): void {
+  if (!result.ok) return reply.error(`ERR ${quotedLast(describeOrderRefusal(result.refusal))}`);
+  if (result.text === 'OK') reply.ok();
+  else reply.simple(result.text);
 }
 
 /** Parses argument i as a slot. Replies with an error and returns NaN if it is invalid. */

@@ -25,10 +25,10 @@ export const countKeysInSlot: Handler = inCluster(({ request, reply, db }) => {
 export const getKeysInSlot: Handler = inCluster(({ request, reply, db }) => {
   const slot = readInteger(request, 2, reply);
   if (Number.isNaN(slot)) return;
-  const most = readInteger(request, 3, reply);
-  if (Number.isNaN(most)) return;
-  if (slot < 0 || slot >= SLOT_COUNT || most < 0) return reply.error(ERRORS.INVALID_SLOT_OR_KEYS);
-  const found = keysOfSlot(db, slot, most);
+  const max = readInteger(request, 3, reply);
+  if (Number.isNaN(max)) return;
+  if (slot < 0 || slot >= SLOT_COUNT || max < 0) return reply.error(ERRORS.INVALID_SLOT_OR_KEYS);
+  const found = keysOfSlot(db, slot, max);
   reply.arrayHeader(found.length);
   for (const e of found) db.writeKey(e, reply);
 });

@@ -26,9 +26,9 @@ export const replicas: Handler = inCluster((call) => {
   const primary = known.find((node) => node.id === id);
   if (primary === undefined) return reply.error(`ERR Unknown node ${quotedLast(id)}`);
   if (primary.role === 'replica') return reply.error(ERRORS.NOT_A_PRIMARY);
-  const followers = known.filter((node) => node.primaryId === id);
-  reply.arrayHeader(followers.length);
-  for (const node of followers) reply.bulkText(formatNodeLine(lineOf(node, call), [], []));
+  const replicaNodes = known.filter((node) => node.primaryId === id);
+  reply.arrayHeader(replicaNodes.length);
+  for (const node of replicaNodes) reply.bulkText(formatNodeLine(lineOf(node, call), [], []));
 });
 
 function lineOf(node: NodeView, { cluster, session }: ClusterCall): NodeLine {

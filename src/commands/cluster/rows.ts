@@ -10,10 +10,10 @@ import { explain } from './explain.js';
 import { help } from './help.js';
 import { info } from './info.js';
 import { countKeysInSlot, getKeysInSlot, slotOfKey } from './keys-in-slot.js';
-import { bumpEpoch, failover, forget, meet, replicate, reset, saveConfig, setConfigEpoch } from './member-orders.js';
+import { bumpEpoch, failover, forget, meet, replicate, reset, saveConfig, setConfigEpoch } from './membership.js';
 import { countFailureReports, links, myId, nodes, replicas } from './nodes.js';
 import { shards, slots } from './shards.js';
-import { addSlots, addSlotsRange, deleteSlots, deleteSlotsRange, flushSlots, setSlot } from './slot-orders.js';
+import { addSlots, addSlotsRange, deleteSlots, deleteSlotsRange, flushSlots, setSlot } from './slot-assignment.js';
 
 // biome-ignore format: a table
 export const CLUSTER_ROWS: readonly Row[] = [
@@ -27,7 +27,7 @@ export const CLUSTER_ROWS: readonly Row[] = [
   ['cluster|countkeysinslot',       3,    'stale',                          '',  '3.0.0', countKeysInSlot,            'Counts the keys that this node stores in a slot.'],
   ['cluster|delslots',              -3,   'admin stale no_async_loading',   '',  '3.0.0', deleteSlots,                'Marks slots as unassigned, on this node only.'],
   ['cluster|delslotsrange',         -4,   'admin stale no_async_loading',   '',  '7.0.0', deleteSlotsRange,           'Marks slot ranges as unassigned, on this node only.'],
-  ['cluster|explain',               -2,   'stale ours',                     '',  '7.0.15', explain,                    'Reports why the cluster is down, a node is failing or a replica is not promoted.'],
+  ['cluster|explain',               -2,   'stale extension',                '',  '7.0.15', explain,                    'Reports why the cluster is down, a node is failing or a replica is not promoted.'],
   ['cluster|failover',              -2,   'admin stale no_async_loading',   '',  '3.0.0', failover,                   'Starts a manual failover that promotes this replica.'],
   ['cluster|flushslots',            2,    'admin stale no_async_loading',   '',  '3.0.0', flushSlots,                 'Unassigns all slots of this node, which must have no keys.'],
   ['cluster|forget',                3,    'admin stale no_async_loading',   '',  '3.0.0', forget,                     'Removes a node from the node table and bans it for 60 seconds.'],

@@ -16,11 +16,11 @@ export const slots: Handler = inCluster((call) => {
   runs.sort((a, b) => a.range.from - b.range.from);
   call.reply.arrayHeader(runs.length);
   for (const { range, owner } of runs) {
-    const followers = view.nodes.filter((node) => node.primaryId === owner.id && canServeReads(node));
-    call.reply.arrayHeader(3 + followers.length);
+    const replicaNodes = view.nodes.filter((node) => node.primaryId === owner.id && canServeReads(node));
+    call.reply.arrayHeader(3 + replicaNodes.length);
     call.reply.integer(range.from);
     call.reply.integer(range.to);
-    for (const node of [owner, ...followers]) writeEndpoint(node, call);
+    for (const node of [owner, ...replicaNodes]) writeEndpoint(node, call);
   }
 });
 

@@ -9,5 +9,5 @@ export interface AuthApi {
    * Authenticates the session as `user` if the password matches. Both are byte strings. The comparison takes the same
    * time for every wrong password.
    */
-  logIn(session: Session, request: Request, user: string, password: string): boolean;
+  authenticate(session: Session, request: Request, user: string, password: string): boolean;
 }

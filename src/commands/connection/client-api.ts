@@ -16,7 +16,7 @@ export interface ClientFilter {
   user: string | null;
 }
 
-export const ANYBODY: ClientFilter = { id: null, kind: null, address: null, localAddress: null, user: null };
+export const ANY_CLIENT: ClientFilter = { id: null, kind: null, address: null, localAddress: null, user: null };
 
 export interface ClientsApi {
   /** Returns the CLIENT LIST line of the calling client, including its current request. */
@@ -25,7 +25,7 @@ export interface ClientsApi {
   lines(filter: ClientFilter, session: Session, request: Request): Iterable<string>;
   /** Closes the matching clients except `session`, and returns how many it closed. */
   closeOthers(filter: ClientFilter, session: Session): number;
-  isMeant(filter: ClientFilter, session: Session): boolean;
+  matches(filter: ClientFilter, session: Session): boolean;
   hasUser(name: string): boolean;
   /** Postpones all commands, or only those that may write, for `ms` milliseconds. */
   pause(kind: 'all' | 'writes', ms: number): void;

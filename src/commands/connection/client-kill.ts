@@ -11,64 +11,64 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { integerAt } from '../arguments.js';
 import type { Handler, Session } from '../handler.js';
-import { ANYBODY, type ClientFilter } from './client-api.js';
+import { ANY_CLIENT, type ClientFilter } from './client-api.js';
 import { kindAt } from './client-list.js';
 
-interface Order extends ClientFilter {
-  sparesMe: boolean;
+interface KillOptions extends ClientFilter {
+  skipMe: boolean;
 }
 
 export const clientKill: Handler = (request, reply, _db, session) => {
   if (request.argc === 3) {
-    const killed = kill({ ...ANYBODY, address: request.text(2), sparesMe: false }, session);
+    const killed = kill({ ...ANY_CLIENT, address: request.text(2), skipMe: false }, session);
     return killed === 0 ? reply.error(ERRORS.NO_SUCH_CLIENT) : reply.ok();
   }
-  const order = readOrder(request, reply, session);
-  if (order !== null) reply.integer(kill(order, session));
+  const options = readOptions(request, reply, session);
+  if (options !== null) reply.integer(kill(options, session));
 };
 
 /** Closes the matching clients and returns their number. */
-function kill(order: Order, session: Session): number {
+function kill(options: KillOptions, session: Session): number {
   const { clientsApi: connections } = session.node;
-  const others = connections.closeOthers(order, session);
-  if (order.sparesMe || !connections.isMeant(order, session)) return others;
+  const others = connections.closeOthers(options, session);
+  if (options.skipMe || !connections.matches(options, session)) return others;
   session.closeAfterReply();
   return others + 1;
 }
 
 /** Replies with an error and returns null if an option is invalid. */
-function readOrder(request: Request, reply: ReplyWriter, session: Session): Order | null {
-  const order: Order = { ...ANYBODY, sparesMe: true };
+function readOptions(request: Request, reply: ReplyWriter, session: Session): KillOptions | null {
+  const options: KillOptions = { ...ANY_CLIENT, skipMe: true };
   for (let i = 2; i < request.argc; i += 2) {
-    const wrong = i + 1 < request.argc ? readOption(request, i, order, session) : ERRORS.SYNTAX;
-    if (wrong === null) continue;
-    reply.error(wrong);
+    const error = i + 1 < request.argc ? readOption(request, i, options, session) : ERRORS.SYNTAX;
+    if (error === null) continue;
+    reply.error(error);
     return null;
   }
-  return order;
+  return options;
 }
 
 /** Parses the option at index i and its value. Returns an error message or null. */
-function readOption(request: Request, i: number, order: Order, session: Session): string | null {
+function readOption(request: Request, i: number, options: KillOptions, session: Session): string | null {
   const value = request.text(i + 1);
   if (request.is(i, 'id')) {
     const id = integerAt(request, i + 1);
     if (!(id >= 1)) return ERRORS.CLIENT_ID_POSITIVE;
-    order.id = id;
+    options.id = id;
   } else if (request.is(i, 'type')) {
-    order.kind = kindAt(request, i + 1);
-    if (order.kind === null) return unknownClientType(value);
-  } else if (request.is(i, 'addr')) order.address = value;
-  else if (request.is(i, 'laddr')) order.localAddress = value;
+    options.kind = kindAt(request, i + 1);
+    if (options.kind === null) return unknownClientType(value);
+  } else if (request.is(i, 'addr')) options.address = value;
+  else if (request.is(i, 'laddr')) options.localAddress = value;
   else if (request.is(i, 'user')) {
     if (!session.node.clientsApi.hasUser(value)) return noSuchUser(value);
-    order.user = value;
-  } else if (request.is(i, 'skipme')) return readSkipMe(request, i + 1, order);
+    options.user = value;
+  } else if (request.is(i, 'skipme')) return readSkipMe(request, i + 1, options);
   else return ERRORS.SYNTAX;
   return null;
 }
 
-function readSkipMe(request: Request, i: number, order: Order): string | null {
-  order.sparesMe = request.is(i, 'yes');
-  return order.sparesMe || request.is(i, 'no') ? null : ERRORS.SYNTAX;
+function readSkipMe(request: Request, i: number, options: KillOptions): string | null {
+  options.skipMe = request.is(i, 'yes');
+  return options.skipMe || request.is(i, 'no') ? null : ERRORS.SYNTAX;
 }

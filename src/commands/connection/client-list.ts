@@ -3,8 +3,8 @@ import { brokenClientFact, ERRORS, unknownClientFact, unknownClientType } from '
 import type { Request } from '../../resp/request.js';
 import { integerAt } from '../arguments.js';
 import type { Handler } from '../handler.js';
-import { ANYBODY, type ClientFilter, type ClientKind } from './client-api.js';
-import { isPrintable, setName } from './login.js';
+import { ANY_CLIENT, type ClientFilter, type ClientKind } from './client-api.js';
+import { isPrintable, setName } from './handshake.js';
 
 export const clientId: Handler = (_request, reply, _db, session) => {
   reply.integer(session.id);
@@ -46,17 +46,17 @@ export const clientList: Handler = (request, reply, _db, session) => {
 
 /** Returns the filters of CLIENT LIST, or an error message. */
 function readListFilters(request: Request): ClientFilter[] | string {
-  if (request.argc === 2) return [ANYBODY];
+  if (request.argc === 2) return [ANY_CLIENT];
   if (request.argc === 4 && request.is(2, 'type')) {
     const kind = kindAt(request, 3);
-    return kind === null ? unknownClientType(request.text(3)) : [{ ...ANYBODY, kind }];
+    return kind === null ? unknownClientType(request.text(3)) : [{ ...ANY_CLIENT, kind }];
   }
   if (request.argc === 3 || !request.is(2, 'id')) return ERRORS.SYNTAX;
   const filters: ClientFilter[] = [];
   for (let i = 3; i < request.argc; i++) {
     const id = integerAt(request, i);
     if (Number.isNaN(id)) return ERRORS.CLIENT_ID;
-    filters.push({ ...ANYBODY, id });
+    filters.push({ ...ANY_CLIENT, id });
   }
   return filters;
 }

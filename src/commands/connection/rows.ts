@@ -16,7 +16,7 @@ import {
 } from './client-control.js';
 import { clientKill } from './client-kill.js';
 import { clientGetName, clientId, clientInfo, clientList, clientSetInfo, clientSetName } from './client-list.js';
-import { auth, hello, quit, reset, select } from './login.js';
+import { auth, hello, quit, reset, select } from './handshake.js';
 import { echo, ping } from './ping.js';
 import { clientCaching, clientGetRedirect, clientTracking, clientTrackingInfo } from './tracking.js';
 
@@ -34,10 +34,10 @@ export const CONNECTION_ROWS: readonly Row[] = [
   ['client|kill',     -3,   'admin noscript loading stale @connection',                   '',  '2.4.0',  clientKill,     'Closes a connection by address, or all connections that match filters.'],
   ['client|list',     -2,   'admin noscript loading stale @connection',                   '',  '2.4.0',  clientList,     'Returns one line of information per connection.'],
   ['client|no-evict', 3,    'admin noscript loading stale @connection',                   '',  '7.0.0',  clientNoEvict,  "Turns this connection's exemption from client eviction on or off."],
-  ['client|no-touch', 3,    'noscript loading stale ours @connection',                    '',  '7.2.0',  clientNoTouch,  'Stops or resumes LRU/LFU updates for keys that this connection reads.'],
+  ['client|no-touch', 3,    'noscript loading stale extension @connection',               '',  '7.2.0',  clientNoTouch,  'Stops or resumes LRU/LFU updates for keys that this connection reads.'],
   ['client|pause',    -3,   'admin noscript loading stale @connection',                   '',  '2.9.50', clientPause,    'Pauses all commands, or only writes, for a number of milliseconds.'],
   ['client|reply',    3,    'noscript loading stale @connection',                         '',  '3.2.0',  clientReply,    'Turns replies on or off, or skips the next reply.'],
-  ['client|setinfo',  4,    'noscript loading stale ours @connection',                    '',  '7.2.0',  clientSetInfo,  'Records the name or version of the client library.'],
+  ['client|setinfo',  4,    'noscript loading stale extension @connection',               '',  '7.2.0',  clientSetInfo,  'Records the name or version of the client library.'],
   ['client|setname',  3,    'noscript loading stale @connection',                         '',  '2.6.9',  clientSetName,  'Names this connection.'],
   ['client|tracking', -3,   'noscript loading stale @connection',                         '',  '6.0.0',  clientTracking, 'Turns invalidation messages for client-side caching on or off.'],
   ['client|trackinginfo', 2, 'noscript loading stale @connection',                        '',  '6.2.0',  clientTrackingInfo, "Returns this connection's tracking settings."],

@@ -4,12 +4,12 @@ import type { Session } from '../handler.js';
 /** The options of CLIENT TRACKING ON. */
 export interface TrackingOptions {
   /** BCAST: invalidations are sent for all matching keys, not only for keys that the client has read. */
-  readonly hearsAll: boolean;
+  readonly broadcast: boolean;
   /** OPTIN tracks reads only after CLIENT CACHING YES. OPTOUT tracks them except after CLIENT CACHING NO. */
-  readonly optsIn: boolean;
-  readonly optsOut: boolean;
+  readonly optIn: boolean;
+  readonly optOut: boolean;
   /** NOLOOP: the client gets no invalidations for its own writes. */
-  readonly skipsOwn: boolean;
+  readonly noLoop: boolean;
   /** The ID of the client that receives the invalidations, or 0 for the tracking client itself. */
   readonly redirect: number;
   /** The key prefixes for BCAST, as byte strings. */
@@ -19,14 +19,14 @@ export interface TrackingOptions {
 /** The state of a client that has tracking enabled. */
 export interface TrackingState extends TrackingOptions {
   /** True if CLIENT CACHING applies to the next command, or to the transaction that it starts. */
-  hasChosen: boolean;
+  cachingSet: boolean;
   /** True once an invalidation was lost because the redirect client had disconnected. */
-  readonly isBroken: boolean;
+  readonly isRedirectBroken: boolean;
 }
 
 export interface TrackingApi {
   /** Enables tracking or replaces the current options. Prefixes are added to the existing ones. */
-  begin(session: Session, order: TrackingOptions): void;
+  begin(session: Session, options: TrackingOptions): void;
   end(session: Session): void;
   isConnected(id: number): boolean;
 }

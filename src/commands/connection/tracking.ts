@@ -12,71 +12,79 @@ import { integerAt } from '../arguments.js';
 import type { Handler, Session } from '../handler.js';
 import type { TrackingOptions, TrackingState } from './tracking-api.js';
 
-interface Draft extends TrackingOptions {
-  hearsAll: boolean;
-  optsIn: boolean;
-  optsOut: boolean;
-  skipsOwn: boolean;
+interface MutableOptions extends TrackingOptions {
+  broadcast: boolean;
+  optIn: boolean;
+  optOut: boolean;
+  noLoop: boolean;
   redirect: number;
   readonly prefixes: string[];
 }
 
 /** CLIENT TRACKING ON | OFF [REDIRECT id] [PREFIX prefix …] [BCAST] [OPTIN] [OPTOUT] [NOLOOP]. */
 export const clientTracking: Handler = (request, reply, _db, session) => {
-  const order = readOrder(request, session);
-  if (typeof order === 'string') return reply.error(order);
+  const options = readOptions(request, session);
+  if (typeof options === 'string') return reply.error(options);
   if (request.is(2, 'off')) session.node.tracking.end(session);
   else if (request.is(2, 'on')) {
-    const refusal = judgeTracking(order, session.tracking);
-    if (refusal !== null) return reply.error(refusal);
-    session.node.tracking.begin(session, order);
+    const error = checkTracking(options, session.tracking);
+    if (error !== null) return reply.error(error);
+    session.node.tracking.begin(session, options);
   } else return reply.error(ERRORS.SYNTAX);
   reply.ok();
 };
 
 /** Returns the parsed options, or an error message. */
-function readOrder(request: Request, session: Session): TrackingOptions | string {
-  const order: Draft = { hearsAll: false, optsIn: false, optsOut: false, skipsOwn: false, redirect: 0, prefixes: [] };
+function readOptions(request: Request, session: Session): TrackingOptions | string {
+  const options: MutableOptions = {
+    broadcast: false,
+    optIn: false,
+    optOut: false,
+    noLoop: false,
+    redirect: 0,
+    prefixes: [],
+  };
   for (let i = 3; i < request.argc; i++) {
     const hasNext = i + 1 < request.argc;
     if (request.is(i, 'redirect') && hasNext) {
-      const wrong = readRedirect(request, ++i, order, session);
-      if (wrong !== null) return wrong;
-    } else if (request.is(i, 'prefix') && hasNext) order.prefixes.push(request.text(++i));
-    else if (request.is(i, 'bcast')) order.hearsAll = true;
-    else if (request.is(i, 'optin')) order.optsIn = true;
-    else if (request.is(i, 'optout')) order.optsOut = true;
-    else if (request.is(i, 'noloop')) order.skipsOwn = true;
+      const error = readRedirect(request, ++i, options, session);
+      if (error !== null) return error;
+    } else if (request.is(i, 'prefix') && hasNext) options.prefixes.push(request.text(++i));
+    else if (request.is(i, 'bcast')) options.broadcast = true;
+    else if (request.is(i, 'optin')) options.optIn = true;
+    else if (request.is(i, 'optout')) options.optOut = true;
+    else if (request.is(i, 'noloop')) options.noLoop = true;
     else return ERRORS.SYNTAX;
   }
-  return order;
+  return options;
 }
 
-function readRedirect(request: Request, i: number, order: Draft, session: Session): string | null {
-  if (order.redirect !== 0) return ERRORS.ONE_REDIRECT;
-  order.redirect = integerAt(request, i);
-  if (Number.isNaN(order.redirect)) return ERRORS.NOT_INTEGER;
-  return session.node.tracking.isConnected(order.redirect) ? null : ERRORS.NO_REDIRECT;
+function readRedirect(request: Request, i: number, options: MutableOptions, session: Session): string | null {
+  if (options.redirect !== 0) return ERRORS.ONE_REDIRECT;
+  options.redirect = integerAt(request, i);
+  if (Number.isNaN(options.redirect)) return ERRORS.NOT_INTEGER;
+  return session.node.tracking.isConnected(options.redirect) ? null : ERRORS.NO_REDIRECT;
 }
 
 /** Validates the options against the client's current tracking state. Returns an error message or null. */
-export function judgeTracking(order: TrackingOptions, now: TrackingState | null): string | null {
-  if (!order.hearsAll && order.prefixes.length > 0) return ERRORS.PREFIX_WITHOUT_BCAST;
-  if (now !== null && now.hearsAll !== order.hearsAll) return ERRORS.SWITCHED_BCAST;
-  if (order.hearsAll && (order.optsIn || order.optsOut)) return ERRORS.OPT_WITH_BCAST;
-  if (order.optsIn && order.optsOut) return ERRORS.OPTIN_WITH_OPTOUT;
-  if (now !== null && ((order.optsIn && now.optsOut) || (order.optsOut && now.optsIn))) return ERRORS.SWITCHED_OPT;
-  return overlapOf(order.prefixes, now?.prefixes ?? []);
+export function checkTracking(options: TrackingOptions, current: TrackingState | null): string | null {
+  if (!options.broadcast && options.prefixes.length > 0) return ERRORS.PREFIX_WITHOUT_BCAST;
+  if (current !== null && current.broadcast !== options.broadcast) return ERRORS.SWITCHED_BCAST;
+  if (options.broadcast && (options.optIn || options.optOut)) return ERRORS.OPT_WITH_BCAST;
+  if (options.optIn && options.optOut) return ERRORS.OPTIN_WITH_OPTOUT;
+  if (current !== null && ((options.optIn && current.optOut) || (options.optOut && current.optIn)))
+    return ERRORS.SWITCHED_OPT;
+  return overlapOf(options.prefixes, current?.prefixes ?? []);
 }
 
 /** Returns an error message if two prefixes can match the same key, otherwise null. */
-function overlapOf(asked: readonly string[], present: readonly string[]): string | null {
-  const suspects = overlapping([...asked, ...present]);
-  for (const [i, prefix] of asked.entries()) {
-    if (!suspects.has(prefix)) continue;
-    const before = present.find((each) => overlap(prefix, each));
+function overlapOf(requested: readonly string[], existing: readonly string[]): string | null {
+  const candidates = overlapping([...requested, ...existing]);
+  for (const [i, prefix] of requested.entries()) {
+    if (!candidates.has(prefix)) continue;
+    const before = existing.find((each) => overlap(prefix, each));
     if (before !== undefined) return prefixesOverlap(prefix, 'an existing', before);
-    const other = asked.slice(i + 1).find((each) => overlap(prefix, each));
+    const other = requested.slice(i + 1).find((each) => overlap(prefix, each));
     if (other !== undefined) return prefixesOverlap(prefix, 'another provided', other);
   }
   return null;
@@ -102,9 +110,9 @@ export const clientCaching: Handler = (request, reply, _db, { tracking }) => {
   if (tracking === null) return reply.error(ERRORS.CACHING_UNTRACKED);
   const isYes = request.is(2, 'yes');
   if (!isYes && !request.is(2, 'no')) return reply.error(ERRORS.SYNTAX);
-  if (isYes && !tracking.optsIn) return reply.error(ERRORS.CACHING_YES);
-  if (!isYes && !tracking.optsOut) return reply.error(ERRORS.CACHING_NO);
-  tracking.hasChosen = true;
+  if (isYes && !tracking.optIn) return reply.error(ERRORS.CACHING_YES);
+  if (!isYes && !tracking.optOut) return reply.error(ERRORS.CACHING_NO);
+  tracking.cachingSet = true;
   reply.ok();
 };
 
@@ -127,13 +135,13 @@ export const clientTrackingInfo: Handler = (_request, reply, _db, { tracking }) 
 function flagsOf(tracking: TrackingState): string[] {
   const flags: readonly (readonly [boolean, string])[] = [
     [true, 'on'],
-    [tracking.hearsAll, 'bcast'],
-    [tracking.optsIn, 'optin'],
-    [tracking.optsIn && tracking.hasChosen, 'caching-yes'],
-    [tracking.optsOut, 'optout'],
-    [tracking.optsOut && tracking.hasChosen, 'caching-no'],
-    [tracking.skipsOwn, 'noloop'],
-    [tracking.isBroken, 'broken_redirect'],
+    [tracking.broadcast, 'bcast'],
+    [tracking.optIn, 'optin'],
+    [tracking.optIn && tracking.cachingSet, 'caching-yes'],
+    [tracking.optOut, 'optout'],
+    [tracking.optOut && tracking.cachingSet, 'caching-no'],
+    [tracking.noLoop, 'noloop'],
+    [tracking.isRedirectBroken, 'broken_redirect'],
   ];
   return flags.filter(([holds]) => holds).map(([, word]) => word);
 }

@@ -11,7 +11,7 @@
  * therefore match Redis step by step, so that the same members are returned.
  */
 import { distance, EARTH_RADIUS, latitudeDistance, RADIANS } from './distance.js';
-import { type Cell, cellAt, edgeOf, FINEST, LATITUDE_MAX, LONGITUDE_MAX, numberOf, type Position } from './grid.js';
+import { type Cell, cellAt, edgeOf, MAX_STEP, LATITUDE_MAX, LONGITUDE_MAX, numberOf, type Position } from './grid.js';
 
 /** A circle or box around a centre. Lengths are multiples of `unit` metres. */
 export interface Area {
@@ -30,7 +30,7 @@ export interface Span {
 }
 
 /** Scratch point with the centre's longitude and the tested position's latitude. */
-const beside: Position = { longitude: 0, latitude: 0 };
+const onMeridian: Position = { longitude: 0, latitude: 0 };
 
 /** Returns a position's distance from the centre in metres, or -1 if it is outside the area. */
 export function distanceWithin(area: Area, position: Position): number {
@@ -40,9 +40,9 @@ export function distanceWithin(area: Area, position: Position): number {
     return away > area.radius * unit ? -1 : away;
   }
   if (latitudeDistance(position.latitude, centre.latitude) > (area.height * unit) / 2) return -1;
-  beside.longitude = centre.longitude;
-  beside.latitude = position.latitude;
-  return distance(position, beside) > (area.width * unit) / 2 ? -1 : distance(centre, position);
+  onMeridian.longitude = centre.longitude;
+  onMeridian.latitude = position.latitude;
+  return distance(position, onMeridian) > (area.width * unit) / 2 ? -1 : distance(centre, position);
 }
 
 interface Bounds {
@@ -66,12 +66,12 @@ const MERCATOR_MAX = 20037726.37;
 
 /** Estimates the geohash precision at which a cell is as wide as the area. Cells get narrower towards the poles. */
 function estimateStep(metres: number, latitude: number): number {
-  if (metres === 0) return FINEST;
+  if (metres === 0) return MAX_STEP;
   let step = -1;
   for (let length = metres; length < MERCATOR_MAX; length *= 2) step++;
   const away = Math.abs(latitude);
   step -= away > 80 ? 2 : away > 66 ? 1 : 0;
-  return Math.max(1, Math.min(FINEST, step));
+  return Math.max(1, Math.min(MAX_STEP, step));
 }
 
 /** Returns the cell at an offset, wrapping around at the edges of the grid. */
@@ -90,10 +90,10 @@ export function spansOf(area: Area): Span[] {
   const reach = isBox ? Math.sqrt((width / 2) * (width / 2) + (height / 2) * (height / 2)) : radius;
   const bounds = boundsOf(area);
   let step = estimateStep(reach * unit, centre.latitude);
-  if (step > 1 && fallShort(cellAt(centre, step), bounds, step)) step--;
+  if (step > 1 && exceedsNeighbours(cellAt(centre, step), bounds, step)) step--;
   const middle = cellAt(centre, step);
   const isNeeded = step >= 2 ? sidesOf(middle, bounds, step) : (): boolean => true;
-  const size = 4 ** (FINEST - step);
+  const size = 4 ** (MAX_STEP - step);
   const spans: Span[] = [];
   let last: Cell | null = null;
   for (const [east, north] of AROUND) {
@@ -108,7 +108,7 @@ export function spansOf(area: Area): Span[] {
 }
 
 /** Whether the area extends beyond the neighbouring cells. */
-function fallShort(middle: Cell, { west, east, south, north }: Bounds, step: number): boolean {
+function exceedsNeighbours(middle: Cell, { west, east, south, north }: Bounds, step: number): boolean {
   return (
     edgeOf(moved(middle, 0, 1, step).y + 1, LATITUDE_MAX, step) < north ||
     edgeOf(moved(middle, 0, -1, step).y, LATITUDE_MAX, step) > south ||

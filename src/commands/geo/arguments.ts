@@ -66,9 +66,9 @@ export function readBox(request: Request, i: number, reply: ReplyWriter, area: A
   return !Number.isNaN(area.unit);
 }
 
-function readLength(request: Request, i: number, reply: ReplyWriter, refusal: string): number {
+function readLength(request: Request, i: number, reply: ReplyWriter, error: string): number {
   const length = parseDouble(request.buf, request.off[i], request.len[i]);
-  if (Number.isNaN(length)) reply.error(refusal);
+  if (Number.isNaN(length)) reply.error(error);
   return length;
 }
 

@@ -40,8 +40,8 @@ function haversine(a: Position, b: Position, { sin, cos, asin }: Angles): number
   return 2 * EARTH_RADIUS * asin(Math.sqrt(u * u + cos(from) * cos(to) * v * v));
 }
 
-const PLACES = 4;
-const SCALE = 10 ** PLACES;
+const DECIMALS = 4;
+const SCALE = 10 ** DECIMALS;
 
 /** Writes a distance with four decimal places, rounding half to even. */
 export function writeDistance(reply: ReplyWriter, length: number): void {
@@ -49,6 +49,6 @@ export function writeDistance(reply: ReplyWriter, length: number): void {
   const floor = Math.floor(scaled);
   const rest = scaled - floor;
   const units = rest > 0.5 || (rest === 0.5 && floor % 2 === 1) ? floor + 1 : floor;
-  const places = String(units % SCALE).padStart(PLACES, '0');
+  const places = String(units % SCALE).padStart(DECIMALS, '0');
   reply.bulkText(`${Math.floor(units / SCALE)}.${places}`);
 }

@@ -47,7 +47,7 @@ function oneMinus(a: Pair): Pair {
 }
 
 /** Returns the sine and 1 − cosine. */
-function turn(angle: number): { sine: Pair; rest: Pair } {
+function sineAndVersine(angle: number): { sine: Pair; rest: Pair } {
   const small = angle / 2 ** HALVINGS;
   const square = product(small, small);
   let sineTail = 1;
@@ -75,21 +75,21 @@ const PI_REST = 1.2246467991473532e-16;
 
 /** Accepts angles up to ±π. Beyond π/2 it uses π − angle, which has the same sine and loses less precision. */
 function sin(angle: number): number {
-  if (Math.abs(angle) <= Math.PI / 2) return turn(angle).sine[0];
-  const { sine, rest } = turn(Math.PI - Math.abs(angle));
+  if (Math.abs(angle) <= Math.PI / 2) return sineAndVersine(angle).sine[0];
+  const { sine, rest } = sineAndVersine(Math.PI - Math.abs(angle));
   const size = sine[0] + (sine[1] + PI_REST * (1 - rest[0]));
   return angle < 0 ? -size : size;
 }
 
 function cos(angle: number): number {
-  return oneMinus(turn(angle).rest)[0];
+  return oneMinus(sineAndVersine(angle).rest)[0];
 }
 
 /** Refines Math.asin with one Newton step. */
 function asin(x: number): number {
   const near = Math.asin(x);
   if (Math.abs(x) === 1) return near;
-  const { sine, rest } = turn(near);
+  const { sine, rest } = sineAndVersine(near);
   return near + (x - sine[0] - sine[1]) / oneMinus(rest)[0];
 }
 

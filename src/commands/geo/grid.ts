@@ -11,7 +11,7 @@
 export const LONGITUDE_MAX = 180;
 export const LATITUDE_MAX = 85.05112878;
 /** The bits per coordinate in a score. */
-export const FINEST = 26;
+export const MAX_STEP = 26;
 
 const HALF_BITS = 13;
 const HALF_MASK = (1 << HALF_BITS) - 1;
@@ -50,28 +50,28 @@ export function cellAt({ longitude, latitude }: Position, step: number): Cell {
 }
 
 export function scoreOf(position: Position): number {
-  return numberOf(cellAt(position, FINEST), 0);
+  return numberOf(cellAt(position, MAX_STEP), 0);
 }
 
 /** Formats the exact score. It differs from the rounded double only at the eastern edge of the map. */
 export function scoreText(position: Position): string {
-  const { x, y } = cellAt(position, FINEST);
-  const last = 2 ** FINEST;
+  const { x, y } = cellAt(position, MAX_STEP);
+  const last = 2 ** MAX_STEP;
   return x < last ? String(numberOf({ x, y }, 0)) : String(BigInt(numberOf({ x: 0, y }, 0)) + 2n ** 53n);
 }
 
 /** Decodes a score to the centre of its cell. Accepts any double, because ZADD can store arbitrary scores. */
 export function locate(score: number, position: Position): void {
-  const whole = Math.trunc(score);
+  const truncated = Math.trunc(score);
   // Emulates C's cast to 64 bits: too low becomes the minimum integer and too high becomes 0.
-  const high = whole < -(2 ** 63) ? 0x80000000 : whole >= 2 ** 64 ? 0 : Math.floor(whole / TWO_32) >>> 0;
-  const low = whole < -(2 ** 63) || whole >= 2 ** 64 ? 0 : whole >>> 0;
-  position.longitude = middleOf(gathered(high >>> 1) * 65536 + gathered(low >>> 1), LONGITUDE_MAX);
-  position.latitude = middleOf(gathered(high) * 65536 + gathered(low), LATITUDE_MAX);
+  const high = truncated < -(2 ** 63) ? 0x80000000 : truncated >= 2 ** 64 ? 0 : Math.floor(truncated / TWO_32) >>> 0;
+  const low = truncated < -(2 ** 63) || truncated >= 2 ** 64 ? 0 : truncated >>> 0;
+  position.longitude = middleOf(squash(high >>> 1) * 65536 + squash(low >>> 1), LONGITUDE_MAX);
+  position.latitude = middleOf(squash(high) * 65536 + squash(low), LATITUDE_MAX);
 }
 
 function middleOf(cell: number, max: number): number {
-  const middle = (edgeOf(cell, max, FINEST) + edgeOf((cell + 1) >>> 0, max, FINEST)) / 2;
+  const middle = (edgeOf(cell, max, MAX_STEP) + edgeOf((cell + 1) >>> 0, max, MAX_STEP)) / 2;
   return Math.max(-max, Math.min(max, middle));
 }
 
@@ -85,7 +85,7 @@ function spread(bits: number): number {
 }
 
 /** The inverse of `spread`: collects the even bits of a 32-bit word. */
-function gathered(bits: number): number {
+function squash(bits: number): number {
   let n = bits & 0x55555555;
   n = (n | (n >>> 1)) & 0x33333333;
   n = (n | (n >>> 2)) & 0x0f0f0f0f;
@@ -101,13 +101,13 @@ const POLE = 90;
 
 /** Returns the standard geohash: ten base-32 characters plus a final 0, because a score has only 52 bits. */
 export function geohashOf({ longitude, latitude }: Position): string {
-  const x = cellOf(longitude, LONGITUDE_MAX, FINEST);
-  const y = cellOf(latitude, POLE, FINEST);
+  const x = cellOf(longitude, LONGITUDE_MAX, MAX_STEP);
+  const y = cellOf(latitude, POLE, MAX_STEP);
   let text = '';
-  for (let bit = 2 * FINEST - 1; text.length < 10; ) {
-    let letter = 0;
-    for (let k = 0; k < 5; k++, bit--) letter = letter * 2 + (((bit % 2 === 1 ? x : y) >>> (bit >> 1)) & 1);
-    text += ALPHABET[letter];
+  for (let bit = 2 * MAX_STEP - 1; text.length < 10; ) {
+    let digit = 0;
+    for (let k = 0; k < 5; k++, bit--) digit = digit * 2 + (((bit % 2 === 1 ? x : y) >>> (bit >> 1)) & 1);
+    text += ALPHABET[digit];
   }
   return `${text}0`;
 }

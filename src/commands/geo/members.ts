@@ -55,7 +55,7 @@ export function geoadd(request: Request, reply: ReplyWriter, db: Database): void
     else if (done !== SAME) updated++;
   }
   if (added + updated > 0) {
-    tellScores(request, first, db);
+    propagateAsZadd(request, first, db);
     db.wrote(request, 1, EVENT.zadd, added + updated);
   }
   reply.integer(countsChanges ? added + updated : added);
@@ -68,11 +68,11 @@ function positionAt({ buf, off, len }: Request, i: number): Position {
   return here;
 }
 
-function tellScores(request: Request, first: number, db: Database): void {
-  const words = db.engine.changes?.instead(db.index, first + ((request.argc - first) / 3) * 2).word('zadd');
-  if (words === undefined) return;
-  for (let i = 1; i < first; i++) words.argument(request, i);
-  for (let i = first; i < request.argc; i += 3) words.word(scoreText(positionAt(request, i))).argument(request, i + 2);
+function propagateAsZadd(request: Request, first: number, db: Database): void {
+  const args = db.engine.changes?.instead(db.index, first + ((request.argc - first) / 3) * 2).word('zadd');
+  if (args === undefined) return;
+  for (let i = 1; i < first; i++) args.argument(request, i);
+  for (let i = first; i < request.argc; i += 3) args.word(scoreText(positionAt(request, i))).argument(request, i + 2);
 }
 
 export function geopos(request: Request, reply: ReplyWriter, db: Database): void {

@@ -52,7 +52,7 @@ export class Query {
 }
 
 /** Returned by an option parser after it has replied with an error. */
-const REFUSED = -1;
+const REJECTED = -1;
 
 /** Parses a search. Replies with an error and returns null if the arguments are invalid. */
 export function readQuery(request: Request, reply: ReplyWriter, db: Database, e: number, form: Form): Query | null {
@@ -74,9 +74,9 @@ export function readQuery(request: Request, reply: ReplyWriter, db: Database, e:
     if (taken <= 0) return null;
     i += taken;
   }
-  const refusal = refusalOf(query, form, request);
-  if (refusal !== null) reply.error(refusal);
-  return refusal === null ? query : null;
+  const error = checkQuery(query, form, request);
+  if (error !== null) reply.error(error);
+  return error === null ? query : null;
 }
 
 function readCentre(
@@ -111,10 +111,10 @@ function readFlag(request: Request, i: number, query: Query): number {
 function readCount(request: Request, i: number, reply: ReplyWriter, query: Query): number {
   if (!request.is(i, 'count') || i + 1 >= request.argc) return 0;
   query.count = readInteger(request, i + 1, reply);
-  if (Number.isNaN(query.count)) return REFUSED;
+  if (Number.isNaN(query.count)) return REJECTED;
   if (query.count > 0) return 2;
   reply.error(ERRORS.GEO_COUNT);
-  return REFUSED;
+  return REJECTED;
 }
 
 /** Parses STORE and STOREDIST of the GEORADIUS commands. The last one wins. */
@@ -138,25 +138,25 @@ function readFrom(request: Request, i: number, reply: ReplyWriter, db: Database,
     query.from = 'member';
     if (e === NONE || findMember(request, i + 1, db, e, query.area.centre)) return 2;
     reply.error(ERRORS.GEO_MEMBER);
-    return REFUSED;
+    return REJECTED;
   }
   if (!request.is(i, 'fromlonlat') || left < 2 || query.from === 'member') return 0;
   query.from = 'position';
-  return readPosition(request, i + 1, reply, query.area.centre) ? 3 : REFUSED;
+  return readPosition(request, i + 1, reply, query.area.centre) ? 3 : REJECTED;
 }
 
 function readBy(request: Request, i: number, reply: ReplyWriter, query: Query): number {
   const left = request.argc - i - 1;
   if (request.is(i, 'byradius') && left >= 2 && query.by !== 'box') {
     query.by = 'radius';
-    return readCircle(request, i + 1, reply, query.area) ? 3 : REFUSED;
+    return readCircle(request, i + 1, reply, query.area) ? 3 : REJECTED;
   }
   if (!request.is(i, 'bybox') || left < 3 || query.by === 'radius') return 0;
   query.by = 'box';
-  return readBox(request, i + 1, reply, query.area) ? 4 : REFUSED;
+  return readBox(request, i + 1, reply, query.area) ? 4 : REJECTED;
 }
 
-function refusalOf(query: Query, form: Form, request: Request): string | null {
+function checkQuery(query: Query, form: Form, request: Request): string | null {
   if (query.store > 0 && (query.withDistance || query.withHash || query.withPosition))
     return form.stores === 'always' ? ERRORS.GEOSEARCHSTORE_WITH : ERRORS.GEORADIUS_STORE;
   if (form.centre === 'option') {

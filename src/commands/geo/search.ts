@@ -19,7 +19,7 @@ import { type Area, distanceWithin, type Span, spansOf } from './area.js';
 import { exactDistance, writeDistance } from './distance.js';
 import { locate, type Position } from './grid.js';
 import { writePosition } from './members.js';
-import { sortFirst } from './order.js';
+import { sortFirst } from './partial-sort.js';
 import { type Form, type Query, readQuery } from './query.js';
 
 // biome-ignore format: a table
@@ -57,52 +57,56 @@ export function geosearchstore(request: Request, reply: ReplyWriter, db: Databas
 }
 
 /** The matches, as parallel lists of members, scores and distances from the centre in metres. */
-interface Finds {
+interface Matches {
   readonly members: Copies;
   readonly scores: NumberList;
   readonly distances: NumberList;
 }
 
-const USUAL_COUNT = 128;
+const INITIAL_CAPACITY = 128;
 
 function search(request: Request, reply: ReplyWriter, db: Database, form: Form): void {
   const e = db.lookupOf(request, form.source, TYPE_ZSET, reply);
   if (e === WRONG) return;
   const query = readQuery(request, reply, db, e, form);
   if (query === null) return;
-  const finds: Finds = { members: new Copies(USUAL_COUNT), scores: new NumberList(), distances: new NumberList() };
-  if (e !== NONE) findAll(db, e, query, finds);
-  const found = choose(finds, query);
-  if (query.store > 0) store(finds, found, query, form, request, reply, db);
-  else answer(finds, found, query, reply);
+  const matches: Matches = {
+    members: new Copies(INITIAL_CAPACITY),
+    scores: new NumberList(),
+    distances: new NumberList(),
+  };
+  if (e !== NONE) findAll(db, e, query, matches);
+  const found = choose(matches, query);
+  if (query.store > 0) store(matches, found, query, form, request, reply, db);
+  else writeMatches(matches, found, query, reply);
 }
 
-function findAll(db: Database, e: number, { area, isAny, count }: Query, finds: Finds): void {
+function findAll(db: Database, e: number, { area, isAny, count }: Query, matches: Matches): void {
   const limit = isAny ? count : Number.POSITIVE_INFINITY;
   for (const span of spansOf(area)) {
-    findWithin(db, e, span, area, limit, finds);
-    if (finds.members.count >= limit) return;
+    findWithin(db, e, span, area, limit, matches);
+    if (matches.members.count >= limit) return;
   }
 }
 
 /** Scratch position, reused for each member. */
-const place: Position = { longitude: 0, latitude: 0 };
+const scratch: Position = { longitude: 0, latitude: 0 };
 
-function placeOf(score: number): Position {
-  locate(score, place);
-  return place;
+function positionOf(score: number): Position {
+  locate(score, scratch);
+  return scratch;
 }
 
 /** Adds the members in a score range that are inside the area, until there are `limit` matches. */
-function findWithin(db: Database, e: number, { min, end }: Span, area: Area, limit: number, finds: Finds): void {
-  const { members, scores, distances } = finds;
+function findWithin(db: Database, e: number, { min, end }: Span, area: Area, limit: number, matches: Matches): void {
+  const { members, scores, distances } = matches;
   const { sortedSets } = db.engine.values;
   const { cursor } = sortedSets;
   const first = sortedSets.countScores(e, min, FROM);
   for (let more = sortedSets.seek(e, first, cursor); more; more = sortedSets.step(cursor, RIGHT)) {
     const { score } = cursor;
     if (score >= end) return;
-    const distance = distanceWithin(area, placeOf(score));
+    const distance = distanceWithin(area, positionOf(score));
     if (distance < 0) continue;
     scores.push(score);
     distances.push(distance);
@@ -112,7 +116,7 @@ function findWithin(db: Database, e: number, { min, end }: Span, area: Area, lim
 }
 
 /** Returns the indexes of the members to keep, in order. COUNT without an order keeps the nearest. */
-function choose({ distances }: Finds, { order, count, isAny }: Query): Uint32Array {
+function choose({ distances }: Matches, { order, count, isAny }: Query): Uint32Array {
   const found = indexes(distances.length);
   const isCut = count > 0 && count < found.length;
   if (order !== 'none' || (count > 0 && !isAny)) {
@@ -124,7 +128,12 @@ function choose({ distances }: Finds, { order, count, isAny }: Query): Uint32Arr
   return isCut ? found.subarray(0, count) : found;
 }
 
-function answer({ members, scores, distances }: Finds, found: Uint32Array, query: Query, reply: ReplyWriter): void {
+function writeMatches(
+  { members, scores, distances }: Matches,
+  found: Uint32Array,
+  query: Query,
+  reply: ReplyWriter,
+): void {
   const { withDistance, withHash, withPosition, area } = query;
   const parts = 1 + Number(withDistance) + Number(withHash) + Number(withPosition);
   reply.arrayHeader(found.length);
@@ -133,18 +142,18 @@ function answer({ members, scores, distances }: Finds, found: Uint32Array, query
     members.write(i, reply);
     if (withDistance) writeDistance(reply, distances.at(i) / area.unit);
     if (withHash) writeHash(reply, scores.at(i));
-    if (withPosition) writePosition(reply, placeOf(scores.at(i)));
+    if (withPosition) writePosition(reply, positionOf(scores.at(i)));
   }
 }
 
 function writeHash(reply: ReplyWriter, score: number): void {
-  const whole = Math.trunc(score);
-  if (Number.isSafeInteger(whole)) reply.integer(whole);
-  else reply.bigInteger(BigInt(whole));
+  const truncated = Math.trunc(score);
+  if (Number.isSafeInteger(truncated)) reply.integer(truncated);
+  else reply.bigInteger(BigInt(truncated));
 }
 
 function store(
-  { members, scores }: Finds,
+  { members, scores }: Matches,
   found: Uint32Array,
   { store: key, storesDistance, area }: Query,
   form: Form,
@@ -154,13 +163,13 @@ function store(
 ): void {
   const { sortedSets, limits } = db.engine.values;
   const member = new Slice();
-  const draft = db.buildTemporary(found.length > limits.zsetMaxListpackEntries ? ZSET_TREE : ZSET_PACK, (to) => {
+  const result = db.buildTemporary(found.length > limits.zsetMaxListpackEntries ? ZSET_TREE : ZSET_PACK, (to) => {
     for (const i of found) {
       members.read(i, member);
-      const score = storesDistance ? exactDistance(area.centre, placeOf(scores.at(i))) / area.unit : scores.at(i);
+      const score = storesDistance ? exactDistance(area.centre, positionOf(scores.at(i))) / area.unit : scores.at(i);
       sortedSets.put(to, member, score);
     }
   });
   const event = form.stores === 'always' ? EVENT.geosearchstore : EVENT.georadiusstore;
-  reply.integer(db.store(draft, request, key, event, true));
+  reply.integer(db.store(result, request, key, event, true));
 }

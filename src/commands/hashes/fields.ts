@@ -101,8 +101,8 @@ export function hstrlen(request: Request, reply: ReplyWriter, db: Database): voi
   const e = db.lookupOf(request, 1, TYPE_HASH, reply);
   if (e === WRONG) return;
   const { values, slices } = db.engine;
-  const isThere = e !== NONE && values.hashes.get(e, slices[0].argument(request, 2), slices[1]);
-  reply.integer(isThere ? slices[1].len : 0);
+  const exists = e !== NONE && values.hashes.get(e, slices[0].argument(request, 2), slices[1]);
+  reply.integer(exists ? slices[1].len : 0);
 }
 
 export function hlen(request: Request, reply: ReplyWriter, db: Database): void {
@@ -119,11 +119,11 @@ export function hincrby(request: Request, reply: ReplyWriter, db: Database): voi
   if (e === WRONG) return;
   const { values, slices } = db.engine;
   const old = slices[1];
-  const isThere = e !== NONE && values.hashes.get(e, slices[0].argument(request, 2), old);
-  const n = isThere ? parseInteger(old.u8, old.off, old.len) : 0;
+  const exists = e !== NONE && values.hashes.get(e, slices[0].argument(request, 2), old);
+  const n = exists ? parseInteger(old.u8, old.off, old.len) : 0;
   if (Number.isNaN(n)) return reply.error(ERRORS.HASH_NOT_INTEGER);
   const sum = n + by;
-  if (!Number.isSafeInteger(sum)) return incrementExactly(request, reply, db, e, isThere ? old : null);
+  if (!Number.isSafeInteger(sum)) return incrementExactly(request, reply, db, e, exists ? old : null);
   put(request, db, e, slices[2].integer(sum));
   db.wrote(request, 1, EVENT.hincrby, 1);
   reply.integer(sum);
@@ -148,8 +148,8 @@ export function hincrbyfloat(request: Request, reply: ReplyWriter, db: Database)
   if (e === WRONG) return;
   const { values, slices } = db.engine;
   const old = slices[1];
-  const isThere = e !== NONE && values.hashes.get(e, slices[0].argument(request, 2), old);
-  const x = isThere ? parseLongDouble(old.u8, old.off, old.len) : { m: 0n, e: 0, infinite: 0 as const };
+  const exists = e !== NONE && values.hashes.get(e, slices[0].argument(request, 2), old);
+  const x = exists ? parseLongDouble(old.u8, old.off, old.len) : { m: 0n, e: 0, infinite: 0 as const };
   if (x === null) return reply.error(ERRORS.HASH_NOT_FLOAT);
   const sum = addLongDouble(x, by);
   if (sum === null) return reply.error(ERRORS.INCR_NOT_FINITE);

@@ -2,7 +2,7 @@
 /* literal table */
 import type { Row } from '../row.js';
 import { hdel, hexists, hget, hincrby, hincrbyfloat, hlen, hmget, hmset, hset, hsetnx, hstrlen } from './fields.js';
-import { hgetall, hkeys, hrandfield, hscan, hvals } from './walks.js';
+import { hgetall, hkeys, hrandfield, hscan, hvals } from './iterate.js';
 
 // biome-ignore format: a table
 export const HASH_ROWS: readonly Row[] = [

@@ -9,9 +9,9 @@ import { NONE, STRING_RAW, TYPE_STRING, WRONG } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
-import { DENSE, Draft, ENCODING_AT, HEADER_BYTES } from './draft.js';
+import { DENSE, HllBuffer, ENCODING_AT, HEADER_BYTES } from './buffer.js';
 import { estimate } from './estimate.js';
-import { placeOf } from './hash.js';
+import { hashElement } from './hash.js';
 import {
   countPacked,
   PACKED_BYTES,
@@ -21,7 +21,7 @@ import {
   REGISTER_COUNT,
   registerAt,
 } from './registers.js';
-import { draft, isDense, putDown, sketchAt, takeUp } from './sketch.js';
+import { scratch, isDense, storeScratch, sketchAt, loadScratch } from './sketch.js';
 import { countRuns, readRun, run } from './sparse.js';
 
 /** PFDEBUG GETREG|DECODE|ENCODING|TODENSE key */
@@ -43,12 +43,12 @@ export function pfdebug(request: Request, reply: ReplyWriter, db: Database): voi
 /** Converts to the dense encoding and returns the entry. Replies with an error and returns WRONG if corrupt. */
 function makeDense(e: number, request: Request, reply: ReplyWriter, db: Database): number {
   if (isDense(e, db)) return e;
-  if (!takeUp(e, db) || !draft.makeDense()) {
+  if (!loadScratch(e, db) || !scratch.makeDense()) {
     reply.error(ERRORS.DAMAGED_HYPERLOGLOG);
     return WRONG;
   }
   db.engine.dirty++; // propagated, but does not trigger WATCH
-  return putDown(e, request, 2, db);
+  return storeScratch(e, request, 2, db);
 }
 
 function writeRegisters(e: number, request: Request, reply: ReplyWriter, db: Database): void {
@@ -65,14 +65,14 @@ function decode(e: number, reply: ReplyWriter, db: Database): void {
   const bytes = db.bytes(e);
   const at = db.valueOffset(e);
   const end = at + db.valueLength(e);
-  const words: string[] = [];
+  const opcodes: string[] = [];
   for (let p = at + HEADER_BYTES; p < end; ) {
     const next = readRun(bytes, p, end);
-    if (run.rank > 0) words.push(`v:${run.rank},${run.length}`);
-    else words.push(`${next - p === 2 ? 'Z' : 'z'}:${run.length}`);
+    if (run.rank > 0) opcodes.push(`v:${run.rank},${run.length}`);
+    else opcodes.push(`${next - p === 2 ? 'Z' : 'z'}:${run.length}`);
     p = next;
   }
-  reply.bulkText(words.join(' '));
+  reply.bulkText(opcodes.join(' '));
 }
 
 // ── PFSELFTEST ──────────────────────────────────────────────────────────────
@@ -84,13 +84,13 @@ const TOLERANCE = (6 * 1.04) / Math.sqrt(REGISTER_COUNT);
 
 export function pfselftest(_request: Request, reply: ReplyWriter, db: Database): void {
   const { random, values } = db.engine;
-  const failure = tryRegisters(random) ?? tryEstimates(random, values.limits.hllSparseMaxBytes);
+  const failure = testRegisters(random) ?? testEstimates(random, values.limits.hllSparseMaxBytes);
   if (failure === null) reply.ok();
   else reply.error(`TESTFAILED ${failure}`);
 }
 
 /** Checks that writing a register does not affect its neighbours. */
-function tryRegisters(random: () => number): string | null {
+function testRegisters(random: () => number): string | null {
   const packed = new Uint8Array(PACKED_BYTES);
   const expected = new Uint8Array(REGISTER_COUNT);
   for (let round = 0; round < ROUNDS; round++) {
@@ -107,9 +107,9 @@ function tryRegisters(random: () => number): string | null {
 }
 
 /** Checks at 1, 10, 100, … elements that the sparse and dense encodings agree and the estimate is accurate. */
-function tryEstimates(random: () => number, most: number): string | null {
+function testEstimates(random: () => number, max: number): string | null {
   const packed = new Uint8Array(PACKED_BYTES);
-  const other = new Draft();
+  const other = new HllBuffer();
   other.clear();
   const element = new Uint8Array(8);
   const view = viewOf(element);
@@ -117,13 +117,13 @@ function tryEstimates(random: () => number, most: number): string | null {
   const seed = random() * 2 ** 32;
   for (let n = 1, checkpoint = 1; n <= ELEMENTS; n++) {
     view.setInt32(0, n ^ seed, true);
-    const place = placeOf(element, view, 0, element.length);
-    raise(packed, 0, place & (REGISTER_COUNT - 1), place >> REGISTER_BITS);
-    other.raise(place & (REGISTER_COUNT - 1), place >> REGISTER_BITS, most);
+    const hashed = hashElement(element, view, 0, element.length);
+    raise(packed, 0, hashed & (REGISTER_COUNT - 1), hashed >> REGISTER_BITS);
+    other.raise(hashed & (REGISTER_COUNT - 1), hashed >> REGISTER_BITS, max);
     if (n !== checkpoint) continue;
     checkpoint *= 10;
     const isPacked = other.bytes[ENCODING_AT] === DENSE;
-    if (isPacked && n < most / 2) return 'sparse encoding not used';
+    if (isPacked && n < max / 2) return 'sparse encoding not used';
     const count = estimateOf((to) => countPacked(to, packed, 0));
     const again = estimateOf((to) => {
       if (isPacked) countPacked(to, other.bytes, HEADER_BYTES);

@@ -20,7 +20,7 @@ const LOW_0 = 0xe995;
 const RANK_BITS = 64 - REGISTER_BITS;
 
 /** Hashes n bytes at `off` and returns `rank << REGISTER_BITS | register`. */
-export function placeOf(buf: Uint8Array, view: DataView, off: number, n: number): number {
+export function hashElement(buf: Uint8Array, view: DataView, off: number, n: number): number {
   let low = SEED ^ Math.imul(n, LOW);
   let high = upper(0, n);
   const end = off + n;

@@ -9,11 +9,11 @@ import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
-import { CARDINALITY_AT, DAMAGED, HEADER_BYTES, STALE, STALE_AT } from './draft.js';
+import { CARDINALITY_AT, CORRUPT, HEADER_BYTES, STALE, STALE_AT } from './buffer.js';
 import { estimate } from './estimate.js';
-import { placeOf } from './hash.js';
+import { hashElement } from './hash.js';
 import { countUnpacked, raise, REGISTER_BITS, REGISTER_COUNT } from './registers.js';
-import { countRegisters, draft, isDense, putDown, sketchAt, takeUp, unite } from './sketch.js';
+import { countRegisters, scratch, isDense, storeScratch, sketchAt, loadScratch, mergeInto } from './sketch.js';
 
 /** Scratch space for the merged registers of several keys and their histogram. Cleared before each use. */
 const union = new Uint8Array(REGISTER_COUNT);
@@ -28,10 +28,10 @@ export function pfadd(request: Request, reply: ReplyWriter, db: Database): void 
   let changes = 0;
   if (e !== NONE && isDense(e, db)) changes = addDense(e, request, db);
   else {
-    if (!takeUp(e, db)) return reply.error(ERRORS.DAMAGED_HYPERLOGLOG);
-    const raised = addToDraft(request, db.engine.values.limits.hllSparseMaxBytes);
-    if (e === NONE || raised !== 0) to = putDown(e, request, 1, db);
-    if (raised === DAMAGED) return reply.error(ERRORS.DAMAGED_HYPERLOGLOG);
+    if (!loadScratch(e, db)) return reply.error(ERRORS.DAMAGED_HYPERLOGLOG);
+    const raised = addToScratch(request, db.engine.values.limits.hllSparseMaxBytes);
+    if (e === NONE || raised !== 0) to = storeScratch(e, request, 1, db);
+    if (raised === CORRUPT) return reply.error(ERRORS.DAMAGED_HYPERLOGLOG);
     changes = e === NONE ? raised + 1 : raised;
   }
   db.setKind(to, STRING_RAW);
@@ -47,19 +47,19 @@ function addDense(e: number, request: Request, db: Database): number {
   const from = db.valueOffset(e) + HEADER_BYTES;
   let raised = 0;
   for (let i = 2; i < request.argc; i++) {
-    const place = placeOf(request.buf, request.view, request.off[i], request.len[i]);
-    raised += raise(bytes, from, place & (REGISTER_COUNT - 1), place >> REGISTER_BITS);
+    const hashed = hashElement(request.buf, request.view, request.off[i], request.len[i]);
+    raised += raise(bytes, from, hashed & (REGISTER_COUNT - 1), hashed >> REGISTER_BITS);
   }
   return raised;
 }
 
 /** Returns the number of elements that changed a register, or CORRUPT. */
-function addToDraft(request: Request, most: number): number {
+function addToScratch(request: Request, max: number): number {
   let raised = 0;
   for (let i = 2; i < request.argc; i++) {
-    const place = placeOf(request.buf, request.view, request.off[i], request.len[i]);
-    const one = draft.raise(place & (REGISTER_COUNT - 1), place >> REGISTER_BITS, most);
-    if (one === DAMAGED) return DAMAGED;
+    const hashed = hashElement(request.buf, request.view, request.off[i], request.len[i]);
+    const one = scratch.raise(hashed & (REGISTER_COUNT - 1), hashed >> REGISTER_BITS, max);
+    if (one === CORRUPT) return CORRUPT;
     raised += one;
   }
   return raised;
@@ -97,7 +97,7 @@ function countUnion(request: Request, reply: ReplyWriter, db: Database): void {
   for (let i = 1; i < request.argc; i++) {
     const e = sketchAt(db.lookupOf(request, i, TYPE_STRING, reply), db, reply);
     if (e === WRONG) return;
-    if (e !== NONE && !unite(union, e, db)) return reply.error(ERRORS.DAMAGED_HYPERLOGLOG);
+    if (e !== NONE && !mergeInto(union, e, db)) return reply.error(ERRORS.DAMAGED_HYPERLOGLOG);
   }
   histogram.fill(0);
   countUnpacked(histogram, unionByFours);
@@ -120,20 +120,20 @@ export function pfmerge(request: Request, reply: ReplyWriter, db: Database): voi
     if (e === WRONG) return;
     if (e === NONE) continue;
     if (isDense(e, db)) becomesDense = true;
-    if (!unite(union, e, db)) return reply.error(ERRORS.DAMAGED_HYPERLOGLOG);
+    if (!mergeInto(union, e, db)) return reply.error(ERRORS.DAMAGED_HYPERLOGLOG);
   }
   const e = db.find(request, 1);
-  if (!takeUp(e, db)) return reply.error(ERRORS.DAMAGED_HYPERLOGLOG);
-  if (becomesDense) draft.putAll(union);
+  if (!loadScratch(e, db)) return reply.error(ERRORS.DAMAGED_HYPERLOGLOG);
+  if (becomesDense) scratch.putAll(union);
   else {
-    const most = db.engine.values.limits.hllSparseMaxBytes;
+    const max = db.engine.values.limits.hllSparseMaxBytes;
     for (let four = 0; four < unionByFours.length; four++) {
       if (unionByFours[four] === 0) continue;
-      for (let i = four * 4; i < four * 4 + 4; i++) if (union[i] !== 0) draft.raise(i, union[i], most);
+      for (let i = four * 4; i < four * 4 + 4; i++) if (union[i] !== 0) scratch.raise(i, union[i], max);
     }
   }
-  draft.bytes[STALE_AT] |= STALE;
-  putDown(e, request, 1, db);
+  scratch.bytes[STALE_AT] |= STALE;
+  storeScratch(e, request, 1, db);
   db.wrote(request, 1, EVENT.pfadd, 1);
   reply.ok();
 }

@@ -10,7 +10,7 @@ import { NONE, STRING_RAW, WRONG } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
-import { DENSE, DENSE_BYTES, Draft, ENCODING_AT, HEADER_BYTES, SPARSE } from './draft.js';
+import { DENSE, DENSE_BYTES, HllBuffer, ENCODING_AT, HEADER_BYTES, SPARSE } from './buffer.js';
 import { countPacked, raiseToPacked } from './registers.js';
 import { countRuns, raiseToRuns } from './sparse.js';
 
@@ -18,7 +18,7 @@ import { countRuns, raiseToRuns } from './sparse.js';
 const MAGIC = 0x48594c4c;
 
 /** The scratch buffer of the running command. */
-export const draft = new Draft();
+export const scratch = new HllBuffer();
 
 /** Returns e if it is NONE or a valid HyperLogLog string. Otherwise returns WRONG after an error reply. */
 export function sketchAt(e: number, db: Database, reply: ReplyWriter): number {
@@ -47,7 +47,7 @@ export function countRegisters(histogram: Int32Array, e: number, db: Database): 
 }
 
 /** Merges this HyperLogLog into one-byte registers. Returns false if it is corrupt. */
-export function unite(registers: Uint8Array, e: number, db: Database): boolean {
+export function mergeInto(registers: Uint8Array, e: number, db: Database): boolean {
   const at = db.valueOffset(e);
   if (!isDense(e, db)) return raiseToRuns(registers, db.bytes(e), at + HEADER_BYTES, at + db.valueLength(e));
   raiseToPacked(registers, db.bytes(e), at + HEADER_BYTES);
@@ -55,22 +55,22 @@ export function unite(registers: Uint8Array, e: number, db: Database): boolean {
 }
 
 /** Loads the value into the scratch buffer, or an empty HyperLogLog for NONE. Returns false if it is too long. */
-export function takeUp(e: number, db: Database): boolean {
+export function loadScratch(e: number, db: Database): boolean {
   if (e === NONE) {
-    draft.clear();
+    scratch.clear();
     return true;
   }
   const n = db.valueLength(e);
-  if (!draft.takes(n)) return false;
-  copyBytes(draft.bytes, draft.view, 0, db.bytes(e), db.view(e), db.valueOffset(e), n);
-  draft.length = n;
+  if (!scratch.fits(n)) return false;
+  copyBytes(scratch.bytes, scratch.view, 0, db.bytes(e), db.view(e), db.valueOffset(e), n);
+  scratch.length = n;
   return true;
 }
 
 /** Stores the scratch buffer at the key in argument k, whose entry is e or NONE. Returns the new entry. */
-export function putDown(e: number, request: Request, k: number, db: Database): number {
-  const to = e === NONE ? db.create(request, k, STRING_RAW, draft.length) : db.resize(e, draft.length);
+export function storeScratch(e: number, request: Request, k: number, db: Database): number {
+  const to = e === NONE ? db.create(request, k, STRING_RAW, scratch.length) : db.resize(e, scratch.length);
   db.setKind(to, STRING_RAW);
-  db.putBytes(to, 0, draft.bytes, draft.view, 0, draft.length);
+  db.putBytes(to, 0, scratch.bytes, scratch.view, 0, scratch.length);
   return to;
 }

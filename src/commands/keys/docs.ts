@@ -20,7 +20,7 @@ const SORT_SYNTAX =
   'order(ASC | DESC)? ALPHA!sorting?';
 const UNKNOWN_KEYS =
   "For the optional BY/GET keyword. It is marked 'unknown' because the key names derive from the content of the key we sort";
-const UNKNOWN_PLACE =
+const UNKNOWN_STORE =
   "For the optional STORE keyword. It is marked 'unknown' because the keyword can appear anywhere in the argument array";
 
 export const keyDocs = (): readonly DocRow[] => [
@@ -98,7 +98,7 @@ export const keyDocs = (): readonly DocRow[] => [
     'cursor:integer MATCH=pattern:pattern? COUNT=count:integer? TYPE=type?@6.0.0',
     { history: [['6.0.0', 'Adds the TYPE option.']], tips: 'nondeterministic_output request_policy:special' },
   ],
-  ['sort', SORT_COST, `${SORT_SYNTAX} STORE=destination#2?`, { keyNote: `; ${UNKNOWN_KEYS}; ${UNKNOWN_PLACE}` }],
+  ['sort', SORT_COST, `${SORT_SYNTAX} STORE=destination#2?`, { keyNote: `; ${UNKNOWN_KEYS}; ${UNKNOWN_STORE}` }],
   ['sort_ro', SORT_COST, SORT_SYNTAX, { keyNote: `; ${UNKNOWN_KEYS}` }],
   [
     'touch',

@@ -15,13 +15,13 @@ import type { ReplyWriter } from '../../resp/writer.js';
 import { readInteger } from '../arguments.js';
 import type { Handler } from '../handler.js';
 
-const NOT_SAID = -1;
-const MOST_FREQUENT = 255;
+const UNSET = -1;
+const MAX_FREQUENCY = 255;
 
 interface RestoreOptions {
   replaces: boolean;
   /** ABSTTL: the ttl argument is a Unix timestamp. */
-  isMoment: boolean;
+  isAbsolute: boolean;
   idleSeconds: number;
   frequency: number;
 }
@@ -42,67 +42,67 @@ export const restore: Handler = (request, reply, db, session) => {
   const { dumps } = session.node;
   const payload = new Slice().argument(request, 3);
   if (!dumps.verify(payload)) return reply.error(ERRORS.DUMP_CHECKSUM);
-  const at = ttl === 0 ? NO_EXPIRY : ttl + (options.isMoment ? 0 : db.engine.now);
-  const fresh = dumps.build(payload, new Slice().argument(request, 1), at);
-  if (fresh === NONE) {
+  const at = ttl === 0 ? NO_EXPIRY : ttl + (options.isAbsolute ? 0 : db.engine.now);
+  const restored = dumps.build(payload, new Slice().argument(request, 1), at);
+  if (restored === NONE) {
     session.node.log('verbose', `RESTORE: ${dumps.reason}`);
     return reply.error(ERRORS.DUMP_FORMAT);
   }
-  put(request, db, options, fresh);
+  put(request, db, options, restored);
   reply.ok();
 };
 
 /** Replaces the old value with the restored one, or only deletes the old value if the new one has expired. */
-function put(request: Request, db: Database, options: RestoreOptions, fresh: number): void {
+function put(request: Request, db: Database, options: RestoreOptions, restored: number): void {
   const { engine } = db;
-  const at = db.expireAt(fresh);
+  const at = db.expireAt(restored);
   const old = options.replaces ? db.peekIncludingExpired(request, 1) : NONE;
   if (old !== NONE) db.remove(old);
   if (at <= engine.now && engine.mayExpire) {
-    db.release(fresh);
+    db.release(restored);
     if (old === NONE) return;
     db.wrote(request, 1, EVENT.del, 1);
     db.propagateAsDeletion(request, 1, false);
     return;
   }
-  stamp(db, options, fresh);
-  db.insert(fresh);
+  applyUsage(db, options, restored);
+  db.insert(restored);
   db.wrote(request, 1, EVENT.new, 0);
   db.wrote(request, 1, EVENT.restore, 1);
-  if (at !== NO_EXPIRY && !options.isMoment) tellMoment(request, db, at);
+  if (at !== NO_EXPIRY && !options.isAbsolute) propagateAbsolute(request, db, at);
 }
 
-function stamp(db: Database, options: RestoreOptions, e: number): void {
+function applyUsage(db: Database, options: RestoreOptions, e: number): void {
   const { usage, usageClock, now } = db.engine;
   if (usage === 'lfu') {
-    if (options.frequency !== NOT_SAID) db.setUsage(e, usageClock.lfuBits(now, options.frequency));
-  } else if (options.idleSeconds !== NOT_SAID) db.setUsage(e, usageClock.idleBits(now, options.idleSeconds));
+    if (options.frequency !== UNSET) db.setUsage(e, usageClock.lfuBits(now, options.frequency));
+  } else if (options.idleSeconds !== UNSET) db.setUsage(e, usageClock.idleBits(now, options.idleSeconds));
 }
 
 /** Propagates the command with its TTL rewritten as a timestamp and ABSTTL appended. */
-function tellMoment(request: Request, db: Database, at: number): void {
+function propagateAbsolute(request: Request, db: Database, at: number): void {
   const { changes } = db.engine;
   if (changes === null) return;
-  const words = changes.instead(db.index, request.argc + 1);
-  words.argument(request, 0).argument(request, 1).integer(at);
-  for (let i = 3; i < request.argc; i++) words.argument(request, i);
-  words.word('ABSTTL');
+  const args = changes.instead(db.index, request.argc + 1);
+  args.argument(request, 0).argument(request, 1).integer(at);
+  for (let i = 3; i < request.argc; i++) args.argument(request, i);
+  args.word('ABSTTL');
 }
 
 function readOptions(request: Request, reply: ReplyWriter): RestoreOptions | null {
-  const options: RestoreOptions = { replaces: false, isMoment: false, idleSeconds: NOT_SAID, frequency: NOT_SAID };
+  const options: RestoreOptions = { replaces: false, isAbsolute: false, idleSeconds: UNSET, frequency: UNSET };
   for (let i = 4; i < request.argc; i++) {
     const hasMore = i + 1 < request.argc;
     if (request.is(i, 'replace')) options.replaces = true;
-    else if (request.is(i, 'absttl')) options.isMoment = true;
-    else if (request.is(i, 'idletime') && hasMore && options.frequency === NOT_SAID) {
+    else if (request.is(i, 'absttl')) options.isAbsolute = true;
+    else if (request.is(i, 'idletime') && hasMore && options.frequency === UNSET) {
       options.idleSeconds = readInteger(request, ++i, reply);
       if (Number.isNaN(options.idleSeconds)) return null;
       if (options.idleSeconds < 0) return refuse(reply, ERRORS.INVALID_IDLETIME);
-    } else if (request.is(i, 'freq') && hasMore && options.idleSeconds === NOT_SAID) {
+    } else if (request.is(i, 'freq') && hasMore && options.idleSeconds === UNSET) {
       options.frequency = readInteger(request, ++i, reply);
       if (Number.isNaN(options.frequency)) return null;
-      if (options.frequency < 0 || options.frequency > MOST_FREQUENT) return refuse(reply, ERRORS.INVALID_FREQ);
+      if (options.frequency < 0 || options.frequency > MAX_FREQUENCY) return refuse(reply, ERRORS.INVALID_FREQ);
     } else return refuse(reply, ERRORS.SYNTAX);
   }
   return options;

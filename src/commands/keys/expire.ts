@@ -15,14 +15,14 @@ import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { readInteger } from '../arguments.js';
-import { dieAtOnce, hugeMoment, tellMoment } from '../moment.js';
+import { expireNow, hugeExpireTime, writeExpireTime } from '../expire-time.js';
 
 const NX = 1;
 const XX = 2;
 const GT = 4;
 const LT = 8;
 /** Returned for invalid options, after the error reply is written. */
-const REFUSED = -1;
+const REJECTED = -1;
 
 export function expire(request: Request, reply: ReplyWriter, db: Database): void {
   setExpiry(request, reply, db, 'expire', 1000, true);
@@ -51,28 +51,28 @@ function setExpiry(
   // Read here, because V8 boxes a timestamp that is passed to a function it did not inline.
   const baseMs = isRelative ? db.engine.now : 0;
   const options = request.argc === 3 ? 0 : readOptions(request, reply);
-  if (options === REFUSED) return;
+  if (options === REJECTED) return;
   const n = readInteger(request, 2, reply);
   if (Number.isNaN(n)) return;
-  const at = Number.isFinite(n) ? n * unitMs + baseMs : hugeMoment(request, 2, unitMs, baseMs);
+  const at = Number.isFinite(n) ? n * unitMs + baseMs : hugeExpireTime(request, 2, unitMs, baseMs);
   if (Number.isNaN(at)) return reply.error(invalidExpire(command));
   const e = db.find(request, 1);
   if (e === NONE || (options !== 0 && !allows(options, db.expireAt(e), at))) return reply.integer(0);
-  if (at <= db.engine.now && db.engine.mayExpire) dieAtOnce(request, db, e);
+  if (at <= db.engine.now && db.engine.mayExpire) expireNow(request, db, e);
   else {
     db.setExpire(e, at);
-    if (db.engine.changes !== null && (unitMs !== 1 || baseMs !== 0)) tell(request, db, unitMs, baseMs, at);
+    if (db.engine.changes !== null && (unitMs !== 1 || baseMs !== 0)) propagateExpire(request, db, unitMs, baseMs, at);
     db.wrote(request, 1, EVENT.expire, 1);
   }
   reply.integer(1);
 }
 
 /** Propagates the command as PEXPIREAT with the same options. */
-function tell(request: Request, db: Database, unitMs: number, baseMs: number, at: number): void {
-  const words = db.engine.changes?.instead(db.index, request.argc).word('PEXPIREAT').argument(request, 1);
-  if (words === undefined) return;
-  tellMoment(words, request, 2, unitMs, baseMs, at);
-  for (let i = 3; i < request.argc; i++) words.argument(request, i);
+function propagateExpire(request: Request, db: Database, unitMs: number, baseMs: number, at: number): void {
+  const args = db.engine.changes?.instead(db.index, request.argc).word('PEXPIREAT').argument(request, 1);
+  if (args === undefined) return;
+  writeExpireTime(args, request, 2, unitMs, baseMs, at);
+  for (let i = 3; i < request.argc; i++) args.argument(request, i);
 }
 
 function readOptions(request: Request, reply: ReplyWriter): number {
@@ -95,7 +95,7 @@ function optionBit(request: Request, i: number): number {
 
 function refuse(reply: ReplyWriter, text: string): number {
   reply.error(text);
-  return REFUSED;
+  return REJECTED;
 }
 
 /** For GT and LT, a key without a TTL counts as having an infinite one. */
@@ -115,34 +115,34 @@ export function persist(request: Request, reply: ReplyWriter, db: Database): voi
 }
 
 export function ttl(request: Request, reply: ReplyWriter, db: Database): void {
-  tellTime(request, reply, db, 1000, db.engine.now);
+  writeTtl(request, reply, db, 1000, db.engine.now);
 }
 
 export function pttl(request: Request, reply: ReplyWriter, db: Database): void {
-  tellTime(request, reply, db, 1, db.engine.now);
+  writeTtl(request, reply, db, 1, db.engine.now);
 }
 
 export function expiretime(request: Request, reply: ReplyWriter, db: Database): void {
-  tellTime(request, reply, db, 1000, 0);
+  writeTtl(request, reply, db, 1000, 0);
 }
 
 export function pexpiretime(request: Request, reply: ReplyWriter, db: Database): void {
-  tellTime(request, reply, db, 1, 0);
+  writeTtl(request, reply, db, 1, 0);
 }
 
 /** Replies with -2 for a missing key and -1 for a key without a TTL. Seconds are rounded half up. */
-function tellTime(request: Request, reply: ReplyWriter, db: Database, unitMs: number, baseMs: number): void {
+function writeTtl(request: Request, reply: ReplyWriter, db: Database, unitMs: number, baseMs: number): void {
   const e = db.lookupNoTouch(request, 1);
   if (e === NONE) return reply.integer(-2);
   const at = db.expireAt(e);
   if (at === NO_EXPIRY) return reply.integer(-1);
-  if (!Number.isSafeInteger(at)) return tellHugeTime(at, reply, unitMs, baseMs);
+  if (!Number.isSafeInteger(at)) return writeHugeTtl(at, reply, unitMs, baseMs);
   const ms = Math.max(0, at - baseMs);
   reply.integer(unitMs === 1 ? ms : Math.floor((ms + 500) / 1000));
 }
 
 /** Handles times after the year 287,396. They are stored as doubles and may be off by up to half a second. */
-function tellHugeTime(at: number, reply: ReplyWriter, unitMs: number, baseMs: number): void {
+function writeHugeTtl(at: number, reply: ReplyWriter, unitMs: number, baseMs: number): void {
   const exact = BigInt(at);
   const ms = (exact < INT64_MAX ? exact : INT64_MAX) - BigInt(baseMs);
   reply.bigInteger(unitMs === 1 ? ms : (ms + 500n) / 1000n);

@@ -36,7 +36,7 @@ const HELP = [
 ];
 
 /** Like `lookupNoTouch`, but without the keymiss event. */
-function look(request: Request, db: Database): number {
+function lookupQuietly(request: Request, db: Database): number {
   const e = db.peek(request, 2);
   if (e === NONE) db.engine.misses++;
   else db.engine.hits++;
@@ -48,7 +48,7 @@ export function objectHelp(_request: Request, reply: ReplyWriter): void {
 }
 
 export function objectEncoding(request: Request, reply: ReplyWriter, db: Database): void {
-  const e = look(request, db);
+  const e = lookupQuietly(request, db);
   if (e === NONE) reply.nil();
   else reply.bulkText(encodingOf(db, e));
 }
@@ -62,7 +62,7 @@ export function encodingOf(db: Database, e: number): string {
 }
 
 export function objectRefcount(request: Request, reply: ReplyWriter, db: Database): void {
-  const e = look(request, db);
+  const e = lookupQuietly(request, db);
   if (e === NONE) reply.nil();
   else reply.integer(refcountOf(db, e));
 }
@@ -74,7 +74,7 @@ export function refcountOf(db: Database, e: number): number {
 }
 
 export function objectIdletime(request: Request, reply: ReplyWriter, db: Database): void {
-  const e = look(request, db);
+  const e = lookupQuietly(request, db);
   if (e === NONE) return reply.nil();
   const { engine } = db;
   if (engine.usage === 'lfu') return reply.error(ERRORS.NO_IDLETIME);
@@ -82,7 +82,7 @@ export function objectIdletime(request: Request, reply: ReplyWriter, db: Databas
 }
 
 export function objectFreq(request: Request, reply: ReplyWriter, db: Database): void {
-  const e = look(request, db);
+  const e = lookupQuietly(request, db);
   if (e === NONE) return reply.nil();
   const { engine } = db;
   if (engine.usage === 'lru') return reply.error(ERRORS.NO_FREQUENCY);

@@ -17,7 +17,7 @@ export function rename(request: Request, reply: ReplyWriter, db: Database): void
   const e = db.find(request, 1);
   if (e === NONE) return reply.error(ERRORS.NO_KEY);
   if (!request.same(1, 2)) {
-    claimCopy(db, e);
+    reserveCopy(db, e);
     const old = db.find(request, 2);
     if (old !== NONE) db.remove(old);
     moveTo(e, request, db);
@@ -29,13 +29,13 @@ export function renamenx(request: Request, reply: ReplyWriter, db: Database): vo
   const e = db.find(request, 1);
   if (e === NONE) return reply.error(ERRORS.NO_KEY);
   if (db.find(request, 2) !== NONE) return reply.integer(0);
-  claimCopy(db, e);
+  reserveCopy(db, e);
   moveTo(e, request, db);
   reply.integer(1);
 }
 
 /** Reserves memory first, because the old key is unlinked before the new one is created. */
-function claimCopy(db: Database, e: number): void {
+function reserveCopy(db: Database, e: number): void {
   if (db.kind(e) <= STRING_EMBSTR) db.arena.claim(db.valueLength(e));
 }
 
@@ -56,7 +56,7 @@ export function move(request: Request, reply: ReplyWriter, db: Database, session
   const e = db.find(request, 1);
   if (e === NONE || to.find(request, 1) !== NONE) return reply.integer(0);
   const at = db.expireAt(e);
-  claimCopy(db, e);
+  reserveCopy(db, e);
   db.unlink(e, db.tableOf(e));
   to.adopt(e, request, 1, at);
   db.wrote(request, 1, EVENT.move_from, 0);

@@ -7,7 +7,7 @@ import { expire, expireat, expiretime, persist, pexpire, pexpireat, pexpiretime,
 import { objectEncoding, objectFreq, objectHelp, objectIdletime, objectRefcount } from './object.js';
 import { copy, move, rename, renamenx } from './rename.js';
 import { sort, sortReadOnly } from './sort.js';
-import { keys, randomkey, scan } from './walk.js';
+import { keys, randomkey, scan } from './scan.js';
 
 // biome-ignore format: a table
 export const KEY_ROWS: readonly Row[] = [

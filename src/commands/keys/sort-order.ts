@@ -29,81 +29,85 @@ export interface Weights {
 }
 
 /** The radix. A larger one would slow down short inputs. */
-const HEAPS = 256;
+const RADIX = 256;
 
 /** Element indexes in sorted order. */
-export type Places = Uint32Array;
+export type Permutation = Uint32Array;
 
 /** Sorts elements by their weights. Without ALPHA, returns null if a weight is not a number. */
-export function order(elements: Weights, weights: Weights, { isAlpha, isDescending }: OrderOptions): Places | null {
-  const places = isAlpha ? placesByBytes(weights, isDescending) : placesByNumbers(elements, weights);
-  if (places !== null && isDescending) places.reverse();
-  return places;
+export function order(
+  elements: Weights,
+  weights: Weights,
+  { isAlpha, isDescending }: OrderOptions,
+): Permutation | null {
+  const positions = isAlpha ? sortByBytes(weights, isDescending) : sortByNumbers(elements, weights);
+  if (positions !== null && isDescending) positions.reverse();
+  return positions;
 }
 
 /** Returns the identity permutation. */
-export function placesOf({ count }: Weights): Places {
+export function identityOf({ count }: Weights): Permutation {
   return indexes(count);
 }
 
 /** Equal elements keep their original order, even after the caller reverses the result for DESC. */
-function placesByBytes(weights: Weights, isTurned: boolean): Places {
-  return stableSort(placesOf(weights), (i, k) => weights.compare(i, k) || (isTurned ? k - i : i - k));
+function sortByBytes(weights: Weights, isReversed: boolean): Permutation {
+  return stableSort(identityOf(weights), (i, k) => weights.compare(i, k) || (isReversed ? k - i : i - k));
 }
 
-function placesByNumbers(elements: Weights, weights: Weights): Places | null {
+function sortByNumbers(elements: Weights, weights: Weights): Permutation | null {
   const { count } = weights;
   const numbers = allocate(Float64Array, count);
-  let isWhole = true;
+  let allIntegers = true;
   let low = Number.MAX_SAFE_INTEGER;
   let high = Number.MIN_SAFE_INTEGER;
   for (let i = 0; i < count; i++) {
     const number = weights.number(i);
     if (Number.isNaN(number)) return null;
     numbers[i] = number;
-    isWhole &&= Number.isInteger(number);
+    allIntegers &&= Number.isInteger(number);
     if (number < low) low = number;
     if (number > high) high = number;
   }
-  if (!isWhole || high - low > Number.MAX_SAFE_INTEGER) return placesOfAny(elements, numbers);
-  return sortEqual(elements, numbers, placesOfWhole(numbers, low, high));
+  if (!allIntegers || high - low > Number.MAX_SAFE_INTEGER) return sortByDoubles(elements, numbers);
+  return sortEqual(elements, numbers, radixSort(numbers, low, high));
 }
 
-function placesOfAny(elements: Weights, numbers: Float64Array): Places {
-  return stableSort(placesOf(elements), (i, k) => {
+function sortByDoubles(elements: Weights, numbers: Float64Array): Permutation {
+  return stableSort(identityOf(elements), (i, k) => {
     const [a, b] = [numbers[i]!, numbers[k]!];
     return a === b ? elements.compare(i, k) : a < b ? -1 : 1;
   });
 }
 
-function placesOfWhole(numbers: Float64Array, low: number, high: number): Uint32Array {
+function radixSort(numbers: Float64Array, low: number, high: number): Uint32Array {
   const count = numbers.length;
-  const heaps = new Uint32Array(HEAPS);
-  let places = indexes(count);
-  let dealt: Uint32Array = allocate(Uint32Array, count);
-  for (let unit = 1; (high - low) * unit >= 1; unit /= HEAPS) {
-    heaps.fill(0);
-    for (let i = 0; i < count; i++) heaps[((numbers[i]! - low) * unit) & (HEAPS - 1)]!++;
-    for (let heap = 0, begin = 0; heap < HEAPS; heap++) {
-      const size = heaps[heap]!;
-      heaps[heap] = begin;
+  const counts = new Uint32Array(RADIX);
+  let positions = indexes(count);
+  let next: Uint32Array = allocate(Uint32Array, count);
+  for (let unit = 1; (high - low) * unit >= 1; unit /= RADIX) {
+    counts.fill(0);
+    for (let i = 0; i < count; i++) counts[((numbers[i]! - low) * unit) & (RADIX - 1)]!++;
+    for (let digit = 0, begin = 0; digit < RADIX; digit++) {
+      const size = counts[digit]!;
+      counts[digit] = begin;
       begin += size;
     }
     for (let i = 0; i < count; i++) {
-      const p = places[i]!;
-      dealt[heaps[((numbers[p]! - low) * unit) & (HEAPS - 1)]!++] = p;
+      const p = positions[i]!;
+      next[counts[((numbers[p]! - low) * unit) & (RADIX - 1)]!++] = p;
     }
-    [places, dealt] = [dealt, places];
+    [positions, next] = [next, positions];
   }
-  return places;
+  return positions;
 }
 
 /** Sorts each run of equal weights by the elements' bytes. */
-function sortEqual(elements: Weights, numbers: Float64Array, places: Uint32Array): Uint32Array {
-  for (let from = 0, i = 1; i <= places.length; i++) {
-    if (i < places.length && numbers[places[i]!] === numbers[places[from]!]) continue;
-    if (i > from + 1) stableSort(places.subarray(from, i), (a, b) => elements.compare(a, b));
+function sortEqual(elements: Weights, numbers: Float64Array, positions: Uint32Array): Uint32Array {
+  for (let from = 0, i = 1; i <= positions.length; i++) {
+    if (i < positions.length && numbers[positions[i]!] === numbers[positions[from]!]) continue;
+    if (i > from + 1) stableSort(positions.subarray(from, i), (a, b) => elements.compare(a, b));
     from = i;
   }
-  return places;
+  return positions;
 }

@@ -13,7 +13,7 @@ import type { Database } from '../../keyspace/database.js';
 import { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { Copies, roomFor } from '../../keyspace/types/copies.js';
-import type { Places, Weights } from './sort-order.js';
+import type { Permutation, Weights } from './sort-order.js';
 
 const STAR = 42;
 const ARROW = '->';
@@ -24,11 +24,11 @@ const EMPTY = new Slice();
 export class Pattern {
   readonly isConstant: boolean;
   private readonly isElement: boolean;
-  private readonly before: Buffer;
-  private readonly behind: Buffer;
+  private readonly prefix: Buffer;
+  private readonly suffix: Buffer;
   private readonly field: Slice | null;
   /** Holds the key as a one-argument request, so that the normal lookup counts hits and misses. */
-  private readonly asked: Request;
+  private readonly keyRequest: Request;
 
   constructor(text: Buffer) {
     const star = text.indexOf(STAR);
@@ -36,10 +36,10 @@ export class Pattern {
     const hasField = star >= 0 && arrow >= 0 && arrow + ARROW.length < text.length;
     this.isConstant = star < 0;
     this.isElement = text.length === 1 && text[0] === 35;
-    this.before = text.subarray(0, Math.max(0, star));
-    this.behind = text.subarray(star + 1, hasField ? arrow : text.length);
+    this.prefix = text.subarray(0, Math.max(0, star));
+    this.suffix = text.subarray(star + 1, hasField ? arrow : text.length);
     this.field = hasField ? Slice.of(text.subarray(arrow + ARROW.length)) : null;
-    this.asked = new Request(this.before, viewOf(this.before));
+    this.keyRequest = new Request(this.prefix, viewOf(this.prefix));
   }
 
   /** Points the element's slice at the value found. Returns false if it is missing or has the wrong type. */
@@ -53,35 +53,35 @@ export class Pattern {
   }
 
   private keyOf({ u8, view, off, len }: Slice): Request {
-    const { asked, before, behind } = this;
-    const length = before.length + len + behind.length;
-    if (asked.buf.length < length + MARGIN) {
-      asked.buf = Buffer.concat([before], length + MARGIN);
-      asked.view = viewOf(asked.buf);
+    const { keyRequest, prefix, suffix } = this;
+    const length = prefix.length + len + suffix.length;
+    if (keyRequest.buf.length < length + MARGIN) {
+      keyRequest.buf = Buffer.concat([prefix], length + MARGIN);
+      keyRequest.view = viewOf(keyRequest.buf);
     }
-    copyBytes(asked.buf, asked.view, before.length, u8, view, off, len);
-    asked.buf.set(behind, before.length + len);
-    asked.restart();
-    asked.push(0, length);
-    return asked;
+    copyBytes(keyRequest.buf, keyRequest.view, prefix.length, u8, view, off, len);
+    keyRequest.buf.set(suffix, prefix.length + len);
+    keyRequest.restart();
+    keyRequest.push(0, length);
+    return keyRequest;
   }
 }
 
 /** The values that patterns find for the elements. A missing value sorts as 0, or first with ALPHA. */
-export class Findings implements Weights {
+export class PatternValues implements Weights {
   readonly count: number;
   readonly texts: Copies;
-  private readonly isThere: Uint8Array;
+  private readonly isPresent: Uint8Array;
 
-  constructor(elements: Copies, places: Places, patterns: readonly Pattern[], db: Database) {
-    this.count = places.length * patterns.length;
-    this.texts = new Copies(places.length);
-    this.isThere = roomFor(this.count);
+  constructor(elements: Copies, positions: Permutation, patterns: readonly Pattern[], db: Database) {
+    this.count = positions.length * patterns.length;
+    this.texts = new Copies(positions.length);
+    this.isPresent = roomFor(this.count);
     const slice = new Slice();
-    for (const place of places)
+    for (const index of positions)
       for (const pattern of patterns) {
-        const isFound = pattern.follow(elements.read(place, slice), db);
-        this.isThere[this.texts.count] = Number(isFound);
+        const isFound = pattern.follow(elements.read(index, slice), db);
+        this.isPresent[this.texts.count] = Number(isFound);
         this.texts.add(isFound ? slice : EMPTY);
       }
   }
@@ -91,13 +91,13 @@ export class Findings implements Weights {
   }
 
   compare(i: number, k: number): number {
-    return this.isThere[i] - this.isThere[k] || this.texts.compare(i, k);
+    return this.isPresent[i] - this.isPresent[k] || this.texts.compare(i, k);
   }
 
   write(reply: ReplyWriter): void {
     reply.arrayHeader(this.count);
     for (let i = 0; i < this.count; i++) {
-      if (this.isThere[i] === 0) reply.nil();
+      if (this.isPresent[i] === 0) reply.nil();
       else this.texts.write(i, reply);
     }
   }

@@ -19,8 +19,8 @@ import type { Handler, Session } from '../handler.js';
 import { readInteger } from '../arguments.js';
 import { Copies } from '../../keyspace/types/copies.js';
 import { elementsOf } from './sort-elements.js';
-import { order, type Places, placesOf } from './sort-order.js';
-import { Findings, Pattern } from './sort-pattern.js';
+import { order, type Permutation, identityOf } from './sort-order.js';
+import { PatternValues, Pattern } from './sort-pattern.js';
 
 interface Options {
   by: Pattern | null;
@@ -50,13 +50,13 @@ function run(request: Request, reply: ReplyWriter, db: Database, session: Sessio
   }
   const { by, gets } = options;
   const elements = e === NONE ? new Copies(0) : elementsOf(db, e, type);
-  const places = by?.isConstant
-    ? asTheyStand(elements, type !== TYPE_SET && options.isDescending)
-    : order(elements, by === null ? elements : new Findings(elements, placesOf(elements), [by], db), options);
-  if (places === null) return reply.error(ERRORS.SORT_DOUBLE);
-  const chosen = limited(places, options);
-  const found = gets.length === 0 ? null : new Findings(elements, chosen, gets, db);
-  if (options.store === 0) return found === null ? answer(elements, chosen, reply) : found.write(reply);
+  const positions = by?.isConstant
+    ? storedOrder(elements, type !== TYPE_SET && options.isDescending)
+    : order(elements, by === null ? elements : new PatternValues(elements, identityOf(elements), [by], db), options);
+  if (positions === null) return reply.error(ERRORS.SORT_DOUBLE);
+  const chosen = limited(positions, options);
+  const found = gets.length === 0 ? null : new PatternValues(elements, chosen, gets, db);
+  if (options.store === 0) return found === null ? writeElements(elements, chosen, reply) : found.write(reply);
   const list = found === null ? listOf(elements, chosen, db) : listOf(found.texts, null, db);
   reply.integer(db.store(list, request, options.store, EVENT.sortstore, true));
 }
@@ -101,29 +101,29 @@ function readOptions(request: Request, reply: ReplyWriter, session: Session, may
   return options;
 }
 
-function asTheyStand(elements: Copies, isTurned: boolean): Places {
-  const places = placesOf(elements);
-  return isTurned ? places.reverse() : places;
+function storedOrder(elements: Copies, isReversed: boolean): Permutation {
+  const positions = identityOf(elements);
+  return isReversed ? positions.reverse() : positions;
 }
 
-function limited(places: Places, { from, count }: Options): Places {
+function limited(positions: Permutation, { from, count }: Options): Permutation {
   const first = Math.max(0, from);
-  return places.subarray(first, count < 0 ? undefined : first + count);
+  return positions.subarray(first, count < 0 ? undefined : first + count);
 }
 
 // ── result ──────────────────────────────────────────────────────────────────
 
-function answer(elements: Copies, places: Places, reply: ReplyWriter): void {
-  reply.arrayHeader(places.length);
-  for (let n = 0; n < places.length; n++) elements.write(places[n], reply);
+function writeElements(elements: Copies, positions: Permutation, reply: ReplyWriter): void {
+  reply.arrayHeader(positions.length);
+  for (let n = 0; n < positions.length; n++) elements.write(positions[n], reply);
 }
 
 /** Builds a temporary list from the selected copies, or from all of them if no indexes are given. */
-function listOf(copies: Copies, places: Places | null, db: Database): number {
+function listOf(copies: Copies, positions: Permutation | null, db: Database): number {
   const { lists } = db.engine.values;
-  const count = places?.length ?? copies.count;
+  const count = positions?.length ?? copies.count;
   const element = new Slice();
   return db.buildTemporary(LIST, (list) => {
-    for (let n = 0; n < count; n++) lists.push(list, RIGHT, copies.read(places?.[n] ?? n, element));
+    for (let n = 0; n < count; n++) lists.push(list, RIGHT, copies.read(positions?.[n] ?? n, element));
   });
 }

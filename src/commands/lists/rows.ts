@@ -1,9 +1,9 @@
 /** The command table rows for list commands. See row.ts for the columns. */
 /* literal table */
 import type { Row } from '../row.js';
-import { lmove, lmpop, lpop, lpush, lpushx, rpop, rpoplpush, rpush, rpushx } from './ends.js';
-import { lindex, linsert, llen, lpos, lrange, lrem, lset, ltrim } from './places.js';
-import { blmove, blmpop, blpop, brpop, brpoplpush } from './waiting.js';
+import { lmove, lmpop, lpop, lpush, lpushx, rpop, rpoplpush, rpush, rpushx } from './push-pop.js';
+import { lindex, linsert, llen, lpos, lrange, lrem, lset, ltrim } from './elements.js';
+import { blmove, blmpop, blpop, brpop, brpoplpush } from './blocking.js';
 
 // biome-ignore format: a table
 export const LIST_ROWS: readonly Row[] = [

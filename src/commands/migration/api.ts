@@ -16,17 +16,17 @@ export interface MigrateOptions {
   /** REPLACE: overwrite existing keys on the target. */
   readonly replaces: boolean;
   /** The arguments for AUTH on the target: none, a password, or a user name and password. */
-  readonly login: readonly Buffer[];
+  readonly auth: readonly Buffer[];
   readonly firstKey: number;
   readonly keyCount: number;
 }
 
 /** The result of a MIGRATE. */
-export interface Outcome {
+export interface MigrateResult {
   /** Null on success. */
   readonly error: string | null;
   /** The argument indexes of the keys that were moved and deleted locally. */
-  readonly left: readonly number[];
+  readonly moved: readonly number[];
 }
 
 export interface MigrationApi {
@@ -34,7 +34,7 @@ export interface MigrationApi {
    * Starts the migration and blocks this session and all others. In EXEC, does not block if the result is known
    * immediately.
    */
-  begin(order: MigrateOptions, request: Request, session: Session): void;
+  begin(migrateOptions: MigrateOptions, request: Request, session: Session): void;
   /** Returns the result of the MIGRATE that suspended EXEC, or null if there is none. */
-  takeOutcome(): Outcome | null;
+  takeResult(): MigrateResult | null;
 }

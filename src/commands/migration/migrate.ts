@@ -13,7 +13,7 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { readInteger } from '../arguments.js';
 import type { Handler } from '../handler.js';
-import type { MigrateOptions, Outcome } from './api.js';
+import type { MigrateOptions, MigrateResult } from './api.js';
 
 const KEY = 3;
 const DATABASE = 4;
@@ -27,51 +27,51 @@ const LONGEST_TIMEOUT_MS = 0x7fffffff;
 export const migrate: Handler = (request, reply, db, session) => {
   const { inExec, fromPrimary } = session;
   const { migration } = session.node;
-  if (inExec && tellOutcome(migration.takeOutcome(), request, reply, db)) return;
-  const order = readOrder(request, reply);
-  if (order === null) return;
-  if (!anyKeyIsHere(order, request, db)) return reply.simple('NOKEY');
+  if (inExec && reportResult(migration.takeResult(), request, reply, db)) return;
+  const migrateOptions = readMigrate(request, reply);
+  if (migrateOptions === null) return;
+  if (!anyKeyExists(migrateOptions, request, db)) return reply.simple('NOKEY');
   if (inExec && fromPrimary) return reply.error(ERRORS.NOT_IN_MULTI); // a replayed EXEC cannot be suspended
-  migration.begin(order, request, session);
-  if (inExec) tellOutcome(migration.takeOutcome(), request, reply, db);
+  migration.begin(migrateOptions, request, session);
+  if (inExec) reportResult(migration.takeResult(), request, reply, db);
 };
 
 /** Writes the reply and propagates the moved keys as one DEL within the transaction. */
-function tellOutcome(outcome: Outcome | null, request: Request, reply: ReplyWriter, db: Database): boolean {
-  if (outcome === null) return false;
-  const { error, left } = outcome;
-  const words = left.length === 0 ? null : db.engine.changes?.instead(db.index, left.length + 1).word('DEL');
-  for (const i of left) words?.argument(request, i);
+function reportResult(result: MigrateResult | null, request: Request, reply: ReplyWriter, db: Database): boolean {
+  if (result === null) return false;
+  const { error, moved } = result;
+  const words = moved.length === 0 ? null : db.engine.changes?.instead(db.index, moved.length + 1).word('DEL');
+  for (const i of moved) words?.argument(request, i);
   if (error === null) reply.ok();
   else reply.error(error);
   return true;
 }
 
 /** Whether any of the keys exists. Looks up all of them, so that each counts as a keyspace hit or miss. */
-function anyKeyIsHere({ firstKey, keyCount }: MigrateOptions, request: Request, db: Database): boolean {
-  let isHere = false;
-  for (let i = firstKey; i < firstKey + keyCount; i++) if (db.lookup(request, i) !== NONE) isHere = true;
-  return isHere;
+function anyKeyExists({ firstKey, keyCount }: MigrateOptions, request: Request, db: Database): boolean {
+  let exists = false;
+  for (let i = firstKey; i < firstKey + keyCount; i++) if (db.lookup(request, i) !== NONE) exists = true;
+  return exists;
 }
 
 interface Options {
   copies: boolean;
   replaces: boolean;
-  login: Buffer[];
+  auth: Buffer[];
   firstKey: number;
   keyCount: number;
 }
 
-function readOrder(request: Request, reply: ReplyWriter): MigrateOptions | null {
+function readMigrate(request: Request, reply: ReplyWriter): MigrateOptions | null {
   const options = readOptions(request, reply);
   if (options === null) return null;
   const timeoutMs = readInteger(request, TIMEOUT, reply);
   if (Number.isNaN(timeoutMs) || Number.isNaN(readInteger(request, DATABASE, reply))) return null;
-  const { copies, replaces, login, firstKey, keyCount } = options;
+  const { copies, replaces, auth, firstKey, keyCount } = options;
   return {
     copies,
     replaces,
-    login,
+    auth,
     firstKey,
     keyCount,
     host: request.text(1),
@@ -82,14 +82,14 @@ function readOrder(request: Request, reply: ReplyWriter): MigrateOptions | null 
 }
 
 function readOptions(request: Request, reply: ReplyWriter): Options | null {
-  const options: Options = { copies: false, replaces: false, login: [], firstKey: KEY, keyCount: 1 };
+  const options: Options = { copies: false, replaces: false, auth: [], firstKey: KEY, keyCount: 1 };
   for (let i = OPTIONS; i < request.argc; i++) {
     const words = request.is(i, 'auth') ? 1 : request.is(i, 'auth2') ? 2 : 0;
     if (request.is(i, 'copy')) options.copies = true;
     else if (request.is(i, 'replace')) options.replaces = true;
     else if (words > 0 && i + words < request.argc) {
-      options.login = [];
-      for (const last = i + words; i < last; ) options.login.push(request.bytes(++i));
+      options.auth = [];
+      for (const last = i + words; i < last; ) options.auth.push(request.bytes(++i));
     } else if (request.is(i, 'keys')) {
       if (request.len[KEY] !== 0) return refuse(reply, ERRORS.MIGRATE_KEYS);
       options.firstKey = i + 1;

@@ -7,15 +7,15 @@
 import type { Handler, Session } from '../handler.js';
 
 export const publish: Handler = (request, reply, _db, session) => {
-  tellReplicas(session);
+  propagateToReplicas(session);
   reply.integer(session.node.pubsub.publish(request));
 };
 
 export const spublish: Handler = (request, reply, _db, session) => {
-  tellReplicas(session);
+  propagateToReplicas(session);
   reply.integer(session.node.pubsub.publishToShard(request));
 };
 
-function tellReplicas({ node }: Session): void {
+function propagateToReplicas({ node }: Session): void {
   if (!node.isCluster) node.engine.changes?.force('replicas');
 }

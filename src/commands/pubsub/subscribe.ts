@@ -16,7 +16,7 @@ function subscribeAll(kind: TopicKind, request: Request, session: Session): void
   for (let i = 1; i < request.argc; i++) session.node.pubsub.subscribe(kind, request.text(i), session);
 }
 
-function unsubscribeThese(kind: TopicKind, request: Request, session: Session): void {
+function unsubscribeFrom(kind: TopicKind, request: Request, session: Session): void {
   const { pubsub } = session.node;
   if (request.argc === 1) return pubsub.unsubscribeAll(kind, session);
   for (let i = 1; i < request.argc; i++) pubsub.unsubscribe(kind, request.text(i), session);
@@ -32,8 +32,8 @@ export const ssubscribe: Handler = (request, reply, _db, session) => {
   subscribeAll('shard', request, session);
 };
 
-export const unsubscribe: Handler = (request, _reply, _db, session) => unsubscribeThese('channel', request, session);
+export const unsubscribe: Handler = (request, _reply, _db, session) => unsubscribeFrom('channel', request, session);
 
-export const punsubscribe: Handler = (request, _reply, _db, session) => unsubscribeThese('pattern', request, session);
+export const punsubscribe: Handler = (request, _reply, _db, session) => unsubscribeFrom('pattern', request, session);
 
-export const sunsubscribe: Handler = (request, _reply, _db, session) => unsubscribeThese('shard', request, session);
+export const sunsubscribe: Handler = (request, _reply, _db, session) => unsubscribeFrom('shard', request, session);

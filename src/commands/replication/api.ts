@@ -24,7 +24,7 @@ export interface ReplicationApi {
   readonly primary: { readonly host: string; readonly port: number } | null;
   /** True while the replication link to the primary is up. */
   readonly isConnected: boolean;
-  readonly isHandingOver: boolean;
+  readonly isFailingOver: boolean;
   readonly replicationId: string;
   /** Makes this node a replica of the given server. `by` is the requesting client. */
   replicaOf(host: string, port: number, by: Session): void;
@@ -36,7 +36,7 @@ export interface ReplicationApi {
   /** Whether the connection has pending output. */
   hasUnsentReplies(session: Session): boolean;
   /** Starts a sync with a replica. Returns the immediate reply, or '' if there is none. `request` is null for SYNC. */
-  ask(session: Session, request: PsyncRequest | null): string;
+  startSync(session: Session, request: PsyncRequest | null): string;
   /** Returns the replica's name for log messages. */
   nameOf(session: Session): string;
   acked(session: Session, offset: number): void;
@@ -47,14 +47,14 @@ export interface ReplicationApi {
    * Returns the replication offset at the end of the client's previous command, which may have arrived in the same
    * socket read as the current one.
    */
-  seenBy(session: Session): number;
+  lastOffsetOf(session: Session): number;
   /** Counts the replicas that have acknowledged this offset. */
   countAcks(offset: number): number;
   /** Replies to the session once enough replicas have acknowledged the offset. The caller blocks the session. */
   wait(session: Session, offset: number, replicas: number): void;
 
   /** Starts a FAILOVER. Returns an error message or null. */
-  handOver(order: FailoverOptions): string | null;
+  startFailover(options: FailoverOptions): string | null;
   /** Aborts a FAILOVER. Returns false if none is in progress. */
-  abortHandover(): boolean;
+  abortFailover(): boolean;
 }

@@ -2,14 +2,14 @@
 /* literal table */
 import type { DocRow } from '../docs-syntax.js';
 
-const WHOM = 'args(host-port{host port:integer} | no-one{NO ONE})';
+const REPLICAOF_SYNTAX = 'args(host-port{host port:integer} | no-one{NO ONE})';
 
 export const replicationDocs = (): readonly DocRow[] => [
   ['failover', 'O(1)', 'TO=target{host port:integer FORCE?}? ABORT? TIMEOUT=milliseconds:integer?'],
   ['psync', '', 'replicationid offset:integer'],
   ['replconf', 'O(1)', '', { system: true }],
-  ['replicaof', 'O(1)', WHOM],
-  ['slaveof', 'O(1)', WHOM, { deprecated: ['5.0.0', '`REPLICAOF`'] }],
+  ['replicaof', 'O(1)', REPLICAOF_SYNTAX],
+  ['slaveof', 'O(1)', REPLICAOF_SYNTAX, { deprecated: ['5.0.0', '`REPLICAOF`'] }],
   ['sync', '', ''],
 ];
 

@@ -14,19 +14,19 @@ export const failover: Handler = (request, reply, _db, session) => {
   const { node } = session;
   if (node.isCluster) return reply.error(ERRORS.FAILOVER_IN_CLUSTER);
   if (request.argc === 2 && request.is(1, 'abort')) {
-    if (node.replicationApi.abortHandover()) reply.ok();
+    if (node.replicationApi.abortFailover()) reply.ok();
     else reply.error(ERRORS.NO_FAILOVER);
     return;
   }
-  const order = readOrder(request, reply);
-  if (order === null) return;
-  const refusal = node.replicationApi.handOver(order);
-  if (refusal === null) reply.ok();
-  else reply.error(refusal);
+  const options = readOptions(request, reply);
+  if (options === null) return;
+  const error = node.replicationApi.startFailover(options);
+  if (error === null) reply.ok();
+  else reply.error(error);
 };
 
 /** Replies with an error and returns null if an option is invalid. */
-function readOrder(request: Request, reply: ReplyWriter): FailoverOptions | null {
+function readOptions(request: Request, reply: ReplyWriter): FailoverOptions | null {
   let target: FailoverOptions['target'] = null;
   let timeoutMs = 0;
   let force = false;

@@ -65,9 +65,9 @@ function capability(request: Request, i: number, _reply: ReplyWriter, session: S
 }
 
 function ack(request: Request, i: number, _reply: ReplyWriter, session: Session): boolean {
-  const door = session.node.replicationApi;
+  const api = session.node.replicationApi;
   const offset = integerAt(request, i);
-  if (session.isReplica && !Number.isNaN(offset)) door.acked(session, offset);
+  if (session.isReplica && !Number.isNaN(offset)) api.acked(session, offset);
   return true;
 }
 
@@ -90,15 +90,15 @@ function rdbOnly(request: Request, i: number, reply: ReplyWriter, session: Sessi
 /** Parses the parts of the RDB file that the replica wants. All other parts are excluded. */
 function rdbFilterOnly(request: Request, i: number, reply: ReplyWriter, session: Session): boolean {
   const feed = session.node.replicationApi.feedOf(session);
-  const words = splitArguments(request.bytes(i));
-  if (words === null) {
+  const filters = splitArguments(request.bytes(i));
+  if (filters === null) {
     reply.error('ERR Missing rdb-filter-only values');
     return true;
   }
   let withoutFunctions = true;
-  for (const word of words) {
-    if (word.toString('latin1').toLowerCase() !== 'functions') {
-      reply.error(`ERR Unsupported rdb-filter-only option: ${quoted(word.toString('latin1'))}`);
+  for (const filter of filters) {
+    if (filter.toString('latin1').toLowerCase() !== 'functions') {
+      reply.error(`ERR Unsupported rdb-filter-only option: ${quoted(filter.toString('latin1'))}`);
       return true;
     }
     withoutFunctions = false;

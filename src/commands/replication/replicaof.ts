@@ -7,23 +7,23 @@ const PORT_MAX = 65_535;
 
 export const replicaOf: Handler = (request, reply, _db, session) => {
   const { node } = session;
-  const door = node.replicationApi;
+  const api = node.replicationApi;
   if (node.isCluster) return reply.error(ERRORS.REPLICAOF_IN_CLUSTER);
-  if (door.isHandingOver) return reply.error(ERRORS.REPLICAOF_IN_FAILOVER);
+  if (api.isFailingOver) return reply.error(ERRORS.REPLICAOF_IN_FAILOVER);
   if (request.is(1, 'no') && request.is(2, 'one')) {
-    door.becomePrimary(session);
+    api.becomePrimary(session);
     return reply.ok();
   }
   if (session.isReplica) return reply.error(ERRORS.REPLICAOF_BY_REPLICA);
   const port = integerAt(request, 2);
   if (!(port >= 0 && port <= PORT_MAX)) return reply.error(ERRORS.INVALID_MASTER_PORT);
   const host = request.text(1);
-  const { primary } = door;
+  const { primary } = api;
   if (primary !== null && primary.host.toLowerCase() === host.toLowerCase() && primary.port === port) {
     const line = 'REPLICAOF would result into synchronization with the master we are already connected with.';
     node.log('notice', `${line} No operation performed.`);
     return reply.simple('OK Already connected to specified master');
   }
-  door.replicaOf(host, port, session);
+  api.replicaOf(host, port, session);
   reply.ok();
 };

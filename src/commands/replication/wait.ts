@@ -9,16 +9,16 @@ import { integerAt, readInteger } from '../arguments.js';
 import type { Handler } from '../handler.js';
 
 export const wait: Handler = (request, reply, _db, session) => {
-  const door = session.node.replicationApi;
-  if (door.primary !== null) return reply.error(ERRORS.WAIT_AT_REPLICA);
+  const api = session.node.replicationApi;
+  if (api.primary !== null) return reply.error(ERRORS.WAIT_AT_REPLICA);
   const replicas = readInteger(request, 1, reply);
   if (Number.isNaN(replicas)) return;
   const timeoutMs = integerAt(request, 2);
   if (Number.isNaN(timeoutMs)) return reply.error(ERRORS.TIMEOUT_NOT_INTEGER);
   if (timeoutMs < 0) return reply.error(ERRORS.TIMEOUT_NEGATIVE);
-  const offset = door.seenBy(session);
-  const acked = door.countAcks(offset);
+  const offset = api.lastOffsetOf(session);
+  const acked = api.countAcks(offset);
   if (acked >= replicas || session.inExec) return reply.integer(acked);
-  door.wait(session, offset, replicas);
-  session.block(request, { timeoutMs, keys: null, timedOut: (answer) => answer.integer(door.countAcks(offset)) });
+  api.wait(session, offset, replicas);
+  session.block(request, { timeoutMs, keys: null, timedOut: (lateReply) => lateReply.integer(api.countAcks(offset)) });
 };

@@ -11,7 +11,7 @@ export interface ScriptCall {
   readonly request: Request;
   readonly keys: number;
   /** True for EVAL_RO, EVALSHA_RO and FCALL_RO. */
-  readonly readsOnly: boolean;
+  readonly isReadOnly: boolean;
 }
 
 /** SCRIPT KILL stops only scripts, and FUNCTION KILL stops only functions. */
@@ -23,7 +23,7 @@ export interface RunningProgram {
   readonly ranMs: number;
 }
 
-export interface FunctionFacts extends Program {
+export interface FunctionInfo extends Program {
   readonly description: string | null;
 }
 
@@ -33,7 +33,7 @@ export interface FunctionsApi {
   /** Loads the libraries that were stored while Lua was unavailable. Returns an error message or null. */
   loadPending(): string | null;
   /** Returns a library's functions in registration order. */
-  of(library: Library): readonly FunctionFacts[];
+  of(library: Library): readonly FunctionInfo[];
 }
 
 export interface ScriptingApi {
@@ -45,11 +45,11 @@ export interface ScriptingApi {
   knownScript(request: Request, i: number): Script | null;
   readonly functions: FunctionsApi;
   /** Sends the call to monitors before the script's own commands, even if the call is invalid. */
-  announce(request: Request, session: Session): void;
+  feedMonitors(request: Request, session: Session): void;
   /** Runs a script or function and writes its reply. If it is suspended, the handler is called again later. */
   run(call: ScriptCall, reply: ReplyWriter, session: Session): void;
   /** Implements SCRIPT FLUSH. */
-  forgetScripts(): void;
+  flushScripts(): void;
   /** Kills the running script or function. Returns an error message or null. */
   kill(how: KillCommand): string | null;
   /** The script or function that is suspended while the current client is served. */

@@ -12,33 +12,33 @@ import type { Handler } from '../handler.js';
 const FIRST_KEY = 3;
 
 /** EVAL script numkeys key … argument … */
-function evalText(readsOnly: boolean): Handler {
+function evalSource(isReadOnly: boolean): Handler {
   return (request, reply, _db, session) => {
-    session.node.scripting.announce(request, session);
+    session.node.scripting.feedMonitors(request, session);
     const keys = readKeyCount(request, reply);
     if (keys < 0) return;
     const script = session.node.scripting.scriptOf(request, 1);
     if (typeof script === 'string') reply.error(`ERR ${script}`);
-    else session.node.scripting.run({ program: script, request, keys, readsOnly }, reply, session);
+    else session.node.scripting.run({ program: script, request, keys, isReadOnly }, reply, session);
   };
 }
 
 /** EVALSHA sha1 numkeys key … argument … */
-function evalDigest(readsOnly: boolean): Handler {
+function evalDigest(isReadOnly: boolean): Handler {
   return (request, reply, _db, session) => {
     const { scripting } = session.node;
-    scripting.announce(request, session);
+    scripting.feedMonitors(request, session);
     const script = scripting.knownScript(request, 1);
     if (request.len[1] !== 40) return reply.error(ERRORS.NO_SCRIPT);
     const keys = readKeyCount(request, reply);
     if (keys < 0) return;
     if (script === null) reply.error(ERRORS.NO_SCRIPT);
-    else scripting.run({ program: script, request, keys, readsOnly }, reply, session);
+    else scripting.run({ program: script, request, keys, isReadOnly }, reply, session);
   };
 }
 
-export const evaluate = evalText(false);
-export const evaluateReadOnly = evalText(true);
+export const evaluate = evalSource(false);
+export const evaluateReadOnly = evalSource(true);
 export const evaluateDigest = evalDigest(false);
 export const evaluateDigestReadOnly = evalDigest(true);
 
@@ -68,7 +68,7 @@ export const scriptExists: Handler = (request, reply, _db, { node }) => {
 export const scriptFlush: Handler = (request, reply, _db, { node }) => {
   if (request.argc > 3 || (request.argc === 3 && !request.is(2, 'sync') && !request.is(2, 'async')))
     return reply.error('ERR SCRIPT FLUSH only support SYNC|ASYNC option');
-  node.scripting.forgetScripts();
+  node.scripting.flushScripts();
   reply.ok();
 };
 

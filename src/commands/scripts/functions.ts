@@ -8,7 +8,7 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { globOf } from '../cursor.js';
 import type { Handler } from '../handler.js';
-import type { FunctionFacts, RunningProgram } from './api.js';
+import type { FunctionInfo, RunningProgram } from './api.js';
 import { SCRIPT_FLAG } from '../../scripting/shebang.js';
 
 const FIRST_KEY = 3;
@@ -30,18 +30,18 @@ export const functionList: Handler = (request, reply, _db, { node }) => {
   }
   const failure = node.scripting.functions.loadPending();
   if (failure !== null) return refuse(failure, reply);
-  const found = [...node.server.libraries.all].filter(({ name }) => isMeant(name, pattern));
+  const found = [...node.server.libraries.all].filter(({ name }) => matchesPattern(name, pattern));
   reply.arrayHeader(found.length);
-  for (const library of found) tell(library, node.scripting.functions.of(library), withCode, reply);
+  for (const library of found) writeLibrary(library, node.scripting.functions.of(library), withCode, reply);
 };
 
-function isMeant(name: string, pattern: Glob | 'all' | null): boolean {
+function matchesPattern(name: string, pattern: Glob | 'all' | null): boolean {
   return pattern === null || pattern === 'all' || pattern.matches(Buffer.from(name, 'latin1'));
 }
 
-function tell(
+function writeLibrary(
   { name, code }: Library,
-  functions: readonly FunctionFacts[],
+  functions: readonly FunctionInfo[],
   withCode: boolean,
   reply: ReplyWriter,
 ): void {
@@ -52,14 +52,14 @@ function tell(
   reply.bulkText(ENGINE);
   reply.bulkText('functions');
   reply.arrayHeader(functions.length);
-  for (const each of functions) tellFunction(each, reply);
+  for (const each of functions) writeFunction(each, reply);
   if (!withCode) return;
   reply.bulkText('library_code');
   reply.bulkBytes(code);
 }
 
-function tellFunction({ name, description, flags }: FunctionFacts, reply: ReplyWriter): void {
-  const words = Object.entries(SCRIPT_FLAG).filter(([, bit]) => (flags & bit) !== 0);
+function writeFunction({ name, description, flags }: FunctionInfo, reply: ReplyWriter): void {
+  const flagEntries = Object.entries(SCRIPT_FLAG).filter(([, bit]) => (flags & bit) !== 0);
   reply.mapHeader(3);
   reply.bulkText('name');
   reply.bulkText(name);
@@ -67,8 +67,8 @@ function tellFunction({ name, description, flags }: FunctionFacts, reply: ReplyW
   if (description === null) reply.nil();
   else reply.bulkText(description);
   reply.bulkText('flags');
-  reply.setHeader(words.length);
-  for (const [word] of words) reply.simple(word);
+  reply.setHeader(flagEntries.length);
+  for (const [flag] of flagEntries) reply.simple(flag);
 }
 
 export const functionLoad: Handler = (request, reply, db, { node, fromPrimary }) => {
@@ -110,8 +110,8 @@ export const functionRestore: Handler = (request, reply, db, { node, fromPrimary
   if (typeof restored === 'string') return refuse(restored, reply);
   const { libraries } = node.server;
   const source = fromPrimary ? 'trusted' : 'function-restore';
-  const wrong = policy === 'flush' ? libraries.adopt(restored, source) : libraries.join(restored, policy, source);
-  if (wrong !== null) return refuse(wrong, reply);
+  const error = policy === 'flush' ? libraries.adopt(restored, source) : libraries.join(restored, policy, source);
+  if (error !== null) return refuse(error, reply);
   db.engine.dirty++;
   reply.ok();
 };
@@ -136,11 +136,11 @@ export const functionKill: Handler = (_request, reply, _db, { node }) => {
 };
 
 export const functionStats: Handler = (_request, reply, _db, { node }) => {
-  const { present, functions } = node.scripting;
+  const { present: running, functions } = node.scripting;
   reply.mapHeader(2);
   reply.bulkText('running_script');
-  if (present === null) reply.nil();
-  else tellRunning(present, reply);
+  if (running === null) reply.nil();
+  else writeRunning(running, reply);
   reply.bulkText('engines');
   reply.mapHeader(1);
   reply.bulkText(ENGINE);
@@ -151,7 +151,7 @@ export const functionStats: Handler = (_request, reply, _db, { node }) => {
   reply.integer(functions.count);
 };
 
-function tellRunning({ name, request, ranMs }: RunningProgram, reply: ReplyWriter): void {
+function writeRunning({ name, request, ranMs }: RunningProgram, reply: ReplyWriter): void {
   reply.mapHeader(3);
   reply.bulkText('name');
   reply.bulkText(name);
@@ -163,10 +163,10 @@ function tellRunning({ name, request, ranMs }: RunningProgram, reply: ReplyWrite
 }
 
 /** FCALL function numkeys key … argument … */
-function call(readsOnly: boolean): Handler {
+function call(isReadOnly: boolean): Handler {
   return (request, reply, _db, session) => {
     const { scripting } = session.node;
-    scripting.announce(request, session);
+    scripting.feedMonitors(request, session);
     const failure = scripting.functions.loadPending();
     if (failure !== null) return refuse(failure, reply);
     const program = scripting.functions.find(request.text(1));
@@ -175,7 +175,7 @@ function call(readsOnly: boolean): Handler {
     if (!Number.isFinite(keys)) reply.error('ERR Bad number of keys provided');
     else if (keys > request.argc - FIRST_KEY) reply.error("ERR Number of keys can't be greater than number of args");
     else if (keys < 0) reply.error("ERR Number of keys can't be negative");
-    else scripting.run({ program, request, keys, readsOnly }, reply, session);
+    else scripting.run({ program, request, keys, isReadOnly }, reply, session);
   };
 }
 

@@ -2,7 +2,7 @@
 import type { Libraries } from '../../persistence/functions/libraries.js';
 import type { Session } from '../handler.js';
 import type { DebugApi } from './debug/switches.js';
-import type { Role } from './facts.js';
+import type { Role } from './time-role.js';
 import type { LatencyApi } from './latency.js';
 import type { SlowLogApi } from './slowlog.js';
 import type { MemoryApi } from './memory.js';
@@ -23,7 +23,7 @@ export interface ServerApi {
   random(): number;
   role(): Role;
   /** Returns the INFO text for these lower-case section names. */
-  info(asked: readonly string[]): string;
+  info(requested: readonly string[]): string;
   readonly debug: DebugApi;
   readonly slowlog: SlowLogApi;
   readonly latency: LatencyApi;

@@ -10,7 +10,7 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { writeDocs, writeInfo, writeKeyFlags } from '../docs.js';
 import type { Session } from '../handler.js';
-import { findBySpecs, hasKeys, KeyPlaces } from '../keys.js';
+import { findBySpecs, hasKeys, KeyPositions } from '../keys.js';
 import { CATEGORIES, FLAG } from '../row.js';
 import type { Command, CommandTable } from '../table.js';
 
@@ -109,19 +109,20 @@ function writeArgument(reply: ReplyWriter, request: Request, i: number): void {
 }
 
 /** The index at which the inspected command starts in COMMAND GETKEYS. */
-const IT = 2;
+const COMMAND_START = 2;
 
 /** Returns the keys of the inspected command, or null after an error reply. */
-function keysOf(request: Request, reply: ReplyWriter, table: CommandTable): KeyPlaces | null {
-  const id = table.findAt(request, IT);
+function keysOf(request: Request, reply: ReplyWriter, table: CommandTable): KeyPositions | null {
+  const id = table.findAt(request, COMMAND_START);
   if (id < 0) return refuse(reply, 'ERR Invalid command specified');
   const command = table.commands[id];
   if (!hasKeys(command)) return refuse(reply, 'ERR The command has no key arguments');
-  const argc = request.argc - IT;
+  const argc = request.argc - COMMAND_START;
   if (command.arity > 0 ? argc !== command.arity : argc < -command.arity)
     return refuse(reply, 'ERR Invalid number of arguments specified for command');
-  const keys = new KeyPlaces();
-  if (findBySpecs(command, request, IT, keys) > 0 || (command.flags & FLAG.NO_MANDATORY_KEYS) !== 0) return keys;
+  const keys = new KeyPositions();
+  if (findBySpecs(command, request, COMMAND_START, keys) > 0 || (command.flags & FLAG.NO_MANDATORY_KEYS) !== 0)
+    return keys;
   return refuse(reply, 'ERR Invalid arguments specified for command');
 }
 

@@ -18,7 +18,7 @@ export interface ConfigApi {
   isSecret(name: string): boolean;
 }
 
-function answer(reply: ReplyWriter, error: string | null): void {
+function replyResult(reply: ReplyWriter, error: string | null): void {
   if (error === null) reply.ok();
   else reply.error(error);
 }
@@ -34,11 +34,11 @@ export function configGet(request: Request, reply: ReplyWriter, _db: Database, s
 
 export function configSet(request: Request, reply: ReplyWriter, _db: Database, session: Session): void {
   if (request.argc % 2 !== 0) return reply.error(ERRORS.SYNTAX);
-  answer(reply, session.node.configApi.change(textsFrom(request, 2), session));
+  replyResult(reply, session.node.configApi.change(textsFrom(request, 2), session));
 }
 
 export function configRewrite(_request: Request, reply: ReplyWriter, _db: Database, session: Session): void {
-  answer(reply, session.node.configApi.rewrite('changed'));
+  replyResult(reply, session.node.configApi.rewrite('changed'));
 }
 
 export function configResetStat(_request: Request, reply: ReplyWriter, _db: Database, session: Session): void {

@@ -17,14 +17,14 @@ export const dbSize: Handler = (_request, reply, db) => {
 };
 
 export const flushDb: Handler = (request, reply, db) => {
-  if (!readsFlushMode(request, reply)) return;
+  if (!checkFlushMode(request, reply)) return;
   db.engine.dirty += db.engine.flushDatabase(db.index);
   db.engine.changes?.force('all'); // a replica may have keys even if this database was empty
   reply.ok();
 };
 
 export const flushAll: Handler = (request, reply, db, session) => {
-  if (!readsFlushMode(request, reply)) return;
+  if (!checkFlushMode(request, reply)) return;
   const { engine } = db;
   engine.dirty += engine.size;
   engine.flushAll();
@@ -34,7 +34,7 @@ export const flushAll: Handler = (request, reply, db, session) => {
 };
 
 /** Accepts no option, ASYNC or SYNC. Otherwise replies with an error and returns false. */
-function readsFlushMode(request: Request, reply: ReplyWriter): boolean {
+function checkFlushMode(request: Request, reply: ReplyWriter): boolean {
   if (request.argc === 1 || (request.argc === 2 && (request.is(1, 'async') || request.is(1, 'sync')))) return true;
   reply.error(ERRORS.SYNTAX);
   return false;

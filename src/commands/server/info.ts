@@ -2,7 +2,7 @@
 import type { Handler } from '../handler.js';
 
 export const info: Handler = (request, reply, _db, session) => {
-  const asked: string[] = [];
-  for (let i = 1; i < request.argc; i++) asked.push(request.text(i).toLowerCase());
-  reply.verbatim(session.node.server.info(asked));
+  const requested: string[] = [];
+  for (let i = 1; i < request.argc; i++) requested.push(request.text(i).toLowerCase());
+  reply.verbatim(session.node.server.info(requested));
 };

@@ -27,7 +27,7 @@ export interface LatencyEvent {
 export interface LatencyApi {
   find(name: string): LatencyEvent | null;
   all(): readonly LatencyEvent[];
-  forget(name: string): number;
+  reset(name: string): number;
   /** The human-readable output of LATENCY GRAPH and DOCTOR. */
   graph(event: LatencyEvent): string;
   diagnosis(): string;
@@ -59,10 +59,10 @@ export const latencyHistory: Handler = (request, reply, _db, session) => {
 
 export const latencyReset: Handler = (request, reply, _db, session) => {
   const { latency } = session.node.server;
-  let forgotten = 0;
-  if (request.argc === 2) for (const { name } of latency.all()) forgotten += latency.forget(name);
-  for (let i = 2; i < request.argc; i++) forgotten += latency.forget(request.text(i));
-  reply.integer(forgotten);
+  let resetCount = 0;
+  if (request.argc === 2) for (const { name } of latency.all()) resetCount += latency.reset(name);
+  for (let i = 2; i < request.argc; i++) resetCount += latency.reset(request.text(i));
+  reply.integer(resetCount);
 };
 
 export const latencyGraph: Handler = (request, reply, _db, session) => {

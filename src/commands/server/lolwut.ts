@@ -17,7 +17,7 @@ const MAX_SIDE = 1000;
 const DEFAULT_COLUMNS = 66;
 const DEFAULT_ROWS = 18;
 
-interface Place {
+interface Point {
   readonly x: number;
   readonly y: number;
 }
@@ -57,7 +57,7 @@ function draw(columns: number, rows: number, random: () => number): string {
 }
 
 /** Places the nodes on an ellipse, each with a small random offset. */
-function placeNodes(columns: number, rows: number, random: () => number): Place[] {
+function placeNodes(columns: number, rows: number, random: () => number): Point[] {
   const turn = random() * Math.PI;
   return Array.from({ length: NODES }, (_, i) => {
     const angle = turn + ((i + random() / 2) * 2 * Math.PI) / NODES;
@@ -68,7 +68,7 @@ function placeNodes(columns: number, rows: number, random: () => number): Place[
   });
 }
 
-function link(field: string[][], a: Place, b: Place): void {
+function link(field: string[][], a: Point, b: Point): void {
   const steps = Math.max(Math.abs(b.x - a.x), Math.abs(b.y - a.y));
   for (let k = 1; k < steps; k++) {
     const x = Math.round(a.x + ((b.x - a.x) * k) / steps);
@@ -77,7 +77,7 @@ function link(field: string[][], a: Place, b: Place): void {
   }
 }
 
-function mark(field: string[][], at: Place, sign: string): void {
+function mark(field: string[][], at: Point, sign: string): void {
   const row = field[at.y];
   if (row !== undefined) row[at.x] = sign;
 }

@@ -13,10 +13,10 @@ import { readInteger } from '../arguments.js';
 import type { Handler } from '../handler.js';
 
 /** One value of MEMORY STATS. A ratio is sent as a double. */
-export type MemoryFigure = readonly [name: string, value: number, form: 'integer' | 'ratio'];
+export type MemoryStat = readonly [name: string, value: number, form: 'integer' | 'ratio'];
 
 /** The MEMORY STATS reply: single values, and named groups of values such as `db.0`. */
-export type MemoryStats = readonly (MemoryFigure | readonly [name: string, figures: readonly MemoryFigure[]])[];
+export type MemoryStats = readonly (MemoryStat | readonly [name: string, figures: readonly MemoryStat[]])[];
 
 export interface MemoryApi {
   stats(): MemoryStats;
@@ -25,7 +25,7 @@ export interface MemoryApi {
 }
 
 /** Redis' default, cheap enough for tools that query every key. */
-const USUAL_SAMPLES = 5;
+const DEFAULT_SAMPLES = 5;
 const ALL = Number.POSITIVE_INFINITY;
 
 export const memoryUsage: Handler = (request, reply, db) => {
@@ -38,7 +38,7 @@ export const memoryUsage: Handler = (request, reply, db) => {
 
 /** Parses [SAMPLES count]. Replies with an error and returns NaN if it is invalid. */
 function readSamples(request: Request, reply: ReplyWriter): number {
-  let samples = USUAL_SAMPLES;
+  let samples = DEFAULT_SAMPLES;
   for (let i = 3; i < request.argc; i += 2) {
     if (i + 1 === request.argc || !request.is(i, 'samples')) {
       reply.error(ERRORS.SYNTAX);
@@ -65,16 +65,16 @@ export const memoryStats: Handler = (_request, reply, _db, session) => {
   reply.mapHeader(stats.length);
   for (const row of stats) {
     if (row.length === 3) {
-      writeFigure(reply, row);
+      writeStat(reply, row);
       continue;
     }
     reply.bulkText(row[0]);
     reply.mapHeader(row[1].length);
-    for (const figure of row[1]) writeFigure(reply, figure);
+    for (const figure of row[1]) writeStat(reply, figure);
   }
 };
 
-function writeFigure(reply: ReplyWriter, [name, value, form]: MemoryFigure): void {
+function writeStat(reply: ReplyWriter, [name, value, form]: MemoryStat): void {
   reply.bulkText(name);
   if (form === 'integer') reply.integer(value);
   else reply.double(value);

@@ -14,7 +14,7 @@ import {
 import { configGet, configHelp, configResetStat, configRewrite, configSet } from './config.js';
 import { dbSize, flushAll, flushDb, swapDb } from './databases.js';
 import { debug } from './debug/debug.js';
-import { role, time } from './facts.js';
+import { role, time } from './time-role.js';
 import { info } from './info.js';
 import {
   latencyDoctor,

@@ -18,10 +18,10 @@ export interface SavingApi {
   /** Called after FLUSHALL. Rewrites the RDB file if save points are configured. */
   flushed(): void;
   /** Implements DEBUG RELOAD. Returns an error message or null. */
-  reload(how: Reload): string | null;
+  reload(how: ReloadOptions): string | null;
 }
 
-export interface Reload {
+export interface ReloadOptions {
   /** Whether to save the RDB file first. */
   readonly save: boolean;
   /** Whether to delete all keys before loading. */
@@ -33,14 +33,14 @@ export interface Reload {
 /** The node interface for the AOF commands. */
 export interface AofApi {
   /** Implements BGREWRITEAOF. */
-  rewrite(inExec: boolean): RewriteAnswer;
+  rewrite(inExec: boolean): RewriteResult;
   /** Implements DEBUG LOADAOF. The process exits if the AOF cannot be loaded. */
   reload(): boolean;
   /** Implements DEBUG AOF-FLUSH-SLEEP. */
   sleepBeforeWrites(micros: number): void;
 }
 
-export type RewriteAnswer = 'started' | 'scheduled' | 'running' | 'failed';
+export type RewriteResult = 'started' | 'scheduled' | 'running' | 'failed';
 
 const OTHER_BUSY =
   "ERR Another child process is active (AOF?): can't BGSAVE right now. Use BGSAVE SCHEDULE in order to schedule a " +
@@ -74,8 +74,8 @@ export const lastSave: Handler = (_request, reply, _db, session) => {
 };
 
 export const backgroundRewrite: Handler = (_request, reply, _db, session) => {
-  const answer = session.node.server.aof.rewrite(session.inExec);
-  switch (answer) {
+  const result = session.node.server.aof.rewrite(session.inExec);
+  switch (result) {
     case 'running':
       return reply.error('ERR Background append only file rewriting already in progress');
     case 'scheduled':
@@ -85,6 +85,6 @@ export const backgroundRewrite: Handler = (_request, reply, _db, session) => {
     case 'failed':
       return reply.error(CANNOT_REWRITE);
     default:
-      return answer satisfies never;
+      return result satisfies never;
   }
 };

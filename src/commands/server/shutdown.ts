@@ -18,7 +18,7 @@ export interface ShutdownOptions {
 
 export interface ShutdownApi {
   /** Starts the shutdown. The process exits now, or after the replicas have caught up. */
-  begin(order: ShutdownOptions): 'ends' | 'waits' | 'failed';
+  begin(options: ShutdownOptions): 'ends' | 'waits' | 'failed';
   /** Registers a session to be notified if the shutdown fails. The caller blocks the session. */
   wait(session: Session): void;
   /** Cancels a pending shutdown. Returns false if there is none. */
@@ -26,34 +26,38 @@ export interface ShutdownApi {
 }
 
 export const shutdown: Handler = (request, reply, _db, session) => {
-  const door = session.node.server.shutdown;
+  const api = session.node.server.shutdown;
   if (request.argc === 2 && request.is(1, 'abort')) {
-    if (door.abort()) reply.ok();
+    if (api.abort()) reply.ok();
     else reply.error(ERRORS.NO_SHUTDOWN);
     return;
   }
-  const order = readOrder(request);
-  if (order === null) return reply.error(ERRORS.SYNTAX);
+  const options = readOptions(request);
+  if (options === null) return reply.error(ERRORS.SYNTAX);
   const { busyReply } = session.node.scripting;
-  if (busyReply !== null && order.save !== false) return reply.error(busyReply); // would save a partial script
-  const outcome = door.begin(order);
+  if (busyReply !== null && options.save !== false) return reply.error(busyReply); // would save a partial script
+  const outcome = api.begin(options);
   if (outcome === 'failed') reply.error(ERRORS.SHUTDOWN_FAILED);
   if (outcome !== 'waits') return;
-  door.wait(session);
-  session.block(request, { timeoutMs: 0, keys: null, timedOut: (answer) => answer.error(ERRORS.SHUTDOWN_FAILED) });
+  api.wait(session);
+  session.block(request, {
+    timeoutMs: 0,
+    keys: null,
+    timedOut: (lateReply) => lateReply.error(ERRORS.SHUTDOWN_FAILED),
+  });
 };
 
 /** Returns null for unknown or conflicting options, including ABORT combined with others. */
-function readOrder(request: Request): ShutdownOptions | null {
-  const order: ShutdownOptions = { save: null, now: false, force: false };
+function readOptions(request: Request): ShutdownOptions | null {
+  const options: ShutdownOptions = { save: null, now: false, force: false };
   for (let i = 1; i < request.argc; i++) {
     const saves = request.is(i, 'save');
     if (saves || request.is(i, 'nosave')) {
-      if (order.save === !saves) return null;
-      order.save = saves;
-    } else if (request.is(i, 'now')) order.now = true;
-    else if (request.is(i, 'force')) order.force = true;
+      if (options.save === !saves) return null;
+      options.save = saves;
+    } else if (request.is(i, 'now')) options.now = true;
+    else if (request.is(i, 'force')) options.force = true;
     else return null;
   }
-  return order;
+  return options;
 }

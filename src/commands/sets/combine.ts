@@ -25,71 +25,71 @@ function sourcesOf(request: Request, from: number, to: number, reply: ReplyWrite
 }
 
 /** Iterates over the smallest set and calls `take` for each member of the intersection until it returns false. */
-function eachShared(db: Database, sources: readonly number[], take: (member: Slice) => boolean): void {
+function forEachCommon(db: Database, sources: readonly number[], take: (member: Slice) => boolean): void {
   if (sources.includes(NONE)) return;
   const { sets } = db.engine.values;
   const [smallest, ...others] = [...new Set(sources)].sort((a, b) => sets.count(a) - sets.count(b));
   const { cursor } = sets;
   sets.start(smallest, cursor);
   while (sets.next(cursor)) {
-    let sharers = 0;
-    while (sharers < others.length && sets.has(others[sharers], cursor.member)) sharers++;
-    if (sharers === others.length && !take(cursor.member)) return;
+    let matches = 0;
+    while (matches < others.length && sets.has(others[matches], cursor.member)) matches++;
+    if (matches === others.length && !take(cursor.member)) return;
   }
 }
 
-type Combine = (db: Database, sources: readonly number[], draft: number) => void;
+type Combine = (db: Database, sources: readonly number[], result: number) => void;
 
-function intersect(db: Database, sources: readonly number[], draft: number): void {
-  eachShared(db, sources, (member) => {
-    db.engine.values.sets.add(draft, member);
+function intersect(db: Database, sources: readonly number[], result: number): void {
+  forEachCommon(db, sources, (member) => {
+    db.engine.values.sets.add(result, member);
     return true;
   });
 }
 
-function unite(db: Database, sources: readonly number[], draft: number): void {
+function union(db: Database, sources: readonly number[], result: number): void {
   const { sets } = db.engine.values;
   const { cursor } = sets;
   for (const source of sources) {
     if (source === NONE) continue;
-    for (sets.start(source, cursor); sets.next(cursor); ) sets.add(draft, cursor.member);
+    for (sets.start(source, cursor); sets.next(cursor); ) sets.add(result, cursor.member);
   }
 }
 
-function subtract(db: Database, sources: readonly number[], draft: number): void {
+function subtract(db: Database, sources: readonly number[], result: number): void {
   const [first, ...others] = sources;
   if (first === NONE || others.includes(first)) return;
   const { sets } = db.engine.values;
   const { cursor } = sets;
   const present = others.filter((other) => other !== NONE);
-  const isAsked = isAskingCheaper([first, ...present].map((e) => sets.count(e)));
-  const [asked, walked] = isAsked ? [present, []] : [[], present];
+  const usesLookup = isLookupCheaper([first, ...present].map((e) => sets.count(e)));
+  const [lookedUp, iterated] = usesLookup ? [present, []] : [[], present];
   for (sets.start(first, cursor); sets.next(cursor); )
-    if (!asked.some((other) => sets.has(other, cursor.member))) sets.add(draft, cursor.member);
-  for (const other of walked) for (sets.start(other, cursor); sets.next(cursor); ) sets.delete(draft, cursor.member);
+    if (!lookedUp.some((other) => sets.has(other, cursor.member))) sets.add(result, cursor.member);
+  for (const other of iterated) for (sets.start(other, cursor); sets.next(cursor); ) sets.delete(result, cursor.member);
 }
 
 /**
  * Chooses the SDIFF algorithm: look up each member of the first set in the others (true), or remove the others' members
  * from a copy of it. The rule must match Redis, because it affects the result's encoding.
  */
-export function isAskingCheaper(counts: readonly number[]): boolean {
+export function isLookupCheaper(counts: readonly number[]): boolean {
   return Math.floor((counts[0] * counts.length) / 2) <= counts.reduce((sum, count) => sum + count);
 }
 
-function answer(request: Request, reply: ReplyWriter, db: Database, combine: Combine): void {
+function replyCombined(request: Request, reply: ReplyWriter, db: Database, combine: Combine): void {
   const sources = sourcesOf(request, 1, request.argc, reply, db);
   if (sources === null) return;
-  const draft = db.buildTemporary(SET_INTSET, (to) => combine(db, sources, to));
-  writeMembers(reply, db, draft);
-  db.release(draft);
+  const result = db.buildTemporary(SET_INTSET, (to) => combine(db, sources, to));
+  writeMembers(reply, db, result);
+  db.release(result);
 }
 
 function store(request: Request, reply: ReplyWriter, db: Database, combine: Combine, event: number): void {
   const sources = sourcesOf(request, 2, request.argc, reply, db);
   if (sources === null) return;
-  const draft = db.buildTemporary(SET_INTSET, (to) => combine(db, sources, to));
-  reply.integer(db.store(draft, request, 1, event));
+  const result = db.buildTemporary(SET_INTSET, (to) => combine(db, sources, to));
+  reply.integer(db.store(result, request, 1, event));
 }
 
 /** SINTER needs no temporary set, because it visits each member once. */
@@ -98,7 +98,7 @@ export function sinter(request: Request, reply: ReplyWriter, db: Database): void
   if (sources === null) return;
   const mark = reply.mark();
   let count = 0;
-  eachShared(db, sources, ({ u8, view, off, len }) => {
+  forEachCommon(db, sources, ({ u8, view, off, len }) => {
     reply.bulk(u8, view, off, len);
     count++;
     return true;
@@ -111,15 +111,15 @@ export function sinterstore(request: Request, reply: ReplyWriter, db: Database):
 }
 
 export function sunion(request: Request, reply: ReplyWriter, db: Database): void {
-  answer(request, reply, db, unite);
+  replyCombined(request, reply, db, union);
 }
 
 export function sunionstore(request: Request, reply: ReplyWriter, db: Database): void {
-  store(request, reply, db, unite, EVENT.sunionstore);
+  store(request, reply, db, union, EVENT.sunionstore);
 }
 
 export function sdiff(request: Request, reply: ReplyWriter, db: Database): void {
-  answer(request, reply, db, subtract);
+  replyCombined(request, reply, db, subtract);
 }
 
 export function sdiffstore(request: Request, reply: ReplyWriter, db: Database): void {
@@ -140,6 +140,6 @@ export function sintercard(request: Request, reply: ReplyWriter, db: Database): 
   const sources = sourcesOf(request, 2, 2 + keys, reply, db);
   if (sources === null) return;
   let count = 0;
-  eachShared(db, sources, () => ++count !== limit);
+  forEachCommon(db, sources, () => ++count !== limit);
   reply.integer(count);
 }

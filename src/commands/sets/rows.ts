@@ -1,7 +1,7 @@
 /** The command table rows for set commands. See row.ts for the columns. */
 /* literal table */
 import type { Row } from '../row.js';
-import { spop, srandmember } from './chance.js';
+import { spop, srandmember } from './random.js';
 import { sdiff, sdiffstore, sinter, sintercard, sinterstore, sunion, sunionstore } from './combine.js';
 import { sadd, scard, sismember, smembers, smismember, smove, srem, sscan } from './members.js';
 

@@ -42,8 +42,8 @@ function add(request: Request, reply: ReplyWriter, db: Database, given: number):
   for (let option = optionAt(request, first); option !== 0; option = optionAt(request, ++first)) options |= option;
   const count = request.argc - first;
   if (count === 0 || count % 2 !== 0) return reply.error(ERRORS.SYNTAX);
-  const refusal = options === 0 ? null : refusalOf(options, count / 2);
-  if (refusal !== null) return reply.error(refusal);
+  const error = options === 0 ? null : checkOptions(options, count / 2);
+  if (error !== null) return reply.error(error);
   for (let i = first; i < request.argc; i += 2) if (Number.isNaN(readDouble(request, i, reply))) return;
   let e = db.findOf(request, 1, TYPE_ZSET, reply);
   if (e === WRONG) return;
@@ -67,7 +67,7 @@ function optionAt(request: Request, i: number): number {
   return request.is(i, 'ch') ? CH : 0;
 }
 
-function refusalOf(options: number, pairs: number): string | null {
+function checkOptions(options: number, pairs: number): string | null {
   if ((options & NX) !== 0 && (options & XX) !== 0) return ERRORS.ZADD_NX_WITH_XX;
   const bounds = options & (NX | GT | LT);
   if (bounds !== 0 && bounds !== NX && bounds !== GT && bounds !== LT) return ERRORS.ZADD_GT_LT_NX;
@@ -107,9 +107,9 @@ function increment(request: Request, reply: ReplyWriter, db: Database, e: number
   const by = parseDouble(request.buf, request.off[at], request.len[at]);
   const member = slices[0].argument(request, at + 1);
   const old = sortedSets.score(e, member);
-  const isThere = !Number.isNaN(old);
-  if (isThere && (options & NX) !== 0) return reply.nil();
-  const score = isThere ? old + by : by;
+  const exists = !Number.isNaN(old);
+  if (exists && (options & NX) !== 0) return reply.nil();
+  const score = exists ? old + by : by;
   if (Number.isNaN(score)) return reply.error(ERRORS.SCORE_NAN);
   if (!mayPut(options, old, score)) return reply.nil();
   if (sortedSets.put(e, member, score) !== SAME) db.wrote(request, 1, EVENT.zincr, 1);

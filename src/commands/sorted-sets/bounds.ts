@@ -43,7 +43,7 @@ const LOWEST = 45; // -
 const HIGHEST = 43; // +
 
 /** Replies with an error and returns false unless arguments `low` and `high` are valid bounds. */
-export function areBounds(by: By, request: Request, low: number, high: number, reply: ReplyWriter): boolean {
+export function checkBounds(by: By, request: Request, low: number, high: number, reply: ReplyWriter): boolean {
   if (isBound(by, request, low) && isBound(by, request, high)) return true;
   if (by === 'rank') reply.error(ERRORS.NOT_INTEGER);
   else reply.error(by === 'score' ? ERRORS.BOUND_NOT_FLOAT : ERRORS.BOUND_NOT_STRING);
@@ -71,7 +71,7 @@ function firstByte(request: Request, i: number): number {
 
 /** Finds the ranks of a range in a sorted set. */
 export function locate(range: Range, request: Request, db: Database, e: number): void {
-  if (range.by === 'name' && db.kind(e) === ZSET_PACK) return walkNames(range, request, db, e);
+  if (range.by === 'name' && db.kind(e) === ZSET_PACK) return locateLexInListpack(range, request, db, e);
   range.first = firstRank(range.by, request, range.low, db, e);
   range.end = endRank(range.by, request, range.high, db, e);
 }
@@ -80,7 +80,7 @@ function firstRank(by: By, request: Request, i: number, db: Database, e: number)
   const { sortedSets } = db.engine.values;
   if (by === 'rank') return rangeStart(integerAt(request, i), sortedSets.count(e));
   const bound = firstByte(request, i) === OPEN ? BEHIND : FROM;
-  return by === 'score' ? sortedSets.countScores(e, scoreAt(request, i), bound) : countNames(request, i, db, e, bound);
+  return by === 'score' ? sortedSets.countScores(e, scoreAt(request, i), bound) : countLex(request, i, db, e, bound);
 }
 
 /** Returns the rank after the last member in the range. */
@@ -88,10 +88,10 @@ function endRank(by: By, request: Request, i: number, db: Database, e: number): 
   const { sortedSets } = db.engine.values;
   if (by === 'rank') return rangeEnd(integerAt(request, i), sortedSets.count(e)) + 1;
   const bound = firstByte(request, i) === OPEN ? FROM : BEHIND;
-  return by === 'score' ? sortedSets.countScores(e, scoreAt(request, i), bound) : countNames(request, i, db, e, bound);
+  return by === 'score' ? sortedSets.countScores(e, scoreAt(request, i), bound) : countLex(request, i, db, e, bound);
 }
 
-function countNames(request: Request, i: number, db: Database, e: number, bound: Bound): number {
+function countLex(request: Request, i: number, db: Database, e: number, bound: Bound): number {
   const { values, slices } = db.engine;
   const c = firstByte(request, i);
   if (c === LOWEST) return 0;
@@ -104,7 +104,7 @@ function countNames(request: Request, i: number, db: Database, e: number, bound:
  * Locates a lex range in a listpack. The range is empty if the last member is below it or the first is above it.
  * Otherwise scans from one end to the first member within the nearer bound, then on while the farther bound holds.
  */
-function walkNames(range: Range, request: Request, db: Database, e: number): void {
+function locateLexInListpack(range: Range, request: Request, db: Database, e: number): void {
   const { sortedSets } = db.engine.values;
   const { cursor } = sortedSets;
   const { member } = cursor;
@@ -134,7 +134,7 @@ function walkNames(range: Range, request: Request, db: Database, e: number): voi
 function isFrom(request: Request, i: number, member: Slice): boolean {
   const c = firstByte(request, i);
   if (c === LOWEST || c === HIGHEST) return c === LOWEST;
-  const order = compareName(request, i, member);
+  const order = compareLex(request, i, member);
   return c === OPEN ? order > 0 : order >= 0;
 }
 
@@ -142,10 +142,10 @@ function isFrom(request: Request, i: number, member: Slice): boolean {
 function isUpTo(request: Request, i: number, member: Slice): boolean {
   const c = firstByte(request, i);
   if (c === LOWEST || c === HIGHEST) return c === HIGHEST;
-  const order = compareName(request, i, member);
+  const order = compareLex(request, i, member);
   return c === OPEN ? order < 0 : order <= 0;
 }
 
-function compareName(request: Request, i: number, { u8, off, len }: Slice): number {
+function compareLex(request: Request, i: number, { u8, off, len }: Slice): number {
   return compareBytes(u8, off, len, request.buf, request.off[i] + 1, request.len[i] - 1);
 }

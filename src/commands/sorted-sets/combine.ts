@@ -13,9 +13,9 @@ import type { Database } from '../../keyspace/database.js';
 import type { Slice } from '../../base/slice.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
-import { isAskingCheaper } from '../sets/combine.js';
+import { isLookupCheaper } from '../sets/combine.js';
 import { shrink, writeOut } from './results.js';
-import { eachMember, type Form, orZero, type Plan, readPlan, scoreIn, type Source } from './sources.js';
+import { forEachMember, type Form, orZero, type Plan, readPlan, scoreIn, type Source } from './sources.js';
 
 // biome-ignore format: a table
 const FORMS = {
@@ -29,30 +29,30 @@ const FORMS = {
 } as const satisfies Readonly<Record<string, Form>>;
 
 export function zunion(request: Request, reply: ReplyWriter, db: Database): void {
-  answer(request, reply, db, FORMS.zunion, unite);
+  writeResult(request, reply, db, FORMS.zunion, union);
 }
 
 export function zinter(request: Request, reply: ReplyWriter, db: Database): void {
-  answer(request, reply, db, FORMS.zinter, intersect);
+  writeResult(request, reply, db, FORMS.zinter, intersect);
 }
 
 export function zdiff(request: Request, reply: ReplyWriter, db: Database): void {
-  answer(request, reply, db, FORMS.zdiff, subtract);
+  writeResult(request, reply, db, FORMS.zdiff, subtract);
 }
 
 export function zunionstore(request: Request, reply: ReplyWriter, db: Database): void {
-  const draft = combined(request, reply, db, FORMS.zunionstore, unite);
-  if (draft !== 0) reply.integer(db.store(shrink(db, draft), request, 1, EVENT.zunionstore));
+  const result = combined(request, reply, db, FORMS.zunionstore, union);
+  if (result !== 0) reply.integer(db.store(shrink(db, result), request, 1, EVENT.zunionstore));
 }
 
 export function zinterstore(request: Request, reply: ReplyWriter, db: Database): void {
-  const draft = combined(request, reply, db, FORMS.zinterstore, intersect);
-  if (draft !== 0) reply.integer(db.store(shrink(db, draft), request, 1, EVENT.zinterstore));
+  const result = combined(request, reply, db, FORMS.zinterstore, intersect);
+  if (result !== 0) reply.integer(db.store(shrink(db, result), request, 1, EVENT.zinterstore));
 }
 
 export function zdiffstore(request: Request, reply: ReplyWriter, db: Database): void {
-  const draft = combined(request, reply, db, FORMS.zdiffstore, subtract);
-  if (draft !== 0) reply.integer(db.store(shrink(db, draft), request, 1, EVENT.zdiffstore));
+  const result = combined(request, reply, db, FORMS.zdiffstore, subtract);
+  if (result !== 0) reply.integer(db.store(shrink(db, result), request, 1, EVENT.zdiffstore));
 }
 
 /** ZINTERCARD numkeys key … [LIMIT limit] */
@@ -60,52 +60,52 @@ export function zintercard(request: Request, reply: ReplyWriter, db: Database): 
   const plan = readPlan(request, FORMS.zintercard, reply, db);
   if (plan === null) return;
   let count = 0;
-  eachShared(db, plan, () => ++count !== plan.limit);
+  forEachCommon(db, plan, () => ++count !== plan.limit);
   reply.integer(count);
 }
 
-type Combine = (db: Database, plan: Plan, draft: number) => void;
+type Combine = (db: Database, plan: Plan, result: number) => void;
 
-function answer(request: Request, reply: ReplyWriter, db: Database, form: Form, combine: Combine): void {
+function writeResult(request: Request, reply: ReplyWriter, db: Database, form: Form, combine: Combine): void {
   const plan = readPlan(request, form, reply, db);
   if (plan === null) return;
-  const draft = db.buildTemporary(ZSET_TREE, (to) => combine(db, plan, to));
-  writeOut(reply, db, draft, plan.withScores);
+  const result = db.buildTemporary(ZSET_TREE, (to) => combine(db, plan, to));
+  writeOut(reply, db, result, plan.withScores);
 }
 
 /** Returns a temporary sorted set with the result, or 0 after an error reply. */
 function combined(request: Request, reply: ReplyWriter, db: Database, form: Form, combine: Combine): number {
   const plan = readPlan(request, form, reply, db);
   if (plan === null) return 0;
-  return db.buildTemporary(ZSET_TREE, (draft) => combine(db, plan, draft));
+  return db.buildTemporary(ZSET_TREE, (result) => combine(db, plan, result));
 }
 
-function unite(db: Database, plan: Plan, draft: number): void {
+function union(db: Database, plan: Plan, result: number): void {
   const { sortedSets } = db.engine.values;
   for (const source of smallestFirst(plan)) {
-    eachMember(db, source, (member, x) => {
+    forEachMember(db, source, (member, x) => {
       const score = orZero(source.weight * x);
-      const before = sortedSets.score(draft, member);
+      const before = sortedSets.score(result, member);
       const total = Number.isNaN(before) ? score : plan.aggregate(before, score);
       // `put` treats −0 and 0 as equal and would keep the old sign.
-      if (before === 0 && total === 0) sortedSets.delete(draft, member);
-      sortedSets.put(draft, member, total);
+      if (before === 0 && total === 0) sortedSets.delete(result, member);
+      sortedSets.put(result, member, total);
       return true;
     });
   }
 }
 
-function intersect(db: Database, plan: Plan, draft: number): void {
-  eachShared(db, plan, (member, score) => {
-    db.engine.values.sortedSets.put(draft, member, score);
+function intersect(db: Database, plan: Plan, result: number): void {
+  forEachCommon(db, plan, (member, score) => {
+    db.engine.values.sortedSets.put(result, member, score);
     return true;
   });
 }
 
 /** Calls `take` for each member of the intersection until it returns false. */
-function eachShared(db: Database, plan: Plan, take: (member: Slice, score: number) => boolean): void {
+function forEachCommon(db: Database, plan: Plan, take: (member: Slice, score: number) => boolean): void {
   const [first, ...others] = smallestFirst(plan);
-  eachMember(db, first, (member, x) => {
+  forEachMember(db, first, (member, x) => {
     let score = orZero(first.weight * x);
     for (const other of others) {
       const y = scoreIn(db, other, member);
@@ -120,18 +120,18 @@ function smallestFirst(plan: Plan): Source[] {
   return plan.sources.sort((a, b) => a.count - b.count);
 }
 
-function subtract(db: Database, plan: Plan, draft: number): void {
+function subtract(db: Database, plan: Plan, result: number): void {
   const { sortedSets } = db.engine.values;
   const [first, ...others] = plan.sources;
   if (others.some(({ e }) => e === first.e)) return;
-  const [asked, walked] = isAskingCheaper(plan.sources.map(({ count }) => count)) ? [others, []] : [[], others];
-  eachMember(db, first, (member, score) => {
-    if (asked.every((other) => Number.isNaN(scoreIn(db, other, member)))) sortedSets.put(draft, member, score);
+  const [lookedUp, iterated] = isLookupCheaper(plan.sources.map(({ count }) => count)) ? [others, []] : [[], others];
+  forEachMember(db, first, (member, score) => {
+    if (lookedUp.every((other) => Number.isNaN(scoreIn(db, other, member)))) sortedSets.put(result, member, score);
     return true;
   });
-  for (const other of walked)
-    eachMember(db, other, (member) => {
-      sortedSets.delete(draft, member);
+  for (const other of iterated)
+    forEachMember(db, other, (member) => {
+      sortedSets.delete(result, member);
       return true;
     });
 }

@@ -105,6 +105,6 @@ export function zscan(request: Request, reply: ReplyWriter, db: Database): void 
 }
 
 function packedText(score: number): string {
-  const isWhole = Number.isInteger(score) && Math.abs(score) <= MAX_PACKED_INTEGER;
-  return isWhole ? BigInt(score).toString() : formatScore(score);
+  const isInteger = Number.isInteger(score) && Math.abs(score) <= MAX_PACKED_INTEGER;
+  return isInteger ? BigInt(score).toString() : formatScore(score);
 }

@@ -11,7 +11,7 @@ import { type End, LEFT, RIGHT } from '../../keyspace/types/door.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { readAtLeast } from '../arguments.js';
-import { popFirst, popFirstOrWait, popOrWait, type TwoEnded } from '../waiting.js';
+import { multiPop, blockingMultiPop, blockingPop, type TwoEnded } from '../blocking.js';
 
 export function zpopmin(request: Request, reply: ReplyWriter, db: Database): void {
   pop(request, reply, db, LEFT);
@@ -69,7 +69,7 @@ const SORTED_SETS: TwoEnded = {
   pop: (db, e, side, reply) => db.engine.values.sortedSets.pop(e, side, reply),
 };
 
-export const zmpop = popFirst(SORTED_SETS);
-export const bzmpop = popFirstOrWait(SORTED_SETS);
-export const bzpopmin = popOrWait(SORTED_SETS, LEFT);
-export const bzpopmax = popOrWait(SORTED_SETS, RIGHT);
+export const zmpop = multiPop(SORTED_SETS);
+export const bzmpop = blockingMultiPop(SORTED_SETS);
+export const bzpopmin = blockingPop(SORTED_SETS, LEFT);
+export const bzpopmax = blockingPop(SORTED_SETS, RIGHT);

@@ -18,7 +18,7 @@ import { type End, LEFT, RIGHT } from '../../keyspace/types/door.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { readInteger } from '../arguments.js';
-import { areBounds, type By, locate, Range } from './bounds.js';
+import { checkBounds, type By, locate, Range } from './bounds.js';
 
 /** The range settings implied by a command's name. Null means that the options decide. */
 interface Form {
@@ -40,7 +40,7 @@ const FORMS = {
 } as const satisfies Readonly<Record<string, Form>>;
 
 /** A range query: its options and, once the key is known, its start rank and length. */
-class Walk extends Range {
+class RangeQuery extends Range {
   withScores = false;
   offset = 0;
   /** The LIMIT count. Negative means no limit. */
@@ -50,46 +50,46 @@ class Walk extends Range {
 }
 
 /** Reused by every command, and valid only while that command runs. */
-const walk = new Walk();
+const query = new RangeQuery();
 
 export function zrange(request: Request, reply: ReplyWriter, db: Database): void {
-  answer(request, reply, db, FORMS.zrange);
+  writeResult(request, reply, db, FORMS.zrange);
 }
 
 export function zrevrange(request: Request, reply: ReplyWriter, db: Database): void {
-  answer(request, reply, db, FORMS.zrevrange);
+  writeResult(request, reply, db, FORMS.zrevrange);
 }
 
 export function zrangebyscore(request: Request, reply: ReplyWriter, db: Database): void {
-  answer(request, reply, db, FORMS.zrangebyscore);
+  writeResult(request, reply, db, FORMS.zrangebyscore);
 }
 
 export function zrevrangebyscore(request: Request, reply: ReplyWriter, db: Database): void {
-  answer(request, reply, db, FORMS.zrevrangebyscore);
+  writeResult(request, reply, db, FORMS.zrevrangebyscore);
 }
 
 export function zrangebylex(request: Request, reply: ReplyWriter, db: Database): void {
-  answer(request, reply, db, FORMS.zrangebylex);
+  writeResult(request, reply, db, FORMS.zrangebylex);
 }
 
 export function zrevrangebylex(request: Request, reply: ReplyWriter, db: Database): void {
-  answer(request, reply, db, FORMS.zrevrangebylex);
+  writeResult(request, reply, db, FORMS.zrevrangebylex);
 }
 
-function answer(request: Request, reply: ReplyWriter, db: Database, form: Form): void {
-  if (!readWalk(request, form, reply)) return;
+function writeResult(request: Request, reply: ReplyWriter, db: Database, form: Form): void {
+  if (!readQuery(request, form, reply)) return;
   const e = db.lookupOf(request, form.key, TYPE_ZSET, reply);
   if (e === WRONG) return;
   if (e === NONE) return reply.arrayHeader(0);
-  locateWalk(request, db, e);
-  const { n, withScores, towards } = walk;
+  locateQuery(request, db, e);
+  const { n, withScores, towards } = query;
   reply.arrayHeader(withScores && reply.resp === 2 ? n * 2 : n);
   if (n === 0) return;
   const isNested = withScores && reply.resp === 3;
   const { sortedSets } = db.engine.values;
   const { cursor } = sortedSets;
   const { member } = cursor;
-  sortedSets.seek(e, walk.start, cursor);
+  sortedSets.seek(e, query.start, cursor);
   for (let left = n; ; ) {
     if (isNested) reply.arrayHeader(2);
     reply.bulk(member.u8, member.view, member.off, member.len);
@@ -101,38 +101,38 @@ function answer(request: Request, reply: ReplyWriter, db: Database, form: Form):
 
 /** ZRANGESTORE destination source low high … */
 export function zrangestore(request: Request, reply: ReplyWriter, db: Database): void {
-  if (!readWalk(request, FORMS.zrangestore, reply)) return;
+  if (!readQuery(request, FORMS.zrangestore, reply)) return;
   const e = db.lookupOf(request, 2, TYPE_ZSET, reply);
   if (e === WRONG) return;
   const { sortedSets, limits } = db.engine.values;
   const { cursor } = sortedSets;
-  if (e !== NONE) locateWalk(request, db, e);
-  const isBig = walk.by === 'rank' && walk.n > limits.zsetMaxListpackEntries;
-  const draft = db.buildTemporary(isBig ? ZSET_TREE : ZSET_PACK, (to) => {
-    let left = walk.n;
-    if (left > 0) sortedSets.seek(e, walk.start, cursor);
+  if (e !== NONE) locateQuery(request, db, e);
+  const isBig = query.by === 'rank' && query.n > limits.zsetMaxListpackEntries;
+  const result = db.buildTemporary(isBig ? ZSET_TREE : ZSET_PACK, (to) => {
+    let left = query.n;
+    if (left > 0) sortedSets.seek(e, query.start, cursor);
     for (; left > 0; left--) {
       sortedSets.put(to, cursor.member, cursor.score);
-      sortedSets.step(cursor, walk.towards);
+      sortedSets.step(cursor, query.towards);
     }
   });
-  reply.integer(db.store(draft, request, 1, EVENT.zrangestore));
+  reply.integer(db.store(result, request, 1, EVENT.zrangestore));
 }
 
 /** Parses the bounds and options. Replies with an error and returns false if they are invalid. */
-function readWalk(request: Request, form: Form, reply: ReplyWriter): boolean {
+function readQuery(request: Request, form: Form, reply: ReplyWriter): boolean {
   const stores = form === FORMS.zrangestore;
   let { by, towards } = form;
-  walk.withScores = false;
-  walk.offset = walk.n = 0;
-  walk.limit = -1;
+  query.withScores = false;
+  query.offset = query.n = 0;
+  query.limit = -1;
   for (let i = form.key + 3; i < request.argc; i++) {
-    if (!stores && request.is(i, 'withscores')) walk.withScores = true;
+    if (!stores && request.is(i, 'withscores')) query.withScores = true;
     else if (i + 2 < request.argc && request.is(i, 'limit')) {
-      walk.offset = readInteger(request, i + 1, reply);
-      if (Number.isNaN(walk.offset)) return false;
-      walk.limit = readInteger(request, i + 2, reply);
-      if (Number.isNaN(walk.limit)) return false;
+      query.offset = readInteger(request, i + 1, reply);
+      if (Number.isNaN(query.offset)) return false;
+      query.limit = readInteger(request, i + 2, reply);
+      if (Number.isNaN(query.limit)) return false;
       i += 2;
     } else if (towards === null && request.is(i, 'rev')) towards = LEFT;
     else if (by === null && request.is(i, 'bylex')) by = 'name';
@@ -142,34 +142,34 @@ function readWalk(request: Request, form: Form, reply: ReplyWriter): boolean {
       return false;
     }
   }
-  walk.by = by ?? 'rank';
-  walk.towards = towards ?? RIGHT;
-  return areBoundsOf(request, form.key, reply);
+  query.by = by ?? 'rank';
+  query.towards = towards ?? RIGHT;
+  return checkQueryBounds(request, form.key, reply);
 }
 
 /** Validates the bounds after the key. They are swapped for a reversed score or lex range. */
-function areBoundsOf(request: Request, key: number, reply: ReplyWriter): boolean {
-  const { by } = walk;
-  const isSwapped = walk.towards === LEFT && by !== 'rank';
-  walk.low = key + (isSwapped ? 2 : 1);
-  walk.high = key + (isSwapped ? 1 : 2);
-  if (by === 'rank' && walk.limit !== -1) reply.error(ERRORS.LIMIT_WITHOUT_BY);
-  else if (by === 'name' && walk.withScores) reply.error(ERRORS.SCORES_WITH_BYLEX);
-  else return areBounds(by, request, walk.low, walk.high, reply);
+function checkQueryBounds(request: Request, key: number, reply: ReplyWriter): boolean {
+  const { by } = query;
+  const isSwapped = query.towards === LEFT && by !== 'rank';
+  query.low = key + (isSwapped ? 2 : 1);
+  query.high = key + (isSwapped ? 1 : 2);
+  if (by === 'rank' && query.limit !== -1) reply.error(ERRORS.LIMIT_WITHOUT_BY);
+  else if (by === 'name' && query.withScores) reply.error(ERRORS.SCORES_WITH_BYLEX);
+  else return checkBounds(by, request, query.low, query.high, reply);
   return false;
 }
 
 /** Computes the query's start rank and length in a sorted set. */
-function locateWalk(request: Request, db: Database, e: number): void {
-  locate(walk, request, db, e);
-  const { first, end, offset, limit } = walk;
-  const isReversed = walk.towards === LEFT;
-  if (walk.by === 'rank') {
-    walk.start = isReversed ? db.engine.values.sortedSets.count(e) - 1 - first : first;
-    walk.n = Math.max(0, end - first);
+function locateQuery(request: Request, db: Database, e: number): void {
+  locate(query, request, db, e);
+  const { first, end, offset, limit } = query;
+  const isReversed = query.towards === LEFT;
+  if (query.by === 'rank') {
+    query.start = isReversed ? db.engine.values.sortedSets.count(e) - 1 - first : first;
+    query.n = Math.max(0, end - first);
     return;
   }
   const n = offset < 0 ? 0 : Math.max(0, end - first - offset);
-  walk.start = isReversed ? end - 1 - offset : first + offset;
-  walk.n = limit < 0 ? n : Math.min(n, limit);
+  query.start = isReversed ? end - 1 - offset : first + offset;
+  query.n = limit < 0 ? n : Math.min(n, limit);
 }

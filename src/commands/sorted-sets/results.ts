@@ -9,35 +9,35 @@ import { LEFT, RIGHT } from '../../keyspace/types/door.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 
 /** Writes all members of a temporary sorted set in order, then frees it. */
-export function writeOut(reply: ReplyWriter, db: Database, draft: number, withScores: boolean): void {
+export function writeOut(reply: ReplyWriter, db: Database, result: number, withScores: boolean): void {
   const { sortedSets } = db.engine.values;
   const { cursor } = sortedSets;
   const { member } = cursor;
-  const count = sortedSets.count(draft);
+  const count = sortedSets.count(result);
   reply.arrayHeader(withScores && reply.resp === 2 ? count * 2 : count);
-  for (let more = sortedSets.seek(draft, 0, cursor); more; more = sortedSets.step(cursor, RIGHT)) {
+  for (let more = sortedSets.seek(result, 0, cursor); more; more = sortedSets.step(cursor, RIGHT)) {
     if (withScores && reply.resp === 3) reply.arrayHeader(2);
     reply.bulk(member.u8, member.view, member.off, member.len);
     if (withScores) reply.double(cursor.score);
   }
-  db.release(draft);
+  db.release(result);
 }
 
 /**
  * Converts a small result from a tree to a listpack, and returns the entry to use. Inserts the highest member first, so
  * that each insertion is at the front and needs no search.
  */
-export function shrink(db: Database, draft: number): number {
+export function shrink(db: Database, result: number): number {
   const { sortedSets, limits } = db.engine.values;
   const { cursor } = sortedSets;
-  const count = sortedSets.count(draft);
-  if (count > limits.zsetMaxListpackEntries) return draft;
-  const pack = db.temporary(ZSET_PACK);
+  const count = sortedSets.count(result);
+  if (count > limits.zsetMaxListpackEntries) return result;
+  const listpack = db.temporary(ZSET_PACK);
   let fits = true;
-  for (let more = sortedSets.seek(draft, count - 1, cursor); fits && more; more = sortedSets.step(cursor, LEFT)) {
-    sortedSets.put(pack, cursor.member, cursor.score);
-    fits = db.kind(pack) === ZSET_PACK; // a long member converts it back to a tree
+  for (let more = sortedSets.seek(result, count - 1, cursor); fits && more; more = sortedSets.step(cursor, LEFT)) {
+    sortedSets.put(listpack, cursor.member, cursor.score);
+    fits = db.kind(listpack) === ZSET_PACK; // a long member converts it back to a tree
   }
-  db.release(fits ? draft : pack);
-  return fits ? pack : draft;
+  db.release(fits ? result : listpack);
+  return fits ? listpack : result;
 }

@@ -2,7 +2,7 @@
 /* literal table */
 import type { Row } from '../row.js';
 import { zadd, zincrby } from './add.js';
-import { zrandmember } from './chance.js';
+import { zrandmember } from './random.js';
 import { zdiff, zdiffstore, zinter, zintercard, zinterstore, zunion, zunionstore } from './combine.js';
 import { zcard, zmscore, zrank, zrem, zrevrank, zscan, zscore } from './members.js';
 import { bzmpop, bzpopmax, bzpopmin, zmpop, zpopmax, zpopmin } from './pop.js';
@@ -15,7 +15,7 @@ import {
   zrevrangebylex,
   zrevrangebyscore,
 } from './range.js';
-import { zcount, zlexcount, zremrangebylex, zremrangebyrank, zremrangebyscore } from './spans.js';
+import { zcount, zlexcount, zremrangebylex, zremrangebyrank, zremrangebyscore } from './count-remove.js';
 
 // biome-ignore format: a table
 export const SORTED_SET_ROWS: readonly Row[] = [

@@ -148,7 +148,7 @@ export function scoreIn(db: Database, source: Source, member: Slice): number {
 }
 
 /** Calls `take` for each member of a source until it returns false. The source must not change meanwhile. */
-export function eachMember(db: Database, source: Source, take: (member: Slice, score: number) => boolean): void {
+export function forEachMember(db: Database, source: Source, take: (member: Slice, score: number) => boolean): void {
   if (source.e === NONE) return;
   const { sets, sortedSets } = db.engine.values;
   if (source.isSet) {

@@ -28,21 +28,21 @@ export class CommandStats {
   }
 
   /** Records `times` calls that took `micros` each. `track` is the latency-tracking directive. */
-  ran(id: number, times: number, micros: number, track: boolean): void {
+  recordCalls(id: number, times: number, micros: number, track: boolean): void {
     this.calls[id] += times;
     this.micros[id] += micros * times;
     if (track) (this.histograms[id] ??= new Histogram()).record(micros, times);
   }
 
   /** Records the rest of a blocked command. The call itself was counted when it blocked. */
-  wentOn(id: number, micros: number, hasFailed: boolean, track: boolean): void {
+  recordUnblocked(id: number, micros: number, hasFailed: boolean, track: boolean): void {
     this.micros[id] += micros;
     if (hasFailed) this.failed[id]++;
     if (track) (this.histograms[id] ??= new Histogram()).record(micros, 1);
   }
 
   /** Counts an error reply under its first word, or under ERR if that word is too long or is the whole message. */
-  erred(text: string): void {
+  recordError(text: string): void {
     let end = 0;
     while (end <= LONGEST_CODE && end < text.length && !' \r\n'.includes(text[end]!)) end++;
     let code = end === text.length || end > LONGEST_CODE ? 'ERR' : text.slice(0, end);

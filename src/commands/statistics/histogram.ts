@@ -13,7 +13,7 @@ const MAX_NS = 1_000_000_000;
 /** The base-2 logarithm of the number of buckets per power of two. */
 const STEP_BITS = 7;
 const STEPS = 1 << STEP_BITS;
-const PLACES = placeOf(MAX_NS) + 1;
+const BUCKETS = bucketOf(MAX_NS) + 1;
 /** The first boundary of LATENCY HISTOGRAM is 2^10 ns. Each later boundary doubles. */
 const FIRST_SUM_BITS = 10;
 
@@ -21,15 +21,15 @@ function shiftOf(ns: number): number {
   return ns < STEPS * 2 ? 0 : 31 - STEP_BITS - Math.clz32(ns);
 }
 
-function placeOf(ns: number): number {
+function bucketOf(ns: number): number {
   const shift = shiftOf(ns);
   return (shift << STEP_BITS) + (ns >>> shift);
 }
 
 /** Returns the inclusive time range of a bucket in ns. */
-function timesOf(place: number): readonly [first: number, last: number] {
-  const shift = place < STEPS * 2 ? 0 : (place >> STEP_BITS) - 1;
-  const first = (place - (shift << STEP_BITS)) * 2 ** shift;
+function timesOf(bucket: number): readonly [first: number, last: number] {
+  const shift = bucket < STEPS * 2 ? 0 : (bucket >> STEP_BITS) - 1;
+  const first = (bucket - (shift << STEP_BITS)) * 2 ** shift;
   return [first, first + 2 ** shift - 1];
 }
 
@@ -41,12 +41,12 @@ export interface Sum {
 
 export class Histogram {
   total = 0;
-  private readonly counts = new Uint32Array(PLACES);
+  private readonly counts = new Uint32Array(BUCKETS);
 
   /** Adds `calls` calls that took `micros` each. */
   record(micros: number, calls: number): void {
     const ns = micros * 1000;
-    this.counts[placeOf(ns < MAX_NS ? ns | 0 : MAX_NS)] += calls;
+    this.counts[bucketOf(ns < MAX_NS ? ns | 0 : MAX_NS)] += calls;
     this.total += calls;
   }
 
@@ -54,9 +54,9 @@ export class Histogram {
   atPercentile(percent: number): number {
     const wanted = Math.max(1, Math.floor((Math.min(percent, 100) / 100) * this.total + 0.5));
     let calls = 0;
-    let place = 0;
-    while (place < PLACES - 1 && (calls += this.counts[place]) < wanted) place++;
-    const [first, last] = timesOf(place);
+    let bucket = 0;
+    while (bucket < BUCKETS - 1 && (calls += this.counts[bucket]) < wanted) bucket++;
+    const [first, last] = timesOf(bucket);
     return percent === 0 ? first : last;
   }
 
@@ -64,12 +64,12 @@ export class Histogram {
   sums(): Sum[] {
     const sums: Sum[] = [];
     let calls = 0;
-    let place = 0;
+    let bucket = 0;
     for (let bits = FIRST_SUM_BITS; calls < this.total; bits++) {
-      const border = placeOf(Math.min(2 ** bits, MAX_NS));
+      const boundary = bucketOf(Math.min(2 ** bits, MAX_NS));
       const before = calls;
-      for (; place <= border; place++) calls += this.counts[place];
-      if (calls > before) sums.push({ upTo: Math.floor(timesOf(border)[1] / 1000), calls });
+      for (; bucket <= boundary; bucket++) calls += this.counts[bucket];
+      if (calls > before) sums.push({ upTo: Math.floor(timesOf(boundary)[1] / 1000), calls });
     }
     return sums;
   }

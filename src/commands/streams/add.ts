@@ -35,18 +35,18 @@ export const xadd: Handler = (request, reply, db, session) => {
   if (options.chosen === 'all' && id.isZero) return reply.error(ERRORS.XADD_ZERO);
   let e = db.findOf(request, 1, TYPE_STREAM, reply);
   if (e === WRONG) return;
-  if (e === NONE && !options.mayMake) return reply.nil();
+  if (e === NONE && !options.mayCreate) return reply.nil();
   const { streams } = db.engine.values;
   const last = e === NONE ? streams.ids[2].min() : streams.lastId(e, streams.ids[2]);
-  const refusal = completeId(options, last, db.engine.now);
-  if (refusal !== null) return reply.error(refusal);
+  const error = completeId(options, last, db.engine.now);
+  if (error !== null) return reply.error(error);
   if (sizeOf(request) > ENTRY_BYTES_MAX) return reply.error(ERRORS.XADD_TOO_LARGE);
   if (e === NONE) e = db.create(request, 1, STREAM, 0);
   streams.append(e, id, request, idAt + 1, count / 2);
   db.wrote(request, 1, EVENT.xadd, 1);
   if (options.thresholdAt > 0 && trim(db, e, options) > 0) db.wrote(request, 1, EVENT.xtrim, 0);
   writeId(reply, db, id);
-  if (options.chosen !== 'all' || !options.isExact) tellOutcome(request, db, e, options);
+  if (options.chosen !== 'all' || !options.isExact) propagateExact(request, db, e, options);
 };
 
 /** Generates the missing parts of a new entry's ID. Returns an error message or null. */
@@ -71,7 +71,7 @@ export const xtrim: Handler = (request, reply, db, session) => {
   reply.integer(count);
   if (count === 0) return;
   db.wrote(request, 1, EVENT.xtrim, count);
-  if (!options.isExact) tellOutcome(request, db, e, options);
+  if (!options.isExact) propagateExact(request, db, e, options);
 };
 
 /** Trims a stream and returns the number of entries removed. */
@@ -81,27 +81,27 @@ function trim(db: Database, e: number, { byId, first, length, isExact, limit }: 
 }
 
 /** Propagates XADD or XTRIM with the generated ID and the exact threshold that trimming reached. */
-function tellOutcome(request: Request, db: Database, e: number, options: StreamOptions): void {
+function propagateExact(request: Request, db: Database, e: number, options: StreamOptions): void {
   const { changes, slices } = db.engine;
   if (changes === null) return;
   const { id, idAt, isExact, thresholdAt } = options;
-  const words = changes.instead(db.index, request.argc);
+  const args = changes.instead(db.index, request.argc);
   for (let i = 0; i < request.argc; i++) {
-    if (i === idAt && options.chosen !== 'all') words.slice(id.text(slices[3]));
-    else if (isExact || i < thresholdAt - 1 || i > thresholdAt) words.argument(request, i);
-    else if (i < thresholdAt) words.word('=');
-    else tellThreshold(words, db, e, options);
+    if (i === idAt && options.chosen !== 'all') args.slice(id.text(slices[3]));
+    else if (isExact || i < thresholdAt - 1 || i > thresholdAt) args.argument(request, i);
+    else if (i < thresholdAt) args.word('=');
+    else writeThreshold(args, db, e, options);
   }
 }
 
 /** Like Redis, uses the first node's ID as the MINID threshold even if that entry is deleted. */
-function tellThreshold(words: ArgsBuilder, db: Database, e: number, { byId, first }: StreamOptions): void {
+function writeThreshold(args: ArgsBuilder, db: Database, e: number, { byId, first }: StreamOptions): void {
   const { slices, values } = db.engine;
   const { streams } = values;
-  if (!byId) words.integer(streams.length(e));
+  if (!byId) args.integer(streams.length(e));
   else {
     const node = streams.firstNode(e);
-    words.slice((node === NONE ? first.max() : streams.nodeId(node, first)).text(slices[3]));
+    args.slice((node === NONE ? first.max() : streams.nodeId(node, first)).text(slices[3]));
   }
 }
 

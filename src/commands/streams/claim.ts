@@ -20,22 +20,22 @@ import type { Handler } from '../handler.js';
 import { writeEntry } from './entries.js';
 import { readId, readStart, writeId } from './ids.js';
 import { NamedGroup } from './named-group.js';
-import { findOrRefuse, isThere } from './pending.js';
+import { findGroupOrReply, checkGroupExists } from './pending.js';
 import { advanceTo } from './progress.js';
 
 const CONSUMER = 3;
 const MIN_IDLE = 4;
 const FIRST_ID = 5;
 
-const NOT_SAID = -1;
+const UNSET = -1;
 
 /** The options of a claim, and the logic applied to each entry. */
 class Claim {
   /** Entries that have been idle for less than this are not claimed. */
   minIdleMs = 0;
-  deliveredAt = NOT_SAID;
+  deliveredAt = UNSET;
   /** RETRYCOUNT. If it is not given, the delivery count is incremented, except with JUSTID. */
-  deliveries = NOT_SAID;
+  deliveries = UNSET;
   isForced = false;
   justIds = false;
   /** NONE until the first entry is claimed. */
@@ -57,7 +57,7 @@ class Claim {
     const { cursor, groups } = streams;
     streams.seek(e, id, id, RIGHT, cursor);
     if (!streams.next(cursor)) {
-      if (p !== NONE) this.forget(p, i);
+      if (p !== NONE) this.removePending(p, i);
       return 'gone';
     }
     const { now } = db.engine;
@@ -67,18 +67,18 @@ class Claim {
     if (this.consumer === NONE) this.consumer = group.consumer(CONSUMER);
     const own = groups.assign(g, this.consumer, id);
     groups.setDeliveredAt(own, this.deliveredAt);
-    groups.setDeliveries(own, this.deliveries === NOT_SAID ? before + (this.justIds ? 0 : 1) : this.deliveries);
+    groups.setDeliveries(own, this.deliveries === UNSET ? before + (this.justIds ? 0 : 1) : this.deliveries);
     if (this.justIds) writeId(this.reply, db, id);
     else writeEntry(this.reply, db, cursor);
-    group.tellPending(own, i);
+    group.propagatePending(own, i);
     db.engine.dirty++;
     return 'taken';
   }
 
-  private forget(p: number, i: number): void {
+  private removePending(p: number, i: number): void {
     const { group } = this;
     const { engine } = group.db;
-    group.tellPending(p, i);
+    group.propagatePending(p, i);
     engine.values.streams.groups.acknowledge(group.g, p);
     engine.dirty++;
   }
@@ -88,7 +88,7 @@ class Claim {
 
 /** XCLAIM key group consumer min-idle-ms id … [IDLE ms | TIME ms] [RETRYCOUNT n] [FORCE] [JUSTID] [LASTID id] */
 export const xclaim: Handler = (request, reply, db) => {
-  const group = findOrRefuse(request, reply, db);
+  const group = findGroupOrReply(request, reply, db);
   if (group === null) return;
   const claim = new Claim(group, reply);
   if (!readMinIdle(claim, request, reply, ERRORS.XCLAIM_MIN_IDLE)) return;
@@ -98,8 +98,8 @@ export const xclaim: Handler = (request, reply, db) => {
   const last = ids[1].set(0, 0, 0, 0);
   if (!readClaimOptions(claim, request, end, last)) return;
   db.willChange(group.e);
-  let goesOn = last.compare(groups.lastDelivered(group.g, id)) > 0;
-  if (goesOn) advanceTo(db.engine.values.streams, group.e, group.g, last);
+  let advances = last.compare(groups.lastDelivered(group.g, id)) > 0;
+  if (advances) advanceTo(db.engine.values.streams, group.e, group.g, last);
   const mark = reply.mark();
   let count = 0;
   const { dirty } = db.engine;
@@ -108,9 +108,9 @@ export const xclaim: Handler = (request, reply, db) => {
     if (claim.take(id, groups.findPending(group.g, id), i) === 'taken') count++;
   }
   reply.arrayAt(mark, count);
-  if (db.engine.dirty !== dirty) goesOn = false; // each propagated XCLAIM includes LASTID
-  if (goesOn) {
-    group.tellProgress();
+  if (db.engine.dirty !== dirty) advances = false; // each propagated XCLAIM includes LASTID
+  if (advances) {
+    group.propagateProgress();
     db.engine.dirty++;
   }
   db.engine.changes?.prevent();
@@ -149,27 +149,27 @@ function readClaimOptions(claim: Claim, request: Request, from: number, last: St
   }
   // Clamp instead of rejecting, because the client's clock may be ahead of the server's.
   if (claim.deliveredAt < 0 || claim.deliveredAt > now) claim.deliveredAt = now;
-  claim.deliveries = claim.deliveries < 0 ? NOT_SAID : Math.min(claim.deliveries, Number.MAX_SAFE_INTEGER);
+  claim.deliveries = claim.deliveries < 0 ? UNSET : Math.min(claim.deliveries, Number.MAX_SAFE_INTEGER);
   return true;
 }
 
-function readOption(request: Request, i: number, reply: ReplyWriter, refusal: string): number {
+function readOption(request: Request, i: number, reply: ReplyWriter, error: string): number {
   const n = integerAt(request, i);
-  if (Number.isNaN(n)) reply.error(refusal);
+  if (Number.isNaN(n)) reply.error(error);
   return n;
 }
 
-function readMinIdle(claim: Claim, request: Request, reply: ReplyWriter, refusal: string): boolean {
-  claim.minIdleMs = readOption(request, MIN_IDLE, reply, refusal);
+function readMinIdle(claim: Claim, request: Request, reply: ReplyWriter, error: string): boolean {
+  claim.minIdleMs = readOption(request, MIN_IDLE, reply, error);
   return !Number.isNaN(claim.minIdleMs);
 }
 
 // ── XAUTOCLAIM ──────────────────────────────────────────────────────────────
 
 const START = 5;
-const COUNT_AT_FIRST = 100;
+const DEFAULT_COUNT = 100;
 /** XAUTOCLAIM scans at most this many pending entries per unit of COUNT. */
-const TRIES = 10;
+const SCAN_FACTOR = 10;
 /** Redis' limit for COUNT, which it uses to size an array of 16-byte IDs. */
 const COUNT_MAX = 2 ** 59;
 
@@ -191,7 +191,7 @@ export const xautoclaim: Handler = (request, reply, db) => {
   if (!isStream) return reply.error(ERRORS.WRONGTYPE);
   const group = new NamedGroup(db, request, 1, 2);
   group.findIn(e);
-  if (!isThere(group, reply)) return;
+  if (!checkGroupExists(group, reply)) return;
   db.willChange(e);
   const claim = new Claim(group, reply);
   claim.minIdleMs = minIdleMs;
@@ -205,17 +205,17 @@ export const xautoclaim: Handler = (request, reply, db) => {
 /** Claims up to `count` pending entries starting at an ID, and writes the three parts of the reply. */
 function claimFrom(id: StreamId, claim: Claim, count: number): void {
   const { group, reply } = claim;
-  const { groups, pendingCursor: place } = group.db.engine.values.streams;
+  const { groups, pendingCursor: position } = group.db.engine.values.streams;
   const gone = new Copies();
   const mark = reply.mark();
   let taken = 0;
-  let p = groups.seekPending(group.g, id, place);
-  for (let tries = count * TRIES; p !== NONE && tries > 0 && taken + gone.count < count; tries--) {
-    const became = claim.take(groups.pendingId(p, id), p, 0);
-    if (became === 'taken') taken++;
-    else if (became === 'gone') gone.add(id.text(group.db.engine.slices[3]));
+  let p = groups.seekPending(group.g, id, position);
+  for (let tries = count * SCAN_FACTOR; p !== NONE && tries > 0 && taken + gone.count < count; tries--) {
+    const result = claim.take(groups.pendingId(p, id), p, 0);
+    if (result === 'taken') taken++;
+    else if (result === 'gone') gone.add(id.text(group.db.engine.slices[3]));
     // Removing a pending entry invalidates the cursor, so seek to the next one again.
-    p = became === 'gone' ? groups.seekPending(group.g, id, place) : groups.nextPending(place);
+    p = result === 'gone' ? groups.seekPending(group.g, id, position) : groups.nextPending(position);
   }
   reply.arrayAt(mark, taken);
   const claimed = reply.takeFrom(mark); // the cursor comes first in the reply but is known only now
@@ -231,7 +231,7 @@ interface AutoOptions {
 
 /** Null where an option is wrong, and the reply says so. */
 function readAutoOptions(request: Request, reply: ReplyWriter): AutoOptions | null {
-  let count = COUNT_AT_FIRST;
+  let count = DEFAULT_COUNT;
   let justIds = false;
   for (let i = START + 1; i < request.argc; i++) {
     if (request.is(i, 'justid')) justIds = true;

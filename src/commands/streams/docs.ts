@@ -4,7 +4,7 @@ import type { DocExtras, DocRow } from '../docs-syntax.js';
 
 const TRIM =
   'trim{strategy(MAXLEN | MINID@6.2.0) operator(=!equal | ~!approximately)? threshold LIMIT=count:integer?@6.2.0}';
-const CHANCE: DocExtras = { tips: 'nondeterministic_output' };
+const NONDETERMINISTIC: DocExtras = { tips: 'nondeterministic_output' };
 const OPEN_RANGES: DocExtras = { history: [['6.2.0', 'Accepts exclusive ranges.']] };
 
 export const streamDocs = (): readonly DocRow[] => [
@@ -14,7 +14,7 @@ export const streamDocs = (): readonly DocRow[] => [
     'O(1) when adding a new entry, O(N) when trimming where N being the number of entries evicted.',
     `key#0 NOMKSTREAM?@6.2.0 ${TRIM}? id_or_auto(*!auto_id | id) field_value{field value}*`,
     {
-      ...CHANCE,
+      ...NONDETERMINISTIC,
       history: [
         ['6.2.0', 'Adds the `NOMKSTREAM`, `MINID` and `LIMIT` options.'],
         ['7.0.0', 'Accepts `<ms>-*`, which generates only the sequence number.'],
@@ -26,13 +26,13 @@ export const streamDocs = (): readonly DocRow[] => [
     'xautoclaim',
     'O(1) if COUNT is small.',
     'key#0 group consumer min-idle-time start COUNT=count:integer? JUSTID?',
-    { ...CHANCE, history: [['7.0.0', 'Also returns the IDs of pending entries that were deleted.']] },
+    { ...NONDETERMINISTIC, history: [['7.0.0', 'Also returns the IDs of pending entries that were deleted.']] },
   ],
   [
     'xclaim',
     'O(log N) with N being the number of messages in the PEL of the consumer group.',
     'key#0 group consumer min-idle-time id* IDLE=ms:integer? TIME=unix-time-milliseconds:unix-time? RETRYCOUNT=count:integer? FORCE? JUSTID? LASTID=id?',
-    CHANCE,
+    NONDETERMINISTIC,
   ],
   ['xdel', 'O(1) for each single item to delete in the stream, regardless of the stream size.', 'key#0 id*'],
   ['xgroup', 'Depends on subcommand.', ''],
@@ -57,7 +57,7 @@ export const streamDocs = (): readonly DocRow[] => [
     { history: [['7.0.0', 'Adds the `ENTRIESREAD` option.']] },
   ],
   ['xinfo', 'Depends on subcommand.', ''],
-  ['xinfo|consumers', 'O(1)', 'key#0 groupname', CHANCE],
+  ['xinfo|consumers', 'O(1)', 'key#0 groupname', NONDETERMINISTIC],
   ['xinfo|groups', 'O(1)', 'key#0', { history: [['7.0.0', 'Reports `entries-read` and `lag`.']] }],
   ['xinfo|help', 'O(1)', ''],
   [
@@ -76,7 +76,7 @@ export const streamDocs = (): readonly DocRow[] => [
     'xpending',
     'O(N) with N being the number of elements returned, so asking for a small fixed number of entries per call is O(1). O(M), where M is the total number of entries scanned when used with the IDLE filter. When the command returns just the summary and the list of consumers is small, it runs in O(1) time; otherwise, an additional O(N) time for iterating every consumer.',
     'key#0 group filters{IDLE=min-idle-time:integer?@6.2.0 start end count:integer consumer?}?',
-    { ...CHANCE, history: [['6.2.0', 'Adds the `IDLE` option and exclusive ranges.']] },
+    { ...NONDETERMINISTIC, history: [['6.2.0', 'Adds the `IDLE` option and exclusive ranges.']] },
   ],
   [
     'xrange',
@@ -110,6 +110,6 @@ export const streamDocs = (): readonly DocRow[] => [
     'xtrim',
     'O(N), with N being the number of evicted entries. Constant times are very small however, since entries are organized in macro nodes containing multiple entries that can be released with a single deallocation.',
     `key#0 ${TRIM}`,
-    { ...CHANCE, history: [['6.2.0', 'Adds the `MINID` and `LIMIT` options.']] },
+    { ...NONDETERMINISTIC, history: [['6.2.0', 'Adds the `MINID` and `LIMIT` options.']] },
   ],
 ];

@@ -22,7 +22,7 @@ const CREATE_MAX = 8;
 const SETID_MAX = 7;
 
 interface Options {
-  readonly makesStream: boolean;
+  readonly createsStream: boolean;
   readonly entriesRead: number;
 }
 
@@ -32,7 +32,7 @@ export const xgroupCreate: Handler = (request, reply, db) => {
   if (options === null) return;
   let e = db.findOf(request, 2, TYPE_STREAM, reply);
   if (e === WRONG) return;
-  if (e === NONE && !options.makesStream) return reply.error(ERRORS.XGROUP_WITHOUT_KEY);
+  if (e === NONE && !options.createsStream) return reply.error(ERRORS.XGROUP_WITHOUT_KEY);
   if (request.argc > CREATE_MAX) return reply.error(wrongSubcommand('XGROUP', request.text(1)));
   const { slices, values } = db.engine;
   const { groups, ids } = values.streams;
@@ -75,9 +75,9 @@ export const xgroupDestroy: Handler = (request, reply, db) => {
   if (group === null) return;
   if (group.g === NONE) return reply.integer(0);
   const { lazyFree, values } = db.engine;
-  const draft = db.temporary(STREAM);
-  values.streams.groups.hand(group.e, group.g, draft);
-  lazyFree.take(draft, STREAM, db.record(draft));
+  const holder = db.temporary(STREAM);
+  values.streams.groups.hand(group.e, group.g, holder);
+  lazyFree.take(holder, STREAM, db.record(holder));
   reply.integer(1);
   db.wrote(request, 2, EVENT['xgroup-destroy'], 1);
 };
@@ -87,7 +87,7 @@ export const xgroupCreateconsumer: Handler = (request, reply, db) => {
   const group = findGroup(request, reply, db);
   if (group === null) return;
   if (group.g === NONE) return reply.error(noGroupAt(request.text(3), request.text(2)));
-  reply.integer(group.makeConsumer(4) === NONE ? 0 : 1);
+  reply.integer(group.createConsumer(4) === NONE ? 0 : 1);
 };
 
 /** XGROUP DELCONSUMER key group consumer. Also removes the consumer's pending entries. */
@@ -115,10 +115,10 @@ function findGroup(request: Request, reply: ReplyWriter, db: Database): NamedGro
 
 /** Parses ENTRIESREAD and the optional `flag`. Replies with an error and returns null if an option is invalid. */
 function readOptions(request: Request, reply: ReplyWriter, flag: string | null): Options | null {
-  let makesStream = false;
+  let createsStream = false;
   let entriesRead = UNKNOWN;
   for (let i = FIRST_OPTION; i < request.argc; i++) {
-    if (flag !== null && request.is(i, flag)) makesStream = true;
+    if (flag !== null && request.is(i, flag)) createsStream = true;
     else if (request.is(i, 'entriesread') && i + 1 < request.argc) {
       entriesRead = readInteger(request, ++i, reply);
       if (Number.isNaN(entriesRead)) return null;
@@ -132,7 +132,7 @@ function readOptions(request: Request, reply: ReplyWriter, flag: string | null):
       return null;
     }
   }
-  return { makesStream, entriesRead };
+  return { createsStream, entriesRead };
 }
 
 /** Whether argument i is `$`, which means the stream's last ID. */

@@ -35,8 +35,8 @@ export function readEnd(request: Request, i: number, id: StreamId, reply: ReplyW
 
 function parseBound(request: Request, i: number, id: StreamId, missingSeq: 'first' | 'last'): boolean {
   const skipped = isExcluded(request, i) ? 1 : 0;
-  if (skipped === 0 && isMark(request, i, MINUS)) id.min();
-  else if (skipped === 0 && isMark(request, i, PLUS)) id.max();
+  if (skipped === 0 && isCharacter(request, i, MINUS)) id.min();
+  else if (skipped === 0 && isCharacter(request, i, PLUS)) id.max();
   else return id.parse(request.buf, request.off[i] + skipped, request.len[i] - skipped, missingSeq);
   return true;
 }
@@ -51,7 +51,7 @@ function refuse(reply: ReplyWriter, error: string): false {
 }
 
 /** Whether argument i is this single character. Like Redis, treats a zero byte as the end of the string. */
-export function isMark(request: Request, i: number, character: number): boolean {
+export function isCharacter(request: Request, i: number, character: number): boolean {
   const { buf } = request;
   const off = request.off[i];
   const len = request.len[i];

@@ -20,7 +20,7 @@ import { writeId } from './ids.js';
 import { writeNameOf } from './named-group.js';
 import { lagOf, UNKNOWN } from './progress.js';
 
-const COUNT_AT_FIRST = 10;
+const DEFAULT_COUNT = 10;
 
 /** Looks up the stream in argument 2. Replies with an error and returns NONE if there is none. */
 function findStream(request: Request, reply: ReplyWriter, db: Database): number {
@@ -90,15 +90,15 @@ export const xinfoStream: Handler = (request, reply, db) => {
 /** Parses [FULL [COUNT n]]. Replies with an error and returns NaN if it is invalid. */
 function readCount(request: Request, reply: ReplyWriter): number {
   const { argc } = request;
-  if (argc === 3) return COUNT_AT_FIRST;
-  const isSound = argc === 4 || (argc === 6 && request.is(4, 'count'));
-  if (!isSound || !request.is(3, 'full')) {
+  if (argc === 3) return DEFAULT_COUNT;
+  const isValid = argc === 4 || (argc === 6 && request.is(4, 'count'));
+  if (!isValid || !request.is(3, 'full')) {
     reply.error(wrongSubcommand('XINFO', request.text(1)));
     return Number.NaN;
   }
-  if (argc === 4) return COUNT_AT_FIRST;
+  if (argc === 4) return DEFAULT_COUNT;
   const count = readInteger(request, 5, reply);
-  return count < 0 ? COUNT_AT_FIRST : count;
+  return count < 0 ? DEFAULT_COUNT : count;
 }
 
 /** Writes the first entry found when iterating towards the given end, or nil. */
@@ -153,19 +153,19 @@ function writeConsumer(full: Full, c: number): void {
 
 /** Writes a pending entries list. A group's entries have four parts, and a consumer's omit the owner. */
 function writePending({ reply, db, count }: Full, of: number, parts: 3 | 4): void {
-  const { groups, ids, pendingCursor: place } = db.engine.values.streams;
+  const { groups, ids, pendingCursor: position } = db.engine.values.streams;
   const all = groups.pendingCount(of);
   const listed = count === 0 ? all : Math.min(count, all);
   reply.bulkText('pending');
   reply.arrayHeader(listed);
-  let p = groups.seekPending(of, ids[0].min(), place);
+  let p = groups.seekPending(of, ids[0].min(), position);
   for (let i = 0; i < listed; i++) {
     reply.arrayHeader(parts);
     writeId(reply, db, groups.pendingId(p, ids[0]));
     if (parts === 4) writeNameOf(reply, db, groups.owner(p));
     reply.integer(groups.deliveredAt(p));
     reply.integer(groups.deliveries(p));
-    p = groups.nextPending(place);
+    p = groups.nextPending(position);
   }
 }
 

@@ -51,13 +51,13 @@ export class NamedGroup {
     const { engine } = this.db;
     const { groups } = engine.values.streams;
     const c = groups.findConsumer(this.g, engine.slices[0].argument(this.request, i));
-    if (c === NONE) return this.makeConsumer(i);
+    if (c === NONE) return this.createConsumer(i);
     groups.setSeenAt(c, engine.now);
     return c;
   }
 
   /** Creates the consumer named by argument i. Returns NONE if it already exists. */
-  makeConsumer(i: number): number {
+  createConsumer(i: number): number {
     const { db, request } = this;
     const { engine } = db;
     const name = engine.slices[0].argument(request, i);
@@ -69,38 +69,38 @@ export class NamedGroup {
   // ── propagation ───────────────────────────────────────────────────────────
 
   /** Propagates a pending entry as XCLAIM. Copies the ID from argument i, or formats it if i is 0. */
-  tellPending(p: number, i: number): void {
+  propagatePending(p: number, i: number): void {
     const { db, request } = this;
     const { changes, slices, values } = db.engine;
     if (changes === null) return;
     const { groups, ids } = values.streams;
     const text = slices[3];
     const id = ids[5];
-    const words = changes.instead(db.index, 14).word('XCLAIM').argument(request, this.key).argument(request, this.name);
+    const args = changes.instead(db.index, 14).word('XCLAIM').argument(request, this.key).argument(request, this.name);
     groups.name(groups.owner(p), text);
-    words.slice(text).word('0');
-    if (i > 0) words.argument(request, i);
-    else words.slice(groups.pendingId(p, id).text(text));
-    words.word('TIME').integer(groups.deliveredAt(p)).word('RETRYCOUNT').integer(groups.deliveries(p));
-    words.word('FORCE').word('JUSTID').word('LASTID').slice(groups.lastDelivered(this.g, id).text(text));
+    args.slice(text).word('0');
+    if (i > 0) args.argument(request, i);
+    else args.slice(groups.pendingId(p, id).text(text));
+    args.word('TIME').integer(groups.deliveredAt(p)).word('RETRYCOUNT').integer(groups.deliveries(p));
+    args.word('FORCE').word('JUSTID').word('LASTID').slice(groups.lastDelivered(this.g, id).text(text));
   }
 
   /** Propagates the group's position as XGROUP SETID. */
-  tellProgress(): void {
+  propagateProgress(): void {
     const { db, request, g } = this;
     const { changes, slices, values } = db.engine;
     if (changes === null) return;
     const { groups, ids } = values.streams;
-    const words = changes.instead(db.index, 7).word('XGROUP').word('SETID');
-    words.argument(request, this.key).argument(request, this.name);
-    words.slice(groups.lastDelivered(g, ids[5]).text(slices[3])).word('ENTRIESREAD').integer(groups.entriesRead(g));
+    const args = changes.instead(db.index, 7).word('XGROUP').word('SETID');
+    args.argument(request, this.key).argument(request, this.name);
+    args.slice(groups.lastDelivered(g, ids[5]).text(slices[3])).word('ENTRIESREAD').integer(groups.entriesRead(g));
   }
 
   /** Propagates the creation of the consumer named by argument i. */
-  tellConsumer(i: number): void {
+  propagateConsumer(i: number): void {
     const { db, request } = this;
-    const words = db.engine.changes?.instead(db.index, 5).word('XGROUP').word('CREATECONSUMER');
-    words?.argument(request, this.key).argument(request, this.name).argument(request, i);
+    const args = db.engine.changes?.instead(db.index, 5).word('XGROUP').word('CREATECONSUMER');
+    args?.argument(request, this.key).argument(request, this.name).argument(request, i);
   }
 }
 

@@ -14,7 +14,7 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { readInteger } from '../arguments.js';
 import type { Session } from '../handler.js';
-import { isMark, readId } from './ids.js';
+import { isCharacter, readId } from './ids.js';
 
 const STAR = 42;
 const MINUS = 45;
@@ -22,13 +22,13 @@ const EQUALS = 61;
 const TILDE = 126;
 
 /** Without LIMIT, an approximate trim stops after this many nodes to bound its latency. */
-const NODES_AT_ONCE = 100;
+const DEFAULT_LIMIT_NODES = 100;
 /** The default LIMIT if stream-node-max-entries is 0, and the cap on the default otherwise. */
-const ENTRIES_AT_ONCE = 10_000;
-const ENTRIES_AT_MOST = 1_000_000;
+const DEFAULT_LIMIT = 10_000;
+const MAX_DEFAULT_LIMIT = 1_000_000;
 
 /** Returned instead of the next argument index after an error reply. */
-const REFUSED = -1;
+const REJECTED = -1;
 
 export class StreamOptions {
   /** The argument index of XADD's ID, or -1 for XTRIM. */
@@ -36,7 +36,7 @@ export class StreamOptions {
   /** The part of the ID that the client specified. */
   chosen: 'nothing' | 'time' | 'all' = 'nothing';
   /** False with NOMKSTREAM. */
-  mayMake = true;
+  mayCreate = true;
   /** The argument index of the threshold, or 0 if nothing is trimmed. */
   thresholdAt = 0;
   /** True for MINID, whose threshold is `first`. The threshold of MAXLEN is `length`. */
@@ -54,7 +54,7 @@ export class StreamOptions {
   begin(): this {
     this.idAt = this.limit = -1;
     this.chosen = 'nothing';
-    this.mayMake = this.isExact = true;
+    this.mayCreate = this.isExact = true;
     this.thresholdAt = this.length = 0;
     this.byId = false;
     return this;
@@ -73,18 +73,18 @@ export function readAddOptions(
 ): StreamOptions | null {
   const options = OPTIONS.begin();
   let i = 2;
-  while (i < request.argc && !isMark(request, i, STAR)) {
+  while (i < request.argc && !isCharacter(request, i, STAR)) {
     if (isTrimOption(request, i)) {
       i = readTrimOption(request, i, options, reply);
-      if (i === REFUSED) return null;
+      if (i === REJECTED) return null;
     } else if (request.is(i, 'nomkstream')) {
-      options.mayMake = false;
+      options.mayCreate = false;
       i++;
     } else if (readChosenId(request, i, options, reply)) break;
     else return null;
   }
   options.idAt = i;
-  return settleLimit(options, reply, db, session);
+  return resolveLimit(options, reply, db, session);
 }
 
 /** Parses `id` or `ms-*`. */
@@ -114,9 +114,9 @@ export function readTrimOptions(
   for (let i = 2; i < request.argc; ) {
     if (!isTrimOption(request, i)) return refuse(reply, ERRORS.SYNTAX);
     i = readTrimOption(request, i, options, reply);
-    if (i === REFUSED) return null;
+    if (i === REJECTED) return null;
   }
-  return settleLimit(options, reply, db, session, 'must trim');
+  return resolveLimit(options, reply, db, session, 'must trim');
 }
 
 /** Whether argument i is MAXLEN, MINID or LIMIT and is followed by a value. */
@@ -128,33 +128,33 @@ function isTrimOption(request: Request, i: number): boolean {
 function readTrimOption(request: Request, i: number, options: StreamOptions, reply: ReplyWriter): number {
   if (request.is(i, 'limit')) {
     options.limit = readAmount(request, i + 1, ERRORS.TRIM_LIMIT, reply);
-    return Number.isNaN(options.limit) ? REFUSED : i + 2;
+    return Number.isNaN(options.limit) ? REJECTED : i + 2;
   }
   if (options.thresholdAt > 0) {
     reply.error(ERRORS.TRIM_TWICE);
-    return REFUSED;
+    return REJECTED;
   }
   options.byId = request.is(i, 'minid');
   let at = i + 1;
-  if (at + 1 < request.argc && (isMark(request, at, TILDE) || isMark(request, at, EQUALS))) {
-    options.isExact = isMark(request, at, EQUALS);
+  if (at + 1 < request.argc && (isCharacter(request, at, TILDE) || isCharacter(request, at, EQUALS))) {
+    options.isExact = isCharacter(request, at, EQUALS);
     at++;
   }
   options.thresholdAt = at;
-  if (options.byId) return readId(request, at, options.first, reply) ? at + 1 : REFUSED;
+  if (options.byId) return readId(request, at, options.first, reply) ? at + 1 : REJECTED;
   options.length = readAmount(request, at, ERRORS.TRIM_LENGTH, reply);
-  return Number.isNaN(options.length) ? REFUSED : at + 1;
+  return Number.isNaN(options.length) ? REJECTED : at + 1;
 }
 
-function readAmount(request: Request, i: number, refusal: string, reply: ReplyWriter): number {
+function readAmount(request: Request, i: number, error: string, reply: ReplyWriter): number {
   const n = readInteger(request, i, reply);
   if (n >= 0 || Number.isNaN(n)) return n;
-  reply.error(refusal);
+  reply.error(error);
   return Number.NaN;
 }
 
 /** Resolves the LIMIT after all options are parsed. Replies with an error and returns null if they conflict. */
-function settleLimit(
+function resolveLimit(
   options: StreamOptions,
   reply: ReplyWriter,
   db: Database,
@@ -167,8 +167,8 @@ function settleLimit(
   if (limit >= 0 && isExact && !session.fromPrimary) return refuse(reply, ERRORS.TRIM_LIMIT_EXACT);
   if (isExact || session.fromPrimary) options.limit = 0;
   else if (limit < 0) {
-    const usual = NODES_AT_ONCE * db.engine.values.limits.streamNodeMaxEntries;
-    options.limit = usual <= 0 ? ENTRIES_AT_ONCE : Math.min(usual, ENTRIES_AT_MOST);
+    const usual = DEFAULT_LIMIT_NODES * db.engine.values.limits.streamNodeMaxEntries;
+    options.limit = usual <= 0 ? DEFAULT_LIMIT : Math.min(usual, MAX_DEFAULT_LIMIT);
   }
   return options;
 }

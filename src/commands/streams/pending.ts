@@ -51,29 +51,29 @@ export const xpending: Handler = (request, reply, db) => {
   if (Number.isNaN(count)) return;
   const { ids } = db.engine.values.streams;
   if (!readStart(request, at, ids[0], reply) || !readEnd(request, at + 1, ids[1], reply)) return;
-  const group = findOrRefuse(request, reply, db);
+  const group = findGroupOrReply(request, reply, db);
   if (group === null) return;
   listPending(group, reply, { minIdleMs, count, consumer: at + 3 });
 };
 
 /** Looks up the group named by arguments 1 and 2. Replies with an error and returns null if it is missing. */
-export function findOrRefuse(request: Request, reply: ReplyWriter, db: Database): NamedGroup | null {
+export function findGroupOrReply(request: Request, reply: ReplyWriter, db: Database): NamedGroup | null {
   const group = new NamedGroup(db, request, 1, 2);
-  return group.find(reply) && isThere(group, reply) ? group : null;
+  return group.find(reply) && checkGroupExists(group, reply) ? group : null;
 }
 
 /** Replies with NOGROUP and returns false if the stream or group does not exist. */
-export function isThere({ g, request }: NamedGroup, reply: ReplyWriter): boolean {
+export function checkGroupExists({ g, request }: NamedGroup, reply: ReplyWriter): boolean {
   if (g === NONE) reply.error(noGroup(request.text(1), request.text(2)));
   return g !== NONE;
 }
 
 /** Writes the XPENDING summary: the total, the lowest and highest ID, and the count per consumer. */
 function summarize(request: Request, reply: ReplyWriter, db: Database): void {
-  const group = findOrRefuse(request, reply, db);
+  const group = findGroupOrReply(request, reply, db);
   if (group === null) return;
   const { g } = group;
-  const { groups, ids, pendingCursor: place } = db.engine.values.streams;
+  const { groups, ids, pendingCursor: position } = db.engine.values.streams;
   const count = groups.pendingCount(g);
   reply.arrayHeader(4);
   reply.integer(count);
@@ -83,8 +83,8 @@ function summarize(request: Request, reply: ReplyWriter, db: Database): void {
     return reply.nilArray();
   }
   const id = ids[0].set(0, 0, 0, 0);
-  writeId(reply, db, groups.pendingId(groups.seekPending(g, id, place), id));
-  writeId(reply, db, groups.pendingId(groups.lastPending(g, place), id));
+  writeId(reply, db, groups.pendingId(groups.seekPending(g, id, position), id));
+  writeId(reply, db, groups.pendingId(groups.lastPending(g, position), id));
   const mark = reply.mark();
   let owners = 0;
   for (let c = groups.firstConsumer(g); c !== NONE; c = groups.nextConsumer(g, c)) {
@@ -98,7 +98,7 @@ function summarize(request: Request, reply: ReplyWriter, db: Database): void {
   reply.arrayAt(mark, owners);
 }
 
-interface Asked {
+interface PendingQuery {
   readonly minIdleMs: number;
   readonly count: number;
   /** The argument index of the consumer. It is past the last argument if none was given. */
@@ -106,21 +106,21 @@ interface Asked {
 }
 
 /** Lists the pending entries between `ids[0]` and `ids[1]`, for the whole group or for one consumer. */
-function listPending({ db, request, g }: NamedGroup, reply: ReplyWriter, asked: Asked): void {
+function listPending({ db, request, g }: NamedGroup, reply: ReplyWriter, query: PendingQuery): void {
   const { now, slices, values } = db.engine;
-  const { groups, ids, pendingCursor: place } = values.streams;
-  const isOfOne = asked.consumer < request.argc;
-  const of = isOfOne ? groups.findConsumer(g, slices[0].argument(request, asked.consumer)) : g;
+  const { groups, ids, pendingCursor: position } = values.streams;
+  const isOfOne = query.consumer < request.argc;
+  const of = isOfOne ? groups.findConsumer(g, slices[0].argument(request, query.consumer)) : g;
   if (of === NONE) return reply.arrayHeader(0);
   const mark = reply.mark();
   const id = ids[2];
-  let left = asked.count;
+  let left = query.count;
   let listed = 0;
-  let p = left > 0 ? groups.seekPending(of, ids[0], place) : NONE;
-  for (; p !== NONE && left > 0; p = groups.nextPending(place)) {
+  let p = left > 0 ? groups.seekPending(of, ids[0], position) : NONE;
+  for (; p !== NONE && left > 0; p = groups.nextPending(position)) {
     if (groups.pendingId(p, id).compare(ids[1]) > 0) break;
     const idleMs = now - groups.deliveredAt(p);
-    if (asked.minIdleMs !== 0 && idleMs < asked.minIdleMs) continue;
+    if (query.minIdleMs !== 0 && idleMs < query.minIdleMs) continue;
     reply.arrayHeader(4);
     writeId(reply, db, id);
     writeNameOf(reply, db, groups.owner(p));

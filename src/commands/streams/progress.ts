@@ -39,7 +39,7 @@ function mayLackEntriesAfter(streams: StreamType, e: number, id: StreamId): bool
 }
 
 /** Advances a group to the entry that follows its last delivered one. */
-export function readOn(streams: StreamType, e: number, g: number, id: StreamId): void {
+export function advanceByOne(streams: StreamType, e: number, g: number, id: StreamId): void {
   const { groups } = streams;
   const read = groups.entriesRead(g);
   const isValid = read !== UNKNOWN && !mayLackEntriesAfter(streams, e, groups.lastDelivered(g, streams.ids[3]));
@@ -55,7 +55,7 @@ export function readOn(streams: StreamType, e: number, g: number, id: StreamId):
 export function advanceTo(streams: StreamType, e: number, g: number, id: StreamId): void {
   const { cursor, groups, ids } = streams;
   const order = seekAfter(streams, e, groups.lastDelivered(g, ids[2])) ? id.compare(cursor.id) : 1;
-  if (order === 0) return readOn(streams, e, g, id);
+  if (order === 0) return advanceByOne(streams, e, g, id);
   const skipsNothing = order < 0 && !mayLackEntriesAfter(streams, e, groups.lastDelivered(g, ids[2]));
   if (!skipsNothing) groups.setEntriesRead(g, streams.entriesAdded(e) > 0 ? entriesUpTo(streams, e, id) : UNKNOWN);
   groups.setLastDelivered(g, id);

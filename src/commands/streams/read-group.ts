@@ -16,42 +16,42 @@ import { RIGHT } from '../../keyspace/types/door.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import type { Handler } from '../handler.js';
-import { type KeyWait, noArray } from '../waiting.js';
+import { type KeyWait, replyNilArray } from '../blocking.js';
 import { writeEntry } from './entries.js';
 import { readId, writeId } from './ids.js';
 import { NamedGroup } from './named-group.js';
-import { readOn, seekAfter } from './progress.js';
-import { beginStream, COUNT_AFTER_WAIT, endStreams, type Reading, readReading } from './reading.js';
+import { advanceByOne, seekAfter } from './progress.js';
+import { beginStream, BLOCKED_DEFAULT_COUNT, endStreams, type ReadOptions, readOptions } from './read-options.js';
 
 /** XREADGROUP GROUP group consumer [COUNT n] [BLOCK ms] [NOACK] STREAMS key … id|> … */
 export const xreadgroup: Handler = (request, reply, db, session) => {
-  const reading = readReading(request, reply, true, session);
-  if (reading === null || !areReadable(reading, request, reply, db)) return;
-  const { first, last, timeoutMs } = reading;
+  const options = readOptions(request, reply, true, session);
+  if (options === null || !areReadable(options, request, reply, db)) return;
+  const { first, last, timeoutMs } = options;
   const mark = reply.mark();
   let served = 0;
   for (let key = first; key <= last; key++) {
-    const group = new NamedGroup(db, request, key, reading.group);
+    const group = new NamedGroup(db, request, key, options.group);
     group.find(reply);
-    if (serve(group, reading, reply)) served++;
+    if (serve(group, options, reply)) served++;
   }
   db.engine.changes?.prevent();
   if (served > 0) return endStreams(reply, mark, served);
-  if (!reading.mayWait || session.inExec) return reply.nilArray();
-  session.block(request, { timeoutMs, keys: waitFor(reading), timedOut: noArray });
+  if (!options.mayBlock || session.inExec) return reply.nilArray();
+  session.block(request, { timeoutMs, keys: waitFor(options), timedOut: replyNilArray });
 };
 
 /** Checks that every key is a stream with this group and every ID is valid. Otherwise replies with an error. */
-function areReadable(reading: Reading, request: Request, reply: ReplyWriter, db: Database): boolean {
-  const { first, last } = reading;
+function areReadable(options: ReadOptions, request: Request, reply: ReplyWriter, db: Database): boolean {
+  const { first, last } = options;
   for (let key = first; key <= last; key++) {
-    const group = new NamedGroup(db, request, key, reading.group);
+    const group = new NamedGroup(db, request, key, options.group);
     if (!group.find(reply)) return false;
     if (group.g === NONE) {
-      reply.error(noGroupToRead(request.text(key), request.text(reading.group)));
+      reply.error(noGroupToRead(request.text(key), request.text(options.group)));
       return false;
     }
-    const at = reading.idOf(key);
+    const at = options.idOf(key);
     if (request.is(at, '$')) {
       reply.error(ERRORS.XREADGROUP_LAST_ID);
       return false;
@@ -62,15 +62,15 @@ function areReadable(reading: Reading, request: Request, reply: ReplyWriter, db:
 }
 
 /** Writes the consumer's entries from one stream. Returns false if the stream is omitted from the reply. */
-function serve(group: NamedGroup, reading: Reading, reply: ReplyWriter): boolean {
+function serve(group: NamedGroup, options: ReadOptions, reply: ReplyWriter): boolean {
   const { db, request } = group;
   const id = db.engine.values.streams.ids[0];
-  const at = reading.idOf(group.key);
+  const at = options.idOf(group.key);
   const isNew = request.is(at, '>') || (readId(request, at, id, reply) && id.isMax);
   if (isNew && !seekUndelivered(group)) return false;
   beginStream(group.request, group.key, reply);
-  if (isNew) deliver(group, reading, reply);
-  else recall(group, reading, reply);
+  if (isNew) deliver(group, options, reply);
+  else redeliver(group, options, reply);
   return true;
 }
 
@@ -83,52 +83,52 @@ function seekUndelivered({ db, e, g }: NamedGroup): boolean {
 }
 
 /** Returns the reading consumer. With NOACK, no XCLAIM creates a new one on replicas, so it is propagated here. */
-function readerOf(group: NamedGroup, reading: Reading): number {
+function readerOf(group: NamedGroup, options: ReadOptions): number {
   const { engine } = group.db;
   const { dirty } = engine;
-  const c = group.consumer(reading.group + 1);
-  if (reading.noAck && engine.dirty !== dirty) group.tellConsumer(reading.group + 1);
+  const c = group.consumer(options.group + 1);
+  if (options.noAck && engine.dirty !== dirty) group.propagateConsumer(options.group + 1);
   return c;
 }
 
 /** Delivers new entries to the consumer, starting at the cursor's current entry. */
-function deliver(group: NamedGroup, reading: Reading, reply: ReplyWriter): void {
+function deliver(group: NamedGroup, options: ReadOptions, reply: ReplyWriter): void {
   const { db, e, g } = group;
   const { engine } = db;
   const { streams } = engine.values;
   const { cursor, groups } = streams;
   db.willChange(e);
-  const c = readerOf(group, reading);
+  const c = readerOf(group, options);
   const mark = reply.mark();
   let n = 0;
   do {
-    readOn(streams, e, g, cursor.id);
+    advanceByOne(streams, e, g, cursor.id);
     writeEntry(reply, db, cursor);
     n++;
-    if (reading.noAck) continue;
+    if (options.noAck) continue;
     const p = groups.assign(g, c, cursor.id);
     groups.setDeliveredAt(p, engine.now);
     groups.setDeliveries(p, 1);
-    group.tellPending(p, 0);
-  } while (n < reading.count && streams.next(cursor));
+    group.propagatePending(p, 0);
+  } while (n < options.count && streams.next(cursor));
   reply.arrayAt(mark, n);
   engine.dirty++;
-  if (reading.noAck) group.tellProgress();
+  if (options.noAck) group.propagateProgress();
 }
 
 /** Redelivers the consumer's pending entries after `ids[0]`. */
-function recall(group: NamedGroup, reading: Reading, reply: ReplyWriter): void {
+function redeliver(group: NamedGroup, options: ReadOptions, reply: ReplyWriter): void {
   const { db, e } = group;
   const { engine } = db;
   const { streams } = engine.values;
-  const { cursor, groups, ids, pendingCursor: place } = streams;
+  const { cursor, groups, ids, pendingCursor: position } = streams;
   const id = ids[0];
   db.willChange(e);
-  const c = readerOf(group, reading);
+  const c = readerOf(group, options);
   const mark = reply.mark();
   let n = 0;
   id.increment();
-  for (let p = groups.seekPending(c, id, place); p !== NONE && n < reading.count; n++) {
+  for (let p = groups.seekPending(c, id, position); p !== NONE && n < options.count; n++) {
     groups.pendingId(p, id);
     streams.seek(e, id, id, RIGHT, cursor);
     if (streams.next(cursor)) {
@@ -140,7 +140,7 @@ function recall(group: NamedGroup, reading: Reading, reply: ReplyWriter): void {
       writeId(reply, db, id);
       reply.nilArray();
     }
-    p = groups.nextPending(place);
+    p = groups.nextPending(position);
   }
   reply.arrayAt(mark, n);
   engine.dirty++;
@@ -148,11 +148,11 @@ function recall(group: NamedGroup, reading: Reading, reply: ReplyWriter): void {
 
 // ── blocking ────────────────────────────────────────────────────────────────
 
-function waitFor(reading: Reading): KeyWait {
-  const { first, last } = reading;
-  if (!Number.isFinite(reading.count)) reading.count = COUNT_AFTER_WAIT;
+function waitFor(options: ReadOptions): KeyWait {
+  const { first, last } = options;
+  if (!Number.isFinite(options.count)) options.count = BLOCKED_DEFAULT_COUNT;
   const groupIn = (request: Request, key: number, db: Database, e: number): NamedGroup => {
-    const group = new NamedGroup(db, request, key, reading.group);
+    const group = new NamedGroup(db, request, key, options.group);
     group.findIn(e);
     return group;
   };
@@ -161,7 +161,7 @@ function waitFor(reading: Reading): KeyWait {
     first,
     last,
     /** A deleted group also unblocks the client, with an error. */
-    hasFor: (request, key, db, e) => {
+    isReady: (request, key, db, e) => {
       const group = groupIn(request, key, db, e);
       return group.g === NONE || seekUndelivered(group);
     },
@@ -171,9 +171,9 @@ function waitFor(reading: Reading): KeyWait {
       const mark = reply.mark();
       beginStream(group.request, group.key, reply);
       seekUndelivered(group);
-      deliver(group, reading, reply);
+      deliver(group, options, reply);
       endStreams(reply, mark, 1);
     },
-    lost: (reply) => reply.error(ERRORS.STREAM_GONE),
+    keyLost: (reply) => reply.error(ERRORS.STREAM_GONE),
   };
 }

@@ -17,7 +17,7 @@ import type { ReplyWriter } from '../../resp/writer.js';
 import { int64At, readInteger } from '../arguments.js';
 
 const INT64_MIN = -(2n ** 63n);
-const NOUGHT: LongDouble = { m: 0n, e: 0, infinite: 0 };
+const ZERO: LongDouble = { m: 0n, e: 0, infinite: 0 };
 
 export function incr(request: Request, reply: ReplyWriter, db: Database): void {
   add(request, reply, db, 1);
@@ -83,7 +83,7 @@ function addExactly(request: Request, reply: ReplyWriter, db: Database, by: bigi
 export function incrbyfloat(request: Request, reply: ReplyWriter, db: Database): void {
   const e = db.findOf(request, 1, TYPE_STRING, reply);
   if (e === WRONG) return;
-  const x = e === NONE ? NOUGHT : parseLongDouble(db.bytes(e), db.valueOffset(e), db.valueLength(e));
+  const x = e === NONE ? ZERO : parseLongDouble(db.bytes(e), db.valueOffset(e), db.valueLength(e));
   const by = parseLongDouble(request.buf, request.off[2], request.len[2]);
   if (x === null || by === null) return reply.error(ERRORS.NOT_FLOAT);
   const sum = addLongDouble(x, by);

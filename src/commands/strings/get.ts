@@ -54,7 +54,7 @@ export function getrange(request: Request, reply: ReplyWriter, db: Database): vo
   const e = db.lookupOf(request, 1, TYPE_STRING, reply);
   if (e === WRONG) return;
   const n = e === NONE ? 0 : db.valueLength(e);
-  if (n === 0 || (start < 0 && end < 0 && isBehind(request, start, end))) return reply.bulkText('');
+  if (n === 0 || (start < 0 && end < 0 && isInverted(request, start, end))) return reply.bulkText('');
   // Both offsets are clamped to 0. Unlike in LRANGE, `0 -100` on a short string returns its first byte.
   if (start < 0) start = Math.max(0, n + start);
   if (end < 0) end = Math.max(0, n + end);
@@ -64,7 +64,7 @@ export function getrange(request: Request, reply: ReplyWriter, db: Database): vo
 }
 
 /** Whether start is greater than end. Uses BigInt if both are below −2⁵³. */
-function isBehind(request: Request, start: number, end: number): boolean {
+function isInverted(request: Request, start: number, end: number): boolean {
   if (Number.isFinite(start) || Number.isFinite(end)) return start > end;
   return (int64At(request, 2) ?? 0n) > (int64At(request, 3) ?? 0n);
 }

@@ -4,7 +4,7 @@ import type { Row } from '../row.js';
 import { decr, decrby, incr, incrby, incrbyfloat } from './counters.js';
 import { get, getdel, getrange, getset, strlen } from './get.js';
 import { lcs } from './lcs.js';
-import { mget, mset, msetnx } from './many.js';
+import { mget, mset, msetnx } from './multi-key.js';
 import { getex, psetex, set, setex, setnx } from './set.js';
 import { append, setrange } from './splice.js';
 

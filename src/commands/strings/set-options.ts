@@ -13,7 +13,7 @@ import { invalidExpire } from '../../base/errors.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { readInteger } from '../arguments.js';
-import { hugeMoment } from '../moment.js';
+import { hugeExpireTime } from '../expire-time.js';
 
 export const OPTION = {
   NX: 1,
@@ -99,7 +99,7 @@ export function timeBase(options: number, now: number): number {
 }
 
 /** Returns the expire time given by the options as a Unix time in ms, or NaN after an error reply. */
-export function readMoment(
+export function readExpireTime(
   request: Request,
   options: number,
   now: number,
@@ -120,7 +120,7 @@ export function readTime(
 ): number {
   const n = readInteger(request, i, reply);
   if (Number.isNaN(n)) return n;
-  const at = Number.isFinite(n) ? n * unitMs + baseMs : hugeMoment(request, i, unitMs, baseMs);
+  const at = Number.isFinite(n) ? n * unitMs + baseMs : hugeExpireTime(request, i, unitMs, baseMs);
   if (n > 0 && !Number.isNaN(at)) return at;
   reply.error(invalidExpire(command));
   return Number.NaN;

@@ -11,14 +11,14 @@ import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
-import { dieAtOnce, tellMoment } from '../moment.js';
+import { expireNow, writeExpireTime } from '../expire-time.js';
 import { readString } from './get.js';
 import {
   NO_OPTIONS,
   OPTION,
   OPTIONS_END,
   readGetexOptions,
-  readMoment,
+  readExpireTime,
   readSetOptions,
   readTime,
   timeArgument,
@@ -38,38 +38,38 @@ function setWithOptions(request: Request, reply: ReplyWriter, db: Database): voi
   if (options === NO_OPTIONS) return reply.error(ERRORS.SYNTAX);
   const isTimed = options >= OPTIONS_END;
   let at: number = NO_EXPIRY;
-  if (isTimed) at = readMoment(request, options, db.engine.now, 'set', reply);
+  if (isTimed) at = readExpireTime(request, options, db.engine.now, 'set', reply);
   if (Number.isNaN(at)) return;
-  const answersOld = (options & OPTION.GET) !== 0;
-  if (answersOld && readString(request, reply, db) === WRONG) return;
+  const returnsOld = (options & OPTION.GET) !== 0;
+  if (returnsOld && readString(request, reply, db) === WRONG) return;
   const e = db.find(request, 1);
   if ((options & (e === NONE ? OPTION.XX : OPTION.NX)) !== 0) {
-    if (!answersOld) reply.nil();
+    if (!returnsOld) reply.nil();
     return;
   }
   if ((options & OPTION.KEEPTTL) !== 0 && e !== NONE) at = db.expireAt(e);
   db.setString(e, request, 1, 2, at);
   db.wrote(request, 1, EVENT.set, 1);
   if (isTimed) db.wrote(request, 1, EVENT.expire, 0);
-  if (!answersOld) reply.ok();
-  if (db.engine.changes !== null) tellSet(request, db, options, at);
+  if (!returnsOld) reply.ok();
+  if (db.engine.changes !== null) propagateSet(request, db, options, at);
 }
 
 /** Propagates SET without the GET option, and with any expiry rewritten as PXAT. */
-function tellSet(request: Request, db: Database, options: number, at: number): void {
-  if (options >= OPTIONS_END) return tellSetUntil(request, db, 2, options, at);
+function propagateSet(request: Request, db: Database, options: number, at: number): void {
+  if (options >= OPTIONS_END) return propagateSetPxat(request, db, 2, options, at);
   if ((options & OPTION.GET) === 0) return;
   let count = 3;
   for (let i = 3; i < request.argc; i++) if (!request.is(i, 'get')) count++;
-  const words = db.engine.changes?.instead(db.index, count);
-  for (let i = 0; i < request.argc; i++) if (i < 3 || !request.is(i, 'get')) words?.argument(request, i);
+  const args = db.engine.changes?.instead(db.index, count);
+  for (let i = 0; i < request.argc; i++) if (i < 3 || !request.is(i, 'get')) args?.argument(request, i);
 }
 
-function tellSetUntil(request: Request, db: Database, value: number, options: number, at: number): void {
+function propagateSetPxat(request: Request, db: Database, value: number, options: number, at: number): void {
   const { changes, now } = db.engine;
   if (changes === null) return;
-  const words = changes.instead(db.index, 5).word('SET').argument(request, 1).argument(request, value).word('PXAT');
-  tellMoment(words, request, timeArgument(options), timeUnit(options), timeBase(options, now), at);
+  const args = changes.instead(db.index, 5).word('SET').argument(request, 1).argument(request, value).word('PXAT');
+  writeExpireTime(args, request, timeArgument(options), timeUnit(options), timeBase(options, now), at);
 }
 
 export function setnx(request: Request, reply: ReplyWriter, db: Database): void {
@@ -92,7 +92,7 @@ function setFor(request: Request, reply: ReplyWriter, db: Database, at: number, 
   db.setString(db.find(request, 1), request, 1, 3, at);
   db.wrote(request, 1, EVENT.set, 1);
   db.wrote(request, 1, EVENT.expire, 0);
-  tellSetUntil(request, db, 3, unit + 2 * OPTIONS_END, at);
+  propagateSetPxat(request, db, 3, unit + 2 * OPTIONS_END, at);
   reply.ok();
 }
 
@@ -103,15 +103,15 @@ export function getex(request: Request, reply: ReplyWriter, db: Database): void 
   if (e === WRONG) return;
   if (e === NONE) return reply.nil();
   const { now, changes, mayExpire } = db.engine;
-  const at = options < OPTIONS_END ? NO_EXPIRY : readMoment(request, options, now, 'getex', reply);
+  const at = options < OPTIONS_END ? NO_EXPIRY : readExpireTime(request, options, now, 'getex', reply);
   if (Number.isNaN(at)) return;
   db.writeValue(e, reply);
-  if (at <= now && mayExpire && (options & (OPTION.EXAT | OPTION.PXAT)) !== 0) dieAtOnce(request, db, e);
+  if (at <= now && mayExpire && (options & (OPTION.EXAT | OPTION.PXAT)) !== 0) expireNow(request, db, e);
   else if (at !== NO_EXPIRY) {
     db.setExpire(e, at);
     if (changes !== null) {
-      const words = changes.instead(db.index, 3).word('PEXPIREAT').argument(request, 1);
-      tellMoment(words, request, timeArgument(options), timeUnit(options), timeBase(options, now), at);
+      const args = changes.instead(db.index, 3).word('PEXPIREAT').argument(request, 1);
+      writeExpireTime(args, request, timeArgument(options), timeUnit(options), timeBase(options, now), at);
     }
     db.wrote(request, 1, EVENT.expire, 1);
   } else if ((options & OPTION.PERSIST) !== 0 && db.expireAt(e) !== NO_EXPIRY) {

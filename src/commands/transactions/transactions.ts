@@ -26,7 +26,7 @@ export const exec: Handler = (_request, reply, _db, session) => {
   if (transaction === null) return reply.error(ERRORS.EXEC_WITHOUT_MULTI);
   const touched = session.watchesTouched();
   session.discardTransaction(); // also unwatches all keys
-  if (transaction.broken) return reply.error(ERRORS.EXEC_ABORTED);
+  if (transaction.hasErrors) return reply.error(ERRORS.EXEC_ABORTED);
   if (touched) return reply.nilArray();
   // With replies off, the header is omitted even if a queued CLIENT REPLY ON turns them back on.
   if (session.replies === 'on') reply.arrayHeader(transaction.queued.length);

@@ -12,23 +12,23 @@ import { CommandCatalog } from '../../acl/command-book.js';
 import { type Case, caseOf } from '../../acl/selector.js';
 import type { Origin } from '../../acl/user.js';
 import type { Users } from '../../acl/users.js';
-import type { Denial, Lack } from '../../commands/acl/api.js';
+import type { Denial, DeniedResource } from '../../commands/acl/api.js';
 import type { AuthApi } from '../../commands/connection/auth-api.js';
 import type { Session } from '../../commands/handler.js';
-import { KeyPlaces } from '../../commands/keys.js';
+import { KeyPositions } from '../../commands/keys.js';
 import type { Request } from '../../resp/request.js';
 import type { Client } from '../connections/client.js';
 import type { Node } from '../node.js';
 import { Denials } from './denials.js';
 import { openUsers } from './start.js';
 
-const NOT_IN_EXEC: Readonly<Record<Lack, string>> = {
+const NOT_IN_EXEC: Readonly<Record<DeniedResource, string>> = {
   command: 'no permission to execute the command or subcommand',
   key: 'no permission to touch the specified keys',
   channel: 'no permission to access one of the channels used as arguments',
 };
 
-const NOT_IN_SCRIPT: Readonly<Record<Lack, string>> = {
+const NOT_IN_SCRIPT: Readonly<Record<DeniedResource, string>> = {
   command: "can't run this command or subcommand",
   key: "can't access at least one of the keys mentioned in the command arguments",
   channel: "can't publish to the channel mentioned in the command",
@@ -41,7 +41,7 @@ export class Access implements AuthApi {
   /** The reason why the server must not start, or null. */
   readonly refusal: readonly string[] | null;
   readonly notes: readonly (readonly [level: LogLevel, text: string])[];
-  private readonly keys = new KeyPlaces();
+  private readonly keys = new KeyPositions();
 
   constructor(private readonly node: Node) {
     const { config, host, table } = node;
@@ -73,7 +73,7 @@ export class Access implements AuthApi {
     return this.users.default.mustLogIn;
   }
 
-  logIn(session: Session, request: Request, name: string, password: string): boolean {
+  authenticate(session: Session, request: Request, name: string, password: string): boolean {
     const user = this.users.find(name);
     const client = session as Client;
     if (user?.admits(password) === true) {
@@ -99,12 +99,12 @@ export class Access implements AuthApi {
   /** Runs a command that was allowed when MULTI queued it, if it still is. */
   runQueued(request: Request, client: Client): void {
     const { dispatcher, out } = this.node;
-    const lack = client.mayDoAll ? null : this.lackOf(request, client, 'multi');
+    const lack = client.isUnrestricted ? null : this.lackOf(request, client, 'multi');
     if (lack === null) return dispatcher.call(request, client);
     const refusal =
       'NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. ' +
       `This command is no longer allowed for the following reason: ${NOT_IN_EXEC[lack]}`;
-    dispatcher.erredElsewhere(refusal);
+    dispatcher.countBlockedError(refusal);
     if (client.replies !== 'off') out.raw(`-${refusal}\r\n`);
   }
 
@@ -127,7 +127,7 @@ export class Access implements AuthApi {
     return caseOf(this.node.table.commands[id]!, request, from, this.keys);
   }
 
-  private lackOf(request: Request, client: Client, context: Denial['context']): Lack | null {
+  private lackOf(request: Request, client: Client, context: Denial['context']): DeniedResource | null {
     const { user } = client;
     if (user === null) return null;
     const asked = this.caseOf(request, request.command, 0);

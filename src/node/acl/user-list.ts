@@ -8,7 +8,7 @@
 import { hasBlank } from '../../acl/rule-error.js';
 import type { User } from '../../acl/user.js';
 import { replaceFile } from '../../base/host.js';
-import type { AclApi, Denial, Lack, UserFacts } from '../../commands/acl/api.js';
+import type { AclApi, Denial, DeniedResource, UserInfo } from '../../commands/acl/api.js';
 import type { Session } from '../../commands/handler.js';
 import type { Request } from '../../resp/request.js';
 import type { Client } from '../connections/client.js';
@@ -96,7 +96,7 @@ export class UserList implements AclApi {
     return NOT_SAVED;
   }
 
-  lackOf(user: UserFacts, request: Request, from: number): { lack: Lack; at: number } | null {
+  checkPermissions(user: UserInfo, request: Request, from: number): { lack: DeniedResource; at: number } | null {
     const { access, table } = this.node;
     const asked = access.caseOf(request, table.findAt(request, from), from);
     const lack = (user as User).judge(asked);
@@ -107,7 +107,7 @@ export class UserList implements AclApi {
     return this.node.access.denials.all;
   }
 
-  forgetDenials(): void {
+  resetLog(): void {
     this.node.access.denials.clear();
   }
 

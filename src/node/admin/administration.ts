@@ -7,7 +7,7 @@
 import type { Session } from '../../commands/handler.js';
 import type { DebugApi } from '../../commands/server/debug/switches.js';
 import type { Clock, ServerApi } from '../../commands/server/api.js';
-import type { FedReplica, FeedState, Role } from '../../commands/server/facts.js';
+import type { ReplicaInfo, PrimaryLinkState, Role } from '../../commands/server/time-role.js';
 import type { LatencyApi } from '../../commands/server/latency.js';
 import type { SlowLogApi } from '../../commands/server/slowlog.js';
 import type { FollowState } from '../../replication/replica.js';
@@ -25,7 +25,7 @@ import { Shutdown } from './shutdown.js';
 const SECOND_MS = 1000;
 
 /** States of a replica, as ROLE names them. */
-const FEED_STATES: Readonly<Record<FollowState, FeedState>> = {
+const FEED_STATES: Readonly<Record<FollowState, PrimaryLinkState>> = {
   none: 'none',
   connect: 'connect',
   connecting: 'connecting',
@@ -82,7 +82,7 @@ export class Administration implements ServerApi {
     const { expiry } = node.memory;
     return {
       cronPaused: false,
-      scriptsMayAll: false,
+      ignoresNoScript: false,
       block: (ms) => node.machine.block(ms),
       crash: (what) => node.machine.crash(what),
       get activeExpire() {
@@ -172,7 +172,7 @@ export class Administration implements ServerApi {
       const address = membership.cluster.node(membership.cluster.shardPrimaryId)?.address; // not met yet
       return { is: 'replica', host: address?.ip ?? '', port: address?.port ?? 0, feed: 'connect', offset: -1 };
     }
-    const fed: FedReplica[] = [];
+    const fed: ReplicaInfo[] = [];
     for (const client of replicas.clients)
       if (client.feed !== null && (client.feed.stage === 'online' || client.feed.stage === 'sent'))
         fed.push({ host: replicas.hostOf(client), port: client.feed.listeningPort, offset: client.feed.ackedOffset });

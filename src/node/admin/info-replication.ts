@@ -4,7 +4,7 @@
  * The names speak of master and slave, since clients read them. `master_link_error` is ours: the obstacle between a
  * replica and its primary, a wrong password above all.
  */
-import type { FeedState } from '../../commands/server/facts.js';
+import type { PrimaryLinkState } from '../../commands/server/time-role.js';
 import { type Feed, lagSeconds } from '../../replication/primary.js';
 import type { Client } from '../connections/client.js';
 import type { Node } from '../node.js';
@@ -45,7 +45,7 @@ export function replicationFields(node: Node): readonly Field[] {
   ];
 }
 
-function replicaFields(node: Node, host: string, port: number, feed: FeedState): readonly Field[] {
+function replicaFields(node: Node, host: string, port: number, feed: PrimaryLinkState): readonly Field[] {
   const { config } = node;
   const { primaryLink, history } = node.replication;
   const now = node.host.monotonicMs();

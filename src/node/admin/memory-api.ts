@@ -3,7 +3,7 @@
  *
  * The names of slaves and of Lua are those that clients read.
  */
-import type { MemoryApi, MemoryFigure, MemoryStats } from '../../commands/server/memory.js';
+import type { MemoryApi, MemoryStat, MemoryStats } from '../../commands/server/memory.js';
 import type { Node } from '../node.js';
 import { type DatabaseOverhead, type MemoryReport, reportMemory } from './memory-report.js';
 
@@ -65,11 +65,11 @@ const SYMPTOMS: readonly Symptom[] = [
   },
 ];
 
-function integer(name: string, value: number): MemoryFigure {
+function integer(name: string, value: number): MemoryStat {
   return [name, value, 'integer'];
 }
 
-function ratio(name: string, part: number, whole: number): MemoryFigure {
+function ratio(name: string, part: number, whole: number): MemoryStat {
   return [name, whole === 0 ? 0 : part / whole, 'ratio'];
 }
 
@@ -107,7 +107,7 @@ function statsOf(report: MemoryReport): MemoryStats {
   ];
 }
 
-function databaseFigures({ main, expires }: DatabaseOverhead): readonly MemoryFigure[] {
+function databaseFigures({ main, expires }: DatabaseOverhead): readonly MemoryStat[] {
   return [
     integer('overhead.hashtable.main', main),
     integer('overhead.hashtable.expires', expires),

@@ -20,7 +20,7 @@ import { copyOf } from '../../base/bytes.js';
 import { ERRORS } from '../../base/errors.js';
 import type { Timer } from '../../base/host.js';
 import { ALERT } from '../../commands/command-checks.js';
-import type { KeyWait, Wait } from '../../commands/waiting.js';
+import type { KeyWait, Wait } from '../../commands/blocking.js';
 import { TYPE_STREAM } from '../../keyspace/entry.js';
 import type { Request } from '../../resp/request.js';
 import { BASE_SIZE, ReplyWriter } from '../../resp/writer.js';
@@ -85,7 +85,7 @@ export class Blocking {
     client.waiting = true;
     this.waiters.set(client, waiter);
     if (wait.keys !== null) node.keyEvents.awaitKeys(client, client.database, keysOf(waiter.request, wait.keys));
-    if (wait.keys?.lost !== undefined) node.keyEvents.awaited.mindLoss(client);
+    if (wait.keys?.keyLost !== undefined) node.keyEvents.awaited.mindLoss(client);
     if (wait.timeoutMs > 0) this.setTimer(waiter, node.host.monotonicMs() + wait.timeoutMs);
   }
 
@@ -126,7 +126,7 @@ export class Blocking {
   /** Serves waiting clients, after a command has made keys that they wait for. */
   serveReady(): void {
     const { awaited } = this.node.keyEvents;
-    this.node.dispatcher.settle();
+    this.node.dispatcher.flushTimings();
     for (let ready = awaited.takeReady(); ready !== null; ready = awaited.takeReady()) this.serveKey(ready);
     this.node.checks.set('ready', false);
   }
@@ -149,7 +149,7 @@ export class Blocking {
     for (const client of this.node.keyEvents.awaited.waitersOf(key)) {
       const waiter = this.waiters.get(client);
       const keys = waiter?.wait.keys;
-      if (waiter !== undefined && keys?.lost !== undefined) this.goOn(waiter, (reply) => keys.lost?.(reply));
+      if (waiter !== undefined && keys?.keyLost !== undefined) this.goOn(waiter, (reply) => keys.keyLost?.(reply));
     }
   }
 
@@ -158,11 +158,13 @@ export class Blocking {
     const { client, request } = waiter;
     const db = engine.database(database);
     const i = argumentOf(request, keys, key);
-    if (keys.hasFor?.(request, i, db, db.peek(request, i)) === false) return;
-    const refusal = client.mayDoAll ? null : access.refusalOf(request, client); // its rights may have changed
+    if (keys.isReady?.(request, i, db, db.peek(request, i)) === false) return;
+    const refusal = client.isUnrestricted ? null : access.refusalOf(request, client); // its rights may have changed
     if (refusal !== null) return this.goOn(waiter, (reply) => reply.error(refusal));
     this.goOn(waiter, (reply) =>
-      dispatcher.propagation.serving(database, request, () => keys.take(request, i, reply, db, db.find(request, i))),
+      dispatcher.propagation.serveBlocked(database, request, () =>
+        keys.take(request, i, reply, db, db.find(request, i)),
+      ),
     );
   }
 
@@ -173,7 +175,7 @@ export class Blocking {
     const hasFailed = this.answer(client, write);
     const now = host.monotonicMs();
     const micros = (now - began) * 1000;
-    dispatcher.stats.wentOn(request.command, micros, hasFailed, checks.latencyTracking);
+    dispatcher.stats.recordUnblocked(request.command, micros, hasFailed, checks.latencyTracking);
     dispatcher.begin(now);
     diagnosis.wentOn(request, client, micros);
   }
@@ -190,9 +192,9 @@ export class Blocking {
       else waiter.wait.timedOut(reply);
     });
     const { dispatcher, checks } = this.node;
-    dispatcher.stats.wentOn(waiter.request.command, 0, true, checks.latencyTracking);
+    dispatcher.stats.recordUnblocked(waiter.request.command, 0, true, checks.latencyTracking);
     // As in Redis, an error is the failure of the command that runs when it is written, whichever client gets it.
-    if (withError) dispatcher.stats.wentOn(by.command, 0, true, false);
+    if (withError) dispatcher.stats.recordUnblocked(by.command, 0, true, false);
     return true;
   }
 
@@ -236,7 +238,7 @@ export class Blocking {
     if (!waiter.isMute) for (const part of parts) node.replyQueue.push(client, part);
     node.tracking.tellNow(client);
     const hasFailed = reply.errorCount !== errors;
-    if (hasFailed) node.dispatcher.erredElsewhere(reply.lastError);
+    if (hasFailed) node.dispatcher.countBlockedError(reply.lastError);
     if (this.released.push(client) === 1) node.host.endOfTurn(this.letReleasedGoOn);
     return hasFailed;
   }

@@ -75,11 +75,11 @@ export class NodeCluster implements ClusterApi {
     return this.membership.cluster.explainSubject(subject, this.membership.clocks);
   }
 
-  give(order: Order): OrderAnswer {
+  execute(order: Order): OrderAnswer {
     return this.membership.order(order);
   }
 
-  isConfirmedLater(session: Session): boolean {
+  defersReply(session: Session): boolean {
     const { membership } = this;
     if (session.inExec) membership.keepNow(); // it has one answer, and that one cannot wait
     return membership.isConfirmedLater(() => this.endWait(session));

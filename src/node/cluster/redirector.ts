@@ -6,7 +6,7 @@
  *
  * HOT. bench: GET, SET in cluster mode
  */
-import { findKeys, KeyPlaces } from '../../commands/keys.js';
+import { findKeys, KeyPositions } from '../../commands/keys.js';
 import { FLAG, KEY_FLAG } from '../../commands/row.js';
 import type { CommandTable } from '../../commands/table.js';
 import type { Cluster } from '../../gossip/cluster.js';
@@ -29,7 +29,7 @@ import type { Config } from '../config/config.js';
 
 export class Redirector implements SlotView<NodeId> {
   private readonly tally = new KeyTally();
-  private readonly places = new KeyPlaces();
+  private readonly places = new KeyPositions();
   private readonly singleKey: Uint8Array;
   private readonly keyless: Uint8Array;
   /** By command: 1 for SSUBSCRIBE and its kin: their channels go where keys of those names would. */
@@ -48,14 +48,12 @@ export class Redirector implements SlotView<NodeId> {
     private readonly programs: { declaredBy(request: Request): number | null },
   ) {
     const movable = (flags: number): boolean => (flags & FLAG.MOVABLEKEYS) !== 0;
-    this.singleKey = table.marking(({ range, flags }) => range.first === 1 && range.last === 1 && !movable(flags));
-    this.keyless = table.marking(({ range, flags }) => range.first === 0 && !movable(flags));
-    this.onShardChannels = table.marking(
+    this.singleKey = table.maskOf(({ range, flags }) => range.first === 1 && range.last === 1 && !movable(flags));
+    this.keyless = table.maskOf(({ range, flags }) => range.first === 0 && !movable(flags));
+    this.onShardChannels = table.maskOf(
       ({ keySpecs }) => keySpecs.length > 0 && keySpecs.every((spec) => (spec.flags & KEY_FLAG.NOT_KEY) !== 0),
     );
-    this.sourcesFirst = table.marking(
-      ({ keySpecs }) => keySpecs[0]?.find === 'range' && keySpecs[1]?.find === 'keynum',
-    );
+    this.sourcesFirst = table.maskOf(({ keySpecs }) => keySpecs[0]?.find === 'range' && keySpecs[1]?.find === 'keynum');
     this.execId = table.byName(Buffer.from('exec'))?.id ?? -1;
     this.migrateId = table.byName(Buffer.from('migrate'))?.id ?? -1;
   }

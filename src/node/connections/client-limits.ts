@@ -45,7 +45,7 @@ export class ClientLimits implements Rules {
     const text = `ERR Protocol error: ${parser.error}`;
     if (client.replies === 'on') node.out.error(text);
     else node.out.errorCount++;
-    node.dispatcher.stats.erred(text);
+    node.dispatcher.stats.recordError(text);
     if (!this.isVerbose) return;
     const reason = parser.error.startsWith('expected')
       ? 'expected $ but got something else'

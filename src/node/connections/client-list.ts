@@ -24,10 +24,10 @@ export class ClientList implements ClientsApi {
 
   *lines(filter: ClientFilter, session: Session, request: Request): Iterable<string> {
     for (const client of this.node.clients.all.values())
-      if (this.isMeant(filter, client)) yield `${this.describe(client, client === session ? request : null)}\n`;
+      if (this.matches(filter, client)) yield `${this.describe(client, client === session ? request : null)}\n`;
   }
 
-  isMeant(filter: ClientFilter, session: Session): boolean {
+  matches(filter: ClientFilter, session: Session): boolean {
     const { id, link } = session as Client;
     if (filter.id !== null && filter.id !== id) return false;
     if (filter.address !== null && filter.address !== link.remote) return false;
@@ -39,7 +39,7 @@ export class ClientList implements ClientsApi {
   closeOthers(filter: ClientFilter, session: Session): number {
     let count = 0;
     for (const client of [...this.node.clients.all.values()]) {
-      if (client === session || !this.isMeant(filter, client)) continue;
+      if (client === session || !this.matches(filter, client)) continue;
       this.node.drop(client);
       count++;
     }
@@ -122,8 +122,8 @@ function flagsOf(client: Client): string {
     ((client.transaction ?? client.running) === null ? '' : 'x') +
     (client.waiting ? 'b' : '') +
     (client.tracking === null ? '' : 't') +
-    (client.tracking?.isBroken === true ? 'R' : '') +
-    (client.tracking?.hearsAll === true ? 'B' : '') +
+    (client.tracking?.isRedirectBroken === true ? 'R' : '') +
+    (client.tracking?.broadcast === true ? 'B' : '') +
     (client.watchBroken ? 'd' : '') +
     (client.closing ? 'c' : '') +
     (client.link.kind === 'unix' ? 'U' : '') +

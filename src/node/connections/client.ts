@@ -8,7 +8,7 @@
 import type { User } from '../../acl/user.js';
 import { viewOf } from '../../base/bytes.js';
 import type { NodeApi, Session, Transaction } from '../../commands/handler.js';
-import type { Wait } from '../../commands/waiting.js';
+import type { Wait } from '../../commands/blocking.js';
 import type { TrackingState } from '../../commands/connection/tracking-api.js';
 import type { RequestParser } from '../../resp/reader.js';
 import type { Access } from '../acl/access.js';
@@ -95,7 +95,7 @@ const NO_VIEW = viewOf(NOTHING);
 class QueuedCommands implements Transaction {
   readonly queued: Request[] = [];
   flags = 0;
-  broken = false;
+  hasErrors = false;
   /** Bytes of all arguments: CLIENT LIST's multi-mem. */
   bytes = 0;
   /** Where the next copies go: many commands share a buffer, since each one takes time to be freed. */
@@ -110,7 +110,7 @@ class QueuedCommands implements Transaction {
 
   /** Keeps a request for EXEC, unless EXEC will refuse anyway: a client that reads no replies may send much of it. */
   queue(request: Request): void {
-    if (this.broken || this.client.watchBroken) return;
+    if (this.hasErrors || this.client.watchBroken) return;
     const bytes = request.totalBytes();
     if (this.taken + bytes + MARGIN > this.room.length) this.addRoom(bytes + MARGIN);
     this.queued.push(request.copyTo(this.room, this.view, this.taken));
@@ -132,7 +132,7 @@ export class Client implements Session, Addressee {
   resp = 2;
   /** Null for our primary, and for commands of the node's own: they may do everything. */
   user: User | null = null;
-  mayDoAll = true;
+  isUnrestricted = true;
   authenticated = true;
   /** True if the client stays authenticated when a password is set later: it logged in, or connected while no login was
    *  needed. */
@@ -315,11 +315,11 @@ export class Client implements Session, Addressee {
   /** Applies a change of users. That of a password concerns clients that have not logged in. */
   followAccess(): void {
     this.authenticated = this.isKnown || !this.node.access.mustLogIn;
-    this.mayDoAll = this.authenticated && (this.user === null || this.user.mayDoAll);
+    this.isUnrestricted = this.authenticated && (this.user === null || this.user.mayDoAll);
   }
 
   mayReadAllKeys(request: Request): boolean {
-    return this.mayDoAll || this.node.access.readsAllKeys(request, this);
+    return this.isUnrestricted || this.node.access.readsAllKeys(request, this);
   }
 
   reset(): void {

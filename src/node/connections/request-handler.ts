@@ -187,12 +187,12 @@ export class RequestHandler {
         if (out.pos + out.spilledBytes > lookAt && !client.gone) this.easeOutput(client);
         if (client.waiting || client.closing || client.gone) {
           parser.takeBack(client.postponed ? k : k + 1);
-          dispatcher.settle();
+          dispatcher.flushTimings();
           return parser.status;
         }
       }
       if (parser.status === 1) continue;
-      dispatcher.settle(); // not for each batch: an inline request is one by itself, and quicker than the clock
+      dispatcher.flushTimings(); // not for each batch: an inline request is one by itself, and quicker than the clock
       return parser.status;
     }
   }

@@ -54,7 +54,7 @@ export class Diagnosis {
     return {
       find: (name: string) => events.find(name),
       all: () => events.all(),
-      forget: (name: string) => events.forget(name),
+      reset: (name: string) => events.forget(name),
       graph: (event: LatencyEvent) => drawLatency(event, events.nowSeconds()),
       diagnosis: () =>
         diagnose(events.all(), {

@@ -33,7 +33,7 @@ export class HeldExec {
   ) {
     const { checks, dispatcher, out } = node;
     this.request = request.copy();
-    this.unit = dispatcher.propagation.setAside();
+    this.unit = dispatcher.propagation.suspend();
     this.isReady = (checks.alert & ALERT.ready) !== 0;
     checks.set('ready', false);
     checks.isAmidExec = true;
@@ -51,13 +51,13 @@ export class HeldExec {
     replyQueue.sendAll();
     if (client.pushed !== null) replyQueue.pushFirst(client);
     if (this.isReady) checks.set('ready', true);
-    dispatcher.propagation.goOn(this.unit);
+    dispatcher.propagation.resume(this.unit);
     client.waiting = false;
     requestHandler.served = client;
     dispatcher.call(this.request, client);
     if (client.stopped === null) {
       node.noteTime(dispatcher.startedMs); // the time that keys expire by has stood still until now
-      checks.commandOver(this.request.command, client);
+      checks.afterRequest(this.request.command, client);
     }
     requestHandler.served = null;
     if (client.gone) requestHandler.dropReplies();

@@ -21,7 +21,7 @@
  */
 import { byteString } from '../../base/text.js';
 import type { Timer } from '../../base/host.js';
-import type { MigrateOptions, MigrationApi, Outcome } from '../../commands/migration/api.js';
+import type { MigrateOptions, MigrationApi, MigrateResult } from '../../commands/migration/api.js';
 import type { Session } from '../../commands/handler.js';
 import { NONE, NO_EXPIRY } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
@@ -46,7 +46,7 @@ export class Migration implements MigrationApi {
   readonly targets: Targets;
   private transfer: Transfer | null = null;
   private held: HeldExec | null = null;
-  private outcome: Outcome | null = null;
+  private outcome: MigrateResult | null = null;
   /** True if there is no time: MIGRATE fails at once, and a long script is run to its end. */
   isHurried = false;
 
@@ -75,10 +75,10 @@ export class Migration implements MigrationApi {
 
   private beginInExec(order: MigrateOptions, request: Request, client: Client): void {
     const { node } = this;
-    if (this.isHurried) return void (this.outcome = { error: READING_FAILED, left: [] });
-    this.transfer = new Transfer(node, this.targets, order, request.copy(), client, (error, left) => {
+    if (this.isHurried) return void (this.outcome = { error: READING_FAILED, moved: [] });
+    this.transfer = new Transfer(node, this.targets, order, request.copy(), client, (error, moved) => {
       this.transfer = null;
-      this.outcome = { error, left };
+      this.outcome = { error, moved };
       const { held } = this;
       if (held !== null) node.host.endOfTurn(() => this.letGoOn(held));
     });
@@ -88,7 +88,7 @@ export class Migration implements MigrationApi {
     node.pause('migrate', 'all', Number.POSITIVE_INFINITY);
   }
 
-  takeOutcome(): Outcome | null {
+  takeResult(): MigrateResult | null {
     const { outcome } = this;
     this.outcome = null;
     return outcome;
@@ -121,7 +121,7 @@ export class Migration implements MigrationApi {
 
   private answer(client: Client, error: string | null, isHeard: boolean): void {
     const { node } = this;
-    if (error !== null) node.dispatcher.stats.erred(error);
+    if (error !== null) node.dispatcher.stats.recordError(error);
     node.answerWaiting(client, (reply) => {
       if (!isHeard) return;
       if (error === null) reply.ok();
@@ -132,7 +132,7 @@ export class Migration implements MigrationApi {
   /** Counts the whole time of a MIGRATE in the statistics, although other clients were served in between. */
   private count(request: Request, client: Client, micros: number, hasFailed: boolean): void {
     const { dispatcher, checks, diagnosis } = this.node;
-    dispatcher.stats.wentOn(request.command, micros, hasFailed, checks.latencyTracking);
+    dispatcher.stats.recordUnblocked(request.command, micros, hasFailed, checks.latencyTracking);
     diagnosis.tookLong(request, client, micros);
   }
 
@@ -204,7 +204,7 @@ class Transfer implements TargetUser {
     const { order, target } = this;
     if (target === null) return;
     this.hasSpoken = true;
-    if (order.login.length > 0) this.prelude(['AUTH', ...order.login]);
+    if (order.auth.length > 0) this.prelude(['AUTH', ...order.auth]);
     if (target.database !== order.database) this.prelude(['SELECT', order.database]);
     if (this.preludes === 0) this.sendKeys(target);
     else target.requests.flush();
@@ -337,7 +337,7 @@ class Transfer implements TargetUser {
   private tellReplicas(): void {
     const { deleted, request, database, node } = this;
     if (deleted.length === 0) return;
-    const words = node.dispatcher.propagation.aside(database.index, deleted.length + 1).word('DEL');
+    const words = node.dispatcher.propagation.beginInternal(database.index, deleted.length + 1).word('DEL');
     for (const i of deleted) words.argument(request, i);
     node.dispatcher.propagation.endDeletions();
   }

@@ -4,7 +4,7 @@
  * The file stays as it is in any case: redis-check-rdb says more of it.
  */
 import { messageOf } from '../../base/host.js';
-import type { Reload } from '../../commands/server/saving.js';
+import type { ReloadOptions } from '../../commands/server/saving.js';
 import { describeOther, HEAD_BYTES } from './file-kinds.js';
 import { NOT_READ } from '../../persistence/versions/rdb-versions.js';
 import type { Fed } from '../../persistence/load-terms.js';
@@ -105,7 +105,7 @@ export function describeDamage(reason: string | null, { bytesLoaded, isForeign }
 }
 
 /** DEBUG RELOAD: everything at once. False where the file cannot be loaded; the log says why. */
-export function reloadNow(node: Node, { flush, merge }: Reload): boolean {
+export function reloadNow(node: Node, { flush, merge }: ReloadOptions): boolean {
   const { config } = node;
   if (flush) node.storage.emptyAll();
   const load = new RdbLoad(node, config.dbfilename, 0, merge);

@@ -8,7 +8,7 @@
  *
  * One save runs at a time, and none beside a snapshot for replicas.
  */
-import type { Reload, SavingApi } from '../../commands/server/saving.js';
+import type { ReloadOptions, SavingApi } from '../../commands/server/saving.js';
 import type { Node } from '../node.js';
 import { reloadNow } from './rdb-load.js';
 import { auxOf, failed, moveIntoPlace, saveNow, tempName, writerFor } from './rdb-file.js';
@@ -249,7 +249,7 @@ export class Saving implements SavingApi {
   }
 
   /** Abandons a running save first: threads may be writing the very file that is made here. */
-  reload(how: Reload): string | null {
+  reload(how: ReloadOptions): string | null {
     if (how.save) this.abandon();
     if (how.save && !this.saveWhole()) return 'ERR';
     return reloadNow(this.node, how) ? null : 'ERR Error trying to load the RDB dump';

@@ -23,7 +23,7 @@ export class NodeReplication implements ReplicationApi {
   get isConnected(): boolean {
     return this.replication.isConnected;
   }
-  get isHandingOver(): boolean {
+  get isFailingOver(): boolean {
     return this.replication.handover.isOn;
   }
   get replicationId(): string {
@@ -51,7 +51,7 @@ export class NodeReplication implements ReplicationApi {
     return this.node.out.mark() > 0 || (session as Client).link.queuedBytes() > 0;
   }
 
-  ask(session: Session, request: PsyncRequest | null): string {
+  startSync(session: Session, request: PsyncRequest | null): string {
     return this.replication.desk.ask(session as Client, request);
   }
 
@@ -70,7 +70,7 @@ export class NodeReplication implements ReplicationApi {
     this.replication.primaryLink.sendAck();
   }
 
-  seenBy(session: Session): number {
+  lastOffsetOf(session: Session): number {
     return this.node.requestHandler.hasRunSome ? this.replication.history.offset : (session as Client).hasSeen;
   }
 
@@ -82,11 +82,11 @@ export class NodeReplication implements ReplicationApi {
     this.replication.wait(session as Client, offset, replicas);
   }
 
-  handOver(order: FailoverOptions): string | null {
+  startFailover(order: FailoverOptions): string | null {
     return this.replication.handover.begin(order);
   }
 
-  abortHandover(): boolean {
+  abortFailover(): boolean {
     return this.replication.handover.abort('Failover manually aborted');
   }
 

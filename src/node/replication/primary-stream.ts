@@ -165,7 +165,7 @@ export class PrimaryStream {
           this.keeper.reached(this.reachedOffset);
         }
       }
-      dispatcher.settle();
+      dispatcher.flushTimings();
     } while (parser.status === 1 && !client.gone && this.guard.unapplied === null);
     return true;
   }

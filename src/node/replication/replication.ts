@@ -10,7 +10,7 @@
  * `replication/`, and carried out here.
  */
 import { viewOf } from '../../base/bytes.js';
-import type { ChangeSink } from '../../commands/audience.js';
+import type { ChangeSink } from '../../commands/propagation-targets.js';
 import { randomId } from '../../gossip/cluster-state.js';
 import type { Replicated } from '../../gossip/turn.js';
 import { Backlog } from '../../replication/backlog.js';
@@ -205,7 +205,7 @@ export class Replication implements ChangeSink {
     primaryLink.halt = null;
     this.replicas.disconnectAll();
     this.replicas.noneSince = this.node.host.monotonicMs();
-    this.node.dispatcher.propagation.forgetDatabase('stream');
+    this.node.dispatcher.propagation.forceSelect('stream');
     this.onRoleChange();
     this.node.server.oomScore.follow();
     this.node.storage.aof.restart(); // a sync that came to nothing may have ended it

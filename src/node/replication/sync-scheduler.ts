@@ -138,7 +138,7 @@ export class SyncScheduler {
     const wishes = this.feedOf(clients[0] as Client).wishes;
     this.syncOffset = history.offset;
     for (const client of clients) this.enlist(client, this.feedOf(client));
-    node.dispatcher.propagation.forgetDatabase('stream');
+    node.dispatcher.propagation.forceSelect('stream');
     const takers = new Set(clients);
     const aux = syncAux(node);
     const done = (): void => this.ended(sync);

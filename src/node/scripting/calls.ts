@@ -61,7 +61,7 @@ export class Calls {
     const refusal = this.refusalOf(request, permit);
     if (refusal !== null) {
       if (request.command >= 0) dispatcher.stats.rejected[request.command]!++;
-      dispatcher.erredElsewhere(refusal);
+      dispatcher.countBlockedError(refusal);
       out.lastError = refusal; // a replica must see that a script of its primary has skipped a command
       return refusal;
     }
@@ -106,10 +106,10 @@ export class Calls {
     const arity = table.arity[id]!;
     if (arity > 0 ? request.argc !== arity : request.argc < -arity) return WRONG_ARITY;
     const flags = table.flags[id]!;
-    const isMeantForClients = (flags & FLAG.NOSCRIPT) !== 0 && !this.node.server.debug.scriptsMayAll;
+    const isMeantForClients = (flags & FLAG.NOSCRIPT) !== 0 && !this.node.server.debug.ignoresNoScript;
     if (isMeantForClients || id === this.migrateId) return NOT_FROM_SCRIPT;
     if (this.isStale && (flags & FLAG.STALE) === 0) return STALE;
-    const denied = permit.caller.mayDoAll ? null : this.node.access.refusalInScript(request, permit.caller);
+    const denied = permit.caller.isUnrestricted ? null : this.node.access.refusalInScript(request, permit.caller);
     if (denied !== null) return denied;
     // Those that only read run in a pause of writes: nothing of them may reach replicas.
     if (permit.readsOnly && (flags & (FLAG.WRITE | FLAG.MAY_REPLICATE)) !== 0) return READS_ONLY;

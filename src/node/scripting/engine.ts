@@ -60,7 +60,7 @@ function assemble(node: Node, door: ScriptApi, whose: 'scripts' | 'functions'): 
       lua.api.lua_setfield(state, -2, lua.name('redis'));
     },
   );
-  return { lua, interpreter, library, toReply: new ToReply(lua, (text) => node.dispatcher.stats.erred(text)) };
+  return { lua, interpreter, library, toReply: new ToReply(lua, (text) => node.dispatcher.stats.recordError(text)) };
 }
 
 /**

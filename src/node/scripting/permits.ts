@@ -24,7 +24,7 @@ const CANNOT_LOG =
   "MISCONF Redis is configured to persist data to AOF, but it's currently unable to persist to disk. Writable scripts are " +
   "blocked. Use 'no-writes' flag for read only scripts. AOF error: ";
 
-export function refusalOf(node: Node, { program, readsOnly }: ScriptCall, permit: Permit): string | null {
+export function refusalOf(node: Node, { program, isReadOnly }: ScriptCall, permit: Permit): string | null {
   const { flags } = program;
   const { replication, config } = node;
   const isStale = replication.isReplica && !replication.isConnected && !config.replicaServeStaleData;
@@ -33,7 +33,7 @@ export function refusalOf(node: Node, { program, readsOnly }: ScriptCall, permit
   if (isStale && (flags & SCRIPT_FLAG['allow-stale']) === 0) return STALE;
   if ((flags & SCRIPT_FLAG['no-writes']) !== 0) return null;
   return (
-    writerRefusal(node, readsOnly, permit) ?? (permit.wasFull && !permit.ignoresMemory ? ERRORS.OUT_OF_MEMORY : null)
+    writerRefusal(node, isReadOnly, permit) ?? (permit.wasFull && !permit.ignoresMemory ? ERRORS.OUT_OF_MEMORY : null)
   );
 }
 

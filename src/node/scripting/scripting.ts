@@ -12,7 +12,7 @@
  * Where nothing may come in between, we stand still as well: when slots go or the role changes, which has to find all
  * of what the script writes, and with a script of our primary or of a file, behind which the next command stands.
  */
-import { AUDIENCE } from '../../commands/audience.js';
+import { TARGET } from '../../commands/propagation-targets.js';
 import type { KillCommand, RunningProgram, ScriptCall, ScriptingApi } from '../../commands/scripts/api.js';
 import type { Session } from '../../commands/handler.js';
 import type { Request } from '../../resp/request.js';
@@ -139,14 +139,14 @@ export class Scripting implements ScriptingApi {
     }
   }
 
-  forgetScripts(): void {
+  flushScripts(): void {
     this.cache.clear();
     this.engine = null;
   }
 
   // ── runs ──────────────────────────────────────────────────────────────────
 
-  announce(request: Request, session: Session): void {
+  feedMonitors(request: Request, session: Session): void {
     if (this.running === null) this.node.diagnosis.monitors.tellScript(request, session as Client);
   }
 
@@ -169,7 +169,7 @@ export class Scripting implements ScriptingApi {
     this.calls.client.database = client.database;
     this.calls.client.fromPrimary = client.fromPrimary;
     this.calls.client.user = client.user;
-    this.calls.client.mayDoAll = client.mayDoAll;
+    this.calls.client.isUnrestricted = client.isUnrestricted;
     this.calls.client.resp = 2;
     this.pass(this.running, isFunction ? 2 : 0, reply);
   }
@@ -196,13 +196,13 @@ export class Scripting implements ScriptingApi {
     });
   }
 
-  private permitOf({ program, readsOnly, request }: ScriptCall, caller: Client): Permit {
+  private permitOf({ program, isReadOnly, request }: ScriptCall, caller: Client): Permit {
     const { flags } = program;
     const isDeclared = (flags & UNDECLARED) === 0;
     const neverWrites = isDeclared && (flags & SCRIPT_FLAG['no-writes']) !== 0;
     return {
       caller,
-      readsOnly: readsOnly || neverWrites,
+      readsOnly: isReadOnly || neverWrites,
       ignoresMemory: neverWrites || (flags & SCRIPT_FLAG['allow-oom']) !== 0,
       crossesSlots: !isDeclared || (flags & SCRIPT_FLAG['allow-cross-slot-keys']) !== 0,
       wasFull: this.node.config.maxmemory > 0 && this.node.checks.wasFull,
@@ -291,7 +291,7 @@ export class Scripting implements ScriptingApi {
   private end(running: Running): void {
     this.running = null;
     writeQueuedPushes(this.node, running.client);
-    this.node.dispatcher.propagation.tellOnly(AUDIENCE.ALL);
+    this.node.dispatcher.propagation.setTargets(TARGET.ALL);
     if (running.isBusy) this.node.writeGuard.review();
   }
 

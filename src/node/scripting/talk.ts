@@ -36,7 +36,7 @@ export class Talk implements ScriptApi {
   }
 
   tell(whom: number): void {
-    this.node.dispatcher.propagation.tellOnly(whom);
+    this.node.dispatcher.propagation.setTargets(whom);
   }
 
   mayRun(request: Request): boolean | null {

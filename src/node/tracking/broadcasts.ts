@@ -101,7 +101,7 @@ export class Broadcasts {
       const meant = changed.filter(({ key, at }) => at >= since && bytes.equals(key.subarray(0, bytes.length)));
       const keys = meant.map(({ key }) => key);
       for (const client of clients) {
-        const others = client.tracking?.skipsOwn === true ? meant.filter(({ by }) => by !== client.id) : null;
+        const others = client.tracking?.noLoop === true ? meant.filter(({ by }) => by !== client.id) : null;
         const told = others === null ? keys : others.map(({ key }) => key);
         if (told.length > 0) this.caller.tell(client, told);
       }

@@ -14,7 +14,7 @@
 import { copyOf } from '../../base/bytes.js';
 import type { TrackingApi, TrackingOptions } from '../../commands/connection/tracking-api.js';
 import type { Session } from '../../commands/handler.js';
-import { findKeys, KeyPlaces } from '../../commands/keys.js';
+import { findKeys, KeyPositions } from '../../commands/keys.js';
 import { CATEGORY, FLAG } from '../../commands/row.js';
 import { ReadKeys } from '../../keyspace/tracking/read-keys.js';
 import type { Request } from '../../resp/request.js';
@@ -49,7 +49,7 @@ export class Tracking implements TrackingApi {
   /** Clients that track or have tracked: the table may have them. */
   private readonly readers = new Set<Client>();
   private readonly around: NodeSurroundings;
-  private readonly places = new KeyPlaces();
+  private readonly places = new KeyPositions();
   private later: Later[] = [];
   /** The client that is just being answered after a wait; null while one is served in its turn. */
   private answered: Client | null = null;
@@ -62,7 +62,7 @@ export class Tracking implements TrackingApi {
     this.broadcasts = new Broadcasts(engine.random, {
       tell: (client, keys) => this.tell(client, arrayOf(keys)),
       tellAll: () => this.flushed(),
-      haveHeap: (bytes) => node.checks.haveHeap(bytes),
+      haveHeap: (bytes) => node.checks.hasHeap(bytes),
       endOfTurn: (run) => host.endOfTurn(run),
     });
     memory.heldBy.tracking = () => this.readKeys.usedBytes + this.broadcasts.usedBytes;
@@ -82,10 +82,10 @@ export class Tracking implements TrackingApi {
   begin(session: Session, order: TrackingOptions): void {
     const client = session as Client;
     const { tracking } = client;
-    const added = order.hearsAll && order.prefixes.length === 0 ? [''] : order.prefixes;
+    const added = order.broadcast && order.prefixes.length === 0 ? [''] : order.prefixes;
     const prefixes = [...new Set([...(tracking?.prefixes ?? []), ...added])].sort();
     this.broadcasts.add(client, added);
-    client.tracking = { ...order, prefixes, hasChosen: tracking?.hasChosen ?? false, isBroken: false };
+    client.tracking = { ...order, prefixes, cachingSet: tracking?.cachingSet ?? false, isRedirectBroken: false };
     client.prefixBytes = prefixes.reduce((sum, { length }) => sum + PREFIX_BYTES + 2 * length, 0);
     this.clients.add(client);
     this.readers.add(client);
@@ -129,8 +129,8 @@ export class Tracking implements TrackingApi {
     if ((flags & FLAG.READONLY) === 0 || (categories & CATEGORY.SCRIPTING) !== 0) return;
     const reader = client.isScript ? scripting.caller : client;
     const state = reader?.tracking ?? null;
-    if (reader === null || state === null || state.hearsAll) return;
-    if ((state.optsIn && !state.hasChosen) || (state.optsOut && state.hasChosen)) return;
+    if (reader === null || state === null || state.broadcast) return;
+    if ((state.optIn && !state.cachingSet) || (state.optOut && state.cachingSet)) return;
     const script = client.isScript ? scripting.present : null;
     if (script !== null) this.rememberKeys(script.request, reader);
     this.rememberKeys(request, reader);
@@ -150,8 +150,8 @@ export class Tracking implements TrackingApi {
     if (client.stopped !== null) return; // a suspended script or EXEC has not replied yet
     if (this.later.length > 0) this.tellNow(client);
     const { tracking } = client;
-    if (tracking === null || !tracking.hasChosen || client.transaction !== null) return;
-    if (this.node.table.commands[id]?.name.startsWith('client|') !== true) tracking.hasChosen = false;
+    if (tracking === null || !tracking.cachingSet || client.transaction !== null) return;
+    if (this.node.table.commands[id]?.name.startsWith('client|') !== true) tracking.cachingSet = false;
   }
 
   // ── what has changed ──────────────────────────────────────────────────────
@@ -178,8 +178,8 @@ export class Tracking implements TrackingApi {
     for (const id of ids) {
       const reader = this.node.clients.all.get(id);
       const tracking = reader?.tracking ?? null;
-      if (reader === undefined || tracking === null || tracking.hearsAll) continue;
-      if (tracking.skipsOwn && reader === speaker) continue;
+      if (reader === undefined || tracking === null || tracking.broadcast) continue;
+      if (tracking.noLoop && reader === speaker) continue;
       this.tellReader(reader, key);
     }
   }
@@ -189,7 +189,7 @@ export class Tracking implements TrackingApi {
     const { speaker } = this;
     if (speaker !== null && (reader === speaker || reader.tracking?.redirect === speaker.id)) {
       this.later.push({ speaker, reader, key });
-      if (this.later.length % DEFERRED_PER_CHECK === 0 && !this.node.checks.haveHeap(0)) this.collapseDeferred();
+      if (this.later.length % DEFERRED_PER_CHECK === 0 && !this.node.checks.hasHeap(0)) this.collapseDeferred();
       this.node.checks.set('ready', true);
     } else this.tell(reader, key === null ? allKeys(reader.resp) : arrayOf([key]));
   }
@@ -241,7 +241,7 @@ export class Tracking implements TrackingApi {
     }
     const other = this.node.clients.all.get(tracking.redirect);
     if (other === undefined) {
-      client.tracking = { ...tracking, isBroken: true };
+      client.tracking = { ...tracking, isRedirectBroken: true };
       if (client.resp === 3) this.around.deliver(client, brokenRedirect(tracking.redirect));
     } else if (other.resp === 3 || other.isSubscribed) this.around.deliver(other, invalidation(what, other.resp));
   }

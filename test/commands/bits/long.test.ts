@@ -1,7 +1,7 @@
 /** BITCOUNT and BITOP of strings longer than a piece of the workbench, beside a plain loop over their bytes. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { fastWorkbench, PIECE_BYTES, plainWorkbench } from '../../../src/commands/bits/workbench.js';
+import { wasmKernel, CHUNK_BYTES, jsKernel } from '../../../src/commands/bits/kernel.js';
 import { Commander } from '../../support/commander.js';
 import { tries } from '../../support/tries.js';
 
@@ -11,7 +11,7 @@ const OPERATIONS = { and: (a, b) => a & b, or: (a, b) => a | b, xor: (a, b) => a
 >;
 
 const aString = fc
-  .tuple(fc.constantFrom(0, 1, 511, 512, 520, PIECE_BYTES, PIECE_BYTES * 2), fc.integer({ min: -9, max: 9 }), fc.nat())
+  .tuple(fc.constantFrom(0, 1, 511, 512, 520, CHUNK_BYTES, CHUNK_BYTES * 2), fc.integer({ min: -9, max: 9 }), fc.nat())
   .map(([length, more, seed]) =>
     Buffer.from(Array.from({ length: Math.max(0, length + more) }, (_, i) => ((i * i * 31 + seed) >> 3) & 255)),
   );
@@ -63,15 +63,15 @@ test('BITOP, also onto one of its sources', () => {
 
 test('BITOP NOT', () => {
   const server = new Commander();
-  const bytes = Buffer.from(Array.from({ length: PIECE_BYTES + 5 }, (_, i) => i & 255));
+  const bytes = Buffer.from(Array.from({ length: CHUNK_BYTES + 5 }, (_, i) => i & 255));
   server.run('SET', 'k', bytes);
   server.run('BITOP', 'NOT', 'to', 'k');
   expect(stored(server, 'to').equals(bytes.map((byte) => ~byte))).toBe(true);
 });
 
 describe('a workbench without WebAssembly does the same', () => {
-  const fast = fastWorkbench();
-  const plain = plainWorkbench();
+  const fast = wasmKernel();
+  const plain = jsKernel();
   const fill = (bytes: Uint8Array, seed: number): void => {
     for (let i = 0; i < bytes.length; i++) bytes[i] = (i * seed) >> 2;
   };

@@ -3,51 +3,51 @@
  */
 import { expect, test } from 'vitest';
 import { ERRORS, prefixesOverlap } from '../../../src/base/errors.js';
-import { judgeTracking } from '../../../src/commands/connection/tracking.js';
+import { checkTracking } from '../../../src/commands/connection/tracking.js';
 import type { TrackingOptions, TrackingState } from '../../../src/commands/connection/tracking-api.js';
 
 const PLAIN: TrackingOptions = {
-  hearsAll: false,
-  optsIn: false,
-  optsOut: false,
-  skipsOwn: false,
+  broadcast: false,
+  optIn: false,
+  optOut: false,
+  noLoop: false,
   redirect: 0,
   prefixes: [],
 };
 const now = (order: Partial<TrackingOptions>): TrackingState => ({
   ...PLAIN,
   ...order,
-  hasChosen: false,
-  isBroken: false,
+  cachingSet: false,
+  isRedirectBroken: false,
 });
 
 test.each<[string, Partial<TrackingOptions>, TrackingState | null, string | null]>([
   ['nothing special', {}, null, null],
   ['again', {}, now({}), null],
-  ['BCAST', { hearsAll: true }, null, null],
-  ['BCAST with prefixes', { hearsAll: true, prefixes: ['a', 'b'] }, null, null],
+  ['BCAST', { broadcast: true }, null, null],
+  ['BCAST with prefixes', { broadcast: true, prefixes: ['a', 'b'] }, null, null],
   ['prefixes alone', { prefixes: ['a'] }, null, ERRORS.PREFIX_WITHOUT_BCAST],
-  ['BCAST from now on', { hearsAll: true }, now({}), ERRORS.SWITCHED_BCAST],
-  ['no BCAST from now on', {}, now({ hearsAll: true }), ERRORS.SWITCHED_BCAST],
-  ['OPTIN', { optsIn: true }, null, null],
-  ['OPTIN from now on', { optsIn: true }, now({}), null],
-  ['OPTIN instead of OPTOUT', { optsIn: true }, now({ optsOut: true }), ERRORS.SWITCHED_OPT],
-  ['OPTOUT instead of OPTIN', { optsOut: true }, now({ optsIn: true }), ERRORS.SWITCHED_OPT],
-  ['both at once', { optsIn: true, optsOut: true }, null, ERRORS.OPTIN_WITH_OPTOUT],
-  ['OPTIN with BCAST', { hearsAll: true, optsIn: true }, null, ERRORS.OPT_WITH_BCAST],
-  ['OPTOUT with BCAST', { hearsAll: true, optsOut: true }, null, ERRORS.OPT_WITH_BCAST],
+  ['BCAST from now on', { broadcast: true }, now({}), ERRORS.SWITCHED_BCAST],
+  ['no BCAST from now on', {}, now({ broadcast: true }), ERRORS.SWITCHED_BCAST],
+  ['OPTIN', { optIn: true }, null, null],
+  ['OPTIN from now on', { optIn: true }, now({}), null],
+  ['OPTIN instead of OPTOUT', { optIn: true }, now({ optOut: true }), ERRORS.SWITCHED_OPT],
+  ['OPTOUT instead of OPTIN', { optOut: true }, now({ optIn: true }), ERRORS.SWITCHED_OPT],
+  ['both at once', { optIn: true, optOut: true }, null, ERRORS.OPTIN_WITH_OPTOUT],
+  ['OPTIN with BCAST', { broadcast: true, optIn: true }, null, ERRORS.OPT_WITH_BCAST],
+  ['OPTOUT with BCAST', { broadcast: true, optOut: true }, null, ERRORS.OPT_WITH_BCAST],
   [
     'a prefix within another',
-    { hearsAll: true, prefixes: ['x', 'ab', 'a'] },
+    { broadcast: true, prefixes: ['x', 'ab', 'a'] },
     null,
     prefixesOverlap('ab', 'another provided', 'a'),
   ],
   [
     'a prefix that is there',
-    { hearsAll: true, prefixes: ['b', 'a'] },
-    now({ hearsAll: true, prefixes: ['a'] }),
+    { broadcast: true, prefixes: ['b', 'a'] },
+    now({ broadcast: true, prefixes: ['a'] }),
     prefixesOverlap('a', 'an existing', 'a'),
   ],
 ])('%s', (_, order, state, expected) => {
-  expect(judgeTracking({ ...PLAIN, ...order }, state)).toBe(expected);
+  expect(checkTracking({ ...PLAIN, ...order }, state)).toBe(expected);
 });

@@ -1,6 +1,6 @@
 /** Keys that stand among options, and what commands with such options leave in the books. */
 import { expect, test } from 'vitest';
-import { findKeys, KeyPlaces } from '../../../src/commands/keys.js';
+import { findKeys, KeyPositions } from '../../../src/commands/keys.js';
 import { RequestParser } from '../../../src/resp/reader.js';
 import { LoneNode } from '../../support/lone-node.js';
 import { ALL } from '../table-of-all.js';
@@ -10,7 +10,7 @@ function routedBy(line: string): string {
   parser.feed(line.length + 1);
   parser.batch();
   const request = parser.reqs[0]!;
-  const keys = new KeyPlaces();
+  const keys = new KeyPositions();
   const count = findKeys(ALL.commands[ALL.find(request)]!, request, keys);
   return Array.from(keys.at.subarray(0, count), (i) => request.text(i)).join(' ');
 }

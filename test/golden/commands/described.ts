@@ -8,7 +8,7 @@ import { ALL } from '../../commands/table-of-all.js';
 
 /** What both servers have, in the order of the golden files: containers before what they contain. */
 export const SORTED = ALL.commands
-  .filter(({ flags }) => (flags & FLAG.OURS) === 0)
+  .filter(({ flags }) => (flags & FLAG.EXTENSION) === 0)
   .sort((a, b) => (a.name.replace('|', '\x01') < b.name.replace('|', '\x01') ? -1 : 1));
 
 const UNSAID: RawReply = { head: '$?', text: '?', parts: [] };

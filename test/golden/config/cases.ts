@@ -110,7 +110,7 @@ export function mayAsk(name: string, takes: boolean): boolean {
   return !takes || !(HARMFUL.has(name) || isOfTheMachine(name));
 }
 
-export const ROWS: readonly DirectiveRow[] = DIRECTIVES.filter(([, , , , change]) => !change.includes('ours'));
+export const ROWS: readonly DirectiveRow[] = DIRECTIVES.filter(([, , , , change]) => !change.includes('extension'));
 
 /** CONFIG SET with several pairs, each after the ones before it; odd counts and unknown names too. */
 export const CHANGES: readonly (readonly string[])[] = [

@@ -3,7 +3,7 @@
  * are those of redis-server 7.0.15 in the same situations.
  */
 import { describe, expect, test } from 'vitest';
-import type { ChangeSink } from '../../../src/commands/audience.js';
+import type { ChangeSink } from '../../../src/commands/propagation-targets.js';
 import type { Node } from '../../../src/node/node.js';
 import { Pair, THERE } from './pair.js';
 

@@ -6,7 +6,7 @@ import { debugClusterLink, debugDropPackets } from './bus.js';
 import { debugDigest, debugDigestValue } from './digest.js';
 import { debugHtstats, debugHtstatsKey, debugObject } from './objects.js';
 import { debugError, debugProtocol } from './protocol.js';
-import { debugLoadLog, debugLogSleep, debugReload } from './reload.js';
+import { debugLoadAof, debugAofFlushSleep, debugReload } from './reload.js';
 import {
   debugAssert,
   debugConfigRewrite,
@@ -32,7 +32,7 @@ type Row = readonly [name: string, least: number, most: number, run: Handler];
 // biome-ignore format: a table
 const ROWS: readonly Row[] = [
   // name                       arguments  handler
-  ['aof-flush-sleep',            3,  3,    debugLogSleep],
+  ['aof-flush-sleep',            3,  3,    debugAofFlushSleep],
   ['assert',                     2,  ANY,  debugAssert],
   ['clusterlink',                5,  5,    debugClusterLink],
   ['config-rewrite-force-all',   2,  2,    debugConfigRewrite],
@@ -43,7 +43,7 @@ const ROWS: readonly Row[] = [
   ['help',                       2,  2,    (_request, reply) => reply.lines(HELP)],
   ['htstats',                    3,  3,    debugHtstats],
   ['htstats-key',                3,  3,    debugHtstatsKey],
-  ['loadaof',                    2,  ANY,  debugLoadLog],
+  ['loadaof',                    2,  ANY,  debugLoadAof],
   ['log',                        3,  3,    debugLog],
   ['object',                     3,  3,    debugObject],
   ['panic',                      2,  ANY,  debugPanic],

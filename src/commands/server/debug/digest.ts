@@ -29,27 +29,27 @@ import { ScoreCursor } from '../../../keyspace/types/sorted-set.js';
 import { StreamCursor } from '../../../keyspace/types/stream.js';
 import { StreamId } from '../../../keyspace/types/stream-id.js';
 import { ListCursor } from '../../../keyspace/types/structures/quicklist.js';
-import { withExpiredKeys } from './among-dead.js';
+import { withExpiredKeys } from './expired-keys.js';
 
-const MORTAL = Buffer.from('!!expire!!');
+const EXPIRE_MARKER = Buffer.from('!!expire!!');
 
 class Digest {
   readonly bytes = Buffer.alloc(20);
 
-  blend(data: Uint8Array): void {
+  xor(data: Uint8Array): void {
     const hash = sha1(data);
     for (let i = 0; i < 20; i++) this.bytes[i] ^= hash[i];
   }
 
-  chain(data: Uint8Array): void {
-    this.blend(data);
+  mix(data: Uint8Array): void {
+    this.xor(data);
     this.bytes.set(sha1(this.bytes));
   }
 
   number(n: number): void {
     const word = Buffer.alloc(4);
     word.writeUInt32BE(n);
-    this.chain(word);
+    this.mix(word);
   }
 
   toString(): string {
@@ -57,14 +57,14 @@ class Digest {
   }
 }
 
-function chained(...parts: readonly Uint8Array[]): Buffer {
+function mixed(...parts: readonly Uint8Array[]): Buffer {
   const digest = new Digest();
-  for (const part of parts) digest.chain(part);
+  for (const part of parts) digest.mix(part);
   return digest.bytes;
 }
 
 const ADD_VALUE: Record<ValueType, (digest: Digest, db: Database, e: number) => void> = {
-  [TYPE_STRING]: (digest, db, e) => digest.chain(stringOf(db, e)),
+  [TYPE_STRING]: (digest, db, e) => digest.mix(stringOf(db, e)),
   [TYPE_LIST]: addList,
   [TYPE_SET]: addSet,
   [TYPE_ZSET]: addSortedSet,
@@ -76,7 +76,7 @@ function addValue(digest: Digest, db: Database, e: number): void {
   const type = db.type(e);
   digest.number(type);
   ADD_VALUE[type](digest, db, e);
-  if (db.expireAt(e) !== Number.POSITIVE_INFINITY) digest.blend(MORTAL);
+  if (db.expireAt(e) !== Number.POSITIVE_INFINITY) digest.xor(EXPIRE_MARKER);
 }
 
 function stringOf(db: Database, e: number): Uint8Array {
@@ -90,7 +90,7 @@ function addList(digest: Digest, db: Database, e: number): void {
   const element = new Slice();
   for (let more = lists.seek(e, 0, cursor); more; more = lists.step(cursor, RIGHT)) {
     lists.read(cursor, element);
-    digest.chain(element.copy());
+    digest.mix(element.copy());
   }
 }
 
@@ -98,21 +98,21 @@ function addSet(digest: Digest, db: Database, e: number): void {
   const { sets } = db.engine.values;
   const cursor = new SetCursor();
   sets.start(e, cursor);
-  while (sets.next(cursor)) digest.blend(cursor.member.copy());
+  while (sets.next(cursor)) digest.xor(cursor.member.copy());
 }
 
 function addSortedSet(digest: Digest, db: Database, e: number): void {
   const { sortedSets } = db.engine.values;
   const cursor = new ScoreCursor();
   for (let more = sortedSets.seek(e, 0, cursor); more; more = sortedSets.step(cursor, RIGHT))
-    digest.blend(chained(cursor.member.copy(), Buffer.from(formatScore(cursor.score))));
+    digest.xor(mixed(cursor.member.copy(), Buffer.from(formatScore(cursor.score))));
 }
 
 function addHash(digest: Digest, db: Database, e: number): void {
   const { hashes } = db.engine.values;
   const cursor = new HashCursor();
   hashes.start(e, cursor);
-  while (hashes.next(cursor)) digest.blend(chained(cursor.field.copy(), cursor.value.copy()));
+  while (hashes.next(cursor)) digest.xor(mixed(cursor.field.copy(), cursor.value.copy()));
 }
 
 /** Only the entries count. Consumer groups and deleted entries do not affect the digest. */
@@ -122,11 +122,11 @@ function addStream(digest: Digest, db: Database, e: number): void {
   const [name, value] = [new Slice(), new Slice()];
   streams.seek(e, new StreamId().min(), new StreamId().max(), RIGHT, cursor);
   while (streams.next(cursor)) {
-    digest.chain(Buffer.from(cursor.id.toString().replace('-', '.')));
+    digest.mix(Buffer.from(cursor.id.toString().replace('-', '.')));
     for (let n = cursor.fieldCount; n > 0; n--) {
       streams.field(cursor, name, value);
-      digest.chain(name.copy());
-      digest.chain(value.copy());
+      digest.mix(name.copy());
+      digest.mix(value.copy());
     }
   }
 }
@@ -140,9 +140,9 @@ export const debugDigest = withExpiredKeys((_request, reply, db) => {
     all.number(i);
     eachKey(each, (e) => {
       const one = new Digest();
-      one.chain(each.keyBytes(e));
+      one.mix(each.keyBytes(e));
       addValue(one, each, e);
-      all.blend(one.bytes);
+      all.xor(one.bytes);
     });
   }
   reply.simple(all.toString());

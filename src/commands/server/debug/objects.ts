@@ -11,9 +11,9 @@ import { RIGHT, LEFT } from '../../../keyspace/types/door.js';
 import { LISTPACK_FRAME } from '../../../keyspace/types/structures/listpack.js';
 import { readInteger } from '../../arguments.js';
 import type { Handler } from '../../handler.js';
-import { withExpiredKeys } from './among-dead.js';
+import { withExpiredKeys } from './expired-keys.js';
 import { encodingOf, refcountOf } from '../../keys/object.js';
-import { chainsOf, describeChains } from './chains.js';
+import { chainsOf, describeChains } from './hash-table-stats.js';
 
 const LRU_CLOCK_MASK = 0xffffff;
 /** The bytes that a DUMP payload adds to a value: type, RDB version and checksum. */
@@ -28,11 +28,11 @@ export const debugObject = withExpiredKeys((request, reply, db, session) => {
   const length = session.node.dumps.payload(db, e).length - PAYLOAD_FRAME;
   reply.simple(
     `Value at:0x${(e >>> 0).toString(16)} refcount:${refcountOf(db, e)} encoding:${encodingOf(db, e)} ` +
-      `serializedlength:${length} lru:${clock} lru_seconds_idle:${idle}${listFacts(db, e)}`,
+      `serializedlength:${length} lru:${clock} lru_seconds_idle:${idle}${listDetails(db, e)}`,
   );
 });
 
-function listFacts(db: Database, e: number): string {
+function listDetails(db: Database, e: number): string {
   if (db.kind(e) !== LIST) return '';
   const { lists, limits } = db.engine.values;
   const r = db.record(e);
@@ -60,12 +60,13 @@ export const debugHtstats: Handler = (request, reply, db) => {
   if (Number.isNaN(index)) return;
   const { engine } = db;
   if (index < 0 || index >= engine.databaseCount) return reply.error(ERRORS.DEBUG_DATABASE);
-  const asked = engine.database(index);
+  const requested = engine.database(index);
   const tables: number[] = [];
-  for (let slot = 0; slot < SLOT_COUNT; slot++) if (asked.keysInSlot(slot) > 0) tables.push(asked.slotTable(slot));
-  const mortal = chainsOf(engine.tables, tables, (e) => asked.expireAt(e) !== Number.POSITIVE_INFINITY);
+  for (let slot = 0; slot < SLOT_COUNT; slot++)
+    if (requested.keysInSlot(slot) > 0) tables.push(requested.slotTable(slot));
+  const volatile = chainsOf(engine.tables, tables, (e) => requested.expireAt(e) !== Number.POSITIVE_INFINITY);
   const all = chainsOf(engine.tables, tables, () => true);
-  reply.verbatim(`[Dictionary HT]\n${describeChains(all)}[Expires HT]\n${describeChains(mortal)}`);
+  reply.verbatim(`[Dictionary HT]\n${describeChains(all)}[Expires HT]\n${describeChains(volatile)}`);
 };
 
 export const debugHtstatsKey: Handler = (request, reply, db) => {

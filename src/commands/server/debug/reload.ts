@@ -17,17 +17,17 @@ export const debugReload: Handler = (request, reply, _db, session) => {
     else if (request.is(i, 'nosave')) save = false;
     else return reply.error('ERR DEBUG RELOAD only supports the MERGE, NOFLUSH and NOSAVE options.');
   }
-  const trouble = session.node.server.saving.reload({ save, flush, merge });
-  if (trouble === null) reply.ok();
-  else reply.error(trouble);
+  const error = session.node.server.saving.reload({ save, flush, merge });
+  if (error === null) reply.ok();
+  else reply.error(error);
 };
 
-export const debugLoadLog: Handler = (_request, reply, _db, session) => {
+export const debugLoadAof: Handler = (_request, reply, _db, session) => {
   if (session.node.server.aof.reload()) reply.ok();
 };
 
 /** DEBUG AOF-FLUSH-SLEEP microseconds. */
-export const debugLogSleep: Handler = (request, reply, _db, session) => {
+export const debugAofFlushSleep: Handler = (request, reply, _db, session) => {
   session.node.server.aof.sleepBeforeWrites(Math.trunc(leadingNumber(request.text(2))));
   reply.ok();
 };

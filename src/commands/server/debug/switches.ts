@@ -19,7 +19,7 @@ export interface DebugApi {
   /** Whether the node's periodic tasks are paused. */
   cronPaused: boolean;
   /** Whether scripts may call commands flagged noscript. */
-  scriptsMayAll: boolean;
+  ignoresNoScript: boolean;
   /** Ends the process with a crash report. */
   crash(what: string): void;
 }
@@ -57,7 +57,7 @@ export const debugPauseCron: Handler = (request, reply, _db, session) => {
 };
 
 export const debugDenyScripts: Handler = (request, reply, _db, session) => {
-  session.node.server.debug.scriptsMayAll = Math.trunc(leadingNumber(request.text(2))) !== 0;
+  session.node.server.debug.ignoresNoScript = Math.trunc(leadingNumber(request.text(2))) !== 0;
   reply.ok();
 };
 
@@ -69,9 +69,9 @@ export const debugLog: Handler = (request, reply, _db, session) => {
 const REWRITE_FAILED = 'ERR Rewriting config file: ';
 
 export const debugConfigRewrite: Handler = (_request, reply, _db, session) => {
-  const wrong = session.node.configApi.rewrite('all');
-  if (wrong === null) return reply.ok();
-  const why = wrong.startsWith(REWRITE_FAILED) ? wrong.slice(REWRITE_FAILED.length) : wrong;
+  const error = session.node.configApi.rewrite('all');
+  if (error === null) return reply.ok();
+  const why = error.startsWith(REWRITE_FAILED) ? error.slice(REWRITE_FAILED.length) : error;
   reply.error(`ERR CONFIG-REWRITE-FORCE-ALL failed: ${why}`);
 };
 

@@ -11,7 +11,7 @@
  * Bases are made by rewriting.ts; at the start loading.ts reads what is there.
  */
 import { type LogFile, messageOf, writeDurably } from '../../../base/host.js';
-import type { AofApi, RewriteAnswer } from '../../../commands/server/saving.js';
+import type { AofApi, RewriteResult } from '../../../commands/server/saving.js';
 import { lastIncr, tempIncrName, withNewBase, withNewIncr } from '../../../persistence/aof/manifest.js';
 import type { Node } from '../../node.js';
 import { loadAtOnce } from '../load.js';
@@ -160,7 +160,7 @@ export class Aof implements AofApi {
   openNewIncr(): boolean {
     const { folder, log, node } = this;
     if (this.state === 'off') return true;
-    node.dispatcher.propagation.forgetDatabase('log');
+    node.dispatcher.propagation.forceSelect('log');
     this.log.flushNow();
     if (this.log.isStuck) {
       node.log('warning', "Can't rewrite the AOF while it lacks what could not be written to it");
@@ -201,7 +201,7 @@ export class Aof implements AofApi {
 
   // ── the end, and DEBUG ────────────────────────────────────────────────────
 
-  rewrite(inExec: boolean): RewriteAnswer {
+  rewrite(inExec: boolean): RewriteResult {
     return this.rewriting.ask(inExec);
   }
 

@@ -10,7 +10,7 @@
  * one before has its base in place: sooner, commands between the two beginnings would count as history and be
  * deleted. One that fails leaves its incremental file behind, which is as good as any; but see rewrite-limit.ts.
  */
-import type { RewriteAnswer } from '../../../commands/server/saving.js';
+import type { RewriteResult } from '../../../commands/server/saving.js';
 import { lastIncr, tempIncrName, withHistory, withNewBase, withNewIncr } from '../../../persistence/aof/manifest.js';
 import type { Node } from '../../node.js';
 import { type FileEnd, NOT_WANTED, SnapshotFile } from '../snapshot-file.js';
@@ -90,7 +90,7 @@ export class Rewriting {
   // ── when ──────────────────────────────────────────────────────────────────
 
   /** BGREWRITEAOF. */
-  ask(inExec: boolean): RewriteAnswer {
+  ask(inExec: boolean): RewriteResult {
     if (this.isOn) return 'running';
     if (!this.mustWait && !inExec && this.tidyUp()) return this.begin() ? 'started' : 'failed';
     this.isScheduled = true;

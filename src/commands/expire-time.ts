@@ -13,27 +13,27 @@ import { int64At } from './arguments.js';
 const INT64_MAX = 2n ** 63n - 1n;
 
 /** Converts a huge argument i to a Unix time in ms, rounded to a double. Returns NaN on 64-bit overflow. */
-export function hugeMoment(request: Request, i: number, unitMs: number, baseMs: number): number {
+export function hugeExpireTime(request: Request, i: number, unitMs: number, baseMs: number): number {
   const at = (int64At(request, i) ?? 0n) * BigInt(unitMs);
   const inRange = at <= INT64_MAX && at >= -INT64_MAX - 1n && at + BigInt(baseMs) <= INT64_MAX;
   return inRange ? Number(at + BigInt(baseMs)) : Number.NaN;
 }
 
 /** Propagates the expire time as an absolute timestamp, even if the client gave a relative one. */
-export function tellMoment(
-  words: ArgsBuilder,
+export function writeExpireTime(
+  args: ArgsBuilder,
   request: Request,
   i: number,
   unitMs: number,
   baseMs: number,
   at: number,
 ): void {
-  if (Number.isSafeInteger(at)) words.integer(at);
-  else words.word(String((int64At(request, i) ?? 0n) * BigInt(unitMs) + BigInt(baseMs)));
+  if (Number.isSafeInteger(at)) args.integer(at);
+  else args.word(String((int64At(request, i) ?? 0n) * BigInt(unitMs) + BigInt(baseMs)));
 }
 
 /** Deletes the key in argument 1 because its new expire time is in the past, and propagates the deletion. */
-export function dieAtOnce(request: Request, db: Database, e: number): void {
+export function expireNow(request: Request, db: Database, e: number): void {
   const { lazily } = db.engine;
   if (lazily.expire) db.removeLazily(e);
   else db.remove(e);

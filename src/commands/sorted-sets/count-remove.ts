@@ -8,7 +8,7 @@ import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
-import { areBounds, type By, locate, Range } from './bounds.js';
+import { checkBounds, type By, locate, Range } from './bounds.js';
 
 /** Reused by every command, and valid only while that command runs. */
 const range = new Range();
@@ -22,7 +22,7 @@ export function zlexcount(request: Request, reply: ReplyWriter, db: Database): v
 }
 
 function count(request: Request, reply: ReplyWriter, db: Database, by: By): void {
-  if (!areBounds(by, request, 2, 3, reply)) return;
+  if (!checkBounds(by, request, 2, 3, reply)) return;
   const e = db.lookupOf(request, 1, TYPE_ZSET, reply);
   if (e === WRONG) return;
   if (e === NONE) return reply.integer(0);
@@ -44,7 +44,7 @@ export function zremrangebylex(request: Request, reply: ReplyWriter, db: Databas
 }
 
 function removeRange(request: Request, reply: ReplyWriter, db: Database, by: By, event: number): void {
-  if (!areBounds(by, request, 2, 3, reply)) return;
+  if (!checkBounds(by, request, 2, 3, reply)) return;
   const e = db.findOf(request, 1, TYPE_ZSET, reply);
   if (e === WRONG) return;
   if (e === NONE) return reply.integer(0);

@@ -111,7 +111,7 @@ export function ltrim(request: Request, reply: ReplyWriter, db: Database): void 
 export function lpos(request: Request, reply: ReplyWriter, db: Database): void {
   let rank = 1;
   let count = -1;
-  let looks = 0;
+  let maxLength = 0;
   for (let i = 3; i < request.argc; i += 2) {
     const hasValue = i + 1 < request.argc;
     if (hasValue && request.is(i, 'rank')) {
@@ -122,8 +122,8 @@ export function lpos(request: Request, reply: ReplyWriter, db: Database): void {
       count = readAtLeast(request, i + 1, 0, ERRORS.COUNT_NEGATIVE, reply);
       if (Number.isNaN(count)) return;
     } else if (hasValue && request.is(i, 'maxlen')) {
-      looks = readAtLeast(request, i + 1, 0, ERRORS.MAXLEN_NEGATIVE, reply);
-      if (Number.isNaN(looks)) return;
+      maxLength = readAtLeast(request, i + 1, 0, ERRORS.MAXLEN_NEGATIVE, reply);
+      if (Number.isNaN(maxLength)) return;
     } else return reply.error(ERRORS.SYNTAX);
   }
   const e = db.lookupOf(request, 1, TYPE_LIST, reply);
@@ -131,7 +131,7 @@ export function lpos(request: Request, reply: ReplyWriter, db: Database): void {
   if (e === NONE) return count === -1 ? reply.nil() : reply.arrayHeader(0);
   const { values, slices } = db.engine;
   const from = rank < 0 ? RIGHT : LEFT;
-  values.lists.search(e, slices[0].argument(request, 2), from, looks || Number.MAX_SAFE_INTEGER);
+  values.lists.search(e, slices[0].argument(request, 2), from, maxLength || Number.MAX_SAFE_INTEGER);
   writeFound(reply, db, Math.abs(rank), count);
 }
 

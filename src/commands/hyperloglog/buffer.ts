@@ -27,12 +27,12 @@ const SPARSE_BYTES_MAX = HEADER_BYTES + 2 * REGISTER_COUNT;
 /** The most that one register update can lengthen a sparse encoding, in bytes. */
 const GROWTH = 3;
 /** The number of opcodes scanned for runs to merge after an update. */
-const LOOKED_AT = 5;
+const MERGE_SCAN = 5;
 
 /** Returned by `raise` if the sparse encoding is corrupt. */
-export const DAMAGED = -1;
+export const CORRUPT = -1;
 
-export class Draft {
+export class HllBuffer {
   readonly bytes = new Uint8Array(SPARSE_BYTES_MAX + GROWTH);
   readonly view = viewOf(this.bytes);
   length = 0;
@@ -46,7 +46,7 @@ export class Draft {
   }
 
   /** Whether a string of n bytes fits in the buffer. A longer one is corrupt. */
-  takes(n: number): boolean {
+  fits(n: number): boolean {
     return n <= SPARSE_BYTES_MAX;
   }
 
@@ -54,11 +54,11 @@ export class Draft {
    * Raises a register to `rank`. Returns 1 if it changed, 0 if not, or CORRUPT. Converts to dense if the sparse
    * encoding would exceed `max` bytes.
    */
-  raise(index: number, rank: number, most: number): number {
+  raise(index: number, rank: number, max: number): number {
     const { bytes } = this;
     if (bytes[ENCODING_AT] === DENSE) return raise(bytes, HEADER_BYTES, index, rank);
     if (rank > sparse.SPARSE_RANK_MAX) return this.raiseDense(index, rank);
-    if (!sparse.findRun(bytes, HEADER_BYTES, this.length, index)) return DAMAGED;
+    if (!sparse.findRun(bytes, HEADER_BYTES, this.length, index)) return CORRUPT;
     const { at, before, first } = sparse.found;
     const next = sparse.readRun(bytes, at, this.length);
     const { rank: old, length } = sparse.run;
@@ -66,22 +66,22 @@ export class Draft {
     const left = index - first;
     const right = length - left - 1;
     const growth = sparse.runBytes(old, left) + 1 + sparse.runBytes(old, right) - (next - at);
-    if (growth > 0 && this.length + growth > Math.min(most, SPARSE_BYTES_MAX)) return this.raiseDense(index, rank);
+    if (growth > 0 && this.length + growth > Math.min(max, SPARSE_BYTES_MAX)) return this.raiseDense(index, rank);
     if (growth !== 0) bytes.copyWithin(next + growth, next, this.length);
     this.length += growth;
     let p = sparse.writeRun(bytes, at, old, left);
     p = sparse.writeRun(bytes, p, rank, 1);
     sparse.writeRun(bytes, p, old, right);
-    this.unite(before);
+    this.mergeRuns(before);
     bytes[STALE_AT] |= STALE;
     return 1;
   }
 
   /** Merges adjacent VAL opcodes of equal rank, starting at `from`. */
-  private unite(from: number): void {
+  private mergeRuns(from: number): void {
     const { bytes } = this;
     let p = from;
-    for (let left = LOOKED_AT; left > 0 && p < this.length; left--) {
+    for (let left = MERGE_SCAN; left > 0 && p < this.length; left--) {
       const next = sparse.readRun(bytes, p, this.length);
       const { rank, length } = sparse.run;
       if (rank !== 0 && next < this.length && sparse.isVal(bytes[next])) {
@@ -98,7 +98,7 @@ export class Draft {
   }
 
   private raiseDense(index: number, rank: number): number {
-    return this.makeDense() ? raise(this.bytes, HEADER_BYTES, index, rank) : DAMAGED;
+    return this.makeDense() ? raise(this.bytes, HEADER_BYTES, index, rank) : CORRUPT;
   }
 
   /** Converts to the dense encoding. Returns false and changes nothing if the sparse encoding is corrupt. */

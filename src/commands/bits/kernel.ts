@@ -10,10 +10,10 @@
  *
  * HOT. bench: BITCOUNT_1M, BITOP_1M
  */
-export const PIECE_BYTES = 1 << 14;
+export const CHUNK_BYTES = 1 << 14;
 
 /** Lengths are in bytes. An operation may round its length up to a multiple of `STEP_BYTES`. */
-export interface Workbench {
+export interface BitKernel {
   readonly into: Uint8Array;
   readonly from: Uint8Array;
   and(length: number): void;
@@ -28,15 +28,15 @@ const STEP_BYTES = 32;
 const WORDS = [0, 8, 16, 24];
 const VECTORS = [0, 16];
 
-let workbench: Workbench | null = null;
+let kernel: BitKernel | null = null;
 
-export function theWorkbench(): Workbench {
-  workbench ??= fastWorkbench() ?? plainWorkbench();
-  return workbench;
+export function getKernel(): BitKernel {
+  kernel ??= wasmKernel() ?? jsKernel();
+  return kernel;
 }
 
 /** SWAR popcount: sums groups of 2, 4 and 8 bits, then adds the four bytes with one multiplication. */
-export function onesIn(word: number): number {
+export function popcount(word: number): number {
   let n = word - ((word >>> 1) & 0x55555555);
   n = (n & 0x33333333) + ((n >>> 2) & 0x33333333);
   return Math.imul((n + (n >>> 4)) & 0x0f0f0f0f, 0x01010101) >>> 24;
@@ -44,9 +44,9 @@ export function onesIn(word: number): number {
 
 // ── JavaScript fallback ─────────────────────────────────────────────────────
 
-export function plainWorkbench(): Workbench {
-  const into = new Int32Array(PIECE_BYTES / 4);
-  const from = new Int32Array(PIECE_BYTES / 4);
+export function jsKernel(): BitKernel {
+  const into = new Int32Array(CHUNK_BYTES / 4);
+  const from = new Int32Array(CHUNK_BYTES / 4);
   const words = (length: number): number => (length + 3) >> 2;
   return {
     into: new Uint8Array(into.buffer),
@@ -62,7 +62,7 @@ export function plainWorkbench(): Workbench {
     },
     ones(length) {
       let count = 0;
-      for (let i = words(length) - 1; i >= 0; i--) count += onesIn(into[i]);
+      for (let i = words(length) - 1; i >= 0; i--) count += popcount(into[i]);
       return count;
     },
   };
@@ -79,7 +79,7 @@ interface Program {
 }
 
 /** Returns null if the module's memory cannot be reserved or the CPU lacks SIMD. */
-export function fastWorkbench(): Workbench | null {
+export function wasmKernel(): BitKernel | null {
   let program: Program;
   try {
     program = new WebAssembly.Instance(new WebAssembly.Module(moduleBytes())).exports as unknown as Program;
@@ -90,8 +90,8 @@ export function fastWorkbench(): Workbench | null {
   const { memory, and, or, xor, ones } = program;
   const end = (length: number): number => (length + STEP_BYTES - 1) & -STEP_BYTES;
   return {
-    into: new Uint8Array(memory.buffer, 0, PIECE_BYTES),
-    from: new Uint8Array(memory.buffer, PIECE_BYTES, PIECE_BYTES),
+    into: new Uint8Array(memory.buffer, 0, CHUNK_BYTES),
+    from: new Uint8Array(memory.buffer, CHUNK_BYTES, CHUNK_BYTES),
     and: (length) => and(end(length)),
     or: (length) => or(end(length)),
     xor: (length) => xor(end(length)),
@@ -127,7 +127,7 @@ function moduleBytes(): Uint8Array {
 
 /** `into[i] = into[i] OP from[i]`. */
 function combining(operation: number): number[] {
-  const both = (at: number): number[] => [...loadVector(at), ...loadVector(PIECE_BYTES + at), VECTOR, operation];
+  const both = (at: number): number[] => [...loadVector(at), ...loadVector(CHUNK_BYTES + at), VECTOR, operation];
   return [0, ...downToZero(VECTORS.flatMap((at) => [...get(0), ...both(at), ...storeVector(at)])), END];
 }
 

@@ -10,7 +10,7 @@ import type { Database } from '../../keyspace/database.js';
 import { Copies } from '../../keyspace/types/copies.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
-import { fitsTwice, readSignedCount } from '../arguments.js';
+import { fitsWhenDoubled, readSignedCount } from '../arguments.js';
 import { readCursor, readScanOptions, writeEmptyScan } from '../cursor.js';
 
 export function hgetall(request: Request, reply: ReplyWriter, db: Database): void {
@@ -89,7 +89,7 @@ function randomFields(request: Request, reply: ReplyWriter, db: Database): void 
   if (Number.isNaN(count)) return;
   if (request.argc > 4 || (request.argc === 4 && !request.is(3, 'withvalues'))) return reply.error(ERRORS.SYNTAX);
   const withValues = request.argc === 4;
-  if (withValues && !fitsTwice(request, 2)) return reply.error(ERRORS.OUT_OF_RANGE);
+  if (withValues && !fitsWhenDoubled(request, 2)) return reply.error(ERRORS.OUT_OF_RANGE);
   const e = db.lookupOf(request, 1, TYPE_HASH, reply);
   if (e === WRONG) return;
   if (e === NONE) return reply.arrayHeader(0);

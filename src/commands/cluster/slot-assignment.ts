@@ -7,7 +7,7 @@ import { ERRORS, wrongArity } from '../../base/errors.js';
 import type { SlotOrder } from '../../gossip/operator/order.js';
 import { describeOrderRefusal } from '../../gossip/operator/order.js';
 import type { Handler } from '../handler.js';
-import { type ClusterCall, giveOrder, inCluster, readSlot } from './in-cluster.js';
+import { type ClusterCall, runAdminCommand, inCluster, readSlot } from './in-cluster.js';
 
 type Change = 'ADDSLOTS' | 'DELSLOTS';
 
@@ -24,7 +24,7 @@ function changeSlots(call: ClusterCall, name: Change): void {
     if (Number.isNaN(slot)) return;
     slots.push(slot);
   }
-  giveOrder(call, { name, slots });
+  runAdminCommand(call, { name, slots });
 }
 
 function changeRanges(call: ClusterCall, name: Change): void {
@@ -39,15 +39,15 @@ function changeRanges(call: ClusterCall, name: Change): void {
     if (Number.isNaN(to)) return;
     if (from > to) return reply.error(`ERR start slot number ${from} is greater than end slot number ${to}`);
     for (let slot = from; slot <= to; slot++) {
-      if (refuses(call, name, slot, seen)) return;
+      if (rejectsSlot(call, name, slot, seen)) return;
       slots.push(slot);
     }
   }
-  giveOrder(call, { name, slots });
+  runAdminCommand(call, { name, slots });
 }
 
 /** Validates each slot while parsing, so that an error in one range is reported before a later syntax error. */
-function refuses({ reply, cluster }: ClusterCall, name: Change, slot: number, seen: Set<number>): boolean {
+function rejectsSlot({ reply, cluster }: ClusterCall, name: Change, slot: number, seen: Set<number>): boolean {
   const ownerId = cluster.slots.ownerOf(slot);
   if (name === 'ADDSLOTS' && ownerId !== null) return refuse(describeOrderRefusal({ why: 'slot-busy', slot, ownerId }));
   if (name === 'DELSLOTS' && ownerId === null) return refuse(describeOrderRefusal({ why: 'slot-unassigned', slot }));
@@ -55,14 +55,14 @@ function refuses({ reply, cluster }: ClusterCall, name: Change, slot: number, se
   seen.add(slot);
   return false;
 
-  function refuse(words: string): true {
-    reply.error(`ERR ${words}`);
+  function refuse(message: string): true {
+    reply.error(`ERR ${message}`);
     return true;
   }
 }
 
 export const flushSlots: Handler = inCluster((call) => {
-  giveOrder(call, { name: 'FLUSHSLOTS', holdsKeys: call.db.size > 0 });
+  runAdminCommand(call, { name: 'FLUSHSLOTS', holdsKeys: call.db.size > 0 });
 });
 
 export const setSlot: Handler = inCluster((call) => {
@@ -72,7 +72,7 @@ export const setSlot: Handler = inCluster((call) => {
   if (Number.isNaN(slot)) return;
   const move = readMove(call, slot);
   if (move === null) return reply.error(ERRORS.SETSLOT_FORM);
-  giveOrder(call, { name: 'SETSLOT', slot, move });
+  runAdminCommand(call, { name: 'SETSLOT', slot, move });
 });
 
 function readMove({ request, db }: ClusterCall, slot: number): SlotOrder | null {

@@ -5,12 +5,12 @@ import { type End, LEFT, RIGHT } from '../../keyspace/types/door.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import type { Handler, Session } from '../handler.js';
-import { type KeyWait, noArray, popFirstOrWait, popOrWait, readTimeout } from '../waiting.js';
-import { LISTS, move, readEnd } from './ends.js';
+import { type KeyWait, replyNilArray, blockingMultiPop, blockingPop, readTimeout } from '../blocking.js';
+import { LISTS, move, readEnd } from './push-pop.js';
 
-export const blpop = popOrWait(LISTS, LEFT);
-export const brpop = popOrWait(LISTS, RIGHT);
-export const blmpop = popFirstOrWait(LISTS);
+export const blpop = blockingPop(LISTS, LEFT);
+export const brpop = blockingPop(LISTS, RIGHT);
+export const blmpop = blockingMultiPop(LISTS);
 
 /** BLMOVE source destination LEFT|RIGHT LEFT|RIGHT timeout */
 export const blmove: Handler = (request, reply, db, session) => {
@@ -23,16 +23,16 @@ export const blmove: Handler = (request, reply, db, session) => {
   if (!mayMove(request, reply, db, session)) return;
   if (db.peek(request, 1) !== NONE) {
     if (!move(request, reply, db, from, to)) return;
-    const words = db.engine.changes?.instead(db.index, 5).word('LMOVE');
-    words?.argument(request, 1).argument(request, 2).argument(request, 3).argument(request, 4);
+    const args = db.engine.changes?.instead(db.index, 5).word('LMOVE');
+    args?.argument(request, 1).argument(request, 2).argument(request, 3).argument(request, 4);
     return;
   }
-  const take = (later: Request, _key: number, answer: ReplyWriter, database: Database): void => {
-    if (!move(later, answer, database, from, to)) return;
-    const words = database.engine.changes?.instead(database.index, 5).word('LMOVE');
-    words?.argument(later, 1).argument(later, 2).word(wordOf(from)).word(wordOf(to));
+  const take = (later: Request, _key: number, lateReply: ReplyWriter, database: Database): void => {
+    if (!move(later, lateReply, database, from, to)) return;
+    const args = database.engine.changes?.instead(database.index, 5).word('LMOVE');
+    args?.argument(later, 1).argument(later, 2).word(nameOf(from)).word(nameOf(to));
   };
-  session.block(request, { timeoutMs, keys: { type: TYPE_LIST, first: 1, last: 1, take }, timedOut: noArray });
+  session.block(request, { timeoutMs, keys: { type: TYPE_LIST, first: 1, last: 1, take }, timedOut: replyNilArray });
 };
 
 /** BRPOPLPUSH source destination timeout */
@@ -42,7 +42,7 @@ export const brpoplpush: Handler = (request, reply, db, session) => {
   if (!mayMove(request, reply, db, session)) return;
   if (db.peek(request, 1) !== NONE) return popAndPush(request, 1, reply, db);
   const keys: KeyWait = { type: TYPE_LIST, first: 1, last: 1, take: popAndPush };
-  session.block(request, { timeoutMs, keys, timedOut: noArray });
+  session.block(request, { timeoutMs, keys, timedOut: replyNilArray });
 };
 
 function popAndPush(request: Request, _key: number, reply: ReplyWriter, db: Database): void {
@@ -59,6 +59,6 @@ function mayMove(request: Request, reply: ReplyWriter, db: Database, session: Se
   return false;
 }
 
-function wordOf(side: End): string {
+function nameOf(side: End): string {
   return side === LEFT ? 'left' : 'right';
 }

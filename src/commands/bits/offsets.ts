@@ -20,7 +20,7 @@ export function readOffset(request: Request, i: number, reply: ReplyWriter, db: 
 }
 
 /** Creates or zero-extends the string at argument 1 to at least `length` bytes, and returns its entry. */
-export function lengthen(e: number, request: Request, db: Database, length: number): number {
+export function growString(e: number, request: Request, db: Database, length: number): number {
   const before = e === NONE ? 0 : db.valueLength(e);
   if (e !== NONE && before >= length) return e;
   const to = e === NONE ? db.create(request, 1, STRING_RAW, length) : db.resize(e, length);

@@ -10,7 +10,7 @@ export const auth: Handler = (request, reply, _db, session) => {
   if (request.argc > 3) return reply.error(ERRORS.SYNTAX);
   if (request.argc === 2 && !session.node.access.hasPassword) return reply.error(ERRORS.AUTH_WITHOUT_PASSWORD);
   const user = request.argc === 3 ? request.text(1) : 'default';
-  if (session.node.access.logIn(session, request, user, request.text(request.argc - 1))) reply.ok();
+  if (session.node.access.authenticate(session, request, user, request.text(request.argc - 1))) reply.ok();
   else reply.error(ERRORS.WRONG_PASSWORD);
 };
 
@@ -21,17 +21,17 @@ export const hello: Handler = (request, reply, _db, session) => {
     if (Number.isNaN(version)) return reply.error(ERRORS.PROTOCOL_NOT_INTEGER);
     if (version < 2 || version > 3) return reply.error(ERRORS.NO_PROTOCOL);
   }
-  if (!takeHelloOptions(request, reply, session)) return;
+  if (!applyHelloOptions(request, reply, session)) return;
   if (!session.authenticated) return reply.error(ERRORS.HELLO_NOAUTH);
   if (version !== 0) session.resp = reply.resp = version;
-  greet(reply, session);
+  writeHello(reply, session);
 };
 
-function takeHelloOptions(request: Request, reply: ReplyWriter, session: Session): boolean {
+function applyHelloOptions(request: Request, reply: ReplyWriter, session: Session): boolean {
   for (let i = 2; i < request.argc; i++) {
     const left = request.argc - 1 - i;
     if (request.is(i, 'auth') && left >= 2) {
-      if (!session.node.access.logIn(session, request, request.text(i + 1), request.text(i + 2))) {
+      if (!session.node.access.authenticate(session, request, request.text(i + 1), request.text(i + 2))) {
         reply.error(ERRORS.WRONG_PASSWORD);
         return false;
       }
@@ -47,7 +47,7 @@ function takeHelloOptions(request: Request, reply: ReplyWriter, session: Session
   return true;
 }
 
-function greet(reply: ReplyWriter, session: Session): void {
+function writeHello(reply: ReplyWriter, session: Session): void {
   const { node } = session;
   reply.mapHeader(7);
   reply.bulkText('server');

@@ -11,7 +11,7 @@
 import { viewOf } from '../base/bytes.js';
 
 /** Propagation targets as bits. The values match the redis.REPL_* constants. */
-export const AUDIENCE = { NOBODY: 0, LOG: 1, STREAM: 2, ALL: 3 } as const;
+export const TARGET = { NONE: 0, AOF: 1, REPLICAS: 2, ALL: 3 } as const;
 
 export const MULTI = Buffer.from('*1\r\n$5\r\nMULTI\r\n');
 export const EXEC = Buffer.from('*1\r\n$4\r\nEXEC\r\n');
@@ -26,91 +26,91 @@ export interface ChangeSink {
 }
 
 /** A target's sink, null if none is attached, and the database that the target has selected. */
-interface Reader {
+interface Target {
   readonly sink: ChangeSink | null;
   selected: number;
 }
 
 /** A finished unit. Its commands start at offset `from`, and the first one runs in `database`. */
-interface Gathered {
+interface Unit {
   readonly bytes: Buffer;
   readonly from: number;
   readonly database: number;
   /** True if the unit is wrapped in MULTI/EXEC. */
-  readonly isOne: boolean;
+  readonly isWrapped: boolean;
 }
 
 /** Records the offset and targets of each command in a unit that does not go to all targets. */
-export class Audiences {
+export class CommandTargets {
   /** The targets of the commands added next. */
-  present: number = AUDIENCE.ALL;
+  current: number = TARGET.ALL;
   private marks: number[] = [];
 
-  begins(at: number): void {
-    if (this.present !== AUDIENCE.ALL) this.marks.push(at, this.present);
+  recordCommand(at: number): void {
+    if (this.current !== TARGET.ALL) this.marks.push(at, this.current);
   }
 
-  get areAll(): boolean {
+  get isUniform(): boolean {
     return this.marks.length === 0;
   }
 
-  forget(): void {
+  reset(): void {
     if (this.marks.length > 0) this.marks = [];
   }
 
   /** Returns a copy for a suspended unit. Commands propagated in the meantime go to all targets. */
-  setAside(): Audiences {
-    const kept = new Audiences();
-    kept.goOn(this);
-    this.present = AUDIENCE.ALL;
+  suspend(): CommandTargets {
+    const kept = new CommandTargets();
+    kept.resume(this);
+    this.current = TARGET.ALL;
     return kept;
   }
 
-  goOn(kept: Audiences): void {
-    this.present = kept.present;
+  resume(kept: CommandTargets): void {
+    this.current = kept.current;
     this.marks = [...kept.marks];
   }
 
   /** The number of commands that have no target. */
-  get unheard(): number {
-    return this.marks.filter((audience, i) => i % 2 === 1 && audience === AUDIENCE.NOBODY).length;
+  get droppedCount(): number {
+    return this.marks.filter((targets, i) => i % 2 === 1 && targets === TARGET.NONE).length;
   }
 
   /** Appends to a target's sink the commands that have its bit set. */
-  giveTo(reader: Reader, who: number, unit: Gathered): void {
-    if (reader.sink === null) return;
-    const part = this.partOf(reader, who, unit);
-    if (part.length > 0) reader.sink.append(part, 0, part.length, viewOf(part));
+  appendTo(target: Target, bit: number, unit: Unit): void {
+    if (target.sink === null) return;
+    const part = this.partOf(target, bit, unit);
+    if (part.length > 0) target.sink.append(part, 0, part.length, viewOf(part));
   }
 
-  private partOf(reader: Reader, who: number, { bytes, from, database, isOne }: Gathered): Buffer {
+  private partOf(target: Target, bit: number, { bytes, from, database, isWrapped }: Unit): Buffer {
     const parts: Buffer[] = [];
-    const stand = (there: number): void => {
-      if (reader.selected !== there) parts.push(SELECT, Buffer.from(`$${String(there).length}\r\n${there}\r\n`));
-      reader.selected = there;
+    const select = (index: number): void => {
+      if (target.selected !== index) parts.push(SELECT, Buffer.from(`$${String(index).length}\r\n${index}\r\n`));
+      target.selected = index;
     };
-    let isOpen = !isOne;
+    let isOpen = !isWrapped;
     let mark = 0;
-    let present = database;
+    let current = database;
     for (let at = from, end = at; at < bytes.length; at = end) {
       end = endOfCommand(bytes, at);
       if (bytes.compare(SELECT, 0, SELECT.length, at, at + SELECT.length) === 0) {
-        present = numberAt(bytes, bytes.indexOf(CR, at + SELECT.length) + 1);
+        current = numberAt(bytes, bytes.indexOf(CR, at + SELECT.length) + 1);
         continue;
       }
-      const audience = this.marks[mark] === at ? this.marks[mark + 1]! : AUDIENCE.ALL;
+      const targets = this.marks[mark] === at ? this.marks[mark + 1]! : TARGET.ALL;
       if (this.marks[mark] === at) mark += 2;
-      if (audience === AUDIENCE.NOBODY) continue;
+      if (targets === TARGET.NONE) continue;
       if (!isOpen) {
-        stand(present);
+        select(current);
         parts.push(MULTI);
         isOpen = true;
       }
-      if ((audience & who) === 0) continue;
-      stand(present);
+      if ((targets & bit) === 0) continue;
+      select(current);
       parts.push(bytes.subarray(at, end));
     }
-    if (isOne) parts.push(EXEC);
+    if (isWrapped) parts.push(EXEC);
     return Buffer.concat(parts);
   }
 }

@@ -10,9 +10,9 @@
 import { type Compare, insertionSort } from '../../keyspace/scratch.js';
 
 /** Partitions smaller than this use insertion sort. */
-const FEW = 7;
+const INSERTION_SORT_MAX = 7;
 /** Partitions larger than this use the median of three medians as the pivot. */
-const MANY = 40;
+const NINTHER_MIN = 40;
 
 /** Sorts the first `count` elements into place and leaves the rest unsorted. */
 export function sortFirst(items: Uint32Array, count: number, compare: Compare): void {
@@ -22,7 +22,7 @@ export function sortFirst(items: Uint32Array, count: number, compare: Compare): 
 function sortPart(items: Uint32Array, first: number, length: number, count: number, compare: Compare): void {
   let from = first;
   let n = length;
-  while (n >= FEW) {
+  while (n >= INSERTION_SORT_MAX) {
     const end = from + n;
     swap(items, from, pivotOf(items, from, n, compare));
     const { less, more } = part(items, from, end, compare);
@@ -38,8 +38,8 @@ function pivotOf(items: Uint32Array, from: number, n: number, compare: Compare):
   const median = (a: number, b: number, c: number): number => medianOf(items, a, b, c, compare);
   const middle = from + (n >> 1);
   const last = from + n - 1;
-  if (n === FEW) return middle;
-  if (n <= MANY) return median(from, middle, last);
+  if (n === INSERTION_SORT_MAX) return middle;
+  if (n <= NINTHER_MIN) return median(from, middle, last);
   const d = n >> 3;
   return median(
     median(from, from + d, from + 2 * d),
@@ -71,13 +71,13 @@ function part(items: Uint32Array, from: number, end: number, compare: Compare): 
   }
   const less = low - equalLow;
   const more = equalHigh - high;
-  swapRows(items, from, low, Math.min(equalLow - from, less));
-  swapRows(items, low, end, Math.min(more, end - equalHigh - 1));
+  swapRanges(items, from, low, Math.min(equalLow - from, less));
+  swapRanges(items, low, end, Math.min(more, end - equalHigh - 1));
   return { less, more };
 }
 
 /** Swaps the n elements starting at `from` with the n elements before `end`. */
-function swapRows(items: Uint32Array, from: number, end: number, n: number): void {
+function swapRanges(items: Uint32Array, from: number, end: number, n: number): void {
   for (let i = 0; i < n; i++) swap(items, from + i, end - n + i);
 }
 

@@ -16,9 +16,9 @@ import type { Session } from '../handler.js';
 
 const NO_WAIT = -1;
 /** The default COUNT for a client that was blocked, because its ID may be far behind. */
-export const COUNT_AFTER_WAIT = 1000;
+export const BLOCKED_DEFAULT_COUNT = 1000;
 
-export class Reading {
+export class ReadOptions {
   /** The inclusive range of arguments that are keys. */
   first = 0;
   last = 0;
@@ -30,7 +30,7 @@ export class Reading {
   group = 0;
   noAck = false;
 
-  get mayWait(): boolean {
+  get mayBlock(): boolean {
     return this.timeoutMs !== NO_WAIT;
   }
 
@@ -41,40 +41,40 @@ export class Reading {
 }
 
 /** Parses all arguments except the IDs. Replies with an error and returns null if they are invalid. */
-export function readReading(
+export function readOptions(
   request: Request,
   reply: ReplyWriter,
   isOfGroup: boolean,
   session: Session,
-): Reading | null {
-  const reading = new Reading();
+): ReadOptions | null {
+  const options = new ReadOptions();
   let error: string | null = null;
-  for (let i = 1; i < request.argc && error === null && reading.first === 0; i++) {
+  for (let i = 1; i < request.argc && error === null && options.first === 0; i++) {
     const left = request.argc - i - 1;
     if (request.is(i, 'block') && left > 0 && session.isScript) error = blockInScript(request.text(0));
     else if (request.is(i, 'block') && left > 0) {
-      reading.timeoutMs = readBlock(request, ++i, reply);
-      if (Number.isNaN(reading.timeoutMs)) return null;
+      options.timeoutMs = readBlock(request, ++i, reply);
+      if (Number.isNaN(options.timeoutMs)) return null;
     } else if (request.is(i, 'count') && left > 0) {
       const count = readInteger(request, ++i, reply);
       if (Number.isNaN(count)) return null;
-      reading.count = count > 0 ? count : Number.POSITIVE_INFINITY;
+      options.count = count > 0 ? count : Number.POSITIVE_INFINITY;
     } else if (request.is(i, 'streams') && left > 0) {
-      reading.first = i + 1;
-      reading.last = i + left / 2;
+      options.first = i + 1;
+      options.last = i + left / 2;
       if (left % 2 === 1) error = ERRORS.XREAD_UNBALANCED;
     } else if (request.is(i, 'group') && left > 1) {
-      reading.group = i + 1;
+      options.group = i + 1;
       i += 2;
       if (!isOfGroup) error = ERRORS.XREAD_GROUP;
     } else if (request.is(i, 'noack')) {
-      reading.noAck = true;
+      options.noAck = true;
       if (!isOfGroup) error = ERRORS.XREAD_NOACK;
     } else error = ERRORS.SYNTAX;
   }
-  if (error === null && reading.first === 0) error = ERRORS.SYNTAX;
-  else if (error === null && isOfGroup && reading.group === 0) error = ERRORS.XREADGROUP_ALONE;
-  if (error === null) return reading;
+  if (error === null && options.first === 0) error = ERRORS.SYNTAX;
+  else if (error === null && isOfGroup && options.group === 0) error = ERRORS.XREADGROUP_ALONE;
+  if (error === null) return options;
   reply.error(error);
   return null;
 }

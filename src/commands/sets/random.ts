@@ -20,16 +20,16 @@ export function spop(request: Request, reply: ReplyWriter, db: Database): void {
   if (e === WRONG) return;
   if (e === NONE) return reply.nil();
   db.engine.values.sets.pop(e, db.engine.random, reply);
-  if (db.engine.changes !== null) tellTaken(request, reply, db);
+  if (db.engine.changes !== null) propagatePop(request, reply, db);
   db.wrote(request, 1, EVENT.spop, 1);
   db.removeIfEmpty(request, 1, e);
 }
 
 /** Propagates SREM for the popped member, which is read back from the last bulk string in the reply. */
-function tellTaken(request: Request, reply: ReplyWriter, db: Database): void {
+function propagatePop(request: Request, reply: ReplyWriter, db: Database): void {
   const n = reply.lastBulkLength;
-  const words = db.engine.changes?.instead(db.index, 3).word('SREM').argument(request, 1);
-  words?.bytes(reply.buf, reply.view, reply.pos - 2 - n, n);
+  const args = db.engine.changes?.instead(db.index, 3).word('SREM').argument(request, 1);
+  args?.bytes(reply.buf, reply.view, reply.pos - 2 - n, n);
 }
 
 function popMany(request: Request, reply: ReplyWriter, db: Database): void {
@@ -50,10 +50,10 @@ function popMany(request: Request, reply: ReplyWriter, db: Database): void {
     return db.wrote(request, 1, EVENT.del, 0);
   }
   reply.setHeader(n);
-  const isTold = db.engine.changes !== null;
+  const isPropagated = db.engine.changes !== null;
   for (let i = 0; i < n; i++) {
     sets.pop(e, db.engine.random, reply);
-    if (isTold) tellTaken(request, reply, db);
+    if (isPropagated) propagatePop(request, reply, db);
   }
   db.wrote(request, 1, EVENT.spop, n);
 }

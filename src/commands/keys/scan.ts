@@ -32,13 +32,13 @@ export function scan(request: Request, reply: ReplyWriter, db: Database): void {
   if (Number.isNaN(cursor)) return;
   const options = readScanOptions(request, 2, reply, 'type');
   if (options === null) return;
-  const walk = new KeyScan();
-  const next = walk.step(db, cursor, options.count);
+  const scanner = new KeyScan();
+  const next = scanner.step(db, cursor, options.count);
   reply.arrayHeader(2);
   reply.bulkInteger(next);
   const mark = reply.mark();
   let count = 0;
-  for (const e of walk.found) {
+  for (const e of scanner.found) {
     if (!matches(options.glob, db, e)) continue;
     if (options.type === null ? buryDead(db, e) : !isOfType(db, e, options.type)) continue;
     db.writeKey(e, reply);

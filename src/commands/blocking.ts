@@ -41,9 +41,9 @@ export interface KeyWait {
   /** Serves the client from entry e, which belongs to argument `key` and has the expected type. */
   take(request: Request, key: number, reply: ReplyWriter, db: Database, e: number): void;
   /** Whether the key has data for this client. Default: true. */
-  hasFor?(request: Request, key: number, db: Database, e: number): boolean;
+  isReady?(request: Request, key: number, db: Database, e: number): boolean;
   /** Writes the reply if the key is deleted or changes type. Without this method, the client stays blocked. */
-  lost?(reply: ReplyWriter): void;
+  keyLost?(reply: ReplyWriter): void;
 }
 
 const SECOND_MS = 1000;
@@ -61,7 +61,7 @@ export function readTimeout(request: Request, i: number, reply: ReplyWriter): nu
 }
 
 /** Serves the client from the first key that exists. Otherwise blocks it, or times out immediately in EXEC. */
-function takeOrWait(
+function takeOrBlock(
   request: Request,
   reply: ReplyWriter,
   db: Database,
@@ -78,7 +78,7 @@ function takeOrWait(
   else session.block(request, wait);
 }
 
-export function noArray(reply: ReplyWriter): void {
+export function replyNilArray(reply: ReplyWriter): void {
   reply.nilArray();
 }
 
@@ -100,7 +100,7 @@ export interface TwoEnded {
 }
 
 /** BLPOP key … timeout */
-export function popOrWait(of: TwoEnded, side: End): Handler {
+export function blockingPop(of: TwoEnded, side: End): Handler {
   const take: KeyWait['take'] = (request, key, reply, db, e) => {
     reply.arrayHeader(1 + of.width);
     db.writeKey(e, reply);
@@ -114,38 +114,38 @@ export function popOrWait(of: TwoEnded, side: End): Handler {
     const timeoutMs = readTimeout(request, last + 1, reply);
     if (Number.isNaN(timeoutMs)) return;
     const keys: KeyWait = { type: of.type, first: 1, last, take };
-    takeOrWait(request, reply, db, session, { timeoutMs, keys, timedOut: noArray });
+    takeOrBlock(request, reply, db, session, { timeoutMs, keys, timedOut: replyNilArray });
   };
 }
 
 /** LMPOP numkeys key … LEFT|RIGHT [COUNT count]. Pops from the first key that exists. */
-export function popFirst(of: TwoEnded): Handler {
+export function multiPop(of: TwoEnded): Handler {
   return (request, reply, db) => {
-    const asked = readPopping(of, request, 1, reply);
-    if (asked === null) return;
-    for (let i = 2; i <= asked.last; i++) {
+    const args = readMultiPopArgs(of, request, 1, reply);
+    if (args === null) return;
+    for (let i = 2; i <= args.last; i++) {
       const e = db.findOf(request, i, of.type, reply);
       if (e === WRONG) return;
-      if (e !== NONE) return popSome(of, asked)(request, i, reply, db, e);
+      if (e !== NONE) return popUpTo(of, args)(request, i, reply, db, e);
     }
     reply.nilArray();
   };
 }
 
 /** BLMPOP timeout numkeys key … LEFT|RIGHT [COUNT count] */
-export function popFirstOrWait(of: TwoEnded): Handler {
+export function blockingMultiPop(of: TwoEnded): Handler {
   return (request, reply, db, session) => {
-    const asked = readPopping(of, request, 2, reply);
-    if (asked === null) return;
+    const args = readMultiPopArgs(of, request, 2, reply);
+    if (args === null) return;
     const timeoutMs = readTimeout(request, 1, reply);
     if (Number.isNaN(timeoutMs)) return;
-    const keys: KeyWait = { type: of.type, first: 3, last: asked.last, take: popSome(of, asked) };
-    takeOrWait(request, reply, db, session, { timeoutMs, keys, timedOut: noArray });
+    const keys: KeyWait = { type: of.type, first: 3, last: args.last, take: popUpTo(of, args) };
+    takeOrBlock(request, reply, db, session, { timeoutMs, keys, timedOut: replyNilArray });
   };
 }
 
 /** The parsed arguments of LMPOP, ZMPOP and their blocking variants. */
-interface Popping {
+interface MultiPopArgs {
   /** The argument index of the last key. */
   readonly last: number;
   readonly side: End;
@@ -153,7 +153,7 @@ interface Popping {
 }
 
 /** Parses the arguments from `numkeys` at index i. Replies with an error and returns null if they are invalid. */
-function readPopping(of: TwoEnded, request: Request, i: number, reply: ReplyWriter): Popping | null {
+function readMultiPopArgs(of: TwoEnded, request: Request, i: number, reply: ReplyWriter): MultiPopArgs | null {
   const keys = readAtLeast(request, i, 1, ERRORS.NUMKEYS_POSITIVE, reply);
   if (Number.isNaN(keys)) return null;
   const where = i + 1 + keys;
@@ -167,7 +167,7 @@ function readPopping(of: TwoEnded, request: Request, i: number, reply: ReplyWrit
 }
 
 /** Returns a `take` that pops up to `count` elements and replies with the key and the elements. */
-function popSome(of: TwoEnded, { side, count }: Popping): KeyWait['take'] {
+function popUpTo(of: TwoEnded, { side, count }: MultiPopArgs): KeyWait['take'] {
   return (request, key, reply, db, e) => {
     const n = Math.min(count, of.count(db, e));
     reply.arrayHeader(2);

@@ -3,18 +3,18 @@ import type { ReplyWriter } from '../../resp/writer.js';
 import type { Handler } from '../handler.js';
 
 /** A replica as its primary sees it. */
-export interface FedReplica {
+export interface ReplicaInfo {
   readonly host: string;
   readonly port: number;
   readonly offset: number;
 }
 
 /** The state of a replica's link to its primary, as ROLE reports it. */
-export type FeedState = 'none' | 'connect' | 'connecting' | 'handshake' | 'sync' | 'connected';
+export type PrimaryLinkState = 'none' | 'connect' | 'connecting' | 'handshake' | 'sync' | 'connected';
 
 export type Role =
-  | { is: 'primary'; offset: number; replicas: readonly FedReplica[] }
-  | { is: 'replica'; host: string; port: number; feed: FeedState; offset: number };
+  | { is: 'primary'; offset: number; replicas: readonly ReplicaInfo[] }
+  | { is: 'replica'; host: string; port: number; feed: PrimaryLinkState; offset: number };
 
 const MICROS = 1_000_000;
 
@@ -26,17 +26,17 @@ export const time: Handler = (_request, reply, _db, session) => {
 };
 
 export const role: Handler = (_request, reply, _db, session) => {
-  const told = session.node.server.role();
-  if (told.is === 'primary') return writePrimary(reply, told.offset, told.replicas);
+  const current = session.node.server.role();
+  if (current.is === 'primary') return writePrimary(reply, current.offset, current.replicas);
   reply.arrayHeader(5);
   reply.bulkText('slave');
-  reply.bulkText(told.host);
-  reply.integer(told.port);
-  reply.bulkText(told.feed);
-  reply.integer(told.offset);
+  reply.bulkText(current.host);
+  reply.integer(current.port);
+  reply.bulkText(current.feed);
+  reply.integer(current.offset);
 };
 
-function writePrimary(reply: ReplyWriter, offset: number, replicas: readonly FedReplica[]): void {
+function writePrimary(reply: ReplyWriter, offset: number, replicas: readonly ReplicaInfo[]): void {
   reply.arrayHeader(3);
   reply.bulkText('master');
   reply.integer(offset);

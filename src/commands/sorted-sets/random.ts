@@ -5,7 +5,7 @@ import { NONE, TYPE_ZSET, WRONG } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
-import { fitsTwice, readSignedCount } from '../arguments.js';
+import { fitsWhenDoubled, readSignedCount } from '../arguments.js';
 
 export function zrandmember(request: Request, reply: ReplyWriter, db: Database): void {
   if (request.argc > 2) return pickMany(request, reply, db);
@@ -24,7 +24,7 @@ function pickMany(request: Request, reply: ReplyWriter, db: Database): void {
   if (Number.isNaN(count)) return;
   if (request.argc > 4 || (request.argc === 4 && !request.is(3, 'withscores'))) return reply.error(ERRORS.SYNTAX);
   const withScores = request.argc === 4;
-  if (withScores && !fitsTwice(request, 2)) return reply.error(ERRORS.OUT_OF_RANGE);
+  if (withScores && !fitsWhenDoubled(request, 2)) return reply.error(ERRORS.OUT_OF_RANGE);
   const e = db.lookupOf(request, 1, TYPE_ZSET, reply);
   if (e === WRONG) return;
   if (e === NONE) return reply.arrayHeader(0);

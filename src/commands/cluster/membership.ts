@@ -8,29 +8,29 @@ import { ERRORS, quotedLast } from '../../base/errors.js';
 import type { Request } from '../../resp/request.js';
 import { integerAt, readInteger } from '../arguments.js';
 import type { Handler } from '../handler.js';
-import { giveOrder, inCluster, wrongSubcommandForm } from './in-cluster.js';
+import { runAdminCommand, inCluster, wrongSubcommandForm } from './in-cluster.js';
 
 /** The default bus port is the client port plus this offset. */
-const BUS_PORT_STEP = 10_000;
+const BUS_PORT_OFFSET = 10_000;
 
 export const meet: Handler = inCluster((call) => {
   const { request, reply } = call;
   if (request.argc > 5) return wrongSubcommandForm(call);
   const port = integerAt(request, 3);
   if (Number.isNaN(port)) return reply.error(`ERR Invalid TCP base port specified: ${quotedLast(request.text(3))}`);
-  const busPort = request.argc === 5 ? integerAt(request, 4) : port + BUS_PORT_STEP;
+  const busPort = request.argc === 5 ? integerAt(request, 4) : port + BUS_PORT_OFFSET;
   if (Number.isNaN(busPort)) return reply.error(`ERR Invalid TCP bus port specified: ${quotedLast(request.text(4))}`);
   const ip = request.text(2);
-  giveOrder(call, { name: 'MEET', ip, port, busPort, given: { ip, port: request.text(3) } });
+  runAdminCommand(call, { name: 'MEET', ip, port, busPort, given: { ip, port: request.text(3) } });
 });
 
 export const forget: Handler = inCluster((call) => {
-  giveOrder(call, { name: 'FORGET', nodeId: call.request.text(2) });
+  runAdminCommand(call, { name: 'FORGET', nodeId: call.request.text(2) });
 });
 
 export const replicate: Handler = inCluster((call) => {
   const { request, db } = call;
-  giveOrder(call, { name: 'REPLICATE', nodeId: request.text(2), holdsKeys: db.size > 0 });
+  runAdminCommand(call, { name: 'REPLICATE', nodeId: request.text(2), holdsKeys: db.size > 0 });
 });
 
 export const reset: Handler = inCluster((call) => {
@@ -38,19 +38,19 @@ export const reset: Handler = inCluster((call) => {
   if (request.argc > 3) return wrongSubcommandForm(call);
   const hard = request.argc === 3 && request.is(2, 'hard');
   if (request.argc === 3 && !hard && !request.is(2, 'soft')) return reply.error(ERRORS.SYNTAX);
-  giveOrder(call, { name: 'RESET', hard, holdsKeys: db.size > 0 });
+  runAdminCommand(call, { name: 'RESET', hard, holdsKeys: db.size > 0 });
 });
 
 /** Replies as soon as the failover starts. CLUSTER NODES or CLUSTER EXPLAIN shows the outcome. */
 export const failover: Handler = inCluster((call) => {
   const { request, reply } = call;
   if (request.argc > 3) return wrongSubcommandForm(call);
-  const how = howToFailOver(request);
+  const how = failoverMode(request);
   if (how === null) return reply.error(ERRORS.SYNTAX);
-  giveOrder(call, { name: 'FAILOVER', how });
+  runAdminCommand(call, { name: 'FAILOVER', how });
 });
 
-function howToFailOver(request: Request): 'agreed' | 'forced' | 'takeover' | null {
+function failoverMode(request: Request): 'agreed' | 'forced' | 'takeover' | null {
   if (request.argc === 2) return 'agreed';
   if (request.is(2, 'force')) return 'forced';
   return request.is(2, 'takeover') ? 'takeover' : null;
@@ -63,13 +63,13 @@ export const setConfigEpoch: Handler = inCluster((call) => {
   if (Number.isNaN(epoch)) return;
   if (epoch < 0) return reply.error(`ERR Invalid config epoch specified: ${quotedLast(request.text(2))}`);
   if (!Number.isSafeInteger(epoch)) return reply.error(ERRORS.NOT_INTEGER);
-  giveOrder(call, { name: 'SET-CONFIG-EPOCH', epoch });
+  runAdminCommand(call, { name: 'SET-CONFIG-EPOCH', epoch });
 });
 
 export const bumpEpoch: Handler = inCluster((call) => {
-  giveOrder(call, { name: 'BUMPEPOCH' });
+  runAdminCommand(call, { name: 'BUMPEPOCH' });
 });
 
 export const saveConfig: Handler = inCluster((call) => {
-  giveOrder(call, { name: 'SAVECONFIG' });
+  runAdminCommand(call, { name: 'SAVECONFIG' });
 });

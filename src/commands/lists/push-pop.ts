@@ -14,7 +14,7 @@ import { type End, LEFT, RIGHT } from '../../keyspace/types/door.js';
 import type { Request } from '../../resp/request.js';
 import { HEADER_ROOM, type ReplyWriter } from '../../resp/writer.js';
 import { readAtLeast } from '../arguments.js';
-import { popFirst, type TwoEnded } from '../waiting.js';
+import { multiPop, type TwoEnded } from '../blocking.js';
 
 // biome-ignore format: a table
 export const LISTS: TwoEnded = {
@@ -43,14 +43,14 @@ function push(request: Request, reply: ReplyWriter, db: Database, side: End): vo
 }
 
 export function lpushx(request: Request, reply: ReplyWriter, db: Database): void {
-  pushIfThere(request, reply, db, LEFT);
+  pushIfExists(request, reply, db, LEFT);
 }
 
 export function rpushx(request: Request, reply: ReplyWriter, db: Database): void {
-  pushIfThere(request, reply, db, RIGHT);
+  pushIfExists(request, reply, db, RIGHT);
 }
 
-function pushIfThere(request: Request, reply: ReplyWriter, db: Database, side: End): void {
+function pushIfExists(request: Request, reply: ReplyWriter, db: Database, side: End): void {
   const e = db.findOf(request, 1, TYPE_LIST, reply);
   if (e === WRONG) return;
   if (e === NONE) reply.integer(0);
@@ -115,7 +115,7 @@ export function readEnd(request: Request, i: number, reply: ReplyWriter): End | 
   return -1;
 }
 
-export const lmpop = popFirst(LISTS);
+export const lmpop = multiPop(LISTS);
 
 /** LMOVE source destination LEFT|RIGHT LEFT|RIGHT */
 export function lmove(request: Request, reply: ReplyWriter, db: Database): void {
@@ -141,9 +141,9 @@ export function move(request: Request, reply: ReplyWriter, db: Database, from: E
   if (target === WRONG) return false;
   const { values, slices } = db.engine;
   // Reserve space in the reply and in the destination first, so that the popped element cannot be lost.
-  const most = values.lists.bytesAtEnd(source, from);
-  if (!reply.reserve(most + HEADER_ROOM)) return false;
-  db.arena.claim(most);
+  const max = values.lists.bytesAtEnd(source, from);
+  if (!reply.reserve(max + HEADER_ROOM)) return false;
+  db.arena.claim(max);
   values.lists.pop(source, from, reply);
   if (target === NONE) target = db.create(request, 2, LIST, 0);
   // The element is now the last bulk string in the reply, just before its CRLF.
