@@ -214,7 +214,7 @@ export class Propagation implements Changes, ArgsBuilder {
   private endSplitUnit(unwrapped: boolean): void {
     const { commandTargets, targets, firstDatabase: database } = this;
     const isWrapped = this.count - commandTargets.droppedCount > 1 && !unwrapped;
-    const unit = { bytes: this.buf.subarray(0, this.at), from: FRONT, database, isOne: isWrapped };
+    const unit = { bytes: this.buf.subarray(0, this.at), from: FRONT, database, isWrapped };
     commandTargets.appendTo(targets.log, TARGET.AOF, unit);
     commandTargets.appendTo(targets.stream, TARGET.REPLICAS, unit);
     this.resetUnit();
