@@ -74,7 +74,7 @@ export class Diagnosis {
     this.events.thresholdMs = config.latencyMonitorThreshold;
     memory.onSpent = this.events.isOn ? this.noteSpent : null;
     engine.stopwatch = this.events.isOn ? this.stopwatch : null;
-    checks.set('closely', this.events.isOn || (slowerThan >= 0 && slowerThan <= CLOSE_MICROS));
+    checks.set('timeEach', this.events.isOn || (slowerThan >= 0 && slowerThan <= CLOSE_MICROS));
   }
 
   private readonly noteSpent = (event: string, ms: number): void => this.events.note(event, ms);

@@ -70,7 +70,7 @@ export class WriteGuard {
       this.needsReplicas ||
       storage.saving.refusesWrites ||
       storage.aof.trouble !== null;
-    checks.set('refusesSome', refusesSome);
+    checks.set('rejectsSome', refusesSome);
   }
 
   private get needsReplicas(): boolean {
