@@ -25,7 +25,7 @@ export const ERRORS = {
   BITFIELD_OVERFLOW:    'ERR Invalid OVERFLOW type specified',
   BITFIELD_READS:       'ERR BITFIELD_RO only supports the GET subcommand',
   NOT_HYPERLOGLOG:      'WRONGTYPE Key is not a valid HyperLogLog string value.',
-  DAMAGED_HYPERLOGLOG:  'INVALIDOBJ Corrupted HLL object detected',
+  CORRUPT_HYPERLOGLOG:  'INVALIDOBJ Corrupted HLL object detected',
   NOT_SPARSE:           'ERR HLL encoding is not sparse',
   KEY_MISSING:          'ERR The specified key does not exist',
   SORT_DOUBLE:          "ERR One or more scores can't be converted into double",
@@ -67,7 +67,7 @@ export const ERRORS = {
   STRING_TOO_LONG:      'ERR string exceeds maximum allowed size (proto-max-bulk-len)',
   OFFSET_OUT_OF_RANGE:  'ERR offset is out of range',
   OUT_OF_MEMORY:        "OOM command not allowed when used memory > 'maxmemory'.",
-  STUMBLED:             'ERR Insufficient memory or internal server error. Check the server log.',
+  INTERNAL_ERROR:       'ERR Insufficient memory or internal server error. Check the server log.',
   LCS_NO_MEMORY:        'ERR Insufficient memory, failed allocating transient memory for LCS',
   HEAP_FULL:            'OOM command not allowed because the JavaScript heap has no room for it. Send fewer arguments, remove unused scripts or ACL users, or raise --max-old-space-size.',
   TEXT_TOO_LONG:        'ERR a name or an option is longer than 16 MiB',
@@ -126,18 +126,18 @@ export const ERRORS = {
   TRIM_TWICE:           'ERR syntax error, MAXLEN and MINID options at the same time are not compatible',
   TRIM_LENGTH:          'ERR The MAXLEN argument must be >= 0.',
   TRIM_LIMIT:           'ERR The LIMIT argument must be >= 0.',
-  TRIM_LIMIT_ALONE:     'ERR syntax error, LIMIT cannot be used without specifying a trimming strategy',
+  LIMIT_WITHOUT_TRIM:   'ERR syntax error, LIMIT cannot be used without specifying a trimming strategy',
   TRIM_LIMIT_EXACT:     'ERR syntax error, LIMIT cannot be used without the special ~ option',
-  TRIM_BY_NOTHING:      'ERR syntax error, XTRIM must be called with a trimming strategy',
+  TRIM_NO_STRATEGY:     'ERR syntax error, XTRIM must be called with a trimming strategy',
   XSETID_ADDED:         'ERR entries_added must be positive',
   XSETID_BELOW_DELETED: 'ERR The ID specified in XSETID is smaller than the provided max_deleted_entry_id',
   XSETID_LOW:           'ERR The ID specified in XSETID is smaller than the target stream top item',
-  XSETID_FEW_ADDED:     'ERR The entries_added specified in XSETID is smaller than the target stream length',
+  XSETID_ADDED_TOO_LOW: 'ERR The entries_added specified in XSETID is smaller than the target stream length',
   XREAD_UNBALANCED:     "ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified.",
   XREAD_GROUP:          'ERR The GROUP option is only supported by XREADGROUP. You called XREAD instead.',
   XREAD_NOACK:          'ERR The NOACK option is only supported by XREADGROUP. You called XREAD instead.',
   XREAD_NEW:            'ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.',
-  XREADGROUP_ALONE:     'ERR Missing GROUP option for XREADGROUP',
+  XREADGROUP_NO_GROUP:  'ERR Missing GROUP option for XREADGROUP',
   // consumer groups
   XGROUP_WITHOUT_KEY:   'ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to use the MKSTREAM option to create an empty stream automatically.',
   ENTRIESREAD_NEGATIVE: 'ERR value for ENTRIESREAD must be positive or -1',
@@ -184,7 +184,7 @@ export const ERRORS = {
   INVALID_SLOT:         'ERR Invalid or out of range slot',
   INVALID_SLOT_COUNT:   'ERR Invalid slot',
   INVALID_SLOT_OR_KEYS: 'ERR Invalid slot or number of keys',
-  SETSLOT_FORM:         'ERR Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP',
+  SETSLOT_SYNTAX:       'ERR Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP',
   NOT_A_PRIMARY:        'ERR The specified node is not a master',
   // SHUTDOWN
   NO_SHUTDOWN:          'ERR No shutdown in progress.',
@@ -212,14 +212,14 @@ export const ERRORS = {
   SYNC_FILTERED:        'ERR Filtered replica requires EOF capability',
   PSYNC_FAILOVER_PRIMARY: "ERR PSYNC FAILOVER can't be sent to a master.",
   PSYNC_FAILOVER_ID:    'ERR PSYNC FAILOVER replid must match my replid.',
-  WAIT_AT_REPLICA:      'ERR WAIT cannot be used with replica instances. Please also note that since Redis 4.0 if a replica is configured to be writable (which is not the default) writes to replicas are just local and are not propagated.',
+  WAIT_ON_REPLICA:      'ERR WAIT cannot be used with replica instances. Please also note that since Redis 4.0 if a replica is configured to be writable (which is not the default) writes to replicas are just local and are not propagated.',
   FAILOVER_IN_CLUSTER:  'ERR FAILOVER not allowed in cluster mode. Use CLUSTER FAILOVER command instead.',
   NO_FAILOVER:          'ERR No failover in progress.',
   FAILOVER_TIMEOUT:     'ERR FAILOVER timeout must be greater than 0',
-  FAILOVER_RUNS:        'ERR FAILOVER already in progress.',
+  FAILOVER_IN_PROGRESS: 'ERR FAILOVER already in progress.',
   FAILOVER_BY_REPLICA:  'ERR FAILOVER is not valid when server is a replica.',
-  FAILOVER_ALONE:       'ERR FAILOVER requires connected replicas.',
-  FAILOVER_FORCE_FORM:  'ERR FAILOVER with force option requires both a timeout and target HOST and IP.',
+  FAILOVER_NO_REPLICAS: 'ERR FAILOVER requires connected replicas.',
+  FAILOVER_FORCE_ARGS:  'ERR FAILOVER with force option requires both a timeout and target HOST and IP.',
   FAILOVER_TARGET:      'ERR FAILOVER target HOST and PORT is not a replica.',
   FAILOVER_NOT_ONLINE:  'ERR FAILOVER target replica is not online.',
   NO_REPLICAS:          'NOREPLICAS Not enough good replicas to write.',
@@ -252,7 +252,7 @@ export function quotedLast(text: string): string {
 }
 
 /** The error for write commands after an AOF write has failed. `reason` is the operating system's message. */
-export function cannotLog(reason: string): string {
+export function aofWriteError(reason: string): string {
   return `MISCONF Errors writing to the AOF file: ${reason}`;
 }
 
@@ -283,12 +283,12 @@ export function unknownPfdebug(subcommand: string): string {
 
 /** The error for an unknown command. It echoes as many `args` as fit into ECHO_MAX characters. */
 export function unknownCommand(name: string, args: Iterable<string>): string {
-  let said = '';
+  let echoed = '';
   for (const arg of args) {
-    if (said.length >= ECHO_MAX) break;
-    said += `'${quoted(arg.slice(0, ECHO_MAX - said.length))}' `;
+    if (echoed.length >= ECHO_MAX) break;
+    echoed += `'${quoted(arg.slice(0, ECHO_MAX - echoed.length))}' `;
   }
-  return `ERR unknown command '${quoted(name).slice(0, ECHO_MAX)}', with args beginning with: ${said}`;
+  return `ERR unknown command '${quoted(name).slice(0, ECHO_MAX)}', with args beginning with: ${echoed}`;
 }
 
 /** The error for a command that a subscribed RESP2 client may not run. `command` is the name from the command table. */
@@ -299,11 +299,11 @@ export function notInSubscribedMode(command: string): string {
 
 /** The error for coordinates outside the range that a geohash can encode. */
 export function invalidPosition(longitude: number, latitude: number): string {
-  return `ERR invalid longitude,latitude pair ${sixPlaces(longitude)},${sixPlaces(latitude)}`;
+  return `ERR invalid longitude,latitude pair ${formatFixed(longitude)},${formatFixed(latitude)}`;
 }
 
 /** Formats a number like printf's %f. */
-function sixPlaces(x: number): string {
+function formatFixed(x: number): string {
   if (!Number.isFinite(x)) return x > 0 ? 'inf' : '-inf';
   return Math.abs(x) < 1e21 ? x.toFixed(6) : `${BigInt(x)}.000000`;
 }
@@ -319,7 +319,7 @@ export function noGroupToRead(key: string, group: string): string {
 }
 
 /** The error of XGROUP and XINFO when the stream exists but the consumer group does not. */
-export function noGroupAt(group: string, key: string): string {
+export function noGroupForKey(group: string, key: string): string {
   return `NOGROUP No such consumer group '${quoted(group)}' for key name '${quoted(key)}'`;
 }
 
@@ -355,12 +355,12 @@ export function prefixesOverlap(prefix: string, which: 'an existing' | 'another 
 }
 
 /** The error of CLIENT SETINFO for an unknown attribute. */
-export function unknownClientFact(option: string): string {
+export function unknownClientAttribute(option: string): string {
   return `ERR Unrecognized option '${quoted(option)}'`;
 }
 
 /** The error of CLIENT SETINFO for a value that would break the format of CLIENT LIST. */
-export function brokenClientFact(option: string): string {
+export function invalidClientAttribute(option: string): string {
   return `ERR ${option} cannot contain spaces, newlines or special characters.`;
 }
 
@@ -377,6 +377,6 @@ export function noLatencySamples(event: string): string {
  * `subcommand` is spelled as the client sent it.
  */
 export function wrongSubcommand(container: string, subcommand: string): string {
-  const said = quoted(subcommand).slice(0, ECHO_MAX);
-  return `ERR unknown subcommand or wrong number of arguments for '${said}'. Try ${container} HELP.`;
+  const echoed = quoted(subcommand).slice(0, ECHO_MAX);
+  return `ERR unknown subcommand or wrong number of arguments for '${echoed}'. Try ${container} HELP.`;
 }

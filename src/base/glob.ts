@@ -22,10 +22,10 @@ const DASH = 0x2d;
 const ESCAPE = 0x5c; //  \
 
 /** Redis gives up at this recursion depth. */
-const STARS_MAX = 1000;
+const MAX_STARS = 1000;
 
 export class Glob {
-  private readonly anyCase: boolean;
+  private readonly ignoreCase: boolean;
   /** The pattern offset after the element that was compared last. */
   private next = 0;
 
@@ -33,7 +33,7 @@ export class Glob {
     private readonly pattern: Uint8Array,
     casing: 'exact' | 'any-case' = 'exact',
   ) {
-    this.anyCase = casing === 'any-case';
+    this.ignoreCase = casing === 'any-case';
   }
 
   matches(text: Uint8Array, at = 0, length = text.length - at): boolean {
@@ -43,27 +43,27 @@ export class Glob {
     let p = 0; // offset in the pattern
     let t = at; // offset in the text
     let starNext = -1; // pattern offset after the last '*', or −1 if there was none
-    let starTook = 0; // text offset up to which that '*' has matched
+    let starEnd = 0; // text offset up to which that '*' has matched
     let stars = 0;
     for (;;) {
       if (p < pattern.length && t < end) {
         if (pattern[p] === STAR) {
           p = this.skipStars(p);
           if (p === pattern.length) return true;
-          if (++stars > STARS_MAX) return false;
+          if (++stars > MAX_STARS) return false;
           starNext = p;
-          starTook = t;
+          starEnd = t;
           continue;
         }
-        if (this.takes(p, text[t])) {
+        if (this.matchesElement(p, text[t])) {
           p = this.next;
           if (++t === end && this.skipStars(p) === pattern.length) return true;
           continue;
         }
       }
-      if (starNext < 0 || ++starTook === end) return false;
+      if (starNext < 0 || ++starEnd === end) return false;
       p = starNext;
-      t = starTook;
+      t = starEnd;
     }
   }
 
@@ -73,22 +73,22 @@ export class Glob {
   }
 
   /** Matches one byte against the pattern element at `p`, and sets `next` to the end of the element. */
-  private takes(p: number, byte: number): boolean {
+  private matchesElement(p: number, byte: number): boolean {
     const { pattern } = this;
     switch (pattern[p]) {
       case ANY:
         this.next = p + 1;
         return true;
       case OPEN:
-        return this.classTakes(p + 1, byte);
+        return this.matchesClass(p + 1, byte);
       case ESCAPE:
         if (p + 1 < pattern.length) p++;
     }
     this.next = p + 1;
-    return pattern[p] === byte || (this.anyCase && lower(pattern[p]) === lower(byte));
+    return pattern[p] === byte || (this.ignoreCase && lower(pattern[p]) === lower(byte));
   }
 
-  private classTakes(p: number, byte: number): boolean {
+  private matchesClass(p: number, byte: number): boolean {
     const { pattern } = this;
     const { length } = pattern;
     const negated = pattern[p] === NOT;
@@ -99,10 +99,10 @@ export class Glob {
         p++;
         found ||= pattern[p] === byte;
       } else if (p + 2 < length && pattern[p + 1] === DASH) {
-        found ||= this.rangeTakes(signed(pattern[p]), signed(pattern[p + 2]), signed(byte));
+        found ||= this.matchesRange(signed(pattern[p]), signed(pattern[p + 2]), signed(byte));
         p += 2;
       } else {
-        found ||= pattern[p] === byte || (this.anyCase && lower(pattern[p]) === lower(byte));
+        found ||= pattern[p] === byte || (this.ignoreCase && lower(pattern[p]) === lower(byte));
       }
     }
     this.next = Math.min(p + 1, length); // without its ']', the class ends with the pattern
@@ -110,10 +110,10 @@ export class Glob {
   }
 
   /** Like Redis, this orders the bounds before it folds their case, so a case-insensitive `[Z-a]` matches nothing. */
-  private rangeTakes(from: number, to: number, c: number): boolean {
+  private matchesRange(from: number, to: number, c: number): boolean {
     const low = Math.min(from, to);
     const high = Math.max(from, to);
-    if (!this.anyCase) return c >= low && c <= high;
+    if (!this.ignoreCase) return c >= low && c <= high;
     const folded = lowerSigned(c);
     return folded >= lowerSigned(low) && folded <= lowerSigned(high);
   }

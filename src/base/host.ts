@@ -20,14 +20,14 @@ export interface Host {
   /** A random number in [0, 1). Seeded in a simulation. */
   random(): number;
   /** Calls `run` once, after all pending input of this event-loop iteration has been read. */
-  endOfTurn(run: () => void): void;
+  endOfIteration(run: () => void): void;
   after(ms: number, run: () => void): Timer;
   every(ms: number, run: () => void): Timer;
   /** Opens a connection to a peer. The link accepts writes immediately and sends them once it is connected. */
   connect(address: StreamAddress, events: LinkEvents): ByteLink;
   readonly files: Files;
   /** Starts a background writer for a new file. Absent, or returns null, if that is unsupported. Throws `FileError`. */
-  readonly startWriter?: (what: WriterOptions, ended: (end: WriterEnd) => void) => FileWriter | null;
+  readonly startWriter?: (options: WriterOptions, ended: (end: WriterResult) => void) => FileWriter | null;
   /** The WebAssembly build of stock Lua 5.1, compiled on first use. */
   luaModule(): WasmModule;
   readonly log: LogSink;
@@ -62,7 +62,7 @@ export interface ByteLink {
   /** Queues a copy of these bytes. */
   write(bytes: Uint8Array): void;
   /** Buffers writes until the end of this event-loop iteration, so that the peer is woken only once. */
-  gather?(): void;
+  cork?(): void;
   /** The number of written bytes that the operating system has not accepted yet. */
   queuedBytes(): number;
   /** Closes the link immediately and discards queued bytes. `onDown` is called afterwards. */
@@ -101,15 +101,15 @@ export interface Files {
    * may leave the old contents, the new contents or blocks of both. If the disk is full, the file is unchanged. The
    * caller must sync and close the returned file.
    */
-  overwrite(path: string, bytes: Uint8Array): LogFile;
+  overwrite(path: string, bytes: Uint8Array): AppendFile;
   sync(path: string): void;
   /** The modification time of a file as a Unix timestamp in ms, or null if it does not exist. */
-  changedMs(path: string): number | null;
+  modifiedAt(path: string): number | null;
   rename(from: string, to: string): void;
   /** Truncates a file to `length` bytes. Not durable before `sync`. */
   truncate(path: string, length: number): void;
   /** Opens a file for appending. 'new' discards any existing contents; 'append' keeps them. */
-  openLog(path: string, how: 'new' | 'append'): LogFile;
+  openForAppend(path: string, mode: 'new' | 'append'): AppendFile;
   hasDirectory(path: string): boolean;
   makeDirectory(path: string): void;
   /** Makes creations, renames and removals in a directory durable, if the file system supports it. */
@@ -126,14 +126,14 @@ export interface Files {
 }
 
 /** An open file that is written by appending. */
-export interface LogFile {
+export interface AppendFile {
   /** Appends as many bytes as possible and returns their number. Throws `FileError` if none could be written. */
   append(bytes: Uint8Array): number;
   truncate(length: number): void;
   /** Makes all appended bytes durable before it returns. After one failure, every later call fails too. */
   sync(): void;
   /** Like `sync`, but in the background and one at a time. `done` is called in a later event-loop iteration. */
-  syncBeside(done: (error: FileError | null) => void): void;
+  syncInBackground(done: (error: FileError | null) => void): void;
   /** Closes the file after any sync in progress has finished. */
   close(): void;
 }
@@ -159,10 +159,10 @@ export interface WriterOptions {
   /** Returns the file name for the pid of the writer. */
   nameOf(pid: number): string;
   /** True to sync periodically while writing, which keeps the final sync short. */
-  readonly syncsAlong: boolean;
+  readonly syncsIncrementally: boolean;
 }
 
-export type WriterEnd =
+export type WriterResult =
   | { readonly kind: 'done' }
   | { readonly kind: 'killed'; readonly signal: number }
   | { readonly kind: 'failed'; readonly step: 'write' | 'fsync'; readonly reason: string };
@@ -177,15 +177,15 @@ export class FileError extends Error {
   }
 }
 
-export function appendWhole(file: LogFile, bytes: Uint8Array): void {
+export function appendAll(file: AppendFile, bytes: Uint8Array): void {
   for (let at = 0; at < bytes.length; ) at += file.append(bytes.subarray(at));
 }
 
 /** Writes and syncs a new file. `fill` supplies the contents, in any number of chunks. */
 export function writeDurably(files: Files, path: string, fill: (put: (bytes: Uint8Array) => void) => void): void {
-  const file = files.openLog(path, 'new');
+  const file = files.openForAppend(path, 'new');
   try {
-    fill((bytes) => appendWhole(file, bytes));
+    fill((bytes) => appendAll(file, bytes));
     file.sync();
   } finally {
     file.close();
@@ -200,7 +200,7 @@ export function replaceFile(files: Files, path: string, temporary: string, bytes
   try {
     writeDurably(files, temporary, (put) => put(bytes));
     files.rename(temporary, path);
-    files.syncDirectory(folderOf(path));
+    files.syncDirectory(directoryOf(path));
     return null;
   } catch (error) {
     discardFile(files, temporary);
@@ -208,7 +208,7 @@ export function replaceFile(files: Files, path: string, temporary: string, bytes
   }
 }
 
-function folderOf(path: string): string {
+function directoryOf(path: string): string {
   const end = Math.max(path.lastIndexOf('/'), path.lastIndexOf('\\'));
   if (end < 0) return '.';
   return end === 0 ? path.slice(0, 1) : path.slice(0, end);
@@ -247,7 +247,7 @@ export interface Heap {
   /** Whether the heap is nearly full. Cheap enough to call after every read. */
   isShort(): boolean;
   /** Whether the heap would still not be nearly full after allocating this many bytes. */
-  hasRoomFor(bytes: number): boolean;
+  canAllocate(bytes: number): boolean;
 }
 
 /** Information about the process, for INFO and MEMORY. The simulator supplies fake values. */
@@ -262,7 +262,7 @@ export interface ProcessInfo {
   /** The JavaScript heap. Absent if its size is unknown. */
   readonly heap?: Heap;
   /** Returns true if the operating system would grant this many more bytes. Absent if there is no limit. */
-  readonly mayTake?: ((bytes: number) => boolean) | undefined;
+  readonly canAllocate?: ((bytes: number) => boolean) | undefined;
   /** The total and free memory of the machine, in bytes. */
   totalMemoryBytes(): number;
   freeMemoryBytes(): number;

@@ -7,7 +7,7 @@
  * print as they were typed: 0.1 + 0.2 gives 0.3. Doubles are not precise enough for that, so the sum is computed
  * exactly and rounded once, as the FPU does. COLD: uses BigInts and strings.
  */
-import { type NumberForm, readForm } from './number-form.js';
+import { type NumberParts, splitNumber } from './number-syntax.js';
 import { isSpace, shiftHalfEven } from './numbers.js';
 
 const MANTISSA_BITS = 64;
@@ -30,31 +30,31 @@ export interface LongDouble {
 
 const INFINITE: LongDouble = { m: 0n, e: 0, infinite: 1 };
 const MINUS_INFINITE: LongDouble = { m: 0n, e: 0, infinite: -1 };
-const NOUGHT: LongDouble = { m: 0n, e: 0, infinite: 0 };
+const ZERO: LongDouble = { m: 0n, e: 0, infinite: 0 };
 
 /** Parses like C's `strtold`. Returns null unless the whole input is a number and is in range. */
 export function parseLongDouble(u8: Uint8Array, off: number, len: number): LongDouble | null {
   if (len === 0 || len >= MAX_TEXT || isSpace(u8[off])) return null;
-  const form = readForm(Buffer.from(u8.buffer, u8.byteOffset + off, len).toString('latin1'));
-  if (form === null) return null;
-  if (form.shape === 'infinite') return form.negative ? MINUS_INFINITE : INFINITE;
-  const x = form.shape === 'hex' ? fromHex(form) : fromDecimal(form);
-  if (x.infinite !== 0 || (x.m === 0n && !form.nought)) return null;
-  return form.negative ? { ...x, m: -x.m } : x;
+  const parts = splitNumber(Buffer.from(u8.buffer, u8.byteOffset + off, len).toString('latin1'));
+  if (parts === null) return null;
+  if (parts.shape === 'infinite') return parts.negative ? MINUS_INFINITE : INFINITE;
+  const x = parts.shape === 'hex' ? fromHex(parts) : fromDecimal(parts);
+  if (x.infinite !== 0 || (x.m === 0n && !parts.isZero)) return null;
+  return parts.negative ? { ...x, m: -x.m } : x;
 }
 
-function fromHex(form: NumberForm): LongDouble {
-  const m = BigInt(`0x${form.digits}`);
-  const exponent = form.exponent - form.places * 4;
+function fromHex(parts: NumberParts): LongDouble {
+  const m = BigInt(`0x${parts.digits}`);
+  const exponent = parts.exponent - parts.places * 4;
   return exponent > MAX_EXPONENT * 2 && m !== 0n ? INFINITE : rounded(m, Math.max(exponent, MIN_EXPONENT * 4), false);
 }
 
-function fromDecimal(form: NumberForm): LongDouble {
-  const m = BigInt(form.digits);
-  const exponent = form.exponent - form.places;
-  if (m === 0n) return NOUGHT;
+function fromDecimal(parts: NumberParts): LongDouble {
+  const m = BigInt(parts.digits);
+  const exponent = parts.exponent - parts.places;
+  if (m === 0n) return ZERO;
   if (exponent > MAX_DECIMAL_EXPONENT) return INFINITE;
-  if (exponent < -MAX_DECIMAL_EXPONENT) return NOUGHT;
+  if (exponent < -MAX_DECIMAL_EXPONENT) return ZERO;
   if (exponent >= 0) return rounded(m * 10n ** BigInt(exponent), 0, false);
   // Scale so that the quotient has enough bits. The remainder becomes the sticky bit.
   const divisor = 10n ** BigInt(-exponent);
@@ -64,10 +64,10 @@ function fromDecimal(form: NumberForm): LongDouble {
 }
 
 /** Rounds m × 2^e to 64 bits, ties to even. `sticky` is true if nonzero bits below `m` were already dropped. */
-function rounded(m: bigint, e: number, more: boolean): LongDouble {
-  if (m === 0n) return NOUGHT;
+function rounded(m: bigint, e: number, sticky: boolean): LongDouble {
+  if (m === 0n) return ZERO;
   const negative = m < 0n;
-  let size = ((negative ? -m : m) << 1n) | (more ? 1n : 0n);
+  let size = ((negative ? -m : m) << 1n) | (sticky ? 1n : 0n);
   let exponent = e - 1;
   const drop = Math.max(bitLength(size) - MANTISSA_BITS, MIN_EXPONENT - exponent);
   if (drop > 0) {

@@ -19,40 +19,40 @@ const MAX_DISTANCE = 1 << 13;
 const MAX_MATCH = 264;
 const UNBOUNDED = 16;
 /** Positions restart from zero at this value, well before they overflow 31 bits. */
-const LAST_PLACE = 1 << 30;
+const MAX_POSITION = 1 << 30;
 
 /** The maximum expansion ratio: three compressed bytes decompress to at most 264. */
-export const LZF_MOST = 88;
+export const LZF_MAX_RATIO = 88;
 
 const NO_BYTES = new Uint8Array(0);
-const NO_PLACES = new Int32Array(0);
+const NO_TABLE = new Int32Array(0);
 
 export class LzfCompressor {
   /** The output of the last call, starting at offset 0. */
   out: Uint8Array = NO_BYTES;
   outView = viewOf(NO_BYTES);
   /** Allocated on first use, because many writers never compress anything. */
-  private table = NO_PLACES;
+  private table = NO_TABLE;
   private base = 0;
 
   /** Compresses `n` bytes at `off` into `out`. Returns the length, or 0 if it would exceed `maxLength`. */
-  compress(src: Uint8Array, view: DataView, off: number, n: number, most: number): number {
-    if (n === 0 || most <= 0) return 0;
-    if (this.table === NO_PLACES) this.table = new Int32Array(1 << HASH_BITS);
-    if (this.out.length < most) {
-      this.out = new Uint8Array(Math.max(most, this.out.length * 2));
+  compress(src: Uint8Array, view: DataView, off: number, n: number, maxLength: number): number {
+    if (n === 0 || maxLength <= 0) return 0;
+    if (this.table === NO_TABLE) this.table = new Int32Array(1 << HASH_BITS);
+    if (this.out.length < maxLength) {
+      this.out = new Uint8Array(Math.max(maxLength, this.out.length * 2));
       this.outView = viewOf(this.out);
     }
-    if (this.base > LAST_PLACE - n) {
+    if (this.base > MAX_POSITION - n) {
       this.table.fill(0);
       this.base = 0;
     }
-    const written = this.squeeze(src, view, off, n, most);
+    const written = this.encode(src, view, off, n, maxLength);
     this.base += n;
     return written;
   }
 
-  private squeeze(src: Uint8Array, view: DataView, off: number, n: number, most: number): number {
+  private encode(src: Uint8Array, view: DataView, off: number, n: number, maxLength: number): number {
     const { table, out } = this;
     /** Added to an input offset to get the position stored in the table. */
     const bias = this.base - off;
@@ -68,7 +68,7 @@ export class LzfCompressor {
       table[slot] = p + bias;
       const back = p - ref - 1;
       if (ref > off && back < MAX_DISTANCE && sameThree(src, ref, p)) {
-        if (q + 4 >= most && q - (run === 0 ? 1 : 0) + 4 >= most) return 0;
+        if (q + 4 >= maxLength && q - (run === 0 ? 1 : 0) + 4 >= maxLength) return 0;
         if (run === 0) q--;
         else out[q - run - 1] = run - 1;
         const length = matchLength(view, ref, p, end);
@@ -85,7 +85,7 @@ export class LzfCompressor {
         three = (src[p] << 8) | src[p + 1];
         continue;
       }
-      if (q >= most) return 0;
+      if (q >= maxLength) return 0;
       run++;
       out[q++] = src[p++];
       if (run === MAX_RUN) {
@@ -94,7 +94,7 @@ export class LzfCompressor {
         q++;
       }
     }
-    return q + 3 > most ? 0 : finish(src, p, end, out, q, run);
+    return q + 3 > maxLength ? 0 : finish(src, p, end, out, q, run);
   }
 }
 
@@ -106,10 +106,10 @@ function sameThree(src: Uint8Array, a: number, b: number): boolean {
 function matchLength(view: DataView, ref: number, p: number, end: number): number {
   const bound = Math.min(end - p - 2, MAX_MATCH);
   // liblzf's unrolled loop compares this many bytes without checking the bound, and can exceed it by two.
-  const most = bound > UNBOUNDED ? Math.max(bound, UNBOUNDED + 3) : bound;
+  const maxLength = bound > UNBOUNDED ? Math.max(bound, UNBOUNDED + 3) : bound;
   let length = 3;
-  while (length + 4 <= most && view.getInt32(ref + length, true) === view.getInt32(p + length, true)) length += 4;
-  while (length < most && view.getUint8(ref + length) === view.getUint8(p + length)) length++;
+  while (length + 4 <= maxLength && view.getInt32(ref + length, true) === view.getInt32(p + length, true)) length += 4;
+  while (length < maxLength && view.getUint8(ref + length) === view.getUint8(p + length)) length++;
   return length;
 }
 

@@ -11,7 +11,7 @@
  * `off`. bench: INCR, ZADD
  */
 import { sameBytes } from './bytes.js';
-import { type NumberForm, readForm } from './number-form.js';
+import { type NumberParts, splitNumber } from './number-syntax.js';
 
 const MINUS = 45;
 const PLUS = 43;
@@ -87,14 +87,14 @@ export function addInt64(a: bigint, b: bigint): bigint | null {
 
 /** Parses like C's `strtod`. Returns NaN unless the whole input is a number and is in range. Rejects "nan". */
 export function parseDouble(u8: Uint8Array, off: number, len: number): number {
-  const x = parsePlainDecimal(u8, off, len);
+  const x = parseShortDecimal(u8, off, len);
   if (!Number.isNaN(x) || len === 0 || isSpace(u8[off])) return x;
-  return parseRareDouble(textOf(u8, off, len));
+  return parseDoubleSlow(textOf(u8, off, len));
 }
 
 /** Parses a ZRANGEBYSCORE bound. Unlike `parseDouble`, it allows leading spaces, reads "" as 0 and 1e999 as inf. */
 export function parseBound(u8: Uint8Array, off: number, len: number): number {
-  const x = parsePlainDecimal(u8, off, len);
+  const x = parseShortDecimal(u8, off, len);
   if (!Number.isNaN(x)) return x;
   if (len === 4 && sameBytes(u8, off, LOWEST, 0, 4)) return Number.NEGATIVE_INFINITY;
   if (len === 4 && sameBytes(u8, off, HIGHEST, 0, 4)) return Number.POSITIVE_INFINITY;
@@ -104,25 +104,25 @@ export function parseBound(u8: Uint8Array, off: number, len: number): number {
   while (p + n < off + len && u8[p + n] !== 0) n++; // a C string ends at the first NUL
   if (n === 0) return p === off ? 0 : Number.NaN;
   const text = textOf(u8, p, n);
-  const form = readForm(text);
-  return form === null ? Number.NaN : doubleOf(text, form);
+  const parts = splitNumber(text);
+  return parts === null ? Number.NaN : doubleOf(text, parts);
 }
 
 /** Parses a SORT weight. Like `parseBound`, but rejects overflow, underflow and subnormal values. */
 export function parseWeight(u8: Uint8Array, off: number, len: number): number {
-  const x = parsePlainDecimal(u8, off, len);
+  const x = parseShortDecimal(u8, off, len);
   if (!Number.isNaN(x)) return x;
   const zero = u8.subarray(off, off + len).indexOf(0);
   const end = off + (zero < 0 ? len : zero);
   if (end === off) return 0;
   let p = off;
   while (p < end && isSpace(u8[p])) p++;
-  const rare = parseDouble(u8, p, end - p);
-  return rare !== 0 && Math.abs(rare) < 2 ** -1022 ? Number.NaN : rare;
+  const parsed = parseDouble(u8, p, end - p);
+  return parsed !== 0 && Math.abs(parsed) < 2 ** -1022 ? Number.NaN : parsed;
 }
 
 /** The fast path for up to 15 digits and an optional dot. Both operands are exact, so the division rounds correctly. */
-function parsePlainDecimal(u8: Uint8Array, off: number, len: number): number {
+function parseShortDecimal(u8: Uint8Array, off: number, len: number): number {
   let p = off;
   const end = off + len;
   const first = u8[p];
@@ -145,22 +145,22 @@ function parsePlainDecimal(u8: Uint8Array, off: number, len: number): number {
   return signed && first === MINUS ? -x : x;
 }
 
-function parseRareDouble(text: string): number {
-  const form = readForm(text);
-  if (form === null) return Number.NaN;
-  const x = doubleOf(text, form);
+function parseDoubleSlow(text: string): number {
+  const parts = splitNumber(text);
+  if (parts === null) return Number.NaN;
+  const x = doubleOf(text, parts);
   // Reject overflow to infinity, and underflow of a nonzero number to zero.
-  const inRange = form.shape === 'infinite' || (Number.isFinite(x) && (x !== 0 || form.nought));
+  const inRange = parts.shape === 'infinite' || (Number.isFinite(x) && (x !== 0 || parts.isZero));
   return inRange ? x : Number.NaN;
 }
 
-function doubleOf(text: string, form: NumberForm): number {
-  if (form.shape === 'decimal') return Number(text);
+function doubleOf(text: string, parts: NumberParts): number {
+  if (parts.shape === 'decimal') return Number(text);
   const x =
-    form.shape === 'infinite'
+    parts.shape === 'infinite'
       ? Number.POSITIVE_INFINITY
-      : scaleToDouble(BigInt(`0x${form.digits}`), form.exponent - form.places * 4);
-  return form.negative ? -x : x;
+      : scaleToDouble(BigInt(`0x${parts.digits}`), parts.exponent - parts.places * 4);
+  return parts.negative ? -x : x;
 }
 
 /** m × 2^exponent, rounded once, half to even. */
@@ -219,10 +219,10 @@ function halfToEven(x: number, exponent: number, digits: string): string {
   return last % 2 === 0 ? digits : digits.slice(0, -1) + String(last - 1);
 }
 
-function trimmed(whole: string, fraction: string): string {
+function trimmed(integerPart: string, fraction: string): string {
   let n = fraction.length;
   while (n > 0 && fraction.charCodeAt(n - 1) === ZERO) n--;
-  return n === 0 ? whole : `${whole}.${fraction.slice(0, n)}`;
+  return n === 0 ? integerPart : `${integerPart}.${fraction.slice(0, n)}`;
 }
 
 // ── text ────────────────────────────────────────────────────────────────────
@@ -237,6 +237,6 @@ export function isSpace(byte: number): boolean {
 }
 
 /** Extrapolates the `sum` over a sample of `sampled` items to all `count` items. */
-export function ofAll(sum: number, seen: number, count: number): number {
-  return seen === 0 ? 0 : Math.round((sum / seen) * count);
+export function extrapolate(sum: number, sampled: number, count: number): number {
+  return sampled === 0 ? 0 : Math.round((sum / sampled) * count);
 }

@@ -38,26 +38,26 @@ export function trim(line: string): string {
 export function splitArguments(line: Uint8Array): Buffer[] | null {
   const zero = line.indexOf(0);
   const end = zero < 0 ? line.length : zero;
-  const word = Buffer.alloc(end); // no argument is longer than the line
-  const words: Buffer[] = [];
+  const arg = Buffer.alloc(end); // no argument is longer than the line
+  const args: Buffer[] = [];
   for (let at = 0; ; ) {
     while (at < end && isSpace(line[at])) at++;
-    if (at === end) return words;
-    const scanner = new WordScanner(line, at, end, word);
+    if (at === end) return args;
+    const scanner = new ArgumentScanner(line, at, end, arg);
     if (!scanner.scan()) return null;
-    words.push(Buffer.from(word.subarray(0, scanner.length)));
+    args.push(Buffer.from(arg.subarray(0, scanner.length)));
     at = scanner.at;
   }
 }
 
-class WordScanner {
+class ArgumentScanner {
   length = 0;
 
   constructor(
     private readonly line: Uint8Array,
     public at: number,
     private readonly end: number,
-    private readonly word: Buffer,
+    private readonly arg: Buffer,
   ) {}
 
   /** Reads one argument. Returns false if its quoting is invalid. */
@@ -66,7 +66,7 @@ class WordScanner {
       const byte = this.line[this.at];
       if (byte === DOUBLE) return this.scanQuoted(() => this.escapeInDouble(), DOUBLE);
       if (byte === SINGLE) return this.scanQuoted(() => this.escapeInSingle(), SINGLE);
-      if (endsWord(byte)) return true;
+      if (endsArgument(byte)) return true;
       this.put(byte);
     }
     return true;
@@ -109,7 +109,7 @@ class WordScanner {
   }
 
   private put(byte: number): void {
-    this.word[this.length++] = byte;
+    this.arg[this.length++] = byte;
   }
 }
 
@@ -162,7 +162,7 @@ function isPrintable(byte: number): boolean {
 }
 
 /** As in Redis, vertical tab and form feed are skipped between arguments but do not end one. */
-function endsWord(byte: number): boolean {
+function endsArgument(byte: number): boolean {
   return byte === 0x20 || byte === 0x0a || byte === 0x0d || byte === 0x09;
 }
 

@@ -19,10 +19,10 @@ const tail = new Uint8Array(2 * BLOCK);
 /** Returns the 20-byte digest. */
 export function sha1(message: Uint8Array): Buffer {
   const { length } = message;
-  const whole = length - (length % BLOCK);
+  const blockBytes = length - (length % BLOCK);
   state.set(START);
-  for (let at = 0; at < whole; at += BLOCK) mix(message, at);
-  const end = putTail(message, whole);
+  for (let at = 0; at < blockBytes; at += BLOCK) mix(message, at);
+  const end = putTail(message, blockBytes);
   for (let at = 0; at < end; at += BLOCK) mix(tail, at);
   const digest = Buffer.allocUnsafe(20);
   for (let i = 0; i < 5; i++) digest.writeInt32BE(state[i], i * 4);

@@ -22,7 +22,7 @@ const PRIMES = firstPrimes(64);
 const START = PRIMES.slice(0, 8).map((prime) => fraction(Math.sqrt(prime)));
 const ROUNDS = PRIMES.map((prime) => fraction(Math.cbrt(prime)));
 
-const turn = (x: number, by: number): number => (x >>> by) | (x << (32 - by));
+const rotateRight = (x: number, by: number): number => (x >>> by) | (x << (32 - by));
 
 /** Pads the message with a one bit, zeros and its length in bits. */
 function padded(message: Uint8Array): DataView {
@@ -40,8 +40,8 @@ function schedule(view: DataView, block: number, words: Int32Array): void {
   for (let i = 0; i < 16; i++) words[i] = view.getInt32(block + i * 4);
   for (let i = 16; i < 64; i++) {
     const [early, late] = [words[i - 15], words[i - 2]];
-    const low = turn(early, 7) ^ turn(early, 18) ^ (early >>> 3);
-    const high = turn(late, 17) ^ turn(late, 19) ^ (late >>> 10);
+    const low = rotateRight(early, 7) ^ rotateRight(early, 18) ^ (early >>> 3);
+    const high = rotateRight(late, 17) ^ rotateRight(late, 19) ^ (late >>> 10);
     words[i] = words[i - 16] + low + words[i - 7] + high;
   }
 }
@@ -51,8 +51,8 @@ function mix(state: Int32Array, words: Int32Array): void {
   for (let i = 0; i < 64; i++) {
     const choice = (e & f) ^ (~e & g);
     const majority = (a & b) ^ (a & c) ^ (b & c);
-    const one = (h + (turn(e, 6) ^ turn(e, 11) ^ turn(e, 25)) + choice + ROUNDS[i] + words[i]) | 0;
-    const two = ((turn(a, 2) ^ turn(a, 13) ^ turn(a, 22)) + majority) | 0;
+    const one = (h + (rotateRight(e, 6) ^ rotateRight(e, 11) ^ rotateRight(e, 25)) + choice + ROUNDS[i] + words[i]) | 0;
+    const two = ((rotateRight(a, 2) ^ rotateRight(a, 13) ^ rotateRight(a, 22)) + majority) | 0;
     [h, g, f, e, d, c, b, a] = [g, f, e, (d + one) | 0, c, b, a, (one + two) | 0];
   }
   const round = [a, b, c, d, e, f, g, h];

@@ -58,7 +58,7 @@ export class Slice {
   }
 
   /** Points the slice at the same bytes as `other`. Bytes in the other slice's own buffer are copied. */
-  same(other: Slice): this {
+  setFrom(other: Slice): this {
     if (other.u8 !== other.own) return this.set(other.u8, other.view, other.off, other.len);
     this.own.set(other.own);
     return this.set(this.own, this.ownView, other.off, other.len);

@@ -18,7 +18,7 @@ import { NONE, type ValueType, WRONG } from '../keyspace/entry.js';
 import type { Database } from '../keyspace/database.js';
 import type { Request } from '../resp/request.js';
 import type { ReplyWriter } from '../resp/writer.js';
-import { type End, LEFT, RIGHT } from '../keyspace/types/door.js';
+import { type Side, LEFT, RIGHT } from '../keyspace/types/common.js';
 import { readAtLeast, readCountOption } from './arguments.js';
 import type { Handler, Session } from './handler.js';
 
@@ -96,16 +96,16 @@ export interface TwoEnded {
   readonly events: readonly [number, number];
   count(db: Database, e: number): number;
   /** Removes the element at one end and writes it to the reply. */
-  pop(db: Database, e: number, side: End, reply: ReplyWriter): void;
+  pop(db: Database, e: number, side: Side, reply: ReplyWriter): void;
 }
 
 /** BLPOP key … timeout */
-export function blockingPop(of: TwoEnded, side: End): Handler {
+export function blockingPop(of: TwoEnded, side: Side): Handler {
   const take: KeyWait['take'] = (request, key, reply, db, e) => {
     reply.arrayHeader(1 + of.width);
     db.writeKey(e, reply);
     of.pop(db, e, side, reply);
-    db.engine.changes?.instead(db.index, 2).word(of.commands[side]).argument(request, key);
+    db.engine.changes?.instead(db.index, 2).text(of.commands[side]).argument(request, key);
     db.wrote(request, key, of.events[side], 1);
     db.removeIfEmpty(request, key, e);
   };
@@ -148,7 +148,7 @@ export function blockingMultiPop(of: TwoEnded): Handler {
 interface MultiPopArgs {
   /** The argument index of the last key. */
   readonly last: number;
-  readonly side: End;
+  readonly side: Side;
   readonly count: number;
 }
 
@@ -177,7 +177,7 @@ function popUpTo(of: TwoEnded, { side, count }: MultiPopArgs): KeyWait['take'] {
       if (of.width > 1) reply.arrayHeader(of.width);
       of.pop(db, e, side, reply);
     }
-    db.engine.changes?.instead(db.index, 3).word(of.commands[side]).argument(request, key).integer(n);
+    db.engine.changes?.instead(db.index, 3).text(of.commands[side]).argument(request, key).integer(n);
     db.wrote(request, key, of.events[side], n);
     db.removeIfEmpty(request, key, e);
   };

@@ -302,7 +302,7 @@ export class Dispatcher<S extends Session> {
       return this.checks.failPrimaryCommand(this.table.commands[id].name, error.message);
     if (hasWritten || !(isFull || (id !== this.execId && isRecoverable(error, this.table.flags[id])))) throw error;
     this.out.dropFrom(mark);
-    this.out.error(isFull ? ERRORS.OUT_OF_MEMORY : ERRORS.STUMBLED);
+    this.out.error(isFull ? ERRORS.OUT_OF_MEMORY : ERRORS.INTERNAL_ERROR);
     if (!isFull) session.node.log('warning', `Unexpected ${error instanceof Error ? error.stack : error}`);
   }
 

@@ -29,7 +29,7 @@ export function writeExpireTime(
   at: number,
 ): void {
   if (Number.isSafeInteger(at)) args.integer(at);
-  else args.word(String((int64At(request, i) ?? 0n) * BigInt(unitMs) + BigInt(baseMs)));
+  else args.text(String((int64At(request, i) ?? 0n) * BigInt(unitMs) + BigInt(baseMs)));
 }
 
 /** Deletes the key in argument 1 because its new expire time is in the past, and propagates the deletion. */

@@ -275,7 +275,7 @@ export class Propagation implements Changes, ArgsBuilder {
     const { current } = this.commandTargets;
     this.commandTargets.current = TARGET.ALL; // ignore redis.set_repl
     this.begin(database, 2)
-      .word(lazily ? 'UNLINK' : 'DEL')
+      .text(lazily ? 'UNLINK' : 'DEL')
       .bytes(bytes, view, offset, length);
     this.commandTargets.current = current;
   }
@@ -301,7 +301,7 @@ export class Propagation implements Changes, ArgsBuilder {
     return this;
   }
 
-  word(text: string): ArgsBuilder {
+  text(text: string): ArgsBuilder {
     const n = text.length;
     this.reserve(n + 2 * COUNT_BYTES);
     this.putCount(DOLLAR, n);
@@ -314,7 +314,7 @@ export class Propagation implements Changes, ArgsBuilder {
   }
 
   integer(n: number): ArgsBuilder {
-    if (!Number.isSafeInteger(n)) return this.word(BigInt(n).toString());
+    if (!Number.isSafeInteger(n)) return this.text(BigInt(n).toString());
     this.reserve(4 * COUNT_BYTES);
     this.putCount(DOLLAR, decimalLength(n));
     this.at = writeDigits(this.buf, this.at, n);

@@ -226,7 +226,7 @@ export class CommandTable {
 }
 
 function keyedOf({ range, flags, keySpecs }: Command): number {
-  if (range.first === 1) return (flags & FLAG.DENYOOM) !== 0 ? KEYED.made : KEYED.read;
+  if (range.first === 1) return (flags & FLAG.DENYOOM) !== 0 ? KEYED.create : KEYED.read;
   return keySpecs[0]?.find === 'keynum' && keySpecs[0].at + 1 === FIRST_DECLARED ? KEYED.declared : KEYED.no;
 }
 

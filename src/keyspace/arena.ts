@@ -56,7 +56,7 @@ const NO_I32 = new Int32Array(0),
   NO_F64 = new Float64Array(0);
 const NO_VIEW = new DataView(new ArrayBuffer(0));
 
-function wholePages(bytes: number): number {
+function roundUpToPages(bytes: number): number {
   return Math.ceil(bytes / PAGE_BYTES) * PAGE_BYTES;
 }
 
@@ -156,7 +156,7 @@ export class Arena {
 
   /** Frees all blocks at once. */
   reset(): void {
-    for (const { buffer } of this.u8) this.pool.rest(buffer);
+    for (const { buffer } of this.u8) this.pool.release(buffer);
     this.i32.length = this.u8.length = this.f64.length = this.view.length = 0;
     this.segFree.length = this.segHint.length = this.unusedSegs.length = 0;
     this.partial.fill(0);
@@ -173,7 +173,7 @@ export class Arena {
     if (this.isShort && !this.tryRecover()) return false;
     if (bytes <= SEG_BYTES / 2) return true; // covered by the reserve
     if (this.freeSegments - SPARE_SEGS < Math.ceil((bytes * 2) / SEG_BYTES)) return false;
-    return this.pool.promises(wholePages(bytes));
+    return this.pool.preallocate(roundUpToPages(bytes));
   }
 
   /**
@@ -185,13 +185,13 @@ export class Arena {
 
   /** Returns true if memory is available again. Asks the OS only if memory has been freed since it last refused. */
   tryRecover(): boolean {
-    if (this.pool.hasSome || this.reserved < this.reservedWhenRefused) this.refillReserve();
+    if (this.pool.hasIdle || this.reserved < this.reservedWhenRefused) this.refillReserve();
     else this.updateShortage();
     return !this.isShort;
   }
 
   private refillReserve(): void {
-    const hasReserve = this.pool.hasReserve();
+    const hasReserve = this.pool.ensureReserve();
     if (!hasReserve) this.reservedWhenRefused = this.reserved;
     this.hasReserve = hasReserve && this.freeSegments >= SPARE_SEGS;
     this.updateShortage();
@@ -331,7 +331,7 @@ export class Arena {
   private allocLarge(bytes: number): number {
     if (this.u8.length === 0) this.addSegment();
     if (this.freeSegments <= SPARE_SEGS) throw new OutOfMemoryError(NO_ADDRESSES);
-    const seg = this.newSegment(wholePages(bytes));
+    const seg = this.newSegment(roundUpToPages(bytes));
     const rounded = this.u8[seg].length;
     const p = seg * SEG_PAGES;
     this.segFree[seg] = -1;
@@ -344,7 +344,7 @@ export class Arena {
 
   private newSegment(wanted: number): number {
     if (this.freeSegments === 0) throw new OutOfMemoryError(NO_ADDRESSES);
-    const memory = wanted === SEG_BYTES ? this.pool.whole() : this.pool.long(wanted);
+    const memory = wanted === SEG_BYTES ? this.pool.takeSegment() : this.pool.takeLarge(wanted);
     if (memory === null) throw new OutOfMemoryError(NO_MEMORY);
     const bytes = memory.byteLength;
     const seg = this.unusedSegs.pop() ?? this.u8.length;
@@ -359,7 +359,7 @@ export class Arena {
 
   /** Returns memory to the OS that has been unused since the previous call. Called periodically. */
   trim(): void {
-    this.pool.tidy(this.isNearlyEmpty);
+    this.pool.trim(this.isNearlyEmpty);
     if (this.isShort) this.refillReserve();
   }
 
@@ -373,7 +373,7 @@ export class Arena {
   }
 
   private dropSegment(seg: number, bytes: number): void {
-    this.pool.rest(this.u8[seg].buffer);
+    this.pool.release(this.u8[seg].buffer);
     this.i32[seg] = NO_I32;
     this.u8[seg] = NO_U8;
     this.f64[seg] = NO_F64;

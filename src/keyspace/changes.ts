@@ -15,7 +15,7 @@ import type { Request } from '../resp/request.js';
 /** Appends the arguments of one command. The caller must add exactly as many as it declared. */
 export interface ArgsBuilder {
   /** Adds ASCII text. */
-  word(text: string): ArgsBuilder;
+  text(text: string): ArgsBuilder;
   argument(request: Request, i: number): ArgsBuilder;
   /** Adds a safe integer. A timestamp above 2^53 is sent as the nearest double. */
   integer(n: number): ArgsBuilder;

@@ -193,12 +193,12 @@ export class Database {
 
   lookupOf(request: Request, i: number, type: ValueType, reply: ReplyWriter): number {
     const e = this.lookup(request, i);
-    return e === NONE || TYPE_OF_KIND[this.kind(e)] === type ? e : refuse(reply);
+    return e === NONE || TYPE_OF_KIND[this.kind(e)] === type ? e : replyWrongType(reply);
   }
 
   findOf(request: Request, i: number, type: ValueType, reply: ReplyWriter): number {
     const e = this.find(request, i);
-    return e === NONE || TYPE_OF_KIND[this.kind(e)] === type ? e : refuse(reply);
+    return e === NONE || TYPE_OF_KIND[this.kind(e)] === type ? e : replyWrongType(reply);
   }
 
   // ── creating keys ─────────────────────────────────────────────────────────
@@ -230,8 +230,8 @@ export class Database {
     else {
       // Overwrite in place if the old value is a string without a TTL and the new one fits its block.
       const size = HEADER_BYTES + request.len[k] + n;
-      const plain = (this.meta(e) & 0xff) === STRING && at === NO_EXPIRY && n < LONG_VALUE;
-      if (plain && this.arena.fits(e, size)) this.putLength(e, n);
+      const isSimple = (this.meta(e) & 0xff) === STRING && at === NO_EXPIRY && n < LONG_VALUE;
+      if (isSimple && this.arena.fits(e, size)) this.putLength(e, n);
       else {
         to = this.move(e, STRING, at, n);
         this.discard(e, this.engine.lazily.serverDelete);
@@ -325,7 +325,7 @@ export class Database {
     const { lazyFree, snapshot } = this.engine;
     if (snapshot?.keeps(e, this.kind(e), this.record(e))) return;
     if (lazily) lazyFree.take(e, this.kind(e), this.record(e));
-    else if (!lazyFree.takesHuge(e, this.kind(e), this.record(e))) this.release(e);
+    else if (!lazyFree.deferIfHuge(e, this.kind(e), this.record(e))) this.release(e);
   }
 
   /** Frees all keys and the directory, without events for individual keys. */
@@ -436,7 +436,7 @@ export class Database {
     if (changes !== null)
       changes
         .instead(this.index, 2)
-        .word(lazily ? 'UNLINK' : 'DEL')
+        .text(lazily ? 'UNLINK' : 'DEL')
         .argument(request, i);
   }
 
@@ -828,7 +828,7 @@ interface Contents {
   readonly groups: Int32Array;
 }
 
-function refuse(reply: ReplyWriter): number {
+function replyWrongType(reply: ReplyWriter): number {
   reply.error(ERRORS.WRONGTYPE);
   return WRONG;
 }

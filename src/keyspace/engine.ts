@@ -35,7 +35,7 @@ export interface Databases {
 }
 
 /** The number of buckets to sweep between two checks of the clock. */
-const SWEPT_AT_ONCE = 1000;
+const SWEEP_BATCH = 1000;
 
 export interface Stopwatch {
   start(): void;
@@ -154,7 +154,7 @@ export class Engine {
       return;
     }
     this.arena.reset();
-    this.lazyFree.forget();
+    this.lazyFree.reset();
     for (const db of this.databases) db.reset();
   }
 
@@ -180,9 +180,9 @@ export class Engine {
   }
 
   /** Suspends expiry while commands from the primary execute, because the primary propagates each expiry itself. */
-  suspendExpiry(tempDatabases: boolean): void {
-    this.isExpirySuspended = tempDatabases;
-    this.expiredBefore = tempDatabases ? Number.NEGATIVE_INFINITY : this.expiryClock;
+  suspendExpiry(isSuspended: boolean): void {
+    this.isExpirySuspended = isSuspended;
+    this.expiredBefore = isSuspended ? Number.NEGATIVE_INFINITY : this.expiryClock;
   }
 
   /** Calls `action` with expired keys still visible, and returns its result. */
@@ -288,7 +288,7 @@ export class Engine {
   /** Ends a snapshot. If it was aborted, `sweepSome` finishes its scan. */
   endSnapshot(scan: SnapshotScan, isComplete: boolean): void {
     this.snapshot = null;
-    for (const db of this.lazyFree.retired.databases) db.snapshotIndex = NO_SNAPSHOT;
+    for (const db of this.lazyFree.flushed.databases) db.snapshotIndex = NO_SNAPSHOT;
     if (!isComplete) this.sweep = scan;
     this.lazyFree.onWork();
   }
@@ -302,7 +302,7 @@ export class Engine {
   sweepSome(): boolean {
     const { sweep } = this;
     if (sweep === null) return false;
-    for (let n = 0; n < SWEPT_AT_ONCE; n += sweep.positionCount) {
+    for (let n = 0; n < SWEEP_BATCH; n += sweep.positionCount) {
       if (!sweep.next()) {
         this.sweep = null;
         return true;
@@ -318,6 +318,6 @@ export class Engine {
    */
   holderOf(index: number): Database | null {
     for (const db of this.databases) if (db.snapshotIndex === index) return db;
-    return this.lazyFree.retired.databases.find((db) => db.snapshotIndex === index) ?? null;
+    return this.lazyFree.flushed.databases.find((db) => db.snapshotIndex === index) ?? null;
   }
 }

@@ -42,9 +42,9 @@ export const STRING_EMBSTR = 2; // the result of INCRBYFLOAT, so never int
 export const LIST = 3;
 export const SET_INTSET = 4;
 export const SET_TABLE = 5;
-export const HASH_PACK = 6;
+export const HASH_LISTPACK = 6;
 export const HASH_TABLE = 7;
-export const ZSET_PACK = 8;
+export const ZSET_LISTPACK = 8;
 export const ZSET_TREE = 9;
 export const STREAM = 10;
 
@@ -90,9 +90,9 @@ export const KINDS = {
   [LIST]:          { type: TYPE_LIST,   encoding: 'quicklist', recordBytes: 16, hasMembers: false },
   [SET_INTSET]:    { type: TYPE_SET,    encoding: 'intset',    recordBytes: 16, hasMembers: false },
   [SET_TABLE]:     { type: TYPE_SET,    encoding: 'hashtable', recordBytes: 16, hasMembers: true },
-  [HASH_PACK]:     { type: TYPE_HASH,   encoding: 'listpack',  recordBytes: 16, hasMembers: false },
+  [HASH_LISTPACK]: { type: TYPE_HASH,   encoding: 'listpack',  recordBytes: 16, hasMembers: false },
   [HASH_TABLE]:    { type: TYPE_HASH,   encoding: 'hashtable', recordBytes: 16, hasMembers: true },
-  [ZSET_PACK]:     { type: TYPE_ZSET,   encoding: 'listpack',  recordBytes: 24, hasMembers: false },
+  [ZSET_LISTPACK]: { type: TYPE_ZSET,   encoding: 'listpack',  recordBytes: 24, hasMembers: false },
   [ZSET_TREE]:     { type: TYPE_ZSET,   encoding: 'skiplist',  recordBytes: 24, hasMembers: true },
   [STREAM]:        { type: TYPE_STREAM, encoding: 'stream',    recordBytes: 96, hasMembers: false },
 } as const satisfies Record<number, KindInfo>;

@@ -37,7 +37,7 @@ export const EVENT_CLASS: readonly string[] = ROWS.map(([letter]) => letter);
 export const EVENT_NAME: readonly string[] = ROWS.map(([, name]) => name);
 
 /** Events for which Redis does not call `signalModifiedKey`: they neither abort WATCH nor invalidate tracked keys. */
-export const LEAVES_VALUE: ReadonlySet<number> = new Set(
+export const NON_MODIFYING_EVENTS: ReadonlySet<number> = new Set(
   EVENT_NAME.flatMap((name, id) => (name === 'xsetid' || name.startsWith('xgroup-') ? [id] : [])),
 );
 

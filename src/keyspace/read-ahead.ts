@@ -21,8 +21,8 @@ import type { Database } from './database.js';
  * Whether argument 1 of a command is a key, and whether the command may create it. With `declared`, the keys follow a
  * numkeys argument, as in EVAL, and only the first is prefetched.
  */
-export const KEYED = { no: 0, read: 1, made: 2, declared: 3 } as const;
-const MADE = KEYED.made;
+export const KEYED = { no: 0, read: 1, create: 2, declared: 3 } as const;
+const CREATE = KEYED.create;
 const DECLARED = KEYED.declared;
 export const FIRST_DECLARED = 3;
 
@@ -40,27 +40,27 @@ export class ReadAhead {
   keys(reqs: readonly Request[], n: number, keyed: Uint8Array, db: Database): void {
     const { at, hashes, growing } = this;
     const { hasher } = this.engine;
-    let before: Request | null = null;
+    let previous: Request | null = null;
     for (let k = 0; k < n; k++) {
       const request = reqs[k];
       at[k] = growing[k] = NONE;
       if (request.command < 0 || keyed[request.command] === 0 || request.argc < 2) continue;
       if (keyed[request.command] === DECLARED) {
-        if (request.argc > FIRST_DECLARED) this.aimAt(k, request, FIRST_DECLARED, db);
+        if (request.argc > FIRST_DECLARED) this.startAt(k, request, FIRST_DECLARED, db);
         growing[k] = at[k];
         continue;
       }
       request.hashed = true;
-      if (before !== null && request.sameAs(before, 1)) {
-        request.hash = before.hash; // the same key as in the previous request: already prefetched
-        request.slot = before.slot;
+      if (previous !== null && request.sameAs(previous, 1)) {
+        request.hash = previous.hash; // the same key as in the previous request: already prefetched
+        request.slot = previous.slot;
         continue;
       }
-      before = request;
+      previous = request;
       hashes[k] = request.hash = hasher.hash(request.buf, request.view, request.off[1], request.len[1]);
       request.slot = hasher.slot;
       at[k] = db.slotTable(request.slot);
-      if (keyed[request.command] === MADE) growing[k] = at[k];
+      if (keyed[request.command] === CREATE) growing[k] = at[k];
     }
     this.touch(n);
   }
@@ -68,20 +68,20 @@ export class ReadAhead {
   /**
    * Prefetches the keys of a single request (MSET, MGET, DEL): arguments `from`, `from + step` and so on, up to BATCH.
    */
-  keysOf(request: Request, from: number, step: number, db: Database, mayMake = false): void {
+  keysOf(request: Request, from: number, step: number, db: Database, mayCreate = false): void {
     const { at, growing } = this;
     if (db.size === 0) return;
     let n = 0;
     for (let i = from; i < request.argc && n < BATCH; i += step) {
-      this.aimAt(n, request, i, db);
-      growing[n] = mayMake ? at[n] : NONE;
+      this.startAt(n, request, i, db);
+      growing[n] = mayCreate ? at[n] : NONE;
       n++;
     }
     this.touch(n);
   }
 
   /** Starts prefetch number `k` at the table of the key in argument `i`. */
-  private aimAt(k: number, request: Request, i: number, db: Database): void {
+  private startAt(k: number, request: Request, i: number, db: Database): void {
     const { hasher } = this.engine;
     this.hashes[k] = hasher.hash(request.buf, request.view, request.off[i], request.len[i]);
     this.at[k] = db.slotTable(hasher.slot);

@@ -23,7 +23,7 @@ const RANDOM_TRIES = 100;
 export class KeyScan {
   /** The entries found by the last step, including expired ones (see `expireIfNeeded`). Valid until the next write. */
   readonly found = new NumberList();
-  private readonly gather = (e: number): void => {
+  private readonly collect = (e: number): void => {
     this.found.push(e);
   };
 
@@ -38,7 +38,7 @@ export class KeyScan {
     while (slot < SLOT_COUNT) {
       const t = db.keysInSlot(slot) === 0 ? NONE : db.slotTable(slot);
       while (t !== NONE) {
-        inner = tables.scan(t, inner, this.gather);
+        inner = tables.scan(t, inner, this.collect);
         const isEnough = this.found.length >= count || --visits <= 0;
         if (isEnough && inner !== 0) return inner * SLOT_COUNT + slot;
         if (inner === 0) break;
@@ -62,7 +62,7 @@ export function nextSlot(db: Database, slot: number): number {
 }
 
 /** Returns true if the entry has expired. A primary also deletes it. */
-export function buryDead(db: Database, e: number): boolean {
+export function expireIfNeeded(db: Database, e: number): boolean {
   if (!db.isExpired(e)) return false;
   if (db.engine.mayExpire) db.expireNow(e, db.tableOf(e));
   return true;
@@ -78,16 +78,16 @@ export function eachKey(db: Database, visit: (e: number) => void): void {
 }
 
 /** Returns up to `limit` keys of a slot. Expired keys are included, because a migration must remove them too. */
-export function keysOfSlot(db: Database, slot: number, most: number): NumberList {
+export function keysOfSlot(db: Database, slot: number, limit: number): NumberList {
   const found = new NumberList();
-  const wanted = Math.min(most, db.keysInSlot(slot));
-  const gather = (e: number): void => {
+  const wanted = Math.min(limit, db.keysInSlot(slot));
+  const collect = (e: number): void => {
     if (found.length < wanted) found.push(e);
   };
-  let place = 0;
+  let cursor = 0;
   if (wanted > 0)
-    do place = db.engine.tables.scan(db.slotTable(slot), place, gather);
-    while (found.length < wanted && place !== 0);
+    do cursor = db.engine.tables.scan(db.slotTable(slot), cursor, collect);
+    while (found.length < wanted && cursor !== 0);
   return found;
 }
 
@@ -97,7 +97,7 @@ export function randomKey(db: Database): number {
   for (let tries = 1; db.size > 0; tries++) {
     const t = db.slotTable(randomSlot(db));
     const e = engine.tables.random(t, engine.random);
-    if (!buryDead(db, e)) return e;
+    if (!expireIfNeeded(db, e)) return e;
     if (!engine.mayExpire && tries === RANDOM_TRIES && db.volatileCount === db.size) return e;
   }
   return NONE;

@@ -2,8 +2,8 @@
  * Working memory for commands and snapshots whose need grows with the data: a list, a set and a sort over typed arrays.
  *
  * V8 aborts the process when its heap is full. Typed arrays lie outside that heap, and a failed allocation here throws
- * `NoRoom`, which the dispatcher turns into an OOM error. `Array`, `Set` and even `TypedArray.prototype.sort` with a
- * comparator use the heap.
+ * `OutOfMemoryError`, which the dispatcher turns into an OOM error. `Array`, `Set` and even `TypedArray.prototype.sort`
+ * with a comparator use the heap.
  */
 import { NO_MEMORY, OutOfMemoryError } from './memory/segment-pool.js';
 

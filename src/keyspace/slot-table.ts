@@ -19,7 +19,7 @@
  * bench: SET, SADD
  */
 import type { Arena } from './arena.js';
-import { bucketOf, cursorBehind, halfOf } from './types/structures/buckets.js';
+import { bucketOf, nextCursor, halfOf } from './types/structures/buckets.js';
 import {
   EXTRA,
   HASH,
@@ -281,7 +281,7 @@ export class TableOps {
     const v = cursor & (half - 1);
     this.visitBucket(t, v, visit);
     if (v + half < n) this.visitBucket(t, v + half, visit);
-    return cursorBehind(cursor, half);
+    return nextCursor(cursor, half);
   }
 
   /** Calls `visit` for every entry of a table. */
@@ -327,16 +327,16 @@ export class TableOps {
     const bw = i32[b >>> SEG_SHIFT],
       bi = (b & SEG_MASK) << 1;
     for (;;) {
-      const place = Math.floor(random() * n * RANDOM_DEPTH);
-      let e = bw[bi + Math.floor(place / RANDOM_DEPTH)];
-      const depth = place % RANDOM_DEPTH;
+      const position = Math.floor(random() * n * RANDOM_DEPTH);
+      let e = bw[bi + Math.floor(position / RANDOM_DEPTH)];
+      const depth = position % RANDOM_DEPTH;
       for (let d = 0; d < depth && e !== 0; d++) e = i32[e >>> SEG_SHIFT][(e & SEG_MASK) << 1];
-      if (e !== 0) return depth === RANDOM_DEPTH - 1 ? this.oneOfChain(e, random) : e;
+      if (e !== 0) return depth === RANDOM_DEPTH - 1 ? this.randomInChain(e, random) : e;
     }
   }
 
   /** Picks an entry uniformly from the chain that starts at `first` (reservoir sampling). */
-  private oneOfChain(first: number, random: () => number): number {
+  private randomInChain(first: number, random: () => number): number {
     const i32 = this.arena.i32;
     let pick = first;
     let seen = 1;

@@ -14,7 +14,7 @@
  * The sweep after an abort needs no guard: a value that moves to another key is linked as a new, marked entry.
  */
 import { SLOT_COUNT } from '../slots/slot-set.js';
-import { cursorBehind, halfOf } from './types/structures/buckets.js';
+import { nextCursor, halfOf } from './types/structures/buckets.js';
 import { NO_SNAPSHOT, type Database } from './database.js';
 import type { Engine } from './engine.js';
 import { EMITTED, type Kind, META, NEXT, NONE, SEG_MASK, SEG_SHIFT } from './entry.js';
@@ -101,7 +101,7 @@ export class SnapshotScan {
     do {
       for (let b = cursor & (half - 1); b < n; b += half)
         count += +((chains[count] = tables.bucketHead(t, b)) !== NONE);
-      cursor = cursorBehind(cursor, half);
+      cursor = nextCursor(cursor, half);
     } while (++positions < BATCH && cursor !== 0);
     this.cursor = cursor;
     this.positionCount = positions;
@@ -157,7 +157,7 @@ export class SnapshotScan {
   private nextDatabase(): boolean {
     const { lazyFree } = this.engine;
     if (this.database.snapshotIndex === this.index) this.database.snapshotIndex = NO_SNAPSHOT;
-    if (lazyFree.retired.hasWork) lazyFree.onWork();
+    if (lazyFree.flushed.hasWork) lazyFree.onWork();
     if (this.index + 1 >= this.engine.databaseCount) return false;
     this.index++;
     this.slot = -1;

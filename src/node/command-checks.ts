@@ -72,7 +72,7 @@ export class NodeCommandChecks implements CommandChecks<Client> {
   }
 
   hasHeap(bytes: number): boolean {
-    const hasRoom = this.node.host.process.heap?.hasRoomFor(bytes) ?? true;
+    const hasRoom = this.node.host.process.heap?.canAllocate(bytes) ?? true;
     if (hasRoom) this.set('heap', false);
     return hasRoom;
   }

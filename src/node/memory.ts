@@ -95,15 +95,15 @@ export class Memory {
     engine.usageClock.random = engine.random;
     engine.lazyFree.onWork = () => this.freeSoon();
     engine.arena.onShort = () => this.reviewWatch();
-    const { mayTake } = host.process;
-    if (mayTake !== undefined) engine.arena.pool.mayTake = (bytes) => mayTake(bytes + BUFFER_BYTES);
+    const { canAllocate } = host.process;
+    if (canAllocate !== undefined) engine.arena.pool.canAllocate = (bytes) => canAllocate(bytes + BUFFER_BYTES);
     this.applyConfig();
   }
 
   /** Takes over what the configuration says of memory, keys and encodings. */
   applyConfig(): void {
     const { config, engine, eviction } = this;
-    if (eviction.policy !== config.maxmemoryPolicy) eviction.forgetPool();
+    if (eviction.policy !== config.maxmemoryPolicy) eviction.clearPool();
     eviction.policy = config.maxmemoryPolicy;
     eviction.samples = config.maxmemorySamples;
     engine.usage = config.maxmemoryPolicy.endsWith('lfu') ? 'lfu' : 'lru';
@@ -182,7 +182,7 @@ export class Memory {
   }
 
   usedBytes(): number {
-    this.engine.lazyFree.settle();
+    this.engine.lazyFree.freeDeferred();
     const heldAside = this.engine.snapshot?.heldBytes ?? 0;
     const { backlog, libraries, scripts, busLinks, appendLog, tracking } = this.heldBy;
     const beside = this.clientBytes() + backlog() + libraries() + scripts() + busLinks() + appendLog() + tracking();
@@ -216,7 +216,7 @@ export class Memory {
     const { libraries, scripts, tracking } = this.heldBy;
     const beside = libraries() + scripts() + tracking();
     const held = BASE_BYTES + this.recentLinkBytes() + this.countedBacklogBytes() + beside;
-    if (held + this.dataBytes() > maxmemory) this.engine.lazyFree.settle();
+    if (held + this.dataBytes() > maxmemory) this.engine.lazyFree.freeDeferred();
     const hasRoom = held + this.dataBytes() <= maxmemory || this.evictDown(held);
     if (held + this.dataBytes() > maxmemory !== (this.exceededAt !== null)) this.turnExceeded();
     return hasRoom;
@@ -302,7 +302,7 @@ export class Memory {
     const { arena, lazyFree } = this.engine;
     const hasRoom =
       arena.canAllocate(bytes) ||
-      (lazyFree.settle() && arena.canAllocate(bytes)) ||
+      (lazyFree.freeDeferred() && arena.canAllocate(bytes)) ||
       (this.evictFor(bytes) && arena.canAllocate(bytes));
     if (hasRoom) this.reviewWatch();
     else this.tellShortage();
@@ -331,7 +331,7 @@ export class Memory {
   private freeSoon(): void {
     if (this.freeing) return;
     this.freeing = true;
-    this.host.endOfTurn(() => this.free());
+    this.host.endOfIteration(() => this.free());
   }
 
   private free(): void {

@@ -121,7 +121,7 @@ export class Node implements ClientOwner, ClusterHooks {
       heap: host.process.heap,
       logs: () => [this.diagnosis.slowlog, this.access.denials],
       onHeapShort: () => this.checks.set('heap', true),
-      endOfTurn: (run) => host.endOfTurn(run),
+      endOfIteration: (run) => host.endOfIteration(run),
       log: (level, text) => this.log(level, text),
     });
     this.checks = new NodeCommandChecks(this);
@@ -287,7 +287,7 @@ export class Node implements ClientOwner, ClusterHooks {
     const waiting = this.checks.endPause(cause);
     this.followExpiry();
     // Not in the middle of the replies to another client.
-    if (waiting.length > 0) this.host.endOfTurn(() => this.blocking.letGoOn(waiting));
+    if (waiting.length > 0) this.host.endOfIteration(() => this.blocking.letGoOn(waiting));
   }
 
   /** Turns the expiry of keys on or off: no key changes while clients are held back, not even by time, and at a replica

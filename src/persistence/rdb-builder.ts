@@ -14,7 +14,7 @@
 import { Slice } from '../base/slice.js';
 import type { Engine } from '../keyspace/engine.js';
 import {
-  HASH_PACK,
+  HASH_LISTPACK,
   HASH_TABLE,
   NO_EXPIRY,
   type Kind,
@@ -24,14 +24,14 @@ import {
   SET_TABLE,
   STREAM,
   STRING,
-  ZSET_PACK,
+  ZSET_LISTPACK,
   ZSET_TREE,
 } from '../keyspace/entry.js';
 import type { Database } from '../keyspace/database.js';
-import { RIGHT } from '../keyspace/types/door.js';
+import { RIGHT } from '../keyspace/types/common.js';
 import { INTSET_HEADER } from '../keyspace/types/structures/intset.js';
 import { checkListpack, LISTPACK_FRAME, LISTPACK_HEADER, readEntry } from '../keyspace/types/structures/listpack.js';
-import { ScoreDescent } from '../keyspace/types/structures/score-descent.js';
+import { ScoreTreeLoader } from '../keyspace/types/structures/score-tree-loader.js';
 import { isMortal, mayBeMortal, MortalFields } from './versions/mortal-fields.js';
 import { EntryList, oldScore, oldScoreBytes } from './versions/old-forms.js';
 import { isIntset, PackCheck } from './pack-check.js';
@@ -71,7 +71,7 @@ export class ValueBuilder {
   readonly check: PackCheck;
   private readonly stream: StreamBuilder;
   /** The order of a sorted set. Others may build one before its last part arrives, so each builder has its own. */
-  private readonly descent: ScoreDescent;
+  private readonly descent: ScoreTreeLoader;
   private readonly list = new EntryList();
   private readonly pack = new Slice();
   private key = new Slice();
@@ -86,7 +86,7 @@ export class ValueBuilder {
     this.check = new PackCheck(engine.hasher);
     this.mortals = new MortalFields(engine);
     this.stream = new StreamBuilder(engine.values.streams, this.check);
-    this.descent = new ScoreDescent(engine.values.tree);
+    this.descent = new ScoreTreeLoader(engine.values.tree);
   }
 
   /** Frees a built value that nothing has taken over. */
@@ -185,7 +185,7 @@ export class ValueBuilder {
     const count = (value.len - INTSET_HEADER) / width;
     const e = this.make(SET_INTSET, 0);
     intsets.adopt(this.entries.record(e), value.u8, value.off + INTSET_HEADER, count, width);
-    sets.settle(e);
+    sets.convertIfTooLarge(e);
     return OK;
   }
 
@@ -211,17 +211,17 @@ export class ValueBuilder {
    */
   private takePack(count: number): number {
     const { check, type, pack } = this;
-    const { packs, hashes, sortedSets } = this.engine.values;
+    const { listpacks, hashes, sortedSets } = this.engine.values;
     const isHash = type !== TYPE.ZSET_LISTPACK && type !== TYPE.ZSET_ZIPLIST;
     const isSound =
       count >= 0 && count % 2 === 0 && check.fieldsDiffer(pack, count) && (isHash || check.scoresAscend(pack, count));
     if (!isSound) return this.bad(`${isHash ? 'Hash' : 'Zset'} listpack integrity check failed.`);
     if (count === 0) return EMPTY;
-    const e = this.make(isHash ? HASH_PACK : ZSET_PACK, 0);
-    packs.adopt(this.entries.record(e), pack.u8, pack.off, pack.len, count);
-    if (isHash) hashes.settle(e);
-    else sortedSets.settle(e);
-    if (type === TYPE.HASH_ZIPMAP) hashes.expect(e, this.list.longest);
+    const e = this.make(isHash ? HASH_LISTPACK : ZSET_LISTPACK, 0);
+    listpacks.adopt(this.entries.record(e), pack.u8, pack.off, pack.len, count);
+    if (isHash) hashes.convertIfTooLarge(e);
+    else sortedSets.convertIfTooLarge(e);
+    if (type === TYPE.HASH_ZIPMAP) hashes.convertIfTooLong(e, this.list.longest);
     return OK;
   }
 
@@ -260,7 +260,7 @@ export class ValueBuilder {
     const { type } = this;
     const { limits } = this.engine.values;
     if (type === TYPE.SET) return count > limits.setMaxIntsetEntries ? SET_TABLE : SET_INTSET;
-    if (type === TYPE.HASH || isMortal(type)) return count > limits.hashMaxListpackEntries ? HASH_TABLE : HASH_PACK;
+    if (type === TYPE.HASH || isMortal(type)) return count > limits.hashMaxListpackEntries ? HASH_TABLE : HASH_LISTPACK;
     return type === TYPE.ZSET || type === TYPE.ZSET_2 ? ZSET_TREE : LIST;
   }
 
@@ -289,7 +289,7 @@ export class ValueBuilder {
   /** Completes a sorted set, and turns it into a small one if it is. Members come in any order, so it is built big. */
   private endSortedSet(e: number): void {
     const { entries, list } = this;
-    const { limits, packs, sortedSets } = this.engine.values;
+    const { limits, listpacks, sortedSets } = this.engine.values;
     const { cursor } = sortedSets;
     this.descent.end(entries.record(e));
     const isSmall = sortedSets.count(e) <= limits.zsetMaxListpackEntries && this.longest <= limits.zsetMaxListpackValue;
@@ -301,8 +301,8 @@ export class ValueBuilder {
     }
     this.pack.set(entries.bytes(e), entries.view(e), entries.keyOffset(e), entries.keyLength(e));
     this.key = this.pack;
-    const small = this.make(ZSET_PACK, 0);
-    packs.adopt(entries.record(small), list.u8, 0, list.end, list.count);
+    const small = this.make(ZSET_LISTPACK, 0);
+    listpacks.adopt(entries.record(small), list.u8, 0, list.end, list.count);
     entries.release(e);
   }
 

@@ -12,7 +12,7 @@
  */
 import { viewOf } from '../base/bytes.js';
 import { Crc64 } from '../base/crc64.js';
-import { LZF_MOST, lzfDecompress } from '../base/lzf.js';
+import { LZF_MAX_RATIO, lzfDecompress } from '../base/lzf.js';
 import { Slice } from '../base/slice.js';
 import { LENGTH_32, LENGTH_64, STRING_FORM } from './rdb-layout.js';
 
@@ -236,7 +236,7 @@ export class RdbInput {
     if (n < 0) return n;
     const length = this.length();
     if (length < 0) return length;
-    if (length > MAX_STRING || length > n * LZF_MOST) return BAD;
+    if (length > MAX_STRING || length > n * LZF_MAX_RATIO) return BAD;
     if (!this.has(n)) return MORE;
     this.p += n;
     return out.unpack(this.u8, this.p - n, n, length) ? OK : BAD;

@@ -11,7 +11,7 @@
  */
 import { Slice } from '../base/slice.js';
 import {
-  HASH_PACK,
+  HASH_LISTPACK,
   HASH_TABLE,
   type Kind,
   LIST,
@@ -21,11 +21,11 @@ import {
   STRING,
   STRING_EMBSTR,
   STRING_RAW,
-  ZSET_PACK,
+  ZSET_LISTPACK,
   ZSET_TREE,
 } from '../keyspace/entry.js';
 import type { Database } from '../keyspace/database.js';
-import { LEFT, RIGHT } from '../keyspace/types/door.js';
+import { LEFT, RIGHT } from '../keyspace/types/common.js';
 import { readEntry } from '../keyspace/types/structures/listpack.js';
 import { TableCursor } from '../keyspace/types/structures/members.js';
 import { TreeCursor } from '../keyspace/types/structures/score-tree.js';
@@ -96,9 +96,9 @@ const FORMATS: Record<Kind, RdbFormat> = {
     step: null,
   },
   [SET_TABLE]: tableFormat(TYPE.SET),
-  [HASH_PACK]: listpackFormat(TYPE.HASH_LISTPACK),
+  [HASH_LISTPACK]: listpackFormat(TYPE.HASH_LISTPACK),
   [HASH_TABLE]: tableFormat(TYPE.HASH),
-  [ZSET_PACK]: listpackFormat(TYPE.ZSET_LISTPACK),
+  [ZSET_LISTPACK]: listpackFormat(TYPE.ZSET_LISTPACK),
   [ZSET_TREE]: {
     type: TYPE.ZSET_2,
     isHuge: hasMoreParts(MANY_MEMBERS),
@@ -165,10 +165,10 @@ export class ValueWriter {
   }
 
   writeListpack(db: Database, e: number): boolean {
-    const { packs } = this.values;
+    const { listpacks } = this.values;
     const r = db.record(e);
-    packs.entries(r, this.one);
-    this.out.listpack(this.one, packs.count(r));
+    listpacks.entries(r, this.one);
+    this.out.listpack(this.one, listpacks.count(r));
     return true;
   }
 
@@ -232,7 +232,7 @@ export class ValueWriter {
     const { lists } = values.lists;
     const count = lists.nodes.count(next);
     lists.entries(next, one);
-    this.next = lists.nodes.beside(next, RIGHT);
+    this.next = lists.nodes.neighbour(next, RIGHT);
     if (count === 1 && one.len > values.limits.listPackedThreshold) {
       readEntry(one.u8, one.view, one.off, two);
       if (two.len >= values.limits.listPackedThreshold) {

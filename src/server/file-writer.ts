@@ -13,7 +13,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { close, closeSync, constants, createWriteStream, fdatasync, fsync, openSync, renameSync } from 'node:fs';
 import { constants as system } from 'node:os';
 import type { Writable } from 'node:stream';
-import type { FileWriter, WriterEnd, WriterOptions } from '../base/host.js';
+import type { FileWriter, WriterResult, WriterOptions } from '../base/host.js';
 import { asFileError } from './file-error.js';
 
 const PROGRAM = 'cat';
@@ -31,8 +31,8 @@ const FORKS_BELOW = 100 * 1024 * 1024;
 
 /** Null where there is no `cat`. Windows always uses threads: it may have Git's `cat`, but no SIGUSR1 to stop it. */
 export function startWriter(
-  { nameOf, syncsAlong }: WriterOptions,
-  ended: (end: WriterEnd) => void,
+  { nameOf, syncsIncrementally }: WriterOptions,
+  ended: (end: WriterResult) => void,
   forks = process.platform !== 'win32' && process.memoryUsage.rss() < FORKS_BELOW,
 ): FileWriter | null {
   const draft = nameOf(process.pid);
@@ -42,7 +42,7 @@ export function startWriter(
   } catch (error) {
     throw asFileError(error);
   }
-  if (!forks) return new ThreadWriter({ pid: process.pid, path: draft, file, syncsAlong }, ended);
+  if (!forks) return new ThreadWriter({ pid: process.pid, path: draft, file, syncsIncrementally }, ended);
   const child = spawn(PROGRAM, [], { stdio: ['pipe', file, 'pipe'] });
   child.on('error', () => {}); // that it could not be started is seen by its pid
   if (child.pid === undefined) {
@@ -51,14 +51,14 @@ export function startWriter(
   }
   const path = nameOf(child.pid);
   renameSync(draft, path);
-  return new ProcessWriter(child, { pid: child.pid, path, file, syncsAlong }, ended);
+  return new ProcessWriter(child, { pid: child.pid, path, file, syncsIncrementally }, ended);
 }
 
 interface Parts {
   readonly pid: number;
   readonly path: string;
   readonly file: number;
-  readonly syncsAlong: boolean;
+  readonly syncsIncrementally: boolean;
 }
 
 /** The part that all writers share: syncing, and the end. */
@@ -76,13 +76,13 @@ abstract class BesideWriter implements FileWriter {
 
   constructor(
     private readonly sink: Writable | null,
-    { pid, path, file, syncsAlong }: Parts,
-    private readonly ended: (end: WriterEnd) => void,
+    { pid, path, file, syncsIncrementally }: Parts,
+    private readonly ended: (end: WriterResult) => void,
   ) {
     this.pid = pid;
     this.path = path;
     this.file = file;
-    this.syncEveryBytes = syncsAlong ? SYNC_EVERY_BYTES : Number.POSITIVE_INFINITY;
+    this.syncEveryBytes = syncsIncrementally ? SYNC_EVERY_BYTES : Number.POSITIVE_INFINITY;
   }
 
   write(bytes: Uint8Array): void {
@@ -154,7 +154,7 @@ abstract class BesideWriter implements FileWriter {
     this.leave({ kind: 'failed', step, reason: asFileError(error).message });
   }
 
-  protected leave(end: WriterEnd): void {
+  protected leave(end: WriterResult): void {
     this.letGo();
     this.ended(end);
   }
@@ -166,7 +166,7 @@ class ProcessWriter extends BesideWriter {
   constructor(
     private readonly child: ChildProcess,
     parts: Parts,
-    ended: (end: WriterEnd) => void,
+    ended: (end: WriterResult) => void,
   ) {
     super(child.stdin, parts, ended);
     child.stdin?.on('error', () => {}); // a pipe whose reader has died: `close` tells why
@@ -193,7 +193,7 @@ class ProcessWriter extends BesideWriter {
 class ThreadWriter extends BesideWriter {
   private readonly stream: Writable;
 
-  constructor(parts: Parts, ended: (end: WriterEnd) => void) {
+  constructor(parts: Parts, ended: (end: WriterResult) => void) {
     const stream = createWriteStream(parts.path, { fd: parts.file, autoClose: false });
     super(stream, parts, ended);
     this.stream = stream;

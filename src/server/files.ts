@@ -20,7 +20,7 @@ import {
   statSync,
   writeSync,
 } from 'node:fs';
-import type { FileError, Files, LogFile } from '../base/host.js';
+import type { FileError, Files, AppendFile } from '../base/host.js';
 import { asFileError, attempt, codeOf, isUnknownToFolders } from './file-error.js';
 import { overwriteInPlace } from './in-place.js';
 import { takeLock } from './lock/file-lock.js';
@@ -86,11 +86,11 @@ export class RealFiles implements Files {
     });
   }
 
-  overwrite(path: string, bytes: Uint8Array): LogFile {
+  overwrite(path: string, bytes: Uint8Array): AppendFile {
     return overwriteInPlace(systemPath(path), bytes);
   }
 
-  changedMs(path: string): number | null {
+  modifiedAt(path: string): number | null {
     try {
       return statSync(systemPath(path)).mtimeMs;
     } catch (error) {
@@ -146,7 +146,7 @@ export class RealFiles implements Files {
     this.withFile(path, constants.O_WRONLY | (constants.O_NOFOLLOW ?? 0), (file) => ftruncateSync(file, length));
   }
 
-  openLog(path: string, how: 'new' | 'append'): LogFile {
+  openForAppend(path: string, how: 'new' | 'append'): AppendFile {
     try {
       const flags = how === 'new' ? NEW_LOG : APPEND;
       if (this.isWindows) return new WindowsLogFile(openSync(systemPath(path), flags & ~constants.O_APPEND, 0o644));

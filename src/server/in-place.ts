@@ -8,13 +8,13 @@
  * first step, before anything is changed.
  */
 import { closeSync, constants, fstatSync, ftruncateSync, openSync, writeSync } from 'node:fs';
-import type { LogFile } from '../base/host.js';
+import type { AppendFile } from '../base/host.js';
 import { asFileError } from './file-error.js';
 import { RealLogFile } from './log-file.js';
 
 const LINE_END = 0x0a;
 
-export function overwriteInPlace(path: string, bytes: Uint8Array): LogFile {
+export function overwriteInPlace(path: string, bytes: Uint8Array): AppendFile {
   let file = -1;
   try {
     file = openSync(path, constants.O_RDWR | constants.O_CREAT, 0o644);

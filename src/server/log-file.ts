@@ -9,13 +9,13 @@
  * answer to every later sync.
  */
 import { close, closeSync, fdatasync, fdatasyncSync, fstatSync, ftruncateSync, writeSync } from 'node:fs';
-import type { FileError, LogFile } from '../base/host.js';
+import type { FileError, AppendFile } from '../base/host.js';
 import { asFileError, attempt } from './file-error.js';
 
 /** The runtime refuses to write 2 GiB in one piece, which may have gathered while a slow disk was waited for. */
 const MOST_AT_ONCE = 1 << 30;
 
-export class RealLogFile implements LogFile {
+export class RealLogFile implements AppendFile {
   /** Threads that sync it. */
   private atWork = 0;
   private isClosed = false;
@@ -50,7 +50,7 @@ export class RealLogFile implements LogFile {
     if (this.failure !== null) throw this.failure;
   }
 
-  syncBeside(done: (error: FileError | null) => void): void {
+  syncInBackground(done: (error: FileError | null) => void): void {
     this.atWork++;
     fdatasync(this.file, (error) => {
       this.atWork--;

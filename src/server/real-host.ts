@@ -61,7 +61,7 @@ export class RealHost implements Host {
     return (this.pool[this.drawn++] ?? 0) / 0x1_0000_0000;
   }
 
-  endOfTurn(run: () => void): void {
+  endOfIteration(run: () => void): void {
     setImmediate(run);
   }
 
@@ -102,7 +102,7 @@ function factsOf(configFile: string): ProcessInfo {
     archBits: 64,
     runId: randomBytes(20).toString('hex'),
     rssBytes: () => process.memoryUsage.rss(),
-    mayTake: addressRoom(),
+    canAllocate: addressRoom(),
     heap: heapWatch(),
     totalMemoryBytes: totalmem,
     freeMemoryBytes: freemem,

@@ -14,13 +14,13 @@ export interface Endpoint {
 }
 
 /** The addresses of a node. `plainPort` is 0 if `port` is already the non-TLS port. */
-export interface Reachable {
+export interface NodeAddresses {
   readonly address: { readonly ip: string; readonly port: number; readonly plainPort: number };
   readonly hostname: string;
 }
 
 /** Returns '' for an unknown endpoint, as in MOVED, and '?' if a hostname is preferred but the node has none. */
-export function preferredHost(node: Reachable, preferred: EndpointType): string {
+export function preferredHost(node: NodeAddresses, preferred: EndpointType): string {
   switch (preferred) {
     case 'ip':
       return node.address.ip;
@@ -32,7 +32,7 @@ export function preferredHost(node: Reachable, preferred: EndpointType): string 
 }
 
 /** In a TLS cluster, a non-TLS client is redirected to the non-TLS port. */
-export function clientPort(node: Reachable, transport: 'plain' | 'tls'): number {
+export function clientPort(node: NodeAddresses, transport: 'plain' | 'tls'): number {
   const { port, plainPort } = node.address;
   return transport === 'plain' && plainPort !== 0 ? plainPort : port;
 }

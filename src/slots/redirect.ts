@@ -71,7 +71,7 @@ export function decideRedirect<Owner>(request: KeyedRequest, view: SlotView<Owne
     const why = refusalWhenDown(request, view);
     if (why) return { serve: false, why, slot };
   }
-  const moving = judgeMove(request, slot, owner, view);
+  const moving = decideOpenSlot(request, slot, owner, view);
   if (moving) return moving;
   if (owner === view.me || replicaServes(request, owner, view)) return SERVE;
   return { serve: false, why: 'moved', slot, to: owner };
@@ -87,7 +87,7 @@ function refusalWhenDown<Owner>(
 }
 
 /** Decides for a migrating or importing slot. Returns null if the normal ownership rules apply. */
-function judgeMove<Owner>(
+function decideOpenSlot<Owner>(
   request: KeyedRequest,
   slot: number,
   owner: Owner,
@@ -129,12 +129,15 @@ export function decideBlockedRedirect<Owner>(
   return owner === null ? { serve: false, why: 'slot-unbound', slot } : { serve: false, why: 'moved', slot, to: owner };
 }
 
-export type Refusal<Owner> = Exclude<Redirect<Owner>, { serve: true }>;
+export type RedirectRefusal<Owner> = Exclude<Redirect<Owner>, { serve: true }>;
 
 const SLOT_NOT_SERVED = 'CLUSTERDOWN Hash slot not served';
 
 /** Returns the error reply, without the leading '-'. `endpointOf` gives a node's address for this client. */
-export function describeRedirect<Owner>(refusal: Refusal<Owner>, endpointOf: (owner: Owner) => Endpoint): string {
+export function describeRedirect<Owner>(
+  refusal: RedirectRefusal<Owner>,
+  endpointOf: (owner: Owner) => Endpoint,
+): string {
   switch (refusal.why) {
     case 'ask':
     case 'moved': {

@@ -22,7 +22,7 @@ import {
   slotsIn,
 } from './slot-set.js';
 
-interface Holding {
+interface OwnedSlots {
   readonly bitmap: Uint8Array;
   count: number;
   /** The ranges of the bitmap, cached for writing nodes.conf. Null until computed. */
@@ -35,7 +35,7 @@ const NO_SLOTS: Uint8Array = emptyBitmap();
 
 export class SlotMap<Owner = string> {
   private readonly owners = new Array<Owner | null>(SLOT_COUNT).fill(null);
-  private readonly holdings = new Map<Owner, Holding>();
+  private readonly byOwner = new Map<Owner, OwnedSlots>();
   private readonly mine = new Uint8Array(SLOT_COUNT);
   private assigned = 0;
   private changes = 0;
@@ -53,7 +53,7 @@ export class SlotMap<Owner = string> {
 
   /** All nodes that own at least one slot. */
   get holders(): Owner[] {
-    return [...this.holdings.keys()];
+    return [...this.byOwner.keys()];
   }
 
   /** HOT: called for every command. */
@@ -66,18 +66,18 @@ export class SlotMap<Owner = string> {
   }
 
   countOf(owner: Owner): number {
-    return this.holdings.get(owner)?.count ?? 0;
+    return this.byOwner.get(owner)?.count ?? 0;
   }
 
   /** The live bitmap of an owner's slots. Copy it if it is needed after the next change. */
   bitmapOf(owner: Owner): Uint8Array {
-    return this.holdings.get(owner)?.bitmap ?? NO_SLOTS;
+    return this.byOwner.get(owner)?.bitmap ?? NO_SLOTS;
   }
 
   /** A copy of an owner's bitmap that later changes do not affect. It is shared, so do not modify it. */
   snapshotOf(owner: Owner): Uint8Array {
-    const holding = this.holdings.get(owner);
-    return holding === undefined ? NO_SLOTS : (holding.copy ??= holding.bitmap.slice());
+    const owned = this.byOwner.get(owner);
+    return owned === undefined ? NO_SLOTS : (owned.copy ??= owned.bitmap.slice());
   }
 
   /** An owner's slots in ascending order. The array is a copy, so slots may be reassigned while iterating. */
@@ -86,9 +86,9 @@ export class SlotMap<Owner = string> {
   }
 
   rangesOf(owner: Owner): readonly SlotRange[] {
-    const holding = this.holdings.get(owner);
-    if (holding === undefined) return [];
-    return (holding.ranges ??= rangesIn(holding.bitmap));
+    const owned = this.byOwner.get(owner);
+    if (owned === undefined) return [];
+    return (owned.ranges ??= rangesIn(owned.bitmap));
   }
 
   assign(slot: number, owner: Owner | null): void {
@@ -105,9 +105,9 @@ export class SlotMap<Owner = string> {
   /** Assigns a range of unassigned slots in one step, which speeds up loading all 16,384 at startup. */
   assignFree(range: SlotRange, owner: Owner): void {
     const { from, to } = range;
-    const holding = this.holdingToChange(owner);
-    setRange(holding.bitmap, range);
-    holding.count += to - from + 1;
+    const owned = this.ownedForUpdate(owner);
+    setRange(owned.bitmap, range);
+    owned.count += to - from + 1;
     this.assigned += to - from + 1;
     this.owners.fill(owner, from, to + 1);
     this.mine.fill(owner === this.me ? 1 : 0, from, to + 1);
@@ -132,23 +132,23 @@ export class SlotMap<Owner = string> {
   }
 
   private take(slot: number, owner: Owner): void {
-    const holding = this.holdingToChange(owner);
-    clearSlot(holding.bitmap, slot);
-    if (--holding.count === 0) this.holdings.delete(owner);
+    const owned = this.ownedForUpdate(owner);
+    clearSlot(owned.bitmap, slot);
+    if (--owned.count === 0) this.byOwner.delete(owner);
     this.assigned--;
   }
 
   private give(slot: number, owner: Owner): void {
-    const holding = this.holdingToChange(owner);
-    setSlot(holding.bitmap, slot);
-    holding.count++;
+    const owned = this.ownedForUpdate(owner);
+    setSlot(owned.bitmap, slot);
+    owned.count++;
     this.assigned++;
   }
 
-  private holdingToChange(owner: Owner): Holding {
-    let holding = this.holdings.get(owner);
-    if (!holding) this.holdings.set(owner, (holding = { bitmap: emptyBitmap(), count: 0, ranges: null, copy: null }));
-    holding.ranges = holding.copy = null;
-    return holding;
+  private ownedForUpdate(owner: Owner): OwnedSlots {
+    let owned = this.byOwner.get(owner);
+    if (!owned) this.byOwner.set(owner, (owned = { bitmap: emptyBitmap(), count: 0, ranges: null, copy: null }));
+    owned.ranges = owned.copy = null;
+    return owned;
   }
 }

@@ -39,19 +39,19 @@ export class SlotMoves<Owner = string> {
 
   migrate(slot: number, to: Owner | null): void {
     set(this.targets, slot, to);
-    this.note(slot);
+    this.updateMoving(slot);
   }
 
   import(slot: number, from: Owner | null): void {
     set(this.sources, slot, from);
-    this.note(slot);
+    this.updateMoving(slot);
   }
 
   /** Clears the migrating and importing state of a slot. */
   close(slot: number): void {
     this.targets.delete(slot);
     this.sources.delete(slot);
-    this.note(slot);
+    this.updateMoving(slot);
   }
 
   closeAll(): void {
@@ -77,7 +77,7 @@ export class SlotMoves<Owner = string> {
     for (const { slot } of this.imports().filter((move) => move.with === from)) this.import(slot, to);
   }
 
-  private note(slot: number): void {
+  private updateMoving(slot: number): void {
     this.moving[slot] = this.targets.has(slot) || this.sources.has(slot) ? 1 : 0;
   }
 }

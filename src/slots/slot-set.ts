@@ -78,12 +78,12 @@ export function differingSlots(a: Uint8Array, b: Uint8Array): number[] {
 }
 
 /** Returns the first slot that is in both bitmaps and not in `excluded`, or SLOT_COUNT if there is none. */
-export function firstCommonSlot(a: Uint8Array, b: Uint8Array, leftOut: ReadonlySet<number>): number {
+export function firstCommonSlot(a: Uint8Array, b: Uint8Array, excluded: ReadonlySet<number>): number {
   const [inA, inB] = [wordsOf(a), wordsOf(b)];
   for (let word = 0; word < WORD_COUNT; word++) {
     if ((inA[word]! & inB[word]!) === 0) continue;
     for (let slot = word * 32; slot < word * 32 + 32; slot++)
-      if (hasSlot(a, slot) && hasSlot(b, slot) && !leftOut.has(slot)) return slot;
+      if (hasSlot(a, slot) && hasSlot(b, slot) && !excluded.has(slot)) return slot;
   }
   return SLOT_COUNT;
 }

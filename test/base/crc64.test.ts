@@ -15,7 +15,7 @@ function crcOf(bytes: Uint8Array, ...cuts: number[]): string {
 }
 
 /** The bitwise reference implementation. */
-function plain(bytes: Uint8Array): string {
+function referenceCrc(bytes: Uint8Array): string {
   let crc = 0n;
   for (const byte of bytes) {
     crc ^= BigInt(byte);
@@ -31,7 +31,7 @@ test('updating in chunks matches the bitwise implementation', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 100 }), fc.array(fc.nat(100), { maxLength: 3 }), (bytes, cuts) => {
       const inside = cuts.filter((cut) => cut <= bytes.length);
-      expect(crcOf(bytes, ...inside)).toBe(plain(bytes));
+      expect(crcOf(bytes, ...inside)).toBe(referenceCrc(bytes));
     }),
   );
 });

@@ -5,7 +5,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { viewOf } from '../../src/base/bytes.js';
-import { LZF_MOST, LzfCompressor, lzfDecompress } from '../../src/base/lzf.js';
+import { LZF_MAX_RATIO, LzfCompressor, lzfDecompress } from '../../src/base/lzf.js';
 import { tries } from '../support/tries.js';
 
 const compressor = new LzfCompressor();
@@ -15,7 +15,7 @@ const repetitive = fc
   })
   .map((parts) => Buffer.from(parts.map(([text, n]) => text.repeat(n)).join('')));
 
-function there(bytes: Uint8Array): Uint8Array | null {
+function compress(bytes: Uint8Array): Uint8Array | null {
   const n = compressor.compress(bytes, viewOf(bytes), 0, bytes.length, bytes.length - 4);
   return n === 0 ? null : compressor.out.slice(0, n);
 }
@@ -23,40 +23,41 @@ function there(bytes: Uint8Array): Uint8Array | null {
 test('decompressing compressed data returns the input', () => {
   fc.assert(
     fc.property(fc.oneof(repetitive, fc.uint8Array({ maxLength: 600 })), (bytes) => {
-      const packed = there(bytes);
-      if (packed === null) return;
+      const compressed = compress(bytes);
+      if (compressed === null) return;
       const back = new Uint8Array(bytes.length);
-      expect(packed.length).toBeLessThanOrEqual(bytes.length - 4);
-      expect(bytes.length).toBeLessThanOrEqual(packed.length * LZF_MOST);
-      expect(lzfDecompress(packed, 0, packed.length, back, back.length)).toBe(true);
+      expect(compressed.length).toBeLessThanOrEqual(bytes.length - 4);
+      expect(bytes.length).toBeLessThanOrEqual(compressed.length * LZF_MAX_RATIO);
+      expect(lzfDecompress(compressed, 0, compressed.length, back, back.length)).toBe(true);
       expect(Buffer.compare(back, bytes)).toBe(0);
     }),
     { numRuns: tries(500) },
   );
 });
 
-test('a long run compresses to three bytes per 264', () => expect(there(Buffer.alloc(26_401, 'x'))?.length).toBe(306));
+test('a long run compresses to three bytes per 264', () =>
+  expect(compress(Buffer.alloc(26_401, 'x'))?.length).toBe(306));
 test('compress rejects input that does not get shorter', () =>
-  expect(there(Buffer.from('abcdefghijklmnopqrstuvwxyz'))).toBeNull());
+  expect(compress(Buffer.from('abcdefghijklmnopqrstuvwxyz'))).toBeNull());
 
 test('the output does not depend on earlier calls', () => {
   const fresh = new LzfCompressor();
   const text = Buffer.from('abcabcabcabcabcabcabcabcabcabc');
   const n = fresh.compress(text, viewOf(text), 0, text.length, 26);
   const expected = fresh.out.slice(0, n);
-  for (let i = 0; i < 5; i++) expect(there(text)).toEqual(expected);
+  for (let i = 0; i < 5; i++) expect(compress(text)).toEqual(expected);
 });
 
 test('corrupt input never overruns the output buffer, and a wrong length is rejected', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 40 }), fc.nat(300), (bytes, length) => {
-      const room = new Uint8Array(length + 8).fill(7);
-      lzfDecompress(bytes, 0, bytes.length, room, length);
-      expect(room.subarray(length).every((byte) => byte === 7)).toBe(true);
+      const out = new Uint8Array(length + 8).fill(7);
+      lzfDecompress(bytes, 0, bytes.length, out, length);
+      expect(out.subarray(length).every((byte) => byte === 7)).toBe(true);
     }),
     { numRuns: tries(2000) },
   );
-  const packed = there(Buffer.alloc(100, 'x')) ?? new Uint8Array(0);
+  const compressed = compress(Buffer.alloc(100, 'x')) ?? new Uint8Array(0);
   for (const length of [0, 99, 101])
-    expect(lzfDecompress(packed, 0, packed.length, new Uint8Array(200), length)).toBe(false);
+    expect(lzfDecompress(compressed, 0, compressed.length, new Uint8Array(200), length)).toBe(false);
 });

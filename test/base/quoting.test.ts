@@ -16,10 +16,10 @@ test('splitting and quoting agree with 350 recorded results of the C functions',
   expect(rows).toHaveLength(350);
   const ours = rows.map((row) => {
     const line = Buffer.from(row.split(' ')[0]!.slice(1), 'hex');
-    const words = splitArguments(line);
-    const told = words ? [words.length, ...words.map((word) => `.${word.toString('hex')}`)].join(' ') : 'null';
+    const args = splitArguments(line);
+    const described = args ? [args.length, ...args.map((word) => `.${word.toString('hex')}`)].join(' ') : 'null';
     const quoted = bytes(quote(line)).toString('hex');
-    return `.${line.toString('hex')} | ${told} | ${quoted} ${line.length > 0 && needsQuotes(line) ? 1 : 0}`;
+    return `.${line.toString('hex')} | ${described} | ${quoted} ${line.length > 0 && needsQuotes(line) ? 1 : 0}`;
   });
   expect(ours).toEqual(rows);
 });
@@ -45,13 +45,13 @@ test.each<[string, string[] | null]>([
   ['a\vb',                 ['a\vb']],
   ['a \v b',               ['a', 'b']],
   ['a\0b',                 ['a']],
-])('%j splits into %j', (line, words) => expect(split(line)).toEqual(words));
+])('%j splits into %j', (line, args) => expect(split(line)).toEqual(args));
 
 test('splitArguments reverses quote', () => {
   fc.assert(
-    fc.property(fc.array(fc.uint8Array({ maxLength: 20 }), { maxLength: 5 }), (words) => {
-      const back = splitArguments(bytes(words.map(quote).join(' ')));
-      expect(back?.map((word) => [...word])).toEqual(words.map((word) => [...word]));
+    fc.property(fc.array(fc.uint8Array({ maxLength: 20 }), { maxLength: 5 }), (args) => {
+      const back = splitArguments(bytes(args.map(quote).join(' ')));
+      expect(back?.map((word) => [...word])).toEqual(args.map((word) => [...word]));
     }),
     { numRuns: tries(200) },
   );

@@ -34,7 +34,7 @@ test('a slice refers to the bytes of an argument, and copy() is independent of t
   const copy = a.copy();
   buf.fill('y');
   expect(copy.toString()).toBe('key');
-  expect(new Slice().same(a).toString()).toBe('yyy');
+  expect(new Slice().setFrom(a).toString()).toBe('yyy');
 });
 
 test('a slice keeps the precomputed hash of an argument until it is set again', () => {
@@ -45,12 +45,12 @@ test('a slice keeps the precomputed hash of an argument until it is set again', 
   expect([a.hashed, a.hash]).toEqual([true, 77]);
   expect(a.argument(request, 3).hashed).toBe(false);
   expect(a.argument(request, 2).integer(5).hashed).toBe(false);
-  expect(new Slice().same(a.argument(request, 2)).hashed).toBe(false);
+  expect(new Slice().setFrom(a.argument(request, 2)).hashed).toBe(false);
 });
 
 test('setFrom copies digits, so they survive when the source slice is reused', () => {
   const a = new Slice().integer(-12);
-  const b = new Slice().same(a);
+  const b = new Slice().setFrom(a);
   a.integer(345);
   expect(b.toString()).toBe('-12');
   expect(a.toString()).toBe('345');

@@ -8,9 +8,9 @@ import { tries } from '../support/tries.js';
 const KIB = 1024;
 const MIB = 1024 * KIB;
 const FIRST = MIB;
-const WHOLE = 16 * MIB;
+const SEGMENT = 16 * MIB;
 /** The reserve segment, which the arena keeps once it has outgrown its first segment. */
-const RESERVE = WHOLE;
+const RESERVE = SEGMENT;
 
 const bytesAt = (arena: Arena, addr: number, length: number): Uint8Array => {
   const from = (addr & 0x1fffff) << 3;
@@ -78,7 +78,7 @@ test('random alloc, realloc and free calls never corrupt another block and leak 
       });
       while (owners.held.length > 0) owners.free(0);
       expect(owners.arena.used).toBe(0);
-      expect(owners.arena.reserved).toBeLessThanOrEqual(FIRST + WHOLE); // the last slab of each size class is kept
+      expect(owners.arena.reserved).toBeLessThanOrEqual(FIRST + SEGMENT); // the last slab of each size class is kept
     }),
     { numRuns: tries(100) },
   );
@@ -91,7 +91,7 @@ describe('reserved memory', () => {
     for (let i = 0; i < 10; i++) arena.alloc(100 * KIB);
     expect(arena.reserved).toBe(FIRST);
     arena.alloc(100 * KIB);
-    expect(arena.reserved).toBe(FIRST + WHOLE);
+    expect(arena.reserved).toBe(FIRST + SEGMENT);
     arena.reset();
     expect([arena.used, arena.reserved]).toEqual([0, 0]);
     arena.alloc(8);
@@ -99,7 +99,7 @@ describe('reserved memory', () => {
   });
 
   test.each([
-    ['is larger than the first segment', 3 * MIB, FIRST + WHOLE],
+    ['is larger than the first segment', 3 * MIB, FIRST + SEGMENT],
     ['needs its own segment', 20 * MIB, FIRST + 20 * MIB],
   ])('the first allocation succeeds when it %s', (_, bytes, reserved) => {
     const arena = new Arena();
@@ -116,7 +116,7 @@ describe('reserved memory', () => {
     const held = Array.from({ length: 10 }, () => arena.alloc(100 * KIB));
     for (let i = 0; i < 10; i += 2) arena.free(held[i]!);
     const addr = arena.alloc(120 * KIB); // five runs of 100 KiB are free, and 20 KiB at the end
-    expect([arena.reserved, bytesAt(arena, addr, 120 * KIB).length]).toEqual([FIRST + WHOLE, 120 * KIB]);
+    expect([arena.reserved, bytesAt(arena, addr, 120 * KIB).length]).toEqual([FIRST + SEGMENT, 120 * KIB]);
   });
 
   test('a freed segment is reused by the next allocation', () => {
@@ -125,7 +125,7 @@ describe('reserved memory', () => {
     const addr = arena.alloc(2 * MIB);
     bytesAt(arena, addr, 1).fill(77);
     arena.free(addr);
-    expect([arena.reserved, arena.held]).toEqual([FIRST, FIRST + WHOLE + RESERVE]);
+    expect([arena.reserved, arena.held]).toEqual([FIRST, FIRST + SEGMENT + RESERVE]);
     expect(bytesAt(arena, arena.alloc(2 * MIB), 1)).toEqual(Uint8Array.of(77));
   });
 
@@ -133,11 +133,11 @@ describe('reserved memory', () => {
     const arena = new Arena();
     for (let i = 0; i < 20; i++) arena.alloc(2 * MIB);
     arena.alloc(5 * MIB);
-    expect(arena.reserved).toBe(FIRST + 3 * WHOLE + 5 * MIB);
+    expect(arena.reserved).toBe(FIRST + 3 * SEGMENT + 5 * MIB);
     arena.reset();
-    expect([arena.reserved, arena.held]).toEqual([0, 3 * WHOLE + RESERVE]);
+    expect([arena.reserved, arena.held]).toEqual([0, 3 * SEGMENT + RESERVE]);
     for (let i = 0; i < 20; i++) arena.alloc(2 * MIB);
-    expect(arena.held).toBe(FIRST + 3 * WHOLE + RESERVE);
+    expect(arena.held).toBe(FIRST + 3 * SEGMENT + RESERVE);
   });
 
   test('trim releases the segments that have been idle since the previous call', () => {
@@ -146,10 +146,10 @@ describe('reserved memory', () => {
     arena.trim();
     for (const addr of held) arena.free(addr);
     arena.trim();
-    expect(arena.held).toBe(FIRST + 3 * WHOLE);
+    expect(arena.held).toBe(FIRST + 3 * SEGMENT);
     arena.free(arena.alloc(2 * MIB));
     arena.trim();
-    expect(arena.held).toBe(FIRST + WHOLE);
+    expect(arena.held).toBe(FIRST + SEGMENT);
     arena.trim();
     expect([arena.held, arena.reserved]).toEqual([FIRST, FIRST]);
   });
@@ -187,12 +187,12 @@ describe('running out of memory', () => {
   test('onShort is called when the reserve is used up, and a running command can still allocate', () => {
     const arena = new Arena();
     arena.alloc(2 * MIB);
-    const told: boolean[] = [];
-    arena.onShort = () => void told.push(arena.isShort);
-    arena.pool.mayTake = () => false;
+    const notified: boolean[] = [];
+    arena.onShort = () => void notified.push(arena.isShort);
+    arena.pool.canAllocate = () => false;
     const held: number[] = [];
     while (!arena.isShort) held.push(arena.alloc(MIB));
-    expect([told, arena.canAllocate(1)]).toEqual([[true], false]);
+    expect([notified, arena.canAllocate(1)]).toEqual([[true], false]);
     for (let i = 0; i < 6; i++) held.push(arena.alloc(MIB));
     for (const addr of held) arena.free(addr);
     expect([arena.canAllocate(1), arena.isShort]).toEqual([true, false]);

@@ -13,8 +13,8 @@ const keys = fc.array(fc.constantFrom(...Buffer.from('{}ab\x00\xff', 'latin1')),
 
 test('the slot of a key does not depend on the surrounding bytes', () => {
   fc.assert(
-    fc.property(keys, keys, keys, (before, key, behind) => {
-      const buf = Buffer.from([...before, ...key, ...behind]);
+    fc.property(keys, keys, keys, (before, key, after) => {
+      const buf = Buffer.from([...before, ...key, ...after]);
       hasher.hash(buf, viewOf(buf), before.length, key.length);
       expect(hasher.slot).toBe(keySlot(Buffer.from(key), 0, key.length));
     }),

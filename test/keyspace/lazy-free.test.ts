@@ -2,7 +2,7 @@
 import { describe, expect, test, vi } from 'vitest';
 import { Commander } from '../support/commander.js';
 
-const MOST_BLOCKS = 2200;
+const MAX_BLOCKS = 2200;
 const MANY = 5000;
 
 const numbers = Array.from({ length: MANY }, (_, i) => String(i));
@@ -22,15 +22,15 @@ const BIG: [string, (server: Commander) => void][] = [
 ];
 
 /** Runs all pending lazy freeing, and returns the largest number of blocks freed in one slice. */
-function mostAtOnce({ engine }: Commander): number {
+function maxBlocksPerSlice({ engine }: Commander): number {
   const free = vi.spyOn(engine.arena, 'free');
-  let most = 0;
+  let max = 0;
   for (let more = true; more; free.mockClear()) {
     more = engine.lazyFree.work(() => true);
-    most = Math.max(most, free.mock.calls.length);
+    max = Math.max(max, free.mock.calls.length);
   }
   free.mockRestore();
-  return most;
+  return max;
 }
 
 test('a huge expired value is freed synchronously by default', () => {
@@ -52,7 +52,7 @@ test('DEL frees a huge value incrementally without counting it in the lazyfree s
   addEntries(server);
   expect(server.run('DEL', 'big')).toBe(':1\r\n');
   expect(arena.used - before).toBeGreaterThan(100_000);
-  expect(mostAtOnce(server)).toBeLessThan(MOST_BLOCKS);
+  expect(maxBlocksPerSlice(server)).toBeLessThan(MAX_BLOCKS);
   expect(arena.used - before).toBeLessThan(1000);
   expect([lazyFree.pending, lazyFree.freed]).toEqual([0, 0]);
 });
@@ -74,7 +74,7 @@ describe.each(BIG)('%s', (_, fill) => {
     end();
     expect(server.run('EXISTS', 'big')).toBe(':0\r\n');
     expect(engine.lazyFree.pending).toBe(1);
-    expect(mostAtOnce(server)).toBeLessThan(MOST_BLOCKS);
+    expect(maxBlocksPerSlice(server)).toBeLessThan(MAX_BLOCKS);
     expect(engine.lazyFree.pending).toBe(0);
     expect(engine.arena.used - before).toBeLessThan(1000);
   });

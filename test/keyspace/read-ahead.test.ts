@@ -7,12 +7,12 @@ import { KEYED, ReadAhead } from '../../src/keyspace/read-ahead.js';
 import { Request } from '../../src/resp/request.js';
 import { keySlot } from '../../src/slots/key-slot.js';
 import { tries } from '../support/tries.js';
-import { newEngine } from './twin.js';
+import { newEngine } from './model.js';
 
-const KEYED_BY_ID = Uint8Array.of(KEYED.no, KEYED.read, KEYED.made, KEYED.declared);
+const KEYED_BY_ID = Uint8Array.of(KEYED.no, KEYED.read, KEYED.create, KEYED.declared);
 
-function requestOf(command: number, words: string[]): Request {
-  const request = Request.of(...words);
+function requestOf(command: number, args: string[]): Request {
+  const request = Request.of(...args);
   request.command = command;
   return request;
 }
@@ -25,7 +25,7 @@ test('keys() stores the hash and slot of each key argument, including repeated k
   const ahead = new ReadAhead(engine);
   fc.assert(
     fc.property(fc.array(anyRequest, { maxLength: 12 }), (drawn) => {
-      const batch = drawn.map(([command, words]) => requestOf(command, words));
+      const batch = drawn.map(([command, args]) => requestOf(command, args));
       ahead.keys(batch, batch.length, KEYED_BY_ID, engine.database(0));
       for (const { command, argc, hashed, hash, slot, buf, view, off, len } of batch) {
         expect(hashed).toBe((command === 1 || command === 2) && argc > 1);

@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest';
 import { Engine } from '../../src/keyspace/engine.js';
 import { NO_EXPIRY, NONE } from '../../src/keyspace/entry.js';
 import type { Database } from '../../src/keyspace/database.js';
-import { buryDead, eachKey, KeyScan, keysOfSlot, randomKey } from '../../src/keyspace/scan.js';
+import { expireIfNeeded, eachKey, KeyScan, keysOfSlot, randomKey } from '../../src/keyspace/scan.js';
 import { Request } from '../../src/resp/request.js';
 import { keySlot } from '../../src/slots/key-slot.js';
 import { seeded } from '../golden/chance.mjs';
@@ -37,23 +37,23 @@ function keyOf(db: Database, e: number): string {
 
 /** Runs a full SCAN and calls `between` after each step. */
 function scanAll(db: Database, count: number, between: () => void): Map<string, number> {
-  const walk = new KeyScan();
-  const met = new Map<string, number>();
+  const scan = new KeyScan();
+  const seen = new Map<string, number>();
   let cursor = 0;
   do {
-    cursor = walk.step(db, cursor, count);
-    for (const e of walk.found) if (!buryDead(db, e)) met.set(keyOf(db, e), (met.get(keyOf(db, e)) ?? 0) + 1);
+    cursor = scan.step(db, cursor, count);
+    for (const e of scan.found) if (!expireIfNeeded(db, e)) seen.set(keyOf(db, e), (seen.get(keyOf(db, e)) ?? 0) + 1);
     between();
   } while (cursor !== 0);
-  return met;
+  return seen;
 }
 
 describe('SCAN', () => {
   test.each([1, 3, 10, 1000])('returns each key exactly once if nothing changes, COUNT %i', (count) => {
     const db = newDatabase();
     for (let i = 0; i < 500; i++) add(db, i % 2 === 0 ? `{one slot}${i}` : `key:${i}`);
-    const met = scanAll(db, count, () => {});
-    expect([met.size, Math.max(...met.values())]).toEqual([500, 1]);
+    const seen = scanAll(db, count, () => {});
+    expect([seen.size, Math.max(...seen.values())]).toEqual([500, 1]);
   });
 
   const NAMES: Record<string, (i: number) => string> = {
@@ -65,19 +65,19 @@ describe('SCAN', () => {
   describe.each(Object.entries(NAMES))('returns every key that exists for the whole scan, %s', (_, name) => {
     test.each(seeds(4))('seed %i', (seed) => {
       const db = newDatabase(seed);
-      const chance = seeded(seed);
+      const random = seeded(seed);
       for (let i = 0; i < 1000; i++) add(db, name(i));
       // Alternate inserts and deletes, so that tables grow and shrink several times during one scan.
       let next = 1000;
       let oldest = 300;
-      const met = scanAll(db, 1 + Math.floor(chance() * 20), () => {
-        const grows = chance() < 0.5;
-        for (let n = Math.floor(chance() * 200); n > 0; n--) {
+      const seen = scanAll(db, 1 + Math.floor(random() * 20), () => {
+        const grows = random() < 0.5;
+        for (let n = Math.floor(random() * 200); n > 0; n--) {
           if (grows && next < 20_000) add(db, name(next++));
           else if (oldest < next) drop(db, name(oldest++));
         }
       });
-      const missed = Array.from({ length: 300 }, (_, i) => name(i)).filter((key) => !met.has(key));
+      const missed = Array.from({ length: 300 }, (_, i) => name(i)).filter((key) => !seen.has(key));
       expect(missed).toEqual([]);
     });
   });
@@ -86,8 +86,8 @@ describe('SCAN', () => {
     const db = newDatabase();
     for (let i = 0; i < 1000; i++) add(db, `{tag}${i}`, i % 4 === 0 ? NO_EXPIRY : START + 5);
     db.engine.setClock(START + 100);
-    const met = scanAll(db, 10, () => {});
-    expect([met.size, db.size, db.engine.expiredKeys]).toEqual([250, 250, 750]);
+    const seen = scanAll(db, 10, () => {});
+    expect([seen.size, db.size, db.engine.expiredKeys]).toEqual([250, 250, 750]);
   });
 
   test('hides expired keys on a replica without deleting them', () => {
@@ -101,10 +101,10 @@ describe('SCAN', () => {
   test('accepts arbitrary cursors', () => {
     const db = newDatabase();
     for (let i = 0; i < 100; i++) add(db, `{tag}${i}`);
-    const walk = new KeyScan();
+    const scan = new KeyScan();
     for (let bits = 0; bits <= 45; bits++) {
       for (const cursor of [2 ** bits, 2 ** bits - 1]) {
-        const next = walk.step(db, cursor, 5);
+        const next = scan.step(db, cursor, 5);
         expect(Number.isSafeInteger(next) && next >= 0).toBe(true);
       }
     }
@@ -114,9 +114,9 @@ describe('SCAN', () => {
     const db = newDatabase();
     for (let i = 0; i < 4000; i++) add(db, `{tag}${i}`);
     for (let i = 0; i < 3000; i++) drop(db, `{tag}${i}`);
-    const walk = new KeyScan();
-    walk.step(db, 0, 1);
-    expect(walk.found.length).toBeLessThan(20);
+    const scan = new KeyScan();
+    scan.step(db, 0, 1);
+    expect(scan.found.length).toBeLessThan(20);
     expect(scanAll(db, 1, () => {}).size).toBe(1000);
   });
 
@@ -130,9 +130,9 @@ describe('KEYS', () => {
     const db = newDatabase();
     for (let i = 0; i < 300; i++) add(db, `${i}`, i % 3 === 0 ? START + 5 : NO_EXPIRY);
     db.engine.setClock(START + 6);
-    const met: string[] = [];
-    eachKey(db, (e) => met.push(keyOf(db, e)));
-    expect([met.length, new Set(met).size]).toEqual([200, 200]);
+    const seen: string[] = [];
+    eachKey(db, (e) => seen.push(keyOf(db, e)));
+    expect([seen.length, new Set(seen).size]).toEqual([200, 200]);
   });
 });
 

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { viewOf } from '../../src/base/bytes.js';
 import { ChangedKeys } from '../../src/keyspace/tracking/changed-keys.js';
-import { ReadKeys } from '../../src/keyspace/tracking/read-keys.js';
+import { TrackingTable } from '../../src/keyspace/tracking/tracking-table.js';
 import { Request } from '../../src/resp/request.js';
 import { seeded } from '../golden/chance.mjs';
 import { seeds } from '../support/tries.js';
@@ -21,14 +21,14 @@ function keyOf(n: number): string {
   return n % 7 === 0 ? `${'long'.repeat(100)}${n}` : `\xffkey:${n}`;
 }
 
-const take = (keys: ReadKeys, key: string): readonly number[] =>
+const take = (keys: TrackingTable, key: string): readonly number[] =>
   keys.take(Buffer.from(`.${key}`, 'latin1'), 1, key.length);
 
 describe('TrackingTable', () => {
   test.each(seeds(4))('behaves like a Map under random reads and writes, seed %i', (seed) => {
     const random = seeded(seed);
     const below = (n: number): number => Math.floor(random() * n);
-    const keys = new ReadKeys(random);
+    const keys = new TrackingTable(random);
     const model = new Map<string, Set<number>>();
     for (let i = 0; i < STEPS; i++) {
       const key = keyOf(below(60));
@@ -37,7 +37,7 @@ describe('TrackingTable', () => {
         expect(keys.remember(requestFor(key), 0, id)).toBe(true);
         model.set(key, (model.get(key) ?? new Set()).add(id));
       } else if (below(3) === 0) {
-        const any = keys.takeAny();
+        const any = keys.takeRandom();
         const name = any?.key.toString('latin1') ?? '';
         expect(any?.readers ?? []).toEqual([...(model.get(name) ?? [])].sort((a, b) => a - b));
         model.delete(name);
@@ -51,8 +51,8 @@ describe('TrackingTable', () => {
   });
 
   test('clear frees all memory and leaves the table usable', () => {
-    const keys = new ReadKeys(seeded(1));
-    expect(keys.takeAny()).toBe(null);
+    const keys = new TrackingTable(seeded(1));
+    expect(keys.takeRandom()).toBe(null);
     for (let round = 0; round < 2; round++) {
       for (let i = 0; i < 20_000; i++) keys.remember(requestFor(keyOf(i)), 0, 7);
       expect(keys.count).toBe(20_000);
@@ -70,7 +70,7 @@ describe('ChangedKeys', () => {
       for (const by of [1, 2])
         for (let i = 0; i < count; i++) {
           const key = Buffer.from(keyOf(i), 'latin1');
-          expect(changed.note(key, 0, key.length, by)).toBe(true);
+          expect(changed.record(key, 0, key.length, by)).toBe(true);
         }
       const all = changed.takeAll();
       const expected = Array.from({ length: count }, (_, i) => ({ key: keyOf(i), by: 2, at: before + count + i }));

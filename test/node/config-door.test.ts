@@ -19,9 +19,9 @@ test('a directive that nothing acts on yet is announced where it is set, and not
 test('CONFIG REWRITE on a disk that fails to sync leaves the file as it was, and nothing beside it', () => {
   const server = new LoneNode('save ""');
   const { files, pages } = server.host;
-  const { openLog } = files;
-  files.openLog = (path, how) => {
-    const file = openLog.call(files, path, how);
+  const { openForAppend } = files;
+  files.openForAppend = (path, how) => {
+    const file = openForAppend.call(files, path, how);
     file.sync = () => {
       throw new FileError('EIO', 'Input/output error');
     };

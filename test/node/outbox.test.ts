@@ -44,7 +44,7 @@ class Peer implements Addressee, ReplyLink {
 class Turns {
   private waiting: (() => void)[] = [];
   readonly out = new ReplyWriter();
-  readonly outbox = new ReplyQueue(this.out, { endOfTurn: (run) => void this.waiting.push(run) });
+  readonly outbox = new ReplyQueue(this.out, { endOfIteration: (run) => void this.waiting.push(run) });
 
   end(): void {
     for (const run of this.waiting.splice(0)) run();
@@ -155,7 +155,7 @@ test('any clients, quick or slow, with replies of any length, in any turns: each
 });
 
 test('many pushed messages are kept in few buffers, and arrive in order', () => {
-  const outbox = new ReplyQueue(new ReplyWriter(), { endOfTurn: () => {} });
+  const outbox = new ReplyQueue(new ReplyWriter(), { endOfIteration: () => {} });
   const peer = new Peer();
   const messages = Array.from({ length: 10_300 }, (_, i) => `:${i}\r\n`);
   for (const message of messages) outbox.push(peer, Buffer.from(message));

@@ -8,7 +8,7 @@ import { SLOT_COUNT } from '../../src/slots/slot-set.js';
 import type { Databases } from '../../src/keyspace/engine.js';
 import { STRING_EMBSTR, TYPE_HASH, TYPE_LIST, TYPE_NAMES, TYPE_SET, TYPE_STREAM } from '../../src/keyspace/entry.js';
 import type { Database } from '../../src/keyspace/database.js';
-import { RIGHT } from '../../src/keyspace/types/door.js';
+import { RIGHT } from '../../src/keyspace/types/common.js';
 import { HashCursor } from '../../src/keyspace/types/hash.js';
 import { SetCursor } from '../../src/keyspace/types/set.js';
 import { ScoreCursor } from '../../src/keyspace/types/sorted-set.js';

@@ -7,7 +7,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import type { FileError, WriterEnd } from '../../src/base/host.js';
+import type { FileError, WriterResult } from '../../src/base/host.js';
 import { RealFiles } from '../../src/server/files.js';
 import { startWriter } from '../../src/server/file-writer.js';
 
@@ -29,12 +29,12 @@ const folder = mkdtempSync(join(tmpdir(), 'sextet-sync-'));
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 test('a log that could not be synced once is never said to be durable again', async () => {
-  const log = new RealFiles().openLog(join(folder, 'log'), 'new');
+  const log = new RealFiles().openForAppend(join(folder, 'log'), 'new');
   log.append(Buffer.from('what may be lost'));
   failOnce();
   expect(() => log.sync()).toThrow('Input/output error');
   expect(() => log.sync()).toThrow('Input/output error');
-  const error = await new Promise<FileError | null>((done) => log.syncBeside(done));
+  const error = await new Promise<FileError | null>((done) => log.syncInBackground(done));
   expect(error?.code).toBe('EIO');
   log.close();
 });
@@ -47,8 +47,8 @@ test.skipIf(process.platform === 'win32').each([
   const pipe = join(mkdtempSync(join(tmpdir(), 'sextet-sync-')), 'pipe');
   spawnSync('mkfifo', [pipe]);
   const reader = openSync(pipe, constants.O_RDONLY | constants.O_NONBLOCK);
-  const end = await new Promise<WriterEnd>((ended) => {
-    startWriter({ nameOf: () => pipe, syncsAlong: true }, ended, forks)?.write(new Uint8Array(8 * 1024 * 1024));
+  const end = await new Promise<WriterResult>((ended) => {
+    startWriter({ nameOf: () => pipe, syncsIncrementally: true }, ended, forks)?.write(new Uint8Array(8 * 1024 * 1024));
   });
   closeSync(reader);
   rmSync(join(pipe, '..'), { recursive: true });

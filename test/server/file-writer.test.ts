@@ -5,7 +5,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import type { FileWriter, WriterEnd } from '../../src/base/host.js';
+import type { FileWriter, WriterResult } from '../../src/base/host.js';
 import { startWriter } from '../../src/server/file-writer.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'sextet-writer-'));
@@ -14,8 +14,8 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 const nameOf = (pid: number): string => join(folder, `temp-${pid}.rdb`);
 const PARTS = Array.from({ length: 100 }, (_, i) => new Uint8Array(i % 2 === 0 ? 30_000 : 100_000).fill(i));
 
-function started(forks: boolean, ended: (end: WriterEnd) => void): FileWriter {
-  const writer = startWriter({ nameOf, syncsAlong: true }, ended, forks);
+function started(forks: boolean, ended: (end: WriterResult) => void): FileWriter {
+  const writer = startWriter({ nameOf, syncsIncrementally: true }, ended, forks);
   if (writer === null) throw new Error('nobody writes');
   return writer;
 }
@@ -26,7 +26,7 @@ describe.each<[string, boolean]>([
 ])('%s', (_, forks) => {
   test.skipIf(forks && process.platform === 'win32')('all that was written is there, in its order', async () => {
     let path = '';
-    const end = await new Promise<WriterEnd>((ended) => {
+    const end = await new Promise<WriterResult>((ended) => {
       const writer = started(forks, ended);
       path = writer.path;
       expect(writer.pid === process.pid).toBe(!forks);
@@ -43,8 +43,8 @@ describe.each<[string, boolean]>([
   });
 
   test.skipIf(process.platform !== 'linux')('a full disk ends it, in the words of C', async () => {
-    const end = await new Promise<WriterEnd>((ended) => {
-      const writer = startWriter({ nameOf: () => '/dev/full', syncsAlong: false }, ended, forks);
+    const end = await new Promise<WriterResult>((ended) => {
+      const writer = startWriter({ nameOf: () => '/dev/full', syncsIncrementally: false }, ended, forks);
       for (const part of PARTS) writer?.write(part);
       writer?.finish();
     });
@@ -52,7 +52,7 @@ describe.each<[string, boolean]>([
   });
 
   test.skipIf(forks && process.platform === 'win32')('one that is not wanted any more says nothing', async () => {
-    const heard: WriterEnd[] = [];
+    const heard: WriterResult[] = [];
     const writer = started(forks, (end) => heard.push(end));
     for (const part of PARTS) writer.write(part);
     writer.kill();
@@ -67,7 +67,7 @@ describe.each<[string, boolean]>([
 
 test('where the file cannot be made, the error has the words of C', () => {
   writeFileSync(join(folder, 'file'), '');
-  const order = { nameOf: () => join(folder, 'file', 'below'), syncsAlong: false };
+  const order = { nameOf: () => join(folder, 'file', 'below'), syncsIncrementally: false };
   expect(() => startWriter(order, () => {}, false)).toThrow(
     process.platform === 'win32' ? 'No such file or directory' : 'Not a directory',
   );

@@ -20,11 +20,11 @@ test.skipIf(process.platform === 'win32').each<[string, (files: Files) => unknow
   ['write', (files) => files.write(TOO_LONG, NOTHING)],
   ['append', (files) => files.append(TOO_LONG, NOTHING)],
   ['overwrite', (files) => files.overwrite(TOO_LONG, NOTHING)],
-  ['changedMs', (files) => files.changedMs(TOO_LONG)],
+  ['modifiedAt', (files) => files.modifiedAt(TOO_LONG)],
   ['sync', (files) => files.sync(TOO_LONG)],
   ['rename', (files) => files.rename(TOO_LONG, 'y')],
   ['truncate', (files) => files.truncate(TOO_LONG, 0)],
-  ['openLog', (files) => files.openLog(TOO_LONG, 'new')],
+  ['openForAppend', (files) => files.openForAppend(TOO_LONG, 'new')],
   ['hasDirectory', (files) => files.hasDirectory(TOO_LONG)],
   ['makeDirectory', (files) => files.makeDirectory(TOO_LONG)],
   ['syncDirectory', (files) => files.syncDirectory(TOO_LONG)],
@@ -48,7 +48,7 @@ test.skipIf(process.platform !== 'linux')('a folder that no file system could sy
 });
 
 test.skipIf(process.platform === 'win32')('a log takes more at once than the runtime writes in one piece', () => {
-  const log = new RealFiles().openLog('/dev/null', 'append');
+  const log = new RealFiles().openForAppend('/dev/null', 'append');
   expect(log.append(new Uint8Array(2 ** 31))).toBe(2 ** 31);
   log.close();
 });

@@ -41,9 +41,9 @@ async function visit(from: string | undefined, port = (server.address() as Addre
     const missed = (source: string, reason: string) => void story.push(`not from ${source}: ${reason}`);
     const link = openLink(address, events, openPlainly, missed);
     link.write(Buffer.from('hel'));
-    link.gather();
+    link.cork();
     link.write(Buffer.from('l'));
-    link.gather();
+    link.cork();
     link.write(Buffer.from('o'));
   });
   return story;

@@ -68,7 +68,7 @@ afterEach(() => {
 });
 
 test('the mock refuses to truncate a log that was opened the POSIX way', () => {
-  const log = new RealFiles(() => {}, false).openLog(path, 'new');
+  const log = new RealFiles(() => {}, false).openForAppend(path, 'new');
   expect(() => log.truncate(0)).toThrow('Operation not permitted');
   log.close();
 });
@@ -78,7 +78,7 @@ test.each([
   ['append', 'oldxy'],
 ] as const)('a log opened as "%s" can be truncated and continues at its new end', (how, content) => {
   writeFileSync(path, 'old');
-  const log = files.openLog(path, how);
+  const log = files.openForAppend(path, how);
   log.append(Buffer.from('abcdef'));
   log.truncate(3);
   log.append(Buffer.from('x'));
@@ -89,7 +89,7 @@ test.each([
 });
 
 test('the log of nodes.conf can be emptied', () => {
-  const host = { files, after: () => ({ cancel() {} }), endOfTurn() {} };
+  const host = { files, after: () => ({ cancel() {} }), endOfIteration() {} };
   const log = new StateLog(host, path, directory, { synced() {}, failed() {} });
   log.add(Buffer.from('state\n'));
   log.syncNow();

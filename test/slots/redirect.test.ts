@@ -125,11 +125,11 @@ function readonly(request: KeyedRequest): KeyedRequest {
 
 test.each(CASES)('decideRedirect: %s', (_, request, view, expected) => {
   const verdict = decideRedirect(request, view);
-  const words: (string | number)[] = [verdict.serve ? 'serve' : verdict.why];
-  if (!verdict.serve && (verdict.why === 'moved' || verdict.why === 'ask')) words.push(verdict.slot, verdict.to);
-  if (!verdict.serve && verdict.why === 'cross-slot') words.push(verdict.slot, verdict.otherSlot);
-  if (!verdict.serve && verdict.why === 'try-again') words.push(verdict.slot);
-  expect(words.join(' ')).toBe(expected);
+  const parts: (string | number)[] = [verdict.serve ? 'serve' : verdict.why];
+  if (!verdict.serve && (verdict.why === 'moved' || verdict.why === 'ask')) parts.push(verdict.slot, verdict.to);
+  if (!verdict.serve && verdict.why === 'cross-slot') parts.push(verdict.slot, verdict.otherSlot);
+  if (!verdict.serve && verdict.why === 'try-again') parts.push(verdict.slot);
+  expect(parts.join(' ')).toBe(expected);
 });
 
 // biome-ignore format: a table

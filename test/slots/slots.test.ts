@@ -179,16 +179,16 @@ test('preferredHost and clientPort choose the endpoint for a client', () => {
 });
 
 test('assignFree equals assigning slot by slot, for any byte alignment', () => {
-  const factsOf = (map: SlotMap) => ({
+  const stateOf = (map: SlotMap) => ({
     counts: [map.assignedCount, map.countOf('me')],
     ranges: map.rangesOf('me'),
     slots: Array.from({ length: 32 }, (_, slot) => `${map.ownerOf(slot)} ${map.isMine(slot)}`),
   });
   for (let from = 0; from < 10; from++)
     for (let to = from; to < 26; to++) {
-      const [whole, single] = [new SlotMap<string>('me'), new SlotMap<string>('me')];
-      whole.assignFree({ from, to }, 'me');
+      const [bulk, single] = [new SlotMap<string>('me'), new SlotMap<string>('me')];
+      bulk.assignFree({ from, to }, 'me');
       for (let slot = from; slot <= to; slot++) single.assign(slot, 'me');
-      expect(factsOf(whole)).toEqual(factsOf(single));
+      expect(stateOf(bulk)).toEqual(stateOf(single));
     }
 });

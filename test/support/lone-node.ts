@@ -55,7 +55,7 @@ export class TestHost implements Host {
     heap: {
       limitBytes: 128 * 2 ** 20,
       isShort: () => this.heapIsShort,
-      hasRoomFor: () => !this.heapIsShort,
+      canAllocate: () => !this.heapIsShort,
     },
     totalMemoryBytes: () => 8_000_000_000,
     freeMemoryBytes: () => this.freeMemoryBytes,
@@ -70,7 +70,7 @@ export class TestHost implements Host {
     return START_MS + Math.floor(this.nowMs + this.wallErrorMs);
   }
 
-  endOfTurn(run: () => void): void {
+  endOfIteration(run: () => void): void {
     this.turn.push(run);
   }
 
@@ -168,7 +168,7 @@ export class TestConnection implements Connection {
     this.open = false;
     this.waiting = [];
     const { client } = this;
-    if (client !== null) this.server.host.endOfTurn(() => this.server.node.gone(client));
+    if (client !== null) this.server.host.endOfIteration(() => this.server.node.gone(client));
   }
 
   /** What has come since the last look, as latin1 text. */

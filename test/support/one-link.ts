@@ -30,9 +30,9 @@ export class OneLinkHost extends TestHost {
     };
   }
 
-  override endOfTurn(run: () => void): void {
+  override endOfIteration(run: () => void): void {
     if (this.countsTurns) this.turnsOver.push(run);
-    else super.endOfTurn(run);
+    else super.endOfIteration(run);
   }
 
   turnIsOver(): void {

@@ -71,7 +71,7 @@ export const setSlot: Handler = inCluster((call) => {
   const slot = readSlot(request, 2, reply);
   if (Number.isNaN(slot)) return;
   const move = readMove(call, slot);
-  if (move === null) return reply.error(ERRORS.SETSLOT_FORM);
+  if (move === null) return reply.error(ERRORS.SETSLOT_SYNTAX);
   runAdminCommand(call, { name: 'SETSLOT', slot, move });
 });
 

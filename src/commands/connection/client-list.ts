@@ -1,5 +1,5 @@
 /** CLIENT ID, INFO, LIST, GETNAME, SETNAME and SETINFO. The node formats the lines as Redis 7.0.15 does. */
-import { brokenClientFact, ERRORS, unknownClientFact, unknownClientType } from '../../base/errors.js';
+import { invalidClientAttribute, ERRORS, unknownClientAttribute, unknownClientType } from '../../base/errors.js';
 import type { Request } from '../../resp/request.js';
 import { integerAt } from '../arguments.js';
 import type { Handler } from '../handler.js';
@@ -22,8 +22,8 @@ export const clientSetName: Handler = (request, reply, _db, session) => {
 /** CLIENT SETINFO LIB-NAME | LIB-VER value. */
 export const clientSetInfo: Handler = (request, reply, _db, session) => {
   const isName = request.is(2, 'lib-name');
-  if (!isName && !request.is(2, 'lib-ver')) return reply.error(unknownClientFact(request.text(2)));
-  if (!isPrintable(request, 3)) return reply.error(brokenClientFact(request.text(2)));
+  if (!isName && !request.is(2, 'lib-ver')) return reply.error(unknownClientAttribute(request.text(2)));
+  if (!isPrintable(request, 3)) return reply.error(invalidClientAttribute(request.text(2)));
   if (isName) session.libraryName = request.text(3);
   else session.libraryVersion = request.text(3);
   reply.ok();

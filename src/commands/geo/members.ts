@@ -8,7 +8,7 @@
 import { ERRORS } from '../../base/errors.js';
 import { formatHuman } from '../../base/long-double.js';
 import { parseDouble } from '../../base/numbers.js';
-import { NONE, TYPE_ZSET, WRONG, ZSET_PACK } from '../../keyspace/entry.js';
+import { NONE, TYPE_ZSET, WRONG, ZSET_LISTPACK } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
 import { ADDED, SAME } from '../../keyspace/types/sorted-set.js';
@@ -41,7 +41,7 @@ export function geoadd(request: Request, reply: ReplyWriter, db: Database): void
   if (e === WRONG) return;
   if (e === NONE) {
     if (isOld) return reply.integer(0);
-    e = db.create(request, 1, ZSET_PACK, 0);
+    e = db.create(request, 1, ZSET_LISTPACK, 0);
   }
   const { values, slices } = db.engine;
   const member = slices[0];
@@ -69,10 +69,10 @@ function positionAt({ buf, off, len }: Request, i: number): Position {
 }
 
 function propagateAsZadd(request: Request, first: number, db: Database): void {
-  const args = db.engine.changes?.instead(db.index, first + ((request.argc - first) / 3) * 2).word('zadd');
+  const args = db.engine.changes?.instead(db.index, first + ((request.argc - first) / 3) * 2).text('zadd');
   if (args === undefined) return;
   for (let i = 1; i < first; i++) args.argument(request, i);
-  for (let i = first; i < request.argc; i += 3) args.word(scoreText(positionAt(request, i))).argument(request, i + 2);
+  for (let i = first; i < request.argc; i += 3) args.text(scoreText(positionAt(request, i))).argument(request, i + 2);
 }
 
 export function geopos(request: Request, reply: ReplyWriter, db: Database): void {

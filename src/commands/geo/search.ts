@@ -6,12 +6,12 @@
  * The members are copied because the destination may be the source.
  */
 import { Slice } from '../../base/slice.js';
-import { NONE, TYPE_ZSET, WRONG, ZSET_PACK, ZSET_TREE } from '../../keyspace/entry.js';
+import { NONE, TYPE_ZSET, WRONG, ZSET_LISTPACK, ZSET_TREE } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
 import { indexes, NumberList, stableSort } from '../../keyspace/scratch.js';
-import { RIGHT } from '../../keyspace/types/door.js';
-import { FROM } from '../../keyspace/types/sorted-set.js';
+import { RIGHT } from '../../keyspace/types/common.js';
+import { LOWER_BOUND } from '../../keyspace/types/sorted-set.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { Copies } from '../../keyspace/types/copies.js';
@@ -102,7 +102,7 @@ function findWithin(db: Database, e: number, { min, end }: Span, area: Area, lim
   const { members, scores, distances } = matches;
   const { sortedSets } = db.engine.values;
   const { cursor } = sortedSets;
-  const first = sortedSets.countScores(e, min, FROM);
+  const first = sortedSets.countScores(e, min, LOWER_BOUND);
   for (let more = sortedSets.seek(e, first, cursor); more; more = sortedSets.step(cursor, RIGHT)) {
     const { score } = cursor;
     if (score >= end) return;
@@ -163,7 +163,7 @@ function store(
 ): void {
   const { sortedSets, limits } = db.engine.values;
   const member = new Slice();
-  const result = db.buildTemporary(found.length > limits.zsetMaxListpackEntries ? ZSET_TREE : ZSET_PACK, (to) => {
+  const result = db.buildTemporary(found.length > limits.zsetMaxListpackEntries ? ZSET_TREE : ZSET_LISTPACK, (to) => {
     for (const i of found) {
       members.read(i, member);
       const score = storesDistance ? exactDistance(area.centre, positionOf(scores.at(i))) / area.unit : scores.at(i);

@@ -8,7 +8,7 @@ import { ERRORS, wrongArity } from '../../base/errors.js';
 import { addLongDouble, formatLongDouble, parseLongDouble } from '../../base/long-double.js';
 import { addInt64, parseInt64, parseInteger } from '../../base/numbers.js';
 import type { Slice } from '../../base/slice.js';
-import { HASH_PACK, NONE, TYPE_HASH, WRONG } from '../../keyspace/entry.js';
+import { HASH_LISTPACK, NONE, TYPE_HASH, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
@@ -30,13 +30,13 @@ export function hmset(request: Request, reply: ReplyWriter, db: Database): void 
 function setPairs(request: Request, reply: ReplyWriter, db: Database): number {
   let e = db.findOf(request, 1, TYPE_HASH, reply);
   if (e === WRONG) return WRONG;
-  if (e === NONE) e = db.create(request, 1, HASH_PACK, 0);
+  if (e === NONE) e = db.create(request, 1, HASH_LISTPACK, 0);
   const { values, slices } = db.engine;
   const { hashes } = values;
   const [field, value] = slices;
   let longest = 0;
   for (let i = 2; i < request.argc; i++) if (request.len[i] > longest) longest = request.len[i];
-  hashes.expect(e, longest);
+  hashes.convertIfTooLong(e, longest);
   let added = 0;
   for (let i = 2; i < request.argc; i += 2)
     if (hashes.set(e, field.argument(request, i), value.argument(request, i + 1))) added++;
@@ -49,7 +49,7 @@ export function hsetnx(request: Request, reply: ReplyWriter, db: Database): void
   if (e === WRONG) return;
   const { values, slices } = db.engine;
   const field = slices[0].argument(request, 2);
-  if (e === NONE) e = db.create(request, 1, HASH_PACK, 0);
+  if (e === NONE) e = db.create(request, 1, HASH_LISTPACK, 0);
   else if (values.hashes.has(e, field)) return reply.integer(0);
   values.hashes.set(e, field, slices[1].argument(request, 3));
   db.wrote(request, 1, EVENT.hset, 1);
@@ -156,7 +156,7 @@ export function hincrbyfloat(request: Request, reply: ReplyWriter, db: Database)
   const text = formatLongDouble(sum);
   putText(request, db, e, text);
   const { changes } = db.engine; // propagate the result, because replicas might round differently
-  if (changes !== null) changes.instead(db.index, 4).word('HSET').argument(request, 1).argument(request, 2).word(text);
+  if (changes !== null) changes.instead(db.index, 4).text('HSET').argument(request, 1).argument(request, 2).text(text);
   db.wrote(request, 1, EVENT.hincrbyfloat, 1);
   reply.bulkText(text);
 }
@@ -170,6 +170,6 @@ function putText(request: Request, db: Database, e: number, text: string): void 
 /** Sets the field in argument 2, creating the hash if needed. */
 function put(request: Request, db: Database, e: number, value: Slice): void {
   const { values, slices } = db.engine;
-  const hash = e === NONE ? db.create(request, 1, HASH_PACK, 0) : e;
+  const hash = e === NONE ? db.create(request, 1, HASH_LISTPACK, 0) : e;
   values.hashes.set(hash, slices[0].argument(request, 2), value);
 }

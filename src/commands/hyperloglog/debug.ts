@@ -44,7 +44,7 @@ export function pfdebug(request: Request, reply: ReplyWriter, db: Database): voi
 function makeDense(e: number, request: Request, reply: ReplyWriter, db: Database): number {
   if (isDense(e, db)) return e;
   if (!loadScratch(e, db) || !scratch.makeDense()) {
-    reply.error(ERRORS.DAMAGED_HYPERLOGLOG);
+    reply.error(ERRORS.CORRUPT_HYPERLOGLOG);
     return WRONG;
   }
   db.engine.dirty++; // propagated, but does not trigger WATCH

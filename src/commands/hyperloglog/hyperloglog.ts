@@ -28,10 +28,10 @@ export function pfadd(request: Request, reply: ReplyWriter, db: Database): void 
   let changes = 0;
   if (e !== NONE && isDense(e, db)) changes = addDense(e, request, db);
   else {
-    if (!loadScratch(e, db)) return reply.error(ERRORS.DAMAGED_HYPERLOGLOG);
+    if (!loadScratch(e, db)) return reply.error(ERRORS.CORRUPT_HYPERLOGLOG);
     const raised = addToScratch(request, db.engine.values.limits.hllSparseMaxBytes);
     if (e === NONE || raised !== 0) to = storeScratch(e, request, 1, db);
-    if (raised === CORRUPT) return reply.error(ERRORS.DAMAGED_HYPERLOGLOG);
+    if (raised === CORRUPT) return reply.error(ERRORS.CORRUPT_HYPERLOGLOG);
     changes = e === NONE ? raised + 1 : raised;
   }
   db.setKind(to, STRING_RAW);
@@ -78,7 +78,7 @@ export function pfcount(request: Request, reply: ReplyWriter, db: Database): voi
   const at = db.valueOffset(e) + CARDINALITY_AT;
   if (isStale) {
     histogram.fill(0);
-    if (!countRegisters(histogram, e, db)) return reply.error(ERRORS.DAMAGED_HYPERLOGLOG);
+    if (!countRegisters(histogram, e, db)) return reply.error(ERRORS.CORRUPT_HYPERLOGLOG);
     const count = estimate(histogram);
     if (Number.isSafeInteger(count)) {
       view.setInt32(at, count, true);
@@ -97,7 +97,7 @@ function countUnion(request: Request, reply: ReplyWriter, db: Database): void {
   for (let i = 1; i < request.argc; i++) {
     const e = sketchAt(db.lookupOf(request, i, TYPE_STRING, reply), db, reply);
     if (e === WRONG) return;
-    if (e !== NONE && !mergeInto(union, e, db)) return reply.error(ERRORS.DAMAGED_HYPERLOGLOG);
+    if (e !== NONE && !mergeInto(union, e, db)) return reply.error(ERRORS.CORRUPT_HYPERLOGLOG);
   }
   histogram.fill(0);
   countUnpacked(histogram, unionByFours);
@@ -120,10 +120,10 @@ export function pfmerge(request: Request, reply: ReplyWriter, db: Database): voi
     if (e === WRONG) return;
     if (e === NONE) continue;
     if (isDense(e, db)) becomesDense = true;
-    if (!mergeInto(union, e, db)) return reply.error(ERRORS.DAMAGED_HYPERLOGLOG);
+    if (!mergeInto(union, e, db)) return reply.error(ERRORS.CORRUPT_HYPERLOGLOG);
   }
   const e = db.find(request, 1);
-  if (!loadScratch(e, db)) return reply.error(ERRORS.DAMAGED_HYPERLOGLOG);
+  if (!loadScratch(e, db)) return reply.error(ERRORS.CORRUPT_HYPERLOGLOG);
   if (becomesDense) scratch.putAll(union);
   else {
     const max = db.engine.values.limits.hllSparseMaxBytes;

@@ -86,7 +86,7 @@ function propagateAbsolute(request: Request, db: Database, at: number): void {
   const args = changes.instead(db.index, request.argc + 1);
   args.argument(request, 0).argument(request, 1).integer(at);
   for (let i = 3; i < request.argc; i++) args.argument(request, i);
-  args.word('ABSTTL');
+  args.text('ABSTTL');
 }
 
 function readOptions(request: Request, reply: ReplyWriter): RestoreOptions | null {

@@ -69,7 +69,7 @@ function setExpiry(
 
 /** Propagates the command as PEXPIREAT with the same options. */
 function propagateExpire(request: Request, db: Database, unitMs: number, baseMs: number, at: number): void {
-  const args = db.engine.changes?.instead(db.index, request.argc).word('PEXPIREAT').argument(request, 1);
+  const args = db.engine.changes?.instead(db.index, request.argc).text('PEXPIREAT').argument(request, 1);
   if (args === undefined) return;
   writeExpireTime(args, request, 2, unitMs, baseMs, at);
   for (let i = 3; i < request.argc; i++) args.argument(request, i);

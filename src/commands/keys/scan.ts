@@ -6,7 +6,7 @@
 import type { Glob } from '../../base/glob.js';
 import { NONE, TYPE_NAMES } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
-import { buryDead, eachKey, KeyScan, randomKey } from '../../keyspace/scan.js';
+import { expireIfNeeded, eachKey, KeyScan, randomKey } from '../../keyspace/scan.js';
 import { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { globOf, readCursor, readScanOptions } from '../cursor.js';
@@ -40,7 +40,7 @@ export function scan(request: Request, reply: ReplyWriter, db: Database): void {
   let count = 0;
   for (const e of scanner.found) {
     if (!matches(options.glob, db, e)) continue;
-    if (options.type === null ? buryDead(db, e) : !isOfType(db, e, options.type)) continue;
+    if (options.type === null ? expireIfNeeded(db, e) : !isOfType(db, e, options.type)) continue;
     db.writeKey(e, reply);
     count++;
   }

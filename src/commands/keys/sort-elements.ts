@@ -6,7 +6,7 @@
 import { Slice } from '../../base/slice.js';
 import { TYPE_LIST, TYPE_SET } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
-import { RIGHT } from '../../keyspace/types/door.js';
+import { RIGHT } from '../../keyspace/types/common.js';
 import { ListCursor } from '../../keyspace/types/list.js';
 import { Copies } from '../../keyspace/types/copies.js';
 

@@ -12,7 +12,7 @@ import { NONE, TYPE_HASH, TYPE_STRING } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
 import { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
-import { Copies, roomFor } from '../../keyspace/types/copies.js';
+import { Copies, allocateBuffer } from '../../keyspace/types/copies.js';
 import type { Permutation, Weights } from './sort-order.js';
 
 const STAR = 42;
@@ -76,7 +76,7 @@ export class PatternValues implements Weights {
   constructor(elements: Copies, positions: Permutation, patterns: readonly Pattern[], db: Database) {
     this.count = positions.length * patterns.length;
     this.texts = new Copies(positions.length);
-    this.isPresent = roomFor(this.count);
+    this.isPresent = allocateBuffer(this.count);
     const slice = new Slice();
     for (const index of positions)
       for (const pattern of patterns) {

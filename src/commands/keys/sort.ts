@@ -8,10 +8,10 @@
  * The elements are copied because the destination may be the source. A BY pattern without * skips the sorting.
  */
 import { ERRORS } from '../../base/errors.js';
-import { LIST, NONE, TYPE_LIST, TYPE_SET, TYPE_ZSET, ZSET_PACK } from '../../keyspace/entry.js';
+import { LIST, NONE, TYPE_LIST, TYPE_SET, TYPE_ZSET, ZSET_LISTPACK } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
-import { RIGHT } from '../../keyspace/types/door.js';
+import { RIGHT } from '../../keyspace/types/common.js';
 import { Slice } from '../../base/slice.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
@@ -64,9 +64,9 @@ function run(request: Request, reply: ReplyWriter, db: Database, session: Sessio
 /** Converts a listpack sorted set to a skiplist, as SORT does in Redis. */
 function enlarge(db: Database, e: number): void {
   const { arena, values } = db.engine;
-  if (db.kind(e) !== ZSET_PACK || arena.isShort) return;
+  if (db.kind(e) !== ZSET_LISTPACK || arena.isShort) return;
   db.willChange(e);
-  values.sortedSets.enlarge(e);
+  values.sortedSets.convertToTree(e);
 }
 
 function readOptions(request: Request, reply: ReplyWriter, session: Session, mayStore: boolean): Options | null {

@@ -1,7 +1,7 @@
 /** BLPOP, BRPOP, BLMPOP, BLMOVE and BRPOPLPUSH. The code shared with sorted sets is in ../blocking.ts. */
 import { NONE, TYPE_LIST, WRONG } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
-import { type End, LEFT, RIGHT } from '../../keyspace/types/door.js';
+import { type Side, LEFT, RIGHT } from '../../keyspace/types/common.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import type { Handler, Session } from '../handler.js';
@@ -23,14 +23,14 @@ export const blmove: Handler = (request, reply, db, session) => {
   if (!mayMove(request, reply, db, session)) return;
   if (db.peek(request, 1) !== NONE) {
     if (!move(request, reply, db, from, to)) return;
-    const args = db.engine.changes?.instead(db.index, 5).word('LMOVE');
+    const args = db.engine.changes?.instead(db.index, 5).text('LMOVE');
     args?.argument(request, 1).argument(request, 2).argument(request, 3).argument(request, 4);
     return;
   }
   const take = (later: Request, _key: number, lateReply: ReplyWriter, database: Database): void => {
     if (!move(later, lateReply, database, from, to)) return;
-    const args = database.engine.changes?.instead(database.index, 5).word('LMOVE');
-    args?.argument(later, 1).argument(later, 2).word(nameOf(from)).word(nameOf(to));
+    const args = database.engine.changes?.instead(database.index, 5).text('LMOVE');
+    args?.argument(later, 1).argument(later, 2).text(nameOf(from)).text(nameOf(to));
   };
   session.block(request, { timeoutMs, keys: { type: TYPE_LIST, first: 1, last: 1, take }, timedOut: replyNilArray });
 };
@@ -47,7 +47,7 @@ export const brpoplpush: Handler = (request, reply, db, session) => {
 
 function popAndPush(request: Request, _key: number, reply: ReplyWriter, db: Database): void {
   if (!move(request, reply, db, RIGHT, LEFT)) return;
-  db.engine.changes?.instead(db.index, 3).word('RPOPLPUSH').argument(request, 1).argument(request, 2);
+  db.engine.changes?.instead(db.index, 3).text('RPOPLPUSH').argument(request, 1).argument(request, 2);
 }
 
 /** Replies and returns false if the source has the wrong type, or is missing inside EXEC, which cannot block. */
@@ -59,6 +59,6 @@ function mayMove(request: Request, reply: ReplyWriter, db: Database, session: Se
   return false;
 }
 
-function nameOf(side: End): string {
+function nameOf(side: Side): string {
   return side === LEFT ? 'left' : 'right';
 }

@@ -7,7 +7,7 @@ import { ERRORS } from '../../base/errors.js';
 import { NONE, TYPE_LIST, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
-import { type End, LEFT, RIGHT } from '../../keyspace/types/door.js';
+import { type Side, LEFT, RIGHT } from '../../keyspace/types/common.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { rangeEnd, rangeStart, readAtLeast, readInteger } from '../arguments.js';
@@ -59,7 +59,7 @@ export function lset(request: Request, reply: ReplyWriter, db: Database): void {
 }
 
 export function linsert(request: Request, reply: ReplyWriter, db: Database): void {
-  let side: End = LEFT;
+  let side: Side = LEFT;
   if (request.is(2, 'after')) side = RIGHT;
   else if (!request.is(2, 'before')) return reply.error(ERRORS.SYNTAX);
   const e = db.findOf(request, 1, TYPE_LIST, reply);

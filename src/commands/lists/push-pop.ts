@@ -10,7 +10,7 @@ import { ERRORS, wrongArity } from '../../base/errors.js';
 import { LIST, NONE, TYPE_LIST, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
-import { type End, LEFT, RIGHT } from '../../keyspace/types/door.js';
+import { type Side, LEFT, RIGHT } from '../../keyspace/types/common.js';
 import type { Request } from '../../resp/request.js';
 import { HEADER_ROOM, type ReplyWriter } from '../../resp/writer.js';
 import { readAtLeast } from '../arguments.js';
@@ -35,7 +35,7 @@ export function rpush(request: Request, reply: ReplyWriter, db: Database): void 
   push(request, reply, db, RIGHT);
 }
 
-function push(request: Request, reply: ReplyWriter, db: Database, side: End): void {
+function push(request: Request, reply: ReplyWriter, db: Database, side: Side): void {
   let e = db.findOf(request, 1, TYPE_LIST, reply);
   if (e === WRONG) return;
   if (e === NONE) e = db.create(request, 1, LIST, 0);
@@ -50,14 +50,14 @@ export function rpushx(request: Request, reply: ReplyWriter, db: Database): void
   pushIfExists(request, reply, db, RIGHT);
 }
 
-function pushIfExists(request: Request, reply: ReplyWriter, db: Database, side: End): void {
+function pushIfExists(request: Request, reply: ReplyWriter, db: Database, side: Side): void {
   const e = db.findOf(request, 1, TYPE_LIST, reply);
   if (e === WRONG) return;
   if (e === NONE) reply.integer(0);
   else pushAll(request, reply, db, e, side);
 }
 
-function pushAll(request: Request, reply: ReplyWriter, db: Database, e: number, side: End): void {
+function pushAll(request: Request, reply: ReplyWriter, db: Database, e: number, side: Side): void {
   const { values, slices } = db.engine;
   for (let i = 2; i < request.argc; i++) values.lists.push(e, side, slices[0].argument(request, i));
   db.wrote(request, 1, side === LEFT ? EVENT.lpush : EVENT.rpush, request.argc - 2);
@@ -72,7 +72,7 @@ export function rpop(request: Request, reply: ReplyWriter, db: Database): void {
   pop(request, reply, db, RIGHT);
 }
 
-function pop(request: Request, reply: ReplyWriter, db: Database, side: End): void {
+function pop(request: Request, reply: ReplyWriter, db: Database, side: Side): void {
   if (request.argc > 2) return popCount(request, reply, db, side);
   const e = db.findOf(request, 1, TYPE_LIST, reply);
   if (e === WRONG) return;
@@ -82,7 +82,7 @@ function pop(request: Request, reply: ReplyWriter, db: Database, side: End): voi
   db.removeIfEmpty(request, 1, e);
 }
 
-function popCount(request: Request, reply: ReplyWriter, db: Database, side: End): void {
+function popCount(request: Request, reply: ReplyWriter, db: Database, side: Side): void {
   if (request.argc > 3) return reply.error(wrongArity(side === LEFT ? 'lpop' : 'rpop'));
   const count = readAtLeast(request, 2, 0, ERRORS.MUST_BE_POSITIVE, reply);
   if (Number.isNaN(count)) return;
@@ -95,7 +95,7 @@ function popCount(request: Request, reply: ReplyWriter, db: Database, side: End)
 }
 
 /** Pops up to `count` elements into an array reply and returns their number. */
-function popArray(reply: ReplyWriter, db: Database, e: number, side: End, count: number): number {
+function popArray(reply: ReplyWriter, db: Database, e: number, side: Side, count: number): number {
   const { lists } = db.engine.values;
   const n = Math.min(count, lists.length(e));
   reply.arrayHeader(n);
@@ -103,12 +103,12 @@ function popArray(reply: ReplyWriter, db: Database, e: number, side: End, count:
   return n;
 }
 
-function popped(request: Request, key: number, db: Database, side: End, n: number): void {
+function popped(request: Request, key: number, db: Database, side: Side, n: number): void {
   db.wrote(request, key, side === LEFT ? EVENT.lpop : EVENT.rpop, n);
 }
 
 /** Parses LEFT or RIGHT. Replies with an error and returns -1 for anything else. */
-export function readEnd(request: Request, i: number, reply: ReplyWriter): End | -1 {
+export function readEnd(request: Request, i: number, reply: ReplyWriter): Side | -1 {
   if (request.is(i, 'left')) return LEFT;
   if (request.is(i, 'right')) return RIGHT;
   reply.error(ERRORS.SYNTAX);
@@ -130,7 +130,7 @@ export function rpoplpush(request: Request, reply: ReplyWriter, db: Database): v
 }
 
 /** Moves an element from the list in argument 1 to the list in argument 2. Returns false if nothing was moved. */
-export function move(request: Request, reply: ReplyWriter, db: Database, from: End, to: End): boolean {
+export function move(request: Request, reply: ReplyWriter, db: Database, from: Side, to: Side): boolean {
   const source = db.findOf(request, 1, TYPE_LIST, reply);
   if (source === WRONG) return false;
   if (source === NONE) {

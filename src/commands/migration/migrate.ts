@@ -40,7 +40,7 @@ export const migrate: Handler = (request, reply, db, session) => {
 function reportResult(result: MigrateResult | null, request: Request, reply: ReplyWriter, db: Database): boolean {
   if (result === null) return false;
   const { error, moved } = result;
-  const words = moved.length === 0 ? null : db.engine.changes?.instead(db.index, moved.length + 1).word('DEL');
+  const words = moved.length === 0 ? null : db.engine.changes?.instead(db.index, moved.length + 1).text('DEL');
   for (const i of moved) words?.argument(request, i);
   if (error === null) reply.ok();
   else reply.error(error);

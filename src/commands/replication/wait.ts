@@ -10,7 +10,7 @@ import type { Handler } from '../handler.js';
 
 export const wait: Handler = (request, reply, _db, session) => {
   const api = session.node.replicationApi;
-  if (api.primary !== null) return reply.error(ERRORS.WAIT_AT_REPLICA);
+  if (api.primary !== null) return reply.error(ERRORS.WAIT_ON_REPLICA);
   const replicas = readInteger(request, 1, reply);
   if (Number.isNaN(replicas)) return;
   const timeoutMs = integerAt(request, 2);

@@ -90,7 +90,7 @@ export const memoryMallocStats: Handler = (_request, reply) => {
 
 /** Releases empty segments now. Otherwise they are returned to the OS after a few seconds. */
 export const memoryPurge: Handler = (_request, reply, db) => {
-  db.engine.lazyFree.settle();
+  db.engine.lazyFree.freeDeferred();
   db.engine.arena.purge();
   reply.ok();
 };

@@ -28,7 +28,7 @@ export function spop(request: Request, reply: ReplyWriter, db: Database): void {
 /** Propagates SREM for the popped member, which is read back from the last bulk string in the reply. */
 function propagatePop(request: Request, reply: ReplyWriter, db: Database): void {
   const n = reply.lastBulkLength;
-  const args = db.engine.changes?.instead(db.index, 3).word('SREM').argument(request, 1);
+  const args = db.engine.changes?.instead(db.index, 3).text('SREM').argument(request, 1);
   args?.bytes(reply.buf, reply.view, reply.pos - 2 - n, n);
 }
 

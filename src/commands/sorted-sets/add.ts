@@ -10,7 +10,7 @@
  */
 import { ERRORS } from '../../base/errors.js';
 import { parseDouble } from '../../base/numbers.js';
-import { NONE, TYPE_ZSET, WRONG, ZSET_PACK } from '../../keyspace/entry.js';
+import { NONE, TYPE_ZSET, WRONG, ZSET_LISTPACK } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
 import { ADDED, SAME, UPDATED } from '../../keyspace/types/sorted-set.js';
@@ -49,7 +49,7 @@ function add(request: Request, reply: ReplyWriter, db: Database, given: number):
   if (e === WRONG) return;
   if (e === NONE) {
     if ((options & XX) !== 0) return (options & INCR) !== 0 ? reply.nil() : reply.integer(0);
-    e = db.create(request, 1, ZSET_PACK, 0);
+    e = db.create(request, 1, ZSET_LISTPACK, 0);
   }
   if ((options & INCR) !== 0) increment(request, reply, db, e, options);
   else putAll(request, reply, db, e, options, first);

@@ -15,10 +15,10 @@ import { ERRORS } from '../../base/errors.js';
 import { compareBytes } from '../../base/bytes.js';
 import { parseBound } from '../../base/numbers.js';
 import type { Slice } from '../../base/slice.js';
-import { ZSET_PACK } from '../../keyspace/entry.js';
+import { ZSET_LISTPACK } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
-import { type End, LEFT, RIGHT } from '../../keyspace/types/door.js';
-import { BEHIND, type Bound, FROM } from '../../keyspace/types/sorted-set.js';
+import { type Side, LEFT, RIGHT } from '../../keyspace/types/common.js';
+import { UPPER_BOUND, type Bound, LOWER_BOUND } from '../../keyspace/types/sorted-set.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { integerAt, rangeEnd, rangeStart } from '../arguments.js';
@@ -32,7 +32,7 @@ export class Range {
   low = 2;
   high = 3;
   /** The direction of traversal. It affects the ranks only for lex ranges. */
-  towards: End = RIGHT;
+  towards: Side = RIGHT;
   first = 0;
   end = 0;
 }
@@ -71,7 +71,7 @@ function firstByte(request: Request, i: number): number {
 
 /** Finds the ranks of a range in a sorted set. */
 export function locate(range: Range, request: Request, db: Database, e: number): void {
-  if (range.by === 'name' && db.kind(e) === ZSET_PACK) return locateLexInListpack(range, request, db, e);
+  if (range.by === 'name' && db.kind(e) === ZSET_LISTPACK) return locateLexInListpack(range, request, db, e);
   range.first = firstRank(range.by, request, range.low, db, e);
   range.end = endRank(range.by, request, range.high, db, e);
 }
@@ -79,7 +79,7 @@ export function locate(range: Range, request: Request, db: Database, e: number):
 function firstRank(by: By, request: Request, i: number, db: Database, e: number): number {
   const { sortedSets } = db.engine.values;
   if (by === 'rank') return rangeStart(integerAt(request, i), sortedSets.count(e));
-  const bound = firstByte(request, i) === OPEN ? BEHIND : FROM;
+  const bound = firstByte(request, i) === OPEN ? UPPER_BOUND : LOWER_BOUND;
   return by === 'score' ? sortedSets.countScores(e, scoreAt(request, i), bound) : countLex(request, i, db, e, bound);
 }
 
@@ -87,7 +87,7 @@ function firstRank(by: By, request: Request, i: number, db: Database, e: number)
 function endRank(by: By, request: Request, i: number, db: Database, e: number): number {
   const { sortedSets } = db.engine.values;
   if (by === 'rank') return rangeEnd(integerAt(request, i), sortedSets.count(e)) + 1;
-  const bound = firstByte(request, i) === OPEN ? FROM : BEHIND;
+  const bound = firstByte(request, i) === OPEN ? LOWER_BOUND : UPPER_BOUND;
   return by === 'score' ? sortedSets.countScores(e, scoreAt(request, i), bound) : countLex(request, i, db, e, bound);
 }
 

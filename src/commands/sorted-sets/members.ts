@@ -5,7 +5,7 @@
  */
 import { formatScore } from '../../base/numbers.js';
 import type { Slice } from '../../base/slice.js';
-import { NONE, TYPE_ZSET, WRONG, ZSET_PACK } from '../../keyspace/entry.js';
+import { NONE, TYPE_ZSET, WRONG, ZSET_LISTPACK } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
 import { NumberList } from '../../keyspace/scratch.js';
@@ -88,7 +88,7 @@ export function zscan(request: Request, reply: ReplyWriter, db: Database): void 
   if (options === null) return;
   reply.arrayHeader(2);
   const { glob } = options;
-  const isPacked = db.kind(e) === ZSET_PACK;
+  const isPacked = db.kind(e) === ZSET_LISTPACK;
   const found = new Copies();
   const scores = new NumberList();
   const scored = (member: Slice, score: number): void => {

@@ -7,7 +7,7 @@ import { ERRORS } from '../../base/errors.js';
 import { NONE, TYPE_ZSET, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
-import { type End, LEFT, RIGHT } from '../../keyspace/types/door.js';
+import { type Side, LEFT, RIGHT } from '../../keyspace/types/common.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { readAtLeast } from '../arguments.js';
@@ -22,7 +22,7 @@ export function zpopmax(request: Request, reply: ReplyWriter, db: Database): voi
 }
 
 /** ZPOPMIN key [count] */
-function pop(request: Request, reply: ReplyWriter, db: Database, side: End): void {
+function pop(request: Request, reply: ReplyWriter, db: Database, side: Side): void {
   if (request.argc > 2) return popMany(request, reply, db, side);
   const e = db.findOf(request, 1, TYPE_ZSET, reply);
   if (e === WRONG) return;
@@ -33,7 +33,7 @@ function pop(request: Request, reply: ReplyWriter, db: Database, side: End): voi
   db.removeIfEmpty(request, 1, e);
 }
 
-function popMany(request: Request, reply: ReplyWriter, db: Database, side: End): void {
+function popMany(request: Request, reply: ReplyWriter, db: Database, side: Side): void {
   if (request.argc > 3) return reply.error(ERRORS.SYNTAX);
   const count = readAtLeast(request, 2, 0, ERRORS.MUST_BE_POSITIVE, reply);
   if (Number.isNaN(count)) return;
@@ -52,7 +52,7 @@ function popMany(request: Request, reply: ReplyWriter, db: Database, side: End):
   db.removeIfEmpty(request, 1, e);
 }
 
-function popped(request: Request, db: Database, side: End, n: number): void {
+function popped(request: Request, db: Database, side: Side, n: number): void {
   db.wrote(request, 1, side === LEFT ? EVENT.zpopmin : EVENT.zpopmax, n);
 }
 

@@ -11,10 +11,10 @@
  * HOT: ZRANGE. bench: ZRANGEBYSCORE
  */
 import { ERRORS } from '../../base/errors.js';
-import { NONE, TYPE_ZSET, WRONG, ZSET_PACK, ZSET_TREE } from '../../keyspace/entry.js';
+import { NONE, TYPE_ZSET, WRONG, ZSET_LISTPACK, ZSET_TREE } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
-import { type End, LEFT, RIGHT } from '../../keyspace/types/door.js';
+import { type Side, LEFT, RIGHT } from '../../keyspace/types/common.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { readInteger } from '../arguments.js';
@@ -25,7 +25,7 @@ interface Form {
   /** The argument index of the key. The bounds follow it. */
   readonly key: number;
   readonly by: By | null;
-  readonly towards: End | null;
+  readonly towards: Side | null;
 }
 
 // biome-ignore format: a table
@@ -108,7 +108,7 @@ export function zrangestore(request: Request, reply: ReplyWriter, db: Database):
   const { cursor } = sortedSets;
   if (e !== NONE) locateQuery(request, db, e);
   const isBig = query.by === 'rank' && query.n > limits.zsetMaxListpackEntries;
-  const result = db.buildTemporary(isBig ? ZSET_TREE : ZSET_PACK, (to) => {
+  const result = db.buildTemporary(isBig ? ZSET_TREE : ZSET_LISTPACK, (to) => {
     let left = query.n;
     if (left > 0) sortedSets.seek(e, query.start, cursor);
     for (; left > 0; left--) {

@@ -3,9 +3,9 @@
  *
  * A temporary sorted set is outside the keyspace, so it must be either stored or freed.
  */
-import { ZSET_PACK } from '../../keyspace/entry.js';
+import { ZSET_LISTPACK } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
-import { LEFT, RIGHT } from '../../keyspace/types/door.js';
+import { LEFT, RIGHT } from '../../keyspace/types/common.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 
 /** Writes all members of a temporary sorted set in order, then frees it. */
@@ -32,11 +32,11 @@ export function shrink(db: Database, result: number): number {
   const { cursor } = sortedSets;
   const count = sortedSets.count(result);
   if (count > limits.zsetMaxListpackEntries) return result;
-  const listpack = db.temporary(ZSET_PACK);
+  const listpack = db.temporary(ZSET_LISTPACK);
   let fits = true;
   for (let more = sortedSets.seek(result, count - 1, cursor); fits && more; more = sortedSets.step(cursor, LEFT)) {
     sortedSets.put(listpack, cursor.member, cursor.score);
-    fits = db.kind(listpack) === ZSET_PACK; // a long member converts it back to a tree
+    fits = db.kind(listpack) === ZSET_LISTPACK; // a long member converts it back to a tree
   }
   db.release(fits ? result : listpack);
   return fits ? listpack : result;

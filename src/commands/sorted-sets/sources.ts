@@ -10,7 +10,7 @@ import { parseDouble } from '../../base/numbers.js';
 import type { Slice } from '../../base/slice.js';
 import { NONE, TYPE_SET, TYPE_ZSET } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
-import { RIGHT } from '../../keyspace/types/door.js';
+import { RIGHT } from '../../keyspace/types/common.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { readAtLeast, readInteger } from '../arguments.js';

@@ -13,7 +13,7 @@ import { NONE, STREAM, TYPE_STREAM, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { ArgsBuilder } from '../../keyspace/changes.js';
 import type { Database } from '../../keyspace/database.js';
-import { LEFT } from '../../keyspace/types/door.js';
+import { LEFT } from '../../keyspace/types/common.js';
 import type { StreamId } from '../../keyspace/types/stream-id.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
@@ -56,7 +56,7 @@ function completeId({ id, chosen }: StreamOptions, last: StreamId, now: number):
   if (id.compare(last) > 0) return null;
   const isOfLastTime = id.msHigh === last.msHigh && id.msLow === last.msLow;
   if (chosen === 'all' || (chosen === 'time' && !isOfLastTime)) return ERRORS.XADD_LOW;
-  id.same(last).increment();
+  id.setFrom(last).increment();
   const isUsedUp = chosen === 'time' && id.seqLow === 0 && id.seqHigh === 0;
   return isUsedUp ? ERRORS.XADD_TOO_LARGE : null; // Redis reports the same misleading error
 }
@@ -89,7 +89,7 @@ function propagateExact(request: Request, db: Database, e: number, options: Stre
   for (let i = 0; i < request.argc; i++) {
     if (i === idAt && options.chosen !== 'all') args.slice(id.text(slices[3]));
     else if (isExact || i < thresholdAt - 1 || i > thresholdAt) args.argument(request, i);
-    else if (i < thresholdAt) args.word('=');
+    else if (i < thresholdAt) args.text('=');
     else writeThreshold(args, db, e, options);
   }
 }
@@ -143,7 +143,7 @@ export function xsetid(request: Request, reply: ReplyWriter, db: Database): void
   if (e === NONE) return reply.error(ERRORS.NO_KEY);
   const length = streams.length(e);
   if (length > 0 && id.compare(highestId(db, e, highest)) < 0) return reply.error(ERRORS.XSETID_LOW);
-  if (length > 0 && added >= 0 && added < length) return reply.error(ERRORS.XSETID_FEW_ADDED);
+  if (length > 0 && added >= 0 && added < length) return reply.error(ERRORS.XSETID_ADDED_TOO_LOW);
   streams.setLastId(e, id);
   if (added >= 0) streams.setEntriesAdded(e, added);
   if (!deleted.isZero) streams.setMaxDeletedId(e, deleted);
@@ -156,5 +156,5 @@ function highestId(db: Database, e: number, out: StreamId): StreamId {
   const { streams } = db.engine.values;
   const { cursor } = streams;
   streams.seek(e, out.min(), streams.ids[3].max(), LEFT, cursor);
-  return streams.next(cursor) ? out.same(cursor.id) : out;
+  return streams.next(cursor) ? out.setFrom(cursor.id) : out;
 }

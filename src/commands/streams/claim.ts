@@ -11,7 +11,7 @@
 import { ERRORS, unknownClaimOption } from '../../base/errors.js';
 import { NONE, TYPE_STREAM } from '../../keyspace/entry.js';
 import { Copies } from '../../keyspace/types/copies.js';
-import { RIGHT } from '../../keyspace/types/door.js';
+import { RIGHT } from '../../keyspace/types/common.js';
 import type { StreamId } from '../../keyspace/types/stream-id.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';

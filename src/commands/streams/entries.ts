@@ -9,7 +9,7 @@
 import { ERRORS } from '../../base/errors.js';
 import { NONE, TYPE_STREAM, WRONG } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
-import { type End, LEFT, RIGHT } from '../../keyspace/types/door.js';
+import { type Side, LEFT, RIGHT } from '../../keyspace/types/common.js';
 import type { StreamCursor } from '../../keyspace/types/stream.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
@@ -56,7 +56,7 @@ export function xrevrange(request: Request, reply: ReplyWriter, db: Database): v
   range(request, reply, db, LEFT);
 }
 
-function range(request: Request, reply: ReplyWriter, db: Database, towards: End): void {
+function range(request: Request, reply: ReplyWriter, db: Database, towards: Side): void {
   const { streams } = db.engine.values;
   const [start, end] = streams.ids;
   if (!readStart(request, towards === RIGHT ? 2 : 3, start, reply)) return;

@@ -3,7 +3,7 @@
  *
  * Errors are reported in Redis' order: first the options, then the key, then the ID.
  */
-import { ERRORS, noGroupAt, wrongSubcommand } from '../../base/errors.js';
+import { ERRORS, noGroupForKey, wrongSubcommand } from '../../base/errors.js';
 import { NONE, STREAM, TYPE_STREAM, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
@@ -55,7 +55,7 @@ export const xgroupSetid: Handler = (request, reply, db) => {
   if (options === null) return;
   const group = findGroup(request, reply, db);
   if (group === null) return;
-  if (group.g === NONE) return reply.error(noGroupAt(request.text(3), request.text(2)));
+  if (group.g === NONE) return reply.error(noGroupForKey(request.text(3), request.text(2)));
   if (request.argc > SETID_MAX) return reply.error(wrongSubcommand('XGROUP', request.text(1)));
   const { groups, ids } = db.engine.values.streams;
   const last = ids[0];
@@ -76,7 +76,7 @@ export const xgroupDestroy: Handler = (request, reply, db) => {
   if (group.g === NONE) return reply.integer(0);
   const { lazyFree, values } = db.engine;
   const holder = db.temporary(STREAM);
-  values.streams.groups.hand(group.e, group.g, holder);
+  values.streams.groups.moveTo(group.e, group.g, holder);
   lazyFree.take(holder, STREAM, db.record(holder));
   reply.integer(1);
   db.wrote(request, 2, EVENT['xgroup-destroy'], 1);
@@ -86,7 +86,7 @@ export const xgroupDestroy: Handler = (request, reply, db) => {
 export const xgroupCreateconsumer: Handler = (request, reply, db) => {
   const group = findGroup(request, reply, db);
   if (group === null) return;
-  if (group.g === NONE) return reply.error(noGroupAt(request.text(3), request.text(2)));
+  if (group.g === NONE) return reply.error(noGroupForKey(request.text(3), request.text(2)));
   reply.integer(group.createConsumer(4) === NONE ? 0 : 1);
 };
 
@@ -94,7 +94,7 @@ export const xgroupCreateconsumer: Handler = (request, reply, db) => {
 export const xgroupDelconsumer: Handler = (request, reply, db) => {
   const group = findGroup(request, reply, db);
   if (group === null) return;
-  if (group.g === NONE) return reply.error(noGroupAt(request.text(3), request.text(2)));
+  if (group.g === NONE) return reply.error(noGroupForKey(request.text(3), request.text(2)));
   const { slices, values } = db.engine;
   const { groups } = values.streams;
   const c = groups.findConsumer(group.g, slices[0].argument(request, 4));

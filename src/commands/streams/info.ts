@@ -6,10 +6,10 @@
  *   XINFO GROUPS s          each group's position and lag
  *   XINFO CONSUMERS s g     each consumer's pending count and idle time
  */
-import { ERRORS, noGroupAt, wrongSubcommand } from '../../base/errors.js';
+import { ERRORS, noGroupForKey, wrongSubcommand } from '../../base/errors.js';
 import { NONE, TYPE_STREAM, WRONG } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
-import { type End, LEFT, RIGHT } from '../../keyspace/types/door.js';
+import { type Side, LEFT, RIGHT } from '../../keyspace/types/common.js';
 import type { StreamId } from '../../keyspace/types/stream-id.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
@@ -36,7 +36,7 @@ export const xinfoConsumers: Handler = (request, reply, db) => {
   const { now, slices, values } = db.engine;
   const { groups } = values.streams;
   const g = groups.find(e, slices[0].argument(request, 3));
-  if (g === NONE) return reply.error(noGroupAt(request.text(3), request.text(2)));
+  if (g === NONE) return reply.error(noGroupForKey(request.text(3), request.text(2)));
   reply.arrayHeader(groups.consumerCount(g));
   for (let c = groups.firstConsumer(g); c !== NONE; c = groups.nextConsumer(g, c)) {
     reply.mapHeader(3);
@@ -102,7 +102,7 @@ function readCount(request: Request, reply: ReplyWriter): number {
 }
 
 /** Writes the first entry found when iterating towards the given end, or nil. */
-function writeOutermost(reply: ReplyWriter, db: Database, e: number, towards: End): void {
+function writeOutermost(reply: ReplyWriter, db: Database, e: number, towards: Side): void {
   const { streams } = db.engine.values;
   const { cursor, ids } = streams;
   streams.seek(e, ids[0].min(), ids[1].max(), towards, cursor);

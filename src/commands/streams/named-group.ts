@@ -76,13 +76,13 @@ export class NamedGroup {
     const { groups, ids } = values.streams;
     const text = slices[3];
     const id = ids[5];
-    const args = changes.instead(db.index, 14).word('XCLAIM').argument(request, this.key).argument(request, this.name);
+    const args = changes.instead(db.index, 14).text('XCLAIM').argument(request, this.key).argument(request, this.name);
     groups.name(groups.owner(p), text);
-    args.slice(text).word('0');
+    args.slice(text).text('0');
     if (i > 0) args.argument(request, i);
     else args.slice(groups.pendingId(p, id).text(text));
-    args.word('TIME').integer(groups.deliveredAt(p)).word('RETRYCOUNT').integer(groups.deliveries(p));
-    args.word('FORCE').word('JUSTID').word('LASTID').slice(groups.lastDelivered(this.g, id).text(text));
+    args.text('TIME').integer(groups.deliveredAt(p)).text('RETRYCOUNT').integer(groups.deliveries(p));
+    args.text('FORCE').text('JUSTID').text('LASTID').slice(groups.lastDelivered(this.g, id).text(text));
   }
 
   /** Propagates the group's position as XGROUP SETID. */
@@ -91,15 +91,15 @@ export class NamedGroup {
     const { changes, slices, values } = db.engine;
     if (changes === null) return;
     const { groups, ids } = values.streams;
-    const args = changes.instead(db.index, 7).word('XGROUP').word('SETID');
+    const args = changes.instead(db.index, 7).text('XGROUP').text('SETID');
     args.argument(request, this.key).argument(request, this.name);
-    args.slice(groups.lastDelivered(g, ids[5]).text(slices[3])).word('ENTRIESREAD').integer(groups.entriesRead(g));
+    args.slice(groups.lastDelivered(g, ids[5]).text(slices[3])).text('ENTRIESREAD').integer(groups.entriesRead(g));
   }
 
   /** Propagates the creation of the consumer named by argument i. */
   propagateConsumer(i: number): void {
     const { db, request } = this;
-    const args = db.engine.changes?.instead(db.index, 5).word('XGROUP').word('CREATECONSUMER');
+    const args = db.engine.changes?.instead(db.index, 5).text('XGROUP').text('CREATECONSUMER');
     args?.argument(request, this.key).argument(request, this.name).argument(request, i);
   }
 }

@@ -162,8 +162,8 @@ function resolveLimit(
   mustTrim?: 'must trim',
 ): StreamOptions | null {
   const { thresholdAt, isExact, limit } = options;
-  if (limit > 0 && thresholdAt === 0) return refuse(reply, ERRORS.TRIM_LIMIT_ALONE);
-  if (mustTrim && thresholdAt === 0) return refuse(reply, ERRORS.TRIM_BY_NOTHING);
+  if (limit > 0 && thresholdAt === 0) return refuse(reply, ERRORS.LIMIT_WITHOUT_TRIM);
+  if (mustTrim && thresholdAt === 0) return refuse(reply, ERRORS.TRIM_NO_STRATEGY);
   if (limit >= 0 && isExact && !session.fromPrimary) return refuse(reply, ERRORS.TRIM_LIMIT_EXACT);
   if (isExact || session.fromPrimary) options.limit = 0;
   else if (limit < 0) {

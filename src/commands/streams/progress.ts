@@ -9,7 +9,7 @@
  * Elsewhere the group increments it. It becomes invalid once an unread entry is deleted or trimmed. Redis 7.0 keeps
  * using it and reports a wrong lag; here the lag is exact or unknown.
  */
-import { RIGHT } from '../../keyspace/types/door.js';
+import { RIGHT } from '../../keyspace/types/common.js';
 import type { StreamId } from '../../keyspace/types/stream-id.js';
 import type { StreamType } from '../../keyspace/types/stream.js';
 
@@ -64,7 +64,7 @@ export function advanceTo(streams: StreamType, e: number, g: number, id: StreamI
 /** Sets the cursor of `streams` on the first entry after an id. Returns false if there is none. */
 export function seekAfter(streams: StreamType, e: number, id: StreamId): boolean {
   const { cursor, ids } = streams;
-  const from = ids[2].same(id);
+  const from = ids[2].setFrom(id);
   if (!from.increment()) return false;
   streams.seek(e, from, ids[3].max(), RIGHT, cursor);
   return streams.next(cursor);

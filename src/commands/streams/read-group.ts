@@ -12,7 +12,7 @@
 import { ERRORS, noGroupToRead } from '../../base/errors.js';
 import { NONE, TYPE_STREAM } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
-import { RIGHT } from '../../keyspace/types/door.js';
+import { RIGHT } from '../../keyspace/types/common.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import type { Handler } from '../handler.js';

@@ -73,7 +73,7 @@ export function readOptions(
     } else error = ERRORS.SYNTAX;
   }
   if (error === null && options.first === 0) error = ERRORS.SYNTAX;
-  else if (error === null && isOfGroup && options.group === 0) error = ERRORS.XREADGROUP_ALONE;
+  else if (error === null && isOfGroup && options.group === 0) error = ERRORS.XREADGROUP_NO_GROUP;
   if (error === null) return options;
   reply.error(error);
   return null;

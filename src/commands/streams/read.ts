@@ -9,7 +9,7 @@
 import { ERRORS } from '../../base/errors.js';
 import { NONE, TYPE_STREAM, WRONG } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
-import { RIGHT } from '../../keyspace/types/door.js';
+import { RIGHT } from '../../keyspace/types/common.js';
 import { StreamId } from '../../keyspace/types/stream-id.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
@@ -73,7 +73,7 @@ function serve(request: Request, key: number, options: ReadOptions, reply: Reply
 function writeAfter(reply: ReplyWriter, db: Database, e: number, id: StreamId, count: number): number {
   const { streams } = db.engine.values;
   const { cursor, ids } = streams;
-  const start = ids[2].same(id);
+  const start = ids[2].setFrom(id);
   start.increment();
   streams.seek(e, start, ids[3].max(), RIGHT, cursor);
   return writeEntries(reply, db, cursor, count);

@@ -91,7 +91,7 @@ export function incrbyfloat(request: Request, reply: ReplyWriter, db: Database):
   const text = formatLongDouble(sum);
   db.setBytes(e, request, 1, STRING_EMBSTR, Buffer.from(text, 'latin1'));
   const { changes } = db.engine; // propagate the result, because replicas might round differently
-  if (changes !== null) changes.instead(db.index, 4).word('SET').argument(request, 1).word(text).word('KEEPTTL');
+  if (changes !== null) changes.instead(db.index, 4).text('SET').argument(request, 1).text(text).text('KEEPTTL');
   db.wrote(request, 1, EVENT.incrbyfloat, 1);
   reply.bulkText(text);
 }

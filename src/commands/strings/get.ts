@@ -38,7 +38,7 @@ export function getset(request: Request, reply: ReplyWriter, db: Database): void
   db.willChange(e);
   db.setString(e, request, 1, 2, NO_EXPIRY);
   const { changes } = db.engine;
-  if (changes !== null) changes.instead(db.index, 3).word('SET').argument(request, 1).argument(request, 2);
+  if (changes !== null) changes.instead(db.index, 3).text('SET').argument(request, 1).argument(request, 2);
   db.wrote(request, 1, EVENT.set, 1);
 }
 

@@ -43,7 +43,7 @@ export function lcs(request: Request, reply: ReplyWriter, db: Database): void {
 
 /** Allocates the table. Returns null if there is not enough memory. */
 function cellsFor(a: Uint8Array, b: Uint8Array, db: Database): Uint32Array | null {
-  const memory = db.arena.pool.ask((a.length + 1) * (b.length + 1) * CELL_BYTES);
+  const memory = db.arena.pool.allocate((a.length + 1) * (b.length + 1) * CELL_BYTES);
   return memory === null ? null : new Uint32Array(memory);
 }
 

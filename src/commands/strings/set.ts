@@ -68,7 +68,7 @@ function propagateSet(request: Request, db: Database, options: number, at: numbe
 function propagateSetPxat(request: Request, db: Database, value: number, options: number, at: number): void {
   const { changes, now } = db.engine;
   if (changes === null) return;
-  const args = changes.instead(db.index, 5).word('SET').argument(request, 1).argument(request, value).word('PXAT');
+  const args = changes.instead(db.index, 5).text('SET').argument(request, 1).argument(request, value).text('PXAT');
   writeExpireTime(args, request, timeArgument(options), timeUnit(options), timeBase(options, now), at);
 }
 
@@ -110,13 +110,13 @@ export function getex(request: Request, reply: ReplyWriter, db: Database): void 
   else if (at !== NO_EXPIRY) {
     db.setExpire(e, at);
     if (changes !== null) {
-      const args = changes.instead(db.index, 3).word('PEXPIREAT').argument(request, 1);
+      const args = changes.instead(db.index, 3).text('PEXPIREAT').argument(request, 1);
       writeExpireTime(args, request, timeArgument(options), timeUnit(options), timeBase(options, now), at);
     }
     db.wrote(request, 1, EVENT.expire, 1);
   } else if ((options & OPTION.PERSIST) !== 0 && db.expireAt(e) !== NO_EXPIRY) {
     db.setExpire(e, NO_EXPIRY);
-    if (changes !== null) changes.instead(db.index, 2).word('PERSIST').argument(request, 1);
+    if (changes !== null) changes.instead(db.index, 2).text('PERSIST').argument(request, 1);
     db.wrote(request, 1, EVENT.persist, 1);
   }
 }

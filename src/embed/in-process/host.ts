@@ -95,7 +95,7 @@ export class EmbeddedHost implements Host {
     else run();
   }
 
-  endOfTurn(run: () => void): void {
+  endOfIteration(run: () => void): void {
     setImmediate(() => this.whenActive(() => run()));
   }
 
@@ -160,7 +160,7 @@ export class EmbeddedHost implements Host {
   private unreachableLink(events: LinkEvents): ByteLink {
     let isOpen = true;
     const close = (): void => {
-      if (isOpen) this.endOfTurn(() => events.onDown('No route to host'));
+      if (isOpen) this.endOfIteration(() => events.onDown('No route to host'));
       isOpen = false;
     };
     close();

@@ -3,7 +3,7 @@
  *
  * Every write is durable at once, so syncing does nothing.
  */
-import { FileError, type Files, type LogFile } from '../../base/host.js';
+import { FileError, type Files, type AppendFile } from '../../base/host.js';
 
 export class MemoryFiles implements Files {
   private readonly directories = new Set<string>();
@@ -20,7 +20,7 @@ export class MemoryFiles implements Files {
     this.contents.set(path, (this.contents.get(path) ?? new Uint8Array(0)).slice(0, length));
   }
 
-  openLog(path: string, how: 'new' | 'append'): LogFile {
+  openForAppend(path: string, how: 'new' | 'append'): AppendFile {
     if (how === 'new' || !this.contents.has(path)) this.contents.set(path, new Uint8Array(0));
     const log = new MemoryLog(this, path, this.after, () => this.logs.delete(log));
     this.logs.add(log);
@@ -80,12 +80,12 @@ export class MemoryFiles implements Files {
     this.contents.delete(path);
   }
 
-  overwrite(path: string, bytes: Uint8Array): LogFile {
+  overwrite(path: string, bytes: Uint8Array): AppendFile {
     this.write(path, bytes);
-    return this.openLog(path, 'append');
+    return this.openForAppend(path, 'append');
   }
 
-  changedMs(path: string): number | null {
+  modifiedAt(path: string): number | null {
     return this.contents.has(path) ? 0 : null;
   }
 
@@ -103,7 +103,7 @@ export class MemoryFiles implements Files {
 }
 
 /** An open file. Like a file descriptor, it follows the file across a rename. */
-class MemoryLog implements LogFile {
+class MemoryLog implements AppendFile {
   constructor(
     private readonly files: Files,
     public path: string,
@@ -124,7 +124,7 @@ class MemoryLog implements LogFile {
     this.files.sync(this.path);
   }
 
-  syncBeside(done: (error: FileError | null) => void): void {
+  syncInBackground(done: (error: FileError | null) => void): void {
     this.after(0, () => done(null));
   }
 }

@@ -14,7 +14,7 @@ import type { Engine } from '../engine.js';
 import { EXTRA, HASH, NEXT, NONE, SEG_MASK, SEG_SHIFT } from '../entry.js';
 import { EVENT } from '../events.js';
 import type { Database } from '../database.js';
-import { buryDead, nextSlot, randomSlot } from '../scan.js';
+import { expireIfNeeded, nextSlot, randomSlot } from '../scan.js';
 
 const POOL_SIZE = 16;
 /** A slot with more than this share of all keys is crowded. In a large database, only hash tags cause that. */
@@ -47,7 +47,7 @@ export class Eviction {
   private pooled = 0;
   private nextDatabase = 0;
   private volatileOnly = false;
-  private byChance = false;
+  private isRandom = false;
 
   constructor(private readonly engine: Engine) {}
 
@@ -55,12 +55,12 @@ export class Eviction {
   evictOne(lazily: boolean): boolean {
     if (this.policy === 'noeviction') return false;
     this.volatileOnly = this.policy.startsWith('volatile');
-    this.byChance = this.policy === 'allkeys-random' || this.policy === 'volatile-random';
-    while (this.byChance ? this.sampleNext() : this.sampleAll())
+    this.isRandom = this.policy === 'allkeys-random' || this.policy === 'volatile-random';
+    while (this.isRandom ? this.sampleNext() : this.sampleAll())
       while (this.pooled > 0) {
         const candidate = this.pool[--this.pooled];
         const db = this.engine.database(candidate.database);
-        if (!this.isThere(db, candidate) || !this.mayGo(db, candidate.entry)) continue;
+        if (!this.exists(db, candidate) || !this.isEvictable(db, candidate.entry)) continue;
         this.evict(db, candidate.entry, lazily);
         return true;
       }
@@ -69,7 +69,7 @@ export class Eviction {
 
   private evict(db: Database, e: number, lazily: boolean): void {
     // Expire an expired key instead. Otherwise an observer that looks it up would delete it during the eviction.
-    if (this.engine.mayExpire && buryDead(db, e)) return void this.engine.lazyFree.settle();
+    if (this.engine.mayExpire && expireIfNeeded(db, e)) return void this.engine.lazyFree.freeDeferred();
     const { lazyFree, observer, stopwatch } = this.engine;
     this.engine.evictedKeys++;
     observer?.keyChanged(db.index, db.bytes(e), db.keyOffset(e), db.keyLength(e), EVENT.evicted);
@@ -78,16 +78,16 @@ export class Eviction {
     if (lazily) db.removeLazily(e);
     else {
       db.remove(e);
-      lazyFree.settle();
+      lazyFree.freeDeferred();
     }
     stopwatch?.stop('eviction-del');
   }
 
-  private mayGo(db: Database, e: number): boolean {
+  private isEvictable(db: Database, e: number): boolean {
     return !this.volatileOnly || (db.meta(e) & EXTRA) !== 0;
   }
 
-  private isThere(db: Database, { slot, hash, entry }: Candidate): boolean {
+  private exists(db: Database, { slot, hash, entry }: Candidate): boolean {
     let e = db.size === 0 ? NONE : this.engine.tables.firstOf(db.slotTable(slot), hash);
     while (e !== NONE && e !== entry) e = this.wordOf(e, NEXT);
     return e !== NONE && this.wordOf(e, HASH) === hash;
@@ -108,7 +108,7 @@ export class Eviction {
   /** Refills the pool from the next database that has candidates, in round-robin order. */
   private sampleNext(): boolean {
     const { databaseCount } = this.engine;
-    this.forgetPool();
+    this.clearPool();
     for (let i = 0; i < databaseCount; i++)
       if (this.sample(this.engine.database(this.nextDatabase++ % databaseCount))) return true;
     return false;
@@ -149,7 +149,7 @@ export class Eviction {
     let seen = 0;
     for (let bucket = Math.floor(skipped * buckets); bucket < buckets && seen < enough; bucket++)
       for (let e = tables.bucketHead(t, bucket); e !== NONE; e = this.wordOf(e, NEXT)) {
-        if (!this.mayGo(db, e)) continue;
+        if (!this.isEvictable(db, e)) continue;
         this.consider(db, slot, e);
         seen++;
       }
@@ -179,14 +179,14 @@ export class Eviction {
   }
 
   private stalenessOf(db: Database, e: number): number {
-    if (this.byChance) return this.engine.random();
+    if (this.isRandom) return this.engine.random();
     if (this.policy === 'volatile-ttl') return -db.expireAt(e);
     const { usageClock, usage, now } = this.engine;
     return usageClock.staleness(usage, db.meta(e) & ~0xff, now);
   }
 
   /** Empties the pool. Required after a policy change, because the candidates were ranked by the old policy. */
-  forgetPool(): void {
+  clearPool(): void {
     this.pooled = 0;
   }
 }

@@ -21,7 +21,7 @@ const BUCKETS_PER_SAMPLE = 400;
 /** The weight of a new sample in the moving average of the TTL. */
 const AVERAGE_WEIGHT = 0.02;
 
-interface Place {
+interface ScanPosition {
   slot: number;
   cursor: number;
 }
@@ -34,16 +34,16 @@ export class Expiry {
   /** `expired_stale_perc` and `expired_time_cap_reached_count` in INFO. */
   stalePercent = 0;
   timeCapReached = 0;
-  private readonly places: Place[] = [];
+  private readonly positions: ScanPosition[] = [];
   private readonly dead: number[] = [];
   /** The next database to visit, and the number of databases left in this cycle. */
   private next = 0;
   private unvisited = 0;
   private seen = 0;
-  private lifeSum = 0;
+  private ttlSum = 0;
 
   constructor(private readonly engine: Engine) {
-    for (let i = 0; i < engine.databaseCount; i++) this.places.push({ slot: 0, cursor: 0 });
+    for (let i = 0; i < engine.databaseCount; i++) this.positions.push({ slot: 0, cursor: 0 });
   }
 
   /**
@@ -51,72 +51,72 @@ export class Expiry {
    * next run then starts with the next database, so that one database cannot starve the others.
    */
   run(outOfTime: () => boolean): boolean {
-    const { engine, places } = this;
+    const { engine, positions } = this;
     if (!this.enabled || !engine.mayExpire) return true;
     const tolerated = TOLERATED_PERCENT - (this.effort - 1);
     let sampled = 0;
     let expired = 0;
-    let isUp = false;
-    if (this.unvisited === 0) this.unvisited = places.length;
-    for (; this.unvisited > 0 && !isUp; this.next = (this.next + 1) % places.length) {
+    let timedOut = false;
+    if (this.unvisited === 0) this.unvisited = positions.length;
+    for (; this.unvisited > 0 && !timedOut; this.next = (this.next + 1) % positions.length) {
       const db = engine.database(this.next);
       let hasMany = db.volatileCount > 0;
-      while (hasMany && !isUp) {
-        const dead = this.sample(db, places[this.next]);
+      while (hasMany && !timedOut) {
+        const dead = this.sample(db, positions[this.next]);
         sampled += this.seen;
         expired += dead;
         hasMany = db.volatileCount > 0 && dead * 100 > this.seen * tolerated;
-        isUp = outOfTime();
+        timedOut = outOfTime();
       }
-      this.unvisited = hasMany ? places.length : this.unvisited - 1;
+      this.unvisited = hasMany ? positions.length : this.unvisited - 1;
     }
-    this.judge(sampled, expired);
+    this.finishRun(sampled, expired);
     return this.unvisited === 0;
   }
 
-  private judge(sampled: number, expired: number): void {
+  private finishRun(sampled: number, expired: number): void {
     this.engine.changes?.endDeletions();
     const now = sampled === 0 ? 0 : (expired * 100) / sampled;
     this.stalePercent = now * 0.05 + this.stalePercent * 0.95;
   }
 
   /** Scans until enough volatile keys are sampled. Deletes the expired ones and returns their number. */
-  private sample(db: Database, place: Place): number {
+  private sample(db: Database, position: ScanPosition): number {
     const wanted = SAMPLE + SAMPLE_PER_EFFORT * (this.effort - 1);
     const { tables } = this.engine;
     let expired = 0;
     let buckets = 0;
-    this.seen = this.lifeSum = 0;
+    this.seen = this.ttlSum = 0;
     for (let slots = 0; slots <= SLOT_COUNT && this.seen < wanted && buckets < BUCKETS_PER_SAMPLE; ) {
-      if (db.volatileInSlot[place.slot] === 0) {
-        place.slot = (place.slot + 1) % SLOT_COUNT;
-        place.cursor = 0;
+      if (db.volatileInSlot[position.slot] === 0) {
+        position.slot = (position.slot + 1) % SLOT_COUNT;
+        position.cursor = 0;
         slots++;
         continue;
       }
-      const t = db.slotTable(place.slot);
-      place.cursor = tables.scan(t, place.cursor, (e) => this.look(db, e));
+      const t = db.slotTable(position.slot);
+      position.cursor = tables.scan(t, position.cursor, (e) => this.inspect(db, e));
       buckets++;
-      expired += this.buryDead(db, t);
-      if (place.cursor === 0) {
-        place.slot = (place.slot + 1) % SLOT_COUNT;
+      expired += this.deleteExpired(db, t);
+      if (position.cursor === 0) {
+        position.slot = (position.slot + 1) % SLOT_COUNT;
         slots++;
       }
     }
-    this.averageLife(db, expired);
+    this.updateAverageTtl(db, expired);
     return expired;
   }
 
-  private look(db: Database, e: number): void {
+  private inspect(db: Database, e: number): void {
     if ((db.meta(e) & EXTRA) === 0) return;
     this.seen++;
     const left = db.expireAt(e) - this.engine.now;
     if (left <= 0) this.dead.push(e);
-    else this.lifeSum += left;
+    else this.ttlSum += left;
   }
 
   /** Deletes the expired keys found in the last scan step. The scan cursor stays valid. */
-  private buryDead(db: Database, t: number): number {
+  private deleteExpired(db: Database, t: number): number {
     const n = this.dead.length;
     if (n === 0) return 0;
     for (const e of this.dead) db.expireNow(e, t);
@@ -124,10 +124,10 @@ export class Expiry {
     return n;
   }
 
-  private averageLife(db: Database, expired: number): void {
+  private updateAverageTtl(db: Database, expired: number): void {
     const alive = this.seen - expired;
     if (alive <= 0) return;
-    const average = this.lifeSum / alive;
+    const average = this.ttlSum / alive;
     if (db.averageTtlMs === 0) db.averageTtlMs = average;
     else db.averageTtlMs += (average - db.averageTtlMs) * AVERAGE_WEIGHT;
   }

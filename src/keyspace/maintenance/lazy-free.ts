@@ -15,12 +15,12 @@ import Denque from 'denque';
 import type { Engine } from '../engine.js';
 import { type Kind, STREAM, STRING_EMBSTR } from '../entry.js';
 import type { Database } from '../database.js';
-import { FlushedDatabases } from './retired.js';
+import { FlushedDatabases } from './flushed-databases.js';
 
 /** Only values with more blocks than this are freed lazily, as in Redis. */
-const WORTH_IT = 64;
+const LAZYFREE_THRESHOLD = 64;
 /** Freeing is deferred from this many blocks on. They take 1 ms to free, or several before the JIT has warmed up. */
-const HUGE = 4096;
+const DEFER_THRESHOLD = 4096;
 /** The number of blocks to free between two checks of the clock. */
 const SLICE = 1024;
 
@@ -29,34 +29,34 @@ export class LazyFree {
   freed = 0;
   /** Called when there is something to free. The node must then schedule calls of `work`. */
   onWork: () => void = () => {};
-  readonly retired: FlushedDatabases;
+  readonly flushed: FlushedDatabases;
   private readonly queue = new Denque<number>();
-  private readonly owed = new Denque<number>();
+  private readonly deferred = new Denque<number>();
 
   constructor(private readonly engine: Engine) {
-    this.retired = new FlushedDatabases(engine, () => this.freed++);
-    engine.values.streams.nodes.later = () => {
-      const draft = engine.database(0).temporary(STREAM);
-      this.owe(draft);
-      return engine.database(0).record(draft);
+    this.flushed = new FlushedDatabases(engine, () => this.freed++);
+    engine.values.streams.nodes.deferredRecord = () => {
+      const temporary = engine.database(0).temporary(STREAM);
+      this.defer(temporary);
+      return engine.database(0).record(temporary);
     };
   }
 
   /** `lazyfree_pending_objects` in INFO. */
   get pending(): number {
-    return this.queue.length + this.retired.pending;
+    return this.queue.length + this.flushed.pending;
   }
 
   /** Takes ownership of a database that is no longer used, with all its keys. */
   takeDatabase(db: Database): void {
-    this.retired.databases.push(db);
+    this.flushed.databases.push(db);
     this.onWork();
   }
 
   /** Takes ownership of an unlinked entry. A small value is freed immediately. */
   take(e: number, kind: Kind, record: number): void {
     const { engine } = this;
-    if (kind <= STRING_EMBSTR || engine.values.freeEffort(kind, record) <= WORTH_IT) {
+    if (kind <= STRING_EMBSTR || engine.values.freeEffort(kind, record) <= LAZYFREE_THRESHOLD) {
       if (kind > STRING_EMBSTR) engine.values.free(kind, record);
       engine.arena.free(e);
       return;
@@ -66,32 +66,32 @@ export class LazyFree {
   }
 
   /** Takes ownership of an unlinked entry and returns true if its value is huge. Statistics treat it as freed. */
-  takesHuge(e: number, kind: Kind, record: number): boolean {
+  deferIfHuge(e: number, kind: Kind, record: number): boolean {
     const { arena, values } = this.engine;
-    if (kind <= STRING_EMBSTR || arena.isShort || values.freeEffort(kind, record) < HUGE) return false;
-    this.owe(e);
+    if (kind <= STRING_EMBSTR || arena.isShort || values.freeEffort(kind, record) < DEFER_THRESHOLD) return false;
+    this.defer(e);
     return true;
   }
 
-  private owe(e: number): void {
-    this.owed.push(e);
+  private defer(e: number): void {
+    this.deferred.push(e);
     this.onWork();
   }
 
   /** Frees all deferred values now. Returns false if there were none. */
-  settle(): boolean {
-    if (this.owed.isEmpty()) return false;
-    for (let e = this.owed.shift(); e !== undefined; e = this.owed.shift()) this.engine.database(0).release(e);
+  freeDeferred(): boolean {
+    if (this.deferred.isEmpty()) return false;
+    for (let e = this.deferred.shift(); e !== undefined; e = this.deferred.shift()) this.engine.database(0).release(e);
     return true;
   }
 
   /** Frees slices until `outOfTime` returns true. Returns true if work remains. */
   work(outOfTime: () => boolean): boolean {
     for (;;) {
-      const queue = this.owed.isEmpty() ? this.queue : this.owed;
+      const queue = this.deferred.isEmpty() ? this.queue : this.deferred;
       const e = queue.peekFront();
       if (e === undefined) {
-        if (!this.retired.work() && !this.engine.sweepSome()) return false;
+        if (!this.flushed.work() && !this.engine.sweepSome()) return false;
       } else if (this.freeSlice(e)) {
         this.engine.arena.free(e);
         queue.shift();
@@ -102,7 +102,7 @@ export class LazyFree {
   }
 
   private get hasMore(): boolean {
-    return this.queue.length > 0 || this.owed.length > 0 || this.retired.hasWork || this.engine.mustSweep;
+    return this.queue.length > 0 || this.deferred.length > 0 || this.flushed.hasWork || this.engine.mustSweep;
   }
 
   /** Frees one slice of an entry's value. Returns true once the value is completely freed. */
@@ -114,10 +114,10 @@ export class LazyFree {
   }
 
   /** Discards all pending work, after the arena has been reset. */
-  forget(): void {
+  reset(): void {
     this.freed += this.pending;
     this.queue.clear();
-    this.owed.clear();
-    this.retired.forget();
+    this.deferred.clear();
+    this.flushed.reset();
   }
 }

@@ -24,32 +24,32 @@ export const NO_MEMORY = 'the operating system refused to allocate more memory';
 export const NO_ADDRESSES = 'the limit of 32 GiB of data per server is reached';
 
 /** A preallocated block is used if it exceeds the requested size by less than this factor. */
-const MAY_BE_LONGER = 1.25;
+const MAX_OVERSIZE = 1.25;
 
 export class SegmentPool {
   /** Checked before each allocation from the OS. */
-  mayTake: (bytes: number) => boolean = () => true;
-  private readonly resting: ArrayBufferLike[] = [];
-  private unwanted = 0; // the segments that have been idle since the last `trim`
+  canAllocate: (bytes: number) => boolean = () => true;
+  private readonly idle: ArrayBufferLike[] = [];
+  private unusedCount = 0; // the segments that have been idle since the last `trim`
   private reserve: ArrayBufferLike | null = null;
-  private promised: ArrayBufferLike | null = null;
+  private preallocated: ArrayBufferLike | null = null;
 
   /** The bytes that the pool holds and the arena does not use. */
   get heldBytes(): number {
-    const beside = (this.reserve?.byteLength ?? 0) + (this.promised?.byteLength ?? 0);
-    return this.resting.length * SEG_BYTES + beside;
+    const setAside = (this.reserve?.byteLength ?? 0) + (this.preallocated?.byteLength ?? 0);
+    return this.idle.length * SEG_BYTES + setAside;
   }
 
-  get hasSome(): boolean {
-    return this.resting.length > 0;
+  get hasIdle(): boolean {
+    return this.idle.length > 0;
   }
 
   /** Returns a segment of the standard size, using the reserve as a last resort. Returns null if that is gone too. */
-  whole(): ArrayBufferLike | null {
-    let memory = this.wake() ?? this.ask(SEG_BYTES);
-    if (memory === null && this.promised !== null) {
-      this.promised = null; // release it and retry: it was set aside for this command
-      memory = this.ask(SEG_BYTES);
+  takeSegment(): ArrayBufferLike | null {
+    let memory = this.takeIdle() ?? this.allocate(SEG_BYTES);
+    if (memory === null && this.preallocated !== null) {
+      this.preallocated = null; // release it and retry: it was set aside for this command
+      memory = this.allocate(SEG_BYTES);
     }
     if (memory !== null) return memory;
     memory = this.reserve;
@@ -58,34 +58,34 @@ export class SegmentPool {
   }
 
   /** Returns a segment for one large block, or null if there is no memory. */
-  long(bytes: number): ArrayBufferLike | null {
-    const { promised } = this;
-    this.promised = null;
-    if (promised !== null && promised.byteLength >= bytes && promised.byteLength < bytes * MAY_BE_LONGER)
-      return promised;
-    return this.ask(bytes);
+  takeLarge(bytes: number): ArrayBufferLike | null {
+    const { preallocated } = this;
+    this.preallocated = null;
+    if (preallocated !== null && preallocated.byteLength >= bytes && preallocated.byteLength < bytes * MAX_OVERSIZE)
+      return preallocated;
+    return this.allocate(bytes);
   }
 
   /** Refills the reserve if necessary. Returns false if the OS refuses the memory. */
-  hasReserve(): boolean {
-    this.reserve ??= this.wake() ?? this.ask(SEG_BYTES);
+  ensureReserve(): boolean {
+    this.reserve ??= this.takeIdle() ?? this.allocate(SEG_BYTES);
     return this.reserve !== null;
   }
 
   /** Sets aside `bytes` for the next `takeLarge`, until the next `trim`. Returns false if the OS refuses the memory. */
-  promises(bytes: number): boolean {
-    if (this.promised === null || this.promised.byteLength < bytes) this.promised = this.ask(bytes);
-    return this.promised !== null;
+  preallocate(bytes: number): boolean {
+    if (this.preallocated === null || this.preallocated.byteLength < bytes) this.preallocated = this.allocate(bytes);
+    return this.preallocated !== null;
   }
 
   /** Takes back a segment. Only segments of the standard size are kept for reuse. */
-  rest(memory: ArrayBufferLike): void {
-    if (memory.byteLength === SEG_BYTES) this.resting.push(memory);
+  release(memory: ArrayBufferLike): void {
+    if (memory.byteLength === SEG_BYTES) this.idle.push(memory);
   }
 
   /** Allocates zeroed memory from the OS. Returns null on failure. */
-  ask(bytes: number): ArrayBuffer | null {
-    if (!this.mayTake(bytes)) return null;
+  allocate(bytes: number): ArrayBuffer | null {
+    if (!this.canAllocate(bytes)) return null;
     try {
       return new ArrayBuffer(bytes);
     } catch {
@@ -93,23 +93,23 @@ export class SegmentPool {
     }
   }
 
-  private wake(): ArrayBufferLike | null {
-    const memory = this.resting.pop() ?? null;
-    this.unwanted = Math.min(this.unwanted, this.resting.length);
+  private takeIdle(): ArrayBufferLike | null {
+    const memory = this.idle.pop() ?? null;
+    this.unusedCount = Math.min(this.unusedCount, this.idle.length);
     return memory;
   }
 
   /** Releases the segments that have been idle since the last call, and the reserve if the arena is nearly empty. */
-  tidy(holdsLittle: boolean): void {
-    this.resting.splice(0, this.unwanted);
-    this.unwanted = this.resting.length;
-    this.promised = null;
-    if (holdsLittle) this.reserve = null;
+  trim(isNearlyEmpty: boolean): void {
+    this.idle.splice(0, this.unusedCount);
+    this.unusedCount = this.idle.length;
+    this.preallocated = null;
+    if (isNearlyEmpty) this.reserve = null;
   }
 
   /** Releases all idle segments. */
-  purge(holdsLittle: boolean): void {
-    this.unwanted = this.resting.length;
-    this.tidy(holdsLittle);
+  purge(isNearlyEmpty: boolean): void {
+    this.unusedCount = this.idle.length;
+    this.trim(isNearlyEmpty);
   }
 }

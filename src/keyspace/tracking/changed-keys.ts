@@ -39,13 +39,13 @@ export class ChangedKeys {
   }
 
   /** Records a change by the client with ID `by`, or by the server (0). Returns false if there is no memory. */
-  note(bytes: Uint8Array, offset: number, length: number, by: number): boolean {
+  record(bytes: Uint8Array, offset: number, length: number, by: number): boolean {
     const { keys } = this;
-    keys.lookAtBytes(bytes, offset, length);
-    if (!keys.hasRoomFor(2)) return false;
-    const draft = keys.draft(2);
-    draft.setFloat64(0, by);
-    draft.setFloat64(8, this.changes++);
+    keys.selectBytes(bytes, offset, length);
+    if (!keys.canStore(2)) return false;
+    const numbers = keys.prepare(2);
+    numbers.setFloat64(0, by);
+    numbers.setFloat64(8, this.changes++);
     keys.put(2);
     return true;
   }

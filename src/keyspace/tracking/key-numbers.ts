@@ -17,28 +17,28 @@ import { Members, TableCursor } from '../types/structures/members.js';
 
 const NUMBER_BYTES = 8;
 /** The initial size of the buffers for a copied key and for the numbers to be written. */
-const USUAL_BYTES = 256;
+const INITIAL_BYTES = 256;
 /** `empty` keeps the memory for reuse only if no more than this is in use. */
-const KEPT_BYTES = 1 << 19;
-const CLEARED_AT_ONCE = 1000;
+const MAX_KEPT_BYTES = 1 << 19;
+const CLEAR_BATCH = 1000;
 
 export class KeyNumbers {
   private readonly arena = new Arena();
-  private membersOrNone: Members | null = null;
+  private lazyMembers: Members | null = null;
   private table = NONE;
   private readonly key = new Slice();
   private readonly value = new Slice();
-  private copy = Buffer.allocUnsafeSlow(USUAL_BYTES);
+  private copy = Buffer.allocUnsafeSlow(INITIAL_BYTES);
   private copyView = viewOf(this.copy);
-  private drafted = Buffer.allocUnsafeSlow(USUAL_BYTES);
-  private draftedView = viewOf(this.drafted);
+  private staged = Buffer.allocUnsafeSlow(INITIAL_BYTES);
+  private stagedView = viewOf(this.staged);
 
   constructor(private readonly random: () => number) {}
 
   /** Created on first use, so that a node without tracking clients consumes no random numbers for the hash key. */
   private get members(): Members {
     const word = (): number => (this.random() * 0x1_0000_0000) | 0;
-    return (this.membersOrNone ??= new Members(this.arena, new TableOps(this.arena), new KeyHasher(word(), word())));
+    return (this.lazyMembers ??= new Members(this.arena, new TableOps(this.arena), new KeyHasher(word(), word())));
   }
 
   get count(): number {
@@ -52,42 +52,42 @@ export class KeyNumbers {
   // ── the current key ───────────────────────────────────────────────────────
 
   /** Makes a key the current key and returns its entry, or 0. */
-  look(u8: Uint8Array, view: DataView, offset: number, length: number): number {
+  select(u8: Uint8Array, view: DataView, offset: number, length: number): number {
     this.key.set(u8, view, offset, length);
     return this.table === NONE ? NONE : this.members.find(this.table, this.key);
   }
 
   /** Like `select`, for bytes without a DataView. */
-  lookAtBytes(bytes: Uint8Array, offset: number, length: number): number {
+  selectBytes(bytes: Uint8Array, offset: number, length: number): number {
     if (length > this.copy.length) {
       this.copy = Buffer.allocUnsafeSlow(length);
       this.copyView = viewOf(this.copy);
     }
     for (let i = 0; i < length; i++) this.copy[i] = bytes[offset + i];
-    return this.look(this.copy, this.copyView, 0, length);
+    return this.select(this.copy, this.copyView, 0, length);
   }
 
   /** Returns true if there is memory to store the current key with `n` numbers. */
-  hasRoomFor(n: number): boolean {
+  canStore(n: number): boolean {
     return this.arena.canAllocate(this.key.len + n * NUMBER_BYTES);
   }
 
   /** Replaces the numbers of the current key with the first `n` numbers written to `prepare`'s buffer. */
   put(n: number): void {
-    this.value.set(this.drafted, this.draftedView, 0, n * NUMBER_BYTES);
-    this.members.setField(this.ownTable(), this.key, this.value);
+    this.value.set(this.staged, this.stagedView, 0, n * NUMBER_BYTES);
+    this.members.setField(this.ensureTable(), this.key, this.value);
   }
 
   /** Returns a buffer for `n` numbers. Fill it, then call `put`. */
-  draft(n: number): DataView {
-    if (n * NUMBER_BYTES > this.drafted.length) {
-      this.drafted = Buffer.allocUnsafeSlow(n * NUMBER_BYTES * 2);
-      this.draftedView = viewOf(this.drafted);
+  prepare(n: number): DataView {
+    if (n * NUMBER_BYTES > this.staged.length) {
+      this.staged = Buffer.allocUnsafeSlow(n * NUMBER_BYTES * 2);
+      this.stagedView = viewOf(this.staged);
     }
-    return this.draftedView;
+    return this.stagedView;
   }
 
-  private ownTable(): number {
+  private ensureTable(): number {
     if (this.table !== NONE) return this.table;
     const t = this.arena.alloc(TABLE_BYTES);
     const at = (t & SEG_MASK) << 1;
@@ -118,7 +118,7 @@ export class KeyNumbers {
   }
 
   /** Returns a uniformly random entry, or 0 if the map is empty. */
-  any(): number {
+  randomEntry(): number {
     return this.table === NONE ? NONE : this.members.random(this.table, this.random);
   }
 
@@ -141,7 +141,7 @@ export class KeyNumbers {
 
   /** Removes all keys. If the map is small, its memory is kept for reuse. */
   empty(): void {
-    if (this.arena.used > KEPT_BYTES) return this.clear();
-    while (this.table !== NONE && !this.members.tables.clearSome(this.table, CLEARED_AT_ONCE));
+    if (this.arena.used > MAX_KEPT_BYTES) return this.clear();
+    while (this.table !== NONE && !this.members.tables.clearSome(this.table, CLEAR_BATCH));
   }
 }

@@ -16,58 +16,58 @@ import { allocate } from '../scratch.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 
 /** Initial estimates: the bytes per element, the number of elements, and a cap on the first buffer. */
-const USUAL_BYTES = 12;
-const USUAL_COUNT = 7;
-const FIRST_BYTES = 1 << 20;
+const TYPICAL_BYTES = 12;
+const TYPICAL_COUNT = 7;
+const MAX_INITIAL_BYTES = 1 << 20;
 
 /** Allocates a working buffer for a command. Throws `OutOfMemoryError` on failure. */
-export function roomFor(bytes: number): Buffer {
-  const room = tryBuffer(bytes);
-  if (room === null) throw new OutOfMemoryError(NO_MEMORY);
-  return room;
+export function allocateBuffer(bytes: number): Buffer {
+  const buffer = tryBuffer(bytes);
+  if (buffer === null) throw new OutOfMemoryError(NO_MEMORY);
+  return buffer;
 }
 
 export class Copies {
   count = 0;
   private bytes: Buffer;
   private view: DataView;
-  private begins: Float64Array;
+  private offsets: Float64Array;
 
-  constructor(expected = USUAL_COUNT) {
-    this.bytes = Buffer.allocUnsafe(Math.min(expected * USUAL_BYTES, FIRST_BYTES));
+  constructor(expected = TYPICAL_COUNT) {
+    this.bytes = Buffer.allocUnsafe(Math.min(expected * TYPICAL_BYTES, MAX_INITIAL_BYTES));
     this.view = viewOf(this.bytes);
-    this.begins = allocate(Float64Array, expected + 1);
+    this.offsets = allocate(Float64Array, expected + 1);
   }
 
   add({ u8, view, off, len }: Slice): void {
-    const at = this.begins[this.count];
+    const at = this.offsets[this.count];
     if (at + len > this.bytes.length) this.growBytes(at, len);
-    if (this.count + 1 === this.begins.length) this.growBegins();
+    if (this.count + 1 === this.offsets.length) this.growOffsets();
     copyBytes(this.bytes, this.view, at, u8, view, off, len);
-    this.begins[++this.count] = at + len;
+    this.offsets[++this.count] = at + len;
   }
 
   private growBytes(used: number, more: number): void {
-    const longer = roomFor(used * 2 + more);
+    const longer = allocateBuffer(used * 2 + more);
     longer.set(this.bytes.subarray(0, used));
     this.bytes = longer;
     this.view = viewOf(longer);
   }
 
-  private growBegins(): void {
-    const longer = new Float64Array(roomFor(this.begins.byteLength * 2).buffer);
-    longer.set(this.begins);
-    this.begins = longer;
+  private growOffsets(): void {
+    const longer = new Float64Array(allocateBuffer(this.offsets.byteLength * 2).buffer);
+    longer.set(this.offsets);
+    this.offsets = longer;
   }
 
   read(i: number, into: Slice): Slice {
-    const at = this.begins[i];
-    return into.set(this.bytes, this.view, at, this.begins[i + 1] - at);
+    const at = this.offsets[i];
+    return into.set(this.bytes, this.view, at, this.offsets[i + 1] - at);
   }
 
   write(i: number, reply: ReplyWriter): void {
-    const at = this.begins[i];
-    reply.bulk(this.bytes, this.view, at, this.begins[i + 1] - at);
+    const at = this.offsets[i];
+    reply.bulk(this.bytes, this.view, at, this.offsets[i + 1] - at);
   }
 
   /** Writes all copies as an array reply. */
@@ -77,15 +77,15 @@ export class Copies {
   }
 
   number(i: number): number {
-    const at = this.begins[i];
-    return parseWeight(this.bytes, at, this.begins[i + 1] - at);
+    const at = this.offsets[i];
+    return parseWeight(this.bytes, at, this.offsets[i + 1] - at);
   }
 
   compare(i: number, k: number): number {
-    const { begins, bytes } = this;
-    let a = begins[i];
-    let b = begins[k];
-    const [aEnd, bEnd] = [begins[i + 1], begins[k + 1]];
+    const { offsets, bytes } = this;
+    let a = offsets[i];
+    let b = offsets[k];
+    const [aEnd, bEnd] = [offsets[i + 1], offsets[k + 1]];
     while (a < aEnd && b < bEnd && bytes[a] === bytes[b]) {
       a++;
       b++;

@@ -11,11 +11,11 @@
  */
 import { Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
-import { HASH_PACK, HASH_TABLE, type Kind, SEG_MASK, SEG_SHIFT } from '../entry.js';
+import { HASH_LISTPACK, HASH_TABLE, type Kind, SEG_MASK, SEG_SHIFT } from '../entry.js';
 import type { TypeLimits } from './limits.js';
 import { readEntry } from './structures/listpack.js';
 import { type Members, TableCursor } from './structures/members.js';
-import { PAIRS, type Packs } from './structures/pack.js';
+import { PAIRS, type Listpacks } from './structures/listpack-block.js';
 import { kindOf, recordOf, setKind } from './record.js';
 
 /** An iterator over a hash. Each step sets `field` and `value`. */
@@ -24,7 +24,7 @@ export class HashCursor {
   readonly value = new Slice();
   /** The record of the hash, and whether it is encoded as a hash table. */
   r = 0;
-  big = false;
+  isTable = false;
   p = 0;
   readonly table = new TableCursor();
 }
@@ -37,11 +37,11 @@ export interface FieldSink {
 export class HashType {
   /** A shared cursor for command handlers, valid during one command. */
   readonly cursor = new HashCursor();
-  private readonly walk = new HashCursor();
+  private readonly iterator = new HashCursor();
 
   constructor(
     private readonly arena: Arena,
-    private readonly packs: Packs,
+    private readonly listpacks: Listpacks,
     private readonly members: Members,
     private readonly limits: TypeLimits,
   ) {}
@@ -54,10 +54,10 @@ export class HashType {
   /** Points `out` at the value of a field. Returns false if the field does not exist. */
   get(e: number, field: Slice, out: Slice): boolean {
     const r = recordOf(this.arena, e);
-    if (kindOf(this.arena, e) === HASH_PACK) {
-      const p = this.packs.find(r, field, PAIRS);
+    if (kindOf(this.arena, e) === HASH_LISTPACK) {
+      const p = this.listpacks.find(r, field, PAIRS);
       if (p < 0) return false;
-      this.packs.read(r, this.packs.skip(r, p), out);
+      this.listpacks.read(r, this.listpacks.skip(r, p), out);
       return true;
     }
     const m = this.members.find(r, field);
@@ -67,47 +67,48 @@ export class HashType {
 
   has(e: number, field: Slice): boolean {
     const r = recordOf(this.arena, e);
-    return kindOf(this.arena, e) === HASH_PACK
-      ? this.packs.find(r, field, PAIRS) >= 0
+    return kindOf(this.arena, e) === HASH_LISTPACK
+      ? this.listpacks.find(r, field, PAIRS) >= 0
       : this.members.find(r, field) !== 0;
   }
 
   /** Sets a field. Returns true if it is new. */
   set(e: number, field: Slice, value: Slice): boolean {
-    const { limits, packs } = this;
+    const { limits, listpacks } = this;
     const r = recordOf(this.arena, e);
     if (kindOf(this.arena, e) === HASH_TABLE) return this.members.setField(r, field, value);
     if (field.len > limits.hashMaxListpackValue || value.len > limits.hashMaxListpackValue) {
-      this.enlarge(e);
+      this.convertToTable(e);
       return this.members.setField(r, field, value);
     }
-    const p = packs.find(r, field, PAIRS);
+    const p = listpacks.find(r, field, PAIRS);
     if (p >= 0) {
-      packs.replace(r, packs.skip(r, p), value);
+      listpacks.replace(r, listpacks.skip(r, p), value);
       return false;
     }
-    packs.append(r, field);
-    packs.append(r, value);
-    if (packs.count(r) > limits.hashMaxListpackEntries * 2) this.enlarge(e);
+    listpacks.append(r, field);
+    listpacks.append(r, value);
+    if (listpacks.count(r) > limits.hashMaxListpackEntries * 2) this.convertToTable(e);
     return true;
   }
 
   /** Converts a listpack before HSET writes anything, if the longest argument is too long (`hashTypeTryConversion`). */
-  expect(e: number, longest: number): void {
-    if (longest > this.limits.hashMaxListpackValue && kindOf(this.arena, e) === HASH_PACK) this.enlarge(e);
+  convertIfTooLong(e: number, longest: number): void {
+    if (longest > this.limits.hashMaxListpackValue && kindOf(this.arena, e) === HASH_LISTPACK) this.convertToTable(e);
   }
 
   /** Converts a listpack that was loaded as a whole, if it exceeds `hash-max-listpack-entries`. */
-  settle(e: number): void {
-    if (this.count(e) > this.limits.hashMaxListpackEntries && kindOf(this.arena, e) === HASH_PACK) this.enlarge(e);
+  convertIfTooLarge(e: number): void {
+    if (this.count(e) > this.limits.hashMaxListpackEntries && kindOf(this.arena, e) === HASH_LISTPACK)
+      this.convertToTable(e);
   }
 
   /** Deletes a field. Returns false if it does not exist. */
   delete(e: number, field: Slice): boolean {
     const r = recordOf(this.arena, e);
-    if (kindOf(this.arena, e) === HASH_PACK) {
-      const p = this.packs.find(r, field, PAIRS);
-      if (p >= 0) this.packs.remove(r, p, 2);
+    if (kindOf(this.arena, e) === HASH_LISTPACK) {
+      const p = this.listpacks.find(r, field, PAIRS);
+      if (p >= 0) this.listpacks.remove(r, p, 2);
       return p >= 0;
     }
     const m = this.members.find(r, field);
@@ -115,19 +116,19 @@ export class HashType {
     return m !== 0;
   }
 
-  private enlarge(e: number): void {
-    const { arena, members, packs, walk } = this;
+  private convertToTable(e: number): void {
+    const { arena, members, listpacks, iterator } = this;
     const r = recordOf(arena, e);
-    const end = packs.end(r);
-    const block = packs.detach(r);
+    const end = listpacks.end(r);
+    const block = listpacks.detach(r);
     setKind(arena, e, HASH_TABLE);
     if (block === 0) return;
     const seg = block >>> SEG_SHIFT;
     const first = (block & SEG_MASK) << 3;
     for (let p = first; p < first + end; ) {
-      p = readEntry(arena.u8[seg], arena.view[seg], p, walk.field);
-      p = readEntry(arena.u8[seg], arena.view[seg], p, walk.value);
-      members.setField(r, walk.field, walk.value);
+      p = readEntry(arena.u8[seg], arena.view[seg], p, iterator.field);
+      p = readEntry(arena.u8[seg], arena.view[seg], p, iterator.value);
+      members.setField(r, iterator.field, iterator.value);
     }
     arena.free(block);
   }
@@ -141,25 +142,25 @@ export class HashType {
 
   private startAt(kind: Kind, r: number, cursor: HashCursor): void {
     cursor.r = r;
-    cursor.big = kind === HASH_TABLE;
+    cursor.isTable = kind === HASH_TABLE;
     cursor.p = 0;
     this.members.start(cursor.table);
   }
 
   next(cursor: HashCursor): boolean {
-    const { members, packs } = this;
+    const { members, listpacks } = this;
     const { r } = cursor;
-    if (cursor.big) {
+    if (cursor.isTable) {
       const m = members.next(r, cursor.table);
-      if (m !== 0) this.look(m, cursor);
+      if (m !== 0) this.readField(m, cursor);
       return m !== 0;
     }
-    if (cursor.p >= packs.end(r)) return false;
-    cursor.p = packs.read(r, packs.read(r, cursor.p, cursor.field), cursor.value);
+    if (cursor.p >= listpacks.end(r)) return false;
+    cursor.p = listpacks.read(r, listpacks.read(r, cursor.p, cursor.field), cursor.value);
     return true;
   }
 
-  private look(m: number, cursor: HashCursor): void {
+  private readField(m: number, cursor: HashCursor): void {
     this.members.key(m, cursor.field);
     this.members.value(m, cursor.value);
   }
@@ -167,39 +168,39 @@ export class HashType {
   /** HSCAN: emits about `count` fields of a table, or a whole listpack. Returns the next cursor, or 0 at the end. */
   scan(e: number, cursor: number, count: number, sink: FieldSink): number {
     const r = recordOf(this.arena, e);
-    const { walk } = this;
-    if (kindOf(this.arena, e) === HASH_PACK) {
-      for (this.start(e, walk); this.next(walk); ) sink.pair(walk.field, walk.value);
+    const { iterator } = this;
+    if (kindOf(this.arena, e) === HASH_LISTPACK) {
+      for (this.start(e, iterator); this.next(iterator); ) sink.pair(iterator.field, iterator.value);
       return 0;
     }
-    return this.members.scan(r, cursor, count, (m) => this.give(m, sink));
+    return this.members.scan(r, cursor, count, (m) => this.emit(m, sink));
   }
 
-  private give(m: number, sink: FieldSink): void {
-    this.look(m, this.walk);
-    sink.pair(this.walk.field, this.walk.value);
+  private emit(m: number, sink: FieldSink): void {
+    this.readField(m, this.iterator);
+    sink.pair(this.iterator.field, this.iterator.value);
   }
 
   // ---- random fields -------------------------------------------------------
 
   /** Points the slices of `cursor` at a random field. The hash must not be empty. */
   random(e: number, random: () => number, cursor: HashCursor): void {
-    const { packs } = this;
+    const { listpacks } = this;
     const r = recordOf(this.arena, e);
-    if (kindOf(this.arena, e) === HASH_TABLE) return this.look(this.members.random(r, random), cursor);
-    const p = packs.seek(r, Math.floor((random() * packs.count(r)) / 2) * 2);
-    packs.read(r, packs.read(r, p, cursor.field), cursor.value);
+    if (kindOf(this.arena, e) === HASH_TABLE) return this.readField(this.members.random(r, random), cursor);
+    const p = listpacks.seek(r, Math.floor((random() * listpacks.count(r)) / 2) * 2);
+    listpacks.read(r, listpacks.read(r, p, cursor.field), cursor.value);
   }
 
   /** Emits `n` distinct fields, chosen uniformly. `n` must not exceed the number of fields. */
   sample(e: number, n: number, random: () => number, sink: FieldSink): void {
-    const { walk } = this;
+    const { iterator } = this;
     let left = this.count(e);
     if (kindOf(this.arena, e) === HASH_TABLE && n * 3 < left)
-      return this.members.draw(recordOf(this.arena, e), n, random, (m) => this.give(m, sink));
-    for (this.start(e, walk); n > 0 && this.next(walk); left--) {
+      return this.members.sample(recordOf(this.arena, e), n, random, (m) => this.emit(m, sink));
+    for (this.start(e, iterator); n > 0 && this.next(iterator); left--) {
       if (random() * left >= n) continue;
-      sink.pair(walk.field, walk.value);
+      sink.pair(iterator.field, iterator.value);
       n--;
     }
   }
@@ -207,15 +208,15 @@ export class HashType {
   // ---- operations on a record (values.ts) ----------------------------------
 
   countOf(kind: Kind, r: number): number {
-    return kind === HASH_PACK ? this.packs.count(r) / 2 : this.members.count(r);
+    return kind === HASH_LISTPACK ? this.listpacks.count(r) / 2 : this.members.count(r);
   }
 
   copy(kind: Kind, from: number, to: number): void {
-    if (kind === HASH_PACK) this.packs.copy(from, to);
-    else this.members.copy(from, to, this.walk.table);
+    if (kind === HASH_LISTPACK) this.listpacks.copy(from, to);
+    else this.members.copy(from, to, this.iterator.table);
   }
 
   memory(kind: Kind, r: number, samples = Number.POSITIVE_INFINITY): number {
-    return kind === HASH_PACK ? this.packs.memory(r) : this.members.memory(r, this.walk.table, samples);
+    return kind === HASH_LISTPACK ? this.listpacks.memory(r) : this.members.memory(r, this.iterator.table, samples);
   }
 }

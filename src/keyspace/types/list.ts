@@ -8,7 +8,7 @@
  */
 import { Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
-import { type End, LEFT, RIGHT, type Sink } from './door.js';
+import { type Side, LEFT, RIGHT, type ElementSink } from './common.js';
 import type { TypeLimits } from './limits.js';
 import { recordOf } from './record.js';
 import { ListNodes } from './structures/list-nodes.js';
@@ -21,8 +21,8 @@ export class ListType {
   private readonly cursor = new ListCursor();
   private readonly found = new ListCursor();
   private readonly sought = new Slice();
-  private towards: End = RIGHT;
-  private looksLeft = 0;
+  private towards: Side = RIGHT;
+  private comparisonsLeft = 0;
 
   constructor(
     private readonly arena: Arena,
@@ -35,23 +35,23 @@ export class ListType {
     return this.lists.length(recordOf(this.arena, e));
   }
 
-  push(e: number, side: End, value: Slice): void {
+  push(e: number, side: Side, value: Slice): void {
     this.lists.push(recordOf(this.arena, e), side, value);
   }
 
   /** An upper bound on the size of the element at one end. */
-  bytesAtEnd(e: number, side: End): number {
+  bytesAtEnd(e: number, side: Side): number {
     const { nodes } = this.lists;
     return nodes.bytes(nodes.end(recordOf(this.arena, e), side));
   }
 
   /** Emits the element at one end and removes it. The list must not be empty. */
-  pop(e: number, side: End, sink: Sink): void {
+  pop(e: number, side: Side, sink: ElementSink): void {
     this.lists.pop(recordOf(this.arena, e), side, sink);
   }
 
   /** Removes the element at one end without emitting it. */
-  dropEnd(e: number, side: End): void {
+  dropEnd(e: number, side: Side): void {
     this.lists.dropEnd(recordOf(this.arena, e), side);
   }
 
@@ -63,7 +63,7 @@ export class ListType {
   }
 
   /** Emits `n` elements starting at `index`, in the direction `towards`. All of them must exist. */
-  range(e: number, index: number, n: number, towards: End, sink: Sink): void {
+  range(e: number, index: number, n: number, towards: Side, sink: ElementSink): void {
     this.lists.range(recordOf(this.arena, e), index, n, towards, sink);
   }
 
@@ -78,7 +78,7 @@ export class ListType {
     this.lists.read(cursor, out);
   }
 
-  step(cursor: ListCursor, towards: End): boolean {
+  step(cursor: ListCursor, towards: Side): boolean {
     return this.lists.step(cursor, towards);
   }
 
@@ -87,11 +87,11 @@ export class ListType {
   /**
    * LPOS: starts a search from one end that compares at most `maxCompared` elements. Call `nextFound` for each match.
    */
-  search(e: number, value: Slice, from: End, looks: number): void {
+  search(e: number, value: Slice, from: Side, maxCompared: number): void {
     const r = recordOf(this.arena, e);
-    this.sought.same(value);
+    this.sought.setFrom(value);
     this.towards = from === LEFT ? RIGHT : LEFT;
-    this.looksLeft = looks;
+    this.comparisonsLeft = maxCompared;
     this.lists.seek(r, from === LEFT ? 0 : this.lists.length(r) - 1, this.found);
   }
 
@@ -99,10 +99,10 @@ export class ListType {
   nextFound(): number {
     const { found, lists } = this;
     const before = found.index;
-    lists.sought(this.sought);
-    const hit = lists.match(found, this.towards, this.looksLeft);
+    lists.setSearchValue(this.sought);
+    const hit = lists.match(found, this.towards, this.comparisonsLeft);
     const index = found.index;
-    this.looksLeft -= Math.abs(index - before) + 1;
+    this.comparisonsLeft -= Math.abs(index - before) + 1;
     if (!hit) return -1;
     lists.step(found, this.towards);
     return index;
@@ -119,9 +119,9 @@ export class ListType {
   }
 
   /** LINSERT: inserts a value next to the first element that equals `pivot`. Returns false if there is none. */
-  insert(e: number, side: End, pivot: Slice, value: Slice): boolean {
+  insert(e: number, side: Side, pivot: Slice, value: Slice): boolean {
     const r = recordOf(this.arena, e);
-    this.lists.sought(pivot);
+    this.lists.setSearchValue(pivot);
     this.lists.seek(r, 0, this.cursor);
     if (!this.lists.match(this.cursor, RIGHT, Number.MAX_SAFE_INTEGER)) return false;
     this.lists.insert(r, this.cursor, side, value);
@@ -129,7 +129,7 @@ export class ListType {
   }
 
   /** LREM: removes up to `limit` elements equal to `value`, starting at one end. Returns the number removed. */
-  remove(e: number, value: Slice, from: End, limit: number): number {
+  remove(e: number, value: Slice, from: Side, limit: number): number {
     return this.lists.removeEqual(recordOf(this.arena, e), value, from, limit);
   }
 

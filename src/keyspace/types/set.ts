@@ -14,9 +14,9 @@ import { Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
 import { type Kind, SEG_MASK, SEG_SHIFT, SET_INTSET, SET_TABLE } from '../entry.js';
 import type { Intsets } from './structures/intset.js';
-import type { Sink } from './door.js';
+import type { ElementSink } from './common.js';
 import type { TypeLimits } from './limits.js';
-import { Packed } from './structures/listpack.js';
+import { ListpackValue } from './structures/listpack.js';
 import { type Members, TableCursor, UNSCORED } from './structures/members.js';
 import { kindOf, recordOf, setKind } from './record.js';
 
@@ -28,7 +28,7 @@ export class SetCursor {
   readonly member = new Slice();
   /** The record of the set, and whether it is encoded as a hash table. */
   r = 0;
-  big = false;
+  isTable = false;
   index = 0;
   readonly table = new TableCursor();
 }
@@ -36,8 +36,8 @@ export class SetCursor {
 export class SetType {
   /** A shared cursor for command handlers, valid during one command. */
   readonly cursor = new SetCursor();
-  private readonly walk = new SetCursor();
-  private readonly packed = new Packed();
+  private readonly iterator = new SetCursor();
+  private readonly encoded = new ListpackValue();
 
   constructor(
     private readonly arena: Arena,
@@ -54,21 +54,21 @@ export class SetType {
   has(e: number, member: Slice): boolean {
     const r = recordOf(this.arena, e);
     if (kindOf(this.arena, e) === SET_TABLE) return this.members.find(r, member) !== 0;
-    this.packed.measure(member);
-    return this.packed.isInteger && this.intsets.has(r, this.packed);
+    this.encoded.measure(member);
+    return this.encoded.isInteger && this.intsets.has(r, this.encoded);
   }
 
   /** Adds a member. Returns false if it already exists. */
   add(e: number, member: Slice): boolean {
     const r = recordOf(this.arena, e);
     if (kindOf(this.arena, e) === SET_INTSET) {
-      this.packed.measure(member);
-      if (this.packed.isInteger) {
-        if (!this.intsets.add(r, this.packed)) return false;
-        if (this.intsets.count(r) > Math.min(this.limits.setMaxIntsetEntries, MAX_INTSET)) this.enlarge(e);
+      this.encoded.measure(member);
+      if (this.encoded.isInteger) {
+        if (!this.intsets.add(r, this.encoded)) return false;
+        if (this.intsets.count(r) > Math.min(this.limits.setMaxIntsetEntries, MAX_INTSET)) this.convertToTable(e);
         return true;
       }
-      this.enlarge(e);
+      this.convertToTable(e);
     }
     if (this.members.find(r, member) !== 0) return false;
     this.members.add(r, member, 0, UNSCORED);
@@ -76,26 +76,26 @@ export class SetType {
   }
 
   /** Converts an intset that was loaded as a whole, if it exceeds `set-max-intset-entries`. */
-  settle(e: number): void {
-    if (this.count(e) > this.limits.setMaxIntsetEntries && kindOf(this.arena, e) === SET_INTSET) this.enlarge(e);
+  convertIfTooLarge(e: number): void {
+    if (this.count(e) > this.limits.setMaxIntsetEntries && kindOf(this.arena, e) === SET_INTSET) this.convertToTable(e);
   }
 
   /** Deletes a member. Returns false if it does not exist. */
   delete(e: number, member: Slice): boolean {
     const r = recordOf(this.arena, e);
     if (kindOf(this.arena, e) === SET_INTSET) {
-      this.packed.measure(member);
-      return this.packed.isInteger && this.intsets.delete(r, this.packed);
+      this.encoded.measure(member);
+      return this.encoded.isInteger && this.intsets.delete(r, this.encoded);
     }
     const m = this.members.find(r, member);
     if (m !== 0) this.members.remove(r, m);
     return m !== 0;
   }
 
-  private enlarge(e: number): void {
-    const { arena, intsets, members, walk } = this;
+  private convertToTable(e: number): void {
+    const { arena, intsets, members, iterator } = this;
     const r = recordOf(arena, e);
-    const { member } = walk;
+    const { member } = iterator;
     const count = intsets.count(r);
     const width = intsets.width(r);
     const block = intsets.detach(r);
@@ -117,13 +117,13 @@ export class SetType {
   /** Starts iterating over all members. Call `next` until it returns false, and do not modify the set meanwhile. */
   start(e: number, cursor: SetCursor): void {
     cursor.r = recordOf(this.arena, e);
-    cursor.big = kindOf(this.arena, e) === SET_TABLE;
+    cursor.isTable = kindOf(this.arena, e) === SET_TABLE;
     cursor.index = 0;
     this.members.start(cursor.table);
   }
 
   next(cursor: SetCursor): boolean {
-    if (cursor.big) {
+    if (cursor.isTable) {
       const m = this.members.next(cursor.r, cursor.table);
       if (m !== 0) this.members.key(m, cursor.member);
       return m !== 0;
@@ -134,19 +134,19 @@ export class SetType {
   }
 
   /** SSCAN: emits about `count` members of a table, or a whole intset. Returns the next cursor, or 0 at the end. */
-  scan(e: number, cursor: number, count: number, sink: Sink): number {
-    const { walk } = this;
-    const { member } = walk;
+  scan(e: number, cursor: number, count: number, sink: ElementSink): number {
+    const { iterator } = this;
+    const { member } = iterator;
     if (kindOf(this.arena, e) === SET_INTSET) {
-      for (this.start(e, walk); this.next(walk); ) sink.bulk(member.u8, member.view, member.off, member.len);
+      for (this.start(e, iterator); this.next(iterator); ) sink.bulk(member.u8, member.view, member.off, member.len);
       return 0;
     }
     const r = recordOf(this.arena, e);
-    return this.members.scan(r, cursor, count, (m) => this.give(m, sink));
+    return this.members.scan(r, cursor, count, (m) => this.emit(m, sink));
   }
 
-  private give(m: number, sink: Sink): void {
-    const { member } = this.walk;
+  private emit(m: number, sink: ElementSink): void {
+    const { member } = this.iterator;
     this.members.key(m, member);
     sink.bulk(member.u8, member.view, member.off, member.len);
   }
@@ -161,14 +161,14 @@ export class SetType {
   }
 
   /** Emits a random member and removes it. The set must not be empty. */
-  pop(e: number, random: () => number, sink: Sink): void {
+  pop(e: number, random: () => number, sink: ElementSink): void {
     const r = recordOf(this.arena, e);
     if (kindOf(this.arena, e) === SET_TABLE) {
       const m = this.members.random(r, random);
-      this.give(m, sink);
+      this.emit(m, sink);
       return this.members.remove(r, m);
     }
-    const { member } = this.walk;
+    const { member } = this.iterator;
     const index = Math.floor(random() * this.intsets.count(r));
     this.intsets.read(r, index, member);
     sink.bulk(member.u8, member.view, member.off, member.len);
@@ -176,13 +176,13 @@ export class SetType {
   }
 
   /** Emits `n` distinct members, chosen uniformly. `n` must not exceed the size of the set. */
-  sample(e: number, n: number, random: () => number, sink: Sink): void {
-    const { walk } = this;
-    const { member } = walk;
+  sample(e: number, n: number, random: () => number, sink: ElementSink): void {
+    const { iterator } = this;
+    const { member } = iterator;
     let left = this.count(e);
     if (kindOf(this.arena, e) === SET_TABLE && n * 3 < left)
-      return this.members.draw(recordOf(this.arena, e), n, random, (m) => this.give(m, sink));
-    for (this.start(e, walk); n > 0 && this.next(walk); left--) {
+      return this.members.sample(recordOf(this.arena, e), n, random, (m) => this.emit(m, sink));
+    for (this.start(e, iterator); n > 0 && this.next(iterator); left--) {
       if (random() * left >= n) continue;
       sink.bulk(member.u8, member.view, member.off, member.len);
       n--;
@@ -197,10 +197,10 @@ export class SetType {
 
   copy(kind: Kind, from: number, to: number): void {
     if (kind === SET_INTSET) this.intsets.copy(from, to);
-    else this.members.copy(from, to, this.walk.table);
+    else this.members.copy(from, to, this.iterator.table);
   }
 
   memory(kind: Kind, r: number, samples = Number.POSITIVE_INFINITY): number {
-    return kind === SET_INTSET ? this.intsets.memory(r) : this.members.memory(r, this.walk.table, samples);
+    return kind === SET_INTSET ? this.intsets.memory(r) : this.members.memory(r, this.iterator.table, samples);
   }
 }

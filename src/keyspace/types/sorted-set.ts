@@ -15,19 +15,19 @@ import { compareBytes } from '../../base/bytes.js';
 import { formatScore, parseDouble } from '../../base/numbers.js';
 import { Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
-import { type Kind, SEG_MASK, SEG_SHIFT, ZSET_PACK, ZSET_TREE } from '../entry.js';
+import { type Kind, SEG_MASK, SEG_SHIFT, ZSET_LISTPACK, ZSET_TREE } from '../entry.js';
 import { IntegerSet } from '../scratch.js';
-import { type End, LEFT, RIGHT } from './door.js';
+import { type Side, LEFT, RIGHT } from './common.js';
 import type { TypeLimits } from './limits.js';
 import { kindOf, recordOf, setKind } from './record.js';
 import { entryNumber, readEntry } from './structures/listpack.js';
 import { type Members, SCORED, TableCursor } from './structures/members.js';
-import { PAIRS, type Packs } from './structures/pack.js';
-import type { ScoreDescent } from './structures/score-descent.js';
+import { PAIRS, type Listpacks } from './structures/listpack-block.js';
+import type { ScoreTreeLoader } from './structures/score-tree-loader.js';
 import { type ScoreTree, TreeCursor } from './structures/score-tree.js';
-import { BEHIND, type Bound, FROM } from './structures/tree-nodes.js';
+import { UPPER_BOUND, type Bound, LOWER_BOUND } from './structures/tree-nodes.js';
 
-export { BEHIND, type Bound, FROM };
+export { UPPER_BOUND, type Bound, LOWER_BOUND };
 
 /** Results of `put`. */
 export const SAME = 0;
@@ -35,7 +35,7 @@ export const ADDED = 1;
 export const UPDATED = 2;
 
 /** Integral scores up to this magnitude are stored in a listpack as integers, even if %.17g would use an exponent. */
-const MAX_PACKED_INTEGER = 2 ** 62;
+const MAX_INTEGER_SCORE = 2 ** 62;
 
 /** An iterator over a sorted set. `seek` and `step` set `member` and `score`. */
 export class ScoreCursor {
@@ -43,7 +43,7 @@ export class ScoreCursor {
   score = 0;
   /** The record of the sorted set, and whether it is encoded as a tree. */
   r = 0;
-  big = false;
+  isTree = false;
   /** In a listpack: the offsets of the current member and of the next one. */
   p = 0;
   q = 0;
@@ -58,13 +58,13 @@ export interface ScoreSink {
 export class SortedSetType {
   /** A shared cursor for command handlers, valid during one command. */
   readonly cursor = new ScoreCursor();
-  private readonly walk = new ScoreCursor();
+  private readonly iterator = new ScoreCursor();
   private readonly table = new TableCursor();
   private readonly text = new Slice();
 
   constructor(
     private readonly arena: Arena,
-    private readonly packs: Packs,
+    private readonly listpacks: Listpacks,
     private readonly members: Members,
     private readonly tree: ScoreTree,
     private readonly limits: TypeLimits,
@@ -78,9 +78,9 @@ export class SortedSetType {
   /** The score of a member, or NaN if the member does not exist. */
   score(e: number, member: Slice): number {
     const r = recordOf(this.arena, e);
-    if (kindOf(this.arena, e) === ZSET_PACK) {
-      const p = this.packs.find(r, member, PAIRS);
-      return p < 0 ? Number.NaN : this.scoreAt(r, this.packs.skip(r, p));
+    if (kindOf(this.arena, e) === ZSET_LISTPACK) {
+      const p = this.listpacks.find(r, member, PAIRS);
+      return p < 0 ? Number.NaN : this.scoreAt(r, this.listpacks.skip(r, p));
     }
     const m = this.members.find(r, member);
     return m === 0 ? Number.NaN : this.tree.score(m);
@@ -88,10 +88,10 @@ export class SortedSetType {
 
   /** The score stored at offset `p` of a listpack. */
   private scoreAt(r: number, p: number): number {
-    const n = this.packs.number(r, p);
+    const n = this.listpacks.number(r, p);
     if (!Number.isNaN(n)) return n;
     const { text } = this;
-    this.packs.read(r, p, text);
+    this.listpacks.read(r, p, text);
     return parseDouble(text.u8, text.off, text.len);
   }
 
@@ -99,21 +99,21 @@ export class SortedSetType {
 
   /** Adds a member or updates its score. Returns ADDED, UPDATED or SAME. */
   put(e: number, member: Slice, score: number): number {
-    const { limits, packs } = this;
+    const { limits, listpacks } = this;
     const r = recordOf(this.arena, e);
     if (kindOf(this.arena, e) === ZSET_TREE) return this.putTree(r, member, score);
-    const p = packs.find(r, member, PAIRS);
+    const p = listpacks.find(r, member, PAIRS);
     if (p >= 0) {
-      if (this.scoreAt(r, packs.skip(r, p)) === score) return SAME;
-      packs.remove(r, p, 2);
-      this.insertPacked(r, member, score);
+      if (this.scoreAt(r, listpacks.skip(r, p)) === score) return SAME;
+      listpacks.remove(r, p, 2);
+      this.insertInListpack(r, member, score);
       return UPDATED;
     }
-    if (packs.count(r) / 2 + 1 > limits.zsetMaxListpackEntries || member.len > limits.zsetMaxListpackValue) {
-      this.enlarge(e);
+    if (listpacks.count(r) / 2 + 1 > limits.zsetMaxListpackEntries || member.len > limits.zsetMaxListpackValue) {
+      this.convertToTree(e);
       return this.putTree(r, member, score);
     }
-    this.insertPacked(r, member, score);
+    this.insertInListpack(r, member, score);
     return ADDED;
   }
 
@@ -131,38 +131,38 @@ export class SortedSetType {
   }
 
   /** Adds a member while a tree is being loaded; `loader` inserts it into the tree. Returns false for a duplicate. */
-  build(e: number, member: Slice, score: number, descent: ScoreDescent): boolean {
+  build(e: number, member: Slice, score: number, loader: ScoreTreeLoader): boolean {
     const r = recordOf(this.arena, e);
     if (this.members.find(r, member) !== 0) return false;
     const m = this.members.add(r, member, 0, SCORED);
     this.members.setScore(m, score);
-    descent.add(r, m, score);
+    loader.add(r, m, score);
     return true;
   }
 
   /** Inserts a new member at its sorted position in a listpack. */
-  private insertPacked(r: number, member: Slice, score: number): void {
-    const { packs, text } = this;
-    const end = packs.end(r);
+  private insertInListpack(r: number, member: Slice, score: number): void {
+    const { listpacks, text } = this;
+    const end = listpacks.end(r);
     let p = 0;
     while (p < end) {
-      const q = packs.skip(r, p);
+      const q = listpacks.skip(r, p);
       const x = this.scoreAt(r, q);
       if (x > score) break;
       if (x === score) {
-        packs.read(r, p, text);
+        listpacks.read(r, p, text);
         if (compareBytes(text.u8, text.off, text.len, member.u8, member.off, member.len) > 0) break;
       }
-      p = packs.skip(r, q);
+      p = listpacks.skip(r, q);
     }
-    p = packs.insert(r, p, member);
-    packs.insert(r, p, this.scoreText(score));
+    p = listpacks.insert(r, p, member);
+    listpacks.insert(r, p, this.scoreText(score));
   }
 
   /** Formats a score as it is stored in a listpack. */
   scoreText(score: number): Slice {
     if (Number.isSafeInteger(score)) return this.text.integer(score === 0 ? 0 : score); // -0 becomes 0, as in Redis
-    if (Number.isInteger(score) && Math.abs(score) <= MAX_PACKED_INTEGER)
+    if (Number.isInteger(score) && Math.abs(score) <= MAX_INTEGER_SCORE)
       return this.text.text(BigInt(score).toString());
     return this.text.text(formatScore(score));
   }
@@ -170,9 +170,9 @@ export class SortedSetType {
   /** Deletes a member. Returns false if it does not exist. */
   delete(e: number, member: Slice): boolean {
     const r = recordOf(this.arena, e);
-    if (kindOf(this.arena, e) === ZSET_PACK) {
-      const p = this.packs.find(r, member, PAIRS);
-      if (p >= 0) this.packs.remove(r, p, 2);
+    if (kindOf(this.arena, e) === ZSET_LISTPACK) {
+      const p = this.listpacks.find(r, member, PAIRS);
+      if (p >= 0) this.listpacks.remove(r, p, 2);
       return p >= 0;
     }
     const m = this.members.find(r, member);
@@ -185,41 +185,42 @@ export class SortedSetType {
   /** Deletes `n` members starting at `rank`. All of them must exist. */
   deleteRange(e: number, rank: number, n: number): void {
     const r = recordOf(this.arena, e);
-    if (kindOf(this.arena, e) === ZSET_PACK) {
-      if (n > 0) this.packs.remove(r, this.packs.seek(r, rank * 2), n * 2);
+    if (kindOf(this.arena, e) === ZSET_LISTPACK) {
+      if (n > 0) this.listpacks.remove(r, this.listpacks.seek(r, rank * 2), n * 2);
       return;
     }
     for (; n > 0; n--) this.members.remove(r, this.tree.takeAt(r, rank));
   }
 
   /** Emits the lowest or highest member and removes it. The sorted set must not be empty. */
-  pop(e: number, side: End, sink: ScoreSink): void {
+  pop(e: number, side: Side, sink: ScoreSink): void {
     const r = recordOf(this.arena, e);
-    const { walk } = this;
+    const { iterator } = this;
     if (kindOf(this.arena, e) === ZSET_TREE) {
       const m = this.tree.takeAt(r, side === LEFT ? 0 : this.members.count(r) - 1);
-      this.members.key(m, walk.member);
-      sink.scored(walk.member, this.tree.score(m));
+      this.members.key(m, iterator.member);
+      sink.scored(iterator.member, this.tree.score(m));
       return this.members.remove(r, m);
     }
-    const p = side === LEFT ? 0 : this.packs.seek(r, this.packs.count(r) - 2);
-    const q = this.packs.read(r, p, walk.member);
-    sink.scored(walk.member, this.scoreAt(r, q));
-    this.packs.remove(r, p, 2);
+    const p = side === LEFT ? 0 : this.listpacks.seek(r, this.listpacks.count(r) - 2);
+    const q = this.listpacks.read(r, p, iterator.member);
+    sink.scored(iterator.member, this.scoreAt(r, q));
+    this.listpacks.remove(r, p, 2);
   }
 
   /** Converts a listpack that was loaded as a whole, if it exceeds `zset-max-listpack-entries`. */
-  settle(e: number): void {
-    if (this.count(e) > this.limits.zsetMaxListpackEntries && kindOf(this.arena, e) === ZSET_PACK) this.enlarge(e);
+  convertIfTooLarge(e: number): void {
+    if (this.count(e) > this.limits.zsetMaxListpackEntries && kindOf(this.arena, e) === ZSET_LISTPACK)
+      this.convertToTree(e);
   }
 
   /** Converts a listpack to the tree encoding (`zsetConvert`). */
-  enlarge(e: number): void {
-    const { arena, packs } = this;
-    const { member } = this.walk;
+  convertToTree(e: number): void {
+    const { arena, listpacks } = this;
+    const { member } = this.iterator;
     const r = recordOf(arena, e);
-    const end = packs.end(r);
-    const block = packs.detach(r);
+    const end = listpacks.end(r);
+    const block = listpacks.detach(r);
     setKind(arena, e, ZSET_TREE);
     if (block === 0) return;
     const seg = block >>> SEG_SHIFT;
@@ -243,10 +244,10 @@ export class SortedSetType {
       const m = this.members.find(r, member);
       return m === 0 ? -1 : this.tree.rank(r, m);
     }
-    const p = this.packs.find(r, member, PAIRS);
+    const p = this.listpacks.find(r, member, PAIRS);
     if (p < 0) return -1;
     let rank = 0;
-    for (let q = 0; q < p; rank++) q = this.packs.skip(r, this.packs.skip(r, q));
+    for (let q = 0; q < p; rank++) q = this.listpacks.skip(r, this.listpacks.skip(r, q));
     return rank;
   }
 
@@ -257,14 +258,14 @@ export class SortedSetType {
   countScores(e: number, x: number, bound: Bound): number {
     const r = recordOf(this.arena, e);
     if (kindOf(this.arena, e) === ZSET_TREE) return this.tree.countScores(r, x, bound);
-    const { packs } = this;
-    const end = packs.end(r);
+    const { listpacks } = this;
+    const end = listpacks.end(r);
     let rank = 0;
     for (let p = 0; p < end; rank++) {
-      const q = packs.skip(r, p);
+      const q = listpacks.skip(r, p);
       const score = this.scoreAt(r, q);
-      if (score > x || (score === x && bound === FROM)) break;
-      p = packs.skip(r, q);
+      if (score > x || (score === x && bound === LOWER_BOUND)) break;
+      p = listpacks.skip(r, q);
     }
     return rank;
   }
@@ -275,13 +276,13 @@ export class SortedSetType {
   countBytes(e: number, bytes: Slice, bound: Bound): number {
     const r = recordOf(this.arena, e);
     if (kindOf(this.arena, e) === ZSET_TREE) return this.tree.countBytes(r, bytes, bound);
-    const { packs, text } = this;
-    const end = packs.end(r);
+    const { listpacks, text } = this;
+    const end = listpacks.end(r);
     let rank = 0;
     for (let p = 0; p < end; rank++) {
-      const q = packs.read(r, p, text);
+      const q = listpacks.read(r, p, text);
       if (compareBytes(text.u8, text.off, text.len, bytes.u8, bytes.off, bytes.len) >= bound) break;
-      p = packs.skip(r, q);
+      p = listpacks.skip(r, q);
     }
     return rank;
   }
@@ -292,54 +293,55 @@ export class SortedSetType {
   seek(e: number, rank: number, cursor: ScoreCursor): boolean {
     const r = recordOf(this.arena, e);
     cursor.r = r;
-    cursor.big = kindOf(this.arena, e) === ZSET_TREE;
+    cursor.isTree = kindOf(this.arena, e) === ZSET_TREE;
     if (rank < 0 || rank >= this.count(e)) return false;
-    if (cursor.big) this.look(this.tree.seek(r, rank, cursor.tree), cursor);
-    else this.lookPacked(this.packs.seek(r, rank * 2), cursor);
+    if (cursor.isTree) this.readMember(this.tree.seek(r, rank, cursor.tree), cursor);
+    else this.readListpackMember(this.listpacks.seek(r, rank * 2), cursor);
     return true;
   }
 
   /** Moves a cursor by one rank and reads that member. Returns false past either end. */
-  step(cursor: ScoreCursor, towards: End): boolean {
-    if (cursor.big) {
+  step(cursor: ScoreCursor, towards: Side): boolean {
+    if (cursor.isTree) {
       const m = towards === RIGHT ? this.tree.next(cursor.tree) : this.tree.previous(cursor.tree);
-      if (m !== 0) this.look(m, cursor);
+      if (m !== 0) this.readMember(m, cursor);
       return m !== 0;
     }
-    const { packs } = this;
+    const { listpacks } = this;
     if (towards === RIGHT) {
-      if (cursor.q >= packs.end(cursor.r)) return false;
-      this.lookPacked(cursor.q, cursor);
+      if (cursor.q >= listpacks.end(cursor.r)) return false;
+      this.readListpackMember(cursor.q, cursor);
       return true;
     }
     if (cursor.p === 0) return false;
-    this.lookPacked(packs.back(cursor.r, packs.back(cursor.r, cursor.p)), cursor);
+    this.readListpackMember(listpacks.back(cursor.r, listpacks.back(cursor.r, cursor.p)), cursor);
     return true;
   }
 
-  private look(m: number, cursor: ScoreCursor): void {
+  private readMember(m: number, cursor: ScoreCursor): void {
     this.members.key(m, cursor.member);
     cursor.score = this.tree.score(m);
   }
 
-  private lookPacked(p: number, cursor: ScoreCursor): void {
-    const { packs } = this;
-    const at = packs.read(cursor.r, p, cursor.member);
+  private readListpackMember(p: number, cursor: ScoreCursor): void {
+    const { listpacks } = this;
+    const at = listpacks.read(cursor.r, p, cursor.member);
     cursor.score = this.scoreAt(cursor.r, at);
     cursor.p = p;
-    cursor.q = packs.skip(cursor.r, at);
+    cursor.q = listpacks.skip(cursor.r, at);
   }
 
   /** ZSCAN: emits about `count` members of a table, or a whole listpack. Returns the next cursor, or 0 at the end. */
   scan(e: number, cursor: number, count: number, sink: ScoreSink): number {
-    const { walk } = this;
-    if (kindOf(this.arena, e) === ZSET_PACK) {
-      for (let more = this.seek(e, 0, walk); more; more = this.step(walk, RIGHT)) sink.scored(walk.member, walk.score);
+    const { iterator } = this;
+    if (kindOf(this.arena, e) === ZSET_LISTPACK) {
+      for (let more = this.seek(e, 0, iterator); more; more = this.step(iterator, RIGHT))
+        sink.scored(iterator.member, iterator.score);
       return 0;
     }
     return this.members.scan(recordOf(this.arena, e), cursor, count, (m) => {
-      this.look(m, walk);
-      sink.scored(walk.member, walk.score);
+      this.readMember(m, iterator);
+      sink.scored(iterator.member, iterator.score);
     });
   }
 
@@ -352,37 +354,37 @@ export class SortedSetType {
 
   /** Emits `n` distinct members, chosen uniformly. `n` must not exceed the number of members. */
   sample(e: number, n: number, random: () => number, sink: ScoreSink): void {
-    const { walk } = this;
+    const { iterator } = this;
     let left = this.count(e);
     if (n * 3 < left) return this.draw(e, n, random, sink);
-    for (let more = this.seek(e, 0, walk); more && n > 0; more = this.step(walk, RIGHT), left--) {
+    for (let more = this.seek(e, 0, iterator); more && n > 0; more = this.step(iterator, RIGHT), left--) {
       if (random() * left >= n) continue;
-      sink.scored(walk.member, walk.score);
+      sink.scored(iterator.member, iterator.score);
       n--;
     }
   }
 
   /** Like `sample`, for a small `n`: picks random ranks until `n` distinct ones are found. */
   private draw(e: number, n: number, random: () => number, sink: ScoreSink): void {
-    const { walk } = this;
+    const { iterator } = this;
     const count = this.count(e);
     const drawn = new IntegerSet(n);
     while (drawn.size < n) {
       const rank = Math.floor(random() * count);
       if (!drawn.add(rank)) continue;
-      this.seek(e, rank, walk);
-      sink.scored(walk.member, walk.score);
+      this.seek(e, rank, iterator);
+      sink.scored(iterator.member, iterator.score);
     }
   }
 
   // ---- operations on a record (values.ts) ----------------------------------
 
   countOf(kind: Kind, r: number): number {
-    return kind === ZSET_PACK ? this.packs.count(r) / 2 : this.members.count(r);
+    return kind === ZSET_LISTPACK ? this.listpacks.count(r) / 2 : this.members.count(r);
   }
 
   copy(kind: Kind, from: number, to: number): void {
-    if (kind === ZSET_PACK) return this.packs.copy(from, to);
+    if (kind === ZSET_LISTPACK) return this.listpacks.copy(from, to);
     this.members.copy(from, to, this.table);
     this.members.start(this.table);
     for (let m = this.members.next(to, this.table); m !== 0; m = this.members.next(to, this.table)) {
@@ -391,7 +393,7 @@ export class SortedSetType {
   }
 
   memory(kind: Kind, r: number, samples = Number.POSITIVE_INFINITY): number {
-    if (kind === ZSET_PACK) return this.packs.memory(r);
+    if (kind === ZSET_LISTPACK) return this.listpacks.memory(r);
     return this.members.memory(r, this.table, samples) + this.tree.memory(r, samples);
   }
 }

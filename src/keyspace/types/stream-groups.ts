@@ -11,7 +11,7 @@
  * the entry of the stream's key, valid until the next write. bench: XREADGROUP
  */
 import { copyBytes } from '../../base/bytes.js';
-import { ofAll } from '../../base/numbers.js';
+import { extrapolate } from '../../base/numbers.js';
 import type { Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
 import { EXTRA, HEADER_BYTES, LENS, LONG, LONG_BYTES, LONG_KEY, META, SEG_MASK, SEG_SHIFT } from '../entry.js';
@@ -19,7 +19,7 @@ import { recordOf } from './record.js';
 import { StreamId } from './stream-id.js';
 import { PENDING, PENDING_BYTES, PendingEntries } from './stream-pending.js';
 import type { Members } from './structures/members.js';
-import { OrderCursor } from './structures/order.js';
+import { IndexCursor } from './structures/ordered-index.js';
 import { GROUPS, type StreamNodes } from './structures/stream-nodes.js';
 
 export { PendingCursor } from './stream-pending.js';
@@ -27,12 +27,12 @@ export { PendingCursor } from './stream-pending.js';
 /** The offsets of the fields before ┃, counted backwards in units of eight bytes. */
 const CONSUMERS = 4;
 const ENTRIES_READ = 5;
-const GROUP_AHEAD = 7;
+const GROUP_PREFIX = 7;
 const SEEN_AT = 3;
-const CONSUMER_AHEAD = 3;
+const CONSUMER_PREFIX = 3;
 
 export class StreamGroups extends PendingEntries {
-  private readonly cursor = new OrderCursor();
+  private readonly cursor = new IndexCursor();
 
   constructor(
     arena: Arena,
@@ -45,50 +45,50 @@ export class StreamGroups extends PendingEntries {
   // ---- groups ----------------------------------------------------------------
 
   count(e: number): number {
-    return this.order.count(recordOf(this.arena, e) + GROUPS);
+    return this.indexes.count(recordOf(this.arena, e) + GROUPS);
   }
 
   /** Returns the group with this name, or 0. */
   find(e: number, name: Slice): number {
-    return this.order.find(recordOf(this.arena, e) + GROUPS, 0, name);
+    return this.indexes.find(recordOf(this.arena, e) + GROUPS, 0, name);
   }
 
   /** Creates a group. Returns 0 if it already exists. `entriesRead` is −1 if unknown. */
   create(e: number, name: Slice, last: StreamId, entriesRead: number): number {
     if (this.find(e, name) !== 0) return 0;
-    const g = this.make(name, GROUP_AHEAD);
+    const g = this.allocate(name, GROUP_PREFIX);
     this.setLastDelivered(g, last);
     this.setEntriesRead(g, entriesRead);
-    this.order.insert(recordOf(this.arena, e) + GROUPS, g, name);
+    this.indexes.insert(recordOf(this.arena, e) + GROUPS, g, name);
     return g;
   }
 
   /** Deletes a group with its consumers and pending entries. */
   destroy(e: number, g: number): void {
-    if (!this.take(e, g)) return;
+    if (!this.unlink(e, g)) return;
     this.clearGroup(g, Number.MAX_SAFE_INTEGER);
-    this.arena.free(g - GROUP_AHEAD);
+    this.arena.free(g - GROUP_PREFIX);
   }
 
   /** Unlinks a group from its stream. Returns false if the snapshot guard has taken ownership of it. */
-  private take(e: number, g: number): boolean {
+  private unlink(e: number, g: number): boolean {
     const isKept = this.nodes.guard?.groupRemoving(g) ?? false;
-    this.order.remove(recordOf(this.arena, e) + GROUPS, g);
+    this.indexes.remove(recordOf(this.arena, e) + GROUPS, g);
     return !isKept;
   }
 
   /** Moves a group to another stream, such as a temporary one that is then freed lazily. */
-  hand(e: number, g: number, to: number): void {
-    if (this.take(e, g)) this.adopt(to, g);
+  moveTo(e: number, g: number, to: number): void {
+    if (this.unlink(e, g)) this.adopt(to, g);
   }
 
   /** Adds an unlinked group to a stream. */
   adopt(e: number, g: number): void {
-    this.order.insert(recordOf(this.arena, e) + GROUPS, g, this.named(g));
+    this.indexes.insert(recordOf(this.arena, e) + GROUPS, g, this.named(g));
   }
 
   first(e: number): number {
-    return this.order.first(recordOf(this.arena, e) + GROUPS, this.cursor);
+    return this.indexes.first(recordOf(this.arena, e) + GROUPS, this.cursor);
   }
 
   /** The group after `g`, or 0 if `g` is the last. */
@@ -97,8 +97,8 @@ export class StreamGroups extends PendingEntries {
   }
 
   private after(o: number, m: number): number {
-    this.order.seek(o, 0, this.named(m), this.cursor);
-    return this.order.next(this.cursor);
+    this.indexes.seek(o, 0, this.named(m), this.cursor);
+    return this.indexes.next(this.cursor);
   }
 
   private named(m: number): Slice {
@@ -112,15 +112,15 @@ export class StreamGroups extends PendingEntries {
   }
 
   /** Allocates a group or a consumer, with `prefixUnits` zeroed 8-byte units before its header. */
-  private make(name: Slice, ahead: number): number {
+  private allocate(name: Slice, prefixUnits: number): number {
     const { arena } = this;
     const long = name.len >= LONG_KEY ? LONG_BYTES : 0;
     const start = HEADER_BYTES + 8 + long;
-    const m = arena.alloc(ahead * 8 + start + name.len) + ahead;
+    const m = arena.alloc(prefixUnits * 8 + start + name.len) + prefixUnits;
     const seg = m >>> SEG_SHIFT;
     const w = arena.i32[seg];
     const i = (m & SEG_MASK) << 1;
-    w.fill(0, i - ahead * 2, i + (start >> 2));
+    w.fill(0, i - prefixUnits * 2, i + (start >> 2));
     w[i + META] = long === 0 ? EXTRA : EXTRA | LONG;
     w[i + LENS] = Math.min(name.len, LONG_KEY);
     if (long !== 0) w[i + 6] = name.len;
@@ -129,11 +129,11 @@ export class StreamGroups extends PendingEntries {
   }
 
   lastDelivered(g: number, out: StreamId): StreamId {
-    return this.nodes.readId(g - GROUP_AHEAD, 0, out);
+    return this.nodes.readId(g - GROUP_PREFIX, 0, out);
   }
 
   setLastDelivered(g: number, id: StreamId): void {
-    this.nodes.writeId(g - GROUP_AHEAD, 0, id);
+    this.nodes.writeId(g - GROUP_PREFIX, 0, id);
   }
 
   /** The `entries-read` counter of a group, or −1 if unknown. */
@@ -148,19 +148,19 @@ export class StreamGroups extends PendingEntries {
   // ---- consumers -------------------------------------------------------------
 
   consumerCount(g: number): number {
-    return this.order.count(g - CONSUMERS);
+    return this.indexes.count(g - CONSUMERS);
   }
 
   findConsumer(g: number, name: Slice): number {
-    return this.order.find(g - CONSUMERS, 0, name);
+    return this.indexes.find(g - CONSUMERS, 0, name);
   }
 
   /** Creates a consumer. Returns 0 if it already exists. */
   createConsumer(g: number, name: Slice, now: number): number {
     if (this.findConsumer(g, name) !== 0) return 0;
-    const c = this.make(name, CONSUMER_AHEAD);
+    const c = this.allocate(name, CONSUMER_PREFIX);
     this.setSeenAt(c, now);
-    this.order.insert(g - CONSUMERS, c, name);
+    this.indexes.insert(g - CONSUMERS, c, name);
     this.nodes.guard?.consumerAdded(g, c);
     return c;
   }
@@ -168,14 +168,14 @@ export class StreamGroups extends PendingEntries {
   /** Deletes a consumer and its pending entries. Returns the number of those entries. */
   removeConsumer(g: number, c: number): number {
     const count = this.pendingCount(c);
-    for (let n = count; n > 0; n--) this.acknowledge(g, this.order.last(c - PENDING, this.cursor));
-    this.order.remove(g - CONSUMERS, c);
-    this.arena.free(c - CONSUMER_AHEAD);
+    for (let n = count; n > 0; n--) this.acknowledge(g, this.indexes.last(c - PENDING, this.cursor));
+    this.indexes.remove(g - CONSUMERS, c);
+    this.arena.free(c - CONSUMER_PREFIX);
     return count;
   }
 
   firstConsumer(g: number): number {
-    return this.order.first(g - CONSUMERS, this.cursor);
+    return this.indexes.first(g - CONSUMERS, this.cursor);
   }
 
   nextConsumer(g: number, c: number): number {
@@ -194,54 +194,55 @@ export class StreamGroups extends PendingEntries {
   // ---- operations on a record --------------------------------------------------
 
   freeEffort(r: number): number {
-    const { cursor, order } = this;
+    const { cursor, indexes } = this;
     let sum = 0;
-    for (let g = order.first(r + GROUPS, cursor); g !== 0; g = order.next(cursor)) sum += 1 + this.pendingCount(g);
+    for (let g = indexes.first(r + GROUPS, cursor); g !== 0; g = indexes.next(cursor)) sum += 1 + this.pendingCount(g);
     return sum;
   }
 
   /** Frees about `budget` blocks of the groups of a deleted stream. Returns true once all groups are freed. */
   clearSome(r: number, budget: number): boolean {
-    const { order } = this;
-    for (let g = order.last(r + GROUPS, this.cursor); g !== 0; g = order.last(r + GROUPS, this.cursor)) {
+    const { indexes } = this;
+    for (let g = indexes.last(r + GROUPS, this.cursor); g !== 0; g = indexes.last(r + GROUPS, this.cursor)) {
       budget = this.clearGroup(g, budget);
       if (budget < 0) return false;
-      order.remove(r + GROUPS, g);
-      this.arena.free(g - GROUP_AHEAD);
+      indexes.remove(r + GROUPS, g);
+      this.arena.free(g - GROUP_PREFIX);
     }
     return true;
   }
 
   /** Frees up to `budget` blocks of a group. Returns the unused budget, or −1 if the group is not completely freed. */
   private clearGroup(g: number, budget: number): number {
-    const { order } = this;
-    budget -= order.freeSome(g - PENDING, budget); // the consumers' indexes now dangle, but are never read again
+    const { indexes } = this;
+    budget -= indexes.freeSome(g - PENDING, budget); // the consumers' indexes now dangle, but are never read again
     if (this.pendingCount(g) > 0) return -1;
     for (let c = this.firstConsumer(g); c !== 0; c = this.firstConsumer(g)) {
-      if (--budget < 0 || !order.clearSome(c - PENDING, budget)) return -1;
-      order.remove(g - CONSUMERS, c);
-      this.arena.free(c - CONSUMER_AHEAD);
+      if (--budget < 0 || !indexes.clearSome(c - PENDING, budget)) return -1;
+      indexes.remove(g - CONSUMERS, c);
+      this.arena.free(c - CONSUMER_PREFIX);
     }
     return budget;
   }
 
   /** Copies all groups into a record that has none. */
   copy(from: number, to: number): void {
-    const groups = new OrderCursor();
-    for (let g = this.order.first(from + GROUPS, groups); g !== 0; g = this.order.next(groups)) this.copyGroup(g, to);
+    const groups = new IndexCursor();
+    for (let g = this.indexes.first(from + GROUPS, groups); g !== 0; g = this.indexes.next(groups))
+      this.copyGroup(g, to);
   }
 
   private copyGroup(g: number, to: number): void {
-    const { order } = this;
-    const walk = new OrderCursor();
+    const { indexes } = this;
+    const iterator = new IndexCursor();
     const id = new StreamId();
-    const fresh = this.make(this.named(g), GROUP_AHEAD);
+    const fresh = this.allocate(this.named(g), GROUP_PREFIX);
     this.setLastDelivered(fresh, this.lastDelivered(g, id));
     this.setEntriesRead(fresh, this.entriesRead(g));
-    order.insert(to + GROUPS, fresh, this.named(fresh));
+    indexes.insert(to + GROUPS, fresh, this.named(fresh));
     for (let c = this.firstConsumer(g); c !== 0; c = this.nextConsumer(g, c)) {
       const consumer = this.createConsumer(fresh, this.named(c), this.seenAt(c));
-      for (let p = order.first(c - PENDING, walk); p !== 0; p = order.next(walk)) {
+      for (let p = indexes.first(c - PENDING, iterator); p !== 0; p = indexes.next(iterator)) {
         const copied = this.assign(fresh, consumer, this.pendingId(p, id));
         this.setDeliveredAt(copied, this.deliveredAt(p));
         this.setDeliveries(copied, this.deliveries(p));
@@ -251,18 +252,20 @@ export class StreamGroups extends PendingEntries {
 
   /** Estimates the memory used by all groups from the first `samples` of them. */
   memory(r: number, samples: number): number {
-    const { arena, order } = this;
-    const walk = new OrderCursor();
+    const { arena, indexes } = this;
+    const iterator = new IndexCursor();
     let sum = 0;
     let seen = 0;
-    for (let g = order.first(r + GROUPS, walk); g !== 0 && seen < samples; g = order.next(walk), seen++) {
+    for (let g = indexes.first(r + GROUPS, iterator); g !== 0 && seen < samples; g = indexes.next(iterator), seen++) {
       sum +=
-        arena.capacity(g - GROUP_AHEAD) + order.memory(g - CONSUMERS, samples) + order.memory(g - PENDING, samples);
+        arena.capacity(g - GROUP_PREFIX) +
+        indexes.memory(g - CONSUMERS, samples) +
+        indexes.memory(g - PENDING, samples);
       sum += this.pendingCount(g) * PENDING_BYTES;
       for (let c = this.firstConsumer(g); c !== 0; c = this.nextConsumer(g, c)) {
-        sum += arena.capacity(c - CONSUMER_AHEAD) + order.memory(c - PENDING, samples);
+        sum += arena.capacity(c - CONSUMER_PREFIX) + indexes.memory(c - PENDING, samples);
       }
     }
-    return ofAll(sum, seen, order.count(r + GROUPS)) + order.memory(r + GROUPS, samples);
+    return extrapolate(sum, seen, indexes.count(r + GROUPS)) + indexes.memory(r + GROUPS, samples);
   }
 }

@@ -26,7 +26,7 @@ const PARSE_MAX = 127;
 const SAFE_DIGITS = 15;
 const UINT64_MAX = 2n ** 64n - 1n;
 /** The magnitude of the smallest signed 64-bit integer. */
-const INT64_TURN = 2n ** 63n;
+const INT64_MIN_MAGNITUDE = 2n ** 63n;
 
 export class StreamId {
   msHigh = 0;
@@ -47,7 +47,7 @@ export class StreamId {
     return this;
   }
 
-  same(other: StreamId): this {
+  setFrom(other: StreamId): this {
     return this.set(other.msHigh, other.msLow, other.seqHigh, other.seqLow);
   }
 
@@ -147,7 +147,7 @@ export class StreamId {
   }
 
   toString(): string {
-    return `${wide(this.msHigh, this.msLow)}-${wide(this.seqHigh, this.seqLow)}`;
+    return `${formatHalf(this.msHigh, this.msLow)}-${formatHalf(this.seqHigh, this.seqLow)}`;
   }
 
   /**
@@ -171,11 +171,11 @@ export class StreamId {
 
   /** Parses an unsigned 64-bit integer into `high` and `low`. */
   private parseHalf(u8: Uint8Array, off: number, end: number): boolean {
-    if (end - off > SAFE_DIGITS || end === off) return this.parseRare(u8, off, end);
+    if (end - off > SAFE_DIGITS || end === off) return this.parseSlow(u8, off, end);
     let n = 0;
     for (let p = off; p < end; p++) {
       const d = u8[p] - ZERO;
-      if (!(d >= 0 && d <= 9)) return this.parseRare(u8, off, end);
+      if (!(d >= 0 && d <= 9)) return this.parseSlow(u8, off, end);
       n = n * 10 + d;
     }
     this.high = Math.floor(n / TWO_32);
@@ -187,11 +187,11 @@ export class StreamId {
    * Parses the other forms that `strtoull` accepts: leading spaces and a sign. A negative number wraps modulo 2^64,
    * unless it is a canonical signed 64-bit integer, which Redis' `string2ull` rejects first.
    */
-  private parseRare(u8: Uint8Array, off: number, end: number): boolean {
+  private parseSlow(u8: Uint8Array, off: number, end: number): boolean {
     let p = off;
     while (p < end && (u8[p] === SPACE || (u8[p] >= 9 && u8[p] <= 13))) p++;
     const isNegative = u8[p] === MINUS && p < end;
-    const isPlain = p === off && u8[p + 1] !== ZERO;
+    const isCanonical = p === off && u8[p + 1] !== ZERO;
     if (p < end && (isNegative || u8[p] === PLUS)) p++;
     if (p === end) return false;
     let n = 0n;
@@ -200,7 +200,7 @@ export class StreamId {
       if (!(d >= 0 && d <= 9)) return false;
       n = n * 10n + BigInt(d);
     }
-    if (n > UINT64_MAX || (isNegative && isPlain && n <= INT64_TURN)) return false;
+    if (n > UINT64_MAX || (isNegative && isCanonical && n <= INT64_MIN_MAGNITUDE)) return false;
     if (isNegative) n = BigInt.asUintN(64, -n);
     this.high = Number(n >> 32n);
     this.low = Number(n & 0xffffffffn);
@@ -208,13 +208,13 @@ export class StreamId {
   }
 }
 
-function wide(high: number, low: number): string {
+function formatHalf(high: number, low: number): string {
   return high < SAFE_HIGH ? String(high * TWO_32 + low) : ((BigInt(high) << 32n) | BigInt(low)).toString();
 }
 
 function writeHalf(u8: Uint8Array, p: number, high: number, low: number): number {
   if (high < SAFE_HIGH) return writeDigits(u8, p, high * TWO_32 + low);
-  const text = wide(high, low);
+  const text = formatHalf(high, low);
   for (let i = 0; i < text.length; i++) u8[p++] = text.charCodeAt(i);
   return p;
 }

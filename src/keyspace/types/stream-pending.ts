@@ -14,7 +14,7 @@ import { Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
 import { EXTRA, LENS, META, SEG_MASK, SEG_SHIFT } from '../entry.js';
 import type { StreamId } from './stream-id.js';
-import { type Order, OrderCursor } from './structures/order.js';
+import { type OrderedIndex, IndexCursor } from './structures/ordered-index.js';
 import { ID_BYTES, type StreamNodes } from './structures/stream-nodes.js';
 
 /** The index of pending entries is stored this many 8-byte units before the address of a group or consumer. */
@@ -30,10 +30,10 @@ const DELIVERIES_SHIFT = 8;
 const TWO_32 = 0x100000000;
 
 /** A position in a PEL. It stays valid when an entry is updated, but not when entries are added or removed. */
-export class PendingCursor extends OrderCursor {}
+export class PendingCursor extends IndexCursor {}
 
 export class PendingEntries {
-  protected readonly order: Order;
+  protected readonly indexes: OrderedIndex;
   protected readonly key = new Slice();
   private readonly sought = Slice.of(new Uint8Array(ID_BYTES));
 
@@ -41,7 +41,7 @@ export class PendingEntries {
     protected readonly arena: Arena,
     protected readonly nodes: StreamNodes,
   ) {
-    this.order = nodes.order;
+    this.indexes = nodes.indexes;
   }
 
   protected double(m: number, at: number): number {
@@ -54,31 +54,31 @@ export class PendingEntries {
 
   /** The number of pending entries of a group or of a consumer. */
   pendingCount(gOrC: number): number {
-    return this.order.count(gOrC - PENDING);
+    return this.indexes.count(gOrC - PENDING);
   }
 
   /** Returns the pending entry of a group with this ID, or 0. */
   findPending(g: number, id: StreamId): number {
     id.write(this.sought.view, 0);
-    return this.order.find(g - PENDING, id.ms, this.sought);
+    return this.indexes.find(g - PENDING, id.ms, this.sought);
   }
 
   /** Positions a cursor at the first pending entry of a group or consumer with an ID >= `from`. Returns it, or 0. */
   seekPending(gOrC: number, from: StreamId, cursor: PendingCursor): number {
     from.write(this.sought.view, 0);
-    return this.order.seek(gOrC - PENDING, from.ms, this.sought, cursor);
+    return this.indexes.seek(gOrC - PENDING, from.ms, this.sought, cursor);
   }
 
   lastPending(gOrC: number, cursor: PendingCursor): number {
-    return this.order.last(gOrC - PENDING, cursor);
+    return this.indexes.last(gOrC - PENDING, cursor);
   }
 
   nextPending(cursor: PendingCursor): number {
-    return this.order.next(cursor);
+    return this.indexes.next(cursor);
   }
 
   previousPending(cursor: PendingCursor): number {
-    return this.order.previous(cursor);
+    return this.indexes.previous(cursor);
   }
 
   /**
@@ -91,23 +91,23 @@ export class PendingEntries {
     const owner = this.owner(p);
     if (owner === c) return p;
     this.willChange(p);
-    if (owner !== 0) this.order.remove(owner - PENDING, p);
-    this.give(p, c);
+    if (owner !== 0) this.indexes.remove(owner - PENDING, p);
+    this.setOwner(p, c);
     return p;
   }
 
   private add(g: number, c: number, id: StreamId): number {
     const p = this.makePending(id);
-    this.order.insert(g - PENDING, p, this.idOf(p));
-    this.give(p, c);
+    this.indexes.insert(g - PENDING, p, this.idOf(p));
+    this.setOwner(p, c);
     const { guard } = this.nodes;
     if (guard !== null) guard.pendingAdded(c, p);
     return p;
   }
 
-  private give(p: number, c: number): void {
+  private setOwner(p: number, c: number): void {
     this.arena.i32[p >>> SEG_SHIFT][((p & SEG_MASK) << 1) + P_OWNER] = c;
-    if (c !== 0) this.order.insert(c - PENDING, p, this.idOf(p));
+    if (c !== 0) this.indexes.insert(c - PENDING, p, this.idOf(p));
   }
 
   private willChange(p: number): void {
@@ -137,8 +137,8 @@ export class PendingEntries {
   acknowledge(g: number, p: number): void {
     const { guard } = this.nodes;
     if (guard !== null) guard.pendingRemoving(this.owner(p), p);
-    this.order.remove(g - PENDING, p);
-    this.order.remove(this.owner(p) - PENDING, p);
+    this.indexes.remove(g - PENDING, p);
+    this.indexes.remove(this.owner(p) - PENDING, p);
     this.arena.free(p);
   }
 

@@ -9,13 +9,13 @@
 import type { Arguments, Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
 import { SEG_MASK, SEG_SHIFT } from '../entry.js';
-import { type End, LEFT, RIGHT } from './door.js';
+import { type Side, LEFT, RIGHT } from './common.js';
 import type { TypeLimits } from './limits.js';
 import { recordOf } from './record.js';
 import { PendingCursor, StreamGroups } from './stream-groups.js';
 import { StreamId } from './stream-id.js';
 import type { Members } from './structures/members.js';
-import { Order } from './structures/order.js';
+import { OrderedIndex } from './structures/ordered-index.js';
 import { RadixSize } from './structures/radix-size.js';
 import type { ScoreTree } from './structures/score-tree.js';
 import { FIRST_ID, LAST_ID, MAX_DELETED_ID, StreamNodes } from './structures/stream-nodes.js';
@@ -40,10 +40,10 @@ export class StreamType {
   readonly pendingCursor = new PendingCursor();
   private readonly reader: StreamReader;
   private readonly writer: StreamWriter;
-  private readonly walk = new StreamCursor();
-  private readonly least = new StreamId();
-  private readonly most = new StreamId().max();
-  private readonly edge = new StreamId();
+  private readonly iterator = new StreamCursor();
+  private readonly minId = new StreamId();
+  private readonly maxId = new StreamId().max();
+  private readonly scratchId = new StreamId();
   private readonly size = new RadixSize();
 
   constructor(
@@ -52,8 +52,8 @@ export class StreamType {
     tree: ScoreTree,
     limits: TypeLimits,
   ) {
-    const order = new Order(arena, tree);
-    this.nodes = new StreamNodes(arena, order);
+    const indexes = new OrderedIndex(arena, tree);
+    this.nodes = new StreamNodes(arena, indexes);
     this.reader = new StreamReader(this.nodes);
     this.writer = new StreamWriter(this.nodes, limits);
     this.groups = new StreamGroups(arena, this.nodes, members);
@@ -83,7 +83,7 @@ export class StreamType {
   }
 
   setLastId(e: number, id: StreamId): void {
-    if (id.compare(this.lastId(e, this.edge)) < 0) this.nodes.mayFall = true;
+    if (id.compare(this.lastId(e, this.scratchId)) < 0) this.nodes.mayBeUnordered = true;
     this.nodes.writeId(recordOf(this.arena, e), LAST_ID, id);
   }
 
@@ -119,17 +119,17 @@ export class StreamType {
 
   /** XDEL: deletes an entry and updates the first and the maximum deleted ID. Returns false if it does not exist. */
   remove(e: number, id: StreamId): boolean {
-    const { nodes, walk } = this;
+    const { nodes, iterator } = this;
     if (!this.has(e, id)) return false;
     const r = recordOf(this.arena, e);
-    this.mark(r, walk);
-    if (this.maxDeletedId(e, this.edge).compare(id) < 0) nodes.writeId(r, MAX_DELETED_ID, id);
-    if (nodes.length(r) === 0 || this.firstId(e, this.edge).compare(id) === 0) this.findFirst(e);
+    this.markDeleted(r, iterator);
+    if (this.maxDeletedId(e, this.scratchId).compare(id) < 0) nodes.writeId(r, MAX_DELETED_ID, id);
+    if (nodes.length(r) === 0 || this.firstId(e, this.scratchId).compare(id) === 0) this.updateFirstId(e);
     return true;
   }
 
   /** Marks the entry at the cursor as deleted. Removes the node if that was its last live entry. */
-  private mark(r: number, cursor: StreamCursor): void {
+  private markDeleted(r: number, cursor: StreamCursor): void {
     const { nodes, reader } = this;
     const { node } = cursor;
     const live = nodes.live(node);
@@ -138,17 +138,18 @@ export class StreamType {
     if (nodes.guard !== null) nodes.guard.nodeChanging(r, node);
     const lp = nodes.listpack(node);
     const base = (lp & SEG_MASK) << 3;
-    const gone = nodes.gone(node);
-    if (cursor.start === (gone === 0 ? cursor.first : base + gone)) nodes.setGone(node, reader.behind(cursor) - base);
+    const removed = nodes.trimmedOffset(node);
+    if (cursor.start === (removed === 0 ? cursor.first : base + removed))
+      nodes.setTrimmedOffset(node, reader.currentEnd(cursor) - base);
     this.arena.u8[lp >>> SEG_SHIFT][cursor.start] |= DELETED;
     nodes.setCounts(node, live - 1, nodes.deleted(node) + 1);
   }
 
   /** Updates the recorded ID of the first entry. */
-  private findFirst(e: number): void {
-    const { walk } = this;
-    this.seek(e, this.least, this.most, RIGHT, walk);
-    this.setFirstId(e, this.next(walk) ? walk.id : this.least);
+  private updateFirstId(e: number): void {
+    const { iterator } = this;
+    this.seek(e, this.minId, this.maxId, RIGHT, iterator);
+    this.setFirstId(e, this.next(iterator) ? iterator.id : this.minId);
   }
 
   /**
@@ -170,74 +171,81 @@ export class StreamType {
     const before = nodes.length(r);
     let left = before;
     let live = 0;
-    let whole = 0;
+    let nodeCount = 0;
     let node = nodes.head(r);
-    for (; node !== 0; node = nodes.next(node), left -= live, whole++) {
+    for (; node !== 0; node = nodes.next(node), left -= live, nodeCount++) {
       live = nodes.live(node);
       if (limit > 0 && before - left + live > limit) break;
       if (first === null ? left <= length || left - live < length : !this.endsBefore(node, first)) break;
     }
-    if (whole > 0) nodes.dropFirst(r, whole, node);
+    if (nodeCount > 0) nodes.dropFirst(r, nodeCount, node);
     nodes.setLength(r, left);
     if (exactly && node !== 0 && left > length)
-      this.trimNode(r, node, first === null ? left - length : live, first ?? this.most);
-    const gone = before - nodes.length(r);
-    if (gone > 0) this.findFirst(e);
-    return gone;
+      this.trimNode(r, node, first === null ? left - length : live, first ?? this.maxId);
+    const removed = before - nodes.length(r);
+    if (removed > 0) this.updateFirstId(e);
+    return removed;
   }
 
   /** Returns true if the last entry of a node, deleted or not, has an ID below `first`. */
   private endsBefore(node: number, first: StreamId): boolean {
-    return this.reader.lastIdOf(node, this.edge).compare(first) < 0;
+    return this.reader.lastIdOf(node, this.scratchId).compare(first) < 0;
   }
 
   /** Marks up to `n` entries with an ID below `first` as deleted. The node is kept even if no live entry remains. */
   private trimNode(r: number, node: number, n: number, first: StreamId): void {
-    const { nodes, reader, walk } = this;
+    const { nodes, reader, iterator } = this;
     if (nodes.guard !== null) nodes.guard.nodeChanging(r, node);
-    walk.towards = RIGHT;
-    walk.to.max();
-    const stop = nodes.mayFall && first !== this.most ? this.placeOf(node, first) : Number.POSITIVE_INFINITY;
-    walk.from.min();
-    reader.enter(walk, node);
+    iterator.towards = RIGHT;
+    iterator.to.max();
+    const stop = nodes.mayBeUnordered && first !== this.maxId ? this.offsetOf(node, first) : Number.POSITIVE_INFINITY;
+    iterator.from.min();
+    reader.enter(iterator, node);
     const lp = nodes.listpack(node);
     const u8 = this.arena.u8[lp >>> SEG_SHIFT];
     let marked = 0;
-    let more = reader.next(walk);
-    for (; more && walk.node === node && marked < n && walk.start < stop && walk.id.compare(first) < 0; marked++) {
-      u8[walk.start] |= DELETED;
-      more = reader.next(walk);
+    let more = reader.next(iterator);
+    for (
+      ;
+      more && iterator.node === node && marked < n && iterator.start < stop && iterator.id.compare(first) < 0;
+      marked++
+    ) {
+      u8[iterator.start] |= DELETED;
+      more = reader.next(iterator);
     }
-    nodes.setGone(node, more && walk.node === node ? walk.start - ((lp & SEG_MASK) << 3) : nodes.bytes(node) - 1);
+    nodes.setTrimmedOffset(
+      node,
+      more && iterator.node === node ? iterator.start - ((lp & SEG_MASK) << 3) : nodes.bytes(node) - 1,
+    );
     nodes.setCounts(node, nodes.live(node) - marked, nodes.deleted(node) + marked);
     nodes.setLength(r, nodes.length(r) - marked);
   }
 
   /** The offset of the first entry of a node, deleted or not, with an ID >= `id`. */
-  private placeOf(node: number, id: StreamId): number {
-    const { reader, walk } = this;
-    walk.from.same(id);
-    reader.enter(walk, node);
-    walk.place = walk.first;
-    reader.passBefore(walk);
-    return walk.place;
+  private offsetOf(node: number, id: StreamId): number {
+    const { reader, iterator } = this;
+    iterator.from.setFrom(id);
+    reader.enter(iterator, node);
+    iterator.offset = iterator.first;
+    reader.skipToRange(iterator);
+    return iterator.offset;
   }
 
   // ---- iteration -----------------------------------------------------------
 
   /** Positions a cursor before the first entry of a range, or after the last one if `towards` is LEFT. */
-  seek(e: number, from: StreamId, to: StreamId, towards: End, cursor: StreamCursor): void {
+  seek(e: number, from: StreamId, to: StreamId, towards: Side, cursor: StreamCursor): void {
     const { nodes } = this;
-    cursor.from.same(from);
-    cursor.to.same(to);
+    cursor.from.setFrom(from);
+    cursor.to.setFrom(to);
     cursor.towards = towards;
     const r = recordOf(this.arena, e);
     let node = nodes.find(r, towards === LEFT ? to : from, towards);
-    if (node === 0 && nodes.mayFall) node = nodes.tail(r);
+    if (node === 0 && nodes.mayBeUnordered) node = nodes.tail(r);
     this.reader.enter(cursor, node);
     if (towards === LEFT) return;
-    if (node === nodes.tail(r)) this.reader.passBeforeTail(cursor);
-    else this.reader.passBefore(cursor);
+    if (node === nodes.tail(r)) this.reader.skipToRangeFromTail(cursor);
+    else this.reader.skipToRange(cursor);
   }
 
   /** Advances to the next entry. Returns false at the end of the range. */
@@ -251,8 +259,8 @@ export class StreamType {
   }
 
   has(e: number, id: StreamId): boolean {
-    this.seek(e, id, id, RIGHT, this.walk);
-    return this.next(this.walk);
+    this.seek(e, id, id, RIGHT, this.iterator);
+    return this.next(this.iterator);
   }
 
   // ---- nodes ---------------------------------------------------------------
@@ -267,8 +275,8 @@ export class StreamType {
 
   /** The number of nodes that Redis' radix tree would have for this stream. */
   radixNodes(e: number): number {
-    const { edge, size } = this;
-    for (let node = this.firstNode(e); node !== 0; node = this.nextNode(node)) size.add(this.nodeId(node, edge));
+    const { scratchId, size } = this;
+    for (let node = this.firstNode(e); node !== 0; node = this.nextNode(node)) size.add(this.nodeId(node, scratchId));
     return size.nodes();
   }
 

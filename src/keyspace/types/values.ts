@@ -5,7 +5,7 @@
  */
 import type { Arena } from '../arena.js';
 import {
-  HASH_PACK,
+  HASH_LISTPACK,
   HASH_TABLE,
   type Kind,
   LIST,
@@ -15,7 +15,7 @@ import {
   STRING,
   STRING_EMBSTR,
   STRING_RAW,
-  ZSET_PACK,
+  ZSET_LISTPACK,
   ZSET_TREE,
 } from '../entry.js';
 import type { KeyHasher } from '../hash.js';
@@ -28,7 +28,7 @@ import { SortedSetType } from './sorted-set.js';
 import { StreamType } from './stream.js';
 import { Intsets } from './structures/intset.js';
 import { Members } from './structures/members.js';
-import { Packs } from './structures/pack.js';
+import { Listpacks } from './structures/listpack-block.js';
 import { ScoreTree } from './structures/score-tree.js';
 
 /** The methods of TypeValues with the same names describe these operations. */
@@ -51,7 +51,7 @@ interface EncodedType {
 const INLINE: ValueOps = { freeEffort: () => 1, freeSome: () => true, copy: () => {}, count: () => 1, memory: () => 0 };
 
 function opsOfKinds(values: TypeValues): Record<Kind, ValueOps> {
-  const { lists, sets, hashes, sortedSets, streams, packs, intsets, members, tree } = values;
+  const { lists, sets, hashes, sortedSets, streams, listpacks, intsets, members, tree } = values;
   const encoded = (type: EncodedType, kind: Kind): Omit<ValueOps, 'freeEffort' | 'freeSome'> => ({
     copy: (from, to) => type.copy(kind, from, to),
     count: (r) => type.countOf(kind, r),
@@ -81,9 +81,9 @@ function opsOfKinds(values: TypeValues): Record<Kind, ValueOps> {
     },
     [SET_INTSET]: { ...oneBlock(intsets), ...encoded(sets, SET_INTSET) },
     [SET_TABLE]: { ...table, ...encoded(sets, SET_TABLE) },
-    [HASH_PACK]: { ...oneBlock(packs), ...encoded(hashes, HASH_PACK) },
+    [HASH_LISTPACK]: { ...oneBlock(listpacks), ...encoded(hashes, HASH_LISTPACK) },
     [HASH_TABLE]: { ...table, ...encoded(hashes, HASH_TABLE) },
-    [ZSET_PACK]: { ...oneBlock(packs), ...encoded(sortedSets, ZSET_PACK) },
+    [ZSET_LISTPACK]: { ...oneBlock(listpacks), ...encoded(sortedSets, ZSET_LISTPACK) },
     [ZSET_TREE]: {
       freeEffort: table.freeEffort,
       freeSome: (r, budget) => tree.clearSome(r, budget) && table.freeSome(r, budget),
@@ -101,7 +101,7 @@ function opsOfKinds(values: TypeValues): Record<Kind, ValueOps> {
 
 export class TypeValues {
   readonly limits = new TypeLimits();
-  readonly packs: Packs;
+  readonly listpacks: Listpacks;
   readonly intsets: Intsets;
   readonly members: Members;
   readonly tree: ScoreTree;
@@ -113,14 +113,14 @@ export class TypeValues {
   private readonly ops: Record<Kind, ValueOps>;
 
   constructor(arena: Arena, tables: TableOps, hasher: KeyHasher) {
-    this.packs = new Packs(arena);
+    this.listpacks = new Listpacks(arena);
     this.intsets = new Intsets(arena);
     this.members = new Members(arena, tables, hasher);
     this.tree = new ScoreTree(arena);
     this.lists = new ListType(arena, this.limits);
-    this.hashes = new HashType(arena, this.packs, this.members, this.limits);
+    this.hashes = new HashType(arena, this.listpacks, this.members, this.limits);
     this.sets = new SetType(arena, this.intsets, this.members, this.limits);
-    this.sortedSets = new SortedSetType(arena, this.packs, this.members, this.tree, this.limits);
+    this.sortedSets = new SortedSetType(arena, this.listpacks, this.members, this.tree, this.limits);
     this.streams = new StreamType(arena, this.members, this.tree, this.limits);
     this.ops = opsOfKinds(this);
   }

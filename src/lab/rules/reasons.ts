@@ -22,7 +22,7 @@ export const DECIDERS = {
   judgeClaim: 'src/gossip/slot-claims.ts',
   judgeHealth: 'src/gossip/members/coverage.ts',
   judgeMigration: 'src/gossip/failover/replica-migration.ts',
-  judgeMove: 'src/slots/redirect.ts',
+  decideOpenSlot: 'src/slots/redirect.ts',
   judgeStart: 'src/gossip/failover/election.ts',
   judgeVotes: 'src/gossip/failover/election.ts',
   loseAddress: 'src/gossip/members/addresses.ts',
@@ -152,7 +152,7 @@ export const RULES: { readonly [S in Subject]: Readonly<Record<Reasons[S], Rule>
   slot: {
     'served':         ['decideRedirect',  'moved-redirection', 'A node answers for the slots that it serves.'],
     'moved':          ['decideRedirect',  'moved-redirection', 'A client that asks for a slot of another node is sent there.'],
-    'migrating':      ['judgeMove',       'ask-redirection',   'While a slot moves, its owner serves the keys that it still has, and sends on for others.'],
+    'migrating':      ['decideOpenSlot',  'ask-redirection',   'While a slot moves, its owner serves the keys that it still has, and sends on for others.'],
     'slot-unbound':   ['decideRedirect',  SLOTS,               'A slot has no owner until a node claims it.'],
     'cluster-down':   ['refusalWhenDown', FAILURE,             'A cluster that is down takes no requests.'],
     'owner-no-address': ['loseAddress',   FAILURE,             'Clients cannot be redirected to a primary whose address another node took. This rule is ours.'],

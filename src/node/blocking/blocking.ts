@@ -116,7 +116,7 @@ export class Blocking {
   keyReady(): void {
     const { dispatcher, checks, host } = this.node;
     checks.set('ready', true);
-    if (!dispatcher.inCommand) host.endOfTurn(this.serveLate);
+    if (!dispatcher.inCommand) host.endOfIteration(this.serveLate);
   }
 
   private readonly serveLate = (): void => {
@@ -239,7 +239,7 @@ export class Blocking {
     node.tracking.tellNow(client);
     const hasFailed = reply.errorCount !== errors;
     if (hasFailed) node.dispatcher.countBlockedError(reply.lastError);
-    if (this.released.push(client) === 1) node.host.endOfTurn(this.letReleasedGoOn);
+    if (this.released.push(client) === 1) node.host.endOfIteration(this.letReleasedGoOn);
     return hasFailed;
   }
 

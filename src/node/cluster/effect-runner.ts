@@ -145,7 +145,7 @@ export class EffectRunner {
   }
 
   private gather(links: readonly LinkId[]): void {
-    for (const id of links) this.links.linkOf(id)?.gather?.();
+    for (const id of links) this.links.linkOf(id)?.cork?.();
   }
 
   private write(links: readonly LinkId[], bytes: Uint8Array): void {

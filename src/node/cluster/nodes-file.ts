@@ -14,7 +14,7 @@
  *
  * A disk that is slow to sync is asked seldom: putting in place takes a twentieth of the time at most.
  */
-import { FileError, type Files, type Host, type LogFile } from '../../base/host.js';
+import { FileError, type Files, type Host, type AppendFile } from '../../base/host.js';
 import type { SavedCluster } from '../../gossip/node-table.js';
 import { formatNodesConf, parseNodesConf, type ReadConf } from '../../gossip/nodes-conf.js';
 import { dropReplacement, readReplacement } from './older-replacement.js';
@@ -166,7 +166,7 @@ export class NodesFile {
     const file = this.overwrite(text);
     if (file === null) return;
     this.isPlacing = true;
-    file.syncBeside((error) => {
+    file.syncInBackground((error) => {
       this.isPlacing = false;
       const endedAt = host.monotonicMs();
       this.restsUntil = endedAt + (endedAt - begunAt) * REST_FACTOR;
@@ -177,7 +177,7 @@ export class NodesFile {
   }
 
   /** Writes nodes.conf over itself. Null if the disk is full: the log has the state, so there is no hurry. */
-  private overwrite(text: Uint8Array): LogFile | null {
+  private overwrite(text: Uint8Array): AppendFile | null {
     try {
       return this.files.overwrite(this.path, text);
     } catch (error) {

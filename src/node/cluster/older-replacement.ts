@@ -13,7 +13,7 @@ export function readReplacement(files: Files, path: string, inPlace: SavedCluste
   const beside = nameOf(path);
   const bytes = files.read(beside);
   if (bytes === null) return null;
-  const isYounger = (files.changedMs(beside) ?? 0) >= (files.changedMs(path) ?? 0);
+  const isYounger = (files.modifiedAt(beside) ?? 0) >= (files.modifiedAt(path) ?? 0);
   const read = parseNodesConf(bytes);
   if (isYounger && read.ok && isWhole(bytes) && goesOnFrom(inPlace, read.saved)) return bytes;
   files.remove(beside);

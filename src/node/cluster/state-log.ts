@@ -9,7 +9,7 @@
  *
  * Each file begins with what nodes.conf has, so that its reader knows whether it belongs to it.
  */
-import { FileError, type Host, type LogFile } from '../../base/host.js';
+import { FileError, type Host, type AppendFile } from '../../base/host.js';
 import { formatRecord, LOG_ENDINGS, type RecordedState, statesBehind } from './state-record.js';
 
 /** Size beyond which a file does not grow if the other one is free. */
@@ -34,7 +34,7 @@ export class StateLog {
   /** Texts that nodes.conf may contain at this moment. */
   inPlace: readonly Uint8Array[] = [];
   private text: Uint8Array | null = null;
-  private file: LogFile | null = null;
+  private file: AppendFile | null = null;
   private turn = 0;
   private bytes = 0;
   /** Number of the first state in the current file: once it is synced the other file is free. */
@@ -50,7 +50,7 @@ export class StateLog {
   private readonly isNamed = new Map<string, boolean>();
 
   constructor(
-    private readonly host: Pick<Host, 'after' | 'endOfTurn' | 'files'>,
+    private readonly host: Pick<Host, 'after' | 'endOfIteration' | 'files'>,
     path: string,
     private readonly folder: string,
     private readonly events: Events,
@@ -88,7 +88,7 @@ export class StateLog {
   /** Begins a file: the other one, if there is one. Where that cannot be opened, all stays as it is. */
   private begin(): void {
     const turn = this.file === null ? this.turn : 1 - this.turn;
-    const file = this.host.files.openLog(this.paths[turn] as string, 'new');
+    const file = this.host.files.openForAppend(this.paths[turn] as string, 'new');
     if (this.file !== null) {
       this.file.close();
       this.isOtherFree = false;
@@ -104,7 +104,7 @@ export class StateLog {
   }
 
   private append(record: Uint8Array): void {
-    const file = this.file as LogFile;
+    const file = this.file as AppendFile;
     if (file.append(record) === record.length) return;
     file.truncate(this.bytes);
     throw new FileError('ENOSPC', 'No space left on device');
@@ -118,7 +118,7 @@ export class StateLog {
     this.wanted = this.written;
     if (this.isBusy || this.synced >= this.wanted) return;
     this.isBusy = true;
-    this.host.endOfTurn(() => this.beginSync());
+    this.host.endOfIteration(() => this.beginSync());
   }
 
   private beginSync(): void {
@@ -129,7 +129,7 @@ export class StateLog {
       else this.recover(error);
       this.rest();
     };
-    file.syncBeside((error) => {
+    file.syncInBackground((error) => {
       if (error !== null || this.isNamed.get(path)) return done(error);
       this.host.files.syncDirectoryInBackground(this.folder, (refusal) => {
         if (this.isNamed.has(path)) this.isNamed.set(path, true);

@@ -45,7 +45,7 @@ export interface EvictionSurroundings {
   readonly heap: Heap | undefined;
   logs(): readonly HeapLog[];
   onHeapShort(): void;
-  endOfTurn(run: () => void): void;
+  endOfIteration(run: () => void): void;
   log(level: LogLevel, text: string): void;
 }
 
@@ -147,7 +147,7 @@ export class ClientEviction {
   private lookSoon(): void {
     if (this.looking) return;
     this.looking = true;
-    this.around.endOfTurn(() => this.relieveIfDue());
+    this.around.endOfIteration(() => this.relieveIfDue());
   }
 
   /** Called before a read is served, and at the end of a turn. */

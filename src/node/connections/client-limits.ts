@@ -68,7 +68,7 @@ export class ClientLimits implements Rules {
   }
 
   mayTake(bytes: number): boolean {
-    return this.node.host.process.mayTake?.(bytes) ?? true;
+    return this.node.host.process.canAllocate?.(bytes) ?? true;
   }
 
   noMemory(client: Client, what: string): void {

@@ -4,7 +4,7 @@
  *   buf  |replies of A|replies of B|replies of C......|
  *                     ^ends[0]     ^from = ends[1]    ^pos
  *
- * Nothing is sent before the turn of the event loop ends (`Host.endOfTurn` runs after all reads of a turn). A write
+ * Nothing is sent before the turn of the event loop ends (`Host.endOfIteration` runs after all reads of a turn). A write
  * wakes the client that waits for it: sent one by one, each write pays for a wake-up and the clients come back one by
  * one; sent together, the first one pays, and the next turn finds many requests (measured: 4–16 % less CPU per request
  * at 50 clients without pipelining). With one client per turn the replies leave at once; every 64th read looks again.
@@ -61,7 +61,7 @@ export class ReplyQueue {
   private readonly ends: number[] = [];
   private readonly pushTargets: Addressee[] = [];
   private queued = 0;
-  private armed = false; // endOfTurn will be called
+  private armed = false; // endOfIteration will be called
   private handedOver = false; // a link keeps a part of the buffer
   private alone = false; // one client per turn: waiting for the end of it would only cost
   private quiet = 0; // turns in a row with one client
@@ -69,7 +69,7 @@ export class ReplyQueue {
 
   constructor(
     private readonly out: ReplyWriter,
-    private readonly host: Pick<Host, 'endOfTurn'>,
+    private readonly host: Pick<Host, 'endOfIteration'>,
   ) {}
 
   /** CONFIG RESETSTAT. */
@@ -141,7 +141,7 @@ export class ReplyQueue {
   private arm(): void {
     if (this.armed) return;
     this.armed = true;
-    this.host.endOfTurn(this.endOfTurn);
+    this.host.endOfIteration(this.endOfIteration);
   }
 
   /** Sends all replies that are complete, then what was pushed. */
@@ -170,7 +170,7 @@ export class ReplyQueue {
     this.pushTargets.length = 0;
   }
 
-  private readonly endOfTurn = (): void => {
+  private readonly endOfIteration = (): void => {
     this.armed = false;
     this.quiet++;
     this.sendAll();

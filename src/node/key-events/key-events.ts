@@ -10,7 +10,7 @@
  * While no part wants to know, the observer takes itself away, and a write costs one look at a null.
  */
 import type { Engine } from '../../keyspace/engine.js';
-import { EVENT, type KeyObserver, LEAVES_VALUE } from '../../keyspace/events.js';
+import { EVENT, type KeyObserver, NON_MODIFYING_EVENTS } from '../../keyspace/events.js';
 import { LONGEST_TEXT, type Request } from '../../resp/request.js';
 import type { Client } from '../connections/client.js';
 import { AwaitedKeys } from '../blocking/awaited-keys.js';
@@ -80,12 +80,12 @@ export class KeyEvents implements KeyObserver {
   }
 
   keyChanged(database: number, bytes: Uint8Array, offset: number, length: number, event: number): void {
-    if (this.copies !== null && event !== EVENT.new && !LEAVES_VALUE.has(event)) {
+    if (this.copies !== null && event !== EVENT.new && !NON_MODIFYING_EVENTS.has(event)) {
       if (event === EVENT.evicted) this.copies.vanished(bytes, offset, length);
       else this.copies.changed(bytes, offset, length);
     }
     if (length > LONGEST_TEXT) return; // no client can watch it or wait for it
-    if (!LEAVES_VALUE.has(event)) this.watchedKeys.touched(database, bytes, offset, length);
+    if (!NON_MODIFYING_EVENTS.has(event)) this.watchedKeys.touched(database, bytes, offset, length);
     if (!this.awaited.isEmpty) this.awaited.happened(database, bytes, offset, length, event);
     if (this.ownMortals !== null) this.ownMortals.happened(database, bytes, offset, length, event);
     if (this.notifications.isOn) this.notifications.happened(database, bytes, offset, length, event);

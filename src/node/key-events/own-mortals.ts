@@ -42,7 +42,7 @@ export class OwnMortals {
     let keys = this.keys.get(database);
     if (keys === undefined) this.keys.set(database, (keys = new KeyNumbers(this.engine.random)));
     // Without memory the key is not remembered. It still reads as expired.
-    if (keys.lookAtBytes(bytes, offset, length) === NONE && keys.hasRoomFor(0)) keys.put(0);
+    if (keys.selectBytes(bytes, offset, length) === NONE && keys.canStore(0)) keys.put(0);
   }
 
   /** Forgets the keys of a database that is emptied: new keys of these names may be the primary's. */
@@ -59,7 +59,7 @@ export class OwnMortals {
         const found: Buffer[] = [];
         cursor = keys.scan(cursor, 1, (e) => found.push(keys.keyOf(e)));
         for (const key of found) {
-          if (this.expireOne(database, key)) keys.remove(keys.lookAtBytes(key, 0, key.length));
+          if (this.expireOne(database, key)) keys.remove(keys.selectBytes(key, 0, key.length));
           else living++;
         }
       } while (cursor !== 0 && living <= LIVING_AT_MOST);

@@ -63,7 +63,7 @@ export class HeldExec {
     if (client.gone) requestHandler.dropReplies();
     else replyQueue.flush(client);
     if (client.stopped === null) this.over(waiting);
-    else node.host.endOfTurn(() => node.blocking.letGoOn(waiting)); // they wait again, in the same order
+    else node.host.endOfIteration(() => node.blocking.letGoOn(waiting)); // they wait again, in the same order
   }
 
   /**
@@ -74,7 +74,7 @@ export class HeldExec {
     const { node, client } = this;
     if (client.gone) node.gone(client); // it may have subscribed since
     client.waiting = true;
-    node.host.endOfTurn(() => node.blocking.letGoOn([client, ...waiting]));
+    node.host.endOfIteration(() => node.blocking.letGoOn([client, ...waiting]));
     node.replication.primaryLink.stream?.goOn();
   }
 }

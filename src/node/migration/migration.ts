@@ -68,7 +68,7 @@ export class Migration implements MigrationApi {
       node.unpause('migrate');
       this.count(asked, client, (node.host.monotonicMs() - began) * 1000, answer !== null);
       // An answer written within the command itself would stand in front of the answers to earlier requests.
-      node.host.endOfTurn(() => this.answer(client, answer, isHeard));
+      node.host.endOfIteration(() => this.answer(client, answer, isHeard));
     });
     this.transfer.attempt();
   }
@@ -80,7 +80,7 @@ export class Migration implements MigrationApi {
       this.transfer = null;
       this.outcome = { error, moved };
       const { held } = this;
-      if (held !== null) node.host.endOfTurn(() => this.letGoOn(held));
+      if (held !== null) node.host.endOfIteration(() => this.letGoOn(held));
     });
     this.transfer.attempt();
     if (this.outcome !== null) return;
@@ -337,7 +337,7 @@ class Transfer implements TargetUser {
   private tellReplicas(): void {
     const { deleted, request, database, node } = this;
     if (deleted.length === 0) return;
-    const words = node.dispatcher.propagation.beginInternal(database.index, deleted.length + 1).word('DEL');
+    const words = node.dispatcher.propagation.beginInternal(database.index, deleted.length + 1).text('DEL');
     for (const i of deleted) words.argument(request, i);
     node.dispatcher.propagation.endDeletions();
   }

@@ -80,7 +80,7 @@ export class StartLoading {
     } catch (error) {
       return this.unreadable(error);
     }
-    host.endOfTurn(again);
+    host.endOfIteration(again);
   }
 
   private get seconds(): string {

@@ -151,8 +151,8 @@ export class Saving implements SavingApi {
     this.fileBegun();
     this.isScheduled = false;
     const { node } = this;
-    const syncsAlong = node.config.rdbSaveIncrementalFsync;
-    const order = { writer: writerFor(node), aux: () => auxOf(node), nameOf: tempName, syncsAlong };
+    const syncsIncrementally = node.config.rdbSaveIncrementalFsync;
+    const order = { writer: writerFor(node), aux: () => auxOf(node), nameOf: tempName, syncsIncrementally };
     this.job = new SnapshotFile(node, order, (end) => this.ended(end));
     node.log('notice', `Background saving started by pid ${this.job.pid}`);
   }

@@ -10,14 +10,14 @@
  * moment when that is done.
  */
 import {
-  appendWhole,
+  appendAll,
   FileError,
   type FileWriter,
   type Host,
-  type LogFile,
+  type AppendFile,
   messageOf,
   type Timer,
-  type WriterEnd,
+  type WriterResult,
   type WriterOptions,
 } from '../../base/host.js';
 import { Snapshot } from '../../persistence/snapshot.js';
@@ -68,7 +68,7 @@ export class SnapshotFile {
     this.pace = new Pace(node.host, () => node.config.rdbKeySaveDelay);
     this.out = this.open();
     if (!node.engine.mustSweep) this.begin();
-    node.host.endOfTurn(this.run);
+    node.host.endOfIteration(this.run);
   }
 
   /** Pid of the process that writes the file. */
@@ -80,7 +80,7 @@ export class SnapshotFile {
   private open(): FileWriter | null {
     const { host } = this.node;
     const { order } = this;
-    const ended = (end: WriterEnd): void => this.writerEnded(end);
+    const ended = (end: WriterResult): void => this.writerEnded(end);
     try {
       const writer = host.startWriter?.(order, ended) ?? null;
       if (writer === null) return new OwnWriter(host, order.nameOf(host.process.pid), ended);
@@ -160,7 +160,7 @@ export class SnapshotFile {
 
   // ── its end ───────────────────────────────────────────────────────────────
 
-  private writerEnded(end: WriterEnd): void {
+  private writerEnded(end: WriterResult): void {
     const { out, changes } = this;
     if (this.isOver || out === null) return;
     const { path } = out;
@@ -179,19 +179,19 @@ export class SnapshotFile {
 /** Writes the file in this process, if no other one can be started. */
 class OwnWriter implements FileWriter {
   readonly pid: number;
-  private readonly file: LogFile;
+  private readonly file: AppendFile;
 
   constructor(
     host: Host,
     readonly path: string,
-    private readonly ended: (end: WriterEnd) => void,
+    private readonly ended: (end: WriterResult) => void,
   ) {
     this.pid = host.process.pid;
-    this.file = host.files.openLog(path, 'new');
+    this.file = host.files.openForAppend(path, 'new');
   }
 
   write(bytes: Uint8Array): void {
-    appendWhole(this.file, bytes);
+    appendAll(this.file, bytes);
   }
 
   queuedBytes(): number {
@@ -202,7 +202,7 @@ class OwnWriter implements FileWriter {
     this.ended(this.synced());
   }
 
-  private synced(): WriterEnd {
+  private synced(): WriterResult {
     try {
       this.file.sync();
       return { kind: 'done' };

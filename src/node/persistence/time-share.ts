@@ -25,7 +25,7 @@ export class TimeShare {
   private until = 0;
 
   constructor(
-    private readonly host: Pick<Host, 'monotonicMs' | 'after' | 'endOfTurn'>,
+    private readonly host: Pick<Host, 'monotonicMs' | 'after' | 'endOfIteration'>,
     private readonly commands: { readonly processed: number },
   ) {
     this.processed = commands.processed;
@@ -46,7 +46,7 @@ export class TimeShare {
     this.processed = processed;
     this.pausedAt = isServing ? host.monotonicMs() : Number.NEGATIVE_INFINITY;
     if (isServing) return host.after(PAUSE_MS, next);
-    host.endOfTurn(next);
+    host.endOfIteration(next);
     return null;
   }
 }

@@ -28,10 +28,10 @@ export class Handover {
   begin(order: FailoverOptions): string | null {
     const { node } = this;
     const { replication } = node;
-    if (this.isOn) return ERRORS.FAILOVER_RUNS;
+    if (this.isOn) return ERRORS.FAILOVER_IN_PROGRESS;
     if (replication.isReplica) return ERRORS.FAILOVER_BY_REPLICA;
-    if (replication.replicas.size === 0) return ERRORS.FAILOVER_ALONE;
-    if (order.force && (order.timeoutMs === 0 || order.target === null)) return ERRORS.FAILOVER_FORCE_FORM;
+    if (replication.replicas.size === 0) return ERRORS.FAILOVER_NO_REPLICAS;
+    if (order.force && (order.timeoutMs === 0 || order.target === null)) return ERRORS.FAILOVER_FORCE_ARGS;
     if (order.target !== null) {
       const client = this.find(order.target);
       if (client === null) return ERRORS.FAILOVER_TARGET;

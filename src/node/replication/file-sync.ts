@@ -34,9 +34,9 @@ export class FileSync extends FullSync {
     super(node, clients, done);
     const { host, storage } = node;
     storage.saving.fileBegun();
-    const syncsAlong = node.config.rdbSaveIncrementalFsync;
+    const syncsIncrementally = node.config.rdbSaveIncrementalFsync;
     const nameOf = (pid: number): string => syncFileName(host, pid);
-    const order = { writer: writerFor(node), aux: () => aux, nameOf, syncsAlong };
+    const order = { writer: writerFor(node), aux: () => aux, nameOf, syncsIncrementally };
     this.file = new SnapshotFile(node, order, (end) => this.ended(end));
     node.log('notice', `Background saving started by pid ${this.file.pid}`);
   }
@@ -131,7 +131,7 @@ export class FileSync extends FullSync {
       for (const client of [...clients]) if (this.sendPart(client, written.path)) isAnyReady = true;
     }
     if (clients.size === 0) this.leave(written);
-    else if (isAnyReady) node.host.endOfTurn(this.run);
+    else if (isAnyReady) node.host.endOfIteration(this.run);
     else this.later(RETRY_MS);
   }
 

@@ -36,7 +36,7 @@ export class ReadThrottle {
     this.spentMs += ms;
     if (!this.isCounting) {
       this.isCounting = true;
-      this.host.endOfTurn(this.turnIsOver);
+      this.host.endOfIteration(this.turnIsOver);
     }
     if (this.spentMs < LOAD_SLICE_MS || this.isResting) return;
     this.isResting = true;

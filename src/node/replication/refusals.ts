@@ -10,7 +10,7 @@
  *
  * As long as none of these can be, commands are not asked: `WriteGuard` keeps the bit of the gate that says so.
  */
-import { cannotLog, ERRORS } from '../../base/errors.js';
+import { aofWriteError, ERRORS } from '../../base/errors.js';
 import { FLAG } from '../../commands/row.js';
 import type { Client } from '../connections/client.js';
 import type { Node } from '../node.js';
@@ -43,7 +43,7 @@ export function refusal(node: Node, id: number, { flags, lacks }: Meant, client:
 export function diskTrouble({ storage }: Node): string | null {
   if (storage.saving.refusesWrites) return ERRORS.CANNOT_SAVE;
   const { trouble } = storage.aof;
-  return trouble === null ? null : cannotLog(trouble);
+  return trouble === null ? null : aofWriteError(trouble);
 }
 
 export function hasGoodReplicas({ replication, config }: Node): boolean {

@@ -93,7 +93,7 @@ export class Replicas {
     if (this.node.config.replStreamBeforeReplies) this.node.replyQueue.replicate = this.writeAhead;
     if (this.isArmed) return;
     this.isArmed = true;
-    this.node.host.endOfTurn(this.pump);
+    this.node.host.endOfIteration(this.pump);
   }
 
   /** Runs in the middle of the outbox's work, so it must not disconnect a replica: `pump` checks the limits. */

@@ -324,7 +324,7 @@ export class Replication implements ChangeSink {
   private requestAcks(): void {
     if (this.wantsAcks) return;
     this.wantsAcks = true;
-    this.node.host.endOfTurn(() => {
+    this.node.host.endOfIteration(() => {
       this.wantsAcks = false;
       this.askReplicas();
     });

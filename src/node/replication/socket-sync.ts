@@ -46,7 +46,7 @@ export class SocketSync extends FullSync {
     if (this.snapshot === null) this.writer.end();
     this.toAll(Buffer.concat([Buffer.from('$EOF:'), this.mark, Buffer.from('\r\n')]));
     node.log('notice', `Background RDB transfer started by pid ${host.process.pid}`);
-    host.endOfTurn(this.run);
+    host.endOfIteration(this.run);
   }
 
   /** Always false: the first bytes are gone. */

@@ -256,7 +256,7 @@ export class SyncLoader {
       if (fed.kind === 'done')
         return at - fed.rest < this.readBytes ? this.fail('Replication stream EOF marker is broken') : this.loadFile();
     } while (host.monotonicMs() < until);
-    host.endOfTurn(() => this.checkSlice(dryRun, at));
+    host.endOfIteration(() => this.checkSlice(dryRun, at));
   }
 
   private loadFile(): void {
@@ -292,7 +292,7 @@ export class SyncLoader {
       this.load(part);
       if (this.isOver) return;
     } while (this.loaderIsDone || node.host.monotonicMs() < until);
-    node.host.endOfTurn(this.loadSlice);
+    node.host.endOfIteration(this.loadSlice);
   };
 
   private readPart(path: string): Uint8Array {

@@ -3,7 +3,7 @@
  *
  * Named as redis names such files, so that a person who tidies up after a crash knows them.
  */
-import { appendWhole, type FileError, type Host, type LogFile } from '../../base/host.js';
+import { appendAll, type FileError, type Host, type AppendFile } from '../../base/host.js';
 import type { Config } from '../config/config.js';
 
 /** Size of the pieces in which the file is written. */
@@ -24,14 +24,14 @@ export function syncFileName(host: Host, pid: number): string {
 
 export class TempRdbFile {
   readonly path: string;
-  private readonly file: LogFile;
+  private readonly file: AppendFile;
   private readonly waiting = Buffer.allocUnsafeSlow(PIECE_BYTES);
   private waitingBytes = 0;
   private isOpen = true;
 
   constructor(host: Host) {
     this.path = syncFileName(host, host.process.pid);
-    this.file = host.files.openLog(this.path, 'new');
+    this.file = host.files.openForAppend(this.path, 'new');
   }
 
   /** Adds bytes to the file, as a copy. */
@@ -48,13 +48,13 @@ export class TempRdbFile {
     const { waitingBytes } = this;
     if (waitingBytes === 0) return;
     this.waitingBytes = 0;
-    appendWhole(this.file, this.waiting.subarray(0, waitingBytes));
+    appendAll(this.file, this.waiting.subarray(0, waitingBytes));
   }
 
   /** Completes the file; `done` is called in a later turn, when it is durable. */
   finish(done: (error: FileError | null) => void): void {
     this.flush();
-    this.file.syncBeside((error) => {
+    this.file.syncInBackground((error) => {
       this.close();
       done(error);
     });

@@ -4,7 +4,7 @@
  * A script without such a line is only refused where nothing but INFO is answered either; its commands are judged one
  * by one.
  */
-import { cannotLog, ERRORS } from '../../base/errors.js';
+import { aofWriteError, ERRORS } from '../../base/errors.js';
 import type { ScriptCall } from '../../commands/scripts/api.js';
 import { SCRIPT_FLAG, UNDECLARED } from '../../scripting/shebang.js';
 import type { Node } from '../node.js';
@@ -43,7 +43,7 @@ function writerRefusal(node: Node, readsOnly: boolean, { caller }: Permit): stri
     if (replication.isReplica && config.replicaReadOnly) return ON_REPLICA;
     if (storage.saving.refusesWrites) return CANNOT_SAVE;
     const { trouble } = storage.aof;
-    if (trouble !== null) return `${CANNOT_LOG}${cannotLog(trouble).split(': ').at(-1)}`;
+    if (trouble !== null) return `${CANNOT_LOG}${aofWriteError(trouble).split(': ').at(-1)}`;
   }
   if (readsOnly) return BY_READER;
   return hasGoodReplicas(node) ? null : ERRORS.NO_REPLICAS;

@@ -24,7 +24,7 @@ export class ExpiryCycle {
   /** `spent` hears how long each slice took. */
   constructor(
     private readonly expiry: Expiry,
-    private readonly host: Pick<Host, 'monotonicMs' | 'endOfTurn'>,
+    private readonly host: Pick<Host, 'monotonicMs' | 'endOfIteration'>,
     private readonly spent: (ms: number) => void,
   ) {}
 
@@ -51,6 +51,6 @@ export class ExpiryCycle {
     if (isDone) return;
     if (this.leftMs <= 0) return void expiry.timeCapReached++;
     this.pausedAt = now;
-    host.endOfTurn(this.slice);
+    host.endOfIteration(this.slice);
   };
 }

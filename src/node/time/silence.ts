@@ -9,9 +9,9 @@
  */
 import type { Host, Timer } from '../../base/host.js';
 
-export function afterSilence(host: Pick<Host, 'after' | 'endOfTurn'>, ms: number, run: () => void): Timer {
+export function afterSilence(host: Pick<Host, 'after' | 'endOfIteration'>, ms: number, run: () => void): Timer {
   let isOver = false;
-  const timer = host.after(ms, () => host.endOfTurn(() => isOver || run()));
+  const timer = host.after(ms, () => host.endOfIteration(() => isOver || run()));
   return {
     cancel() {
       isOver = true;

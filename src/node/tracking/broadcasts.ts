@@ -22,7 +22,7 @@ export interface Caller {
   /** Tells everybody that all keys may have changed. */
   tellAll(): void;
   haveHeap(bytes: number): boolean;
-  endOfTurn(run: () => void): void;
+  endOfIteration(run: () => void): void;
 }
 
 /** Heap bytes for one changed key while its message is built. */
@@ -74,10 +74,10 @@ export class Broadcasts {
   /** Notes that a key was changed by this client, or by none (0). */
   note(bytes: Uint8Array, offset: number, length: number, by: number): void {
     if (!this.isMeant(bytes, offset, length)) return;
-    if (!this.changed.note(bytes, offset, length, by)) return this.caller.tellAll();
+    if (!this.changed.record(bytes, offset, length, by)) return this.caller.tellAll();
     if (this.isDue) return;
     this.isDue = true;
-    this.caller.endOfTurn(this.tell);
+    this.caller.endOfIteration(this.tell);
   }
 
   private isMeant(bytes: Uint8Array, offset: number, length: number): boolean {

@@ -1,7 +1,7 @@
 /**
  * Client-side caching: who keeps copies of which keys, and is told when they change.
  *
- *   GET a ─▶ ReadKeys      a: 7, 12              what clients that track have read
+ *   GET a ─▶ TrackingTable a: 7, 12              what clients that track have read
  *   SET a ─▶ 7, 12         invalidate a          at once: behind what they were answered so far
  *         ─▶ Broadcasts    invalidate a b c      clients that hear of all changes, when the turn is over
  *
@@ -16,7 +16,7 @@ import type { TrackingApi, TrackingOptions } from '../../commands/connection/tra
 import type { Session } from '../../commands/handler.js';
 import { findKeys, KeyPositions } from '../../commands/keys.js';
 import { CATEGORY, FLAG } from '../../commands/row.js';
-import { ReadKeys } from '../../keyspace/tracking/read-keys.js';
+import { TrackingTable } from '../../keyspace/tracking/tracking-table.js';
 import type { Request } from '../../resp/request.js';
 import type { Client } from '../connections/client.js';
 import type { Node } from '../node.js';
@@ -43,7 +43,7 @@ interface Later {
 const PREFIX_BYTES = 300;
 
 export class Tracking implements TrackingApi {
-  readonly readKeys: ReadKeys;
+  readonly readKeys: TrackingTable;
   readonly broadcasts: Broadcasts;
   private readonly clients = new Set<Client>();
   /** Clients that track or have tracked: the table may have them. */
@@ -58,12 +58,12 @@ export class Tracking implements TrackingApi {
   constructor(private readonly node: Node) {
     const { engine, host, memory } = node;
     this.around = new NodeSurroundings(node);
-    this.readKeys = new ReadKeys(engine.random);
+    this.readKeys = new TrackingTable(engine.random);
     this.broadcasts = new Broadcasts(engine.random, {
       tell: (client, keys) => this.tell(client, arrayOf(keys)),
       tellAll: () => this.flushed(),
       haveHeap: (bytes) => node.checks.hasHeap(bytes),
-      endOfTurn: (run) => host.endOfTurn(run),
+      endOfIteration: (run) => host.endOfIteration(run),
     });
     memory.heldBy.tracking = () => this.readKeys.usedBytes + this.broadcasts.usedBytes;
   }
@@ -253,7 +253,7 @@ export class Tracking implements TrackingApi {
     const most = this.node.config.trackingTableMaxKeys;
     if (most === 0 || this.readKeys.count <= most) return void (this.triesInVain = 0);
     for (let left = FORGOTTEN_AT_ONCE * ++this.triesInVain; left > 0 && this.readKeys.count > most; left--) {
-      const forgotten = this.readKeys.takeAny();
+      const forgotten = this.readKeys.takeRandom();
       if (forgotten !== null) this.tellReaders(forgotten.readers, forgotten.key);
     }
   }

@@ -21,7 +21,7 @@ import {
   type ValueType,
 } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
-import { RIGHT } from '../../keyspace/types/door.js';
+import { RIGHT } from '../../keyspace/types/common.js';
 import { HashCursor } from '../../keyspace/types/hash.js';
 import { ListCursor } from '../../keyspace/types/list.js';
 import { SetCursor } from '../../keyspace/types/set.js';

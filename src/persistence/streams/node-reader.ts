@@ -19,7 +19,7 @@ import {
   LISTPACK_HEADER,
   listpackEnd,
   readEntry,
-  statesCount,
+  matchesHeaderCount,
 } from '../../keyspace/types/structures/listpack.js';
 
 const DELETED = 1;
@@ -72,7 +72,7 @@ export class NodeReader {
   begin({ u8, view, off, len }: Slice, master: StreamId): boolean {
     this.u8 = u8;
     this.view = view;
-    this.master.same(master);
+    this.master.setFrom(master);
     this.off = off;
     this.p = off + LISTPACK_HEADER;
     this.end = listpackEnd(u8, view, off, len);
@@ -88,7 +88,7 @@ export class NodeReader {
 
   /** Moves on to the next entry, deleted or not: ENTRY, END or BROKEN. */
   next(): number {
-    if (this.p === this.end) return statesCount(this.view, this.off, this.passed) ? END : BROKEN;
+    if (this.p === this.end) return matchesHeaderCount(this.view, this.off, this.passed) ? END : BROKEN;
     const flags = this.u8[this.p];
     if (this.integer() !== flags || flags > (DELETED | SAME_FIELDS)) return BROKEN; // who walks on relies on one byte
     this.readId();

@@ -87,7 +87,7 @@ export class OpenGroup {
     const { cursor, groups, id, last, place, writer } = this;
     let p = groups.seekPending(this.g, place, cursor);
     for (; p !== 0 && groups.pendingId(p, id).compare(last) <= 0; p = groups.nextPending(cursor)) {
-      place.same(id);
+      place.setFrom(id);
       if (writer.pendingBytes >= enough || --looks < 0) return;
       if (!this.early.delete(p)) this.write(p);
     }

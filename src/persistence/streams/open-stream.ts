@@ -145,7 +145,7 @@ export class OpenStream {
     else listpack.set(copy, viewOf(copy), 0, copy.length);
     form.node(streams.nodeId(node, id), listpack);
     const size = listpack.len;
-    written.same(id);
+    written.setFrom(id);
     if (copy !== undefined) this.sum.bytes -= copy.length;
     copies.delete(node);
     if (isLive) this.next = streams.nextNode(node);

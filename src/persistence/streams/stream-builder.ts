@@ -129,7 +129,7 @@ export class StreamBuilder {
   private isSound(): boolean {
     const { firstId, id, node, nodeId, reader } = this;
     if (id.compare(nodeId) <= 0 || !reader.begin(node, id)) return false;
-    nodeId.same(id);
+    nodeId.setFrom(id);
     this.see(id);
     let { deleted, entries } = reader;
     for (let r = reader.next(); r !== END; r = reader.next()) {
@@ -139,7 +139,7 @@ export class StreamBuilder {
         deleted--;
         continue;
       }
-      if (this.length++ === 0) firstId.same(reader.id);
+      if (this.length++ === 0) firstId.setFrom(reader.id);
       entries--;
     }
     return entries === 0 && deleted === 0;
@@ -147,8 +147,8 @@ export class StreamBuilder {
 
   /** Notes whether ids fall. */
   private see(id: StreamId): void {
-    if (id.compare(this.seen) < 0) this.streams.nodes.mayFall = true;
-    this.seen.same(id);
+    if (id.compare(this.seen) < 0) this.streams.nodes.mayBeUnordered = true;
+    this.seen.setFrom(id);
   }
 
   /** Takes what follows the nodes, up to the number of groups. */
@@ -165,7 +165,7 @@ export class StreamBuilder {
     const groups = r === OK ? input.length() : r;
     if (groups < 0) return groups;
     if (stated > 0 && length === 0) return this.bad('Stream length inconsistent with rax entries');
-    if (type !== TYPE.STREAM_LISTPACKS) firstId.same(id);
+    if (type !== TYPE.STREAM_LISTPACKS) firstId.setFrom(id);
     this.see(lastId);
     streams.setLength(e, length);
     streams.setFirstId(e, firstId);

@@ -15,7 +15,7 @@
 import { viewOf } from '../../base/bytes.js';
 import { parseDouble } from '../../base/numbers.js';
 import { Slice } from '../../base/slice.js';
-import { Packed, readEntry } from '../../keyspace/types/structures/listpack.js';
+import { ListpackValue, readEntry } from '../../keyspace/types/structures/listpack.js';
 import type { RdbInput } from '../rdb-input.js';
 import { SCORE_FORM } from '../rdb-layout.js';
 
@@ -40,7 +40,7 @@ export class EntryList {
   count = 0;
   /** Bytes of the longest value. */
   longest = 0;
-  private readonly packed = new Packed();
+  private readonly packed = new ListpackValue();
   private readonly text = new Slice();
 
   clear(): void {

@@ -35,7 +35,7 @@ export function heapWatch(): Heap {
       liveBytes = usedBytes();
       return liveBytes >= fullBytes;
     },
-    hasRoomFor(bytes) {
+    canAllocate(bytes) {
       if (usedBytes() + bytes <= fullBytes) return true;
       const beganAt = performance.now();
       if (bytes > fullBytes || beganAt < collectAt) return false;

@@ -62,7 +62,7 @@ export class SocketLink implements ByteLink {
     if (this.openAnew !== null) this.early.push(bytes);
   }
 
-  gather(): void {
+  cork(): void {
     const { socket } = this;
     if (socket.writableCorked > 0) return;
     socket.cork();

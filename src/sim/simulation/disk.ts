@@ -9,7 +9,7 @@
  * system leaves. Every call is an I/O step; a crash can be ordered for the n-th one from now. A sync that fails loses
  * what it was to write: as on real systems, later ones of the same file succeed, and do not bring it back.
  */
-import { FileError, type Files, type LogFile } from '../../base/host.js';
+import { FileError, type Files, type AppendFile } from '../../base/host.js';
 import type { Random } from '../random.js';
 
 const NOTHING = new Uint8Array(0);
@@ -207,7 +207,7 @@ export class DiskFiles implements Files {
   }
 
   /** Block by block: a crash in between leaves the first ones new. A full disk takes what is no longer. */
-  overwrite(path: string, bytes: Uint8Array): LogFile {
+  overwrite(path: string, bytes: Uint8Array): AppendFile {
     const before = this.disk.page(path)?.bytes ?? NOTHING;
     if (this.disk.isFull && bytes.length > before.length) throw noSpace();
     const padded = new Uint8Array(Math.max(before.length, bytes.length)).fill(LINE_END);
@@ -219,7 +219,7 @@ export class DiskFiles implements Files {
     return this.logOn(path);
   }
 
-  changedMs(path: string): number | null {
+  modifiedAt(path: string): number | null {
     return this.disk.page(path) === null ? null : 0;
   }
 
@@ -234,12 +234,12 @@ export class DiskFiles implements Files {
     this.disk.truncate(path, length);
   }
 
-  openLog(path: string, how: 'new' | 'append'): LogFile {
+  openForAppend(path: string, how: 'new' | 'append'): AppendFile {
     if (how === 'new') this.write(path, NOTHING);
     return this.logOn(path);
   }
 
-  private logOn(path: string): LogFile {
+  private logOn(path: string): AppendFile {
     const { disk, step, stall, after } = this;
     return new DiskLog(disk, disk.open(path), { step: (what) => step(what, path), stall, after });
   }
@@ -291,7 +291,7 @@ interface Holder {
 }
 
 /** An open file: a rename or a removal does not concern it. */
-class DiskLog implements LogFile {
+class DiskLog implements AppendFile {
   constructor(
     private readonly disk: Disk,
     private readonly page: Page,
@@ -329,7 +329,7 @@ class DiskLog implements LogFile {
   }
 
   /** Syncs beside the process: at least the bytes that the file has at the beginning are durable at the end. */
-  syncBeside(done: (error: FileError | null) => void): void {
+  syncInBackground(done: (error: FileError | null) => void): void {
     const { bytes } = this.page;
     this.holder.after(this.disk.syncMs, () => {
       done(this.triedToSync(bytes));

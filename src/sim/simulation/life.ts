@@ -88,7 +88,7 @@ export class Life implements Host, Party {
     return Math.floor(DAY_ONE + this.machine.sim.clock.now + this.aheadMs + this.machine.wallErrorMs);
   }
 
-  endOfTurn(run: () => void): void {
+  endOfIteration(run: () => void): void {
     this.turn.push(run);
   }
 

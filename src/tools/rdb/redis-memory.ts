@@ -14,7 +14,7 @@
 import { encodingOf } from '../../commands/keys/object.js';
 import { Slice } from '../../base/slice.js';
 import {
-  HASH_PACK,
+  HASH_LISTPACK,
   HASH_TABLE,
   type Kind,
   LIST,
@@ -24,7 +24,7 @@ import {
   STRING,
   STRING_EMBSTR,
   STRING_RAW,
-  ZSET_PACK,
+  ZSET_LISTPACK,
   ZSET_TREE,
 } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
@@ -32,7 +32,7 @@ import { LISTPACK_FRAME } from '../../keyspace/types/structures/listpack.js';
 import { TableCursor } from '../../keyspace/types/structures/members.js';
 import type { TypeValues } from '../../keyspace/types/values.js';
 import type { Content } from '../../persistence/inspect/foreign-value.js';
-import { RIGHT } from '../../keyspace/types/door.js';
+import { RIGHT } from '../../keyspace/types/common.js';
 import { blockBytes } from './jemalloc.js';
 import { StreamMemory } from './stream-memory.js';
 
@@ -81,9 +81,9 @@ export class RedisMemory {
     [LIST]: (db, e) => this.listBytes(db.engine.values, db.record(e)),
     [SET_INTSET]: (db, e) => blockBytes(db.engine.values.intsets.size(db.record(e))),
     [SET_TABLE]: (db, e) => this.memberBytes(db.engine.values, SET_TABLE, db.record(e)),
-    [HASH_PACK]: listpackBytes,
+    [HASH_LISTPACK]: listpackBytes,
     [HASH_TABLE]: (db, e) => this.memberBytes(db.engine.values, HASH_TABLE, db.record(e)),
-    [ZSET_PACK]: listpackBytes,
+    [ZSET_LISTPACK]: listpackBytes,
     [ZSET_TREE]: (db, e) => this.memberBytes(db.engine.values, ZSET_TREE, db.record(e)),
     [STREAM]: (db, e) => this.streams.of(db.engine.values.streams, e),
   };
@@ -100,7 +100,7 @@ export class RedisMemory {
   private listBytes({ lists }: TypeValues, r: number): number {
     const { nodes } = lists.lists;
     let sum = LIST_HEAD;
-    for (let node = nodes.end(r, 0); node !== 0; node = nodes.beside(node, RIGHT))
+    for (let node = nodes.end(r, 0); node !== 0; node = nodes.neighbour(node, RIGHT))
       sum += LIST_NODE + blockBytes(nodes.bytes(node) + LISTPACK_FRAME);
     return sum;
   }
@@ -131,5 +131,5 @@ function stringBytes(db: Database, e: number): number {
 }
 
 function listpackBytes(db: Database, e: number): number {
-  return blockBytes(db.engine.values.packs.size(db.record(e)));
+  return blockBytes(db.engine.values.listpacks.size(db.record(e)));
 }

@@ -2,20 +2,20 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Slice } from '../../../src/base/slice.js';
-import { HASH_PACK, HASH_TABLE } from '../../../src/keyspace/entry.js';
+import { HASH_LISTPACK, HASH_TABLE } from '../../../src/keyspace/entry.js';
 import { HashCursor } from '../../../src/keyspace/types/hash.js';
 import { kindOf, recordOf } from '../../../src/keyspace/types/record.js';
 import { freeValue, newEntry, newParts, slice } from './helpers.js';
 import { tries } from '../../support/tries.js';
 
-function sim(seed = 1) {
+function fixture(seed = 1) {
   const parts = newParts(seed);
-  return { ...parts, hash: parts.values.hashes, e: newEntry(parts.arena, HASH_PACK) };
+  return { ...parts, hash: parts.values.hashes, e: newEntry(parts.arena, HASH_LISTPACK) };
 }
 
-type World = ReturnType<typeof sim>;
+type Fixture = ReturnType<typeof fixture>;
 
-function contents({ hash, e }: World): Map<string, string> {
+function contents({ hash, e }: Fixture): Map<string, string> {
   const all = new Map<string, string>();
   const cursor = new HashCursor();
   for (hash.start(e, cursor); hash.next(cursor); ) {
@@ -39,7 +39,7 @@ const step = fc.oneof(
 );
 
 describe.each([
-  ['a listpack', 1000, 1000, HASH_PACK],
+  ['a listpack', 1000, 1000, HASH_LISTPACK],
   ['a table', 0, 0, HASH_TABLE],
   ['converted by field count', 8, 1000, null],
   ['converted by value length', 1000, 64, null],
@@ -47,23 +47,23 @@ describe.each([
   test('behaves like a Map', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 120 }), (steps) => {
-        const w = sim();
+        const w = fixture();
         w.limits.hashMaxListpackEntries = entries;
         w.limits.hashMaxListpackValue = length;
         const model = new Map<string, string>();
         const out = new Slice();
-        for (const [what, name, text] of steps) {
-          if (what === 'set') {
+        for (const [op, name, text] of steps) {
+          if (op === 'set') {
             expect(w.hash.set(w.e, slice(name), slice(text))).toBe(!model.has(name));
             model.set(name, text);
           } else expect(w.hash.delete(w.e, slice(name))).toBe(model.delete(name));
           expect(w.hash.count(w.e)).toBe(model.size);
-          expect(w.hash.has(w.e, slice(name))).toBe(what === 'set');
-          expect(w.hash.get(w.e, slice(name), out)).toBe(what === 'set');
-          if (what === 'set') expect(out.toString()).toBe(text);
+          expect(w.hash.has(w.e, slice(name))).toBe(op === 'set');
+          expect(w.hash.get(w.e, slice(name), out)).toBe(op === 'set');
+          if (op === 'set') expect(out.toString()).toBe(text);
         }
         expect(sorted(contents(w))).toEqual(sorted(model));
-        if (kind !== null && steps.some(([what]) => what === 'set')) expect(kindOf(w.arena, w.e)).toBe(kind);
+        if (kind !== null && steps.some(([op]) => op === 'set')) expect(kindOf(w.arena, w.e)).toBe(kind);
         const r = recordOf(w.arena, w.e);
         const other = newEntry(w.arena, kindOf(w.arena, w.e));
         w.hash.copy(kindOf(w.arena, w.e), r, recordOf(w.arena, other));
@@ -75,20 +75,20 @@ describe.each([
 });
 
 test('a hash is converted to a table above 512 fields or 64-byte values', () => {
-  const w = sim();
+  const w = fixture();
   for (let n = 0; n < 512; n++) w.hash.set(w.e, slice(`f${n}`), slice('v'.repeat(64)));
-  expect(kindOf(w.arena, w.e)).toBe(HASH_PACK);
+  expect(kindOf(w.arena, w.e)).toBe(HASH_LISTPACK);
   w.hash.set(w.e, slice('f512'), slice(''));
   expect(kindOf(w.arena, w.e)).toBe(HASH_TABLE);
-  const long = sim();
-  long.hash.expect(long.e, 64);
-  expect(kindOf(long.arena, long.e)).toBe(HASH_PACK);
-  long.hash.expect(long.e, 65);
+  const long = fixture();
+  long.hash.convertIfTooLong(long.e, 64);
+  expect(kindOf(long.arena, long.e)).toBe(HASH_LISTPACK);
+  long.hash.convertIfTooLong(long.e, 65);
   expect(kindOf(long.arena, long.e)).toBe(HASH_TABLE);
 });
 
 test('fields around 255 bytes and values around 16 MiB are stored intact', () => {
-  const w = sim();
+  const w = fixture();
   const out = new Slice();
   const names = ['k'.repeat(254), 'k'.repeat(255), 'k'.repeat(256), 'k'.repeat(70_000)];
   for (const name of names) w.hash.set(w.e, slice(name), slice(name.slice(1)));
@@ -109,7 +109,7 @@ test.each([
   [20, 'listpack'],
   [3000, 'table'],
 ])('scan returns all of %d fields and sample returns distinct ones (%s)', (n) => {
-  const w = sim(7);
+  const w = fixture(7);
   const names = Array.from({ length: n }, (_, i) => `field ${i}`);
   for (const name of names) w.hash.set(w.e, slice(name), slice(name));
   const seen = new Set<string>();
@@ -126,19 +126,19 @@ test.each([
   expect(calls).toBeGreaterThan(n > 512 ? 100 : 0);
   for (const size of [1, 5, Math.floor(n / 2), n]) {
     seen.clear();
-    w.hash.sample(w.e, size, w.chance, sink);
+    w.hash.sample(w.e, size, w.random, sink);
     expect(seen.size).toBe(size);
   }
 });
 
 test.each([[12], [600]])('random picks uniformly among %d fields (seed 5)', (n) => {
-  const w = sim(5);
+  const w = fixture(5);
   for (let i = 0; i < n; i++) w.hash.set(w.e, slice(`f${i}`), slice('x'));
-  if (n === 12) expect(kindOf(w.arena, w.e)).toBe(HASH_PACK);
+  if (n === 12) expect(kindOf(w.arena, w.e)).toBe(HASH_LISTPACK);
   const drawn = new Map<string, number>();
   const cursor = new HashCursor();
   for (let k = 0; k < n * 200; k++) {
-    w.hash.random(w.e, w.chance, cursor);
+    w.hash.random(w.e, w.random, cursor);
     drawn.set(cursor.field.toString(), (drawn.get(cursor.field.toString()) ?? 0) + 1);
   }
   expect(drawn.size).toBe(n);
@@ -148,11 +148,11 @@ test.each([[12], [600]])('random picks uniformly among %d fields (seed 5)', (n) 
 });
 
 test('freeing a hash releases all of its memory', () => {
-  const w = sim();
+  const w = fixture();
   const before = w.arena.used;
   for (const entries of [1000, 2]) {
     w.limits.hashMaxListpackEntries = entries;
-    const e = newEntry(w.arena, HASH_PACK);
+    const e = newEntry(w.arena, HASH_LISTPACK);
     for (let n = 0; n < 50; n++) w.hash.set(e, slice(`f${n}`), slice('v'.repeat(n)));
     freeValue(w.arena, w.values, e);
     w.arena.free(e);

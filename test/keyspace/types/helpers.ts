@@ -32,12 +32,12 @@ export function newParts(seed = 1): {
   arena: Arena;
   values: TypeValues;
   limits: TypeLimits;
-  chance: () => number;
+  random: () => number;
 } {
   const arena = new Arena();
   arena.alloc(8); // allocate the first page now, because tests compare memory usage
   const values = new TypeValues(arena, new TableOps(arena), new KeyHasher(seed, ~seed));
-  return { arena, values, limits: values.limits, chance: seeded(seed) };
+  return { arena, values, limits: values.limits, random: seeded(seed) };
 }
 
 /** Frees the value of an entry, but not the entry itself. */
@@ -54,9 +54,9 @@ export class Collected {
 }
 
 /** Builds a request with these arguments. */
-export function request(...words: string[]): Arguments {
-  const buf = Buffer.from(words.join(''), 'latin1');
-  const len = Int32Array.from(words, (word) => word.length);
+export function request(...args: string[]): Arguments {
+  const buf = Buffer.from(args.join(''), 'latin1');
+  const len = Int32Array.from(args, (word) => word.length);
   const off = len.map((_, i) => len.subarray(0, i).reduce((sum, n) => sum + n, 0));
   return { buf, view: viewOf(buf), off, len, memberArg: 0, memberHash: 0 };
 }

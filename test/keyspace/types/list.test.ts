@@ -5,7 +5,7 @@ import type { Arena } from '../../../src/keyspace/arena.js';
 import { LIST } from '../../../src/keyspace/entry.js';
 import type { TypeLimits } from '../../../src/keyspace/types/limits.js';
 import type { ListType } from '../../../src/keyspace/types/list.js';
-import { LEFT, RIGHT } from '../../../src/keyspace/types/door.js';
+import { LEFT, RIGHT } from '../../../src/keyspace/types/common.js';
 import { ListCursor } from '../../../src/keyspace/types/structures/quicklist.js';
 import { recordOf } from '../../../src/keyspace/types/record.js';
 import type { TypeValues } from '../../../src/keyspace/types/values.js';
@@ -13,7 +13,7 @@ import { Collected, freeValue, newEntry, newParts, slice } from './helpers.js';
 import { seeded } from '../../golden/chance.mjs';
 import { seeds } from '../../support/tries.js';
 
-interface World {
+interface Fixture {
   arena: Arena;
   values: TypeValues;
   list: ListType;
@@ -22,27 +22,27 @@ interface World {
   model: string[];
 }
 
-function sim(fill: number): World {
+function fixture(fill: number): Fixture {
   const { arena, limits, values } = newParts();
   limits.listMaxListpackSize = fill;
   return { arena, limits, values, list: values.lists, e: newEntry(arena, LIST), model: [] };
 }
 
-function contents({ list, e }: World): string[] {
+function contents({ list, e }: Fixture): string[] {
   const out = new Collected();
   list.range(e, 0, list.length(e), RIGHT, out);
   return out.all;
 }
 
 /** Checks the links in both directions, the counts and the size limit of each node. */
-function checkChain({ list, e, arena, limits }: World): void {
+function checkChain({ list, e, arena, limits }: Fixture): void {
   const r = recordOf(arena, e);
   const { nodes } = list.lists;
   let prev = 0;
   let count = 0;
   let nodeCount = 0;
-  for (let node = nodes.end(r, LEFT); node !== 0; node = nodes.beside(node, RIGHT)) {
-    expect(nodes.beside(node, LEFT)).toBe(prev);
+  for (let node = nodes.end(r, LEFT); node !== 0; node = nodes.neighbour(node, RIGHT)) {
+    expect(nodes.neighbour(node, LEFT)).toBe(prev);
     const n = nodes.count(node);
     expect(n).toBeGreaterThan(0);
     let p = nodes.start(node);
@@ -60,11 +60,11 @@ function checkChain({ list, e, arena, limits }: World): void {
   expect(nodeCount).toBe(nodes.nodeCount(r));
 }
 
-function randomValue(chance: () => number, big: number): string {
-  const kind = chance();
-  if (kind < 0.4) return String(Math.floor((chance() - 0.5) * 10 ** Math.floor(chance() * 16)));
-  if (kind < 0.9) return 'abcdefgh'.repeat(Math.floor(chance() * 12)).slice(0, Math.floor(chance() * 80));
-  return 'x'.repeat(Math.floor(chance() * big));
+function randomValue(random: () => number, big: number): string {
+  const kind = random();
+  if (kind < 0.4) return String(Math.floor((random() - 0.5) * 10 ** Math.floor(random() * 16)));
+  if (kind < 0.9) return 'abcdefgh'.repeat(Math.floor(random() * 12)).slice(0, Math.floor(random() * 80));
+  return 'x'.repeat(Math.floor(random() * big));
 }
 
 function removeFromModel(model: string[], value: string, from: number, limit: number): number {
@@ -81,64 +81,64 @@ function removeFromModel(model: string[], value: string, from: number, limit: nu
   return removed;
 }
 
-type Step = (w: World, chance: () => number) => void;
-const pick = (model: string[], chance: () => number): string => model[Math.floor(chance() * model.length)] ?? 'none';
+type Step = (w: Fixture, random: () => number) => void;
+const pick = (model: string[], random: () => number): string => model[Math.floor(random() * model.length)] ?? 'none';
 const STEPS: Step[] = [
-  (w, chance) => {
-    const side = chance() < 0.5 ? LEFT : RIGHT;
-    for (let n = chance() * 30; n > 0; n--) {
-      const value = randomValue(chance, 10_000);
+  (w, random) => {
+    const side = random() < 0.5 ? LEFT : RIGHT;
+    for (let n = random() * 30; n > 0; n--) {
+      const value = randomValue(random, 10_000);
       w.list.push(w.e, side, slice(value));
       if (side === LEFT) w.model.unshift(value);
       else w.model.push(value);
     }
   },
-  (w, chance) => {
-    const side = chance() < 0.5 ? LEFT : RIGHT;
-    for (let n = chance() * 20; n > 0 && w.model.length > 0; n--) {
+  (w, random) => {
+    const side = random() < 0.5 ? LEFT : RIGHT;
+    for (let n = random() * 20; n > 0 && w.model.length > 0; n--) {
       const out = new Collected();
       w.list.pop(w.e, side, out);
       expect(out.all[0]).toBe(side === LEFT ? w.model.shift() : w.model.pop());
     }
   },
-  (w, chance) => {
-    const index = Math.floor(chance() * (w.model.length + 2));
+  (w, random) => {
+    const index = Math.floor(random() * (w.model.length + 2));
     const out = new Slice();
     expect(w.list.at(w.e, index, out)).toBe(index < w.model.length);
     if (index < w.model.length) expect(out.toString()).toBe(w.model[index]);
   },
-  (w, chance) => {
-    const index = Math.floor(chance() * (w.model.length + 1));
-    const value = randomValue(chance, 20_000);
+  (w, random) => {
+    const index = Math.floor(random() * (w.model.length + 1));
+    const value = randomValue(random, 20_000);
     expect(w.list.set(w.e, index, slice(value))).toBe(index < w.model.length);
     if (index < w.model.length) w.model[index] = value;
   },
-  (w, chance) => {
-    const pivot = pick(w.model, chance);
-    const value = randomValue(chance, 10_000);
-    const side = chance() < 0.5 ? LEFT : RIGHT;
+  (w, random) => {
+    const pivot = pick(w.model, random);
+    const value = randomValue(random, 10_000);
+    const side = random() < 0.5 ? LEFT : RIGHT;
     const at = w.model.indexOf(pivot);
     expect(w.list.insert(w.e, side, slice(pivot), slice(value))).toBe(at >= 0);
     if (at >= 0) w.model.splice(side === LEFT ? at : at + 1, 0, value);
   },
-  (w, chance) => {
-    const value = pick(w.model, chance);
-    const from = chance() < 0.5 ? LEFT : RIGHT;
-    const limit = chance() < 0.5 ? 1 : 1_000_000;
+  (w, random) => {
+    const value = pick(w.model, random);
+    const from = random() < 0.5 ? LEFT : RIGHT;
+    const limit = random() < 0.5 ? 1 : 1_000_000;
     expect(w.list.remove(w.e, slice(value), from, limit)).toBe(removeFromModel(w.model, value, from, limit));
   },
-  (w, chance) => {
-    if (chance() < 0.7) return;
-    const atHead = Math.floor((chance() * w.model.length) / 3);
-    const atTail = Math.floor((chance() * w.model.length) / 3);
+  (w, random) => {
+    if (random() < 0.7) return;
+    const atHead = Math.floor((random() * w.model.length) / 3);
+    const atTail = Math.floor((random() * w.model.length) / 3);
     w.list.trim(w.e, atHead, atTail);
     w.model.splice(0, atHead);
     w.model.length -= atTail;
   },
-  (w, chance) => {
-    const value = pick(w.model, chance);
-    const from = chance() < 0.5 ? LEFT : RIGHT;
-    const looks = chance() < 0.5 ? 1_000_000 : Math.floor(chance() * w.model.length);
+  (w, random) => {
+    const value = pick(w.model, random);
+    const from = random() < 0.5 ? LEFT : RIGHT;
+    const looks = random() < 0.5 ? 1_000_000 : Math.floor(random() * w.model.length);
     const found: number[] = [];
     w.list.search(w.e, slice(value), from, looks);
     for (let at = w.list.nextFound(); at >= 0; at = w.list.nextFound()) found.push(at);
@@ -151,8 +151,8 @@ const STEPS: Step[] = [
         .map(({ index }) => index),
     );
   },
-  (w, chance) => {
-    const from = Math.floor(chance() * w.model.length);
+  (w, random) => {
+    const from = Math.floor(random() * w.model.length);
     const out = new Collected();
     w.list.range(w.e, from, Math.min(from + 1, 20), LEFT, out);
     expect(out.all).toEqual(
@@ -166,11 +166,11 @@ const STEPS: Step[] = [
 
 describe.each([-1, -2, -5, 1, 3, 128])('list-max-listpack-size %d', (fill) => {
   test.each(seeds(2))('random operations give the same results as an array (seed %d)', (seed) => {
-    const w = sim(fill);
-    const chance = seeded(seed * 100 + fill);
+    const w = fixture(fill);
+    const random = seeded(seed * 100 + fill);
     const empty = w.arena.used;
     for (let n = 0; n < 250; n++) {
-      STEPS[Math.floor(chance() * STEPS.length)]?.(w, chance);
+      STEPS[Math.floor(random() * STEPS.length)]?.(w, random);
       expect(w.list.length(w.e)).toBe(w.model.length);
       if (n % 20 === 0) {
         expect(contents(w)).toEqual(w.model);
@@ -184,7 +184,7 @@ describe.each([-1, -2, -5, 1, 3, 128])('list-max-listpack-size %d', (fill) => {
 });
 
 test('multi-megabyte elements get their own nodes', () => {
-  const w = sim(-2);
+  const w = fixture(-2);
   const big = 'y'.repeat(5 * 1024 * 1024);
   for (const value of ['a', big, 'b', big + big]) {
     w.list.push(w.e, RIGHT, slice(value));
@@ -201,7 +201,7 @@ test('multi-megabyte elements get their own nodes', () => {
 });
 
 test('a node is full at the same size as in Redis', () => {
-  const w = sim(-1);
+  const w = fixture(-1);
   for (let n = 0; n < 100; n++) w.list.push(w.e, RIGHT, slice('x'.repeat(100)));
   const { nodes } = w.list.lists;
   const first = nodes.end(recordOf(w.arena, w.e), LEFT);
@@ -210,7 +210,7 @@ test('a node is full at the same size as in Redis', () => {
 });
 
 test('a list used as a queue does not grow in memory', () => {
-  const w = sim(-2);
+  const w = fixture(-2);
   for (let n = 0; n < 10; n++) w.list.push(w.e, RIGHT, slice('job'));
   for (let n = 0; n < 10_000; n++) {
     w.list.push(w.e, RIGHT, slice(`job ${n}`));
@@ -221,7 +221,7 @@ test('a list used as a queue does not grow in memory', () => {
 });
 
 test('removing most elements of a list frees their memory', () => {
-  const w = sim(-2);
+  const w = fixture(-2);
   for (let n = 0; n < 20_000; n++) w.list.push(w.e, RIGHT, slice(n % 20 === 0 ? `stays ${n}` : 'goes'));
   const before = w.list.memory(recordOf(w.arena, w.e));
   expect(w.list.remove(w.e, slice('goes'), LEFT, 20_000)).toBe(19_000);
@@ -230,7 +230,7 @@ test('removing most elements of a list frees their memory', () => {
 });
 
 test('a cursor iterates backwards, and a copy has the same elements', () => {
-  const w = sim(2);
+  const w = fixture(2);
   for (const value of ['a', '1', 'b', '2', 'c']) w.list.push(w.e, RIGHT, slice(value));
   const cursor = new ListCursor();
   const out = new Slice();
@@ -247,14 +247,14 @@ test('a cursor iterates backwards, and a copy has the same elements', () => {
 });
 
 test('a copy has the same node sizes as the original and is independent of it', () => {
-  const w = sim(4);
+  const w = fixture(4);
   for (let n = 0; n < 40; n++) w.list.push(w.e, n % 3 === 0 ? LEFT : RIGHT, slice(`element ${n}`));
   w.list.trim(w.e, 3, 3);
   for (let n = 0; n < 6; n++) w.list.remove(w.e, slice(`element ${n * 5}`), LEFT, 1);
   const nodesOf = (e: number): number[] => {
     const { nodes } = w.list.lists;
     const counts: number[] = [];
-    for (let node = nodes.end(recordOf(w.arena, e), LEFT); node !== 0; node = nodes.beside(node, RIGHT))
+    for (let node = nodes.end(recordOf(w.arena, e), LEFT); node !== 0; node = nodes.neighbour(node, RIGHT))
       counts.push(nodes.count(node));
     return counts;
   };

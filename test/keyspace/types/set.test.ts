@@ -8,15 +8,15 @@ import { SetCursor } from '../../../src/keyspace/types/set.js';
 import { Collected, freeValue, newEntry, newParts, slice } from './helpers.js';
 import { tries } from '../../support/tries.js';
 
-function sim(seed = 1) {
+function fixture(seed = 1) {
   const parts = newParts(seed);
   const { intsets, sets: set } = parts.values;
   return { ...parts, intsets, set, e: newEntry(parts.arena, SET_INTSET) };
 }
 
-type World = ReturnType<typeof sim>;
+type Fixture = ReturnType<typeof fixture>;
 
-function contents({ set, e }: World): string[] {
+function contents({ set, e }: Fixture): string[] {
   const all: string[] = [];
   const cursor = new SetCursor();
   for (set.start(e, cursor); set.next(cursor); ) all.push(cursor.member.toString());
@@ -45,11 +45,11 @@ describe.each([
   test('behaves like a Set', () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(fc.constantFrom('add', 'add', 'delete'), values), { maxLength: 150 }), (steps) => {
-        const w = sim();
+        const w = fixture();
         w.limits.setMaxIntsetEntries = 60;
         const model = new Set<string>();
-        for (const [what, text] of steps) {
-          if (what === 'add') {
+        for (const [op, text] of steps) {
+          if (op === 'add') {
             expect(w.set.add(w.e, slice(text))).toBe(!model.has(text));
             model.add(text);
           } else expect(w.set.delete(w.e, slice(text))).toBe(model.delete(text));
@@ -77,14 +77,14 @@ test.each([
   [['1', '2147483648', '-7'],      8, 32],
   [['1', '-2147483649'],           8, 24],
 ])('the intset %j has width %d and size %d', (values, width, size) => {
-  const w = sim();
+  const w = fixture();
   for (const text of values) w.set.add(w.e, slice(text));
   expect(w.intsets.width(recordOf(w.arena, w.e))).toBe(width);
   expect(w.intsets.size(recordOf(w.arena, w.e))).toBe(size);
 });
 
 test('an intset is converted to a table above 512 members and is not converted back', () => {
-  const w = sim();
+  const w = fixture();
   for (let n = 0; n < 512; n++) w.set.add(w.e, slice(String(n)));
   expect(kindOf(w.arena, w.e)).toBe(SET_INTSET);
   w.set.add(w.e, slice('511'));
@@ -101,8 +101,8 @@ describe.each([
   ['table', 100, 'member '],
   ['large table', 5000, 'member '],
 ])('scans and random members: %s', (_, n, prefix) => {
-  const filled = (): World => {
-    const w = sim(9);
+  const filled = (): Fixture => {
+    const w = fixture(9);
     for (let k = 0; k < n; k++) w.set.add(w.e, slice(prefix + k));
     return w;
   };
@@ -133,7 +133,7 @@ describe.each([
     const w = filled();
     for (const size of [0, 1, 10, n - 1, n]) {
       const out = new Collected();
-      w.set.sample(w.e, size, w.chance, out);
+      w.set.sample(w.e, size, w.random, out);
       expect(out.all.length).toBe(size);
       expect(new Set(out.all).size).toBe(size);
       for (const text of out.all) expect(w.set.has(w.e, slice(text))).toBe(true);
@@ -145,9 +145,9 @@ describe.each([
     const out = new Collected();
     const look = new Slice();
     for (let k = n; k > 0; k--) {
-      w.set.random(w.e, w.chance, look);
+      w.set.random(w.e, w.random, look);
       expect(w.set.has(w.e, look)).toBe(true);
-      w.set.pop(w.e, w.chance, out);
+      w.set.pop(w.e, w.random, out);
     }
     expect(w.set.count(w.e)).toBe(0);
     expect(new Set(out.all).size).toBe(n);
@@ -155,7 +155,7 @@ describe.each([
 });
 
 test('freeing a set releases all of its memory', () => {
-  const w = sim();
+  const w = fixture();
   const before = w.arena.used;
   for (const prefix of ['', 'm']) {
     const e = newEntry(w.arena, SET_INTSET);

@@ -2,24 +2,24 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Slice } from '../../../src/base/slice.js';
-import { ZSET_PACK, ZSET_TREE } from '../../../src/keyspace/entry.js';
-import { LEFT, RIGHT } from '../../../src/keyspace/types/door.js';
+import { ZSET_LISTPACK, ZSET_TREE } from '../../../src/keyspace/entry.js';
+import { LEFT, RIGHT } from '../../../src/keyspace/types/common.js';
 import { kindOf, recordOf } from '../../../src/keyspace/types/record.js';
-import { ADDED, BEHIND, FROM, SAME, ScoreCursor, UPDATED } from '../../../src/keyspace/types/sorted-set.js';
-import { ScoreDescent } from '../../../src/keyspace/types/structures/score-descent.js';
+import { ADDED, UPPER_BOUND, LOWER_BOUND, SAME, ScoreCursor, UPDATED } from '../../../src/keyspace/types/sorted-set.js';
+import { ScoreTreeLoader } from '../../../src/keyspace/types/structures/score-tree-loader.js';
 import { freeValue, newEntry, newParts, slice } from './helpers.js';
 import { seeds, tries } from '../../support/tries.js';
 
-function sim(seed = 1) {
+function fixture(seed = 1) {
   const parts = newParts(seed);
   const { tree, sortedSets: zset } = parts.values;
-  return { ...parts, tree, zset, e: newEntry(parts.arena, ZSET_PACK) };
+  return { ...parts, tree, zset, e: newEntry(parts.arena, ZSET_LISTPACK) };
 }
 
-type World = ReturnType<typeof sim>;
+type Fixture = ReturnType<typeof fixture>;
 type Pair = [member: string, score: number];
 
-function contents({ zset, e }: World, towards: typeof LEFT | typeof RIGHT): Pair[] {
+function contents({ zset, e }: Fixture, towards: typeof LEFT | typeof RIGHT): Pair[] {
   const all: Pair[] = [];
   const cursor = new ScoreCursor();
   const first = towards === RIGHT ? 0 : zset.count(e) - 1;
@@ -39,20 +39,20 @@ class Scored {
 }
 
 /** Compares iteration, ranks and range counts with the model. */
-function checkAll(w: World, model: Map<string, number>, bounds: number[], texts: string[]): void {
+function checkAll(w: Fixture, model: Map<string, number>, bounds: number[], texts: string[]): void {
   const { zset, e } = w;
   const order = [...model].sort(inOrder);
   expect(contents(w, RIGHT)).toEqual(order);
   expect(contents(w, LEFT)).toEqual([...order].reverse());
   for (const [rank, [member]] of order.entries()) if (rank % 7 === 0) expect(zset.rank(e, slice(member))).toBe(rank);
   for (const x of bounds) {
-    expect(zset.countScores(e, x, FROM)).toBe(order.filter(([, score]) => score < x).length);
-    expect(zset.countScores(e, x, BEHIND)).toBe(order.filter(([, score]) => score <= x).length);
+    expect(zset.countScores(e, x, LOWER_BOUND)).toBe(order.filter(([, score]) => score < x).length);
+    expect(zset.countScores(e, x, UPPER_BOUND)).toBe(order.filter(([, score]) => score <= x).length);
   }
   const equal = order.every(([, score]) => score === order[0]?.[1]);
   for (const text of equal ? texts : []) {
-    expect(zset.countBytes(e, slice(text), FROM)).toBe(order.filter(([member]) => member < text).length);
-    expect(zset.countBytes(e, slice(text), BEHIND)).toBe(order.filter(([member]) => member <= text).length);
+    expect(zset.countBytes(e, slice(text), LOWER_BOUND)).toBe(order.filter(([member]) => member < text).length);
+    expect(zset.countBytes(e, slice(text), UPPER_BOUND)).toBe(order.filter(([member]) => member <= text).length);
   }
   expect(zset.seek(e, order.length, new ScoreCursor())).toBe(false);
 }
@@ -73,25 +73,25 @@ const step = fc.oneof(
 );
 
 describe.each([
-  ['a listpack', 10_000, ZSET_PACK],
+  ['a listpack', 10_000, ZSET_LISTPACK],
   ['converted midway', 40, null],
   ['a tree', 0, ZSET_TREE],
 ])('a sorted set that is %s', (_, entries, kind) => {
   test('behaves like a sorted array', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
-        const w = sim();
+        const w = fixture();
         w.limits.zsetMaxListpackEntries = entries;
-        w.limits.zsetMaxListpackValue = kind === ZSET_PACK ? 1000 : 64;
+        w.limits.zsetMaxListpackValue = kind === ZSET_LISTPACK ? 1000 : 64;
         const { zset, e } = w;
         const model = new Map<string, number>();
-        for (const { what, member: name, score: x } of steps) {
+        for (const { what: op, member: name, score: x } of steps) {
           const before = model.get(name);
-          if (what === 'put') {
+          if (op === 'put') {
             expect(zset.put(e, slice(name), x)).toBe(before === undefined ? ADDED : before === x ? SAME : UPDATED);
             model.set(name, x);
             expect(zset.score(e, slice(name))).toBe(x);
-          } else if (what === 'delete') {
+          } else if (op === 'delete') {
             expect(zset.delete(e, slice(name))).toBe(model.delete(name));
             expect(zset.score(e, slice(name))).toBe(Number.NaN);
             expect(zset.rank(e, slice(name))).toBe(-1);
@@ -118,7 +118,7 @@ describe.each([
   test('sorts members with equal scores by their bytes', () => {
     fc.assert(
       fc.property(fc.uniqueArray(fc.string({ unit: 'binary-ascii', maxLength: 9 }), { maxLength: 120 }), (names) => {
-        const w = sim();
+        const w = fixture();
         w.limits.zsetMaxListpackEntries = entries;
         for (const name of names) w.zset.put(w.e, slice(name), 0);
         checkAll(w, new Map(names.map((name) => [name, 0])), [0], [...names.slice(0, 5), '', 'a', 'zz']);
@@ -129,8 +129,8 @@ describe.each([
 });
 
 test.each(seeds(2))('a large tree matches the model while it grows and shrinks (seed %d)', (seed) => {
-  const w = sim(seed);
-  const { zset, e, chance } = w;
+  const w = fixture(seed);
+  const { zset, e, random } = w;
   const model = new Map<string, number>();
   const empty = w.arena.used;
   for (const [rounds, growth] of [
@@ -140,14 +140,14 @@ test.each(seeds(2))('a large tree matches the model while it grows and shrinks (
     [6000, 0],
   ] as const) {
     for (let n = 0; n < rounds; n++) {
-      const name = `member ${Math.floor(chance() * 9000)}`;
-      const x = Math.floor(chance() * 50) / 4;
-      if (chance() < growth) {
+      const name = `member ${Math.floor(random() * 9000)}`;
+      const x = Math.floor(random() * 50) / 4;
+      if (random() < growth) {
         zset.put(e, slice(name), x);
         model.set(name, x);
-      } else if (chance() < 0.5) expect(zset.delete(e, slice(name))).toBe(model.delete(name));
+      } else if (random() < 0.5) expect(zset.delete(e, slice(name))).toBe(model.delete(name));
       else if (model.size > 100 && n % 50 === 0) {
-        const rank = Math.floor(chance() * (model.size - 60));
+        const rank = Math.floor(random() * (model.size - 60));
         const gone = [...model].sort(inOrder).slice(rank, rank + 60);
         zset.deleteRange(e, rank, 60);
         for (const [member] of gone) model.delete(member);
@@ -166,7 +166,7 @@ test.each(seeds(2))('a large tree matches the model while it grows and shrinks (
 
 test('ascending inserts leave the leaves full, and descending inserts half full', () => {
   for (const sign of [1, -1]) {
-    const w = sim();
+    const w = fixture();
     for (let n = 0; n < 5000; n++) w.zset.put(w.e, slice(`m${n}`), sign * n);
     expect(w.tree.memory(recordOf(w.arena, w.e)) / 1024).toBeLessThan(sign > 0 ? 5000 / 84 + 5 : 5000 / 42 + 8);
     const expected = Array.from({ length: 5000 }, (_, n) => (sign > 0 ? n : n - 4999));
@@ -175,7 +175,7 @@ test('ascending inserts leave the leaves full, and descending inserts half full'
 });
 
 test('members with lengths around the 255-byte limit of the short header sort correctly', () => {
-  const w = sim();
+  const w = fixture();
   const model = new Map<string, number>();
   for (const n of [0, 1, 3, 4, 5, 63, 64, 65, 253, 254, 255, 256, 257, 70_000]) {
     for (const end of ['', 'a', '\u0000']) {
@@ -188,18 +188,18 @@ test('members with lengths around the 255-byte limit of the short header sort co
 });
 
 test('a sorted set is converted to a tree above 128 members', () => {
-  const w = sim();
+  const w = fixture();
   for (let n = 0; n < 128; n++) w.zset.put(w.e, slice('m'.repeat(61) + n), n);
-  expect(kindOf(w.arena, w.e)).toBe(ZSET_PACK);
+  expect(kindOf(w.arena, w.e)).toBe(ZSET_LISTPACK);
   w.zset.put(w.e, slice(`${'m'.repeat(61)}5`), 99);
-  expect(kindOf(w.arena, w.e)).toBe(ZSET_PACK);
+  expect(kindOf(w.arena, w.e)).toBe(ZSET_LISTPACK);
   w.zset.put(w.e, slice('one more'), 0);
   expect(kindOf(w.arena, w.e)).toBe(ZSET_TREE);
 });
 
 test('a score of -0 is kept in a tree and becomes 0 in a listpack, as in Redis', () => {
   for (const entries of [0, 128]) {
-    const w = sim();
+    const w = fixture();
     w.limits.zsetMaxListpackEntries = entries;
     w.zset.put(w.e, slice('a'), -0);
     expect(Object.is(w.zset.score(w.e, slice('a')), -0)).toBe(entries === 0);
@@ -211,12 +211,12 @@ test.each([
   [100, 128],
   [2000, 128],
 ])('sample, scan and random return valid members of a set of %d', (n, entries) => {
-  const w = sim(3);
+  const w = fixture(3);
   w.limits.zsetMaxListpackEntries = entries;
   for (let k = 0; k < n; k++) w.zset.put(w.e, slice(`m${k}`), k % 10);
   for (const size of [0, 1, 20, n - 1, n]) {
     const out = new Scored();
-    w.zset.sample(w.e, size, w.chance, out);
+    w.zset.sample(w.e, size, w.random, out);
     expect(new Set(out.all.map(([name]) => name)).size).toBe(size);
     expect(out.all.length).toBe(size);
   }
@@ -226,33 +226,33 @@ test.each([
   while (cursor !== 0);
   expect(new Map(out.all).size).toBe(n);
   const one = new ScoreCursor();
-  w.zset.random(w.e, w.chance, one);
+  w.zset.random(w.e, w.random, one);
   expect(w.zset.score(w.e, one.member)).toBe(one.score);
 });
 
 describe('ScoreTreeLoader', () => {
   /** Loads members in the given order, which need not be sorted. */
-  function built(pairs: readonly Pair[]): World {
-    const parts = sim();
+  function built(pairs: readonly Pair[]): Fixture {
+    const parts = fixture();
     const w = { ...parts, e: newEntry(parts.arena, ZSET_TREE) };
     const { e, zset } = w;
-    const descent = new ScoreDescent(w.tree);
-    descent.begin();
-    for (const [name, x] of pairs) expect(zset.build(e, slice(name), x, descent)).toBe(true);
-    for (const [name, x] of pairs.slice(0, 3)) expect(zset.build(e, slice(name), x + 1, descent)).toBe(false);
-    descent.end(recordOf(w.arena, e));
+    const loader = new ScoreTreeLoader(w.tree);
+    loader.begin();
+    for (const [name, x] of pairs) expect(zset.build(e, slice(name), x, loader)).toBe(true);
+    for (const [name, x] of pairs.slice(0, 3)) expect(zset.build(e, slice(name), x + 1, loader)).toBe(false);
+    loader.end(recordOf(w.arena, e));
     return w;
   }
 
   test('builds a correct tree even if some members are out of order', () => {
     const pairs = fc.uniqueArray(fc.tuple(member, score), { selector: ([name]) => name, minLength: 1, maxLength: 400 });
     fc.assert(
-      fc.property(pairs, fc.array(fc.nat(400), { maxLength: 5 }), (some, strays) => {
-        const falling = [...some].sort(inOrder).reverse();
-        for (const i of strays) falling.push(...falling.splice(i, 1));
-        const w = built(falling);
-        checkAll(w, new Map(falling), [0, 1.5], []);
-        for (const [name] of falling) expect(w.zset.delete(w.e, slice(name))).toBe(true);
+      fc.property(pairs, fc.array(fc.nat(400), { maxLength: 5 }), (some, outOfOrder) => {
+        const descending = [...some].sort(inOrder).reverse();
+        for (const i of outOfOrder) descending.push(...descending.splice(i, 1));
+        const w = built(descending);
+        checkAll(w, new Map(descending), [0, 1.5], []);
+        for (const [name] of descending) expect(w.zset.delete(w.e, slice(name))).toBe(true);
         expect(w.zset.count(w.e)).toBe(0);
       }),
       { numRuns: tries(100) },

@@ -22,23 +22,23 @@ interface Group {
 }
 type Groups = Map<string, Group>;
 
-function sim() {
+function fixture() {
   const parts = newParts(1);
   return { ...parts, groups: parts.values.streams.groups, e: newEntry(parts.arena, STREAM) };
 }
-type World = ReturnType<typeof sim>;
+type Fixture = ReturnType<typeof fixture>;
 
 const inOrder = <T>(all: Map<string, T>): [string, T][] => [...all].sort(([a], [b]) => (a < b ? -1 : 1));
 const byId = (all: Map<bigint, Pending>): [bigint, Pending][] => [...all].sort(([a], [b]) => (a < b ? -1 : 1));
 
-function nameOf({ groups }: World, g: number): string {
+function nameOf({ groups }: Fixture, g: number): string {
   const name = new Slice();
   groups.name(g, name);
   return name.toString();
 }
 
 /** The pending entries of a group or consumer with an ID >= `from`. */
-function pendingFrom(w: World, gOrC: number, from: bigint): [bigint, Pending][] {
+function pendingFrom(w: Fixture, gOrC: number, from: bigint): [bigint, Pending][] {
   const { groups } = w;
   const all: [bigint, Pending][] = [];
   const cursor = new PendingCursor();
@@ -51,7 +51,7 @@ function pendingFrom(w: World, gOrC: number, from: bigint): [bigint, Pending][] 
   return all;
 }
 
-function contents(w: World, e: number): Groups {
+function contents(w: Fixture, e: number): Groups {
   const { groups } = w;
   const all: Groups = new Map();
   for (let g = groups.first(e); g !== 0; g = groups.next(e, g)) {
@@ -66,7 +66,7 @@ function contents(w: World, e: number): Groups {
   return all;
 }
 
-function check(w: World, model: Groups, from: bigint): void {
+function check(w: Fixture, model: Groups, from: bigint): void {
   const { groups, e } = w;
   const found = contents(w, e);
   expect(found).toEqual(model);
@@ -97,7 +97,7 @@ const step = fc.record({
 });
 type Step = typeof step extends fc.Arbitrary<infer T> ? T : never;
 
-function assign({ groups, e }: World, model: Groups, { group, consumer, id, n }: Step): void {
+function assign({ groups, e }: Fixture, model: Groups, { group, consumer, id, n }: Step): void {
   const g = groups.find(e, slice(group));
   const c = groups.findConsumer(g, slice(consumer)) || groups.createConsumer(g, slice(consumer), n);
   const to = model.get(group)!;
@@ -111,7 +111,7 @@ function assign({ groups, e }: World, model: Groups, { group, consumer, id, n }:
   }
 }
 
-function acknowledge({ groups, e }: World, model: Groups, { group, id, n }: Step): void {
+function acknowledge({ groups, e }: Fixture, model: Groups, { group, id, n }: Step): void {
   const g = groups.find(e, slice(group));
   for (let i = 0; i < n; i++) {
     const each = ((id + BigInt(i)) << 64n) / 3n;
@@ -121,28 +121,28 @@ function acknowledge({ groups, e }: World, model: Groups, { group, id, n }: Step
   }
 }
 
-function apply(w: World, model: Groups, each: Step): void {
+function apply(w: Fixture, model: Groups, each: Step): void {
   const { groups, e } = w;
-  const { what, group, consumer, id, n } = each;
+  const { what: op, group, consumer, id, n } = each;
   const g = groups.find(e, slice(group));
   const known = model.get(group);
   expect(g !== 0).toBe(known !== undefined);
-  if (known === undefined || what === 'create') {
+  if (known === undefined || op === 'create') {
     expect(groups.create(e, slice(group), idOf(id), -1) !== 0).toBe(known === undefined);
     if (known === undefined) model.set(group, { last: id, read: -1, consumers: new Map(), pending: new Map() });
-  } else if (what === 'assign') assign(w, model, each);
-  else if (what === 'acknowledge') acknowledge(w, model, each);
-  else if (what === 'many') {
+  } else if (op === 'assign') assign(w, model, each);
+  else if (op === 'acknowledge') acknowledge(w, model, each);
+  else if (op === 'many') {
     for (let i = 0; i < n; i++) {
       const isNew = groups.createConsumer(g, slice(`${i}`), i) !== 0;
       expect(isNew).toBe(!known.consumers.has(`${i}`));
       if (isNew) known.consumers.set(`${i}`, i);
     }
-  } else if (what === 'remove' && known.consumers.delete(consumer)) {
+  } else if (op === 'remove' && known.consumers.delete(consumer)) {
     const own = [...known.pending].filter(([, one]) => one.consumer === consumer);
     expect(groups.removeConsumer(g, groups.findConsumer(g, slice(consumer)))).toBe(own.length);
     for (const [one] of own) known.pending.delete(one);
-  } else if (what === 'destroy') {
+  } else if (op === 'destroy') {
     groups.destroy(e, g);
     model.delete(group);
   }
@@ -151,7 +151,7 @@ function apply(w: World, model: Groups, each: Step): void {
 test('consumer groups match the model, also when copied or moved, and are freed without leaks', () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), fc.bigInt({ min: 0n, max: 1n << 71n }), (steps, from) => {
-      const w = sim();
+      const w = fixture();
       const before = w.arena.used;
       const model: Groups = new Map();
       for (const each of steps) apply(w, model, each);
@@ -162,7 +162,7 @@ test('consumer groups match the model, also when copied or moved, and are freed 
       values.copy(STREAM, recordOf(arena, e), recordOf(arena, other));
       expect(contents(w, other)).toEqual(model);
       const third = newEntry(arena, STREAM);
-      for (let g = groups.first(e); g !== 0; g = groups.first(e)) groups.hand(e, g, third);
+      for (let g = groups.first(e); g !== 0; g = groups.first(e)) groups.moveTo(e, g, third);
       expect(contents(w, third)).toEqual(model);
       for (let more = true; more; ) more = !values.freeSome(STREAM, recordOf(arena, third), 7);
       freeValue(arena, values, other);

@@ -53,7 +53,7 @@ test('increment, decrement and compare work across 32-bit word boundaries', () =
     const id = idOf(n);
     expect(id.increment()).toBe(n !== edges.at(-1));
     if (n !== edges.at(-1)) expect(numberOf(id)).toBe(n + 1n);
-    id.same(idOf(n));
+    id.setFrom(idOf(n));
     expect(id.decrement()).toBe(n !== 0n);
     if (n !== 0n) expect(numberOf(id)).toBe(n - 1n);
     for (const other of edges) expect(Math.sign(idOf(n).compare(idOf(other)))).toBe(n < other ? -1 : n > other ? 1 : 0);

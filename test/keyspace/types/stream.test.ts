@@ -3,45 +3,45 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Slice } from '../../../src/base/slice.js';
 import { STREAM } from '../../../src/keyspace/entry.js';
-import { LEFT, RIGHT } from '../../../src/keyspace/types/door.js';
+import { LEFT, RIGHT } from '../../../src/keyspace/types/common.js';
 import { StreamId } from '../../../src/keyspace/types/stream-id.js';
 import { StreamCursor } from '../../../src/keyspace/types/stream.js';
 import { freeValue, idOf, newEntry, newParts, numberOf, request } from './helpers.js';
 import { tries } from '../../support/tries.js';
 
-function sim(seed = 1) {
+function fixture(seed = 1) {
   const parts = newParts(seed);
   return { ...parts, streams: parts.values.streams, e: newEntry(parts.arena, STREAM) };
 }
 
-type World = ReturnType<typeof sim>;
+type Fixture = ReturnType<typeof fixture>;
 interface Entry {
   readonly id: bigint;
-  readonly words: readonly string[];
+  readonly args: readonly string[];
 }
 
-function read({ streams, e }: World, from: bigint, to: bigint, towards: typeof LEFT | typeof RIGHT): Entry[] {
+function read({ streams, e }: Fixture, from: bigint, to: bigint, towards: typeof LEFT | typeof RIGHT): Entry[] {
   const all: Entry[] = [];
   const cursor = new StreamCursor();
   const name = new Slice();
   const value = new Slice();
   streams.seek(e, idOf(from), idOf(to), towards, cursor);
   while (streams.next(cursor)) {
-    const words: string[] = [];
+    const args: string[] = [];
     const id = numberOf(cursor.id);
     for (let i = 0; i < cursor.fieldCount && id % 5n !== 0n; i++) {
       streams.field(cursor, name, value);
-      words.push(name.toString(), value.toString());
+      args.push(name.toString(), value.toString());
     }
-    all.push({ id, words });
+    all.push({ id, args });
   }
   return all;
 }
 
 const MAX = (1n << 128n) - 1n;
-const seen = (all: Entry[]): Entry[] => all.map(({ id, words }) => ({ id, words: id % 5n === 0n ? [] : words }));
+const seen = (all: Entry[]): Entry[] => all.map(({ id, args }) => ({ id, args: id % 5n === 0n ? [] : args }));
 
-function checkAll(w: World, model: Entry[], bounds: bigint[]): void {
+function checkAll(w: Fixture, model: Entry[], bounds: bigint[]): void {
   const { streams, e } = w;
   const id = new StreamId();
   expect(read(w, 0n, MAX, RIGHT)).toEqual(seen(model));
@@ -61,7 +61,7 @@ const text = fc.oneof(
   fc.constantFrom('', '0', '12', '-7', '99999', '9223372036854775807', 'x'.repeat(70), 'y'.repeat(5000)),
   fc.stringMatching(/^[ab]{0,6}$/),
 );
-const words = fc.oneof(
+const args = fc.oneof(
   { weight: 3, arbitrary: fc.array(text, { minLength: 2, maxLength: 2 }).map(([a, b]) => ['f', a!, 'g', b!]) },
   fc.array(fc.tuple(text, text), { minLength: 1, maxLength: 3 }).map((pairs) => pairs.flat()),
 );
@@ -78,9 +78,12 @@ const gap = fc.constantFrom(
 );
 const pick = fc.double({ min: 0, max: 1, noNaN: true });
 const step = fc.oneof(
-  { weight: 8, arbitrary: fc.record({ what: fc.constant('append' as const), gap, words, pick }) },
-  { weight: 3, arbitrary: fc.record({ what: fc.constant('remove' as const), gap, words, pick }) },
-  { weight: 1, arbitrary: fc.record({ what: fc.constantFrom('length' as const, 'id' as const), gap, words, pick }) },
+  { weight: 8, arbitrary: fc.record({ what: fc.constant('append' as const), gap, args, pick }) },
+  { weight: 3, arbitrary: fc.record({ what: fc.constant('remove' as const), gap, args, pick }) },
+  {
+    weight: 1,
+    arbitrary: fc.record({ what: fc.constantFrom('length' as const, 'id' as const), gap, args, pick }),
+  },
 );
 
 describe.each([
@@ -91,7 +94,7 @@ describe.each([
   test('behaves like an array', () => {
     fc.assert(
       fc.property(fc.array(step, { minLength: 1, maxLength: 60 }), (steps) => {
-        const w = sim();
+        const w = fixture();
         w.limits.streamNodeMaxBytes = bytes;
         w.limits.streamNodeMaxEntries = entries;
         const { streams, e } = w;
@@ -103,8 +106,8 @@ describe.each([
           const id = model[at]?.id ?? 0n;
           if (each.what === 'append' && last + each.gap <= MAX) {
             last += each.gap;
-            streams.append(e, idOf(last), request('XADD', ...each.words), 1, each.words.length / 2);
-            model.push({ id: last, words: each.words });
+            streams.append(e, idOf(last), request('XADD', ...each.args), 1, each.args.length / 2);
+            model.push({ id: last, args: each.args });
           } else if (each.what === 'remove') {
             expect(streams.remove(e, idOf(id))).toBe(model.length > 0);
             model = model.filter((one) => one.id !== id);
@@ -127,8 +130,8 @@ describe.each([
 });
 
 test.each([1, 2, 3])('trimming by length or ID removes the right nodes of a long stream (seed %i)', (seed) => {
-  const w = sim(seed);
-  const { arena, chance, e, limits, streams } = w;
+  const w = fixture(seed);
+  const { arena, random, e, limits, streams } = w;
   const before = arena.used;
   limits.streamNodeMaxEntries = 2;
   let last = 0;
@@ -138,18 +141,18 @@ test.each([1, 2, 3])('trimming by length or ID removes the right nodes of a long
   };
   append(20_000);
   while (first <= last) {
-    const n = Math.ceil(chance() ** 4 * (last - first + 1));
-    const isById = chance() < 0.5;
+    const n = Math.ceil(random() ** 4 * (last - first + 1));
+    const isById = random() < 0.5;
     first += n;
     expect(
       isById ? streams.trimToId(e, idOf(BigInt(first)), true, 0) : streams.trimToLength(e, last - first + 1, true, 0),
     ).toBe(n);
     expect(streams.nodeCount(e)).toBe(Math.ceil(last / 2) - Math.floor((first - 1) / 2));
-    for (const place of [0, chance(), 1]) {
+    for (const place of [0, random(), 1]) {
       const id = first - 1 + Math.round(place * (last - first + 2));
       expect(streams.has(e, idOf(BigInt(id)))).toBe(id >= first && id <= last);
     }
-    if (chance() < 0.3) append(2 * Math.floor(chance() * 100));
+    if (random() < 0.3) append(2 * Math.floor(random() * 100));
   }
   freeValue(arena, w.values, e);
   expect(arena.used).toBe(before);

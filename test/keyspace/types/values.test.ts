@@ -1,10 +1,10 @@
 /** The operations of TypeValues, which dispatch on the kind of a value. */
 import { expect, test } from 'vitest';
 import { Arena } from '../../../src/keyspace/arena.js';
-import { HASH_PACK, type Kind, KINDS, LIST, SET_INTSET, ZSET_PACK } from '../../../src/keyspace/entry.js';
+import { HASH_LISTPACK, type Kind, KINDS, LIST, SET_INTSET, ZSET_LISTPACK } from '../../../src/keyspace/entry.js';
 import { KeyHasher } from '../../../src/keyspace/hash.js';
 import { TableOps } from '../../../src/keyspace/slot-table.js';
-import { RIGHT } from '../../../src/keyspace/types/door.js';
+import { RIGHT } from '../../../src/keyspace/types/common.js';
 import { kindOf, recordOf } from '../../../src/keyspace/types/record.js';
 import { TypeValues } from '../../../src/keyspace/types/values.js';
 import { newEntry, slice } from './helpers.js';
@@ -13,10 +13,10 @@ type Fill = (values: TypeValues, e: number, n: number) => void;
 
 // biome-ignore format: a table
 test.each<[string, Kind, string, string, Fill]>([
-  ['list',       LIST,       'quicklist', 'quicklist', (v, e, n) => v.lists.push(e, RIGHT, slice(`element ${n}`))],
-  ['hash',       HASH_PACK,  'listpack',  'hashtable', (v, e, n) => v.hashes.set(e, slice(`f${n}`), slice(`v${n}`))],
-  ['set',        SET_INTSET, 'intset',    'hashtable', (v, e, n) => v.sets.add(e, slice(String(n)))],
-  ['sorted set', ZSET_PACK,  'listpack',  'skiplist',  (v, e, n) => v.sortedSets.put(e, slice(`m${n}`), n)],
+  ['list',       LIST,          'quicklist', 'quicklist', (v, e, n) => v.lists.push(e, RIGHT, slice(`element ${n}`))],
+  ['hash',       HASH_LISTPACK, 'listpack',  'hashtable', (v, e, n) => v.hashes.set(e, slice(`f${n}`), slice(`${n}`))],
+  ['set',        SET_INTSET,    'intset',    'hashtable', (v, e, n) => v.sets.add(e, slice(String(n)))],
+  ['sorted set', ZSET_LISTPACK, 'listpack',  'skiplist',  (v, e, n) => v.sortedSets.put(e, slice(`m${n}`), n)],
 ])('a %s is counted, copied, measured and freed', (_, kind, small, big, fill) => {
   const arena = new Arena();
   arena.alloc(8);

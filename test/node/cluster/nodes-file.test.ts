@@ -31,7 +31,7 @@ class DiskHost extends TestHost {
     this.files.lock('nodes.conf');
   }
 
-  override endOfTurn(run: () => void): void {
+  override endOfIteration(run: () => void): void {
     this.after(0, run);
   }
 }
@@ -181,15 +181,17 @@ describe('a sync that fails once', () => {
     const host = new DiskHost(emptyDisk());
     const { files } = host;
     let left = times;
-    for (const name of ['openLog', 'overwrite'] as const) {
-      const open = files[name].bind(files) as (path: string, how: never) => ReturnType<typeof files.openLog>;
+    for (const name of ['openForAppend', 'overwrite'] as const) {
+      const open = files[name].bind(files) as (path: string, how: never) => ReturnType<typeof files.openForAppend>;
       Object.assign(files, {
         [name]: (at: string, how: never) => {
           const log = open(at, how);
-          const { syncBeside } = log;
+          const { syncInBackground } = log;
           return Object.assign(log, {
-            syncBeside: (done: (error: FileError | null) => void) =>
-              syncBeside.call(log, () => done(at.startsWith(path) && left-- > 0 ? new FileError('EIO', 'I/O') : null)),
+            syncInBackground: (done: (error: FileError | null) => void) =>
+              syncInBackground.call(log, () =>
+                done(at.startsWith(path) && left-- > 0 ? new FileError('EIO', 'I/O') : null),
+              ),
           });
         },
       });
@@ -290,7 +292,7 @@ test('a nodes.conf that is younger than its nodes.conf.new was changed by hand, 
   const host = new DiskHost(emptyDisk());
   host.files.write('nodes.conf', text(stateOf(5)));
   host.files.write('nodes.conf.new', text(stateOf(9)));
-  Object.assign(host.files, { changedMs: (path: string) => (path === 'nodes.conf' ? 2 : 1) });
+  Object.assign(host.files, { modifiedAt: (path: string) => (path === 'nodes.conf' ? 2 : 1) });
   expect(epochOnHost(host)).toBe(5);
 });
 
@@ -339,11 +341,11 @@ test('where the second file of the log cannot be opened, nothing is written to t
   const host = new DiskHost(emptyDisk());
   const file = new NodesFile(host, 'nodes.conf');
   file.read();
-  const { openLog } = host.files;
+  const { openForAppend } = host.files;
   let closed = 0;
-  host.files.openLog = (path, how) => {
+  host.files.openForAppend = (path, how) => {
     if (path.endsWith('.log2')) throw new FileError('EMFILE', 'Too many open files');
-    const log = openLog.call(host.files, path, how);
+    const log = openForAppend.call(host.files, path, how);
     const refuse = (name: 'append' | 'truncate') => {
       const done = log[name].bind(log) as (what: never) => never;
       return (what: never) => {

@@ -2,7 +2,7 @@
  * What others rely on is on disk before they hear of it, and nobody else waits for the disk.
  */
 import { expect, test } from 'vitest';
-import { type ByteLink, FileError, type LogFile } from '../../../src/base/host.js';
+import { type ByteLink, FileError, type AppendFile } from '../../../src/base/host.js';
 import type { Care, Effect } from '../../../src/gossip/turn.js';
 import { NodesFile } from '../../../src/node/cluster/nodes-file.js';
 import { type ClusterHooks, type Links, EffectRunner } from '../../../src/node/cluster/effect-runner.js';
@@ -16,7 +16,7 @@ const PATIENCE_MS = 1000;
 /** What is done to files and links, in order; syncs beside the commands take time, and what `fails` names throws. */
 function performer({ path = 'nodes.conf', fails = 'nothing' } = {}) {
   const host = new TestHost();
-  Object.assign(host, { endOfTurn: (run: () => void) => void host.after(0, run) });
+  Object.assign(host, { endOfIteration: (run: () => void) => void host.after(0, run) });
   const diary: string[] = [];
   const note = (line: string): void => {
     diary.push(line);
@@ -27,18 +27,18 @@ function performer({ path = 'nodes.conf', fails = 'nothing' } = {}) {
       diary.push(line);
       done(line.startsWith(fails) ? new FileError('EIO', 'Input/output error') : null);
     });
-  const open = (at: string): LogFile => ({
+  const open = (at: string): AppendFile => ({
     append: (bytes) => {
       note(`add to ${at}`);
       return bytes.length;
     },
     truncate: () => note(`empty ${at}`),
     sync: () => note(`wait for ${at}`),
-    syncBeside: (done) => later(`synced ${at}`, done),
+    syncInBackground: (done) => later(`synced ${at}`, done),
     close: () => {},
   });
   Object.assign(host.files, {
-    openLog: open,
+    openForAppend: open,
     overwrite: (at: string) => {
       note(`overwrite ${at}`);
       return open(at);

@@ -20,7 +20,7 @@ test.each([['save 3600 1'], ['appendonly yes']])('a start with %s ends with the 
   const node = nodeOn(host, [conf]);
   const exits: number[] = [];
   node.machine = { block: () => {}, crash: () => {}, tidy: () => {}, exit: (code) => void exits.push(code) };
-  node.engine.arena.pool.mayTake = () => false;
+  node.engine.arena.pool.canAllocate = () => false;
   node.start();
   host.pass(1000);
   expect(exits).toEqual([1]);
@@ -32,13 +32,13 @@ test.each([FULL_SYNCS[1], FULL_SYNCS[3]])('a sync %s fails with the cause, and i
   const [primary, replica] = all.nodes as [LittleNode, LittleNode];
   for (let i = 0; i < KEYS; i++) primary.run('SET', `k${i}`, VALUE);
   const { pool } = replica.node.engine.arena;
-  const { mayTake } = pool;
-  pool.mayTake = () => false;
+  const { canAllocate } = pool;
+  pool.canAllocate = () => false;
   follow(replica, primary);
   all.pass(300);
   expect(replica.log.some((line) => CAUSE.test(line))).toBe(true);
   expect(replica.run('DBSIZE')).toBe(':0\r\n');
-  pool.mayTake = mayTake;
+  pool.canAllocate = canAllocate;
   all.pass(1500);
   expectSame(primary, replica);
 });

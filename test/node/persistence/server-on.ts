@@ -2,7 +2,7 @@
  * A lone node on files that are there already: what a restart finds.
  */
 import { DEAD_LINK } from '../../../src/embed/in-process/host.js';
-import { FileError, type Files, type LogFile } from '../../../src/base/host.js';
+import { FileError, type Files, type AppendFile } from '../../../src/base/host.js';
 import type { Node } from '../../../src/node/node.js';
 import { nodeOn, TestConnection, TestHost } from '../../support/lone-node.js';
 
@@ -26,23 +26,23 @@ function failing(files: Files, fails: (step: string) => boolean, error: Error): 
     syncDirectory: (path) => step(`sync folder ${path}`, () => files.syncDirectory(path)),
     syncDirectoryInBackground: (path, done) => files.syncDirectoryInBackground(path, done),
     overwrite: (path, bytes) => files.overwrite(path, bytes),
-    changedMs: (path) => files.changedMs(path),
+    modifiedAt: (path) => files.modifiedAt(path),
     remove: (path) => files.remove(path),
     truncate: (path, length) => step(`truncate ${path}`, () => files.truncate(path, length)),
     hasDirectory: (path) => files.hasDirectory(path),
     makeDirectory: (path) => step(`make folder ${path}`, () => files.makeDirectory(path)),
-    openLog: (path, how) => {
+    openForAppend: (path, how) => {
       if (fails(`open ${path}`)) throw error;
       const beside = (): FileError | null =>
         fails(`sync beside ${path}`) && error instanceof FileError ? error : null;
-      return failingLog(files.openLog(path, how), beside, (what, run) => step(`${what} ${path}`, run));
+      return failingLog(files.openForAppend(path, how), beside, (what, run) => step(`${what} ${path}`, run));
     },
   };
 }
 
 type Step = (what: string, run: () => void) => void;
 
-function failingLog(log: LogFile, beside: () => FileError | null, step: Step): LogFile {
+function failingLog(log: AppendFile, beside: () => FileError | null, step: Step): AppendFile {
   return {
     append: (bytes) => {
       step('append', () => log.append(bytes));
@@ -50,7 +50,7 @@ function failingLog(log: LogFile, beside: () => FileError | null, step: Step): L
     },
     truncate: (length) => step('truncate', () => log.truncate(length)),
     sync: () => step('sync', () => log.sync()),
-    syncBeside: (done) => log.syncBeside((error) => done(error ?? beside())),
+    syncInBackground: (done) => log.syncInBackground((error) => done(error ?? beside())),
     close: () => log.close(),
   };
 }

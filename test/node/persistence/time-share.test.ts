@@ -10,7 +10,7 @@ function sharing() {
   const seen = { now: 100, next: '' };
   const host = {
     monotonicMs: () => seen.now,
-    endOfTurn: () => void (seen.next = 'in this turn'),
+    endOfIteration: () => void (seen.next = 'in this turn'),
     after(ms: number) {
       seen.next = `after ${ms} ms`;
       return { cancel() {} };

@@ -1,7 +1,7 @@
 /** Takes every kind of value through each operation that dispatches on its type or encoding. */
 import { describe, expect, test } from 'vitest';
 import {
-  HASH_PACK,
+  HASH_LISTPACK,
   HASH_TABLE,
   type Kind,
   KINDS,
@@ -13,7 +13,7 @@ import {
   STRING_EMBSTR,
   STRING_RAW,
   TYPE_NAMES,
-  ZSET_PACK,
+  ZSET_LISTPACK,
   ZSET_TREE,
 } from '../../../src/keyspace/entry.js';
 import { eachKey } from '../../../src/keyspace/scan.js';
@@ -42,13 +42,13 @@ const SAMPLES: Record<Kind, Sample> = {
   [LIST]: { create: [`RPUSH k ${repeat((i) => `element-number-${i}`)}`], read: 'LRANGE k 0 -1', change: 'LSET k 9 x' },
   [SET_INTSET]: { create: ['SADD k 1 -70000 5000000000'], ...asSet },
   [SET_TABLE]: { create: [`SADD k ${fieldNames}`], ...asSet },
-  [HASH_PACK]: { create: ['HSET k f1 v f2 7'], read: 'HGETALL k', change: 'HSET k f1 x' },
+  [HASH_LISTPACK]: { create: ['HSET k f1 v f2 7'], read: 'HGETALL k', change: 'HSET k f1 x' },
   [HASH_TABLE]: {
     create: [`HSET k ${repeat((i) => `f${i} v${i}`)}`],
     read: `HMGET k ${fieldNames}`,
     change: 'HSET k f1 x',
   },
-  [ZSET_PACK]: { create: ['ZADD k 0.1 m1 -inf m2'], ...asSortedSet },
+  [ZSET_LISTPACK]: { create: ['ZADD k 0.1 m1 -inf m2'], ...asSortedSet },
   [ZSET_TREE]: { create: [`ZADD k ${repeat((i) => `${i / 3} m${i}`)}`], ...asSortedSet },
   [STREAM]: {
     create: ['XADD k 1-1 a b', 'XADD k 2-1 c d', 'XGROUP CREATE k g 0', 'XREADGROUP GROUP g c COUNT 1 STREAMS k >'],

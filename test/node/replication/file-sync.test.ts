@@ -2,7 +2,7 @@
  * A snapshot that goes by way of files, and comes to no end: what becomes of the file, and of who waits.
  */
 import { describe, expect, test } from 'vitest';
-import { FileError, type Files, type LogFile } from '../../../src/base/host.js';
+import { FileError, type Files, type AppendFile } from '../../../src/base/host.js';
 import { expectSame, field, fillNextLink, follow, loners } from '../../support/copies.js';
 import type { LittleNode } from '../../support/little-world.js';
 import { ServerOn } from '../persistence/server-on.js';
@@ -65,13 +65,13 @@ test.each([
 test('the process was to end, and did not: replicas ask again', () => {
   const { all, primary, replica } = copying(2);
   const { files } = primary.host;
-  const { openLog } = files;
-  files.openLog = () => {
+  const { openForAppend } = files;
+  files.openForAppend = () => {
     throw new FileError('ENOSPC', 'No space left on device');
   };
   primary.run('CONFIG', 'SET', 'rdb-key-save-delay', '0');
   expect(primary.run('SHUTDOWN', 'NOW')).toMatch(/^-ERR Errors trying to SHUTDOWN/);
-  files.openLog = openLog;
+  files.openForAppend = openForAppend;
   all.pass(3000);
   expectSame(primary, replica);
 });
@@ -174,21 +174,21 @@ describe('at the replica a disk that fails', () => {
   const broken = (): never => {
     throw new FileError('EIO', 'Input/output error');
   };
-  const logThat = (files: Files, parts: Partial<LogFile>): Partial<Files> => {
-    const { openLog } = files;
-    return { openLog: (path, how) => Object.assign(openLog.call(files, path, how), parts) };
+  const logThat = (files: Files, parts: Partial<AppendFile>): Partial<Files> => {
+    const { openForAppend } = files;
+    return { openForAppend: (path, how) => Object.assign(openForAppend.call(files, path, how), parts) };
   };
-  const syncFails: LogFile['syncBeside'] = (done) => done(new FileError('EIO', 'Input/output error'));
+  const syncFails: AppendFile['syncInBackground'] = (done) => done(new FileError('EIO', 'Input/output error'));
   const IN = 'in MASTER <-> REPLICA synchronization';
   const FOR = 'needed for MASTER <-> REPLICA synchronization';
   const ON = `the DB dump file ${FOR}`;
 
   // biome-ignore format: a table
   test.each<[string, string, (files: Files) => Partial<Files>]>([
-    ['opened',  `Opening the temp file ${FOR}`,                () => ({ openLog: broken })],
+    ['opened',  `Opening the temp file ${FOR}`,                () => ({ openForAppend: broken })],
     ['written', `Write error or short write writing to ${ON}`, (files) => logThat(files, { append: broken })],
     ['synced',  `Failed trying to sync the temp DB to disk ${IN}`,
-                                                                 (files) => logThat(files, { syncBeside: syncFails })],
+                                                                 (files) => logThat(files, { syncInBackground: syncFails })],
     ['read',    `Read error on ${ON}`,                         () => ({ readPart: broken })],
   ])('when it is %s: the reason is said, and it is asked again', (_, text, failing) => {
     const all = loners(2, ...DISK);
@@ -196,7 +196,7 @@ describe('at the replica a disk that fails', () => {
     primary.run('SET', 'k', 'v');
     replica.run('SET', 'old', 'v');
     const { files } = replica.host;
-    const before = { openLog: files.openLog.bind(files), readPart: files.readPart.bind(files) };
+    const before = { openForAppend: files.openForAppend.bind(files), readPart: files.readPart.bind(files) };
     Object.assign(files, failing(files));
     follow(replica, primary);
     all.pass(30);

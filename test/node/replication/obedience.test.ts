@@ -246,13 +246,15 @@ describe('memory', () => {
     const { all, primary, replica } = pair();
     const fatal: string[] = [];
     replica.node.fatal = (reason) => void fatal.push(reason);
-    replica.node.engine.arena.pool.mayTake = () => false;
+    replica.node.engine.arena.pool.canAllocate = () => false;
     for (let i = 0; i < 30 && fatal.length === 0; i++) {
       for (const command of commands)
         primary.run('DEBUG', 'REPLICATE', ...command.map((word) => word.replace('big', `big:${i}`)));
       all.pass(60);
       if (fatal.length === 0) expect(replica.run('STRLEN', `big:${i}`)).toBe(`:${VALUE.length}\r\n`);
     }
-    expect(fatal[0]).toBe("No memory for the command 'set' of our primary: the operating system refused to allocate more memory");
+    expect(fatal[0]).toBe(
+      "No memory for the command 'set' of our primary: the operating system refused to allocate more memory",
+    );
   });
 });

@@ -134,7 +134,7 @@ describe('at a primary', () => {
     queued = 0;
     let longest = 0;
     const ends: (() => void)[] = [];
-    primary.host.endOfTurn = (run) => void ends.push(run);
+    primary.host.endOfIteration = (run) => void ends.push(run);
     for (let turn = 0; turn < 200; turn++) {
       const before = written;
       primary.host.nowMs = Math.floor(primary.host.nowMs);

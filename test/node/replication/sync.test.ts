@@ -67,8 +67,8 @@ test('a few keys are loaded at once, on a slow machine too: nobody is told LOADI
   const client = replica.connect();
   const ask = (): unknown => (heard += client.say('GET mortal'));
   follow(replica, primary);
-  const later = replica.host.endOfTurn.bind(replica.host);
-  replica.host.endOfTurn = (run) =>
+  const later = replica.host.endOfIteration.bind(replica.host);
+  replica.host.endOfIteration = (run) =>
     later(() => {
       ask(); // a client comes in wherever the node lets go
       run();

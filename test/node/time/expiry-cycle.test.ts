@@ -16,7 +16,7 @@ function withDead(...counts: number[]) {
   const due: (() => void)[] = [];
   const slices: number[] = [];
   const expiry = new Expiry(server.engine);
-  const host = { monotonicMs: () => (now += 0.25), endOfTurn: (run: () => void) => void due.push(run) };
+  const host = { monotonicMs: () => (now += 0.25), endOfIteration: (run: () => void) => void due.push(run) };
   const cycle = new ExpiryCycle(expiry, host, (ms) => slices.push(ms));
   const serveInTurnsOf = (ms: number): void => {
     for (now += ms; due.length > 0; now += ms) due.shift()?.();

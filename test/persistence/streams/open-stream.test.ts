@@ -8,7 +8,7 @@ import { viewOf } from '../../../src/base/bytes.js';
 import { Slice } from '../../../src/base/slice.js';
 import { NONE, STREAM } from '../../../src/keyspace/entry.js';
 import type { Database } from '../../../src/keyspace/database.js';
-import { LEFT } from '../../../src/keyspace/types/door.js';
+import { LEFT } from '../../../src/keyspace/types/common.js';
 import { StreamCursor } from '../../../src/keyspace/types/stream.js';
 import { StreamId } from '../../../src/keyspace/types/stream-id.js';
 import type { KeyWriter } from '../../../src/persistence/key-writer.js';

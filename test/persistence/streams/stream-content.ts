@@ -5,7 +5,7 @@
  */
 import { Slice } from '../../../src/base/slice.js';
 import type { Database } from '../../../src/keyspace/database.js';
-import { RIGHT } from '../../../src/keyspace/types/door.js';
+import { RIGHT } from '../../../src/keyspace/types/common.js';
 import { StreamCursor } from '../../../src/keyspace/types/stream.js';
 import { PendingCursor } from '../../../src/keyspace/types/stream-groups.js';
 import { StreamId } from '../../../src/keyspace/types/stream-id.js';

@@ -22,7 +22,7 @@ import {
 } from '../../../keyspace/entry.js';
 import type { Database } from '../../../keyspace/database.js';
 import { eachKey } from '../../../keyspace/scan.js';
-import { RIGHT } from '../../../keyspace/types/door.js';
+import { RIGHT } from '../../../keyspace/types/common.js';
 import { HashCursor } from '../../../keyspace/types/hash.js';
 import { SetCursor } from '../../../keyspace/types/set.js';
 import { ScoreCursor } from '../../../keyspace/types/sorted-set.js';

@@ -7,7 +7,7 @@ import { ERRORS } from '../../../base/errors.js';
 import { hasMembers, LIST, NONE } from '../../../keyspace/entry.js';
 import { SLOT_COUNT } from '../../../slots/slot-set.js';
 import type { Database } from '../../../keyspace/database.js';
-import { RIGHT, LEFT } from '../../../keyspace/types/door.js';
+import { RIGHT, LEFT } from '../../../keyspace/types/common.js';
 import { LISTPACK_FRAME } from '../../../keyspace/types/structures/listpack.js';
 import { readInteger } from '../../arguments.js';
 import type { Handler } from '../../handler.js';
@@ -49,7 +49,7 @@ function listDetails(db: Database, e: number): string {
 /** Yields the size that each list node would have as a Redis listpack. */
 function* nodeSizes(db: Database, r: number): Generator<number> {
   const { nodes } = db.engine.values.lists.lists;
-  for (let node = nodes.end(r, LEFT); node !== 0; node = nodes.beside(node, RIGHT))
+  for (let node = nodes.end(r, LEFT); node !== 0; node = nodes.neighbour(node, RIGHT))
     yield nodes.bytes(node) + LISTPACK_FRAME;
 }
 

@@ -19,7 +19,7 @@ export function bucketOf(hash: number, n: number): number {
 }
 
 /** The next cursor over `half` buckets, 0 at the end. */
-export function cursorBehind(cursor: number, half: number): number {
+export function nextCursor(cursor: number, half: number): number {
   return reverse(reverse(cursor | ~(half - 1)) + 1) >>> 0;
 }
 

@@ -14,7 +14,7 @@
 import type { Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';
 import { SEG_MASK, SEG_SHIFT } from '../../entry.js';
-import type { Packed } from './listpack.js';
+import type { ListpackValue } from './listpack.js';
 
 const BLOCK = 0;
 const COUNT = 1;
@@ -48,7 +48,7 @@ export class Intsets {
     return this.arena.i32[r >>> SEG_SHIFT][(r & SEG_MASK) << 1];
   }
 
-  has(r: number, value: Packed): boolean {
+  has(r: number, value: ListpackValue): boolean {
     const block = this.block(r);
     const width = this.width(r);
     this.index = 0;
@@ -72,7 +72,7 @@ export class Intsets {
   }
 
   /** Adds an integer. Returns false if it already exists. */
-  add(r: number, value: Packed): boolean {
+  add(r: number, value: ListpackValue): boolean {
     const wanted = widthOf(value);
     if (wanted > this.width(r)) {
       this.widen(r, wanted);
@@ -122,7 +122,7 @@ export class Intsets {
   }
 
   /** Deletes an integer. Returns false if it does not exist. */
-  delete(r: number, value: Packed): boolean {
+  delete(r: number, value: ListpackValue): boolean {
     if (!this.has(r, value)) return false;
     this.removeAt(r, this.index);
     return true;
@@ -198,21 +198,21 @@ export class Intsets {
   }
 }
 
-function widthOf(value: Packed): number {
+function widthOf(value: ListpackValue): number {
   const n = value.n;
   if (n >= -32_768 && n <= 32_767) return 2;
   return n >= -2_147_483_648 && n <= 2_147_483_647 ? 4 : 8;
 }
 
 /** Compares the integer at `at` with `value`. The result is negative, zero or positive. */
-function compareAt(view: DataView, at: number, width: number, value: Packed): number {
+function compareAt(view: DataView, at: number, width: number, value: ListpackValue): number {
   if (width === 2) return view.getInt16(at, true) - value.n;
   if (width === 4) return view.getInt32(at, true) - value.n;
   const d = view.getInt32(at + 4, true) - value.hi;
   return d !== 0 ? d : view.getUint32(at, true) - (value.lo >>> 0);
 }
 
-function writeAt(view: DataView, at: number, width: number, value: Packed): void {
+function writeAt(view: DataView, at: number, width: number, value: ListpackValue): void {
   if (width === 2) view.setInt16(at, value.n, true);
   else {
     view.setInt32(at, value.lo, true);

@@ -13,12 +13,12 @@
  * HOT. `r` is a record, `w` the words of a node's segment, `i` the index of the node's first word, and `p` an offset
  * from the start of the node. An insert may move a node, so use the returned address. bench: LPUSH, LPOP
  */
-import type { Packed } from './listpack.js';
+import type { ListpackValue } from './listpack.js';
 import { entryBefore, LISTPACK_FRAME, readEntry, skipEntry, textEntryBytes } from './listpack.js';
 import type { Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';
 import { SEG_MASK, SEG_SHIFT } from '../../entry.js';
-import { type End, LEFT, RIGHT, type Sink } from '../door.js';
+import { type Side, LEFT, RIGHT, type ElementSink } from '../common.js';
 import type { TypeLimits } from '../limits.js';
 
 const R_HEAD = 0;
@@ -38,7 +38,7 @@ const NODE_MIN = 64;
 /** list-max-listpack-size −1 to −5, in bytes. */
 const NODE_BYTES = Int32Array.of(4096, 8192, 16_384, 32_768, 65_536);
 /** The size limit of a node when `list-max-listpack-size` is a count (Redis' SIZE_SAFETY_LIMIT). */
-const SAFE_BYTES = 8192;
+const SIZE_SAFETY_LIMIT = 8192;
 /** The per-entry overhead that Redis assumes when it checks whether a value fits into a node. */
 const ENTRY_OVERHEAD = 8;
 /** The bytes that Redis assumes are saved by merging two listpacks. */
@@ -55,7 +55,7 @@ export class ListNodes {
 
   // ---- the record ----------------------------------------------------------
 
-  end(r: number, side: End): number {
+  end(r: number, side: Side): number {
     return this.arena.i32[r >>> SEG_SHIFT][((r & SEG_MASK) << 1) + side];
   }
 
@@ -68,7 +68,7 @@ export class ListNodes {
   }
 
   /** Adds `by` to the element counts of a node and of its list. */
-  tally(r: number, node: number, by: number): void {
+  addCount(r: number, node: number, by: number): void {
     this.arena.i32[node >>> SEG_SHIFT][((node & SEG_MASK) << 1) + N_COUNT] += by;
     this.arena.i32[r >>> SEG_SHIFT][((r & SEG_MASK) << 1) + R_COUNT] += by;
   }
@@ -76,7 +76,7 @@ export class ListNodes {
   // ---- one node ------------------------------------------------------------
 
   /** The adjacent node on one side, or 0 at the end of the list. */
-  beside(node: number, side: End): number {
+  neighbour(node: number, side: Side): number {
     return this.arena.i32[node >>> SEG_SHIFT][((node & SEG_MASK) << 1) + side];
   }
 
@@ -128,25 +128,26 @@ export class ListNodes {
 
   private maxBytes(): number {
     const fill = this.limits.listMaxListpackSize;
-    return fill >= 0 ? SAFE_BYTES : NODE_BYTES[Math.min(-fill, NODE_BYTES.length) - 1];
+    return fill >= 0 ? SIZE_SAFETY_LIMIT : NODE_BYTES[Math.min(-fill, NODE_BYTES.length) - 1];
   }
 
   /** Returns true if `node` is not 0 and can take another value (`_quicklistNodeAllowInsert`). */
-  allows(node: number, value: Packed): boolean {
+  allows(node: number, value: ListpackValue): boolean {
     return node !== 0 && this.admits(this.bytes(node), this.count(node), value);
   }
 
   /** Returns true if a node with this size and count can take a value, within both Redis' limit and the block size. */
-  private admits(bytes: number, count: number, value: Packed): boolean {
+  private admits(bytes: number, count: number, value: ListpackValue): boolean {
     const fill = this.limits.listMaxListpackSize;
-    const max = fill < 0 ? NODE_BYTES[fill < -NODE_BYTES.length ? NODE_BYTES.length - 1 : -fill - 1] : SAFE_BYTES;
+    const max =
+      fill < 0 ? NODE_BYTES[fill < -NODE_BYTES.length ? NODE_BYTES.length - 1 : -fill - 1] : SIZE_SAFETY_LIMIT;
     if (bytes + LISTPACK_FRAME + value.length + ENTRY_OVERHEAD > max) return false;
     if (bytes + value.bytes + NODE_HEADER > max || value.length >= this.limits.listPackedThreshold) return false;
-    return (fill < 0 || count < fill) && !this.standsAlone(bytes, count);
+    return (fill < 0 || count < fill) && !this.isPlainNode(bytes, count);
   }
 
   /** Returns true for a node with a single element of at least `listPackedThreshold` bytes (a plain node in Redis). */
-  private standsAlone(bytes: number, count: number): boolean {
+  private isPlainNode(bytes: number, count: number): boolean {
     const n = this.limits.listPackedThreshold;
     return bytes >= n && count === 1 && bytes >= textEntryBytes(n);
   }
@@ -156,7 +157,7 @@ export class ListNodes {
     const bytes = this.bytes(a) + this.bytes(b);
     const max = this.maxBytes();
     if (bytes + 2 * LISTPACK_FRAME - MERGED_OVERHEAD > max || bytes + NODE_HEADER > max) return false;
-    if (this.standsAlone(this.bytes(a), this.count(a)) || this.standsAlone(this.bytes(b), this.count(b))) return false;
+    if (this.isPlainNode(this.bytes(a), this.count(a)) || this.isPlainNode(this.bytes(b), this.count(b))) return false;
     const fill = this.limits.listMaxListpackSize;
     return fill < 0 || this.count(a) + this.count(b) <= fill;
   }
@@ -164,7 +165,7 @@ export class ListNodes {
   // ---- both ends -----------------------------------------------------------
 
   /** Pushes a measured value at one end of the list. Writes into the gap of the end node if the limits allow it. */
-  push(r: number, side: End, value: Packed): void {
+  push(r: number, side: Side, value: ListpackValue): void {
     const rw = this.arena.i32[r >>> SEG_SHIFT];
     const ri = (r & SEG_MASK) << 1;
     let node = rw[ri + side];
@@ -188,11 +189,11 @@ export class ListNodes {
     node = this.open(r, node, side, value.bytes);
     const seg = node >>> SEG_SHIFT;
     value.write(this.arena.u8[seg], this.arena.view[seg], ((node & SEG_MASK) << 3) + this.hole);
-    this.tally(r, node, 1);
+    this.addCount(r, node, 1);
   }
 
   /** Emits the element at one end, using `out` as scratch, and removes it. The list must not be empty. */
-  pop(r: number, side: End, out: Slice, sink: Sink): void {
+  pop(r: number, side: Side, out: Slice, sink: ElementSink): void {
     const rw = this.arena.i32[r >>> SEG_SHIFT];
     const ri = (r & SEG_MASK) << 1;
     const node = rw[ri + side];
@@ -216,7 +217,7 @@ export class ListNodes {
   // ---- modifying a node ----------------------------------------------------
 
   /** Opens a hole of `n` bytes at one end of a node and sets `hole`. Returns the node, which may have moved. */
-  open(r: number, node: number, side: End, n: number): number {
+  open(r: number, node: number, side: Side, n: number): number {
     const w = this.arena.i32[node >>> SEG_SHIFT];
     const i = (node & SEG_MASK) << 1;
     if (side === LEFT) {
@@ -262,7 +263,7 @@ export class ListNodes {
     const bytes = this.bytes(node) + put - cut;
     const max = this.maxBytes();
     const wanted = Math.max(NODE_MIN, bytes + NODE_HEADER, Math.min(max, (bytes + NODE_HEADER) * 2));
-    const side = p === this.start(node) && this.beside(node, LEFT) === 0 ? LEFT : RIGHT;
+    const side = p === this.start(node) && this.neighbour(node, LEFT) === 0 ? LEFT : RIGHT;
     const fresh = this.newNode(wanted, side);
     const w = arena.i32[node >>> SEG_SHIFT];
     const i = (node & SEG_MASK) << 1;
@@ -296,16 +297,16 @@ export class ListNodes {
   }
 
   /** Removes the entries before `p` (LEFT) or from `p` on (RIGHT). `left` is the number of remaining elements. */
-  truncate(r: number, node: number, side: End, p: number, left: number): void {
+  truncate(r: number, node: number, side: Side, p: number, left: number): void {
     const w = this.arena.i32[node >>> SEG_SHIFT];
     const i = (node & SEG_MASK) << 1;
     w[i + (side === LEFT ? N_START : N_END)] = p;
-    this.tally(r, node, left - w[i + N_COUNT]);
+    this.addCount(r, node, left - w[i + N_COUNT]);
   }
 
   // ---- the linked list -----------------------------------------------------
 
-  private newNode(size: number, side: End): number {
+  private newNode(size: number, side: Side): number {
     const node = this.arena.alloc(size);
     const cap = this.arena.capacity(node);
     const w = this.arena.i32[node >>> SEG_SHIFT];
@@ -323,13 +324,13 @@ export class ListNodes {
   }
 
   /** Creates an empty node with space for `n` bytes, and links it next to `node`. `node` is 0 if the list is empty. */
-  add(r: number, node: number, side: End, n: number): number {
+  add(r: number, node: number, side: Side, n: number): number {
     // A list that needs a second node is growing, so later nodes start at full size.
     const fresh = this.newNode(Math.max(n + NODE_HEADER, node === 0 ? NODE_MIN : this.maxBytes()), side);
     const w = this.arena.i32[fresh >>> SEG_SHIFT];
     const i = (fresh & SEG_MASK) << 1;
-    const next = side === LEFT ? node : node === 0 ? 0 : this.beside(node, RIGHT);
-    const prev = side === RIGHT ? node : node === 0 ? 0 : this.beside(node, LEFT);
+    const next = side === LEFT ? node : node === 0 ? 0 : this.neighbour(node, RIGHT);
+    const prev = side === RIGHT ? node : node === 0 ? 0 : this.neighbour(node, LEFT);
     w[i + N_PREV] = prev;
     w[i + N_NEXT] = next;
     this.setLink(r, prev, N_NEXT, fresh);
@@ -357,7 +358,7 @@ export class ListNodes {
     const right = this.add(r, node, RIGHT, n);
     this.moveBytes(r, right, node, p, n);
     this.truncate(r, node, RIGHT, p, this.count(node) - count);
-    this.tally(r, right, count);
+    this.addCount(r, right, count);
   }
 
   /** Appends `n` bytes from offset `p` of `node` to the node `to`. Returns `to`, which may have moved. */
@@ -372,17 +373,17 @@ export class ListNodes {
   /** Merges a node with its right and then its left neighbour, if the limits allow it. */
   merge(r: number, node: number): void {
     node = this.mergeRight(r, node);
-    const left = this.beside(node, LEFT);
+    const left = this.neighbour(node, LEFT);
     if (left !== 0) this.mergeRight(r, left);
   }
 
   private mergeRight(r: number, node: number): number {
-    const right = this.beside(node, RIGHT);
+    const right = this.neighbour(node, RIGHT);
     if (!this.allowsMerge(node, right)) return node;
     const count = this.count(right);
     node = this.moveBytes(r, node, right, this.start(right), this.bytes(right));
     this.drop(r, right);
-    this.tally(r, node, count);
+    this.addCount(r, node, count);
     return node;
   }
 

@@ -132,7 +132,7 @@ export function entryNumber(u8: Uint8Array, view: DataView, p: number): number {
 }
 
 /** A value prepared for a listpack. Its encoding is computed once; it can then be written or compared repeatedly. */
-export class Packed {
+export class ListpackValue {
   /** The size of the encoded entry. */
   bytes = 0;
   /** The length of the value as a string. */
@@ -316,7 +316,7 @@ export function listpackEnd(u8: Uint8Array, view: DataView, off: number, len: nu
 }
 
 /** Returns true if the count in a listpack's header equals `count` or is unknown. */
-export function statesCount(view: DataView, off: number, count: number): boolean {
+export function matchesHeaderCount(view: DataView, off: number, count: number): boolean {
   const stated = view.getUint16(off + 4, true);
   return stated === LISTPACK_COUNT_UNKNOWN || stated === count;
 }
@@ -330,7 +330,7 @@ export function checkListpack(u8: Uint8Array, view: DataView, off: number, len: 
     p = checkedSkip(u8, view, p, end);
     if (p < 0) return -1;
   }
-  return statesCount(view, off, count) ? count : -1;
+  return matchesHeaderCount(view, off, count) ? count : -1;
 }
 
 /** Like `skipEntry`, for untrusted bytes. Returns -1 if the entry is corrupt or extends past `end`. */

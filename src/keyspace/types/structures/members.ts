@@ -12,7 +12,7 @@
  * next write. bench: SADD, SPOP, HSET, ZADD
  */
 import { copyBytes } from '../../../base/bytes.js';
-import { ofAll } from '../../../base/numbers.js';
+import { extrapolate } from '../../../base/numbers.js';
 import type { Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';
 import { EXTRA, HEADER_BYTES, LENS, LONG, LONG_KEY, LONG_VALUE, META, SEG_MASK, SEG_SHIFT } from '../../entry.js';
@@ -216,7 +216,7 @@ export class Members {
    * Visits `n` distinct random members, for a small `n`. Each pick probes about ten positions of the table;
    * interleaving eight picks was measured and is no faster.
    */
-  draw(t: number, n: number, random: () => number, visit: (m: number) => void): void {
+  sample(t: number, n: number, random: () => number, visit: (m: number) => void): void {
     const drawn = new IntegerSet(n);
     while (drawn.size < n) {
       const m = this.random(t, random);
@@ -258,7 +258,7 @@ export class Members {
       if (m === 0) break;
       sum += this.arena.capacity(m);
     }
-    return this.arena.capacity(buckets) + ofAll(sum, seen, this.count(t));
+    return this.arena.capacity(buckets) + extrapolate(sum, seen, this.count(t));
   }
 }
 

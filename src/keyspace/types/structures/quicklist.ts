@@ -9,12 +9,12 @@
  *
  * HOT. `r` is the list's record. bench: LPUSH, RPUSH, LPOP, RPOP, LRANGE
  */
-import { ofAll } from '../../../base/numbers.js';
+import { extrapolate } from '../../../base/numbers.js';
 import { Slice } from '../../../base/slice.js';
 import { SEG_MASK, SEG_SHIFT } from '../../entry.js';
-import { type End, LEFT, RIGHT, type Sink } from '../door.js';
+import { type Side, LEFT, RIGHT, type ElementSink } from '../common.js';
 import type { ListNodes } from './list-nodes.js';
-import { Packed, readEntry } from './listpack.js';
+import { ListpackValue, readEntry } from './listpack.js';
 
 /** A position in a list: a node, an entry in it, and the list index. `node` is 0 past either end. */
 export class ListCursor {
@@ -25,9 +25,9 @@ export class ListCursor {
 }
 
 export class Quicklist {
-  private readonly packed = new Packed();
+  private readonly encoded = new ListpackValue();
   private readonly element = new Slice();
-  private readonly here = new ListCursor();
+  private readonly scratchCursor = new ListCursor();
 
   constructor(readonly nodes: ListNodes) {}
 
@@ -37,13 +37,13 @@ export class Quicklist {
 
   // ---- both ends -----------------------------------------------------------
 
-  push(r: number, side: End, value: Slice): void {
-    this.packed.measure(value);
-    this.nodes.push(r, side, this.packed);
+  push(r: number, side: Side, value: Slice): void {
+    this.encoded.measure(value);
+    this.nodes.push(r, side, this.encoded);
   }
 
   /** Emits the element at one end and removes it. The list must not be empty. */
-  pop(r: number, side: End, sink: Sink): void {
+  pop(r: number, side: Side, sink: ElementSink): void {
     this.nodes.pop(r, side, this.element, sink);
   }
 
@@ -51,12 +51,12 @@ export class Quicklist {
   private writeAt(r: number, node: number): void {
     const { arena } = this.nodes;
     const seg = node >>> SEG_SHIFT;
-    this.packed.write(arena.u8[seg], arena.view[seg], ((node & SEG_MASK) << 3) + this.nodes.hole);
-    this.nodes.tally(r, node, 1);
+    this.encoded.write(arena.u8[seg], arena.view[seg], ((node & SEG_MASK) << 3) + this.nodes.hole);
+    this.nodes.addCount(r, node, 1);
   }
 
   /** Removes the element at one end. The list must not be empty. */
-  dropEnd(r: number, side: End): void {
+  dropEnd(r: number, side: Side): void {
     const nodes = this.nodes;
     const node = nodes.end(r, side);
     const left = nodes.count(node) - 1;
@@ -87,12 +87,12 @@ export class Quicklist {
       node = nodes.end(r, LEFT);
       for (let n = nodes.count(node); index - first >= n; n = nodes.count(node)) {
         first += n;
-        node = nodes.beside(node, RIGHT);
+        node = nodes.neighbour(node, RIGHT);
       }
     } else {
       node = nodes.end(r, RIGHT);
       for (first = length - nodes.count(node); index < first; first -= nodes.count(node)) {
-        node = nodes.beside(node, LEFT);
+        node = nodes.neighbour(node, LEFT);
       }
     }
     cursor.node = node;
@@ -106,14 +106,14 @@ export class Quicklist {
   }
 
   /** Moves a cursor by one element. Past either end, it returns false and sets `node` to 0. */
-  step(cursor: ListCursor, towards: End): boolean {
+  step(cursor: ListCursor, towards: Side): boolean {
     const nodes = this.nodes;
     const { node, p } = cursor;
     if (towards === RIGHT) {
       cursor.index++;
       cursor.p = nodes.skip(node, p);
       if (cursor.p < nodes.stop(node)) return true;
-      cursor.node = nodes.beside(node, RIGHT);
+      cursor.node = nodes.neighbour(node, RIGHT);
       if (cursor.node !== 0) cursor.p = nodes.start(cursor.node);
       return cursor.node !== 0;
     }
@@ -122,24 +122,24 @@ export class Quicklist {
       cursor.p = nodes.back(node, p);
       return true;
     }
-    cursor.node = nodes.beside(node, LEFT);
+    cursor.node = nodes.neighbour(node, LEFT);
     if (cursor.node !== 0) cursor.p = nodes.back(cursor.node, nodes.stop(cursor.node));
     return cursor.node !== 0;
   }
 
   /** Emits `n` elements starting at `index`, in the direction `towards`. All of them must exist. */
-  range(r: number, index: number, n: number, towards: End, sink: Sink): void {
-    const { here, nodes, element } = this;
-    if (n <= 0 || !this.seek(r, index, here)) return;
+  range(r: number, index: number, n: number, towards: Side, sink: ElementSink): void {
+    const { scratchCursor, nodes, element } = this;
+    if (n <= 0 || !this.seek(r, index, scratchCursor)) return;
     if (towards === LEFT) {
       for (; n > 0; n--) {
-        this.read(here, element);
+        this.read(scratchCursor, element);
         sink.bulk(element.u8, element.view, element.off, element.len);
-        this.step(here, LEFT);
+        this.step(scratchCursor, LEFT);
       }
       return;
     }
-    let { node, p } = here;
+    let { node, p } = scratchCursor;
     while (n > 0) {
       const u8 = nodes.arena.u8[node >>> SEG_SHIFT];
       const view = nodes.arena.view[node >>> SEG_SHIFT];
@@ -149,7 +149,7 @@ export class Quicklist {
         q = readEntry(u8, view, q, element);
         sink.bulk(element.u8, element.view, element.off, element.len);
       }
-      node = nodes.beside(node, RIGHT);
+      node = nodes.neighbour(node, RIGHT);
       if (node !== 0) p = nodes.start(node);
     }
   }
@@ -157,16 +157,16 @@ export class Quicklist {
   // ---- searching -----------------------------------------------------------
 
   /** Sets the value that `match` searches for. Its bytes must stay valid until the last call of `match`. */
-  sought(value: Slice): void {
-    this.packed.measure(value);
+  setSearchValue(value: Slice): void {
+    this.encoded.measure(value);
   }
 
   /** Moves a cursor to the next match, starting with its current element. Compares at most `limit` elements. */
-  match(cursor: ListCursor, towards: End, limit: number): boolean {
+  match(cursor: ListCursor, towards: Side, limit: number): boolean {
     const { arena } = this.nodes;
     while (cursor.node !== 0 && limit-- > 0) {
       const seg = cursor.node >>> SEG_SHIFT;
-      if (this.packed.equals(arena.u8[seg], arena.view[seg], ((cursor.node & SEG_MASK) << 3) + cursor.p)) return true;
+      if (this.encoded.equals(arena.u8[seg], arena.view[seg], ((cursor.node & SEG_MASK) << 3) + cursor.p)) return true;
       this.step(cursor, towards);
     }
     return false;
@@ -177,49 +177,49 @@ export class Quicklist {
   /** Replaces the element at the cursor and invalidates the cursor. */
   replace(r: number, cursor: ListCursor, value: Slice): void {
     const nodes = this.nodes;
-    const packed = this.packed;
+    const encoded = this.encoded;
     const { node, p } = cursor;
-    packed.measure(value);
+    encoded.measure(value);
     const cut = nodes.skip(node, p) - p;
-    if (packed.bytes <= cut || nodes.count(node) === 1 || nodes.allows(node, packed)) {
-      const home = nodes.splice(r, node, p, cut, packed.bytes);
-      nodes.tally(r, home, -1);
-      this.writeAt(r, home);
+    if (encoded.bytes <= cut || nodes.count(node) === 1 || nodes.allows(node, encoded)) {
+      const moved = nodes.splice(r, node, p, cut, encoded.bytes);
+      nodes.addCount(r, moved, -1);
+      this.writeAt(r, moved);
       return;
     }
     this.insertAt(r, node, p);
     // The old element now directly follows the new one, possibly in another node.
-    this.seek(r, cursor.index + 1, this.here);
-    this.erase(r, this.here, RIGHT);
+    this.seek(r, cursor.index + 1, this.scratchCursor);
+    this.erase(r, this.scratchCursor, RIGHT);
   }
 
   /** Inserts a value before (LEFT) or after (RIGHT) the element at the cursor, and invalidates the cursor. */
-  insert(r: number, cursor: ListCursor, side: End, value: Slice): void {
-    this.packed.measure(value);
+  insert(r: number, cursor: ListCursor, side: Side, value: Slice): void {
+    this.encoded.measure(value);
     const { node, p } = cursor;
     this.insertAt(r, node, side === LEFT ? p : this.nodes.skip(node, p));
   }
 
   /** Inserts the value in `encoded` at offset `p`. If the node is full, uses a neighbour, a new node or a split. */
   private insertAt(r: number, node: number, p: number): void {
-    const { nodes, packed } = this;
-    const n = packed.bytes;
-    if (nodes.allows(node, packed)) return this.writeAt(r, nodes.splice(r, node, p, 0, n));
+    const { nodes, encoded } = this;
+    const n = encoded.bytes;
+    if (nodes.allows(node, encoded)) return this.writeAt(r, nodes.splice(r, node, p, 0, n));
     const atStart = p === nodes.start(node);
     if (atStart || p === nodes.stop(node)) {
       const side = atStart ? LEFT : RIGHT;
       const inner = atStart ? RIGHT : LEFT;
-      const neighbour = nodes.beside(node, side);
-      if (nodes.allows(neighbour, packed)) {
+      const neighbour = nodes.neighbour(node, side);
+      if (nodes.allows(neighbour, encoded)) {
         const at = atStart ? nodes.stop(neighbour) : nodes.start(neighbour);
         return this.writeAt(r, nodes.splice(r, neighbour, at, 0, n));
       }
       return this.writeAt(r, nodes.open(r, nodes.add(r, node, side, n), inner === LEFT ? RIGHT : LEFT, n));
     }
     nodes.split(r, node, p, this.countFrom(node, p));
-    const right = nodes.beside(node, RIGHT);
-    if (nodes.allows(node, packed)) node = nodes.open(r, node, RIGHT, n);
-    else if (nodes.allows(right, packed)) node = nodes.splice(r, right, nodes.start(right), 0, n);
+    const right = nodes.neighbour(node, RIGHT);
+    if (nodes.allows(node, encoded)) node = nodes.open(r, node, RIGHT, n);
+    else if (nodes.allows(right, encoded)) node = nodes.splice(r, right, nodes.start(right), 0, n);
     else node = nodes.open(r, nodes.add(r, node, RIGHT, n), RIGHT, n);
     this.writeAt(r, node);
     nodes.merge(r, node);
@@ -237,7 +237,7 @@ export class Quicklist {
    * Removes the element at the cursor. The cursor stays valid and moves to the next element in the direction `towards`,
    * with its index updated. `node` is 0 if there is none.
    */
-  erase(r: number, cursor: ListCursor, towards: End): void {
+  erase(r: number, cursor: ListCursor, towards: Side): void {
     const nodes = this.nodes;
     const { node, p, index } = cursor;
     const cut = nodes.skip(node, p) - p;
@@ -246,30 +246,30 @@ export class Quicklist {
     if (towards === RIGHT) cursor.index = index;
     if (nodes.count(node) === 1) return nodes.drop(r, node);
     nodes.splice(r, node, p, cut, 0);
-    nodes.tally(r, node, -1);
-    const home = nodes.shrink(r, node);
+    nodes.addCount(r, node, -1);
+    const moved = nodes.shrink(r, node);
     if (cursor.node !== node) return;
-    const behind = nodes.stop(home) - fromEnd;
-    cursor.node = home;
-    cursor.p = towards === RIGHT ? behind : nodes.back(home, behind);
+    const nextOffset = nodes.stop(moved) - fromEnd;
+    cursor.node = moved;
+    cursor.p = towards === RIGHT ? nextOffset : nodes.back(moved, nextOffset);
   }
 
   /** LREM: removes up to `limit` elements equal to `value`, starting at one end. Returns the number removed. */
-  removeEqual(r: number, value: Slice, from: End, limit: number): number {
-    const { here } = this;
+  removeEqual(r: number, value: Slice, from: Side, limit: number): number {
+    const { scratchCursor } = this;
     const towards = from === LEFT ? RIGHT : LEFT;
     let removed = 0;
-    this.sought(value);
-    this.seek(r, from === LEFT ? 0 : this.length(r) - 1, here);
-    while (removed < limit && this.match(here, towards, Number.MAX_SAFE_INTEGER)) {
-      this.erase(r, here, towards);
+    this.setSearchValue(value);
+    this.seek(r, from === LEFT ? 0 : this.length(r) - 1, scratchCursor);
+    while (removed < limit && this.match(scratchCursor, towards, Number.MAX_SAFE_INTEGER)) {
+      this.erase(r, scratchCursor, towards);
       removed++;
     }
     return removed;
   }
 
   /** Removes `n` elements at one end. `n` must not exceed the length of the list. */
-  cutEnd(r: number, side: End, n: number): void {
+  cutEnd(r: number, side: Side, n: number): void {
     const nodes = this.nodes;
     while (n > 0) {
       const node = nodes.end(r, side);
@@ -292,13 +292,13 @@ export class Quicklist {
     const node = nodes.open(r, nodes.add(r, nodes.end(r, RIGHT), RIGHT, bytes), RIGHT, bytes);
     const to = nodes.arena.u8[node >>> SEG_SHIFT];
     to.set(u8.subarray(off, off + bytes), ((node & SEG_MASK) << 3) + nodes.hole);
-    nodes.tally(r, node, count);
+    nodes.addCount(r, node, count);
   }
 
   /** Copies a list into the empty record `to`, node by node. */
   copy(from: number, to: number): void {
     const { element, nodes } = this;
-    for (let node = nodes.end(from, LEFT); node !== 0; node = nodes.beside(node, RIGHT)) {
+    for (let node = nodes.end(from, LEFT); node !== 0; node = nodes.neighbour(node, RIGHT)) {
       this.entries(node, element);
       this.appendNode(to, element.u8, element.off, element.len, nodes.count(node));
     }
@@ -309,9 +309,9 @@ export class Quicklist {
     const { nodes } = this;
     let sum = 0;
     let seen = 0;
-    for (let node = nodes.end(r, LEFT); node !== 0 && seen < samples; node = nodes.beside(node, RIGHT), seen++)
+    for (let node = nodes.end(r, LEFT); node !== 0 && seen < samples; node = nodes.neighbour(node, RIGHT), seen++)
       sum += nodes.arena.capacity(node);
-    return ofAll(sum, seen, nodes.nodeCount(r));
+    return extrapolate(sum, seen, nodes.nodeCount(r));
   }
 
   /** Points `out` at the raw entries of a node, for serialization. */

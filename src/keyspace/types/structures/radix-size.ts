@@ -26,13 +26,13 @@ export class RadixSize {
 
   /** Adds an ID that is greater than all previous ones. */
   add(id: StreamId): void {
-    if (this.keys > 0) this.part(sharedBytes(this.last, id));
-    this.last.same(id);
+    if (this.keys > 0) this.diverge(sharedBytes(this.last, id));
+    this.last.setFrom(id);
     this.keys++;
   }
 
   /** Records that the next ID diverges from the last at `depth`, and counts the nodes below, which are now final. */
-  private part(depth: number): void {
+  private diverge(depth: number): void {
     const { forks } = this;
     this.count += nodesBelow(Math.max(depth, forks.at(-1) ?? ROOT), ID_BYTES);
     while ((forks.at(-1) ?? ROOT) > depth) {
@@ -45,7 +45,7 @@ export class RadixSize {
   /** Returns the node count and resets the counter. */
   nodes(): number {
     if (this.keys === 0) return 1;
-    this.part(ROOT);
+    this.diverge(ROOT);
     const { count } = this;
     this.clear();
     return count;

@@ -50,7 +50,7 @@ export class TreeCursor {
 export class ScoreTree {
   private readonly nodes: TreeNodes;
   private readonly pathNode = new Int32Array(MAX_HEIGHT);
-  private readonly pathPlace = new Int32Array(MAX_HEIGHT);
+  private readonly pathIndex = new Int32Array(MAX_HEIGHT);
   private readonly first = new TreeCursor();
 
   constructor(private readonly arena: Arena) {
@@ -92,7 +92,7 @@ export class ScoreTree {
       let c = nodes.lowerBound(node, INNER_SCORES, 1, m, score);
       if (c === w[i + COUNT] || w[i + KEYS + c] !== m) c--;
       this.pathNode[d] = node;
-      this.pathPlace[d] = c;
+      this.pathIndex[d] = c;
       w[i + SIZE + c] += by;
       node = w[i + CHILD + c];
     }
@@ -103,7 +103,7 @@ export class ScoreTree {
     const score = this.score(m);
     const leaf = this.descend(r, m, score, 0);
     let rank = this.nodes.lowerBound(leaf, LEAF_SCORES, 0, m, score);
-    for (let d = this.height(r) - 2; d >= 0; d--) rank += this.nodes.sizeBefore(this.pathNode[d], this.pathPlace[d]);
+    for (let d = this.height(r) - 2; d >= 0; d--) rank += this.nodes.sizeBefore(this.pathNode[d], this.pathIndex[d]);
     return rank;
   }
 
@@ -114,11 +114,11 @@ export class ScoreTree {
     let rank = 0;
     if (node === 0) return 0;
     for (let h = this.height(r); h > 1; h--) {
-      const c = nodes.placeOfScore(node, INNER_SCORES, 1, x, bound) - 1;
+      const c = nodes.indexOfScore(node, INNER_SCORES, 1, x, bound) - 1;
       rank += nodes.sizeBefore(node, c);
       node = nodes.word(node, CHILD + c);
     }
-    return rank + nodes.placeOfScore(node, LEAF_SCORES, 0, x, bound);
+    return rank + nodes.indexOfScore(node, LEAF_SCORES, 0, x, bound);
   }
 
   /** Counts the members that are < `bytes` (LOWER_BOUND) or <= `bytes` (UPPER_BOUND), ignoring scores. */
@@ -128,11 +128,11 @@ export class ScoreTree {
     let rank = 0;
     if (node === 0) return 0;
     for (let h = this.height(r); h > 1; h--) {
-      const c = nodes.placeOfBytes(node, 1, bytes, bound) - 1;
+      const c = nodes.indexOfBytes(node, 1, bytes, bound) - 1;
       rank += nodes.sizeBefore(node, c);
       node = nodes.word(node, CHILD + c);
     }
-    return rank + nodes.placeOfBytes(node, 0, bytes, bound);
+    return rank + nodes.indexOfBytes(node, 0, bytes, bound);
   }
 
   // ---- iteration -----------------------------------------------------------
@@ -216,7 +216,7 @@ export class ScoreTree {
       return this.setRoot(r, root, this.height(r) + 1);
     }
     let node = this.pathNode[d];
-    let at = this.pathPlace[d] + 1;
+    let at = this.pathIndex[d] + 1;
     this.arena.i32[node >>> SEG_SHIFT][((node & SEG_MASK) << 1) + SIZE + at - 1] = leftSize;
     let sibling = 0;
     if (nodes.count(node) === INNER_CAP) {
@@ -239,9 +239,14 @@ export class ScoreTree {
     const at = nodes.lowerBound(leaf, LEAF_SCORES, 0, m, old);
     const last = at === nodes.count(leaf) - 1;
     if (at > 0 && (!last || nodes.word(leaf, NEXT) === 0)) {
-      const fitsLeft = this.sorts(nodes.score(leaf, LEAF_SCORES, at - 1), nodes.word(leaf, KEYS + at - 1), score, m);
+      const fitsLeft = this.sortsBefore(
+        nodes.score(leaf, LEAF_SCORES, at - 1),
+        nodes.word(leaf, KEYS + at - 1),
+        score,
+        m,
+      );
       const fitsRight =
-        last || this.sorts(score, m, nodes.score(leaf, LEAF_SCORES, at + 1), nodes.word(leaf, KEYS + at + 1));
+        last || this.sortsBefore(score, m, nodes.score(leaf, LEAF_SCORES, at + 1), nodes.word(leaf, KEYS + at + 1));
       if (fitsLeft && fitsRight) {
         this.arena.f64[leaf >>> SEG_SHIFT][(leaf & SEG_MASK) + LEAF_SCORES + at] = score;
         return this.setScore(m, score);
@@ -252,7 +257,7 @@ export class ScoreTree {
   }
 
   /** Whether (x, a) sorts before (y, b). */
-  sorts(x: number, a: number, y: number, b: number): boolean {
+  sortsBefore(x: number, a: number, y: number, b: number): boolean {
     return x < y || (x === y && this.nodes.lessMember(a, b));
   }
 
@@ -274,7 +279,7 @@ export class ScoreTree {
       let c = 0;
       while (rank >= w[i + SIZE + c]) rank -= w[i + SIZE + c++];
       this.pathNode[d] = node;
-      this.pathPlace[d] = c;
+      this.pathIndex[d] = c;
       w[i + SIZE + c]--;
       node = w[i + CHILD + c];
     }
@@ -291,7 +296,7 @@ export class ScoreTree {
       taken = Math.min(n, nodes.count(first.leaf));
       this.descend(r, m, this.score(m), -taken);
       nodes.closeFirst(first.leaf, taken);
-      if (nodes.count(first.leaf) * SPARSE < LEAF_CAP) this.settle(r, this.height(r) - 1, first.leaf);
+      if (nodes.count(first.leaf) * SPARSE < LEAF_CAP) this.rebalance(r, this.height(r) - 1, first.leaf);
     }
   }
 
@@ -301,13 +306,13 @@ export class ScoreTree {
     const n = nodes.count(leaf);
     const d = this.height(r) - 1;
     if (n > 0 && at === 0) this.newFirst(d - 1, nodes.word(leaf, KEYS), nodes.score(leaf, LEAF_SCORES, 0));
-    if (n * SPARSE < LEAF_CAP) this.settle(r, d, leaf);
+    if (n * SPARSE < LEAF_CAP) this.rebalance(r, d, leaf);
   }
 
   /** Records the new first member of a subtree in its ancestors, starting at depth `d` of the path. */
   private newFirst(d: number, m: number, score: number): void {
     for (; d >= 0; d--) {
-      const at = this.pathPlace[d];
+      const at = this.pathIndex[d];
       if (at === 0) continue;
       const node = this.pathNode[d];
       this.arena.i32[node >>> SEG_SHIFT][((node & SEG_MASK) << 1) + KEYS + at] = m;
@@ -317,13 +322,13 @@ export class ScoreTree {
   }
 
   /** Merges a sparse node at depth `d` of the path with a sibling, or frees an empty one, and continues upwards. */
-  private settle(r: number, d: number, node: number): void {
+  private rebalance(r: number, d: number, node: number): void {
     const { nodes } = this;
     if (d === 0) return this.lowerRoot(r);
     const scores = d === this.height(r) - 1 ? LEAF_SCORES : INNER_SCORES;
-    const room = ((scores === LEAF_SCORES ? LEAF_CAP : INNER_CAP) * 3) >> 2;
+    const maxMerged = ((scores === LEAF_SCORES ? LEAF_CAP : INNER_CAP) * 3) >> 2;
     const parent = this.pathNode[d - 1];
-    const at = this.pathPlace[d - 1];
+    const at = this.pathIndex[d - 1];
     const n = nodes.count(node);
     if (n === 0) {
       nodes.release(node, scores);
@@ -331,14 +336,14 @@ export class ScoreTree {
       return;
     }
     const right = at + 1 < nodes.count(parent) ? nodes.word(parent, CHILD + at + 1) : 0;
-    if (right !== 0 && n + nodes.count(right) <= room) return this.join(r, d, at + 1);
+    if (right !== 0 && n + nodes.count(right) <= maxMerged) return this.merge(r, d, at + 1);
     const left = at > 0 ? nodes.word(parent, CHILD + at - 1) : 0;
-    if (left !== 0 && n + nodes.count(left) <= room) this.join(r, d, at);
+    if (left !== 0 && n + nodes.count(left) <= maxMerged) this.merge(r, d, at);
   }
 
   /** Merges child `at` of the path's node at depth `d` − 1 into its left sibling. */
-  private join(r: number, d: number, at: number): void {
-    this.nodes.join(this.pathNode[d - 1], at, d === this.height(r) - 1 ? LEAF_SCORES : INNER_SCORES);
+  private merge(r: number, d: number, at: number): void {
+    this.nodes.merge(this.pathNode[d - 1], at, d === this.height(r) - 1 ? LEAF_SCORES : INNER_SCORES);
     this.dropChild(r, d - 1, at);
   }
 
@@ -349,7 +354,7 @@ export class ScoreTree {
     nodes.closeChild(node, at);
     const n = nodes.count(node);
     if (n > 0 && at === 0) this.newFirst(d - 1, nodes.word(node, KEYS), nodes.score(node, INNER_SCORES, 0));
-    if (n * SPARSE < INNER_CAP) this.settle(r, d, node);
+    if (n * SPARSE < INNER_CAP) this.rebalance(r, d, node);
   }
 
   private lowerRoot(r: number): void {

@@ -14,15 +14,15 @@
  *
  * HOT. `r` is a record, `node` a node header and `p` an offset from the start of its listpack. bench: XADD
  */
-import { ofAll } from '../../../base/numbers.js';
+import { extrapolate } from '../../../base/numbers.js';
 import { Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';
 import { EXTRA, LENS, META, SEG_MASK, SEG_SHIFT } from '../../entry.js';
-import { type End, LEFT, RIGHT } from '../door.js';
+import { type Side, LEFT, RIGHT } from '../common.js';
 import type { StreamGuard } from '../stream-guard.js';
 import { StreamId } from '../stream-id.js';
-import { entryNumber, LISTPACK_FRAME, LISTPACK_HEADER, Packed, skipEntry } from './listpack.js';
-import { type Order, OrderCursor } from './order.js';
+import { entryNumber, LISTPACK_FRAME, LISTPACK_HEADER, ListpackValue, skipEntry } from './listpack.js';
+import { type OrderedIndex, IndexCursor } from './ordered-index.js';
 
 /** Record fields, as indexes of doubles. */
 const R_LENGTH = 0;
@@ -41,21 +41,21 @@ export const GROUPS = 4;
 const N_NEXT = 0;
 const N_PREV = 1;
 const N_LISTPACK = 10;
-const N_GONE = 11;
+const N_TRIMMED = 11;
 const NODE_BYTES = 48;
 /** The byte offset of the ID in a node header, and the size of an ID. */
 const N_ID = 24;
 export const ID_BYTES = 16;
 
 /** The capacity of the first node doubles up to this size. Later nodes start with it. */
-const ROOM_MAX = 4096;
+const MAX_PREALLOC = 4096;
 /** Shrinking a node is worth the copy only if it saves at least this many bytes. */
-const CUT_FROM = 16;
+const MIN_SHRINK_BYTES = 16;
 const END = 0xff;
 /** When more nodes than this are trimmed at once, they are freed incrementally. */
-const MANY = 256;
+const LAZY_TRIM_NODES = 256;
 /** The largest integer that a listpack encodes in a single byte. */
-export const TINY = 127;
+export const MAX_ONE_BYTE = 127;
 
 export class StreamNodes {
   guard: StreamGuard | null = null;
@@ -63,20 +63,20 @@ export class StreamNodes {
    * True once XSETID has lowered the last ID of any stream, which deleting entries makes possible. A node can then
    * contain IDs below its master ID, and lookups need extra checks to find exactly what Redis finds.
    */
-  mayFall = false;
+  mayBeUnordered = false;
   /** Returns a zeroed stream record whose nodes will be freed incrementally. Null if lazy freeing is unavailable. */
-  later: (() => number) | null = null;
-  readonly packed = new Packed();
+  deferredRecord: (() => number) | null = null;
+  readonly encoded = new ListpackValue();
   private readonly key = new Slice();
-  private readonly whole = new Slice();
+  private readonly source = new Slice();
   private readonly copied = new StreamId();
   private readonly sought = Slice.of(new Uint8Array(ID_BYTES));
   private readonly seen = new StreamId();
-  private readonly cursor = new OrderCursor();
+  private readonly cursor = new IndexCursor();
 
   constructor(
     readonly arena: Arena,
-    readonly order: Order,
+    readonly indexes: OrderedIndex,
   ) {}
 
   // ---- the record ----------------------------------------------------------
@@ -90,7 +90,7 @@ export class StreamNodes {
   }
 
   nodeCount(r: number): number {
-    return this.order.count(r + NODES);
+    return this.indexes.count(r + NODES);
   }
 
   length(r: number): number {
@@ -178,32 +178,32 @@ export class StreamNodes {
   }
 
   /** An offset before which all entries are known to be deleted, or 0. Trimming and iteration resume there. */
-  gone(node: number): number {
-    return this.arena.i32[node >>> SEG_SHIFT][((node & SEG_MASK) << 1) + N_GONE];
+  trimmedOffset(node: number): number {
+    return this.arena.i32[node >>> SEG_SHIFT][((node & SEG_MASK) << 1) + N_TRIMMED];
   }
 
-  setGone(node: number, p: number): void {
-    this.arena.i32[node >>> SEG_SHIFT][((node & SEG_MASK) << 1) + N_GONE] = p;
+  setTrimmedOffset(node: number, p: number): void {
+    this.arena.i32[node >>> SEG_SHIFT][((node & SEG_MASK) << 1) + N_TRIMMED] = p;
   }
 
   /** Sets the live and deleted counts. The rest of the listpack moves if their encoded size changes. */
   setCounts(node: number, live: number, deleted: number): void {
     let shift = this.setInteger(node, LISTPACK_HEADER, live);
     shift += this.setInteger(node, this.skip(node, LISTPACK_HEADER), deleted);
-    if (shift !== 0 && this.gone(node) !== 0) this.setGone(node, this.gone(node) + shift);
+    if (shift !== 0 && this.trimmedOffset(node) !== 0) this.setTrimmedOffset(node, this.trimmedOffset(node) + shift);
   }
 
   private setInteger(node: number, p: number, n: number): number {
-    const { packed } = this;
-    if (n <= TINY && this.number(node, p) <= TINY) {
+    const { encoded } = this;
+    if (n <= MAX_ONE_BYTE && this.number(node, p) <= MAX_ONE_BYTE) {
       const lp = this.listpack(node);
       this.arena.u8[lp >>> SEG_SHIFT][((lp & SEG_MASK) << 3) + p] = n;
       return 0;
     }
     const stop = this.skip(node, p);
     const size = this.bytes(node);
-    packed.measureInteger(0, n);
-    const shift = packed.bytes - (stop - p);
+    encoded.measureInteger(0, n);
+    const shift = encoded.bytes - (stop - p);
     if (shift !== 0) {
       if (shift > 0) this.reserve(node, size + shift);
       const lp = this.listpack(node);
@@ -212,29 +212,29 @@ export class StreamNodes {
       this.arena.i32[lp >>> SEG_SHIFT][base >> 2] = size + shift;
     }
     const lp = this.listpack(node);
-    packed.write(this.arena.u8[lp >>> SEG_SHIFT], this.arena.view[lp >>> SEG_SHIFT], ((lp & SEG_MASK) << 3) + p);
+    encoded.write(this.arena.u8[lp >>> SEG_SHIFT], this.arena.view[lp >>> SEG_SHIFT], ((lp & SEG_MASK) << 3) + p);
     return shift;
   }
 
   // ---- capacity --------------------------------------------------------------
 
   /** The size to which the listpack of a node can grow without moving. */
-  room(node: number): number {
+  capacity(node: number): number {
     return this.arena.capacity(this.listpack(node));
   }
 
   /** Ensures a capacity of `n` bytes. Allocates twice that, up to MAX_PREALLOC. */
   reserve(node: number, n: number): void {
-    if (n <= this.room(node)) return;
-    const size = n >= ROOM_MAX ? n : Math.min(ROOM_MAX, n * 2);
+    if (n <= this.capacity(node)) return;
+    const size = n >= MAX_PREALLOC ? n : Math.min(MAX_PREALLOC, n * 2);
     this.setListpack(node, this.arena.realloc(this.listpack(node), size, this.bytes(node)));
   }
 
   /** Releases the unused capacity of a node that will not grow any more. */
-  private cut(node: number): void {
+  private shrink(node: number): void {
     const lp = this.listpack(node);
     const n = this.bytes(node);
-    if (this.arena.isShort || this.arena.capacity(lp) < n + CUT_FROM) return;
+    if (this.arena.isShort || this.arena.capacity(lp) < n + MIN_SHRINK_BYTES) return;
     this.setListpack(node, this.arena.realloc(lp, n, n));
   }
 
@@ -248,10 +248,10 @@ export class StreamNodes {
   create(r: number, id: StreamId, n: number): number {
     const { arena } = this;
     const tail = this.tail(r);
-    if (tail !== 0) this.cut(tail);
+    if (tail !== 0) this.shrink(tail);
     const node = this.make(id);
     const before = this.find(r, id, LEFT);
-    this.setListpack(node, arena.alloc(tail === 0 || before !== tail ? n : Math.max(n, ROOM_MAX)));
+    this.setListpack(node, arena.alloc(tail === 0 || before !== tail ? n : Math.max(n, MAX_PREALLOC)));
     const lp = this.listpack(node);
     const seg = lp >>> SEG_SHIFT;
     const base = (lp & SEG_MASK) << 3;
@@ -270,7 +270,7 @@ export class StreamNodes {
     const i = (node & SEG_MASK) << 1;
     w[i + META] = EXTRA;
     w[i + LENS] = ID_BYTES;
-    w[i + N_GONE] = 0;
+    w[i + N_TRIMMED] = 0;
     arena.f64[node >>> SEG_SHIFT][(node & SEG_MASK) + 2] = id.ms;
     id.write(arena.view[node >>> SEG_SHIFT], (i << 2) + N_ID);
     return node;
@@ -284,7 +284,7 @@ export class StreamNodes {
     w[i + N_NEXT] = right;
     this.setLink(r, left, N_NEXT, node);
     this.setLink(r, right, N_PREV, node);
-    this.order.insert(r + NODES, node, this.idBytes(node, this.key));
+    this.indexes.insert(r + NODES, node, this.idBytes(node, this.key));
   }
 
   /** Points a link of `neighbour` at `to`. If `neighbour` is 0, sets the head or tail of the stream instead. */
@@ -308,12 +308,12 @@ export class StreamNodes {
   }
 
   /** Returns the last node with a master ID <= `id`. If there is none, returns the first node for RIGHT, else 0. */
-  find(r: number, id: StreamId, towards: End): number {
+  find(r: number, id: StreamId, towards: Side): number {
     const tail = this.tail(r);
     if (tail === 0 || this.id(tail, this.seen).compare(id) <= 0) return tail;
-    const { order } = this;
+    const { indexes } = this;
     id.write(this.sought.view, 0);
-    const above = order.seek(r + NODES, id.ms, this.sought, this.cursor);
+    const above = indexes.seek(r + NODES, id.ms, this.sought, this.cursor);
     if (above !== 0 && this.id(above, this.seen).compare(id) === 0) return above;
     const before = this.previous(above);
     return before === 0 && towards === RIGHT ? above : before;
@@ -330,7 +330,7 @@ export class StreamNodes {
     const isKept = this.guard?.nodeRemoving(r, node) ?? false;
     this.setLink(r, this.previous(node), N_NEXT, this.next(node));
     this.setLink(r, this.next(node), N_PREV, this.previous(node));
-    this.order.remove(r + NODES, node);
+    this.indexes.remove(r + NODES, node);
     if (!isKept) this.release(node);
   }
 
@@ -338,10 +338,10 @@ export class StreamNodes {
   dropFirst(r: number, n: number, next: number): void {
     const { guard } = this;
     let node = this.head(r);
-    this.order.removeFirst(r + NODES, n);
-    if (n > MANY && guard === null && this.later !== null) {
+    this.indexes.removeFirst(r + NODES, n);
+    if (n > LAZY_TRIM_NODES && guard === null && this.deferredRecord !== null) {
       this.setLink(r, next === 0 ? this.tail(r) : this.previous(next), N_NEXT, 0);
-      this.setLink(this.later(), 0, N_NEXT, node);
+      this.setLink(this.deferredRecord(), 0, N_NEXT, node);
     } else {
       for (let after = 0; node !== next; node = after) {
         after = this.next(node);
@@ -365,8 +365,8 @@ export class StreamNodes {
     for (let node = this.head(from); node !== 0; node = this.next(node)) {
       const lp = this.listpack(node);
       const seg = lp >>> SEG_SHIFT;
-      this.whole.set(this.arena.u8[seg], this.arena.view[seg], (lp & SEG_MASK) << 3, this.bytes(node));
-      this.add(to, this.id(node, this.copied), this.whole);
+      this.source.set(this.arena.u8[seg], this.arena.view[seg], (lp & SEG_MASK) << 3, this.bytes(node));
+      this.add(to, this.id(node, this.copied), this.source);
     }
     this.setLength(to, this.length(from));
     this.setAdded(to, this.added(from));
@@ -382,7 +382,7 @@ export class StreamNodes {
       node = next;
     }
     this.setLink(r, 0, N_NEXT, node);
-    return node === 0 && this.order.clearSome(r + NODES, budget);
+    return node === 0 && this.indexes.clearSome(r + NODES, budget);
   }
 
   /** Estimates the memory used by all nodes from the first `samples` of them. */
@@ -392,6 +392,6 @@ export class StreamNodes {
     for (let node = this.head(r); node !== 0 && seen < samples; node = this.next(node), seen++) {
       sum += NODE_BYTES + this.arena.capacity(this.listpack(node));
     }
-    return ofAll(sum, seen, this.nodeCount(r)) + this.order.memory(r + NODES, samples);
+    return extrapolate(sum, seen, this.nodeCount(r)) + this.indexes.memory(r + NODES, samples);
   }
 }

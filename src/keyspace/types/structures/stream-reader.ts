@@ -10,7 +10,7 @@
  */
 import type { Slice } from '../../../base/slice.js';
 import { SEG_MASK, SEG_SHIFT } from '../../entry.js';
-import { type End, LEFT, RIGHT } from '../door.js';
+import { type Side, LEFT, RIGHT } from '../common.js';
 import { StreamId } from '../stream-id.js';
 import { entryBefore, entryNumber, LISTPACK_HEADER, readEntry, SHORT_TEXT, skipEntry } from './listpack.js';
 import type { StreamNodes } from './stream-nodes.js';
@@ -34,7 +34,7 @@ export class StreamCursor {
   /** The inclusive bounds of the range. */
   readonly from = new StreamId();
   readonly to = new StreamId();
-  towards: End = RIGHT;
+  towards: Side = RIGHT;
   /** The current node, its master ID, the number and offset of its master fields, and the offset of its first entry. */
   node = 0;
   readonly master = new StreamId();
@@ -48,7 +48,7 @@ export class StreamCursor {
   left = 0;
   name = 0;
   /** The offset at which iteration continues while there is no current entry (`left` < 0). */
-  place = 0;
+  offset = 0;
 }
 
 export class StreamReader {
@@ -81,8 +81,8 @@ export class StreamReader {
     cursor.masterCount = entryNumber(this.u8, this.view, p);
     cursor.names = this.skip(p, 1);
     cursor.first = this.skip(cursor.names, cursor.masterCount + 1);
-    if (cursor.towards === LEFT) cursor.place = this.end(node);
-    else cursor.place = this.nodes.gone(node) === 0 ? cursor.first : base + this.nodes.gone(node);
+    if (cursor.towards === LEFT) cursor.offset = this.end(node);
+    else cursor.offset = this.nodes.trimmedOffset(node) === 0 ? cursor.first : base + this.nodes.trimmedOffset(node);
     this.nodes.id(node, cursor.master);
   }
 
@@ -106,50 +106,51 @@ export class StreamReader {
   // ---- the first entry of a range --------------------------------------------
 
   /** Skips the entries of the current node that precede the cursor's range. */
-  passBefore(cursor: StreamCursor): void {
+  skipToRange(cursor: StreamCursor): void {
     const { from, master } = cursor;
     if (cursor.node === 0 || master.compare(from) >= 0) return;
     if (from.msHigh >= SAFE_HIGH || from.seqHigh >= SAFE_HIGH || master.seqHigh >= SAFE_HIGH) {
-      while (this.u8[cursor.place] !== END && this.isBefore(cursor, cursor.place)) cursor.place = this.behind(cursor);
+      while (this.u8[cursor.offset] !== END && this.isBefore(cursor, cursor.offset))
+        cursor.offset = this.currentEnd(cursor);
       cursor.left = -1;
       return;
     }
     const { u8, view } = this;
     const ms = from.ms - master.ms;
     const seq = (from.seqHigh - master.seqHigh) * TWO_32 + from.seqLow - master.seqLow;
-    let p = cursor.place;
+    let p = cursor.offset;
     while (u8[p] !== END) {
       const atSeq = this.skip(p + 2, 1);
       const d = entryNumber(u8, view, p + 2);
       if (d > ms || (d === ms && entryNumber(u8, view, atSeq) >= seq)) break;
-      p = this.pass(cursor, p, atSeq);
+      p = this.entryEnd(cursor, p, atSeq);
     }
-    cursor.place = p;
+    cursor.offset = p;
     cursor.left = -1;
   }
 
   /** Like `skipToRange`, but searches backwards from the end, because most readers follow the tail of the stream. */
-  passBeforeTail(cursor: StreamCursor): void {
+  skipToRangeFromTail(cursor: StreamCursor): void {
     if (cursor.node === 0 || cursor.master.compare(cursor.from) >= 0) return;
-    const { first, place } = cursor;
+    const { first, offset } = cursor;
     let p = this.end(cursor.node);
     for (let tries = TAIL_TRIES; p !== first; tries--) {
-      if (tries === 0) return this.passBefore(cursor);
+      if (tries === 0) return this.skipToRange(cursor);
       const start = this.before(p);
       if (this.isBefore(cursor, start)) break;
       p = start;
     }
-    cursor.place = Math.max(p, place);
+    cursor.offset = Math.max(p, offset);
     cursor.left = -1;
   }
 
   private isBefore(cursor: StreamCursor, p: number): boolean {
-    this.look(cursor, p);
+    this.readHeader(cursor, p);
     return cursor.id.compare(cursor.from) < 0;
   }
 
   /** The offset after the entry at `p`. `atSeq` is the offset of its sequence delta. */
-  private pass(cursor: StreamCursor, p: number, atSeq: number): number {
+  private entryEnd(cursor: StreamCursor, p: number, atSeq: number): number {
     if ((this.u8[p] & SAME_FIELDS) !== 0) return this.skip(atSeq, cursor.masterCount + 2);
     const count = this.skip(atSeq, 1);
     return this.skip(count, entryNumber(this.u8, this.view, count) * 2 + 2);
@@ -161,40 +162,40 @@ export class StreamReader {
   next(cursor: StreamCursor): boolean {
     if (cursor.node === 0) return false;
     this.open(cursor.node);
-    let isThere = cursor.towards === RIGHT ? this.nextRight(cursor) : this.nextLeft(cursor);
-    if (this.nodes.mayFall) while (isThere && cursor.id.compare(cursor.from) < 0) isThere = this.nextRight(cursor);
-    if (!isThere) cursor.node = 0;
-    return isThere;
+    let found = cursor.towards === RIGHT ? this.nextRight(cursor) : this.nextLeft(cursor);
+    if (this.nodes.mayBeUnordered) while (found && cursor.id.compare(cursor.from) < 0) found = this.nextRight(cursor);
+    if (!found) cursor.node = 0;
+    return found;
   }
 
   private nextRight(cursor: StreamCursor): boolean {
-    let p = cursor.left < 0 ? cursor.place : this.behind(cursor);
+    let p = cursor.left < 0 ? cursor.offset : this.currentEnd(cursor);
     for (;;) {
       const flags = this.u8[p];
       if (flags === END) {
         this.enter(cursor, this.nodes.next(cursor.node));
         if (cursor.node === 0) return false;
-        p = cursor.place;
-      } else if ((flags & DELETED) !== 0) p = this.pass(cursor, p, this.skip(p + 2, 1));
+        p = cursor.offset;
+      } else if ((flags & DELETED) !== 0) p = this.entryEnd(cursor, p, this.skip(p + 2, 1));
       else {
-        this.look(cursor, p);
+        this.readHeader(cursor, p);
         return cursor.id.compare(cursor.to) <= 0;
       }
     }
   }
 
   private nextLeft(cursor: StreamCursor): boolean {
-    let p = cursor.left < 0 ? cursor.place : cursor.start;
+    let p = cursor.left < 0 ? cursor.offset : cursor.start;
     for (;;) {
       if (p === cursor.first) {
         this.enter(cursor, this.nodes.previous(cursor.node));
         if (cursor.node === 0) return false;
-        p = cursor.place;
+        p = cursor.offset;
         continue;
       }
       p = this.before(p);
       if ((this.u8[p] & DELETED) !== 0) continue;
-      this.look(cursor, p);
+      this.readHeader(cursor, p);
       if (cursor.id.compare(cursor.to) <= 0) return cursor.id.compare(cursor.from) >= 0;
     }
   }
@@ -204,8 +205,8 @@ export class StreamReader {
     const { last } = this;
     last.towards = LEFT;
     this.enter(last, node);
-    this.look(last, this.before(last.place));
-    return out.same(last.id);
+    this.readHeader(last, this.before(last.offset));
+    return out.setFrom(last.id);
   }
 
   /** The start of the entry that ends at p. */
@@ -216,14 +217,14 @@ export class StreamReader {
   }
 
   /** The offset after the cursor's current entry. */
-  behind(cursor: StreamCursor): number {
+  currentEnd(cursor: StreamCursor): number {
     return this.skip(cursor.field, (cursor.flags & SAME_FIELDS) !== 0 ? cursor.left + 1 : cursor.left * 2 + 1);
   }
 
   // ---- one entry -------------------------------------------------------------
 
   /** Reads the flags, the ID and the field count of the entry at `p` into the cursor. */
-  private look(cursor: StreamCursor, p: number): void {
+  private readHeader(cursor: StreamCursor, p: number): void {
     const { id, master } = cursor;
     cursor.start = p;
     cursor.flags = this.u8[p];

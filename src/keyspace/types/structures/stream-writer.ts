@@ -10,7 +10,7 @@ import { SEG_MASK, SEG_SHIFT } from '../../entry.js';
 import type { TypeLimits } from '../limits.js';
 import { StreamId } from '../stream-id.js';
 import { entryNumber, LISTPACK_HEADER, readEntry, SHORT_TEXT, skipEntry, textEntryBytes } from './listpack.js';
-import { type StreamNodes, TINY } from './stream-nodes.js';
+import { type StreamNodes, MAX_ONE_BYTE } from './stream-nodes.js';
 import { SAME_FIELDS } from './stream-reader.js';
 
 const END = 0xff;
@@ -49,33 +49,33 @@ export class StreamWriter {
     for (let i = first; i < stop; i++) total += request.len[i];
     let node = nodes.tail(r);
     if (node !== 0) this.open(node);
-    let begins = node === 0 || !this.takes(node, total);
-    const same = begins ? nodes.at(r, id) : 0;
+    let startsNode = node === 0 || !this.canAppend(node, total);
+    const same = startsNode ? nodes.at(r, id) : 0;
     if (same !== 0) {
       // XSETID lowered the last ID. Redis would overwrite this node and lose its entries, so append to it instead.
-      begins = false;
+      startsNode = false;
       node = same;
       this.open(node);
     }
     let isSame = true;
-    if (begins) {
+    if (startsNode) {
       node = nodes.create(r, id, NODE_FRAME_BYTES + textBytes(request, first, stop, 1));
       this.open(node);
     } else {
       if (nodes.guard !== null) nodes.guard.nodeChanging(r, node);
       isSame = this.hasFields(request, first, fields);
       const size = this.p - this.base + FRAME_BYTES;
-      if (size + total + fields * 2 * TEXT_FRAME_BYTES > nodes.room(node)) {
+      if (size + total + fields * 2 * TEXT_FRAME_BYTES > nodes.capacity(node)) {
         nodes.reserve(node, size + textBytes(request, first, stop, isSame ? 2 : 1));
         this.open(node);
       }
     }
     nodes.id(node, this.master);
-    if (begins) this.masterEntry(request, first, stop);
+    if (startsNode) this.masterEntry(request, first, stop);
     else this.countOne(node);
     this.entry(isSame, id, request, first, stop);
     const elements = isSame ? fields + 4 : fields * 2 + 5;
-    this.close(begins ? elements + fields + 4 : elements);
+    this.close(startsNode ? elements + fields + 4 : elements);
   }
 
   // ---- the node --------------------------------------------------------------
@@ -93,19 +93,22 @@ export class StreamWriter {
   /**
    * Applies Redis' node limits: returns true if the open node can take an entry with `total` bytes of names and values.
    */
-  private takes(node: number, total: number): boolean {
+  private canAppend(node: number, total: number): boolean {
     const { u8, base, nodes } = this;
     const { streamNodeMaxBytes: bytes, streamNodeMaxEntries: entries } = this.limits;
     if (this.p + 1 - base + total >= (bytes === 0 || bytes > BYTES_MAX ? BYTES_MAX : bytes)) return false;
     if (entries === 0) return true;
     const live = u8[base + LISTPACK_HEADER];
     const deleted = u8[base + DELETED_COUNT];
-    return (live <= TINY && deleted <= TINY ? live + deleted : nodes.live(node) + nodes.deleted(node)) < entries;
+    return (
+      (live <= MAX_ONE_BYTE && deleted <= MAX_ONE_BYTE ? live + deleted : nodes.live(node) + nodes.deleted(node)) <
+      entries
+    );
   }
 
   private countOne(node: number): void {
     const { u8, base, nodes } = this;
-    if (u8[base + LISTPACK_HEADER] < TINY) u8[base + LISTPACK_HEADER]++;
+    if (u8[base + LISTPACK_HEADER] < MAX_ONE_BYTE) u8[base + LISTPACK_HEADER]++;
     else {
       nodes.setCounts(node, nodes.live(node) + 1, nodes.deleted(node));
       this.open(node);
@@ -116,7 +119,7 @@ export class StreamWriter {
   private hasFields(request: Arguments, first: number, fields: number): boolean {
     const { u8, view, base } = this;
     let p = base + LISTPACK_HEADER;
-    if (u8[p] <= TINY && u8[p + 2] <= TINY) p += 4;
+    if (u8[p] <= MAX_ONE_BYTE && u8[p + 2] <= MAX_ONE_BYTE) p += 4;
     else p = skipEntry(u8, view, skipEntry(u8, view, p));
     if (entryNumber(u8, view, p) !== fields) return false;
     p = skipEntry(u8, view, p);
@@ -175,21 +178,21 @@ export class StreamWriter {
       this.p = p + length + 2;
       return;
     }
-    const { packed } = this.nodes;
-    packed.measure(this.value.argument(request, i));
-    this.p = packed.write(u8, view, p);
+    const { encoded } = this.nodes;
+    encoded.measure(this.value.argument(request, i));
+    this.p = encoded.write(u8, view, p);
   }
 
   private integer(high: number, low: number): void {
-    if (high === 0 && low <= TINY) {
+    if (high === 0 && low <= MAX_ONE_BYTE) {
       this.u8[this.p] = low;
       this.u8[this.p + 1] = 1;
       this.p += 2;
       return;
     }
-    const { packed } = this.nodes;
-    packed.measureInteger(high, low);
-    this.p = packed.write(this.u8, this.view, this.p);
+    const { encoded } = this.nodes;
+    encoded.measureInteger(high, low);
+    this.p = encoded.write(this.u8, this.view, this.p);
   }
 
   /** Writes the 64-bit difference a − b. */

@@ -12,7 +12,7 @@
  * HOT. `node` and members are addresses, valid until the next write. `w`/`i` are the words of a node's segment and the
  * index of its first word; `f`/`s` are the doubles and the index of its first score. bench: ZADD
  */
-import { ofAll } from '../../../base/numbers.js';
+import { extrapolate } from '../../../base/numbers.js';
 import type { Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';
 import { LENS, LONG, META, SEG_MASK, SEG_SHIFT } from '../../entry.js';
@@ -36,9 +36,9 @@ const NODE_BYTES = 1024;
 const MEMBER_WORD = 6;
 
 /** Whether a search stops before (LOWER_BOUND) or after (UPPER_BOUND) the members that equal the key. */
-export const FROM = 0;
-export const BEHIND = 1;
-export type Bound = typeof FROM | typeof BEHIND;
+export const LOWER_BOUND = 0;
+export const UPPER_BOUND = 1;
+export type Bound = typeof LOWER_BOUND | typeof UPPER_BOUND;
 
 export class TreeNodes {
   constructor(readonly arena: Arena) {}
@@ -125,21 +125,21 @@ export class TreeNodes {
   }
 
   /** The first index from `low` on whose score is >= `score` (LOWER_BOUND) or > `score` (UPPER_BOUND). */
-  placeOfScore(node: number, scores: number, low: number, score: number, bound: Bound): number {
+  indexOfScore(node: number, scores: number, low: number, score: number, bound: Bound): number {
     const f = this.arena.f64[node >>> SEG_SHIFT];
     const s = (node & SEG_MASK) + scores;
     let high = this.count(node);
     while (low < high) {
       const mid = (low + high) >>> 1;
       const x = f[s + mid];
-      if (x < score || (x === score && bound === BEHIND)) low = mid + 1;
+      if (x < score || (x === score && bound === UPPER_BOUND)) low = mid + 1;
       else high = mid;
     }
     return low;
   }
 
   /** The first index from `low` on whose member is >= `bytes` (LOWER_BOUND) or > `bytes` (UPPER_BOUND). */
-  placeOfBytes(node: number, low: number, bytes: Slice, bound: Bound): number {
+  indexOfBytes(node: number, low: number, bytes: Slice, bound: Bound): number {
     const w = this.arena.i32[node >>> SEG_SHIFT];
     const i = ((node & SEG_MASK) << 1) + KEYS;
     let high = w[i - KEYS];
@@ -239,7 +239,7 @@ export class TreeNodes {
   }
 
   /** Merges child `at` of an inner node into its left sibling and frees it. */
-  join(parent: number, at: number, scores: number): void {
+  merge(parent: number, at: number, scores: number): void {
     const w = this.arena.i32[parent >>> SEG_SHIFT];
     const i = (parent & SEG_MASK) << 1;
     const right = w[i + CHILD + at];
@@ -318,6 +318,6 @@ export class TreeNodes {
     const seen = Math.min(count, samples);
     let sum = 0;
     for (let c = 0; c < seen; c++) sum += this.memory(this.word(node, CHILD + c), height - 1, samples);
-    return own + ofAll(sum, seen, count);
+    return own + extrapolate(sum, seen, count);
   }
 }

@@ -7,7 +7,7 @@
  * A crash between any two of these leaves the old list or the new one. New files are made before a manifest names them,
  * and removed after none does any more.
  */
-import { discardFile, type LogFile, messageOf, writeDurably } from '../../../base/host.js';
+import { discardFile, type AppendFile, messageOf, writeDurably } from '../../../base/host.js';
 import {
   describeTrouble,
   EMPTY_MANIFEST,
@@ -139,9 +139,9 @@ export class AofFolder {
   }
 
   /** Opens an incremental file; null where that fails. */
-  open(name: string, how: 'new' | 'append'): LogFile | null {
+  open(name: string, how: 'new' | 'append'): AppendFile | null {
     try {
-      return this.node.host.files.openLog(this.pathOf(name), how);
+      return this.node.host.files.openForAppend(this.pathOf(name), how);
     } catch (error) {
       this.node.log('warning', `Can't open the append-only file ${name}: ${messageOf(error)}`);
       return null;

@@ -10,7 +10,7 @@
  *
  * Bases are made by rewriting.ts; at the start loading.ts reads what is there.
  */
-import { type LogFile, messageOf, writeDurably } from '../../../base/host.js';
+import { type AppendFile, messageOf, writeDurably } from '../../../base/host.js';
 import type { AofApi, RewriteResult } from '../../../commands/server/saving.js';
 import { lastIncr, tempIncrName, withNewBase, withNewIncr } from '../../../persistence/aof/manifest.js';
 import type { Node } from '../../node.js';
@@ -82,7 +82,7 @@ export class Aof implements AofApi {
     return true;
   }
 
-  private openLog(file: LogFile, bytes: number): void {
+  private openLog(file: AppendFile, bytes: number): void {
     this.log.open(file, bytes);
     this.follow();
   }

@@ -15,7 +15,7 @@
  * HOT. `append` is called for each command that changed something. bench: SET with appendonly
  */
 import { copyBytes, viewOf } from '../../../base/bytes.js';
-import { FileError, type LogFile, messageOf } from '../../../base/host.js';
+import { FileError, type AppendFile, messageOf } from '../../../base/host.js';
 import { timestampAnnotation } from '../../../persistence/aof/aof-writer.js';
 import type { Node } from '../../node.js';
 import { Holes } from './holes.js';
@@ -42,7 +42,7 @@ export class AppendLog {
   readonly holes = new Holes();
   /** Why the last write failed. */
   private writeTrouble: string | null = null;
-  private file: LogFile | null = null;
+  private file: AppendFile | null = null;
   /** Number of the file, by which its holes are noted. */
   private number = 0;
   private buf = Buffer.allocUnsafeSlow(BUFFER_BYTES);
@@ -71,10 +71,10 @@ export class AppendLog {
   }
 
   /** Continues with this file, which has `bytes` bytes; the one before is synced and closed by a thread. */
-  open(file: LogFile, bytes: number): void {
+  open(file: AppendFile, bytes: number): void {
     if (this.file !== null) {
       const { number } = this;
-      this.file.syncBeside((error) => this.syncEnded(number, error));
+      this.file.syncInBackground((error) => this.syncEnded(number, error));
       this.file.close();
       this.syncedAt = this.seconds;
     }
@@ -163,7 +163,7 @@ export class AppendLog {
     replyQueue.before = this.flushInTurn;
     if (this.isArmed) return;
     this.isArmed = true;
-    host.endOfTurn(this.endOfTurn); // there may be no reply at all
+    host.endOfIteration(this.endOfIteration); // there may be no reply at all
   }
 
   private add(bytes: Uint8Array, from: number, to: number, view: DataView): void {
@@ -189,7 +189,7 @@ export class AppendLog {
     this.add(note, 0, note.length, viewOf(note));
   }
 
-  private readonly endOfTurn = (): void => {
+  private readonly endOfIteration = (): void => {
     this.isArmed = false;
     this.node.replyQueue.prepare();
   };
@@ -240,7 +240,7 @@ export class AppendLog {
     return false;
   }
 
-  private write(file: LogFile): void {
+  private write(file: AppendFile): void {
     const { node, held } = this;
     if (this.sleepMicros > 0) node.machine.block(this.sleepMicros / 1000);
     const since = node.host.monotonicMs();
@@ -272,7 +272,7 @@ export class AppendLog {
     if (count > this.buf.length / 4) this.isRoomUsed = true;
   }
 
-  private failed(file: LogFile, written: number, error: string): void {
+  private failed(file: AppendFile, written: number, error: string): void {
     const { node } = this;
     const now = this.seconds;
     const speaks = now - this.complainedAt > SECONDS_BETWEEN_ERRORS;
@@ -294,7 +294,7 @@ export class AppendLog {
     if (kept > 0) this.took(kept);
   }
 
-  private cutBack(file: LogFile, say: (text: string) => void): boolean {
+  private cutBack(file: AppendFile, say: (text: string) => void): boolean {
     try {
       file.truncate(this.fileBytes);
       return true;
@@ -317,19 +317,19 @@ export class AppendLog {
   // ── syncing ───────────────────────────────────────────────────────────────
 
   /** Syncs written bytes if that is due, while nothing waits to be written. */
-  private syncRest(file: LogFile): void {
+  private syncRest(file: AppendFile): void {
     const isUnderWay = this.isSyncing && this.node.config.appendfsync === 'everysec';
     if (this.syncedBytes !== this.fileBytes && !isUnderWay) this.syncIfDue(file);
   }
 
-  private syncIfDue(file: LogFile): void {
+  private syncIfDue(file: AppendFile): void {
     const { appendfsync, noAppendfsyncOnRewrite } = this.node.config;
     if (this.holes.isInCurrent || (noAppendfsyncOnRewrite && this.isSaving())) return;
     if (appendfsync === 'always') this.syncBeforeReplies(file);
     else if (appendfsync === 'everysec' && this.seconds > this.syncedAt) this.syncBeside(file);
   }
 
-  private syncBeforeReplies(file: LogFile): void {
+  private syncBeforeReplies(file: AppendFile): void {
     const { node } = this;
     const since = node.host.monotonicMs();
     try {
@@ -349,7 +349,7 @@ export class AppendLog {
     this.syncedAt = this.seconds;
   }
 
-  private syncBeside(file: LogFile): void {
+  private syncBeside(file: AppendFile): void {
     if (this.isSyncing) {
       this.syncedAt = this.seconds; // the next one has to wait for its second as well
       return;
@@ -357,7 +357,7 @@ export class AppendLog {
     const { number } = this;
     this.isSyncing = true;
     this.synced();
-    file.syncBeside((error) => {
+    file.syncInBackground((error) => {
       this.isSyncing = false;
       this.syncEnded(number, error);
       if (this.postponedAt !== 0) this.flush();

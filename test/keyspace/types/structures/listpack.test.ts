@@ -9,7 +9,7 @@ import {
   entryBefore,
   entryNumber,
   isText,
-  Packed,
+  ListpackValue,
   readEntry,
   skipEntry,
   writeListpackHeader,
@@ -17,9 +17,9 @@ import {
 import { tries } from '../../../support/tries.js';
 
 function encode(value: string | Uint8Array): Buffer {
-  const packed = new Packed();
-  const out = Buffer.alloc(packed.measure(Slice.of(value)));
-  expect(packed.write(out, viewOf(out), 0)).toBe(out.length);
+  const encoded = new ListpackValue();
+  const out = Buffer.alloc(encoded.measure(Slice.of(value)));
+  expect(encoded.write(out, viewOf(out), 0)).toBe(out.length);
   return out;
 }
 
@@ -73,10 +73,10 @@ test.each([
   const out = new Slice();
   expect(readEntry(buf, viewOf(buf), 2, out)).toBe(2 + entry.length);
   expect(out.copy().equals(text)).toBe(true);
-  const packed = new Packed();
-  packed.measure(Slice.of(text));
-  expect(packed.equals(buf, viewOf(buf), 2)).toBe(true);
-  expect(packed.equals(buf, viewOf(buf), 0)).toBe(false);
+  const encoded = new ListpackValue();
+  encoded.measure(Slice.of(text));
+  expect(encoded.equals(buf, viewOf(buf), 2)).toBe(true);
+  expect(encoded.equals(buf, viewOf(buf), 0)).toBe(false);
 });
 
 test.each([
@@ -102,22 +102,22 @@ describe('a complete listpack', () => {
       fc.property(fc.array(value, { maxLength: 40 }), (values) => {
         const entries = values.map(encode);
         const body = Buffer.concat(entries);
-        const whole = Buffer.concat([Buffer.alloc(6), body, Buffer.alloc(1)]);
-        writeListpackHeader(whole, viewOf(whole), body.length, values.length);
-        expect(checkListpack(whole, viewOf(whole), 0, whole.length)).toBe(values.length);
+        const listpack = Buffer.concat([Buffer.alloc(6), body, Buffer.alloc(1)]);
+        writeListpackHeader(listpack, viewOf(listpack), body.length, values.length);
+        expect(checkListpack(listpack, viewOf(listpack), 0, listpack.length)).toBe(values.length);
         const out = new Slice();
-        const packed = new Packed();
+        const encoded = new ListpackValue();
         let p = 6;
         for (const text of values) {
-          packed.measure(Slice.of(text));
-          expect(packed.equals(whole, viewOf(whole), p)).toBe(true);
-          p = readEntry(whole, viewOf(whole), p, out);
+          encoded.measure(Slice.of(text));
+          expect(encoded.equals(listpack, viewOf(listpack), p)).toBe(true);
+          p = readEntry(listpack, viewOf(listpack), p, out);
           expect(out.copy().toString()).toBe(text);
         }
         for (let i = values.length - 1, q = p; i >= 0; i--) {
-          q = entryBefore(whole, q);
-          packed.measure(Slice.of(values[i] ?? ''));
-          expect(packed.equals(whole, viewOf(whole), q)).toBe(true);
+          q = entryBefore(listpack, q);
+          encoded.measure(Slice.of(values[i] ?? ''));
+          expect(encoded.equals(listpack, viewOf(listpack), q)).toBe(true);
         }
       }),
       { numRuns: tries(100) },
@@ -127,10 +127,10 @@ describe('a complete listpack', () => {
   test('is rejected without an out-of-bounds read if it is corrupt', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
-        const whole = Buffer.concat([Buffer.alloc(6), bytes, Buffer.from([255])]);
-        whole.writeUInt32LE(whole.length, 0);
-        whole.writeUInt16LE(65_535, 4);
-        const count = checkListpack(whole, viewOf(whole), 0, whole.length);
+        const listpack = Buffer.concat([Buffer.alloc(6), bytes, Buffer.from([255])]);
+        listpack.writeUInt32LE(listpack.length, 0);
+        listpack.writeUInt16LE(65_535, 4);
+        const count = checkListpack(listpack, viewOf(listpack), 0, listpack.length);
         expect(count).toBeGreaterThanOrEqual(-1);
       }),
       { numRuns: tries(500) },

@@ -89,10 +89,10 @@ describe('where the log cannot be begun anew after a sync', () => {
     const all = loners(2, 'appendonly yes', 'appendfsync no', 'save ""');
     const [primary, replica] = all.nodes as [LittleNode, LittleNode];
     const { files } = replica.host;
-    const openLog = files.openLog.bind(files);
-    files.openLog = (path, how) => {
+    const openForAppend = files.openForAppend.bind(files);
+    files.openForAppend = (path, how) => {
       if (path.startsWith('appendonlydir/')) throw new FileError('EACCES', 'Permission denied');
-      return openLog(path, how);
+      return openForAppend(path, how);
     };
     const exits: number[] = [];
     replica.node.machine = { ...replica.node.machine, exit: (code) => void exits.push(code) };
@@ -100,7 +100,7 @@ describe('where the log cannot be begun anew after a sync', () => {
     follow(replica, primary);
     all.pass(500);
     const tries = (): number => replica.log.filter((line) => line === TRIED).length;
-    return { all, primary, replica, exits, tries, mend: () => void (files.openLog = openLog) };
+    return { all, primary, replica, exits, tries, mend: () => void (files.openForAppend = openForAppend) };
   }
 
   test('it is tried ten times, then the replica ends', () => {

@@ -2,7 +2,7 @@
  * How the append-only file is begun anew: its files, its figures, and what becomes of a rewrite that fails.
  */
 import { describe, expect, test } from 'vitest';
-import type { FileWriter, WriterEnd, WriterOptions } from '../../../../src/base/host.js';
+import type { FileWriter, WriterResult, WriterOptions } from '../../../../src/base/host.js';
 import { RewriteLimit } from '../../../../src/node/persistence/aof/rewrite-limit.js';
 import { INCR, type LogServer, MANIFEST, serverWithLog, textOf, written } from './server-with-log.js';
 
@@ -129,7 +129,7 @@ describe('by itself', () => {
     const { host, disk } = server;
     const path = 'temp-rewriteaof-bg-99.aof';
     Object.assign(host, {
-      startWriter: (_order: WriterOptions, ended: (end: WriterEnd) => void): FileWriter => ({
+      startWriter: (_order: WriterOptions, ended: (end: WriterResult) => void): FileWriter => ({
         pid: 99,
         path,
         write: (bytes) => disk.append(path, bytes),

@@ -14,16 +14,16 @@ function entry(db: Database, key: string, at = NO_EXPIRY): number {
 
 test('BulkInserter inserts thousands of keys into two databases', () => {
   const server = new Commander();
-  const hangers = new BulkInserter(server.engine);
-  const chance = seeded(7);
+  const inserter = new BulkInserter(server.engine);
+  const random = seeded(7);
   const keys = new Map<string, number>();
   for (let i = 0; i < 5000; i++) {
-    const index = chance() < 0.5 ? 0 : 3;
-    const key = `${index}:${chance()}`;
+    const index = random() < 0.5 ? 0 : 3;
+    const key = `${index}:${random()}`;
     keys.set(key, index);
-    expect(hangers.add(server.engine.database(index), entry(server.engine.database(index), key, i + 1e13))).toBe(true);
+    expect(inserter.add(server.engine.database(index), entry(server.engine.database(index), key, i + 1e13))).toBe(true);
   }
-  expect(hangers.flush()).toBe(true);
+  expect(inserter.flush()).toBe(true);
   for (const [key, index] of keys) {
     const bytes = Buffer.from(key);
     expect(server.engine.database(index).peekBytes(bytes, viewOf(bytes), 0, bytes.length)).not.toBe(NONE);
@@ -33,15 +33,17 @@ test('BulkInserter inserts thousands of keys into two databases', () => {
 });
 
 test('flush stops at a duplicate key, keeps the earlier entries and frees the later ones', () => {
-  for (const twin of ['old', 'k1']) {
+  for (const duplicate of ['old', 'k1']) {
     const server = new Commander();
     const db = server.engine.database(0);
     server.run('SET', 'old', 'v');
-    const hangers = new BulkInserter(server.engine);
-    for (const key of ['k1', 'k2', twin, 'k3']) hangers.add(db, entry(db, key));
-    expect(hangers.flush()).toBe(false);
-    expect(Buffer.from(db.bytes(hangers.duplicate)).toString('latin1', db.keyOffset(hangers.duplicate))).toMatch(twin);
-    db.release(hangers.duplicate);
+    const inserter = new BulkInserter(server.engine);
+    for (const key of ['k1', 'k2', duplicate, 'k3']) inserter.add(db, entry(db, key));
+    expect(inserter.flush()).toBe(false);
+    expect(Buffer.from(db.bytes(inserter.duplicate)).toString('latin1', db.keyOffset(inserter.duplicate))).toMatch(
+      duplicate,
+    );
+    db.release(inserter.duplicate);
     expect(server.run('DBSIZE')).toBe(':3\r\n');
     server.run('DEL', 'old', 'k1', 'k2');
     const fresh = new Commander();
@@ -55,8 +57,8 @@ test('abandon frees the entries that were not flushed', () => {
   const server = new Commander();
   const db = server.engine.database(0);
   const { used } = server.engine.arena;
-  const hangers = new BulkInserter(server.engine);
-  hangers.add(db, entry(db, 'k'));
-  hangers.abandon();
-  expect([hangers.flush(), db.size, server.engine.arena.used]).toEqual([true, 0, used]);
+  const inserter = new BulkInserter(server.engine);
+  inserter.add(db, entry(db, 'k'));
+  inserter.abandon();
+  expect([inserter.flush(), db.size, server.engine.arena.used]).toEqual([true, 0, used]);
 });

@@ -6,7 +6,7 @@ import type { Database } from '../../src/keyspace/database.js';
 import { Request } from '../../src/resp/request.js';
 import { Commander } from '../support/commander.js';
 import { LoneNode } from '../support/lone-node.js';
-import { newEngine } from './twin.js';
+import { newEngine } from './model.js';
 
 function fill(db: Database, from: number, to: number): void {
   for (let i = from; i < to; i++) {
@@ -31,9 +31,9 @@ describe('temporary databases', () => {
     const engine = newEngine();
     fill(engine.database(0), 0, 1000);
     fill(engine.database(2), 0, 10);
-    const spare = engine.openTempDatabases();
-    fill(spare.database(0), 500, 600);
-    fill(spare.database(1), 0, 5);
+    const temp = engine.openTempDatabases();
+    fill(temp.database(0), 500, 600);
+    fill(temp.database(1), 0, 5);
     expect([engine.size, has(engine.database(0), 'k0'), has(engine.database(1), 'k0')]).toEqual([1010, true, false]);
     engine.swapInTempDatabases();
     expect([0, 1, 2].map((i) => engine.database(i).size)).toEqual([100, 5, 0]);
@@ -79,13 +79,13 @@ describe('temporary databases', () => {
     const before = arena.used;
     fill(engine.database(0), 0, 3000);
     const guard = { heldBytes: 0, progress: { keys: 0, keysAtBegin: 0, keysAhead: 0, peakBytes: 0 } };
-    const walk = engine.beginSnapshot({ ...guard, willChange: () => {}, recordMoved: () => {}, keeps: () => false });
+    const scan = engine.beginSnapshot({ ...guard, willChange: () => {}, recordMoved: () => {}, keeps: () => false });
     engine.flushAll(); // the snapshot still needs these keys
     fill(engine.database(0), 0, 3000);
     engine.flushAll(); // these keys can be freed
     for (let slices = 0; slices < 5; slices++) lazyFree.work(() => true);
     expect(lazyFree.pending).toBe(6000 - 5 * 128);
-    engine.endSnapshot(walk, true);
+    engine.endSnapshot(scan, true);
     freeAll(engine);
     expect([arena.used, lazyFree.pending, lazyFree.freed]).toEqual([before, 0, 6000]);
   });
@@ -127,10 +127,10 @@ describe('temporary databases', () => {
     client.say('MSET old 1 both 1');
     client.say(`WATCH ${key}`);
     client.say('MULTI');
-    const spare = server.node.engine.openTempDatabases().database(0);
+    const temp = server.node.engine.openTempDatabases().database(0);
     for (const name of ['new', 'both']) {
       const set = Request.of('SET', name, '2');
-      spare.setString(spare.find(set, 1), set, 1, 2, NO_EXPIRY);
+      temp.setString(temp.find(set, 1), set, 1, 2, NO_EXPIRY);
     }
     server.node.engine.swapInTempDatabases();
     expect(client.say('EXEC')).toBe(touched ? '*-1\r\n' : '*0\r\n');

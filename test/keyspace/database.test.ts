@@ -11,7 +11,7 @@ import { HEADER_BYTES, NO_EXPIRY, LONG_KEY, LONG_VALUE, NONE, STRING, STRING_RAW
 import { setInteger } from '../../src/commands/strings/counters.js';
 import { keySlot } from '../../src/slots/key-slot.js';
 import { seeded } from '../golden/chance.mjs';
-import { newEngine, request, START, textOf, Twin } from './twin.js';
+import { newEngine, request, START, textOf, ModelledDatabase } from './model.js';
 import { LONG, seeds } from '../support/tries.js';
 
 const LONG_NAME = 'L'.repeat(LONG_KEY);
@@ -22,22 +22,22 @@ const KEYS = [
 ];
 const LENGTHS = [0, 1, 2, 3, 4, 7, 8, 20, 44, 45, 64, 100, 191, 192, 255, 1000, 5000, 16_000, 40_000];
 
-function play(seed: number, steps: number): void {
-  const chance = seeded(seed);
-  const pick = <T>(items: readonly T[]): T => items[Math.floor(chance() * items.length)]!;
+function runModel(seed: number, steps: number): void {
+  const random = seeded(seed);
+  const pick = <T>(items: readonly T[]): T => items[Math.floor(random() * items.length)]!;
   const engine = newEngine(seed);
-  const twins = [0, 1].map((index) => new Twin(engine, engine.database(index)));
-  const text = () => String.fromCharCode(97 + Math.floor(chance() * 26)).repeat(pick(LENGTHS));
-  const moment = () => engine.now + Math.floor(chance() * 200) - 20;
-  const operations: ((twin: Twin) => void)[] = [
+  const twins = [0, 1].map((index) => new ModelledDatabase(engine, engine.database(index)));
+  const text = () => String.fromCharCode(97 + Math.floor(random() * 26)).repeat(pick(LENGTHS));
+  const expireTime = () => engine.now + Math.floor(random() * 200) - 20;
+  const operations: ((twin: ModelledDatabase) => void)[] = [
     (twin) => twin.get(pick(KEYS)),
     (twin) => twin.set(pick(KEYS), text(), NO_EXPIRY),
-    (twin) => twin.set(pick(KEYS), text(), moment()),
-    (twin) => twin.incr(pick(KEYS), Math.floor((chance() - 0.5) * 10 ** Math.floor(chance() * 16))),
+    (twin) => twin.set(pick(KEYS), text(), expireTime()),
+    (twin) => twin.incr(pick(KEYS), Math.floor((random() - 0.5) * 10 ** Math.floor(random() * 16))),
     (twin) => twin.append(pick(KEYS), text()),
     (twin) => twin.cut(pick(KEYS), pick(LENGTHS)),
     (twin) => twin.remove(pick(KEYS)),
-    (twin) => twin.expire(pick(KEYS), moment()),
+    (twin) => twin.expire(pick(KEYS), expireTime()),
     (twin) => twin.expire(pick(KEYS), NO_EXPIRY),
     (twin) => twin.rename(pick(KEYS), pick(KEYS), twin),
     (twin) => twin.rename(pick(KEYS), pick(KEYS), pick(twins)),
@@ -45,7 +45,7 @@ function play(seed: number, steps: number): void {
   ];
   for (let step = 0; step < steps; step++) {
     pick(operations)(pick(twins));
-    if (step % 10 === 0) engine.setClock(engine.now + Math.floor(chance() * 10));
+    if (step % 10 === 0) engine.setClock(engine.now + Math.floor(random() * 10));
     if (step % 197 !== 0) continue;
     for (const twin of twins) twin.compareCounts();
     for (const twin of twins) twin.compare();
@@ -55,7 +55,7 @@ function play(seed: number, steps: number): void {
   const kept = engine.arena.used;
   const fresh = newEngine(seed);
   for (const index of [0, 1]) {
-    const twin = new Twin(fresh, fresh.database(index));
+    const twin = new ModelledDatabase(fresh, fresh.database(index));
     twin.set('a', 'b', NO_EXPIRY);
     twin.remove('a');
   }
@@ -63,13 +63,13 @@ function play(seed: number, steps: number): void {
 }
 
 describe('random operations give the same results as a Map', () => {
-  test.each(seeds(4))('seed %i', (seed) => play(seed, 3000));
+  test.each(seeds(4))('seed %i', (seed) => runModel(seed, 3000));
 });
 
 describe('key and value sizes', () => {
   function roundTrip(key: string, text: string): void {
     const engine = newEngine();
-    const twin = new Twin(engine, engine.database(0));
+    const twin = new ModelledDatabase(engine, engine.database(0));
     const before = engine.arena.used;
     twin.set(key, 'small', NO_EXPIRY);
     twin.set(key, text, NO_EXPIRY);
@@ -132,7 +132,7 @@ describe('key and value sizes', () => {
 
   test('overwriting a long string with a short one frees the memory', () => {
     const engine = newEngine();
-    const twin = new Twin(engine, engine.database(0));
+    const twin = new ModelledDatabase(engine, engine.database(0));
     twin.set('k', 'x'.repeat(10_000), NO_EXPIRY);
     const before = engine.arena.used;
     twin.set('k', 'x', NO_EXPIRY);
@@ -144,7 +144,7 @@ describe('key and value sizes', () => {
 describe('expiry', () => {
   test('a key is still valid during the millisecond of its expire time', () => {
     const engine = newEngine();
-    const twin = new Twin(engine, engine.database(0));
+    const twin = new ModelledDatabase(engine, engine.database(0));
     twin.set('k', 'v', START + 5);
     engine.setClock(START + 5);
     expect(engine.database(0).peek(request('GET', 'k'), 1)).not.toBe(NONE);
@@ -156,7 +156,7 @@ describe('expiry', () => {
   test('on a replica, an expired key is hidden from reads and replaced by a write', () => {
     const engine = newEngine();
     const db = engine.database(0);
-    new Twin(engine, db).set('k', 'old', START + 5);
+    new ModelledDatabase(engine, db).set('k', 'old', START + 5);
     engine.setClock(START + 10);
     engine.mayExpire = false;
     expect(db.lookup(request('GET', 'k'), 1)).toBe(NONE);
@@ -185,12 +185,12 @@ describe('expiry', () => {
 describe('databases', () => {
   test('swap exchanges the keys and counters of two databases', () => {
     const engine = newEngine();
-    const [a, b] = [new Twin(engine, engine.database(0)), new Twin(engine, engine.database(1))];
+    const [a, b] = [new ModelledDatabase(engine, engine.database(0)), new ModelledDatabase(engine, engine.database(1))];
     for (let i = 0; i < 100; i++) a.set(`a${i}`, `${i}`, i % 3 === 0 ? START + 50 : NO_EXPIRY);
     b.set('b', '1', NO_EXPIRY);
     engine.swap(0, 1);
     expect([engine.database(0).size, engine.database(1).size, engine.database(1).volatileCount]).toEqual([1, 100, 34]);
-    const swapped = new Twin(engine, engine.database(1));
+    const swapped = new ModelledDatabase(engine, engine.database(1));
     for (const [key, value] of a.model.keys) swapped.model.keys.set(key, value);
     swapped.compare();
     swapped.compareCounts();
@@ -198,17 +198,17 @@ describe('databases', () => {
     swapped.compareCounts();
     engine.swap(0, 2);
     expect([engine.database(0).size, engine.database(2).size]).toEqual([0, 1]);
-    new Twin(engine, engine.database(0)).set('c', '1', START + 5);
+    new ModelledDatabase(engine, engine.database(0)).set('c', '1', START + 5);
     expect(engine.database(0).volatileCount).toBe(1);
   });
 
   test('flushAll resets the arena and leaves the databases usable', () => {
     const engine = newEngine();
-    const twin = new Twin(engine, engine.database(0));
+    const twin = new ModelledDatabase(engine, engine.database(0));
     for (let i = 0; i < 1000; i++) twin.set(`k${i}`, 'v'.repeat(i * 20), i % 2 === 0 ? START + 50 : NO_EXPIRY);
     engine.flushAll();
     expect([engine.size, engine.arena.used, engine.arena.reserved]).toEqual([0, 0, 0]);
-    const again = new Twin(engine, engine.database(0));
+    const again = new ModelledDatabase(engine, engine.database(0));
     again.get('k1');
     again.set('k1', 'x', START + 1);
     again.compare();
@@ -227,15 +227,15 @@ describe('databases', () => {
 });
 
 describe('bulk deletion', () => {
-  const fill = (twin: Twin): void => {
+  const fill = (twin: ModelledDatabase): void => {
     for (let i = 0; i < 500; i++)
       twin.set(i % 2 === 0 ? `{tag}${i}` : `k${i}`, 'v'.repeat(i), i % 3 ? NO_EXPIRY : START);
   };
 
   test('clear frees all memory of a database and leaves it usable', () => {
     const engine = newEngine();
-    const twin = new Twin(engine, engine.database(0));
-    new Twin(engine, engine.database(1)).set('elsewhere', 'v', NO_EXPIRY);
+    const twin = new ModelledDatabase(engine, engine.database(0));
+    new ModelledDatabase(engine, engine.database(1)).set('elsewhere', 'v', NO_EXPIRY);
     const before = engine.arena.used;
     fill(twin);
     engine.database(0).clear();
@@ -249,7 +249,7 @@ describe('bulk deletion', () => {
 
   test('dropSlot deletes only the keys of that slot', () => {
     const engine = newEngine();
-    const twin = new Twin(engine, engine.database(0));
+    const twin = new ModelledDatabase(engine, engine.database(0));
     fill(twin);
     engine.dropSlot(keySlot(Buffer.from('{tag}'), 0, 5));
     for (const key of [...twin.model.keys.keys()]) if (key.startsWith('{tag}')) twin.model.keys.delete(key);

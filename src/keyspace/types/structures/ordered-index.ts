@@ -23,17 +23,17 @@ const O_COUNT = 2;
 const TREE = 2;
 
 /** The sizes at which an array becomes a tree and a tree becomes an array. The gap prevents repeated conversions. */
-const FEW = 64;
-const FEW_AGAIN = 16;
+const TO_TREE_SIZE = 64;
+const TO_ARRAY_SIZE = 16;
 
 /** A position in an index: in a leaf of its tree, or in its array. */
-export class OrderCursor extends TreeCursor {
+export class IndexCursor extends TreeCursor {
   o = 0;
 }
 
-export class Order {
+export class OrderedIndex {
   private readonly nodes: TreeNodes;
-  private readonly walk = new OrderCursor();
+  private readonly iterator = new IndexCursor();
 
   constructor(
     private readonly arena: Arena,
@@ -54,7 +54,7 @@ export class Order {
     this.arena.i32[o >>> SEG_SHIFT][((o & SEG_MASK) << 1) + O_BLOCK] = block;
   }
 
-  private tally(o: number, by: number): number {
+  private addCount(o: number, by: number): number {
     return (this.arena.i32[o >>> SEG_SHIFT][((o & SEG_MASK) << 1) + O_COUNT] += by);
   }
 
@@ -71,7 +71,7 @@ export class Order {
   }
 
   /** The first position in the array whose block is >= (score, bytes). */
-  private placeOf(o: number, score: number, bytes: Slice): number {
+  private positionOf(o: number, score: number, bytes: Slice): number {
     const block = this.word(o, O_BLOCK);
     let high = this.count(o);
     // Most inserts are at the end, and most lookups are for the first block.
@@ -87,15 +87,15 @@ export class Order {
   }
 
   /** Positions a cursor at the first block that is >= (score, bytes). Returns that block, or 0 if there is none. */
-  seek(o: number, score: number, bytes: Slice, cursor: OrderCursor): number {
+  seek(o: number, score: number, bytes: Slice, cursor: IndexCursor): number {
     cursor.o = o;
     cursor.leaf = 0;
     if (this.word(o, O_HEIGHT) > 0) return this.seekTree(o, score, bytes, cursor);
-    cursor.at = this.placeOf(o, score, bytes);
-    return this.listed(o, cursor.at);
+    cursor.at = this.positionOf(o, score, bytes);
+    return this.arrayAt(o, cursor.at);
   }
 
-  private seekTree(o: number, score: number, bytes: Slice, cursor: OrderCursor): number {
+  private seekTree(o: number, score: number, bytes: Slice, cursor: IndexCursor): number {
     const { nodes } = this;
     let node = this.word(o, O_BLOCK);
     for (let height = this.word(o, O_HEIGHT); height > 1; height--) {
@@ -123,41 +123,41 @@ export class Order {
 
   /** The block with exactly this score and these bytes, or 0. */
   find(o: number, score: number, bytes: Slice): number {
-    const m = this.seek(o, score, bytes, this.walk);
+    const m = this.seek(o, score, bytes, this.iterator);
     return m !== 0 && this.compare(m, score, bytes) === 0 ? m : 0;
   }
 
   // ---- iteration -----------------------------------------------------------
 
-  private listed(o: number, place: number): number {
-    return place >= 0 && place < this.count(o) ? this.word(this.word(o, O_BLOCK), place) : 0;
+  private arrayAt(o: number, position: number): number {
+    return position >= 0 && position < this.count(o) ? this.word(this.word(o, O_BLOCK), position) : 0;
   }
 
-  private seekPlace(o: number, place: number, cursor: OrderCursor): number {
+  private seekPosition(o: number, position: number, cursor: IndexCursor): number {
     cursor.o = o;
     cursor.leaf = 0;
-    if (this.word(o, O_HEIGHT) > 0) return this.tree.seek(o - TREE, place, cursor);
-    cursor.at = place;
-    return this.listed(o, place);
+    if (this.word(o, O_HEIGHT) > 0) return this.tree.seek(o - TREE, position, cursor);
+    cursor.at = position;
+    return this.arrayAt(o, position);
   }
 
-  first(o: number, cursor: OrderCursor): number {
-    return this.seekPlace(o, 0, cursor);
+  first(o: number, cursor: IndexCursor): number {
+    return this.seekPosition(o, 0, cursor);
   }
 
-  last(o: number, cursor: OrderCursor): number {
-    return this.seekPlace(o, this.count(o) - 1, cursor);
+  last(o: number, cursor: IndexCursor): number {
+    return this.seekPosition(o, this.count(o) - 1, cursor);
   }
 
   /** Advances to the next block. Like `previous`, it returns 0 at the end, and the cursor is then invalid. */
-  next(cursor: OrderCursor): number {
+  next(cursor: IndexCursor): number {
     if (cursor.leaf !== 0) return this.tree.next(cursor);
-    return this.word(cursor.o, O_HEIGHT) > 0 ? 0 : this.listed(cursor.o, ++cursor.at);
+    return this.word(cursor.o, O_HEIGHT) > 0 ? 0 : this.arrayAt(cursor.o, ++cursor.at);
   }
 
-  previous(cursor: OrderCursor): number {
+  previous(cursor: IndexCursor): number {
     if (cursor.leaf !== 0) return this.tree.previous(cursor);
-    return this.word(cursor.o, O_HEIGHT) > 0 ? 0 : this.listed(cursor.o, --cursor.at);
+    return this.word(cursor.o, O_HEIGHT) > 0 ? 0 : this.arrayAt(cursor.o, --cursor.at);
   }
 
   // ---- modification ----------------------------------------------------------
@@ -166,32 +166,32 @@ export class Order {
   insert(o: number, m: number, bytes: Slice): void {
     const { arena } = this;
     const n = this.count(o);
-    if (n === FEW && this.word(o, O_HEIGHT) === 0) this.plant(o);
+    if (n === TO_TREE_SIZE && this.word(o, O_HEIGHT) === 0) this.convertToTree(o);
     if (this.word(o, O_HEIGHT) > 0) this.tree.insert(o - TREE, m, this.score(m));
     else {
-      const place = this.placeOf(o, this.score(m), bytes);
+      const position = this.positionOf(o, this.score(m), bytes);
       let block = this.word(o, O_BLOCK);
       if (block === 0) this.setBlock(o, (block = arena.alloc(8)));
       else if (arena.capacity(block) < (n + 1) * 4) this.setBlock(o, (block = arena.realloc(block, n * 8, n * 4)));
       const w = arena.i32[block >>> SEG_SHIFT];
       const i = (block & SEG_MASK) << 1;
-      for (let k = i + n; k > i + place; k--) w[k] = w[k - 1];
-      w[i + place] = m;
+      for (let k = i + n; k > i + position; k--) w[k] = w[k - 1];
+      w[i + position] = m;
     }
-    this.tally(o, 1);
+    this.addCount(o, 1);
   }
 
   /** Removes a block from the index without freeing it. */
   remove(o: number, m: number): void {
     if (this.word(o, O_HEIGHT) > 0) {
       this.tree.remove(o - TREE, m);
-      if (this.tally(o, -1) === FEW_AGAIN) this.fell(o);
+      if (this.addCount(o, -1) === TO_ARRAY_SIZE) this.convertToArray(o);
       return;
     }
     const block = this.word(o, O_BLOCK);
     const w = this.arena.i32[block >>> SEG_SHIFT];
     let i = (block & SEG_MASK) << 1;
-    const n = this.tally(o, -1);
+    const n = this.addCount(o, -1);
     const last = i + n;
     while (w[i] !== m) i++; // scanning a few addresses is faster than comparing their keys
     for (; i < last; i++) w[i] = w[i + 1];
@@ -202,10 +202,10 @@ export class Order {
 
   /** Removes the first `n` blocks from the index without freeing them. */
   removeFirst(o: number, n: number): void {
-    const left = this.tally(o, -n);
+    const left = this.addCount(o, -n);
     if (this.word(o, O_HEIGHT) > 0) {
       this.tree.removeFirst(o - TREE, n);
-      if (left > 0 && left <= FEW_AGAIN) this.fell(o);
+      if (left > 0 && left <= TO_ARRAY_SIZE) this.convertToArray(o);
       return;
     }
     const block = this.word(o, O_BLOCK);
@@ -217,10 +217,10 @@ export class Order {
   }
 
   /** Converts the array to a tree. */
-  private plant(o: number): void {
+  private convertToTree(o: number): void {
     const block = this.word(o, O_BLOCK);
     this.setBlock(o, 0);
-    for (let i = 0; i < FEW; i++) {
+    for (let i = 0; i < TO_TREE_SIZE; i++) {
       const m = this.word(block, i);
       this.tree.insert(o - TREE, m, this.score(m));
     }
@@ -228,11 +228,12 @@ export class Order {
   }
 
   /** Converts the tree back to an array. */
-  private fell(o: number): void {
-    const { arena, walk } = this;
-    const block = arena.alloc(FEW_AGAIN * 4);
+  private convertToArray(o: number): void {
+    const { arena, iterator } = this;
+    const block = arena.alloc(TO_ARRAY_SIZE * 4);
     let i = (block & SEG_MASK) << 1;
-    for (let m = this.first(o, walk); m !== 0; m = this.tree.next(walk)) arena.i32[block >>> SEG_SHIFT][i++] = m;
+    for (let m = this.first(o, iterator); m !== 0; m = this.tree.next(iterator))
+      arena.i32[block >>> SEG_SHIFT][i++] = m;
     this.tree.clearSome(o - TREE, Number.MAX_SAFE_INTEGER);
     this.setBlock(o, block);
   }
@@ -258,9 +259,9 @@ export class Order {
     const before = this.count(o);
     if (before === 0) return 0;
     if (this.word(o, O_HEIGHT) === 0) {
-      for (let i = 0; i < before; i++) arena.free(this.listed(o, i));
+      for (let i = 0; i < before; i++) arena.free(this.arrayAt(o, i));
       this.clearSome(o, 1);
-      this.tally(o, -before);
+      this.addCount(o, -before);
       return before;
     }
     tree.clearSome(o - TREE, 0); // frees the inner nodes, leaving the linked leaves
@@ -268,7 +269,7 @@ export class Order {
       const n = nodes.count(leaf);
       for (let i = 0; i < n; i++) arena.free(nodes.word(leaf, KEYS + i));
       tree.clearSome(o - TREE, 1);
-      this.tally(o, -n);
+      this.addCount(o, -n);
       budget -= n;
     }
     return before - this.count(o);

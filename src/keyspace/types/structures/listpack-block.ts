@@ -14,7 +14,7 @@
 import type { Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';
 import { SEG_MASK, SEG_SHIFT } from '../../entry.js';
-import { entryBefore, entryNumber, LISTPACK_FRAME, Packed, readEntry, skipEntry } from './listpack.js';
+import { entryBefore, entryNumber, LISTPACK_FRAME, ListpackValue, readEntry, skipEntry } from './listpack.js';
 
 const BLOCK = 0;
 const USED = 1;
@@ -27,8 +27,8 @@ export const PAIRS = 2;
 /** Blocks up to this size are not worth shrinking. */
 const SMALL_BLOCK = 32;
 
-export class Packs {
-  private readonly packed = new Packed();
+export class Listpacks {
+  private readonly encoded = new ListpackValue();
 
   constructor(readonly arena: Arena) {}
 
@@ -56,14 +56,14 @@ export class Packs {
   find(r: number, value: Slice, stride: number): number {
     const block = this.block(r);
     if (block === 0) return -1;
-    const { packed } = this;
-    packed.measure(value);
+    const { encoded } = this;
+    encoded.measure(value);
     const u8 = this.arena.u8[block >>> SEG_SHIFT];
     const view = this.arena.view[block >>> SEG_SHIFT];
     const first = (block & SEG_MASK) << 3;
     const stop = first + this.end(r);
     for (let p = first; p < stop; p = skipEntry(u8, view, p)) {
-      if (packed.equals(u8, view, p)) return p - first;
+      if (encoded.equals(u8, view, p)) return p - first;
       if (stride === PAIRS) p = skipEntry(u8, view, p);
     }
     return -1;
@@ -120,23 +120,23 @@ export class Packs {
 
   /** Inserts a value at offset `p` and returns the offset after it. */
   insert(r: number, p: number, value: Slice): number {
-    this.packed.measure(value);
-    this.splice(r, p, 0, this.packed.bytes, 1);
+    this.encoded.measure(value);
+    this.splice(r, p, 0, this.encoded.bytes, 1);
     return this.write(r, p);
   }
 
   /** Replaces the entry at `p` and returns the offset after the new entry. */
   replace(r: number, p: number, value: Slice): number {
-    this.packed.measure(value);
-    this.splice(r, p, this.skip(r, p) - p, this.packed.bytes, 0);
+    this.encoded.measure(value);
+    this.splice(r, p, this.skip(r, p) - p, this.encoded.bytes, 0);
     return this.write(r, p);
   }
 
   private write(r: number, p: number): number {
     const block = this.block(r);
     const at = ((block & SEG_MASK) << 3) + p;
-    this.packed.write(this.arena.u8[block >>> SEG_SHIFT], this.arena.view[block >>> SEG_SHIFT], at);
-    return p + this.packed.bytes;
+    this.encoded.write(this.arena.u8[block >>> SEG_SHIFT], this.arena.view[block >>> SEG_SHIFT], at);
+    return p + this.encoded.bytes;
   }
 
   /** Removes `n` entries starting at offset `p`. */

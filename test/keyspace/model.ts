@@ -40,7 +40,7 @@ export class Model {
 }
 
 /** A database and its model, which are updated together. */
-export class Twin {
+export class ModelledDatabase {
   readonly model = new Model();
 
   constructor(
@@ -103,7 +103,7 @@ export class Twin {
     value.at = at;
   }
 
-  rename(from: string, to: string, target: Twin): void {
+  rename(from: string, to: string, target: ModelledDatabase): void {
     const rename = request('RENAME', from, to);
     const e = this.db.find(rename, 1);
     const value = this.model.live(from, this.engine.now);
@@ -117,7 +117,7 @@ export class Twin {
     target.model.keys.set(to, value);
   }
 
-  copy(from: string, to: string, target: Twin): void {
+  copy(from: string, to: string, target: ModelledDatabase): void {
     const copy = request('COPY', from, to);
     const e = this.db.find(copy, 1);
     const value = this.model.live(from, this.engine.now);
@@ -142,7 +142,7 @@ export class Twin {
   compareCounts(): void {
     const { db } = this;
     const groups = new Int32Array(db.groups.length);
-    const mortal = new Int32Array(SLOT_COUNT);
+    const volatile = new Int32Array(SLOT_COUNT);
     let size = 0;
     for (let slot = 0; slot < SLOT_COUNT; slot++) {
       if (db.keysInSlot(slot) === 0) continue;
@@ -151,13 +151,13 @@ export class Twin {
       this.engine.tables.each(db.slotTable(slot), (e) => {
         if (keySlot(db.bytes(e), db.keyOffset(e), db.keyLength(e)) !== slot)
           expect.fail(`a key is not in slot ${slot}`);
-        if (db.expireAt(e) !== NO_EXPIRY) mortal[slot]!++;
+        if (db.expireAt(e) !== NO_EXPIRY) volatile[slot]!++;
       });
     }
     expect(db.size).toBe(size);
     expect(Buffer.compare(bytesOf(db.groups), bytesOf(groups))).toBe(0);
-    expect(db.volatileCount).toBe(mortal.reduce((sum, n) => sum + n, 0));
-    if (db.volatileCount > 0) expect(Buffer.compare(bytesOf(db.volatileInSlot), bytesOf(mortal))).toBe(0);
+    expect(db.volatileCount).toBe(volatile.reduce((sum, n) => sum + n, 0));
+    if (db.volatileCount > 0) expect(Buffer.compare(bytesOf(db.volatileInSlot), bytesOf(volatile))).toBe(0);
   }
 }
 

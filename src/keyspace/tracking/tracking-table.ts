@@ -11,9 +11,9 @@ import type { Request } from '../../resp/request.js';
 import { NONE } from '../entry.js';
 import { KeyNumbers } from './key-numbers.js';
 
-const NOBODY: readonly number[] = [];
+const NO_READERS: readonly number[] = [];
 
-export class ReadKeys {
+export class TrackingTable {
   /** The total number of client IDs over all keys: `tracking_total_items` in INFO. */
   itemCount = 0;
   private readonly keys: KeyNumbers;
@@ -34,21 +34,21 @@ export class ReadKeys {
   /** Records that a client has read the key in argument `i`. Returns false if there is no memory. */
   remember(request: Request, i: number, id: number): boolean {
     const { keys } = this;
-    const e = keys.look(request.buf, request.view, request.off[i], request.len[i]);
+    const e = keys.select(request.buf, request.view, request.off[i], request.len[i]);
     const count = e === NONE ? 0 : keys.open(e);
     let low = 0;
     for (let high = count; low < high; ) {
       const mid = (low + high) >>> 1;
-      const there = keys.numberAt(mid);
-      if (there === id) return true;
-      if (there < id) low = mid + 1;
+      const current = keys.numberAt(mid);
+      if (current === id) return true;
+      if (current < id) low = mid + 1;
       else high = mid;
     }
-    if (!keys.hasRoomFor(count + 1)) return false;
-    const draft = keys.draft(count + 1);
-    for (let k = 0; k < low; k++) draft.setFloat64(k * 8, keys.numberAt(k));
-    draft.setFloat64(low * 8, id);
-    for (let k = low; k < count; k++) draft.setFloat64(k * 8 + 8, keys.numberAt(k));
+    if (!keys.canStore(count + 1)) return false;
+    const numbers = keys.prepare(count + 1);
+    for (let k = 0; k < low; k++) numbers.setFloat64(k * 8, keys.numberAt(k));
+    numbers.setFloat64(low * 8, id);
+    for (let k = low; k < count; k++) numbers.setFloat64(k * 8 + 8, keys.numberAt(k));
     keys.put(count + 1);
     this.itemCount++;
     return true;
@@ -56,14 +56,14 @@ export class ReadKeys {
 
   /** Removes a key and returns the IDs of the clients that have read it. */
   take(bytes: Uint8Array, offset: number, length: number): readonly number[] {
-    if (this.keys.count === 0) return NOBODY;
-    const e = this.keys.lookAtBytes(bytes, offset, length);
-    return e === NONE ? NOBODY : this.takeEntry(e);
+    if (this.keys.count === 0) return NO_READERS;
+    const e = this.keys.selectBytes(bytes, offset, length);
+    return e === NONE ? NO_READERS : this.takeEntry(e);
   }
 
   /** Removes a random key and returns it with its readers. Returns null if the table is empty. */
-  takeAny(): { readonly key: Buffer; readonly readers: readonly number[] } | null {
-    const e = this.keys.any();
+  takeRandom(): { readonly key: Buffer; readonly readers: readonly number[] } | null {
+    const e = this.keys.randomEntry();
     return e === NONE ? null : { key: this.keys.keyOf(e), readers: this.takeEntry(e) };
   }
 

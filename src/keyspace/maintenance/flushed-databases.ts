@@ -17,9 +17,9 @@ export class FlushedDatabases {
   readonly databases: Database[] = [];
   /** The first slot of `current` that may still have keys. */
   private slot = 0;
-  private inHand: Database | null = null;
+  private current: Database | null = null;
   /** An unlinked entry whose value is partly freed. */
-  private half = NONE;
+  private entry = NONE;
 
   constructor(
     private readonly engine: Engine,
@@ -28,7 +28,7 @@ export class FlushedDatabases {
 
   /** The number of keys that are not freed yet. */
   get pending(): number {
-    let keys = this.half === NONE ? 0 : 1;
+    let keys = this.entry === NONE ? 0 : 1;
     for (const db of this.databases) keys += db.size;
     return keys;
   }
@@ -39,16 +39,16 @@ export class FlushedDatabases {
   }
 
   get hasWork(): boolean {
-    return this.half !== NONE || this.next !== undefined;
+    return this.entry !== NONE || this.next !== undefined;
   }
 
   /** Frees one slice. Returns false if there was nothing to do. */
   work(): boolean {
     const db = this.next;
-    if (db === undefined && this.half === NONE) return false;
+    if (db === undefined && this.entry === NONE) return false;
     for (let left = SLICE; left > 0; left--) {
-      if (this.half !== NONE) {
-        if (!this.freeHalf()) return true;
+      if (this.entry !== NONE) {
+        if (!this.freeEntry()) return true;
       } else if (db === undefined || !this.takeFrom(db)) return true;
     }
     return true;
@@ -56,36 +56,36 @@ export class FlushedDatabases {
 
   /** Unlinks the next entry of a database into `entry`. If there is none, frees the database and returns false. */
   private takeFrom(db: Database): boolean {
-    if (db !== this.inHand) this.slot = 0;
-    this.inHand = db;
+    if (db !== this.current) this.slot = 0;
+    this.current = db;
     this.slot = nextSlot(db, this.slot - 1);
     if (this.slot < SLOT_COUNT) {
-      this.half = db.takeAny(this.slot);
+      this.entry = db.takeAny(this.slot);
       return true;
     }
-    this.inHand = null;
+    this.current = null;
     db.freeDirectory();
     this.databases.splice(this.databases.indexOf(db), 1);
     return false;
   }
 
   /** Frees one slice of `entry`. Returns true once it is completely freed. */
-  private freeHalf(): boolean {
+  private freeEntry(): boolean {
     const { arena, values } = this.engine;
-    const e = this.half;
+    const e = this.entry;
     const db = this.engine.database(0);
     const kind = db.kind(e);
     if (kind > STRING_EMBSTR && !values.freeSome(kind, db.record(e), SLICE)) return false;
     arena.free(e);
-    this.half = NONE;
+    this.entry = NONE;
     this.onFreed();
     return true;
   }
 
   /** Discards all pending work, after the arena has been reset. */
-  forget(): void {
+  reset(): void {
     this.databases.length = 0;
-    this.half = NONE;
-    this.inHand = null;
+    this.entry = NONE;
+    this.current = null;
   }
 }

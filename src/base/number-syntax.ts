@@ -9,7 +9,7 @@
  * it is not recognised here. COLD.
  */
 
-export interface NumberForm {
+export interface NumberParts {
   readonly shape: 'decimal' | 'hex' | 'infinite';
   readonly negative: boolean;
   /** All digits, without the dot. */
@@ -19,40 +19,40 @@ export interface NumberForm {
   /** The exponent after `e` or `p`, clamped to ±1,000,000, which is far outside any floating-point range. */
   readonly exponent: number;
   /** True if all digits are 0. */
-  readonly nought: boolean;
+  readonly isZero: boolean;
 }
 
 const MAX_EXPONENT = 1_000_000;
 
 /** Returns the parts of a number, or null unless the whole string is a number. */
-export function readForm(text: string): NumberForm | null {
+export function splitNumber(text: string): NumberParts | null {
   const lower = text.toLowerCase();
   const negative = lower[0] === '-';
   const at = negative || lower[0] === '+' ? 1 : 0;
   const rest = lower.slice(at);
   if (rest === 'inf' || rest === 'infinity') {
-    return { shape: 'infinite', negative, digits: '', places: 0, exponent: 0, nought: false };
+    return { shape: 'infinite', negative, digits: '', places: 0, exponent: 0, isZero: false };
   }
   return rest.startsWith('0x') ? readDigits(rest.slice(2), 'hex', negative) : readDigits(rest, 'decimal', negative);
 }
 
-function readDigits(text: string, shape: 'decimal' | 'hex', negative: boolean): NumberForm | null {
+function readDigits(text: string, shape: 'decimal' | 'hex', negative: boolean): NumberParts | null {
   let dot = -1;
-  let nought = true;
+  let isZero = true;
   let p = 0;
   for (; p < text.length; p++) {
     const c = text.charCodeAt(p);
     const digit = (c >= 48 && c <= 57) || (shape === 'hex' && c >= 97 && c <= 102);
-    if (digit) nought &&= c === 48;
+    if (digit) isZero &&= c === 48;
     else if (c === 46 && dot < 0) dot = p;
     else break;
   }
-  const whole = dot < 0 ? text.slice(0, p) : text.slice(0, dot);
+  const integerPart = dot < 0 ? text.slice(0, p) : text.slice(0, dot);
   const fraction = dot < 0 ? '' : text.slice(dot + 1, p);
-  if (whole.length + fraction.length === 0) return null;
+  if (integerPart.length + fraction.length === 0) return null;
   const exponent = readExponent(text.slice(p), shape === 'hex' ? 'p' : 'e');
   if (exponent === null) return null;
-  return { shape, negative, digits: whole + fraction, places: fraction.length, exponent, nought };
+  return { shape, negative, digits: integerPart + fraction, places: fraction.length, exponent, isZero };
 }
 
 /**

@@ -9,9 +9,9 @@
 import type { ScoreTree } from './score-tree.js';
 import { LEAF_CAP } from './tree-nodes.js';
 
-export class ScoreDescent {
+export class ScoreTreeLoader {
   /** The members for the next leaf, in descending order. */
-  private readonly waiting = new Int32Array(LEAF_CAP);
+  private readonly pending = new Int32Array(LEAF_CAP);
   private count = 0;
   /** The lowest member so far. */
   private lowest = 0;
@@ -25,18 +25,18 @@ export class ScoreDescent {
   /** Adds a member whose score is already set. */
   add(r: number, m: number, score: number): void {
     const { lowest, tree } = this;
-    if (lowest !== 0 && !tree.sorts(score, m, tree.score(lowest), lowest)) {
+    if (lowest !== 0 && !tree.sortsBefore(score, m, tree.score(lowest), lowest)) {
       this.end(r);
       return tree.insert(r, m, score);
     }
     this.lowest = m;
-    this.waiting[this.count++] = m;
+    this.pending[this.count++] = m;
     if (this.count === LEAF_CAP) this.end(r);
   }
 
   /** Inserts the pending members, which completes the tree. */
   end(r: number): void {
-    if (this.count > 0) this.tree.prepend(r, this.waiting, this.count);
+    if (this.count > 0) this.tree.prepend(r, this.pending, this.count);
     this.count = 0;
   }
 }

@@ -1,0 +1,85 @@
+/** Model test of Listpacks against an array of strings. */
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { viewOf } from '../../../../src/base/bytes.js';
+import { Slice } from '../../../../src/base/slice.js';
+import { HASH_LISTPACK } from '../../../../src/keyspace/entry.js';
+import { recordOf } from '../../../../src/keyspace/types/record.js';
+import { checkListpack, writeListpackHeader } from '../../../../src/keyspace/types/structures/listpack.js';
+import { EACH, PAIRS, type Listpacks } from '../../../../src/keyspace/types/structures/listpack-block.js';
+import { newEntry, newParts, slice } from '../helpers.js';
+import { tries } from '../../../support/tries.js';
+
+function contents(listpacks: Listpacks, r: number): string[] {
+  const out = new Slice();
+  const all: string[] = [];
+  for (let p = 0; p < listpacks.end(r); all.push(out.toString())) p = listpacks.read(r, p, out);
+  return all;
+}
+
+const text = fc.oneof(
+  fc.integer({ min: -300, max: 70_000 }).map(String),
+  fc.stringMatching(/^[ab]{0,3}$/),
+  fc.integer({ min: 0, max: 5000 }).map((n) => 'z'.repeat(n)),
+);
+const step = fc.record({
+  what: fc.constantFrom('insert', 'insert', 'append', 'replace', 'remove'),
+  where: fc.nat(),
+  many: fc.integer({ min: 1, max: 3 }),
+  text,
+});
+
+test('random listpack operations give the same results as an array', () => {
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 100 }), (steps) => {
+      const { arena, values } = newParts();
+      const { listpacks } = values;
+      const before = arena.used;
+      const e = newEntry(arena, HASH_LISTPACK);
+      const r = recordOf(arena, e);
+      const model: string[] = [];
+      for (const { what: op, where, many, text: value } of steps) {
+        const index = where % (model.length + 1);
+        const p = listpacks.seek(r, index);
+        if (op === 'append') {
+          listpacks.append(r, slice(value));
+          model.push(value);
+        } else if (op === 'insert') {
+          expect(listpacks.insert(r, p, slice(value))).toBe(listpacks.seek(r, index + 1));
+          model.splice(index, 0, value);
+        } else if (op === 'replace' && index < model.length) {
+          expect(listpacks.replace(r, p, slice(value))).toBe(listpacks.seek(r, index + 1));
+          model[index] = value;
+        } else if (op === 'remove' && index + many <= model.length) {
+          listpacks.remove(r, p, many);
+          model.splice(index, many);
+        }
+        expect(listpacks.count(r)).toBe(model.length);
+        const first = model.indexOf(value);
+        expect(listpacks.find(r, slice(value), EACH)).toBe(first < 0 ? -1 : listpacks.seek(r, first));
+        const even = model.findIndex((other, i) => i % 2 === 0 && other === value);
+        if (model.length % 2 === 0)
+          expect(listpacks.find(r, slice(value), PAIRS)).toBe(even < 0 ? -1 : listpacks.seek(r, even));
+      }
+      expect(contents(listpacks, r)).toEqual(model);
+
+      // Serialize it as a complete listpack and load it again.
+      const entries = new Slice();
+      listpacks.entries(r, entries);
+      const listpack = Buffer.concat([Buffer.alloc(6), entries.copy(), Buffer.alloc(1)]);
+      expect(listpacks.size(r)).toBe(listpack.length);
+      writeListpackHeader(listpack, viewOf(listpack), entries.len, model.length);
+      expect(checkListpack(listpack, viewOf(listpack), 0, listpack.length)).toBe(model.length);
+      const other = newEntry(arena, HASH_LISTPACK);
+      listpacks.adopt(recordOf(arena, other), listpack, 6, listpack.length - 7, model.length);
+      expect(contents(listpacks, recordOf(arena, other))).toEqual(model);
+
+      listpacks.clear(r);
+      listpacks.clear(recordOf(arena, other));
+      arena.free(e);
+      arena.free(other);
+      expect(arena.used).toBe(before);
+    }),
+    { numRuns: tries(100) },
+  );
+});
