@@ -62,8 +62,8 @@ async function lint(paths, ...flags) {
 }
 
 /** Returns the path filters for vitest, and a sentence about the tests that they leave out. */
-function selectTests(words, change) {
-  if (words.length > 0) return { filters: words, note: '`npm test` runs the other files.' };
+function selectTests(patterns, change) {
+  if (patterns.length > 0) return { filters: patterns, note: '`npm test` runs the other files.' };
   if (!change) return { filters: [], note: 'Cannot find the change without a git checkout. Run `npm test`.' };
   const { selected, deferred } = affectedTests(change.changed, change.files, ROOT);
   if (selected.length === 0) return { filters: [], note: 'The change affects none. `npm test` runs them all.' };
@@ -76,10 +76,10 @@ if (!existsSync(toolPath('vitest'))) exitWith(`the development tools are not ins
 if (!mayWrite(ROOT)) exitWith(`cannot write to ${ROOT}, where the tools keep their caches. Check a writable copy.`);
 
 const args = process.argv.slice(2);
-const words = args.filter((arg) => arg !== '--fix');
+const patterns = args.filter((arg) => arg !== '--fix');
 const change = findChange();
 if (args.includes('--fix')) await lint(lintPaths(change), '--write');
-const { filters, note } = selectTests(words, change);
+const { filters, note } = selectTests(patterns, change);
 
 const [types, style, tests] = await Promise.all([
   run('tsc', '-b'),

@@ -16,7 +16,7 @@ export async function fill(data: Data, ownerOf: (key: string) => Pick<Server, 'c
   }
 }
 
-function commandFor(value: Data[string]): [command: string, ...words: CommandArg[]] {
+function commandFor(value: Data[string]): [command: string, ...args: CommandArg[]] {
   if (typeof value !== 'object') return ['SET', value];
   if (value instanceof Set) return ['SADD', ...value];
   if (isList(value)) return ['RPUSH', ...value];
