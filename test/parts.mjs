@@ -137,7 +137,7 @@ export const PARTS = [
   }),
   part('browser', 'the lab in Chromium', `SEXTET_BROWSER=1 ${VITEST}`, {
     ci: [2, 60, 'test/e2e/lab/page'],
-    long: ['test/e2e/lab/ test/e2e/toolbox/lab'],
+    long: ['test/e2e/lab/ test/e2e/cli/lab'],
   }),
 
   part('reference-servers', 'the launcher starts Valkey and Redis 8 (downloads them)', js('servers.mjs')),

@@ -13,5 +13,5 @@ function build(script: string): void {
 /** vitest calls this function by name. */
 export function setup({ vitest }: TestProject): void {
   build('build.mjs');
-  if (vitest.state.getPaths().some((path) => /\/world\/(lab\/|toolbox\/lab)/.test(path))) build('build-lab.mjs');
+  if (vitest.state.getPaths().some((path) => /\/e2e\/(lab\/|cli\/lab)/.test(path))) build('build-lab.mjs');
 }
