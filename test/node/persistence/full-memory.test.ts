@@ -39,6 +39,6 @@ test.each([FULL_SYNCS[1], FULL_SYNCS[3]])('a sync %s fails with the cause, and i
   expect(replica.log.some((line) => CAUSE.test(line))).toBe(true);
   expect(replica.run('DBSIZE')).toBe(':0\r\n');
   pool.canAllocate = canAllocate;
-  all.pass(1500);
+  all.pass(3500);
   expectSame(primary, replica);
 });
