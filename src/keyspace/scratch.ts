@@ -67,7 +67,7 @@ export class IntegerSet {
   add(value: number): boolean {
     if (this.has(value)) return false;
     if (this.size * 2 === this.slots.length) this.grow();
-    this.place((value >>> 0) + 1);
+    this.store((value >>> 0) + 1);
     this.size++;
     return true;
   }
@@ -83,7 +83,7 @@ export class IntegerSet {
     while (slots[(i = (i + 1) % slots.length)] !== 0) {
       const stored = slots[i];
       slots[i] = 0;
-      this.place(stored);
+      this.store(stored);
     }
     return true;
   }
@@ -96,14 +96,14 @@ export class IntegerSet {
     return i;
   }
 
-  private place(stored: number): void {
+  private store(stored: number): void {
     this.slots[this.find(stored)] = stored;
   }
 
   private grow(): void {
     const old = this.slots;
     this.slots = allocate(Float64Array, old.length * 2);
-    for (const stored of old) if (stored !== 0) this.place(stored);
+    for (const stored of old) if (stored !== 0) this.store(stored);
   }
 }
 
@@ -116,16 +116,16 @@ export function stableSort(items: Uint32Array, compare: Compare): Uint32Array {
   return items;
 }
 
-function mergeSort(items: Uint32Array, spare: Uint32Array, from: number, end: number, compare: Compare): void {
+function mergeSort(items: Uint32Array, buffer: Uint32Array, from: number, end: number, compare: Compare): void {
   if (end - from <= SHORT_RUN) return insertionSort(items, from, end, compare);
   const half = (end - from) >>> 1;
   let right = from + half;
-  mergeSort(items, spare, from, right, compare);
-  mergeSort(items, spare, right, end, compare);
+  mergeSort(items, buffer, from, right, compare);
+  mergeSort(items, buffer, right, end, compare);
   if (compare(items[right - 1], items[right]) <= 0) return;
-  for (let i = 0; i < half; i++) spare[i] = items[from + i];
+  for (let i = 0; i < half; i++) buffer[i] = items[from + i];
   for (let left = 0, to = from; left < half; to++)
-    items[to] = right < end && compare(spare[left], items[right]) > 0 ? items[right++] : spare[left++];
+    items[to] = right < end && compare(buffer[left], items[right]) > 0 ? items[right++] : buffer[left++];
 }
 
 export function insertionSort(items: Uint32Array, from: number, end: number, compare: Compare): void {

@@ -95,8 +95,8 @@ export class SlotMap<Owner = string> {
     if (!(slot >= 0 && slot < SLOT_COUNT)) throw new Error(`slot ${slot} is out of range`);
     const before = this.ownerOf(slot);
     if (before === owner) return;
-    if (before !== null) this.take(slot, before);
-    if (owner !== null) this.give(slot, owner);
+    if (before !== null) this.removeSlot(slot, before);
+    if (owner !== null) this.addSlot(slot, owner);
     this.owners[slot] = owner;
     this.mine[slot] = owner === this.me ? 1 : 0;
     this.changes++;
@@ -131,14 +131,14 @@ export class SlotMap<Owner = string> {
     for (const slot of slotsIn(this.bitmapOf(me))) this.mine[slot] = 1;
   }
 
-  private take(slot: number, owner: Owner): void {
+  private removeSlot(slot: number, owner: Owner): void {
     const owned = this.ownedForUpdate(owner);
     clearSlot(owned.bitmap, slot);
     if (--owned.count === 0) this.byOwner.delete(owner);
     this.assigned--;
   }
 
-  private give(slot: number, owner: Owner): void {
+  private addSlot(slot: number, owner: Owner): void {
     const owned = this.ownedForUpdate(owner);
     setSlot(owned.bitmap, slot);
     owned.count++;

@@ -68,7 +68,7 @@ export class Eviction {
   }
 
   private evict(db: Database, e: number, lazily: boolean): void {
-    // Expire an expired key instead. Otherwise an observer that looks it up would delete it during the eviction.
+    // Handle an expired key first. Otherwise an observer that looks it up would delete it during the eviction.
     if (this.engine.mayExpire && expireIfNeeded(db, e)) return void this.engine.lazyFree.freeDeferred();
     const { lazyFree, observer, stopwatch } = this.engine;
     this.engine.evictedKeys++;

@@ -35,7 +35,7 @@ export class Expiry {
   stalePercent = 0;
   timeCapReached = 0;
   private readonly positions: ScanPosition[] = [];
-  private readonly dead: number[] = [];
+  private readonly expiredEntries: number[] = [];
   /** The next database to visit, and the number of databases left in this cycle. */
   private next = 0;
   private unvisited = 0;
@@ -62,10 +62,10 @@ export class Expiry {
       const db = engine.database(this.next);
       let hasMany = db.volatileCount > 0;
       while (hasMany && !timedOut) {
-        const dead = this.sample(db, positions[this.next]);
+        const deleted = this.sample(db, positions[this.next]);
         sampled += this.seen;
-        expired += dead;
-        hasMany = db.volatileCount > 0 && dead * 100 > this.seen * tolerated;
+        expired += deleted;
+        hasMany = db.volatileCount > 0 && deleted * 100 > this.seen * tolerated;
         timedOut = outOfTime();
       }
       this.unvisited = hasMany ? positions.length : this.unvisited - 1;
@@ -111,16 +111,16 @@ export class Expiry {
     if ((db.meta(e) & EXTRA) === 0) return;
     this.seen++;
     const left = db.expireAt(e) - this.engine.now;
-    if (left <= 0) this.dead.push(e);
+    if (left <= 0) this.expiredEntries.push(e);
     else this.ttlSum += left;
   }
 
   /** Deletes the expired keys found in the last scan step. The scan cursor stays valid. */
   private deleteExpired(db: Database, t: number): number {
-    const n = this.dead.length;
+    const n = this.expiredEntries.length;
     if (n === 0) return 0;
-    for (const e of this.dead) db.expireNow(e, t);
-    this.dead.length = 0;
+    for (const e of this.expiredEntries) db.expireNow(e, t);
+    this.expiredEntries.length = 0;
     return n;
   }
 
