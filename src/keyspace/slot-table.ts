@@ -19,7 +19,7 @@
  * bench: SET, SADD
  */
 import type { Arena } from './arena.js';
-import { bucketOf, nextCursor, halfOf } from './types/structures/buckets.js';
+import { bucketOf, nextCursor, halfOf } from './buckets.js';
 import {
   EXTRA,
   HASH,

@@ -14,7 +14,7 @@
  * The sweep after an abort needs no guard: a value that moves to another key is linked as a new, marked entry.
  */
 import { SLOT_COUNT } from '../slots/slot-set.js';
-import { nextCursor, halfOf } from './types/structures/buckets.js';
+import { nextCursor, halfOf } from './buckets.js';
 import { NO_SNAPSHOT, type Database } from './database.js';
 import type { Engine } from './engine.js';
 import { EMITTED, type Kind, META, NEXT, NONE, SEG_MASK, SEG_SHIFT } from './entry.js';

@@ -16,7 +16,7 @@ import type { Engine } from '../keyspace/engine.js';
 import { HASH, type Kind, NONE, SEG_MASK, SEG_SHIFT } from '../keyspace/entry.js';
 import type { Database } from '../keyspace/database.js';
 import { IntegerSet } from '../keyspace/scratch.js';
-import { reverse } from '../keyspace/types/structures/buckets.js';
+import { reverse } from '../keyspace/buckets.js';
 import { kindOf } from '../keyspace/types/record.js';
 import type { StreamGuard } from '../keyspace/types/stream-guard.js';
 import type { MemberGuard } from '../keyspace/types/structures/members.js';
