@@ -188,7 +188,7 @@ describe('at the replica a disk that fails', () => {
     ['opened',  `Opening the temp file ${FOR}`,                () => ({ openForAppend: broken })],
     ['written', `Write error or short write writing to ${ON}`, (files) => logThat(files, { append: broken })],
     ['synced',  `Failed trying to sync the temp DB to disk ${IN}`,
-                                                                 (files) => logThat(files, { syncInBackground: syncFails })],
+      (files) => logThat(files, { syncInBackground: syncFails })],
     ['read',    `Read error on ${ON}`,                         () => ({ readPart: broken })],
   ])('when it is %s: the reason is said, and it is asked again', (_, text, failing) => {
     const all = loners(2, ...DISK);
