@@ -12,11 +12,38 @@ import { LOCALHOST } from '../tools/ports.js';
 import { isRunning, lookAround } from '../tools/running/sightings.js';
 import { counted, UserError } from '../tools/trouble.js';
 import { pause } from '../tools/wait.js';
-import { type CliOptions, UsageError } from './arguments.js';
+import { DIR_OPTION, NO_COLOR_OPTION, PORT_RANGE } from './common-options.js';
+import { flagOption, integerOption, type ParsedOptions, type Subcommand, UsageError } from './subcommand.js';
 import { currentShell, formatCommand } from './cluster/shell-command.js';
-import { parseEndpoints } from './endpoints.js';
+import { CONNECTION_OPTIONS, parseEndpoints } from './endpoints.js';
 import { printable } from './key-text.js';
 import type { Terminal } from './terminal.js';
+
+const OPTIONS = {
+  port: integerOption('--port <port>', 'check the server on this port of 127.0.0.1', {
+    ...PORT_RANGE,
+    env: 'SEXTET_PORT',
+  }),
+  ...CONNECTION_OPTIONS,
+  dir: DIR_OPTION,
+  json: flagOption('--json', 'print the findings as a JSON array', { env: 'SEXTET_JSON' }),
+  noColor: NO_COLOR_OPTION,
+};
+
+type DoctorOptions = ParsedOptions<typeof OPTIONS>;
+
+export const doctorCommand: Subcommand<typeof OPTIONS> = {
+  name: 'doctor',
+  args: '[address...] [dir]',
+  summary: 'diagnose running sextet or Redis servers',
+  description:
+    'Check running sextet or Redis servers and every node that they know, and suggest a fix for each problem. An ' +
+    'address is a port, host:port, or a redis:// or rediss:// URL. Without an address, check the cluster in the data ' +
+    'directory with its own password and certificates. The exit code is 1 if there is a problem.',
+  options: OPTIONS,
+  examples: ['doctor', 'doctor --port 7000 --password secret', 'doctor rediss://user:password@10.0.0.1:7000 --json'],
+  run: runDoctor,
+};
 
 /**
  * The delay before problems are checked again. Gossip spreads a recent change within this time, so transient problems
@@ -29,17 +56,17 @@ interface Diagnosis {
   readonly findings: readonly Finding[];
 }
 
-export async function runDoctor(told: CliOptions, terminal: Terminal, root: string): Promise<number> {
-  const { reports, findings } = await inspect(told, terminal, root);
-  terminal.print(told.json ? JSON.stringify(findings, null, 2) : asText(findings, reports, terminal));
+export async function runDoctor(options: DoctorOptions, terminal: Terminal, root: string): Promise<number> {
+  const { reports, findings } = await inspect(options, terminal, root);
+  terminal.print(options.json ? JSON.stringify(findings, null, 2) : asText(findings, reports, terminal));
   return findings.some(({ rank }) => rank === 'wrong') ? 1 : 0;
 }
 
-async function inspect(told: CliOptions, terminal: Terminal, root: string): Promise<Diagnosis> {
-  const { endpoints, others, key } = parseEndpoints(told);
+async function inspect(options: DoctorOptions, terminal: Terminal, root: string): Promise<Diagnosis> {
+  const { endpoints, others, key } = parseEndpoints(options);
   if (others.length > 1) throw new UsageError(`expected one directory, got ${others.join(' and ')}`);
   if (endpoints.length > 0 && others.length === 0) return examine(endpoints, terminal);
-  const folder = new ClusterFolder(others[0] ?? told.dir);
+  const folder = new ClusterFolder(others[0] ?? options.dir);
   const description = folder.describe();
   if (!description) {
     throw new UserError(

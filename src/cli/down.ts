@@ -6,11 +6,28 @@ import { ClusterFolder } from '../tools/folder.js';
 import { endOrphans, orphansOf } from '../tools/running/orphans.js';
 import { bringDown, isRunning, lookAround } from '../tools/running/sightings.js';
 import { counted, UserError } from '../tools/trouble.js';
-import type { CliOptions } from './arguments.js';
+import { DIR_OPTION, NO_COLOR_OPTION } from './common-options.js';
+import type { ParsedOptions, Subcommand } from './subcommand.js';
 import type { Terminal } from './terminal.js';
 
-export async function runDown(told: CliOptions, terminal: Terminal): Promise<number> {
-  const folder = new ClusterFolder(told.dir);
+const OPTIONS = {
+  dir: DIR_OPTION,
+  noColor: NO_COLOR_OPTION,
+};
+
+type DownOptions = ParsedOptions<typeof OPTIONS>;
+
+export const downCommand: Subcommand<typeof OPTIONS> = {
+  name: 'down',
+  summary: 'stop a local cluster and keep its data',
+  description: 'Stop all nodes of a local cluster. The data stays in the data directory.',
+  options: OPTIONS,
+  examples: ['down', 'down --dir my-data'],
+  run: runDown,
+};
+
+async function runDown(options: DownOptions, terminal: Terminal): Promise<number> {
+  const folder = new ClusterFolder(options.dir);
   const orphans = await orphansOf(folder.path);
   await endOrphans(orphans);
   if (orphans.length > 0) {

@@ -10,34 +10,49 @@ import type { ClientAddress } from '../tools/connection.js';
 import type { Door, Key } from '../tools/doctor/door.js';
 import { LOCALHOST } from '../tools/ports.js';
 import { tlsOf } from '../tools/tls/secure.js';
-import { type CliOptions, UsageError } from './arguments.js';
+import { flagOption, type ParsedOptions, stringOption, UsageError } from './subcommand.js';
 
 const ADDRESS = /^(?:([^@/]+):)?(\d{1,5})$/;
 const URL = /^(rediss?):\/\/(?:(.*)@)?(\[[^\]]*\]|[^:/?]*)(?::(\d+))?(?:[/?].*)?$/is;
 const DEFAULT_PORT = '6379';
 
+export const CONNECTION_OPTIONS = {
+  user: stringOption('--user <user>', 'ACL user name', { defaultText: 'the default user', env: 'SEXTET_USER' }),
+  password: stringOption('--password <password>', 'password for the servers', { env: 'SEXTET_PASSWORD' }),
+  tls: flagOption('--tls', 'connect with TLS; implied by the four options below', { env: 'SEXTET_TLS' }),
+  cacert: stringOption('--cacert <file>', 'CA certificate to verify the servers with', {
+    defaultText: 'the CAs that Node.js trusts',
+  }),
+  cert: stringOption('--cert <file>', 'client certificate'),
+  key: stringOption('--key <file>', 'private key of the client certificate'),
+  insecure: flagOption('--insecure', 'do not verify server certificates'),
+};
+
+type EndpointOptions = ParsedOptions<typeof CONNECTION_OPTIONS> & { readonly port: number | null };
+
 /** Splits the positional arguments into server endpoints and other arguments. */
-export function parseEndpoints(told: CliOptions): { endpoints: Door[]; others: string[]; key: Key } {
-  const key = credentialsOf(told);
+export function parseEndpoints(options: EndpointOptions): { endpoints: Door[]; others: string[]; key: Key } {
+  const key = credentialsOf(options);
   const endpoints: Door[] = [];
   const others: string[] = [];
-  for (const arg of told.words) {
-    const endpoint = parseEndpoint(arg, told, key);
+  for (const arg of options.args) {
+    const endpoint = parseEndpoint(arg, options, key);
     if (endpoint) endpoints.push(endpoint);
     else others.push(arg);
   }
-  // SEXTET_PORT=0 means "any port" for `up`
-  if (told.port) endpoints.push({ address: { host: LOCALHOST, port: told.port }, key });
+  // Port 0 is ignored, because SEXTET_PORT=0 is meant for `up`.
+  if (options.port) endpoints.push({ address: { host: LOCALHOST, port: options.port }, key });
   return { endpoints, others, key };
 }
 
 /** Returns the credentials given by options. Any TLS option implies --tls. */
-function credentialsOf({ user, password, tls, tlsWishes }: CliOptions): Key {
-  const usesTls = tls || Object.values(tlsWishes).some((value) => value !== null && value !== false);
-  return { user, password, tls: usesTls ? tlsOf(tlsWishes) : null };
+function credentialsOf(options: EndpointOptions): Key {
+  const { user, password, tls, insecure, cacert, cert, key } = options;
+  const usesTls = tls || insecure || [cacert, cert, key].some((file) => file !== null);
+  return { user, password, tls: usesTls ? tlsOf(options) : null };
 }
 
-function parseEndpoint(arg: string, { tlsWishes }: CliOptions, key: Key): Door | null {
+function parseEndpoint(arg: string, options: EndpointOptions, key: Key): Door | null {
   const [, host = LOCALHOST, port] = ADDRESS.exec(arg) ?? [];
   if (port !== undefined) return { address: addressOf(host, port), key };
   const [, scheme, login, name, ownPort = DEFAULT_PORT] = URL.exec(arg) ?? [];
@@ -46,7 +61,7 @@ function parseEndpoint(arg: string, { tlsWishes }: CliOptions, key: Key): Door |
       throw new UsageError('invalid address: expected host:port or redis://user:password@host:port');
     return null;
   }
-  const tls = scheme.toLowerCase() === 'rediss' ? (key.tls ?? tlsOf(tlsWishes)) : key.tls;
+  const tls = scheme.toLowerCase() === 'rediss' ? (key.tls ?? tlsOf(options)) : key.tls;
   return { address: addressOf(name || LOCALHOST, ownPort), key: { ...key, ...parseUserInfo(login), tls } };
 }
 

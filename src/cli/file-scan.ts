@@ -1,6 +1,6 @@
 /** Helpers for the commands that read one RDB or AOF file. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { type CliOptions, UsageError } from './arguments.js';
+import { UsageError } from './subcommand.js';
 import type { Terminal } from './terminal.js';
 
 /** A file that is read incrementally. `step` returns false at the end. */
@@ -9,8 +9,8 @@ interface IncrementalReader {
   close(): void;
 }
 
-export function fileArgument({ words }: CliOptions): string {
-  const [path, ...others] = words;
+export function fileArgument(args: readonly string[]): string {
+  const [path, ...others] = args;
   if (path === undefined) throw new UsageError('missing file argument');
   if (others.length > 0) throw new UsageError(`expected one file, got the extra argument "${others[0]}"`);
   return path;

@@ -8,7 +8,7 @@ import { LESSONS } from '../sim/lessons/table.js';
 import { readLink } from '../sim/playback/link.js';
 import { Show } from '../sim/playback/show.js';
 import type { Mark, Plot } from '../sim/playback/terms.js';
-import { UsageError } from './arguments.js';
+import { UsageError } from './subcommand.js';
 import type { Terminal } from './terminal.js';
 
 /** Distinguishes a lab link from the name of a scenario. */

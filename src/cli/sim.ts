@@ -6,21 +6,66 @@ import { describeFaults, type Outcome, type RunOptions, run } from '../sim/run.j
 import { KNOWN_BUGS, type Scenario, SCENARIOS, tellScenario } from '../sim/scenarios/table.js';
 import { NODE_TIMEOUT_MS, USUAL, usualFor } from '../sim/setting.js';
 import { shrink } from '../sim/shrink.js';
-import { MAX_SEED, type CliOptions, UsageError } from './arguments.js';
+import { MAX_NODES } from './common-options.js';
+import { integerOption, type ParsedOptions, type Subcommand, UsageError, withDefault } from './subcommand.js';
 import { isLink, replayLink } from './sim-link.js';
 import type { Terminal } from './terminal.js';
 
-const DEFAULT_SEEDS = 200;
 const PROGRESS_EVERY = 50;
 const LAST_LINES = 60;
 const MINUTE = 60_000;
 /** With fewer primaries, the failure of one leaves no majority. */
 const MIN_PRIMARIES = 3;
 
-export async function runSim(told: CliOptions, terminal: Terminal): Promise<number> {
-  const { words, seed, from, minutes, seeds } = told;
-  const [arg, name, ...more] = words;
-  if (arg !== undefined && isLink(arg)) return replayLink(linkArgument(told), terminal);
+/** Seeds are 32-bit integers. */
+const MAX_SEED = 0xffff_ffff;
+const FIRST_SEED = 1;
+
+const OPTIONS = {
+  nodes: integerOption('--nodes <n>', 'total number of nodes', {
+    min: 1,
+    max: MAX_NODES,
+    defaultText: 'depends on the seed',
+    env: 'SEXTET_NODES',
+  }),
+  replicas: integerOption('--replicas <n>', 'replicas per primary', {
+    min: 0,
+    max: MAX_NODES,
+    defaultText: `${USUAL.replicasEach} with --nodes, otherwise depends on the seed`,
+    env: 'SEXTET_REPLICAS',
+  }),
+  seeds: withDefault(
+    integerOption('--seeds <n>', 'number of seeds to run', { min: 1, max: MAX_SEED, env: 'SEXTET_SEEDS' }),
+    200,
+  ),
+  from: integerOption('--from <seed>', 'first seed', { min: 0, max: MAX_SEED, defaultText: `${FIRST_SEED}` }),
+  seed: integerOption('--seed <seed>', 'run only this seed and print its trace', { min: 0, max: MAX_SEED }),
+  minutes: integerOption('--minutes <n>', 'virtual minutes during which faults are injected', {
+    min: 1,
+    max: 24 * 60,
+    defaultText: `${USUAL.chaosMs / 1000} seconds`,
+  }),
+};
+
+type SimOptions = ParsedOptions<typeof OPTIONS>;
+
+export const simCommand: Subcommand<typeof OPTIONS> = {
+  name: 'sim',
+  args: '[story [name] | link]',
+  summary: 'simulate clusters with injected faults and check invariants',
+  description:
+    'Simulate clusters with injected faults in virtual time and check their invariants. Each seed is one reproducible ' +
+    'run. "sim story" lists named scenarios and "sim story <name>" runs one. A link from the lab is replayed as text. ' +
+    'The exit code is 1 if an invariant is violated.',
+  options: OPTIONS,
+  examples: ['sim --seeds 50', 'sim --seed 4711', 'sim story failover'],
+  run: runSim,
+};
+
+export async function runSim(options: SimOptions, terminal: Terminal): Promise<number> {
+  const { args, seed, from, minutes, seeds } = options;
+  const [arg, name, ...more] = args;
+  if (arg !== undefined && isLink(arg)) return replayLink(linkArgument(options), terminal);
   if (arg !== undefined && arg !== 'story') throw new UsageError(describeUnknownArgument(arg));
   if (more.length > 0) throw new UsageError(`expected one scenario, got the extra argument "${more.join(' ')}"`);
   if (arg === 'story') {
@@ -29,16 +74,16 @@ export async function runSim(told: CliOptions, terminal: Terminal): Promise<numb
       if (value !== null) throw new UsageError(`--${option} cannot be used with "sim story"`);
     return runNamedScenario(name, terminal);
   }
-  const optionsFor = optionsOf(told);
+  const optionsFor = optionsOf(options);
   if (seed !== null && from !== null) throw new UsageError('--seed and --from cannot be used together');
   if (seed !== null) return traceSeed({ ...optionsFor(seed), isTold: true }, terminal);
-  const plan = { optionsFor, commandFor: (one: number) => `${terminal.program} ${commandFor(one, told)}` };
-  return runSeeds(plan, from ?? 1, seeds ?? DEFAULT_SEEDS, terminal);
+  const plan = { optionsFor, commandFor: (one: number) => `${terminal.program} ${commandFor(one, options)}` };
+  return runSeeds(plan, from ?? FIRST_SEED, seeds, terminal);
 }
 
 /** Returns the link argument. A link defines its whole simulation, so options that would change it are errors. */
-function linkArgument({ words, seed, from, minutes }: CliOptions): string {
-  const [link = '', ...more] = words;
+function linkArgument({ args, seed, from, minutes }: SimOptions): string {
+  const [link = '', ...more] = args;
   if (more.length > 0) throw new UsageError(`expected one link, got the extra argument "${more.join(' ')}"`);
   const given = Object.entries({ seed, from, minutes }).find(([, value]) => value !== null);
   if (given) throw new UsageError(`--${given[0]} cannot be used with a link`);
@@ -46,9 +91,9 @@ function linkArgument({ words, seed, from, minutes }: CliOptions): string {
 }
 
 /** Returns the `sextet` arguments that rerun one seed with the same options and print its full trace. */
-export function commandFor(seed: number, told: Pick<CliOptions, 'nodes' | 'replicas' | 'minutes'>): string {
-  const shape = (['nodes', 'replicas', 'minutes'] as const).filter((name) => told[name] !== null);
-  return ['sim --seed', seed, ...shape.map((name) => `--${name} ${told[name]}`)].join(' ');
+export function commandFor(seed: number, options: Pick<SimOptions, 'nodes' | 'replicas' | 'minutes'>): string {
+  const shape = (['nodes', 'replicas', 'minutes'] as const).filter((name) => options[name] !== null);
+  return ['sim --seed', seed, ...shape.map((name) => `--${name} ${options[name]}`)].join(' ');
 }
 
 function describeUnknownArgument(arg: string): string {
@@ -66,11 +111,11 @@ interface Plan {
 }
 
 /** Returns the simulation options for each seed. Options that the user did not give are derived from the seed. */
-function optionsOf({ nodes, replicas, minutes }: CliOptions): OptionsFor {
-  const told = nodes === null ? null : shapeOf(nodes, replicas ?? USUAL.replicasEach);
+function optionsOf({ nodes, replicas, minutes }: SimOptions): OptionsFor {
+  const fixedShape = nodes === null ? null : shapeOf(nodes, replicas ?? USUAL.replicasEach);
   return (seed) => {
     const defaults = usualFor(seed);
-    const { primaries, replicasEach } = told ?? { ...defaults, replicasEach: replicas ?? defaults.replicasEach };
+    const { primaries, replicasEach } = fixedShape ?? { ...defaults, replicasEach: replicas ?? defaults.replicasEach };
     const chaosMs = minutes === null ? defaults.chaosMs : minutes * MINUTE;
     return { seed, primaries, replicasEach, chaosMs, isTold: false };
   };
@@ -119,10 +164,10 @@ function seedsOf(count: number): string {
 
 /** Prints the violated invariant, the minimized list of faults, and the end of the trace. */
 function report({ seed, faults }: Outcome, options: RunOptions, terminal: Terminal): void {
-  const told = run({ ...options, seed, faults, isTold: true });
-  terminal.print(`seed ${seed}: ${describeViolation(told)}`);
+  const traced = run({ ...options, seed, faults, isTold: true });
+  terminal.print(`seed ${seed}: ${describeViolation(traced)}`);
   terminal.print(`minimal faults:\n${describeFaults(faults).join('\n')}`);
-  terminal.print(`end of the trace:\n${told.story.slice(-LAST_LINES).join('\n')}`);
+  terminal.print(`end of the trace:\n${traced.story.slice(-LAST_LINES).join('\n')}`);
 }
 
 function traceSeed(options: RunOptions, terminal: Terminal): number {

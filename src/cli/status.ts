@@ -9,11 +9,32 @@ import { SLOT_COUNT } from '../tools/plan.js';
 import { orphansOf } from '../tools/running/orphans.js';
 import { lookAround } from '../tools/running/sightings.js';
 import { counted, firstFew, UserError } from '../tools/trouble.js';
-import type { CliOptions } from './arguments.js';
+import { DIR_OPTION, NO_COLOR_OPTION } from './common-options.js';
+import { flagOption, type ParsedOptions, type Subcommand } from './subcommand.js';
 import { type ShellContext, currentShell, formatCommand } from './cluster/shell-command.js';
 import { watch } from './cluster/watch.js';
 import { clusterTable, nameOf, type NodeRow } from './cluster/cluster-table.js';
 import type { Terminal } from './terminal.js';
+
+const OPTIONS = {
+  dir: DIR_OPTION,
+  watch: flagOption('--watch', 'keep running and show each change'),
+  json: flagOption('--json', 'print JSON; with --watch, one object per line', { env: 'SEXTET_JSON' }),
+  noColor: NO_COLOR_OPTION,
+};
+
+type StatusOptions = ParsedOptions<typeof OPTIONS>;
+
+export const statusCommand: Subcommand<typeof OPTIONS> = {
+  name: 'status',
+  summary: 'show the nodes, roles and slots of a local cluster',
+  description:
+    'Show the nodes of a local cluster with their roles and slots. The exit code is 0 if all nodes are running and ' +
+    'agree on the topology, otherwise 1.',
+  options: OPTIONS,
+  examples: ['status', 'status --watch', 'status --json --dir my-data'],
+  run: runStatus,
+};
 
 export interface Status {
   readonly dir: string;
@@ -24,19 +45,23 @@ export interface Status {
   readonly nodes: readonly NodeRow[];
 }
 
-export async function runStatus(told: CliOptions, terminal: Terminal, root: string): Promise<number> {
-  const folder = new ClusterFolder(told.dir);
+export async function runStatus(
+  options: Pick<StatusOptions, 'dir' | 'watch' | 'json'>,
+  terminal: Terminal,
+  root: string,
+): Promise<number> {
+  const folder = new ClusterFolder(options.dir);
   const shell = currentShell(root);
   const getStatus = () => readStatus(folder, shell);
-  if (told.watch) {
+  if (options.watch) {
     const last = await watch(getStatus, terminal, {
       full: (status) => asText(status, terminal, shell, folder),
-      json: told.json ? (status) => JSON.stringify(asJson(status)) : null,
+      json: options.json ? (status) => JSON.stringify(asJson(status)) : null,
     });
     return exitCodeOf(last);
   }
   const status = await getStatus();
-  terminal.print(told.json ? JSON.stringify(asJson(status), null, 2) : asText(status, terminal, shell, folder));
+  terminal.print(options.json ? JSON.stringify(asJson(status), null, 2) : asText(status, terminal, shell, folder));
   return exitCodeOf(status);
 }
 

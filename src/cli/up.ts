@@ -6,19 +6,27 @@
  *    nodes are running detached             ─▶ restart the stopped nodes
  *    no node is running                     ─▶ start the cluster
  */
-import { bringUp, completeDetached, type RunningCluster } from '../tools/cluster.js';
+import { bringUp, completeDetached, DEFAULT_SHAPE, type RunningCluster } from '../tools/cluster.js';
 import { ClusterFolder } from '../tools/folder.js';
 import { type ServerCommand, serverCommand } from '../tools/launch.js';
 import type { Progress } from '../tools/manager.js';
 import { PRIMARIES_FOR_FAILOVER } from '../tools/plan.js';
-import { startAnywhere } from '../tools/ports.js';
-import { inQuotes, type Setting } from '../tools/redis-conf.js';
+import { DEFAULT_PORT, startAnywhere } from '../tools/ports.js';
+import { inQuotes, parseSetting, type Setting } from '../tools/redis-conf.js';
 import { askTender, claimFolder, type FolderClaim, type Tender } from '../tools/running/folder-claim.js';
 import { endOrphans, orphansOf } from '../tools/running/orphans.js';
 import { bringDown, isRunning, lookAround } from '../tools/running/sightings.js';
 import { counted, UserError } from '../tools/trouble.js';
 import { pause } from '../tools/wait.js';
-import type { CliOptions } from './arguments.js';
+import { DIR_OPTION, MAX_NODES, NO_COLOR_OPTION, PORT_RANGE } from './common-options.js';
+import {
+  flagOption,
+  integerOption,
+  type ParsedOptions,
+  type Subcommand,
+  stringOption,
+  UsageError,
+} from './subcommand.js';
 import { ForegroundSupervisor } from './cluster/foreground.js';
 import { catchStopSignals, onParentExit } from './cluster/stop-request.js';
 import { connectionExamples } from './cluster/connection-examples.js';
@@ -27,26 +35,81 @@ import { clusterTable } from './cluster/cluster-table.js';
 import { runStatus } from './status.js';
 import type { Terminal } from './terminal.js';
 
-export async function runUp(told: CliOptions, terminal: Terminal, root: string): Promise<number> {
-  const folder = new ClusterFolder(told.dir);
+const OPTIONS = {
+  nodes: integerOption('--nodes <n>', 'total number of nodes in a new cluster', {
+    min: 1,
+    max: MAX_NODES,
+    defaultText: `${DEFAULT_SHAPE.nodes}`,
+    env: 'SEXTET_NODES',
+  }),
+  replicas: integerOption('--replicas <n>', 'replicas per primary in a new cluster', {
+    min: 0,
+    max: MAX_NODES,
+    defaultText: `${DEFAULT_SHAPE.replicas}`,
+    env: 'SEXTET_REPLICAS',
+  }),
+  port: integerOption('--port <port>', 'first of the consecutive client ports; 0 picks a free range', {
+    ...PORT_RANGE,
+    defaultText: `the previous ports or ${DEFAULT_PORT}`,
+    env: 'SEXTET_PORT',
+  }),
+  password: stringOption('--password <password>', 'require this password from clients and replicas'),
+  tls: flagOption('--tls', 'use TLS for clients and nodes, with generated certificates'),
+  dir: DIR_OPTION,
+  settings: {
+    flags: '--config <name=value>',
+    description: 'set a redis.conf directive on all nodes; can be repeated',
+    parse: (values: readonly string[]) => values.map(parseDirective),
+  },
+  detach: flagOption('--detach', 'run the nodes in the background'),
+  noColor: NO_COLOR_OPTION,
+};
+
+type UpOptions = ParsedOptions<typeof OPTIONS>;
+
+export const upCommand: Subcommand<typeof OPTIONS> = {
+  name: 'up',
+  summary: 'start or restart a local cluster',
+  description:
+    'Start a cluster on this machine and keep it running until Ctrl-C. If the data directory already holds a ' +
+    'cluster, restart its stopped nodes with their data.',
+  options: OPTIONS,
+  examples: [
+    'up',
+    'up --detach --nodes 9 --replicas 2 --port 7100',
+    'up --tls --password secret --config maxmemory=64mb',
+  ],
+  run: runUp,
+};
+
+function parseDirective(text: string): Setting {
+  try {
+    return parseSetting(text);
+  } catch (error) {
+    throw error instanceof UserError ? new UsageError(error.message) : error;
+  }
+}
+
+async function runUp(options: UpOptions, terminal: Terminal, root: string): Promise<number> {
+  const folder = new ClusterFolder(options.dir);
   const found = await withProgress(terminal, async (progress) => {
     await clearOrphans(folder, progress);
     return claimOrDelegate(folder, progress);
   });
-  if ('pid' in found) return reportAlreadyRunning(told, terminal, root, found.broughtBack ?? [], found.pid);
+  if ('pid' in found) return reportAlreadyRunning(options, terminal, root, found.broughtBack ?? [], found.pid);
   try {
     const restarted = await withProgress(terminal, (progress) =>
       restartDetachedNodes(folder, serverOf(root), progress),
     );
-    if (restarted !== null) return await reportAlreadyRunning(told, terminal, root, restarted, null);
-    return await start(told, terminal, root, folder, found);
+    if (restarted !== null) return await reportAlreadyRunning(options, terminal, root, restarted, null);
+    return await start(options, terminal, root, folder, found);
   } finally {
     found.drop();
   }
 }
 
 async function start(
-  told: CliOptions,
+  options: UpOptions,
   terminal: Terminal,
   root: string,
   folder: ClusterFolder,
@@ -54,14 +117,14 @@ async function start(
 ): Promise<number> {
   const startedAt = performance.now();
   const stopRequest = catchStopSignals();
-  if (!told.detach) onParentExit(() => stopRequest.abort(PARENT_EXITED));
-  const port = told.port === 0 ? startAnywhere(Math.random()) : told.port;
+  if (!options.detach) onParentExit(() => stopRequest.abort(PARENT_EXITED));
+  const port = options.port === 0 ? startAnywhere(Math.random()) : options.port;
   let cluster: RunningCluster;
   try {
     cluster = await withProgress(terminal, (progress) =>
       bringUp(
         folder,
-        { ...told, settings: settingsOf(told), port, server: serverOf(root) },
+        { ...options, settings: settingsOf(options), port, server: serverOf(root) },
         progress,
         stopRequest.signal,
       ),
@@ -72,7 +135,7 @@ async function start(
   }
   printCluster(cluster, performance.now() - startedAt, terminal, currentShell(root).cwd);
   const command = (name: string) => terminal.paint('bold', formatCommand(currentShell(root), name, folder.path));
-  if (told.detach) {
+  if (options.detach) {
     cluster.detach();
     terminal.print(
       `\n  The nodes are running in the background. Use ${command('status')} to check them and ${command('down')} to stop them.`,
@@ -91,7 +154,7 @@ async function start(
 }
 
 /** Returns the redis.conf directives given by --config and --password. */
-function settingsOf({ settings, password }: CliOptions): readonly Setting[] {
+function settingsOf({ settings, password }: UpOptions): readonly Setting[] {
   return password === null ? settings : [...settings, ['requirepass', inQuotes(password)]];
 }
 
@@ -173,22 +236,23 @@ async function restartDetachedNodes(
 }
 
 async function reportAlreadyRunning(
-  told: CliOptions,
+  options: UpOptions,
   terminal: Terminal,
   root: string,
   broughtBack: readonly string[],
   launcher: number | null,
 ): Promise<number> {
-  const folder = new ClusterFolder(told.dir);
+  const folder = new ClusterFolder(options.dir);
   const down = formatCommand(currentShell(root), 'down', folder.path);
+  const printStatus = () => runStatus({ dir: options.dir, watch: false, json: false }, terminal, root);
   if (broughtBack.length > 0) {
     terminal.printError(`Restarted ${broughtBack.join(', ')}. Run "${down}" to stop the cluster.`);
-    return runStatus(told, terminal, root);
+    return printStatus();
   }
   const foreground = launcher === null ? '' : ` (in the foreground, pid ${launcher})`;
   terminal.printError(`A cluster is already running in ${folder.shown}${foreground}. Run "${down}" to stop it.`);
-  const code = await runStatus(told, terminal, root);
-  return told.detach ? code : 1; // with --detach, a running cluster is the requested result
+  const code = await printStatus();
+  return options.detach ? code : 1; // with --detach, a running cluster is the requested result
 }
 
 function printCluster(cluster: RunningCluster, tookMs: number, terminal: Terminal, cwd: string): void {

@@ -48,7 +48,7 @@ export interface RunningCluster {
   detach(): void;
 }
 
-const DEFAULT_SHAPE: Shape = { nodes: 6, replicas: 1 };
+export const DEFAULT_SHAPE: Shape = { nodes: 6, replicas: 1 };
 
 /**
  * Starts what the folder describes, or a new cluster in it. None of its nodes may be running, and no other launcher

@@ -4,9 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, describe, expect, test } from 'vitest';
-import { checkAof } from '../../src/cli/aof/check-aof.js';
+import { checkAof, checkAofCommand } from '../../src/cli/aof/check-aof.js';
 import { describeCorruption } from '../../src/cli/aof/aof-messages.js';
-import { parseArguments, UsageError } from '../../src/cli/arguments.js';
+import { parseOptions } from '../../src/cli/command-line.js';
+import { UsageError } from '../../src/cli/subcommand.js';
 import { Terminal } from '../../src/cli/terminal.js';
 import { AofFile, type Request } from '../../src/tools/aof-file.js';
 import { UserError } from '../../src/tools/trouble.js';
@@ -34,7 +35,7 @@ async function check(files: Record<string, string | Uint8Array>, args: string[] 
     out.write(question);
     return Promise.resolve(answer);
   };
-  const code = await checkAof(parseArguments('check-aof', [...args, path], {}), new Terminal(out, err, {}), ask);
+  const code = await checkAof(parseOptions(checkAofCommand, [...args, path], {}), new Terminal(out, err, {}), ask);
   const lines = out.text.replaceAll(folder, 'DIR').split('\n').slice(0, -1);
   return { code, lines, contentOf: (name) => readFileSync(join(folder, name), 'latin1') };
 }
@@ -89,7 +90,7 @@ describe('a single file', () => {
   test('a missing file or a directory cannot be opened', async () => {
     await expect(check({})).rejects.toThrow(UserError);
     await expect(check({})).rejects.toThrow(/^Cannot open file .*missing: No such file or directory$/);
-    const directory = parseArguments('check-aof', [folder], {});
+    const directory = parseOptions(checkAofCommand, [folder], {});
     const reading = checkAof(directory, new Terminal(new FakeStream(false), new FakeStream(false), {}), () =>
       Promise.resolve('y'),
     );
@@ -171,7 +172,7 @@ describe('--fix', () => {
     writeFileSync(path, log);
     const terminal = new Terminal(new ClosedPipe(), new FakeStream(false), {});
     const ask = (): Promise<string> => Promise.resolve('y');
-    expect(await checkAof(parseArguments('check-aof', ['--fix', path], {}), terminal, ask)).toBe(1);
+    expect(await checkAof(parseOptions(checkAofCommand, ['--fix', path], {}), terminal, ask)).toBe(1);
     expect(readFileSync(path).equals(log)).toBe(true);
   });
 

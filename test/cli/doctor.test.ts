@@ -6,8 +6,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { parseArguments } from '../../src/cli/arguments.js';
-import { runDoctor } from '../../src/cli/doctor.js';
+import { parseOptions } from '../../src/cli/command-line.js';
+import { doctorCommand, runDoctor } from '../../src/cli/doctor.js';
 import { ClusterFolder } from '../../src/tools/folder.js';
 import { closeServers, serve } from '../tools/little-server.js';
 import { Terminal } from '../../src/cli/terminal.js';
@@ -20,8 +20,8 @@ function doctor(environment: NodeJS.ProcessEnv, ...args: readonly string[]): Pro
 }
 
 function doctorOn(stdout: FakeStream, environment: NodeJS.ProcessEnv, ...args: readonly string[]): Promise<number> {
-  const told = parseArguments('doctor', args, environment);
-  return runDoctor(told, new Terminal(stdout, new FakeStream(false), {}), import.meta.dirname);
+  const options = parseOptions(doctorCommand, args, environment);
+  return runDoctor(options, new Terminal(stdout, new FakeStream(false), {}), import.meta.dirname);
 }
 
 test.each([

@@ -1,10 +1,11 @@
 /** Tests address parsing for `doctor` and `lab`, and that errors never include a password. */
 import { expect, test } from 'vitest';
-import { parseArguments } from '../../src/cli/arguments.js';
+import { parseOptions } from '../../src/cli/command-line.js';
+import { doctorCommand } from '../../src/cli/doctor.js';
 import { parseEndpoints } from '../../src/cli/endpoints.js';
 
 function asText(...args: readonly string[]): string {
-  const { endpoints, others } = parseEndpoints(parseArguments('doctor', args, {}));
+  const { endpoints, others } = parseEndpoints(parseOptions(doctorCommand, args, {}));
   const shown = endpoints.map(({ address: { host, port }, key }) =>
     [host, port, key.user, key.password, key.tls?.trusts].map((part) => part ?? '-').join(' '),
   );

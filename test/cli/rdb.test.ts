@@ -4,10 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, describe, expect, test } from 'vitest';
-import { parseArguments, UsageError } from '../../src/cli/arguments.js';
-import { runCheckRdb } from '../../src/cli/rdb/check-rdb.js';
+import { parseOptions } from '../../src/cli/command-line.js';
+import { type Subcommand, UsageError } from '../../src/cli/subcommand.js';
+import { checkRdbCommand } from '../../src/cli/rdb/check-rdb.js';
 import { scanFile } from '../../src/cli/file-scan.js';
-import { runRdb } from '../../src/cli/rdb/rdb.js';
+import { rdbCommand, runRdb } from '../../src/cli/rdb/rdb.js';
 import { Terminal } from '../../src/cli/terminal.js';
 import { UserError } from '../../src/tools/trouble.js';
 import { goldenFile, handMade } from '../persistence/files.js';
@@ -21,8 +22,9 @@ async function run(command: 'check-rdb' | 'rdb', bytes: Uint8Array, ...args: str
   const path = join(folder, 'dump.rdb');
   writeFileSync(path, bytes);
   const [out, err] = [new FakeStream(false), new FakeStream(false)];
-  const told = parseArguments(command, [path, ...args], {});
-  const code = await (command === 'rdb' ? runRdb : runCheckRdb)(told, new Terminal(out, err, {}));
+  const subcommand: Subcommand = command === 'rdb' ? rdbCommand : checkRdbCommand;
+  const options = parseOptions(subcommand, [path, ...args], {});
+  const code = await subcommand.run(options, new Terminal(out, err, {}), '');
   return { code, lines: out.text.replaceAll(path, 'FILE').split('\n').slice(0, -1), notes: err.text };
 }
 
@@ -238,12 +240,12 @@ describe('rdb', () => {
   test('rejects conflicting formats, a wrong number of arguments and a missing file', async () => {
     await expect(run('rdb', seven, '--json', '--csv')).rejects.toThrow(UsageError);
     await expect(run('rdb', seven, 'other.rdb')).rejects.toThrow('expected one file');
-    const nowhere = parseArguments('rdb', [join(folder, 'nowhere.rdb')], {});
+    const nowhere = parseOptions(rdbCommand, [join(folder, 'nowhere.rdb')], {});
     await expect(runRdb(nowhere, new Terminal(new FakeStream(false), new FakeStream(false), {}))).rejects.toThrow(
       UserError,
     );
     await expect(
-      runRdb(parseArguments('rdb', [], {}), new Terminal(new FakeStream(false), new FakeStream(false), {})),
+      runRdb(parseOptions(rdbCommand, [], {}), new Terminal(new FakeStream(false), new FakeStream(false), {})),
     ).rejects.toThrow('missing file argument');
   });
 });

@@ -1,7 +1,8 @@
 /** Tests the modes, output and usage errors of `sextet sim`. */
 import { describe, expect, test } from 'vitest';
-import { parseArguments, UsageError } from '../../src/cli/arguments.js';
-import { commandFor, runSim } from '../../src/cli/sim.js';
+import { parseOptions } from '../../src/cli/command-line.js';
+import { UsageError } from '../../src/cli/subcommand.js';
+import { commandFor, runSim, simCommand } from '../../src/cli/sim.js';
 import { ShowHost } from '../../src/lab/show-host.js';
 import { compileLua } from '../../src/server/lua-module.js';
 import { LESSONS } from '../../src/sim/lessons/table.js';
@@ -23,7 +24,7 @@ const GROUND: Plot = {
 
 async function sim(...args: string[]) {
   const [out, err] = [new FakeStream(false), new FakeStream(false)];
-  const code = await runSim(parseArguments('sim', args, {}), new Terminal(out, err, {}));
+  const code = await runSim(parseOptions(simCommand, args, {}), new Terminal(out, err, {}));
   return { code, text: out.text, notes: err.text };
 }
 
@@ -45,13 +46,13 @@ describe('sim', () => {
   test('no simulation starts after stdout is closed', async () => {
     const terminal = new Terminal(new ClosedPipe(), new FakeStream(false), {});
     terminal.print('gone');
-    expect(await runSim(parseArguments('sim', ['--seeds', '4294967295'], {}), terminal)).toBe(0);
+    expect(await runSim(parseOptions(simCommand, ['--seeds', '4294967295'], {}), terminal)).toBe(0);
   });
 
   test('the command that reruns a seed includes the cluster size options', () => {
-    const told = parseArguments('sim', ['--nodes', '9', '--replicas', '2', '--seeds', '50'], {});
-    expect(commandFor(4711, told)).toBe('sim --seed 4711 --nodes 9 --replicas 2');
-    expect(commandFor(4711, parseArguments('sim', [], {}))).toBe('sim --seed 4711');
+    const options = parseOptions(simCommand, ['--nodes', '9', '--replicas', '2', '--seeds', '50'], {});
+    expect(commandFor(4711, options)).toBe('sim --seed 4711 --nodes 9 --replicas 2');
+    expect(commandFor(4711, parseOptions(simCommand, [], {}))).toBe('sim --seed 4711');
   });
 
   test('"sim story" lists the scenarios', async () => {

@@ -49,6 +49,7 @@ export const WINDOWS: readonly { readonly from: string; readonly sees: RegExp }[
 /** Each package has one door into the house, so that it can be exchanged in one file. */
 export const DOORS: ReadonlyMap<string, string> = new Map([
   ['redis-parser', 'src/resp/reply-reader.ts'],
+  ['commander', 'src/cli/command-line.ts'],
   ['pino', 'src/server/logger.ts'],
   ['denque', 'src/'], // a plain data structure: no door needed
   ['vitest', 'src/embed/'], // an optional peer dependency, for `sextet/vitest`

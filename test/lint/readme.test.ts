@@ -1,7 +1,7 @@
 /** Each command line of README.md is there; `test/e2e/toolbox/readme.test.ts` runs those that are cheap. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { type CommandName, parseArguments } from '../../src/cli/arguments.js';
+import { parseCommandLine } from '../../src/cli/command-line.js';
 import { commandsOfReadme, waysOf } from './readme-commands.js';
 
 const PACKAGE = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8'));
@@ -14,7 +14,7 @@ function problemOf(command: string): string | null {
     return OF_NPM.includes(first) || script in PACKAGE.scripts ? null : `no script ${script}`;
   }
   if (program === 'npx' && first === 'sextet') {
-    parseArguments(second as CommandName, rest, {}); // throws
+    parseCommandLine([second, ...rest], {}); // throws
     return null;
   }
   const isKnown = program === 'redis-cli' || (program === 'npx' && first in PACKAGE.bin);

@@ -17,13 +17,38 @@ import {
   readManifest,
   sizeOf,
 } from '../../tools/aof-file.js';
-import { type CliOptions, UsageError } from '../arguments.js';
+import { NO_COLOR_OPTION } from '../common-options.js';
+import { flagOption, integerOption, type ParsedOptions, type Subcommand, UsageError } from '../subcommand.js';
 import { checkRdbFile } from '../rdb/check-rdb.js';
 import { fileArgument, scanFile } from '../file-scan.js';
 import { printable } from '../key-text.js';
 import type { Terminal } from '../terminal.js';
 import { AofStats } from './aof-stats.js';
 import { describeCorruption } from './aof-messages.js';
+
+const OPTIONS = {
+  fix: flagOption('--fix', 'truncate the last file after its valid part; asks for confirmation'),
+  until: integerOption(
+    '--truncate-to-timestamp <seconds>',
+    'remove the commands written after this Unix time; needs aof-timestamp-enabled',
+    { min: 0, max: Number.MAX_SAFE_INTEGER },
+  ),
+  noColor: NO_COLOR_OPTION,
+};
+
+type CheckAofOptions = ParsedOptions<typeof OPTIONS>;
+
+export const checkAofCommand: Subcommand<typeof OPTIONS> = {
+  name: 'check-aof',
+  args: '<file>',
+  summary: 'validate or repair an append-only file',
+  description:
+    'Validate an append-only file, or all files of a manifest, as redis-check-aof does. The exit code is 1 if a file is ' +
+    'corrupt and was not repaired.',
+  options: OPTIONS,
+  examples: ['check-aof appendonlydir/appendonly.aof.manifest', 'check-aof --fix appendonly.aof'],
+  run: (options, terminal) => checkAof(options, terminal, promptOnStdin),
+};
 
 /** Prompts the user and returns the line entered, or an empty string if stdin is closed. */
 type Prompt = (question: string) => Promise<string>;
@@ -38,15 +63,11 @@ interface Part {
   readonly isLast: boolean;
 }
 
-export function runCheckAof(told: CliOptions, terminal: Terminal): Promise<number> {
-  return checkAof(told, terminal, promptOnStdin);
-}
-
-export async function checkAof(told: CliOptions, terminal: Terminal, prompt: Prompt): Promise<number> {
-  const path = fileArgument(told);
-  if (told.fix && told.until !== null)
+export async function checkAof(options: CheckAofOptions, terminal: Terminal, prompt: Prompt): Promise<number> {
+  const path = fileArgument(options.args);
+  if (options.fix && options.until !== null)
     throw new UsageError('--fix and --truncate-to-timestamp cannot be used together');
-  const check = new AofChecker(terminal, prompt, told.fix, told.until);
+  const check = new AofChecker(terminal, prompt, options.fix, options.until);
   const isValid = kindOfFile(path) === 'manifest' ? await check.manifest(path) : await check.singleFile(path);
   const table = check.stats.table(terminal);
   if (table !== null) terminal.print(`\n${table}`);

@@ -85,7 +85,7 @@ function describeFailover({ name }: Member, failover: Succession): string {
     case 'no-heir':
       return `${name} had no replica, so no node serves slots ${failover.slots}.`;
     case 'was-replica':
-      return `${name} was a replica${failover.primary ? ` of ${failover.primary.name}` : ''}, so no slots are affected.`;
+      return `${name} was a replica${failover.primary ? ` of ${failover.primary.name}` : ''}. No slots are affected.`;
   }
 }
 

@@ -8,7 +8,7 @@
  */
 import { existsSync, realpathSync } from 'node:fs';
 import { delimiter, dirname, isAbsolute, join, relative, resolve } from 'node:path';
-import { DEFAULT_DIR } from '../arguments.js';
+import { DEFAULT_DIR } from '../common-options.js';
 
 /** The shell from which the user started this program. */
 export interface ShellContext {

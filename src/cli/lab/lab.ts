@@ -8,17 +8,44 @@ import { whoHolds } from '../../tools/port-owner.js';
 import { UserError } from '../../tools/trouble.js';
 import { Watch } from '../../tools/watch/watch.js';
 import { readLink } from '../../sim/playback/link.js';
-import { type CliOptions, UsageError } from '../arguments.js';
+import { NO_COLOR_OPTION, PORT_RANGE } from '../common-options.js';
+import { flagOption, integerOption, type ParsedOptions, type Subcommand, UsageError } from '../subcommand.js';
 import { currentShell, shellQuote, displayPath } from '../cluster/shell-command.js';
 import { catchStopSignals, onParentExit } from '../cluster/stop-request.js';
-import { parseEndpoints } from '../endpoints.js';
+import { CONNECTION_OPTIONS, parseEndpoints } from '../endpoints.js';
 import type { Terminal } from '../terminal.js';
 import { openBrowser } from './browser.js';
 import { LiveApi } from './live-api.js';
 import { PageServer } from './page-server.js';
 
-export async function runLab(told: CliOptions, terminal: Terminal, root: string): Promise<number> {
-  const { endpoints, others } = parseEndpoints(told);
+const OPTIONS = {
+  port: integerOption('--port <port>', 'show the cluster of the node on this port of 127.0.0.1', PORT_RANGE),
+  ...CONNECTION_OPTIONS,
+  pagePort: integerOption('--page-port <port>', 'port to serve the lab on', {
+    ...PORT_RANGE,
+    defaultText: 'a free port',
+  }),
+  noOpen: flagOption('--no-open', 'do not open a browser'),
+  noColor: NO_COLOR_OPTION,
+};
+
+type LabOptions = ParsedOptions<typeof OPTIONS>;
+
+export const labCommand: Subcommand<typeof OPTIONS> = {
+  name: 'lab',
+  args: '[link | address...]',
+  summary: 'explore a simulated or running cluster in the browser',
+  description:
+    'Serve the lab, a web page that shows the messages and elections of a simulated cluster and lets you inject ' +
+    'faults. A link from the lab restores that simulation. With an address or --port, the page shows a running sextet ' +
+    'or Redis cluster.',
+  options: OPTIONS,
+  examples: ['lab', 'lab --port 7000', 'lab 10.0.0.1:7000 --password secret --no-open'],
+  run: runLab,
+};
+
+async function runLab(options: LabOptions, terminal: Terminal, root: string): Promise<number> {
+  const { endpoints, others } = parseEndpoints(options);
   if (endpoints.length > 0 && others.length > 0) throw new UsageError(`"${others.join(' ')}" is not an address`);
   const link = fragmentOf(others);
   const dir = join(root, 'dist', 'lab');
@@ -26,13 +53,13 @@ export async function runLab(told: CliOptions, terminal: Terminal, root: string)
   const watch = endpoints.length === 0 ? null : await Watch.begin(endpoints);
   const api = watch && new LiveApi(watch);
   const server = new PageServer(dir, api);
-  const address = `${await listen(server, told.pagePort ?? 0)}${api === null ? link : `#live=${api.key}`}`;
+  const address = `${await listen(server, options.pagePort ?? 0)}${api === null ? link : `#live=${api.key}`}`;
   const stopRequest = catchStopSignals();
   onParentExit(() => stopRequest.abort());
   terminal.print(`\n  The lab is running at ${terminal.paint('bold', address)}`);
   terminal.print(`  Press ${terminal.paint('bold', 'Ctrl-C')} to stop it.`);
   // Redirected output suggests a script, which does not need a browser.
-  if (!told.noOpen && terminal.isTTY) openBrowser(address);
+  if (!options.noOpen && terminal.isTTY) openBrowser(address);
   await aborted(stopRequest.signal);
   server.close();
   watch?.close();

@@ -5,16 +5,35 @@
  * the keys read before any corruption follows the output.
  */
 import { describeType, type RdbDamage, RdbFile } from '../../tools/rdb/rdb-file.js';
-import type { CliOptions } from '../arguments.js';
+import { NO_COLOR_OPTION } from '../common-options.js';
+import type { ParsedOptions, Subcommand } from '../subcommand.js';
 import { fileArgument, scanFile } from '../file-scan.js';
 import { printable, printableBytes, formatKey } from '../key-text.js';
 import { describeUnloadable, RdbStats, statsTable } from './rdb-stats.js';
 import type { Terminal } from '../terminal.js';
 
+const OPTIONS = {
+  noColor: NO_COLOR_OPTION,
+};
+
+type CheckRdbOptions = ParsedOptions<typeof OPTIONS>;
+
+export const checkRdbCommand: Subcommand<typeof OPTIONS> = {
+  name: 'check-rdb',
+  args: '<file>',
+  summary: 'validate an RDB file',
+  description:
+    'Validate an RDB file from sextet, Redis or Valkey, as redis-check-rdb does. The file may be compressed with gzip. ' +
+    'The exit code is 1 if it is corrupt or unreadable.',
+  options: OPTIONS,
+  examples: ['check-rdb dump.rdb'],
+  run: runCheckRdb,
+};
+
 const KEY_CHARS = 128;
 
-export async function runCheckRdb(told: CliOptions, terminal: Terminal): Promise<number> {
-  const file = await checkRdbFile(fileArgument(told), terminal);
+async function runCheckRdb(options: CheckRdbOptions, terminal: Terminal): Promise<number> {
+  const file = await checkRdbFile(fileArgument(options.args), terminal);
   if (file === null) return 1;
   const { damage, trailingBytes } = file;
   if (trailingBytes > 0) terminal.print(`\n[info] ${trailingBytes} bytes after the end of the RDB file`);

@@ -9,13 +9,46 @@
  * A corrupt file is listed up to the corruption, and the exit code is 1.
  */
 import { isNotRead, RdbFile, type RdbKey } from '../../tools/rdb/rdb-file.js';
-import { type CliOptions, UsageError } from '../arguments.js';
+import { NO_COLOR_OPTION } from '../common-options.js';
+import {
+  flagOption,
+  integerOption,
+  type ParsedOptions,
+  type Subcommand,
+  UsageError,
+  withDefault,
+} from '../subcommand.js';
 import { fileArgument, scanFile } from '../file-scan.js';
 import { csvKey, jsonKey, jsonText, printable } from '../key-text.js';
 import { RdbReport } from './rdb-report.js';
 import type { Terminal } from '../terminal.js';
 
-const DEFAULT_TOP = 10;
+const OPTIONS = {
+  stats: flagOption('--stats', 'summarize memory usage; this is the default format'),
+  top: withDefault(
+    integerOption('--top <n>', 'number of largest keys, prefixes and slots in the summary', { min: 0, max: 100_000 }),
+    10,
+  ),
+  json: flagOption('--json', 'list the keys as JSON, one object per line', {
+    env: 'SEXTET_JSON',
+    envDisabledBy: ['--csv', '--stats'],
+  }),
+  csv: flagOption('--csv', 'list the keys as CSV'),
+  noColor: NO_COLOR_OPTION,
+};
+
+type RdbOptions = ParsedOptions<typeof OPTIONS>;
+
+export const rdbCommand: Subcommand<typeof OPTIONS> = {
+  name: 'rdb',
+  args: '<file>',
+  summary: 'list the keys of an RDB file or summarize their memory usage',
+  description:
+    'Summarize the memory usage of the keys in an RDB file by type, prefix, expiry time and slot, or list every key.',
+  options: OPTIONS,
+  examples: ['rdb dump.rdb --top 20', 'rdb dump.rdb --csv'],
+  run: runRdb,
+};
 
 type Value = string | number | boolean | null;
 
@@ -42,13 +75,13 @@ const COLUMNS_AFTER_KEY: typeof COLUMNS = [
   ['estimated',   ({ isEstimate }) => isEstimate],
 ];
 
-export async function runRdb(told: CliOptions, terminal: Terminal): Promise<number> {
-  const path = fileArgument(told);
-  const { json, csv, stats } = told;
+export async function runRdb(options: RdbOptions, terminal: Terminal): Promise<number> {
+  const path = fileArgument(options.args);
+  const { json, csv, stats } = options;
   if ([json, csv, stats].filter((one) => one).length > 1)
     throw new UsageError('only one of --json, --csv and --stats can be used');
   if (json) return list(path, jsonLine, terminal);
-  if (!csv) return report(path, told.top ?? DEFAULT_TOP, terminal);
+  if (!csv) return report(path, options.top, terminal);
   const namesOf = (columns: typeof COLUMNS): string => columns.map(([name]) => name).join(',');
   terminal.print(`${namesOf(COLUMNS)},key,${namesOf(COLUMNS_AFTER_KEY)}`);
   return list(path, csvLine, terminal);

@@ -48,7 +48,7 @@ onPosix.each<[string, string, string, string, string]>([
 
 onPosix('includes --dir when SEXTET_DIR is set, because another shell may not set it', () => {
   const shell = {
-    here: join(tree, 'home'),
+    cwd: join(tree, 'home'),
     environment: { PATH: join(tree, 'programs'), SEXTET_DIR: 'x' },
     root: tree,
   };

@@ -9,8 +9,8 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { checkAof } from '../../../src/cli/aof/check-aof.js';
-import { parseArguments } from '../../../src/cli/arguments.js';
+import { checkAof, checkAofCommand } from '../../../src/cli/aof/check-aof.js';
+import { parseOptions } from '../../../src/cli/command-line.js';
 import { printable } from '../../../src/cli/key-text.js';
 import { Terminal } from '../../../src/cli/terminal.js';
 import { AofWriter } from '../../../src/persistence/aof/aof-writer.js';
@@ -192,7 +192,7 @@ async function proveVerdict(seed: number, folder: string, path: string, options:
     out.write(question);
     return 'y';
   };
-  const told = parseArguments('check-aof', [...options, join(folder, path)], {});
+  const told = parseOptions(checkAofCommand, [...options, join(folder, path)], {});
   const code = await checkAof(told, new Terminal(out, err, {}), ask);
   if (!OURS_ALONE.some((words) => out.text.includes(words))) {
     proved(`seed ${seed}: ${options} exit code`, `${code}`, `${theirs.status}`);

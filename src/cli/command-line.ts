@@ -1,0 +1,117 @@
+/**
+ * Parses the command line of `sextet` and formats its help, both with commander. Nothing here prints or exits.
+ *
+ * A flag takes precedence over its environment variable. Commander's own `Option.env` is not used: it accepts an empty
+ * variable as a value, and enables a boolean option for any value, including `SEXTET_JSON=no`.
+ */
+import { Command, CommanderError, Option, type ParseOptionsResult } from 'commander';
+import { type OptionSpec, type OptionTable, type ParsedOptions, type Subcommand, UsageError } from './subcommand.js';
+import { SUBCOMMANDS } from './subcommands.js';
+
+export type Invocation =
+  | { readonly kind: 'run'; readonly command: Subcommand; readonly options: ParsedOptions<OptionTable> }
+  | { readonly kind: 'help'; readonly text: string }
+  | { readonly kind: 'version' };
+
+/** Parses the arguments after `sextet`. Throws a UsageError if they are invalid. */
+export function parseCommandLine(args: readonly string[], env: NodeJS.ProcessEnv): Invocation {
+  const [first = '--help', ...rest] = args;
+  if (first === '--version' || first === '-v') return { kind: 'version' };
+  if (first === '--help' || first === '-h' || first === 'help') {
+    const topic = findSubcommand(rest[0]);
+    return { kind: 'help', text: topic === undefined ? programHelp() : commandHelp(topic) };
+  }
+  const command = findSubcommand(first);
+  if (command === undefined) throw new UsageError(`unknown command '${withoutValue(first)}'`);
+  const { help, ...options } = parseOptions(command, rest, env);
+  return help ? { kind: 'help', text: commandHelp(command) } : { kind: 'run', command, options };
+}
+
+export function findSubcommand(name: string | undefined): Subcommand | undefined {
+  return SUBCOMMANDS.find((command) => command.name === name);
+}
+
+/** Parses the arguments after the name of a subcommand. Throws a UsageError if they are invalid. */
+export function parseOptions<Table extends OptionTable>(
+  command: Subcommand<Table>,
+  args: readonly string[],
+  env: NodeJS.ProcessEnv,
+): ParsedOptions<Table> & { readonly help: boolean } {
+  const parser = createParser(command);
+  const given = new Map<string, string[]>();
+  for (const option of parser.options) {
+    const name = `--${option.name()}`;
+    parser.on(`option:${option.name()}`, (value = 'yes') => given.set(name, [...(given.get(name) ?? []), value]));
+  }
+  try {
+    parser.parse(args, { from: 'user' });
+  } catch (error) {
+    throw error instanceof CommanderError ? new UsageError(error.message.replace(/^error: /, '')) : error;
+  }
+  const valuesOf = ({ flags, env: variable, envDisabledBy = [] }: OptionSpec<unknown>): readonly string[] => {
+    const isEnvDisabled = variable === undefined || envDisabledBy.some((other) => given.has(other));
+    const fromEnv = isEnvDisabled ? undefined : env[variable];
+    return given.get(`--${new Option(flags).name()}`) ?? (fromEnv ? [fromEnv] : []);
+  };
+  const values = Object.entries(command.options).map(([key, spec]) => [key, spec.parse(valuesOf(spec))]);
+  return { ...Object.fromEntries(values), args: parser.args, help: given.has('--help') };
+}
+
+/**
+ * Rejects what commander would accept by mistake. In `--dir --detach` the value is missing; it is not a directory named
+ * "--detach". `-1` is an unknown option, not a file name.
+ */
+class StrictCommand extends Command {
+  override parseOptions(args: string[]): ParseOptionsResult {
+    for (let i = 0; i < args.length && args[i] !== '--'; i++) {
+      const arg = args[i] ?? '';
+      const name = withoutValue(arg);
+      const option = this.options.find(({ long }) => long === name);
+      if (/^-[\d.]/.test(arg)) this.error(`unknown option '${name}'`);
+      if (option?.required === false && name !== arg) this.error(`option '${name}' does not take a value`);
+      if (option?.required && name === arg && /^-./s.test(args[++i] ?? ''))
+        this.error(`option '${option.flags}' argument missing; use ${name}=VALUE for a value that starts with '-'`);
+    }
+    const { operands, unknown } = super.parseOptions(args);
+    return { operands, unknown: unknown.map(withoutValue) };
+  }
+}
+
+/** Reduces `--name=value` to `--name`, so that the error for a misspelled `--password` does not print the password. */
+function withoutValue(arg: string): string {
+  return arg.replace(/^(-[^=]+)=.*/s, '$1');
+}
+
+function createParser(command: Subcommand): Command {
+  const parser = new StrictCommand(`sextet ${command.name}`)
+    .usage(`[options] ${command.args ?? ''}`.trimEnd())
+    .description(command.description)
+    .allowExcessArguments(command.args !== undefined)
+    .helpOption(false)
+    .exitOverride()
+    .configureOutput({ outputError: () => {} });
+  for (const spec of Object.values(command.options)) parser.option(spec.flags, describeOption(spec));
+  // An ordinary option, because commander's built-in help option would hide errors in the other arguments.
+  return parser.option('-h, --help', 'show this help');
+}
+
+function describeOption({ description, defaultText, env }: OptionSpec<unknown>): string {
+  const details = [defaultText && `default: ${defaultText}`, env && `env: ${env}`].filter(Boolean);
+  return details.length === 0 ? description : `${description} (${details.join(', ')})`;
+}
+
+function commandHelp(command: Subcommand): string {
+  const examples = command.examples.map((example) => `  sextet ${example}`);
+  return `${createParser(command).helpInformation()}\nExamples:\n${examples.join('\n')}`;
+}
+
+function programHelp(): string {
+  const program = new Command('sextet')
+    .usage('<command> [options]')
+    .description('Run, inspect and simulate Redis clusters, and check RDB and AOF files.')
+    .option('-v, --version', 'show the version')
+    .helpOption('-h, --help', 'show this help')
+    .helpCommand('help [command]', 'show the options and examples of a command');
+  for (const { name, summary } of SUBCOMMANDS) program.command(name).summary(summary);
+  return program.helpInformation().trimEnd();
+}

@@ -1,0 +1,23 @@
+import { checkAofCommand } from './aof/check-aof.js';
+import { doctorCommand } from './doctor.js';
+import { downCommand } from './down.js';
+import { labCommand } from './lab/lab.js';
+import { checkRdbCommand } from './rdb/check-rdb.js';
+import { rdbCommand } from './rdb/rdb.js';
+import { simCommand } from './sim.js';
+import { statusCommand } from './status.js';
+import type { Subcommand } from './subcommand.js';
+import { upCommand } from './up.js';
+
+/** The subcommands of `sextet`, in the order of the help. */
+export const SUBCOMMANDS: readonly Subcommand[] = [
+  upCommand,
+  statusCommand,
+  downCommand,
+  doctorCommand,
+  simCommand,
+  labCommand,
+  checkRdbCommand,
+  checkAofCommand,
+  rdbCommand,
+];

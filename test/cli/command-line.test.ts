@@ -1,0 +1,74 @@
+/** Tests command-line parsing and help, and that docs/CLI.md matches the subcommands. */
+import { readFileSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import { parseCommandLine } from '../../src/cli/command-line.js';
+import { type OptionSpec, UsageError } from '../../src/cli/subcommand.js';
+import { SUBCOMMANDS } from '../../src/cli/subcommands.js';
+import { COMMAND_LINES, splitLine } from './command-lines.js';
+
+const MANUAL = readFileSync(new URL('../../docs/CLI.md', import.meta.url), 'utf8');
+
+function helpFor(...args: string[]): string {
+  const invocation = parseCommandLine(args, {});
+  if (invocation.kind !== 'help') throw new Error(`"sextet ${args.join(' ')}" does not show help`);
+  return invocation.text;
+}
+
+test.each(COMMAND_LINES)('parses the command line "%s"', (line, outcome) => {
+  const { args, env } = splitLine(line);
+  const parse = () => parseCommandLine(args, env);
+  if (outcome instanceof RegExp) {
+    expect(parse).toThrow(UsageError);
+    expect(parse).toThrow(outcome);
+  } else if (typeof outcome === 'string') expect(parse().kind).toBe(outcome);
+  else expect(parse()).toMatchObject({ kind: 'run', command: { name: args[0] }, options: outcome });
+});
+
+test('the main help and docs/CLI.md list every subcommand, and nothing else', () => {
+  const names = SUBCOMMANDS.map(({ name }) => name);
+  const listed = (text: string, pattern: RegExp) => [...text.matchAll(pattern)].map(([, name]) => name);
+  expect(listed(helpFor(), /^ {2}([a-z-]{2,}) /gm)).toEqual([...names, 'help']);
+  expect(listed(MANUAL, /^## sextet (.*)$/gm)).toEqual(names);
+  expect(MANUAL).toContain(
+    SUBCOMMANDS.map(({ name, summary }) => `| [\`${name}\`](#sextet-${name}) | ${summary} |\n`).join(''),
+  );
+});
+
+test('the help shows the description, default and variable that an option has in that subcommand', () => {
+  const flat = (name: string) => helpFor(name, '--help').replaceAll(/\s+/g, ' ');
+  expect(flat('up')).toContain('0 picks a free range (default: the previous ports or 7000, env: SEXTET_PORT) --');
+  expect(flat('doctor')).toContain('--port <port> check the server on this port of 127.0.0.1 (env: SEXTET_PORT) --');
+  expect(flat('rdb')).toContain('in the summary (default: 10) --');
+});
+
+describe.each(SUBCOMMANDS)('$name', ({ name, args, options, examples }) => {
+  const specs = Object.values(options);
+  const section = MANUAL.split(/^## /m).find((text) => text.startsWith(`sextet ${name}\n`)) ?? '';
+
+  test('--help lists exactly its own options', () => {
+    const listed = [...helpFor(name, '--help').matchAll(/^ {2}(-\S+(?: \S+)?)/gm)].map(([, flags]) => flags);
+    expect(listed).toEqual([...specs.map(({ flags }) => flags), '-h, --help']);
+    expect(helpFor('help', name)).toBe(helpFor(name, '--help'));
+  });
+
+  test('has examples, and each is a valid command line', () => {
+    expect(examples).not.toEqual([]);
+    for (const example of examples) {
+      expect(helpFor(name, '--help')).toContain(`\n  sextet ${example}`);
+      expect(parseCommandLine(example.split(' '), {})).toMatchObject({ kind: 'run', command: { name } });
+    }
+  });
+
+  test('docs/CLI.md has its usage line and its options', () => {
+    const rowOf = ({ flags, description, defaultText = '', env }: OptionSpec<unknown>): string =>
+      `| \`${flags}\` | ${description} | ${defaultText} | ${env ? `\`${env}\`` : ''} |`;
+    expect(section).toContain(`\n    sextet ${name} [options]${args ? ` ${args}` : ''}\n`);
+    expect(section.split('\n').filter((line) => line.startsWith('| `-'))).toEqual(specs.map(rowOf));
+  });
+});
+
+test('the shell examples in docs/CLI.md are valid command lines', () => {
+  const examples = [...MANUAL.matchAll(/^npx sextet (.*?)(?: +#.*)?$/gm)].map(([, line = '']) => line.split(' '));
+  expect(examples).not.toEqual([]);
+  for (const args of examples) expect(parseCommandLine(args, {}).kind).toBe('run');
+});
