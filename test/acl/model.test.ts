@@ -9,7 +9,7 @@ import { caseOf } from '../../src/acl/selector.js';
 import { User } from '../../src/acl/user.js';
 import { KeyPositions } from '../../src/commands/keys.js';
 import { Request } from '../../src/resp/request.js';
-import { ALL, commandNamed } from '../commands/table-of-all.js';
+import { ALL, commandNamed } from '../commands/full-table.js';
 import { tries } from '../support/tries.js';
 
 const BOOK = new CommandCatalog(

@@ -1,7 +1,7 @@
 /**
- * The commands on lists, hashes and sets: as Redis answers them, and what the golden files cannot show.
+ * List, hash and set commands: golden replies from Redis, plus keyspace events and the dirty counter.
  *
- * What is announced was compared with what redis-server 7.0.15 announces under `notify-keyspace-events KEAn`.
+ * The expected events were checked against redis-server 7.0.15 with `notify-keyspace-events KEAn`.
  */
 import { describe, expect, test } from 'vitest';
 import { Commander } from '../support/commander.js';
@@ -11,7 +11,7 @@ playOnNode('lists');
 playOnNode('hashes');
 playOnNode('sets');
 
-describe('what is announced, and how many changes are counted', () => {
+describe('keyspace events and the dirty counter', () => {
   // biome-ignore format: a table
   test.each<[before: string, line: string, changes: number, events: string[]]>([
     ['PING',             'RPUSH l a b',                 2, ['new 0 l', 'rpush 0 l']],
@@ -55,7 +55,7 @@ describe('what is announced, and how many changes are counted', () => {
     ['SADD s a b',       'SDIFFSTORE t s',              1, ['new 0 t', 'sdiffstore 0 t']],
     ['SADD s a b',       'SDIFFSTORE s s s',            1, ['del 0 s']],
     ['SADD s a b',       'SDIFFSTORE t s s',            0, []],
-  ])('%s · %s', (before, line, changes, events) => {
+  ])('after %s: %s', (before, line, changes, events) => {
     const server = new Commander();
     server.run(...before.split(' '));
     const dirty = server.engine.dirty;

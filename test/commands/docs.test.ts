@@ -1,8 +1,7 @@
 /**
- * Each command described, compared with what redis-server 7.0.15 says: test/golden/commands, one line a command.
+ * Compares COMMAND INFO and COMMAND DOCS with redis-server 7.0.15, one golden line per command and protocol.
  *
- * The golden lines are replies in both protocols, as golden/commands/described.ts shortens them;
- * test/golden/commands/record.ts asks anew.
+ * test/golden/commands/described.ts shortens the replies to lines, and record.ts there records them.
  */
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
@@ -11,7 +10,7 @@ import { writeDocs, writeInfo } from '../../src/commands/docs.js';
 import { ReplyWriter } from '../../src/resp/writer.js';
 import { docsLine, infoLine, SORTED } from '../golden/commands/described.js';
 import { type RawReply, readRawReply } from './raw-reply.js';
-import { ALL, commandNamed } from './table-of-all.js';
+import { ALL, commandNamed } from './full-table.js';
 
 function goldenLines(name: string): string[] {
   const path = new URL(`../golden/commands/${name}.txt`, import.meta.url);
@@ -26,13 +25,13 @@ function written(resp: number, write: (reply: ReplyWriter) => void): RawReply {
 }
 
 describe.each([2, 3])('in RESP%i', (resp) => {
-  test('COMMAND INFO says of each command what redis says', () => {
+  test('COMMAND INFO matches Redis for every command', () => {
     expect(SORTED.map((command) => infoLine(written(resp, (reply) => writeInfo(reply, ALL, command))))).toEqual(
       goldenLines(`info.resp${resp}`),
     );
   });
 
-  test('COMMAND DOCS says of each command what redis says, in other words', () => {
+  test('COMMAND DOCS matches Redis for every command, apart from the wording', () => {
     expect(
       SORTED.map((command) =>
         docsLine(
@@ -43,7 +42,7 @@ describe.each([2, 3])('in RESP%i', (resp) => {
     ).toEqual(goldenLines(`docs.resp${resp}`));
   });
 
-  test('a container lists its sub-commands, in INFO as an array, in DOCS as a map', () => {
+  test('a container lists its subcommands as an array in INFO and as a map in DOCS', () => {
     const config = commandNamed('config');
     const info = written(resp, (reply) => writeInfo(reply, ALL, config)).parts[9];
     expect(info?.head).toBe('*5');
@@ -56,13 +55,13 @@ describe.each([2, 3])('in RESP%i', (resp) => {
     );
   });
 
-  test('a command without sub-commands has an empty set of them', () => {
+  test('a command without subcommands reports an empty set', () => {
     const info = written(resp, (reply) => writeInfo(reply, ALL, commandNamed('get')));
     expect(info.parts[9]?.head).toBe(resp === 3 ? '~0' : '*0');
   });
 });
 
-describe('the notation of syntaxes', () => {
+describe('parseSyntax', () => {
   const leaf = { keySpec: -1, token: '', since: '', deprecatedSince: '', flags: [], parts: [] };
   test.each([
     ['value', { ...leaf, name: 'value', type: 'string' }],
@@ -76,9 +75,9 @@ describe('the notation of syntaxes', () => {
       'a?*+@6.2.0',
       { ...leaf, name: 'a', type: 'string', since: '6.2.0', flags: ['optional', 'multiple', 'multiple_token'] },
     ],
-  ])('%s', (syntax, argument) => expect(parseSyntax(syntax)).toEqual([argument]));
+  ])('parses %s', (syntax, argument) => expect(parseSyntax(syntax)).toEqual([argument]));
 
-  test('one of many, and many in a row', () => {
+  test('parses oneof and block arguments', () => {
     const [a, b] = ['a', 'b'].map((name) => ({ ...leaf, name, type: 'string' }));
     expect(parseSyntax('L=x{a b}* y(a | b)?')).toEqual([
       { ...leaf, name: 'x', type: 'block', token: 'L', flags: ['multiple'], parts: [a, b] },
@@ -86,7 +85,7 @@ describe('the notation of syntaxes', () => {
     ]);
   });
 
-  test.each(['a)', '(a)', '#', 'a{b', 'a=='])('%s is a mistake of ours', (syntax) => {
+  test.each(['a)', '(a)', '#', 'a{b', 'a=='])('throws on the malformed syntax %s', (syntax) => {
     expect(() => parseSyntax(syntax)).toThrow('cannot read');
   });
 });

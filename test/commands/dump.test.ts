@@ -1,6 +1,4 @@
-/**
- * DUMP and RESTORE: as Redis answers them, to the byte, and what they announce and tell to replicas.
- */
+/** DUMP and RESTORE: byte-exact golden replies from Redis, keyspace events and propagation. */
 import { describe, expect, test } from 'vitest';
 import { Propagation } from '../../src/commands/propagation.js';
 import { Request } from '../../src/resp/request.js';
@@ -28,7 +26,7 @@ const FUTURE = '1700000100000';
 const LATER = '1700000000500';
 const MADE = ['new 0 k', 'restore 0 k'];
 
-describe('what RESTORE announces, how many changes it counts, and what replicas are told', () => {
+describe('keyspace events, dirty counter and propagation of RESTORE', () => {
   // biome-ignore format: a table
   test.each<[before: string, ttl: string, options: string, events: string[], changes: number, told: string]>([
     ['PING',    '0',    '',               MADE,        1, 'RESTORE k 0 …'],
@@ -39,7 +37,7 @@ describe('what RESTORE announces, how many changes it counts, and what replicas 
     ['SET k w', PAST,   'REPLACE ABSTTL', ['del 0 k'], 1, 'DEL k'],
     ['PING',    PAST,   'ABSTTL',         [],          0, ''],
     ['SET k w', '0',    '',               [],          0, ''],
-  ])('after %s: RESTORE k %s … %s', (before, ttl, options, events, changes, told) => {
+  ])('after %s: RESTORE k %s … %s', (before, ttl, options, events, changes, actual) => {
     const { server, payload } = serverWith(before);
     const sent: string[] = [];
     const propagation = new Propagation(server.engine);
@@ -52,41 +50,41 @@ describe('what RESTORE announces, how many changes it counts, and what replicas 
     server.run(...args);
     propagation.propagateCommand(Request.of(...args), 0, server.engine.dirty > dirty, false);
     expect([server.events, server.engine.dirty - dirty]).toEqual([events, changes]);
-    const commands = commandsIn(Buffer.from(sent.join(''), 'latin1')).filter((words) => String(words[0]) !== 'SELECT');
-    const lines = commands.map((words) => words.map((word) => (word.equals(payload) ? '…' : word)).join(' '));
-    expect(lines.join('\n')).toBe(told);
+    const commands = commandsIn(Buffer.from(sent.join(''), 'latin1')).filter((args) => String(args[0]) !== 'SELECT');
+    const lines = commands.map((args) => args.map((word) => (word.equals(payload) ? '…' : word)).join(' '));
+    expect(lines.join('\n')).toBe(actual);
   });
 });
 
 test.each<[string, string[]]>([
   ['0', ['new 0 k', 'restore 0 k']],
   [PAST, ['del 0 k']],
-])('REPLACE does not look whether what it replaces is dead: ttl %s', (ttl, events) => {
+])('RESTORE REPLACE over an expired key emits no expired event (ttl %s)', (ttl, events) => {
   const { server, payload } = serverWith('SET k w PX 5');
   server.now += 6;
   server.run('RESTORE', 'k', ttl, payload, 'REPLACE', 'ABSTTL');
   expect(server.events).toEqual(events);
 });
 
-test('a replica keeps what is dead already, until its primary says otherwise', () => {
+test('RESTORE on a replica stores an already expired key but hides it', () => {
   const { server, payload } = serverWith();
   server.engine.mayExpire = false;
   expect(server.run('RESTORE', 'k', PAST, payload, 'ABSTTL')).toBe('+OK\r\n');
   expect([server.run('DBSIZE'), server.run('GET', 'k')]).toEqual([':2\r\n', '$-1\r\n']);
 });
 
-test('a sorted set out of order is refused, whatever sanitize-dump-payload says', () => {
+test('RESTORE rejects a sorted set whose scores are out of order', () => {
   const { server } = serverWith('ZADD z 1 a 2 b');
   server.run('DEBUG', 'SET-SKIP-CHECKSUM-VALIDATION', '1');
   const payload = payloadOf(server, 'z');
   const at = payload.indexOf('a');
   payload.write('c', at);
   expect(server.run('RESTORE', 'y', '0', payload)).toBe('+OK\r\n');
-  payload[at + 2] = 3; // the score of the first one
+  payload[at + 2] = 3; // the score of the first member
   expect(server.run('RESTORE', 'x', '0', payload)).toBe('-ERR Bad data format\r\n');
 });
 
-test('a short element that stood alone is packed when it goes out again', () => {
+test('DUMP packs a short list element that was restored from a plain node', () => {
   const { server } = serverWith('DEBUG SET-SKIP-CHECKSUM-VALIDATION 1');
   const body = Buffer.from('\x12\x01\x01\x05plain', 'latin1');
   server.run('RESTORE', 'l', '0', Buffer.concat([body, Buffer.from([10, 0]), Buffer.alloc(8)]));

@@ -1,6 +1,6 @@
 /**
- * FUNCTION: libraries are taken, listed, given and deleted. What they answer: test/scripting. The texts are those of
- * redis-server 7.0.15.
+ * FUNCTION: loading, listing, dumping and deleting libraries. The error messages match redis-server 7.0.15. Function
+ * calls are tested in test/scripting.
  */
 import { describe, expect, test } from 'vitest';
 import { Slice } from '../../src/base/slice.js';
@@ -34,13 +34,13 @@ test.each([
 ])('%s', (request, expected) => {
   const client = new LoneNode().connect();
   client.send(Buffer.from(`${request}\r\n`, 'latin1'));
-  const heard = client.take().replace('\0', '\\0').replace('\n\\0]', '\\n\\0]');
-  expect(heard.trimEnd().replaceAll('\r\n', ' ')).toBe(expected);
+  const received = client.take().replace('\0', '\\0').replace('\n\\0]', '\\n\\0]');
+  expect(received.trimEnd().replaceAll('\r\n', ' ')).toBe(expected);
 });
 
 const OK = '+OK\r\n';
 
-/** What FUNCTION DUMP of a server with these libraries gives. */
+/** Returns the FUNCTION DUMP payload of a server with these libraries. */
 function payloadOf(...names: readonly string[]): Uint8Array {
   const libraries = new Libraries();
   for (const name of names) libraries.load(libraryOf(name), 'append');
@@ -56,8 +56,8 @@ function having(...names: readonly string[]): TestConnection {
 const namesOf = (client: TestConnection): string[] =>
   [...client.run('FUNCTION', 'LIST').matchAll(/library_name\r\n\$\d+\r\n(\w+)/g)].map(([, name = '']) => name);
 
-describe('libraries', () => {
-  test('are listed in both protocols, with their code for who asks', () => {
+describe('function libraries', () => {
+  test('FUNCTION LIST works in both protocols and includes the code with WITHCODE', () => {
     const client = having('a');
     const head = '$12\r\nlibrary_name\r\n$1\r\na\r\n$6\r\nengine\r\n$3\r\nLUA\r\n$9\r\nfunctions\r\n*1\r\n';
     const f = (map: string, set: string, nil: string): string =>
@@ -74,20 +74,20 @@ describe('libraries', () => {
     ['*', ['ab', 'b']],
     ['a*', ['ab']],
     ['c', []],
-  ])('whose names are like %s', (pattern, expected) => {
+  ])('FUNCTION LIST filters by LIBRARYNAME %s', (pattern, expected) => {
     const reply = having('ab', 'b').run('FUNCTION', 'LIST', 'LIBRARYNAME', pattern);
     expect(reply.startsWith(`*${expected.length}\r\n`)).toBe(true);
     for (const name of expected) expect(reply).toContain(`\r\n${name}\r\n`);
   });
 
-  test('are given as they were taken', () => {
+  test('FUNCTION DUMP returns the payload that was restored', () => {
     const client = having('a', 'b');
     const payload = Buffer.from(client.run('FUNCTION', 'DUMP').split('\r\n').slice(1, -1).join('\r\n'), 'latin1');
     expect(payload).toEqual(Buffer.from(payloadOf('a', 'b')));
     expect(new LoneNode().node.dumps.verify(Slice.of(payload))).toBe(true);
   });
 
-  test('are deleted one by one, or all', () => {
+  test('FUNCTION DELETE removes one library and FUNCTION FLUSH removes all', () => {
     const client = having('a', 'b', 'c');
     expect(client.run('FUNCTION', 'DELETE', 'b')).toBe(OK);
     expect(namesOf(client)).toEqual(['a', 'c']);
@@ -95,23 +95,23 @@ describe('libraries', () => {
     expect(namesOf(client)).toEqual([]);
   });
 
-  test('outlive FLUSHALL, and count as memory and as a change', () => {
+  test('survive FLUSHALL, and count as used memory and as a change', () => {
     const server = new LoneNode();
     const client = server.connect();
-    const figure = (name: string): number => Number(client.run('INFO').split(`${name}:`)[1]?.split('\r\n')[0]);
-    const used = figure('used_memory');
+    const metric = (name: string): number => Number(client.run('INFO').split(`${name}:`)[1]?.split('\r\n')[0]);
+    const used = metric('used_memory');
     client.run('FUNCTION', 'RESTORE', payloadOf('a', 'b'));
     const bytes = 2 * (1 + libraryOf('a').length);
-    expect(figure('used_memory') - used).toBe(bytes);
-    expect(figure('rdb_changes_since_last_save')).toBe(1);
+    expect(metric('used_memory') - used).toBe(bytes);
+    expect(metric('rdb_changes_since_last_save')).toBe(1);
     client.run('FLUSHALL');
-    expect(figure('number_of_libraries')).toBe(2);
-    for (const name of ['used_memory_functions', 'used_memory_scripts']) expect(figure(name)).toBe(bytes);
+    expect(metric('number_of_libraries')).toBe(2);
+    for (const name of ['used_memory_functions', 'used_memory_scripts']) expect(metric(name)).toBe(bytes);
     expect(client.run('MEMORY', 'STATS')).toContain(`$16\r\nfunctions.caches\r\n:${bytes}\r\n`);
   });
 });
 
-describe('RESTORE', () => {
+describe('FUNCTION RESTORE', () => {
   // biome-ignore format: a table
   test.each([
     ['APPEND',  ['c'],      OK,                                      ['a', 'b', 'c']],
@@ -119,13 +119,13 @@ describe('RESTORE', () => {
     ['replace', ['c', 'a'], OK,                                      ['b', 'c', 'a']],
     ['Flush',   ['c'],      OK,                                      ['c']],
     ['FLUSH',   [],         OK,                                      []],
-  ])('%s %j', (policy, names, reply, left) => {
+  ])('with policy %s and libraries %j', (policy, names, reply, left) => {
     const client = having('a', 'b');
     expect(client.run('FUNCTION', 'RESTORE', payloadOf(...names), policy)).toBe(reply);
     expect(namesOf(client)).toEqual(left);
   });
 
-  test('of what is none leaves what is there', () => {
+  test('keeps the existing libraries if the payload is invalid', () => {
     const client = having('a');
     client.say('DEBUG SET-SKIP-CHECKSUM-VALIDATION 1');
     client.send(Buffer.from('FUNCTION RESTORE "\\xf5\\x00\\x0a\\x0012345678" FLUSH\r\n', 'latin1'));
@@ -134,8 +134,8 @@ describe('RESTORE', () => {
   });
 });
 
-describe('what is told of a library', () => {
-  test('reaches the append-only file and comes back from it', () => {
+describe('FUNCTION LOAD', () => {
+  test('is written to the AOF', () => {
     const server = new LoneNode('appendonly yes');
     server.node.start();
     server.pass(100);
@@ -145,7 +145,7 @@ describe('what is told of a library', () => {
     expect(Buffer.concat(log).toString('latin1')).toContain('FUNCTION\r\n$4\r\nLOAD');
   });
 
-  test('a function that another library has is refused, and all is as it was', () => {
+  test('rejects a function name that another library uses and changes nothing', () => {
     const client = having('a');
     const other = Buffer.from("#!lua name=b\nredis.register_function('f_a', function() end)");
     expect(client.run('FUNCTION', 'LOAD', other)).toBe('-ERR Function f_a already exists\r\n');

@@ -1,6 +1,4 @@
-/**
- * The commands on keys of any type: as Redis answers them, what they announce, and what depends on the clock.
- */
+/** Generic key commands: golden replies from Redis, keyspace events and time-dependent behaviour. */
 import { describe, expect, test } from 'vitest';
 import type { ConfigApi } from '../../src/commands/server/config.js';
 import { Commander, stubOf } from '../support/commander.js';
@@ -9,10 +7,10 @@ import { playGolden } from '../support/play-golden.js';
 playGolden('keys');
 playGolden('sort');
 
-describe('events and changes', () => {
+describe('keyspace events and the dirty counter', () => {
   // biome-ignore format: a table
   test.each<[string, string[], string[], number]>([
-    // command             before                            announced                                      changes
+    // command             before                            events                                         changes
     ['DEL a none b',       ['MSET a 1 b 2'],                 ['del 0 a', 'del 0 b'],                        2],
     ['UNLINK a',           ['SET a 1'],                      ['del 0 a'],                                   1],
     ['EXISTS a none',      ['SET a 1'],                      ['keymiss 0 none'],                            0],
@@ -41,21 +39,21 @@ describe('events and changes', () => {
   });
 });
 
-describe('time', () => {
-  test('TTL rounds half up, PTTL is exact, and both are 0 in the last moment', () => {
+describe('expiry and idle time', () => {
+  test('TTL rounds half up, PTTL is exact, and both are 0 in the last millisecond', () => {
     const server = new Commander();
     server.run('SET', 'k', 'v', 'PX', '2000');
-    const told: string[] = [];
+    const actual: string[] = [];
     for (const ms of [0, 499, 1, 1, 1499]) {
       server.now += ms;
-      told.push(server.run('TTL', 'k') + server.run('PTTL', 'k'));
+      actual.push(server.run('TTL', 'k') + server.run('PTTL', 'k'));
     }
-    expect(told.join('').split('\r\n').join(' ')).toBe(':2 :2000 :2 :1501 :2 :1500 :1 :1499 :0 :0 ');
+    expect(actual.join('').split('\r\n').join(' ')).toBe(':2 :2000 :2 :1501 :2 :1500 :1 :1499 :0 :0 ');
     server.now += 1;
     expect(server.run('TTL', 'k')).toBe(':-2\r\n');
   });
 
-  test('EXPIRE of the present moment deletes, GETEX PXAT as well, SET PXAT does not yet', () => {
+  test('with the current time, PEXPIREAT and GETEX PXAT delete the key but SET PXAT does not', () => {
     const server = new Commander();
     const now = String(server.now);
     server.run('MSET', 'a', '1', 'b', '2');
@@ -69,29 +67,29 @@ describe('time', () => {
 
   // biome-ignore format: a table
   test.each<[string, string, number]>([
-    // command                     what its key hears of         changes
-    ['SINTERSTORE dead none',      'del 0 dead',                 1],
-    ['SUNIONSTORE dead none',      'del 0 dead',                 1],
-    ['SDIFFSTORE dead none',       'del 0 dead',                 1],
-    ['ZUNIONSTORE dead 1 none',    'del 0 dead',                 1],
-    ['ZINTERSTORE dead 2 z none',  'del 0 dead',                 1],
-    ['ZDIFFSTORE dead 1 none',     'del 0 dead',                 1],
-    ['ZRANGESTORE dead z 5 6',     'del 0 dead',                 1],
-    ['ZRANGESTORE dead z 0 6',     'expired 0 dead',             1], // what is stored looks at its key first
-    ['ZRANGESTORE dead dead 0 6',  'expired 0 dead',             0], // as does a source
-  ])('an empty result removes its key unseen, dead or not: %s', (command, event, changes) => {
+    // command                     event for the key             changes
+    ['SINTERSTORE gone none',      'del 0 gone',                 1],
+    ['SUNIONSTORE gone none',      'del 0 gone',                 1],
+    ['SDIFFSTORE gone none',       'del 0 gone',                 1],
+    ['ZUNIONSTORE gone 1 none',    'del 0 gone',                 1],
+    ['ZINTERSTORE gone 2 z none',  'del 0 gone',                 1],
+    ['ZDIFFSTORE gone 1 none',     'del 0 gone',                 1],
+    ['ZRANGESTORE gone z 5 6',     'del 0 gone',                 1],
+    ['ZRANGESTORE gone z 0 6',     'expired 0 gone',             1], // a non-empty result looks up the destination
+    ['ZRANGESTORE gone gone 0 6',  'expired 0 gone',             0], // a source is always looked up
+  ])('an empty result deletes an expired destination without an expiry check: %s', (command, event, changes) => {
     const server = new Commander();
     server.run('ZADD', 'z', '1', 'a');
-    server.run('SET', 'dead', 'v', 'PX', '5');
+    server.run('SET', 'gone', 'v', 'PX', '5');
     server.now += 6;
     const { dirty } = server.engine;
     server.events.length = 0;
     server.run(...command.split(' '));
-    const heard = server.events.find((told) => told.endsWith(' dead'));
-    expect([heard, server.engine.dirty - dirty]).toEqual([event, changes]);
+    const received = server.events.find((actual) => actual.endsWith(' gone'));
+    expect([received, server.engine.dirty - dirty]).toEqual([event, changes]);
   });
 
-  test('SMOVE lets a dead target go, even if there is nothing to move', () => {
+  test('SMOVE deletes an expired destination even if the source is missing', () => {
     const server = new Commander();
     server.run('SET', 'target', 'v', 'PX', '5');
     server.now += 6;
@@ -99,7 +97,7 @@ describe('time', () => {
     expect(server.events).toEqual(['expired 0 target']);
   });
 
-  test('a replica keeps what its primary lets die, and hides it', () => {
+  test('a replica hides an expired key but does not delete it', () => {
     const server = new Commander();
     server.engine.mayExpire = false;
     server.run('SET', 'k', 'v');
@@ -108,7 +106,7 @@ describe('time', () => {
     expect(server.db.size).toBe(1);
   });
 
-  test('OBJECT IDLETIME counts seconds since the last use, and asking is none', () => {
+  test('OBJECT IDLETIME is reset by TOUCH but not by TTL, TYPE or EXISTS', () => {
     const server = new Commander();
     server.run('SET', 'k', 'v');
     server.now += 5000;
@@ -129,7 +127,7 @@ describe('time', () => {
   });
 });
 
-describe('in cluster mode there is one database', () => {
+describe('MOVE and COPY allow only database 0 in cluster mode', () => {
   const configuration = stubOf<ConfigApi>('CONFIG', { show: () => [['databases', '16']] });
 
   test.each([
@@ -145,8 +143,8 @@ describe('in cluster mode there is one database', () => {
   });
 });
 
-describe('walks', () => {
-  test('SCAN that asks for a type counts a hit for each key that matches', () => {
+describe('SCAN and RANDOMKEY', () => {
+  test('SCAN TYPE counts a hit for each key that matches the pattern', () => {
     const server = new Commander();
     server.run('MSET', 'a1', '1', 'a2', '2', 'b1', '3');
     const { hits } = server.engine;
@@ -156,7 +154,7 @@ describe('walks', () => {
     expect(server.engine.hits - hits).toBe(2);
   });
 
-  test('SCAN misses and removes dead keys that it looks at, and leaves those that do not match', () => {
+  test('SCAN TYPE deletes expired keys that match the pattern and counts them as misses', () => {
     const server = new Commander();
     server.run('SET', 'a1', '1', 'PX', '5');
     server.run('SET', 'b1', '1', 'PX', '5');
@@ -170,23 +168,23 @@ describe('walks', () => {
     ]);
   });
 
-  test('SCAN gives all keys of a type that match, over any number of calls', () => {
+  test('a full SCAN returns every key that matches the pattern and type', () => {
     const server = new Commander();
     for (let i = 0; i < 300; i++) server.run(...(i % 3 === 0 ? ['LPUSH', `l${i}`, 'x'] : ['SET', `s${i}`, 'x']));
-    const met: string[] = [];
+    const found: string[] = [];
     let cursor = '0';
     do {
       const lines = server.run('SCAN', cursor, 'MATCH', '*1*', 'TYPE', 'list', 'COUNT', '7').split('\r\n');
       cursor = lines[2] ?? '0';
-      met.push(...lines.slice(4).filter((line) => line.startsWith('l')));
+      found.push(...lines.slice(4).filter((line) => line.startsWith('l')));
     } while (cursor !== '0');
     const expected = Array.from({ length: 300 }, (_, i) => `l${i}`).filter(
       (key, i) => i % 3 === 0 && key.includes('1'),
     );
-    expect(met.sort()).toEqual(expected.sort());
+    expect(found.sort()).toEqual(expected.sort());
   });
 
-  test('RANDOMKEY of keys that are all dead is nil', () => {
+  test('RANDOMKEY returns nil if all keys have expired', () => {
     const server = new Commander();
     for (let i = 0; i < 50; i++) server.run('SET', `k${i}`, 'v', 'PX', '5');
     server.now += 10;

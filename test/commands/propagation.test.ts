@@ -1,4 +1,4 @@
-/** The stream of changes, against what a redis-server 7.0.15 sent to a replica, and by hand where chance has a say. */
+/** Compares the replication stream with recordings of redis-server 7.0.15. Random commands have their own tests. */
 import { describe, expect, test } from 'vitest';
 import { FLAG } from '../../src/commands/row.js';
 import { MAKERS, Random } from '../golden/random.js';
@@ -8,8 +8,8 @@ import { propagationGroups, readPropagation } from '../support/propagation-file.
 import { commandsIn, linesOf } from '../support/stream-text.js';
 import { seeds } from '../support/tries.js';
 
-/** Keeps the stream. */
-class Reader {
+/** Collects the propagated bytes. */
+class RecordingSink {
   private bytes = Buffer.alloc(0);
 
   append(bytes: Uint8Array, from: number, to: number): void {
@@ -29,13 +29,13 @@ class Reader {
 
 function started(...conf: string[]) {
   const server = new LoneNode('enable-debug-command yes', ...conf);
-  const reader = new Reader();
-  server.node.dispatcher.propagation.setSink('stream', reader);
-  const lines = () => linesOf(reader.take(), server.node.engine.now);
-  return { server, reader, lines, client: server.connect() };
+  const sink = new RecordingSink();
+  server.node.dispatcher.propagation.setSink('stream', sink);
+  const lines = () => linesOf(sink.take(), server.node.engine.now);
+  return { server, reader: sink, lines, client: server.connect() };
 }
 
-describe.each(propagationGroups())('as Redis: %s', (group) => {
+describe.each(propagationGroups())('matches the stream recorded from Redis: %s', (group) => {
   test.each(readPropagation(group).map((each) => [each.title, each] as const))('%s', (_title, { steps }) => {
     const { server, lines, client } = started();
     const clients = [client, server.connect()];
@@ -54,20 +54,20 @@ describe.each(propagationGroups())('as Redis: %s', (group) => {
   });
 });
 
-describe('the form', () => {
-  test('a command goes out as it came, behind a SELECT', () => {
-    const { client, reader } = started();
+describe('verbatim propagation', () => {
+  test('a write is propagated unchanged, after a SELECT', () => {
+    const { client, reader: sink } = started();
     client.run('set', 'k', 'v');
     client.run('GET', 'k');
     client.run('sEt', 'k', 'w');
-    expect(reader.raw()).toBe(
+    expect(sink.raw()).toBe(
       '*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n*3\r\n$3\r\nset\r\n$1\r\nk\r\n$1\r\nv\r\n*3\r\n$3\r\nsEt\r\n$1\r\nk\r\n$1\r\nw\r\n',
     );
   });
 });
 
-describe('a write command that Redis does not have', () => {
-  const runAsOurs = (name: string, ...args: string[]): string => {
+describe('an extension command that writes', () => {
+  const runAsExtension = (name: string, ...args: string[]): string => {
     const { server, client, lines } = started();
     const { table } = server.node;
     table.flags[table.byName(Buffer.from(name))!.id]! |= FLAG.EXTENSION;
@@ -75,38 +75,38 @@ describe('a write command that Redis does not have', () => {
     return lines().join(', ');
   };
 
-  test('tells replicas one that Redis has', () => {
-    expect(runAsOurs('incrbyfloat', 'n', '1.5')).toBe('SELECT 0, SET n 1.5 KEEPTTL');
+  test('is propagated as the Redis command that its handler gives', () => {
+    expect(runAsExtension('incrbyfloat', 'n', '1.5')).toBe('SELECT 0, SET n 1.5 KEEPTTL');
   });
 
-  test('or is a mistake, which shows at the first try', () => {
-    expect(() => runAsOurs('set', 'k', 'v')).toThrow('changes.instead');
+  test('throws if its handler gives no Redis command', () => {
+    expect(() => runAsExtension('set', 'k', 'v')).toThrow('changes.instead');
   });
 });
 
-describe('the form, by hand', () => {
-  test('what is inline, or framed by other bytes than CR LF, goes out in the one form that replicas read', () => {
-    const { client, reader } = started();
+describe('stream encoding', () => {
+  test('inline commands and requests with malformed line ends are re-encoded as canonical RESP', () => {
+    const { client, reader: sink } = started();
     client.say('SET k 0');
-    reader.take();
+    sink.take();
     client.send(Buffer.from('  SET  k "a b"\r\n'));
-    expect(reader.raw()).toBe('*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$3\r\na b\r\n');
+    expect(sink.raw()).toBe('*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$3\r\na b\r\n');
     client.send(Buffer.from('*3\r\n$3\r\nSET\r\n$1\r\nkxx$1\r\nvxx'));
-    expect(reader.raw()).toBe('*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n');
+    expect(sink.raw()).toBe('*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n');
     client.send(Buffer.from('*3\r\n$3\r\nSET\r\n$1\rxk\r\n$1\r\nv\r\n'));
-    expect(reader.raw()).toBe('*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n');
+    expect(sink.raw()).toBe('*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n');
   });
 
-  test('a command that came in pieces is told once, and whole', () => {
-    const { client, reader } = started();
+  test('a command that arrives byte by byte is propagated once and in full', () => {
+    const { client, reader: sink } = started();
     const whole = '*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$5\r\nhello\r\n';
     client.say('SET k 0');
-    reader.take();
+    sink.take();
     for (const byte of whole) client.send(Buffer.from(byte));
-    expect(reader.raw()).toBe(whole);
+    expect(sink.raw()).toBe(whole);
   });
 
-  test('a value larger than any buffer goes out whole, in a transaction, too', () => {
+  test('a value larger than the buffer is propagated in full, also inside a transaction', () => {
     const { client, lines } = started();
     const value = 'x'.repeat(3_000_000);
     client.run('SET', 'k', value);
@@ -117,7 +117,7 @@ describe('the form, by hand', () => {
     expect(lines()).toEqual(['SELECT 0', `SET k ${value}`, 'MULTI', `SET a ${value}`, `SET b ${value}`, 'EXEC']);
   });
 
-  test('whoever begins to read is told the database anew', () => {
+  test('forceSelect emits a SELECT before the next command', () => {
     const { server, client, lines } = started();
     client.say('SET k v');
     lines();
@@ -126,7 +126,7 @@ describe('the form, by hand', () => {
     expect(lines()).toEqual(['SELECT 0', 'SET k v']);
   });
 
-  test('what the node says by itself selects nothing', () => {
+  test('PING and REPLCONF GETACK from the node emit no SELECT', () => {
     const { server, client, lines } = started();
     server.node.dispatcher.propagation.command('PING');
     client.say('SELECT 1');
@@ -136,29 +136,29 @@ describe('the form, by hand', () => {
     expect(lines()).toEqual(['PING', 'SELECT 1', 'SET k v', 'REPLCONF GETACK *', 'SET k w']);
   });
 
-  test('without a sink nothing is said to anybody, and nothing is left over', () => {
-    const { server, client, reader, lines } = started();
+  test('changes made without a sink are not propagated later', () => {
+    const { server, client, reader: sink, lines } = started();
     server.node.dispatcher.propagation.setSink('stream', null);
     expect(server.node.engine.changes).toBeNull();
     client.say('SET k v PX 1');
     server.pass(20);
     client.say('INCR k');
-    server.node.dispatcher.propagation.setSink('stream', reader);
+    server.node.dispatcher.propagation.setSink('stream', sink);
     client.say('SET k v');
     expect(lines()).toEqual(['SELECT 0', 'SET k v']);
   });
 });
 
-describe('the log beside the stream', () => {
+describe('the AOF and the replication stream', () => {
   const both = () => {
     const { server, client, lines } = started();
-    const log = new Reader();
+    const log = new RecordingSink();
     const { propagation } = server.node.dispatcher;
     propagation.setSink('log', log);
     return { client, propagation, stream: lines, log: () => linesOf(log.take(), server.node.engine.now) };
   };
 
-  test('each is told where it does not stand yet', () => {
+  test('each target tracks its own selected database', () => {
     const { client, propagation, stream, log } = both();
     client.say('SET k v');
     expect([stream(), log()]).toEqual([
@@ -185,16 +185,16 @@ describe('the log beside the stream', () => {
       ['MULTI', 'SELECT 2', 'SET b 2', 'EXEC'],
     ],
     ['FLUSHALL', ['FLUSHALL'], ['FLUSHALL']],
-  ])('%s', (said, told, logged) => {
+  ])('%s', (input, actual, logged) => {
     const { client, stream, log } = both();
     client.say('SET k v');
     stream();
     log();
-    for (const line of said.split('|')) client.say(line);
-    expect([stream(), log()]).toEqual([told, logged]);
+    for (const line of input.split('|')) client.say(line);
+    expect([stream(), log()]).toEqual([actual, logged]);
   });
 
-  test('stands alone, and what the node tells its replicas is not for it', () => {
+  test('the AOF works without a replication stream and does not get PING', () => {
     const { client, propagation, stream, log } = both();
     propagation.setSink('stream', null);
     propagation.command('PING');
@@ -202,7 +202,7 @@ describe('the log beside the stream', () => {
     expect([stream(), log()]).toEqual([[], ['SELECT 0', 'SET k v']]);
   });
 
-  test('while it is muted nobody is told', () => {
+  test('neither target gets changes while propagation is muted', () => {
     const { client, propagation, stream, log } = both();
     propagation.mute(true);
     client.say('SET k v');
@@ -216,21 +216,21 @@ describe('the log beside the stream', () => {
   });
 });
 
-describe('keys that go without a command', () => {
+describe('deletions by the server', () => {
   test.each([
     ['no', 'DEL'],
     ['yes', 'UNLINK'],
-  ])('active expiry, lazily: %s', (lazily, word) => {
+  ])('active expiry with lazyfree %s propagates %s', (lazily, word) => {
     const { server, client, lines } = started(`lazyfree-lazy-expire ${lazily}`);
     for (const key of ['a', 'b', 'c']) client.say(`SET ${key} v PX 50`);
     client.say('SELECT 3');
     client.say('SET d v PX 50');
     lines();
     server.pass(300);
-    const told = lines();
-    expect(told).not.toContain('MULTI');
-    expect(told.filter((line) => line.startsWith('SELECT'))).toEqual(['SELECT 0', 'SELECT 3']);
-    expect(told.filter((line) => line.startsWith(word)).sort()).toEqual(
+    const actual = lines();
+    expect(actual).not.toContain('MULTI');
+    expect(actual.filter((line) => line.startsWith('SELECT'))).toEqual(['SELECT 0', 'SELECT 3']);
+    expect(actual.filter((line) => line.startsWith(word)).sort()).toEqual(
       ['a', 'b', 'c', 'd'].map((k) => `${word} ${k}`),
     );
   });
@@ -238,13 +238,13 @@ describe('keys that go without a command', () => {
   test.each([
     ['no', 'DEL'],
     ['yes', 'UNLINK'],
-  ])('eviction, lazily: %s', (lazily, word) => {
+  ])('eviction with lazyfree %s propagates %s', (lazily, word) => {
     const { client, lines } = started('maxmemory-policy allkeys-lru', `lazyfree-lazy-eviction ${lazily}`);
     const value = 'x'.repeat(10_000);
     client.say('CONFIG SET maxmemory 3mb');
     const alive = new Set<string>();
     for (let i = 0; i < 300; i++) client.run('SET', `k${i}`, value);
-    const size = client.say('DBSIZE'); // makes room, too
+    const size = client.say('DBSIZE'); // may also evict
     for (const line of lines()) {
       const [name = '', key = ''] = line.split(' ');
       expect(['SELECT', 'SET', word]).toContain(name);
@@ -255,7 +255,7 @@ describe('keys that go without a command', () => {
     expect(alive.size).toBeLessThan(300);
   });
 
-  test('eviction that a transaction asks for comes behind it', () => {
+  test('eviction triggered inside a transaction is propagated after it', () => {
     const { client, lines } = started('maxmemory-policy allkeys-lru');
     const value = 'x'.repeat(100_000);
     for (let i = 0; i < 20; i++) client.run('SET', `k${i}`, value);
@@ -270,7 +270,7 @@ describe('keys that go without a command', () => {
     expect(lines().some((line) => line.startsWith('DEL k'))).toBe(true);
   });
 
-  test('WATCH of a key that is dead', () => {
+  test('WATCH on an expired key propagates DEL and does not abort EXEC', () => {
     const { server, client, lines } = started();
     client.say('DEBUG SET-ACTIVE-EXPIRE 0');
     client.say('SET a v PX 1');
@@ -283,7 +283,7 @@ describe('keys that go without a command', () => {
     expect(client.say('EXEC')).toBe('*1\r\n+OK\r\n');
   });
 
-  test('slots that went to another node', () => {
+  test('losing a slot propagates DEL for each of its keys', () => {
     const { server, client, lines } = started();
     client.say('SET {a}1 v');
     client.say('SET {a}2 v');
@@ -293,8 +293,8 @@ describe('keys that go without a command', () => {
   });
 });
 
-describe('what chance decides', () => {
-  test('SPOP of many: what was taken, by name, as one', () => {
+describe('random commands', () => {
+  test('SPOP with a count is propagated as SREM commands in one transaction', () => {
     const { client, lines } = started();
     client.run('SADD', 's', ...Array.from({ length: 50 }, (_, i) => `m${i}`));
     lines();
@@ -302,7 +302,7 @@ describe('what chance decides', () => {
     expect(lines()).toEqual(['MULTI', ...(taken ?? []).map((member) => `SREM s ${member}`), 'EXEC']);
   });
 
-  test('SPOP of one member that is a number', () => {
+  test('SPOP of an integer member is propagated as SREM', () => {
     const { client, lines } = started();
     client.say('SADD s 1 22 333');
     lines();
@@ -310,12 +310,12 @@ describe('what chance decides', () => {
     expect(lines()).toEqual([`SREM s ${taken}`]);
   });
 
-  test.each(seeds(10))('who obeys the stream holds the same data (seed %i)', (seed) => {
+  test.each(seeds(10))('replaying the stream reproduces the same data (seed %i)', (seed) => {
     const random = new Random(seeded(seed));
     const makers = [...MAKERS.values()].flat();
-    const { server, client, reader } = started();
+    const { server, client, reader: sink } = started();
     const replica = new LoneNode('enable-debug-command yes');
-    const obeying = replica.connect();
+    const replicaClient = replica.connect();
     for (let step = 0; step < 400; step++) {
       const args = random.below(20) === 0 ? ['SPOP', random.some('key'), '3'] : random.pick(makers)(random);
       if (random.below(15) === 0) client.say('MULTI');
@@ -324,10 +324,10 @@ describe('what chance decides', () => {
       server.pass(random.below(30));
     }
     client.say('DISCARD');
-    const stream = reader.take();
+    const stream = sink.take();
     replica.node.engine.suspendExpiry(true);
-    for (const words of commandsIn(stream)) expect(obeying.runBytes(words).toString('latin1')).not.toMatch(/^-/);
+    for (const args of commandsIn(stream)) expect(replicaClient.runBytes(args).toString('latin1')).not.toMatch(/^-/);
     replica.node.engine.suspendExpiry(false);
-    expect(obeying.say('DEBUG DIGEST')).toBe(client.say('DEBUG DIGEST'));
+    expect(replicaClient.say('DEBUG DIGEST')).toBe(client.say('DEBUG DIGEST'));
   });
 });

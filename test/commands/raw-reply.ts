@@ -1,16 +1,16 @@
 /**
- * Replies as they are on the wire, made readable: each header and each text apart, a blank between them.
+ * Prints RESP replies on one line, with a space between headers and strings.
  *
  *   *2\r\n$3\r\nfoo\r\n:1\r\n   ──▶   *2 $3 foo :1
  *
- * Lengths stay in, so that equal lines are equal bytes. Golden files of replies have this form.
+ * The lengths are kept, so equal lines mean equal bytes. The golden reply files use this format.
  */
 export type RawReply = { head: string; text: string | null; parts: RawReply[] };
 
 export function readRawReply(bytes: Uint8Array): RawReply {
   const text = Buffer.from(bytes).toString('latin1');
   const [reply, end] = readAt(text, 0);
-  if (end !== text.length) throw new Error(`bytes behind the reply: ${text.slice(end)}`);
+  if (end !== text.length) throw new Error(`unexpected bytes after the reply: ${text.slice(end)}`);
   return reply;
 }
 
@@ -31,7 +31,7 @@ function readAt(text: string, at: number): [reply: RawReply, end: number] {
   return [{ head, text: null, parts }, end];
 }
 
-/** Several replies, one after the other. */
+/** Parses several consecutive replies. */
 export function readAllRaw(bytes: Uint8Array): RawReply[] {
   const text = Buffer.from(bytes).toString('latin1');
   const replies: RawReply[] = [];

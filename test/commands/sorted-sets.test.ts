@@ -1,6 +1,4 @@
-/**
- * The commands on sorted sets: as Redis answers them, and what the golden file cannot show.
- */
+/** Sorted set and geo commands: golden replies from Redis, plus behaviour that a golden file cannot cover. */
 import { describe, expect, test } from 'vitest';
 import { Commander } from '../support/commander.js';
 import { playOnNode } from '../support/play-on-node.js';
@@ -8,14 +6,14 @@ import { playOnNode } from '../support/play-on-node.js';
 playOnNode('sorted-sets');
 playOnNode('geo');
 
-/** A server on which some lines were said, words parted by blanks. */
+/** Returns a server that has run these space-separated commands. */
 function serverAfter(...lines: readonly string[]): Commander {
   const server = new Commander();
   for (const line of lines) server.run(...line.split(' '));
   return server;
 }
 
-describe('what is announced, and how many changes are counted', () => {
+describe('keyspace events and the dirty counter', () => {
   // biome-ignore format: a table
   test.each<[before: string, line: string, changes: number, events: string[]]>([
     ['PING',             'ZADD z 1 a',                    1, ['new 0 z', 'zadd 0 z']],
@@ -52,11 +50,11 @@ describe('what is announced, and how many changes are counted', () => {
     ['GEOADD z 1 1 a 1 1 b', 'GEORADIUS z 1 1 1 km STORE z', 2, ['georadiusstore 0 z']],
     ['GEOADD z 1 1 a 1 1 b', 'GEORADIUSBYMEMBER z a 1 km STOREDIST z', 2, ['georadiusstore 0 z']],
     ['GEOADD z 1 1 a 1 1 b', 'GEORADIUS z 9 9 1 km STORE z', 1, ['del 0 z']],
-  ])('%s · %s', (before, line, changes, events) => {
+  ])('after %s: %s', (before, line, changes, events) => {
     const server = serverAfter(before);
     const dirty = server.engine.dirty;
     server.run(...line.split(' '));
-    // What was stored in place of a key that was there is told by the event of the command alone.
+    // For a STORE over an existing key, only the command's own event is checked.
     const isStore = line.includes('STORE');
     expect(server.events.filter((event) => !isStore || !event.startsWith('new '))).toEqual(events);
     expect(server.engine.dirty - dirty).toBe(changes);
@@ -64,8 +62,8 @@ describe('what is announced, and how many changes are counted', () => {
 });
 
 describe.each([
-  ['a small one', 20],
-  ['a big one', 1000],
+  ['a small sorted set', 20],
+  ['a large sorted set', 1000],
 ])('%s', (_, count) => {
   const members = Array.from({ length: count }, (_, i) => `m${i}`);
 
@@ -73,7 +71,7 @@ describe.each([
     return serverAfter(`ZADD z ${members.map((member, i) => `${i} ${member}`).join(' ')}`);
   }
 
-  test('ZRANDMEMBER picks each member at some time, and never one twice in a call', () => {
+  test('ZRANDMEMBER picks nearly every member over many calls, and none twice in one call', () => {
     const server = filled();
     const seen = new Set<string>();
     for (let i = 0; i < 200; i++) {
@@ -85,13 +83,13 @@ describe.each([
     expect(seen.size).toBeGreaterThan(count * 0.9);
   });
 
-  test('ZRANDMEMBER with a count below zero draws each time from all', () => {
+  test('ZRANDMEMBER with a negative count allows repeats', () => {
     const picked = elements(filled().run('ZRANDMEMBER', 'z', `-${count * 3}`));
     expect(picked.length).toBe(count * 3);
     expect(new Set(picked).size).toBeLessThanOrEqual(count);
   });
 
-  test('ZSCAN meets each member while others come and go', () => {
+  test('ZSCAN returns every member while others are added and removed', () => {
     const server = filled();
     const seen = new Set<string>();
     let cursor = '0';
@@ -105,7 +103,7 @@ describe.each([
     expect(members.filter((member) => !seen.has(member))).toEqual([]);
   });
 
-  test('ZPOPMIN empties it in order, and the key is gone', () => {
+  test('ZPOPMIN pops all members in order and deletes the key', () => {
     const server = filled();
     const popped = Array.from({ length: count }, () => elements(server.run('ZPOPMIN', 'z'))[0]);
     expect(popped).toEqual(members);
@@ -113,7 +111,7 @@ describe.each([
   });
 });
 
-/** The bulk strings of a reply, whatever arrays they stand in. */
+/** Returns the bulk strings of a reply, flattening nested arrays. */
 function elements(reply: string): string[] {
   const lines = reply.split('\r\n');
   return lines.filter((_, i) => lines[i - 1]?.startsWith('$'));

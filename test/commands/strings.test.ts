@@ -1,6 +1,4 @@
-/**
- * The commands on strings: as Redis answers them, what they announce, and what a golden file is too small for.
- */
+/** String commands: golden replies from Redis, keyspace events, and values too large for a golden file. */
 import { describe, expect, test } from 'vitest';
 import { Commander } from '../support/commander.js';
 import { playGolden } from '../support/play-golden.js';
@@ -9,10 +7,10 @@ playGolden('strings');
 playGolden('bits');
 playGolden('hyperloglog');
 
-describe('events and changes', () => {
+describe('keyspace events and the dirty counter', () => {
   // biome-ignore format: a table
   test.each<[string, string[], string[], number]>([
-    // command                       before                announced                                 changes
+    // command                       before                events                                    changes
     ['SET k v',                      [],                   ['new 0 k', 'set 0 k'],                   1],
     ['SET k v',                      ['SET k old'],        ['set 0 k'],                              1],
     ['SET k v EX 10',                [],                   ['new 0 k', 'set 0 k', 'expire 0 k'],     1],
@@ -54,7 +52,7 @@ describe('events and changes', () => {
     expect([server.events, server.engine.dirty - dirty]).toEqual([events, changes]);
   });
 
-  test('a dead key is announced before what is written in its place', () => {
+  test('the expired event comes before the events of a write to the same key', () => {
     const server = new Commander();
     server.run('SET', 'k', '5', 'PX', '10');
     server.now += 11;
@@ -63,7 +61,7 @@ describe('events and changes', () => {
   });
 });
 
-describe('hits and misses', () => {
+describe('keyspace hits and misses', () => {
   // biome-ignore format: a table
   test.each<[string, number, number]>([
     ['GET k',        1, 0],
@@ -87,7 +85,7 @@ describe('hits and misses', () => {
 });
 
 describe('large strings', () => {
-  test('20 MiB go in and come out', () => {
+  test('SET, APPEND, GET and GETRANGE work on a 20 MiB value', () => {
     const server = new Commander();
     const value = Buffer.alloc(20 << 20, 'abcdefg');
     expect(server.run('SET', 'k', value)).toBe('+OK\r\n');
@@ -98,7 +96,7 @@ describe('large strings', () => {
     expect(server.run('OBJECT', 'ENCODING', 'k')).toBe('$3\r\nraw\r\n');
   });
 
-  test('an offset far behind the end pads with zero bytes, whatever lay in the memory before', () => {
+  test('SETRANGE far past the end pads with zeros, even in reused memory', () => {
     const server = new Commander();
     server.run('SET', 'junk', 'x'.repeat(1 << 20));
     server.run('DEL', 'junk');
@@ -108,7 +106,7 @@ describe('large strings', () => {
     expect([reply.length, reply.subarray(2, -1).every((byte) => byte === 0)]).toEqual([1_000_001, true]);
   });
 
-  test('a string beyond the limit takes no memory before it is refused', () => {
+  test('SETRANGE beyond the size limit allocates no memory', () => {
     const server = new Commander();
     server.run('SET', 'k', 'v');
     const { reserved } = server.engine.arena;
@@ -118,8 +116,8 @@ describe('large strings', () => {
   });
 });
 
-describe('times beyond what a double counts in ms', () => {
-  test('are told to the half second', () => {
+describe('expire times near and beyond 2^53 ms', () => {
+  test('are reported with at least whole-second accuracy', () => {
     const server = new Commander();
     server.run('SET', 'k', 'v', 'EXAT', '9223372036854775');
     expect(server.run('EXPIRETIME', 'k')).toBe(':9223372036854775\r\n');

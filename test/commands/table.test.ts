@@ -1,6 +1,4 @@
-/**
- * The table of commands: how it is built, and how a command is found. A row without a handler must contain others.
- */
+/** The command table: construction, lookup and renaming. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { GROUPS } from '../../src/commands/groups.js';
@@ -8,7 +6,7 @@ import type { Handler } from '../../src/commands/handler.js';
 import { categoryNames, flagNames, parseFlags, parseKeys, type Row } from '../../src/commands/row.js';
 import { CommandTable, UNKNOWN_COMMAND, UNKNOWN_SUBCOMMAND } from '../../src/commands/table.js';
 import { Request } from '../../src/resp/request.js';
-import { ALL, commandNamed } from './table-of-all.js';
+import { ALL, commandNamed } from './full-table.js';
 import { tries } from '../support/tries.js';
 
 const idle: Handler = () => {};
@@ -18,15 +16,15 @@ function tableOf(...rows: readonly [name: string, run: Handler | null][]): Comma
   return new CommandTable([{ name: 'example', rows: made, docs: () => [] }]);
 }
 
-function found(table: CommandTable, ...words: string[]): string | number {
-  const id = table.find(Request.of(...words));
+function found(table: CommandTable, ...args: string[]): string | number {
+  const id = table.find(Request.of(...args));
   return table.commands[id]?.name ?? id;
 }
 
 describe('rename-command', () => {
   const bytes = (text: string): Buffer => Buffer.from(text);
 
-  test('the new name is found, the old one is not', () => {
+  test('lookup finds the new name and not the old one', () => {
     const table = tableOf(['get', idle], ['config', null], ['config|get', idle]);
     table.rename(bytes('GET'), bytes('Fetch'));
     table.rename(bytes('config'), bytes('b840fc02d524045429941cc15f59e41cb7be6c52'));
@@ -38,7 +36,7 @@ describe('rename-command', () => {
     expect(table.byName(bytes('get'))).toBe(null);
   });
 
-  test('a name may go, be given again, or be changed twice', () => {
+  test('a command can be disabled or renamed twice, and its name can be reused', () => {
     const table = tableOf(['get', idle], ['set', idle], ['del', idle]);
     table.rename(bytes('get'), bytes(''));
     table.rename(bytes('set'), bytes('get'));
@@ -54,8 +52,8 @@ describe('rename-command', () => {
   });
 });
 
-describe('finding', () => {
-  test('every command by its name, in any case', () => {
+describe('command lookup', () => {
+  test('finds every command case-insensitively', () => {
     const anyCase = fc.constantFrom(...ALL.commands).chain(({ name }) =>
       fc.array(fc.boolean(), { minLength: name.length, maxLength: name.length }).map((up) => ({
         name,
@@ -71,11 +69,11 @@ describe('finding', () => {
     );
   });
 
-  test('behind another request it is the same command', () => {
+  test('findAfter agrees with find', () => {
     const table = tableOf(['get', idle], ['set', idle], ['config', null], ['config|get', idle], ['config|set', idle]);
     table.rename(Buffer.from('set'), Buffer.from('put'));
-    const words = fc.constantFrom('get', 'GET', 'set', 'put', 'config', 'nope');
-    const requests = fc.array(fc.tuple(words, fc.constantFrom('get', 'set', 'nope')), { minLength: 2, maxLength: 8 });
+    const args = fc.constantFrom('get', 'GET', 'set', 'put', 'config', 'nope');
+    const requests = fc.array(fc.tuple(args, fc.constantFrom('get', 'set', 'nope')), { minLength: 2, maxLength: 8 });
     fc.assert(
       fc.property(requests, (drawn) => {
         const batch = drawn.map(([name, sub]) => Request.of(name, sub));
@@ -89,7 +87,7 @@ describe('finding', () => {
     );
   });
 
-  test('nothing by a name that no command has', () => {
+  test('finds nothing for a name with one wrong byte', () => {
     const names = new Set(ALL.topLevel.map(({ name }) => name));
     const near = fc.tuple(fc.constantFrom(...names), fc.nat(20), fc.nat(255)).map(([name, at, byte]) => {
       const bytes = Buffer.from(name, 'latin1');
@@ -124,45 +122,45 @@ describe('finding', () => {
     [['G\u0000T'],               UNKNOWN_COMMAND],
     [['x'.repeat(1000)],         UNKNOWN_COMMAND],
     [['MEET'],                   UNKNOWN_COMMAND],
-  ])('%j', (words, outcome) => expect(found(ALL, ...words)).toBe(outcome));
+  ])('%j', (args, outcome) => expect(found(ALL, ...args)).toBe(outcome));
 
-  test('a command behind other arguments', () => {
+  test('findAt finds a command that starts at a later argument', () => {
     expect(ALL.commands[ALL.findAt(Request.of('COMMAND', 'GETKEYS', 'CONFIG', 'SET'), 2)]?.name).toBe('config|set');
     expect(ALL.commands[ALL.findAt(Request.of('COMMAND', 'GETKEYS', 'CONFIG'), 2)]?.name).toBe('config');
   });
 });
 
-describe('building', () => {
-  test('a row without a handler is no command', () => {
+describe('table construction', () => {
+  test('skips a row without a handler', () => {
     const table = tableOf(['here', idle], ['gone', null]);
     expect([found(table, 'here'), found(table, 'gone'), table.commands.length]).toEqual(['here', UNKNOWN_COMMAND, 1]);
   });
 
-  test('a container lives as long as one of its sub-commands', () => {
+  test('keeps a container only if one of its subcommands has a handler', () => {
     const table = tableOf(['box', null], ['box|a', idle], ['box|b', null], ['empty', null], ['empty|a', null]);
     expect(table.commands.map(({ name }) => name)).toEqual(['box', 'box|a']);
     expect(found(table, 'box', 'b')).toBe(UNKNOWN_SUBCOMMAND);
     expect(found(table, 'empty', 'a')).toBe(UNKNOWN_COMMAND);
   });
 
-  test('mistakes in rows are found when they are loaded', () => {
+  test('throws on malformed rows', () => {
     expect(() => tableOf(['a', idle], ['a', idle])).toThrow("two rows for 'a'");
-    expect(() => tableOf(['a|b', idle], ['a', idle])).toThrow('not behind that of its container');
+    expect(() => tableOf(['a|b', idle], ['a', idle])).toThrow('must follow the row of its container');
     expect(() => tableOf(['x'.repeat(25), idle])).toThrow('too long');
-    expect(() => parseFlags('write quick')).toThrow("'QUICK' is no flag");
-    expect(() => parseFlags('write @nosuch')).toThrow("'NOSUCH' is no flag");
-    expect(() => parseKeys('RW access')).toThrow('no place');
-    expect(() => parseKeys('RW access 1')).toThrow('no place');
-    expect(() => parseKeys('RW access @')).toThrow('no number');
-    expect(() => parseKeys('RW access @1..x')).toThrow('no number');
+    expect(() => parseFlags('write quick')).toThrow("unknown flag 'QUICK'");
+    expect(() => parseFlags('write @nosuch')).toThrow("unknown flag 'NOSUCH'");
+    expect(() => parseKeys('RW access')).toThrow('missing position');
+    expect(() => parseKeys('RW access 1')).toThrow('missing position');
+    expect(() => parseKeys('RW access @')).toThrow('invalid number');
+    expect(() => parseKeys('RW access @1..x')).toThrow('invalid number');
   });
 
-  test('ids are places in the list of commands, containers come before what they contain', () => {
-    ALL.commands.forEach((command, place) => {
-      expect(command.id).toBe(place);
-      expect(command.container === null || command.container.id < place).toBe(true);
-      expect(ALL.arity[place]).toBe(command.arity);
-      expect(ALL.flags[place]).toBe(command.flags);
+  test('uses array indexes as IDs and puts containers before their subcommands', () => {
+    ALL.commands.forEach((command, index) => {
+      expect(command.id).toBe(index);
+      expect(command.container === null || command.container.id < index).toBe(true);
+      expect(ALL.arity[index]).toBe(command.arity);
+      expect(ALL.flags[index]).toBe(command.flags);
     });
   });
 });
@@ -176,14 +174,14 @@ test.each<[column: string, flags: string, categories: string]>([
   ['admin',                 'admin',           '@admin @slow @dangerous'],
   ['pubsub blocking',       'pubsub blocking', '@pubsub @slow @blocking'],
   ['fast protected',        'fast',            '@fast'],
-])('the flags column %j', (column, flags, categories) => {
+])('parseFlags derives the flags and categories of %j', (column, flags, categories) => {
   const read = parseFlags(column);
   expect(flagNames(read.flags).join(' ')).toBe(flags);
   expect(categoryNames(read.categories).join(' ')).toBe(categories);
 });
 
-describe('the rows', () => {
-  test('each has docs, and each docs row a row', () => {
+describe('command rows', () => {
+  test('every row has a docs row, and vice versa', () => {
     for (const { rows, docs } of GROUPS) {
       expect(
         docs()
@@ -193,22 +191,22 @@ describe('the rows', () => {
     }
   });
 
-  test('a command with a member to be read ahead has a member or a field', () => {
+  test('every command that prefetches a member takes a member or field argument', () => {
     for (const command of ALL.commands.filter(({ memberArg }) => memberArg > 0)) {
       expect(`${command.name} ${ALL.docOf(command)[2]}`).toMatch(/[ {](member|field)\b/);
     }
   });
 
-  test.each(['eval', 'evalsha', 'fcall_ro'])('the first key that %s declares is read ahead', (name) => {
+  test.each(['eval', 'evalsha', 'fcall_ro'])('%s prefetches its first declared key', (name) => {
     expect(ALL.keyed[commandNamed(name).id]).toBe(3);
   });
 
-  test('facts for read-ahead', () => {
-    const facts = ['get', 'memory|usage', 'mset', 'lmpop', 'ping', 'hset', 'zadd', 'smove'].map((name) => {
+  test('the prefetch columns match the key specs', () => {
+    const columns = ['get', 'memory|usage', 'mset', 'lmpop', 'ping', 'hset', 'zadd', 'smove'].map((name) => {
       const { id } = commandNamed(name);
       return [name, ALL.keyed[id], ALL.firstKey[id], ALL.lastKey[id], ALL.keyStep[id], ALL.memberArg[id]];
     });
-    expect(facts).toEqual([
+    expect(columns).toEqual([
       ['get', 1, 1, 1, 1, 0],
       ['memory|usage', 0, 2, 2, 1, 0],
       ['mset', 2, 1, -1, 2, 0],
@@ -220,7 +218,7 @@ describe('the rows', () => {
     ]);
   });
 
-  test('every row has a handler, but for containers', () => {
+  test('every row except a container has a handler', () => {
     const containers = new Set(ALL.commands.flatMap(({ container }) => (container === null ? [] : [container.name])));
     const rows = GROUPS.flatMap(({ rows }) => rows);
     expect(rows.filter(([name, , , , , run]) => run === null && !containers.has(name))).toEqual([]);

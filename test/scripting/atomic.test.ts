@@ -17,7 +17,7 @@ function start(...conf: string[]) {
   /** Sends a command, and returns everything that the client receives until the command has ended. */
   const finish = (...args: string[]): string => {
     client.tell(args);
-    while (server.node.scripting.present !== null) server.pass(1);
+    while (server.node.scripting.runningProgram !== null) server.pass(1);
     return client.take();
   };
   return { server, client, other, finish };
@@ -57,7 +57,7 @@ describe('expiry', () => {
     client.say('SET k 5 PX 30');
     client.run('EVAL', BODY, '0');
     other.say('GET k');
-    while (server.node.scripting.present !== null) server.pass(1);
+    while (server.node.scripting.runningProgram !== null) server.pass(1);
     expect([client.take(), other.take()]).toEqual([REPLY, '$-1\r\n']);
   });
 });

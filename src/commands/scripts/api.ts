@@ -53,5 +53,5 @@ export interface ScriptingApi {
   /** Kills the running script or function. Returns an error message or null. */
   kill(how: KillCommand): string | null;
   /** The script or function that is suspended while the current client is served. */
-  readonly present: RunningProgram | null;
+  readonly runningProgram: RunningProgram | null;
 }

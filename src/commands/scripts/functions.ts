@@ -136,7 +136,7 @@ export const functionKill: Handler = (_request, reply, _db, { node }) => {
 };
 
 export const functionStats: Handler = (_request, reply, _db, { node }) => {
-  const { present: running, functions } = node.scripting;
+  const { runningProgram: running, functions } = node.scripting;
   reply.mapHeader(2);
   reply.bulkText('running_script');
   if (running === null) reply.nil();

@@ -343,7 +343,7 @@ export class Scripting implements ScriptingApi {
     return this.running?.client ?? null;
   }
 
-  get present(): RunningProgram | null {
+  get runningProgram(): RunningProgram | null {
     if (this.running === null) return null;
     const { call, engine } = this.running;
     return { name: call.program.name, request: call.request, ranMs: engine.interpreter.ranMs };

@@ -131,7 +131,7 @@ export class Tracking implements TrackingApi {
     const state = reader?.tracking ?? null;
     if (reader === null || state === null || state.broadcast) return;
     if ((state.optIn && !state.cachingSet) || (state.optOut && state.cachingSet)) return;
-    const script = client.isScript ? scripting.present : null;
+    const script = client.isScript ? scripting.runningProgram : null;
     if (script !== null) this.rememberKeys(script.request, reader);
     this.rememberKeys(request, reader);
   }

@@ -1,4 +1,4 @@
-/** BITCOUNT and BITOP of strings longer than a piece of the workbench, beside a plain loop over their bytes. */
+/** Compares BITCOUNT and BITOP on strings longer than one kernel chunk with a simple loop over their bytes. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { wasmKernel, CHUNK_BYTES, jsKernel } from '../../../src/commands/bits/kernel.js';
@@ -31,20 +31,20 @@ function stored(server: Commander, key: string): Buffer {
   return reply.subarray(reply.indexOf('\n') + 1, -2);
 }
 
-test('BITCOUNT', () => {
+test('BITCOUNT matches a bytewise count, with and without a range', () => {
   fc.assert(
-    fc.property(aString, fc.nat(20), fc.nat(20), (bytes, start, behind) => {
+    fc.property(aString, fc.nat(20), fc.nat(20), (bytes, start, tail) => {
       const server = new Commander();
       server.run('SET', 'k', bytes);
-      const range = bytes.subarray(start, bytes.length - behind);
+      const range = bytes.subarray(start, bytes.length - tail);
       expect(server.run('BITCOUNT', 'k')).toBe(`:${onesOf(bytes)}\r\n`);
-      expect(server.run('BITCOUNT', 'k', `${start}`, `${bytes.length - behind - 1}`)).toBe(`:${onesOf(range)}\r\n`);
+      expect(server.run('BITCOUNT', 'k', `${start}`, `${bytes.length - tail - 1}`)).toBe(`:${onesOf(range)}\r\n`);
     }),
     { numRuns: tries(16) },
   );
 });
 
-test('BITOP, also onto one of its sources', () => {
+test('BITOP matches a bytewise result, even if the destination is a source', () => {
   const strings = fc.array(aString, { minLength: 1, maxLength: 4 });
   const operations = fc.constantFrom(...(Object.keys(OPERATIONS) as (keyof typeof OPERATIONS)[]));
   fc.assert(
@@ -61,7 +61,7 @@ test('BITOP, also onto one of its sources', () => {
   );
 });
 
-test('BITOP NOT', () => {
+test('BITOP NOT inverts a string longer than one chunk', () => {
   const server = new Commander();
   const bytes = Buffer.from(Array.from({ length: CHUNK_BYTES + 5 }, (_, i) => i & 255));
   server.run('SET', 'k', bytes);
@@ -69,7 +69,7 @@ test('BITOP NOT', () => {
   expect(stored(server, 'to').equals(bytes.map((byte) => ~byte))).toBe(true);
 });
 
-describe('a workbench without WebAssembly does the same', () => {
+describe('the JavaScript kernel matches the WebAssembly kernel', () => {
   const fast = wasmKernel();
   const plain = jsKernel();
   const fill = (bytes: Uint8Array, seed: number): void => {
@@ -77,12 +77,12 @@ describe('a workbench without WebAssembly does the same', () => {
   };
 
   test.each(['and', 'or', 'xor'] as const)('%s', (operation) => {
-    const results = [fast, plain].map((bench) => {
-      if (bench === null) throw new Error('there was no memory for it');
-      fill(bench.into, 7);
-      fill(bench.from, 13);
-      bench[operation](1024);
-      return [Buffer.from(bench.into.subarray(0, 1024)).toString('hex'), bench.ones(1024)];
+    const results = [fast, plain].map((kernel) => {
+      if (kernel === null) throw new Error('the WebAssembly kernel is unavailable');
+      fill(kernel.into, 7);
+      fill(kernel.from, 13);
+      kernel[operation](1024);
+      return [Buffer.from(kernel.into.subarray(0, 1024)).toString('hex'), kernel.ones(1024)];
     });
     expect(results[0]).toEqual(results[1]);
   });

@@ -1,20 +1,18 @@
-/**
- * CLIENT: as Redis answers it, and what happens between several connections.
- */
+/** CLIENT: golden replies from Redis, and interactions between several connections. */
 import { describe, expect, test } from 'vitest';
 import { LoneNode } from '../../support/lone-node.js';
 import { playOnNode } from '../../support/play-on-node.js';
 
 playOnNode('client');
 
-/** The names of the fields of CLIENT LIST in 7.0.15, and two of 7.2. */
+/** The CLIENT LIST fields of Redis 7.0.15, plus two from 7.2. */
 const FIELDS =
   'id addr laddr fd name age idle flags db sub psub ssub multi qbuf qbuf-free argv-mem multi-mem rbs rbp obl oll omem ' +
   'tot-mem events cmd user redir resp lib-name lib-ver';
 
 const CONFIRMED = '*3\r\n$9\r\nsubscribe\r\n$1\r\nc\r\n:1\r\n';
 
-/** The fields of each line of a bulk string. */
+/** Parses a CLIENT LIST reply into one map of fields per line. */
 function linesOf(reply: string): Map<string, string>[] {
   const lines = reply.split('\r\n')[1]?.split('\n').slice(0, -1) ?? [];
   return lines.map((line) => new Map(line.split(' ').map((field) => splitOnce(field))));
@@ -25,18 +23,18 @@ function splitOnce(field: string): [string, string] {
   return [field.slice(0, at), field.slice(at + 1)];
 }
 
-describe('what 7.2 knows', () => {
-  test('CLIENT SETINFO names the library, which RESET leaves', () => {
+describe('subcommands from Redis 7.2', () => {
+  test('CLIENT SETINFO sets the library name and version, and RESET keeps them', () => {
     const client = new LoneNode().connect();
-    const said = (line: string) => {
+    const input = (line: string) => {
       const reply = client.say(line);
       return [reply, / (lib-name=.*)\n/.exec(client.say('CLIENT INFO'))?.[1]];
     };
-    expect(said('CLIENT SETINFO LIB-NAME redis-py')).toEqual(['+OK\r\n', 'lib-name=redis-py lib-ver=']);
-    expect(said('CLIENT SETINFO lib-ver 1.2.3')).toEqual(['+OK\r\n', 'lib-name=redis-py lib-ver=1.2.3']);
-    expect(said('RESET')).toEqual(['+RESET\r\n', 'lib-name=redis-py lib-ver=1.2.3']);
+    expect(input('CLIENT SETINFO LIB-NAME redis-py')).toEqual(['+OK\r\n', 'lib-name=redis-py lib-ver=']);
+    expect(input('CLIENT SETINFO lib-ver 1.2.3')).toEqual(['+OK\r\n', 'lib-name=redis-py lib-ver=1.2.3']);
+    expect(input('RESET')).toEqual(['+RESET\r\n', 'lib-name=redis-py lib-ver=1.2.3']);
     expect(client.run('CLIENT', 'SETINFO', 'lib-name', '')).toBe('+OK\r\n');
-    expect(said('PING')).toEqual(['+PONG\r\n', 'lib-name= lib-ver=1.2.3']);
+    expect(input('PING')).toEqual(['+PONG\r\n', 'lib-name= lib-ver=1.2.3']);
     expect(client.run('CLIENT', 'SETINFO', 'Lib-Name', 'a b')).toBe(
       '-ERR Lib-Name cannot contain spaces, newlines or special characters.\r\n',
     );
@@ -45,7 +43,7 @@ describe('what 7.2 knows', () => {
   });
 
   test.each(['allkeys-lru', 'allkeys-lfu'])(
-    'CLIENT NO-TOUCH reads without a trace under %s, but for TOUCH',
+    'CLIENT NO-TOUCH stops access updates under %s, except for TOUCH',
     (policy) => {
       const server = new LoneNode(`maxmemory-policy ${policy}`, 'lfu-log-factor 0');
       const [quiet, other] = [server.connect(), server.connect()];
@@ -74,7 +72,7 @@ describe('what 7.2 knows', () => {
 });
 
 describe('CLIENT LIST', () => {
-  test('has the fields of 7.0.15, in their order, and those of CLIENT SETINFO', () => {
+  test('reports the fields of 7.0.15 in order, then those of CLIENT SETINFO', () => {
     const client = new LoneNode().connect();
     const [line] = linesOf(client.say('CLIENT LIST'));
     expect([...(line?.keys() ?? [])].join(' ')).toBe(FIELDS);
@@ -94,7 +92,7 @@ describe('CLIENT LIST', () => {
     });
   });
 
-  test('shows all in the order in which they came, or those asked for by id in the order asked', () => {
+  test('lists clients in connection order, or in argument order with ID', () => {
     const server = new LoneNode();
     const clients = [server.connect(), server.connect(), server.connect()];
     const ids = (line: string): (string | undefined)[] => linesOf(clients[0]?.say(line) ?? '').map((l) => l.get('id'));
@@ -103,7 +101,7 @@ describe('CLIENT LIST', () => {
     expect(ids('CLIENT LIST ID 3 99 1')).toEqual(['3', '1']);
   });
 
-  test('tells what each is doing', () => {
+  test("reports each client's name, age, database, transaction and protocol", () => {
     const server = new LoneNode();
     const [watcher, other] = [server.connect(), server.connect()];
     for (const line of ['HELLO 3 SETNAME me', 'SELECT 4', 'WATCH k', 'MULTI', 'PING']) watcher.say(line);
@@ -120,7 +118,7 @@ describe('CLIENT LIST', () => {
     });
   });
 
-  test('of who runs EXEC: the transaction is not over before its end', () => {
+  test('shows a client as inside MULTI until its EXEC has finished', () => {
     const client = new LoneNode().connect();
     for (const line of ['WATCH k', 'MULTI', 'SET k v', 'CLIENT INFO']) client.say(line);
     expect(client.say('EXEC')).toMatch(/ flags=x .* multi=2 .* cmd=exec /);
@@ -134,10 +132,10 @@ describe('CLIENT LIST', () => {
     [['CLIENT NO-EVICT on'],               'e'],
     [['CLIENT NO-EVICT on', 'CLIENT NO-EVICT off'], 'N'],
     [['CLIENT PAUSE 1000', 'PING'],        'b'],
-  ])('%j', (said, flags) => {
+  ])('after %j the flags are %s', (input, flags) => {
     const server = new LoneNode();
     const client = server.connect();
-    for (const line of said) client.say(line);
+    for (const line of input) client.say(line);
     const { node } = server;
     const request = { totalBytes: () => 0 };
     expect(node.clientsApi.lineOf(client.client!, request as never)).toContain(` flags=${flags} `);
@@ -145,13 +143,13 @@ describe('CLIENT LIST', () => {
 });
 
 describe('CLIENT KILL', () => {
-  test('of oneself still answers', () => {
+  test('replies to a client that kills itself', () => {
     const client = new LoneNode().connect();
     expect(client.say('CLIENT KILL 127.0.0.1:50000')).toBe('+OK\r\n');
     expect(client.open).toBe(false);
   });
 
-  test('spares oneself unless told otherwise', () => {
+  test('skips the caller unless SKIPME is no', () => {
     const server = new LoneNode();
     const [me, ...others] = [server.connect(), server.connect(), server.connect()] as const;
     expect(me.say('CLIENT KILL TYPE normal')).toBe(':2\r\n');
@@ -173,13 +171,13 @@ describe('CLIENT KILL', () => {
     ['ID 1',                                       0],
     ['ID 1 SKIPME no',                             1],
     ['ID 2 ID 3',                                  1],
-  ])('%s', (filter, count) => {
+  ])('filter %s kills %i clients', (filter, count) => {
     const server = new LoneNode();
     const [me] = [server.connect(), server.connect(), server.connect()];
     expect(me?.say(`CLIENT KILL ${filter}`)).toBe(`:${count}\r\n`);
   });
 
-  test('takes the watches of the killed with it', () => {
+  test('unwatches the keys of the killed client', () => {
     const server = new LoneNode();
     const [me, other] = [server.connect(), server.connect()];
     other.say('WATCH k');
@@ -189,7 +187,7 @@ describe('CLIENT KILL', () => {
 });
 
 describe('CLIENT REPLY', () => {
-  test('OFF silences all until ON', () => {
+  test('OFF suppresses all replies until ON', () => {
     const client = new LoneNode().connect();
     expect(client.say('CLIENT REPLY OFF') + client.say('PING') + client.say('NOSUCH')).toBe('');
     expect(client.say('CLIENT REPLY SKIP') + client.say('PING')).toBe('');
@@ -197,7 +195,7 @@ describe('CLIENT REPLY', () => {
     expect(client.say('PING')).toBe('+PONG\r\n');
   });
 
-  test('SKIP silences one', () => {
+  test('SKIP suppresses the next reply only', () => {
     const client = new LoneNode().connect();
     expect(client.say('CLIENT REPLY SKIP') + client.say('PING')).toBe('');
     expect(client.say('PING')).toBe('+PONG\r\n');
@@ -206,7 +204,7 @@ describe('CLIENT REPLY', () => {
     expect(client.say('PING')).toBe('+PONG\r\n');
   });
 
-  // as 7.0.15 answers: the array is begun or not, and each command in it goes by the mode of its moment
+  // As in 7.0.15, the array header and each element follow the reply mode in effect when they are written.
   test.each<[string, string[], string[], string]>([
     ['OFF in EXEC', [], ['PING 1', 'CLIENT REPLY OFF', 'PING 2'], '*3\r\n$1\r\n1\r\n'],
     ['SKIP in EXEC', [], ['PING 1', 'CLIENT REPLY SKIP', 'PING 2'], '*3\r\n$1\r\n1\r\n$1\r\n2\r\n'],
@@ -214,15 +212,15 @@ describe('CLIENT REPLY', () => {
     ['SKIP and ON in EXEC', [], ['CLIENT REPLY SKIP', 'CLIENT REPLY ON'], '*2\r\n+OK\r\n'],
     ['SKIP and SUBSCRIBE in EXEC', [], ['CLIENT REPLY SKIP', 'SUBSCRIBE c'], `*2\r\n${CONFIRMED}`],
     ['OFF and ON in EXEC', [], ['CLIENT REPLY OFF', 'PING 1', 'CLIENT REPLY ON'], '*3\r\n+OK\r\n+PONG\r\n'],
-  ])('%s', (_, before, queued, heard) => {
+  ])('%s', (_, before, queued, received) => {
     const client = new LoneNode().connect();
-    for (const said of [...before, 'MULTI', ...queued]) client.say(said);
-    expect(client.say('EXEC') + client.say('PING')).toBe(heard);
+    for (const input of [...before, 'MULTI', ...queued]) client.say(input);
+    expect(client.say('EXEC') + client.say('PING')).toBe(received);
   });
 });
 
 describe('CLIENT PAUSE', () => {
-  test('holds everything back until it ends, in order', () => {
+  test('postpones all commands and runs them in order when it ends', () => {
     const server = new LoneNode();
     const [a, b] = [server.connect(), server.connect()];
     a.say('CLIENT PAUSE 500');
@@ -234,7 +232,7 @@ describe('CLIENT PAUSE', () => {
     expect(a.take()).toBe('+OK\r\n');
   });
 
-  test('of writes lets reads through, and UNPAUSE ends it', () => {
+  test('WRITE allows reads and postpones writes until CLIENT UNPAUSE', () => {
     const server = new LoneNode();
     const [a, b] = [server.connect(), server.connect()];
     a.say('CLIENT PAUSE 100000 WRITE');
@@ -245,7 +243,7 @@ describe('CLIENT PAUSE', () => {
     expect(b.take()).toBe('+OK\r\n');
   });
 
-  test('ends without mixing up the replies of those who waited with those of who ended it', () => {
+  test('CLIENT UNPAUSE in a pipeline sends each reply to the right client', () => {
     const server = new LoneNode();
     const [a, b] = [server.connect(), server.connect()];
     a.say('CLIENT PAUSE 100000 WRITE');
@@ -255,7 +253,7 @@ describe('CLIENT PAUSE', () => {
     expect(b.take()).toBe('+OK\r\n');
   });
 
-  test('of writes holds back the EXEC of a transaction that writes', () => {
+  test('WRITE postpones the EXEC of a transaction that writes', () => {
     const server = new LoneNode();
     const [a, b, c] = [server.connect(), server.connect(), server.connect()];
     for (const line of ['MULTI', 'SET k v']) b.say(line);
@@ -267,7 +265,7 @@ describe('CLIENT PAUSE', () => {
     expect(b.take()).toBe('*1\r\n+OK\r\n');
   });
 
-  test('never gets weaker or shorter by another one', () => {
+  test('a later, shorter pause does not shorten the current one', () => {
     const server = new LoneNode();
     const [a, b] = [server.connect(), server.connect()];
     a.say('CLIENT PAUSE 500 WRITE');
@@ -278,7 +276,7 @@ describe('CLIENT PAUSE', () => {
     expect(b.take()).toBe('+OK\r\n');
   });
 
-  test('of a hand-over goes on when CLIENT UNPAUSE ends its own', () => {
+  test('CLIENT UNPAUSE does not end the write pause of a failover', () => {
     const server = new LoneNode();
     const [a, b] = [server.connect(), server.connect()];
     server.node.writesPaused(1000);
@@ -292,7 +290,7 @@ describe('CLIENT PAUSE', () => {
     expect(b.take()).toBe('+OK\r\n');
   });
 
-  test('keeps keys from expiring', () => {
+  test('keeps expired keys from being deleted', () => {
     const server = new LoneNode();
     const client = server.connect();
     client.say('SET k v PX 50');
@@ -305,7 +303,7 @@ describe('CLIENT PAUSE', () => {
     expect(client.say('DBSIZE')).toBe(':0\r\n');
   });
 
-  test('lets go of who leaves', () => {
+  test('releases a postponed client that disconnects', () => {
     const server = new LoneNode();
     const [a, b] = [server.connect(), server.connect()];
     a.say('CLIENT PAUSE 1000 WRITE');

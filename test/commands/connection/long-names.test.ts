@@ -1,11 +1,11 @@
-/** Names that are kept as texts: what is too long for one is refused before anybody makes a text of it. */
+/** Arguments that must become JavaScript strings are rejected before conversion if they are too long. */
 import { describe, expect, test } from 'vitest';
 import { LoneNode } from '../../support/lone-node.js';
 
 const LONG = Buffer.alloc((16 << 20) + 1, 'n');
 const REFUSED = '-ERR a name or an option is longer than 16 MiB\r\n';
 
-describe('a name of more than 16 MiB', () => {
+describe('an argument longer than 16 MiB', () => {
   test.each([
     ['SUBSCRIBE', LONG],
     ['PUBLISH', LONG, 'message'],
@@ -15,13 +15,13 @@ describe('a name of more than 16 MiB', () => {
     ['CONFIG', 'SET', 'requirepass', LONG],
     ['AUTH', 'default', LONG],
     ['INFO', LONG],
-  ])('is refused: %s', (...request) => {
+  ])('is rejected as a name in %s', (...request) => {
     const client = new LoneNode().connect();
     expect(client.run(...request)).toBe(REFUSED);
     expect(client.say('PING')).toBe('+PONG\r\n');
   });
 
-  test('is a key like others, of which no event tells', () => {
+  test('works as a key but triggers no keyspace event', () => {
     const server = new LoneNode('notify-keyspace-events KEA');
     const [client, listener] = [server.connect(), server.connect()];
     listener.say('PSUBSCRIBE *');
@@ -30,7 +30,7 @@ describe('a name of more than 16 MiB', () => {
     expect(listener.take()).toBe('');
   });
 
-  test('may be what is said, and not a name', () => {
+  test('is accepted as the message of PUBLISH and ECHO', () => {
     const client = new LoneNode().connect();
     expect(client.run('PUBLISH', 'channel', LONG)).toBe(':0\r\n');
     expect(client.run('ECHO', LONG)).toHaveLength(LONG.length + '$16777217\r\n\r\n'.length);

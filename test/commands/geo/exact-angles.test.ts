@@ -1,7 +1,7 @@
 /**
- * Sine, cosine and arcsine as the C library of Debian gives them, where those of JavaScript are off by a bit.
+ * Results of Debian's C library, mostly for inputs where the Math functions differ in the last bit.
  *
- * The last digits are seen in scores that STOREDIST makes: test/golden/replies/geo.txt.
+ * These digits are visible in STOREDIST scores: see test/golden/replies/geo.txt.
  */
 import { expect, test } from 'vitest';
 import { exactAngles } from '../../../src/commands/geo/exact-angles.js';

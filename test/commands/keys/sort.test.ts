@@ -1,4 +1,4 @@
-/** SORT against Array's own sort: numbers of all sizes, equal ones written in several ways, and bytes. */
+/** Compares SORT with Array's sort, on numbers of all sizes and on equal numbers in different notations. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Commander } from '../../support/commander.js';
@@ -19,7 +19,7 @@ const byNumber = (a: string, b: string): number =>
 
 const wordsOf = (reply: string): string[] => reply.split('\r\n').filter((_, i) => i > 0 && i % 2 === 0);
 
-test('a list comes in the order of its numbers, or of its bytes, from either end', () => {
+test('SORT orders a list correctly with DESC, LIMIT, ALPHA and STORE', () => {
   const lists = fc.oneof(
     some(400),
     fc.tuple(some(40), fraction).map(([all, one]) => [...all, one]),

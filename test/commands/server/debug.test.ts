@@ -1,6 +1,4 @@
-/**
- * DEBUG: as Redis answers it, and what it does to a node.
- */
+/** DEBUG: golden replies from Redis, and its effects on a node. */
 import { describe, expect, test } from 'vitest';
 import { LoneNode } from '../../support/lone-node.js';
 import { playOnNode } from '../../support/play-on-node.js';
@@ -11,12 +9,12 @@ function testServer(): LoneNode {
   return new LoneNode('enable-debug-command yes');
 }
 
-test('is not for everybody', () => {
+test('DEBUG is rejected unless enable-debug-command allows it', () => {
   const reply = new LoneNode().connect().say('DEBUG DIGEST');
   expect(reply).toMatch(/^-ERR DEBUG command not allowed\. If the enable-debug-command option is set to "local"/);
 });
 
-test('SLEEP blocks the process', () => {
+test('DEBUG SLEEP blocks the process', () => {
   const server = testServer();
   const blocked: number[] = [];
   server.node.machine = { block: (ms) => blocked.push(ms), crash: () => {}, tidy: () => {}, exit: () => {} };
@@ -26,13 +24,13 @@ test('SLEEP blocks the process', () => {
   expect(blocked).toEqual([250, 0]);
 });
 
-test('LOG writes a line', () => {
+test('DEBUG LOG writes a log line', () => {
   const server = testServer();
   server.connect().run('DEBUG', 'LOG', 'hear, hear');
   expect(server.log).toContain('warning: DEBUG LOG: hear, hear');
 });
 
-test.each([['PANIC'], ['SEGFAULT'], ['ASSERT']])('%s ends the process', (how) => {
+test.each([['PANIC'], ['SEGFAULT'], ['ASSERT']])('DEBUG %s crashes the process', (how) => {
   const server = testServer();
   const ends: string[] = [];
   server.node.machine = { block: () => {}, crash: (what) => ends.push(what), tidy: () => {}, exit: () => {} };
@@ -40,7 +38,7 @@ test.each([['PANIC'], ['SEGFAULT'], ['ASSERT']])('%s ends the process', (how) =>
   expect(ends).toHaveLength(1);
 });
 
-test('SET-ACTIVE-EXPIRE leaves dead keys where they are until somebody asks', () => {
+test('DEBUG SET-ACTIVE-EXPIRE 0 stops background deletion of expired keys', () => {
   const server = testServer();
   const client = server.connect();
   client.say('DEBUG SET-ACTIVE-EXPIRE 0');
@@ -52,7 +50,7 @@ test('SET-ACTIVE-EXPIRE leaves dead keys where they are until somebody asks', ()
   expect(client.say('DBSIZE')).toBe(':0\r\n');
 });
 
-test('PAUSE-CRON stops what runs regularly', () => {
+test('DEBUG PAUSE-CRON stops periodic tasks such as active expiry', () => {
   const server = testServer();
   const client = server.connect();
   client.say('DEBUG PAUSE-CRON 1');
@@ -75,13 +73,13 @@ describe('DEBUG OBJECT', () => {
     ['SET k 100000',     / encoding:int serializedlength:5 /],
     ['SET k 5000000000', / encoding:int serializedlength:11 /],
     ['ZADD k 1 a',       / encoding:listpack serializedlength:13 /],
-  ])('%s', (made, line) => {
+  ])('describes the value after %s', (setup, line) => {
     const client = testServer().connect();
-    client.say(made);
+    client.say(setup);
     expect(client.say('DEBUG OBJECT k')).toMatch(line);
   });
 
-  test('a counter stays in its place', () => {
+  test('reports the same address after INCR', () => {
     const client = testServer().connect();
     client.say('SET k 20000');
     const before = client.say('DEBUG OBJECT k').split(' ')[1];
@@ -91,7 +89,7 @@ describe('DEBUG OBJECT', () => {
 });
 
 describe('DEBUG HTSTATS', () => {
-  test('adds the tables of all slots up', () => {
+  test('sums the tables of all slots', () => {
     const client = testServer().connect();
     client.say('DEBUG POPULATE 1000');
     client.say('EXPIRE key:7 100');
@@ -102,7 +100,7 @@ describe('DEBUG HTSTATS', () => {
     expect(dictionary).toMatch(/ Chain length distribution:\n {3}0: \d+ \(\d+\.\d\d%\)\n/);
   });
 
-  test('of one big collection', () => {
+  test('HTSTATS-KEY reports the table of a large collection', () => {
     const client = testServer().connect();
     client.say('CONFIG SET zset-max-listpack-entries 0');
     client.say('ZADD z 1 a 2 b 3 c');
@@ -110,6 +108,6 @@ describe('DEBUG HTSTATS', () => {
   });
 });
 
-test('STRINGMATCH-TEST ends', () => {
+test('DEBUG STRINGMATCH-TEST terminates', () => {
   expect(testServer().connect().say('DEBUG STRINGMATCH-TEST')).toBe('+Apparently Redis did not crash: test passed\r\n');
 });

@@ -1,6 +1,6 @@
 /**
- * LATENCY on a whole node. Time passes by the look: each look at the clock takes `lookMicros`, and a command that is
- * timed takes one. The drawing is the one that redis-server 7.0.15 made of the same samples.
+ * LATENCY on a full node. The fake clock advances by a fixed amount on each read, which sets the duration of a timed
+ * command. The expected graph was drawn by redis-server 7.0.15 from the same samples.
  */
 import { describe, expect, test } from 'vitest';
 import { drawLatency } from '../../../src/node/diagnosis/latency-graph.js';
@@ -11,27 +11,27 @@ const START_S = 1_700_000_000;
 function serverOf(...lines: readonly string[]) {
   const server = new LoneNode('latency-monitor-threshold 20', ...lines);
   const client = server.connect();
-  /** Runs a command that takes so long. */
-  const slow = (ms: number, said: string): void => {
+  /** Runs a command that takes `ms` milliseconds. */
+  const slow = (ms: number, input: string): void => {
     server.host.lookMicros = ms * 1000;
-    client.say(said);
+    client.say(input);
     server.host.lookMicros = 0;
   };
   return { server, client, slow };
 }
 
-/** An array of arrays of integers, as text. */
+/** Encodes a LATENCY HISTORY reply. */
 const samples = (...pairs: readonly (readonly [number, number])[]): string =>
   `*${pairs.length}\r\n${pairs.map(([at, ms]) => `*2\r\n:${START_S + at}\r\n:${ms}\r\n`).join('')}`;
 
-describe('events', () => {
-  test('nothing is noted while the threshold is 0', () => {
+describe('latency events', () => {
+  test('nothing is recorded while the threshold is 0', () => {
     const { client, slow } = serverOf('latency-monitor-threshold 0');
     slow(500, 'KEYS *');
     expect(client.say('LATENCY LATEST')).toBe('*0\r\n');
   });
 
-  test('from the threshold on, by kind of command', () => {
+  test('commands that reach the threshold are recorded as command or fast-command', () => {
     const { client, slow } = serverOf();
     slow(19.9, 'KEYS *');
     slow(20, 'KEYS *');
@@ -40,13 +40,13 @@ describe('events', () => {
     expect(client.say('LATENCY HISTORY fast-command')).toBe(samples([0, 21]));
   });
 
-  test('of one second the worst stays', () => {
+  test('only the highest sample of each second is kept', () => {
     const { client, slow } = serverOf();
     for (const ms of [30, 50, 40]) slow(ms, 'KEYS *');
     expect(client.say('LATENCY HISTORY command')).toBe(samples([0, 50]));
   });
 
-  test('the last 160 stay, and the worst of all is not forgotten', () => {
+  test('the last 160 samples and the all-time maximum are kept', () => {
     const { server, client, slow } = serverOf();
     slow(900, 'KEYS *');
     for (let i = 0; i < 160; i++) {
@@ -60,9 +60,9 @@ describe('events', () => {
     expect(client.say('LATENCY LATEST')).toBe(`*1\r\n*4\r\n$7\r\ncommand\r\n:${now}\r\n:20\r\n:900\r\n`);
   });
 
-  test('rounds of expiry and of eviction, and the freeing of each key', () => {
+  test('expiry and eviction record cycle and deletion events', () => {
     const { server, client } = serverOf('maxmemory-policy allkeys-lru');
-    client.say('SET mortal v PX 50');
+    client.say('SET volatile v PX 50');
     server.host.lookMicros = 30_000;
     server.pass(200);
     server.host.lookMicros = 0;
@@ -79,7 +79,7 @@ describe('events', () => {
     expect(client.say('EXISTS big')).toBe(':0\r\n');
   });
 
-  test('RESET forgets those named, in any case, or all', () => {
+  test('LATENCY RESET clears the named events case-insensitively, or all events', () => {
     const { client, slow } = serverOf();
     slow(30, 'KEYS *');
     slow(30, 'GET k');
@@ -95,12 +95,12 @@ describe('events', () => {
     ['LATENCY GRAPH nope', "-ERR No samples available for event 'nope'\r\n"],
     ['LATENCY HISTORY', "-ERR wrong number of arguments for 'latency|history' command\r\n"],
     ['LATENCY help x', "-ERR wrong number of arguments for 'latency|help' command\r\n"],
-  ])('%s', (said, expected) => {
-    expect(serverOf().client.say(said)).toBe(expected);
+  ])('%s', (input, expected) => {
+    expect(serverOf().client.say(input)).toBe(expected);
   });
 });
 
-describe('GRAPH', () => {
+describe('LATENCY GRAPH', () => {
   const eventOf = (...samplesOf: readonly (readonly [number, number])[]) => ({
     name: 'command',
     worstMs: Math.max(...samplesOf.map(([, ms]) => ms)),
@@ -108,7 +108,7 @@ describe('GRAPH', () => {
   });
   const RULE = '-'.repeat(80);
 
-  test('as redis-server draws 100, 300 and 50 ms', () => {
+  test('matches redis-server for samples of 100, 300 and 50 ms', () => {
     expect(drawLatency(eventOf([10, 100], [11, 300], [12, 50]), 13).split('\n')).toEqual([
       'command - high 300 ms, low 50 ms (all time high 300 ms)',
       RULE,
@@ -123,7 +123,7 @@ describe('GRAPH', () => {
     ]);
   });
 
-  test('one sample lies on the ground, and ages are cut to a unit', () => {
+  test('draws a single sample on the baseline and rounds ages down to one unit', () => {
     const drawing = drawLatency(eventOf([0, 5]), 3 * 86_400).split('\n');
     expect(drawing.slice(2)).toEqual([' ', ' ', ' ', '_', ' ', '3', 'd', '']);
     expect(
@@ -138,14 +138,14 @@ describe('GRAPH', () => {
     ).toEqual(['1', 'm', '']);
   });
 
-  test('80 columns, then the rest in a block below', () => {
+  test('wraps to a second block after 80 columns', () => {
     const many = Array.from({ length: 81 }, (_, i): [number, number] => [i, 20 + i]);
     const lines = drawLatency(eventOf(...many), 81).split('\n');
     expect(lines[2]).toHaveLength(80);
     expect(lines.slice(-8)).toEqual(['#', '|', '|', '|', ' ', '1', 's', '']);
   });
 
-  test('is text, in RESP3 as well', () => {
+  test('is a verbatim string in RESP3', () => {
     const { client, slow } = serverOf();
     slow(30, 'KEYS *');
     client.say('HELLO 3');
@@ -153,15 +153,15 @@ describe('GRAPH', () => {
   });
 });
 
-describe('DOCTOR', () => {
+describe('LATENCY DOCTOR', () => {
   const doctor = (client: TestConnection): string => client.say('LATENCY DOCTOR');
 
-  test('says that it is off, or that all is well', () => {
+  test('reports that monitoring is off, or that there are no spikes', () => {
     expect(doctor(serverOf('latency-monitor-threshold 0').client)).toContain('CONFIG SET latency-monitor-threshold');
     expect(doctor(serverOf().client)).toContain('Nothing has taken 20 ms');
   });
 
-  test('counts, averages, and gives each advice once', () => {
+  test('reports spike statistics and gives each piece of advice once', () => {
     const { server, client, slow } = serverOf();
     slow(100, 'KEYS *');
     server.pass(2000);
@@ -177,15 +177,15 @@ describe('DOCTOR', () => {
   test.each([
     ['-1', 'The slow log is off'],
     ['30000', 'keeps fewer commands'],
-  ])('with slowlog-log-slower-than %s', (slowerThan, expected) => {
+  ])('gives slow log advice with slowlog-log-slower-than %s', (slowerThan, expected) => {
     const { client, slow } = serverOf(`slowlog-log-slower-than ${slowerThan}`);
     slow(25, 'KEYS *');
     expect(doctor(client)).toContain(expected);
   });
 });
 
-describe('HISTOGRAM', () => {
-  test('calls up to 1, 2, 4, … µs, each where it is more than the one before', () => {
+describe('LATENCY HISTOGRAM', () => {
+  test('reports cumulative counts per power of two and omits empty buckets', () => {
     const { client, slow } = serverOf('latency-monitor-threshold 1000');
     client.say('CONFIG RESETSTAT');
     for (const ms of [0.001, 0.0015, 0.005, 0.1, 0.1]) slow(ms, 'GET k');
@@ -196,7 +196,7 @@ describe('HISTOGRAM', () => {
     );
   });
 
-  test('maps in RESP3, sub-commands by their container, nothing for who is unknown', () => {
+  test('uses maps in RESP3, expands containers and skips unknown commands', () => {
     const { client } = serverOf();
     client.say('HELLO 3');
     client.say('CLIENT ID');
@@ -212,7 +212,7 @@ describe('HISTOGRAM', () => {
     expect(all).toContain('latency|histogram');
   });
 
-  test('none while latency-tracking is off', () => {
+  test('is empty while latency-tracking is off', () => {
     const { client } = serverOf('latency-tracking no');
     client.say('GET k');
     expect(client.say('LATENCY HISTOGRAM')).toBe('*0\r\n');

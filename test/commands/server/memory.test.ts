@@ -1,6 +1,4 @@
-/**
- * MEMORY: as Redis answers it, and whether the figures add up.
- */
+/** MEMORY: golden replies from Redis, and consistency of the reported numbers. */
 import { describe, expect, test } from 'vitest';
 import { type Reply, ReplyReader } from '../../../src/resp/reply-reader.js';
 import { LoneNode, type TestConnection } from '../../support/lone-node.js';
@@ -8,7 +6,7 @@ import { playOnNode } from '../../support/play-on-node.js';
 
 playOnNode('memory');
 
-/** The names of MEMORY STATS in 7.0.15, with one database. */
+/** The MEMORY STATS fields of Redis 7.0.15 with one database. */
 const STATS = [
   'peak.allocated total.allocated startup.allocated replication.backlog clients.slaves clients.normal cluster.links',
   'aof.buffer lua.caches functions.caches db.0 overhead.total keys.count keys.bytes-per-key dataset.bytes',
@@ -35,16 +33,16 @@ function usage(client: TestConnection, key: string): number {
 }
 
 describe('MEMORY STATS', () => {
-  test('has the names of 7.0.15, and figures that add up', () => {
+  test('has the fields of 7.0.15, with consistent totals', () => {
     const client = new LoneNode().connect();
     for (let i = 0; i < 100; i++) client.run('SET', `k${i}`, 'x'.repeat(1000));
     const stats = statsOf(client);
     expect([...stats.keys()].join(' ')).toBe(STATS);
-    const figure = (name: string): number => Number(stats.get(name));
-    expect(figure('keys.count')).toBe(100);
-    expect(figure('dataset.bytes')).toBeGreaterThan(100_000);
-    expect(figure('overhead.total') + figure('dataset.bytes')).toBe(figure('total.allocated'));
-    expect(figure('peak.allocated')).toBeGreaterThanOrEqual(figure('total.allocated'));
+    const metric = (name: string): number => Number(stats.get(name));
+    expect(metric('keys.count')).toBe(100);
+    expect(metric('dataset.bytes')).toBeGreaterThan(100_000);
+    expect(metric('overhead.total') + metric('dataset.bytes')).toBe(metric('total.allocated'));
+    expect(metric('peak.allocated')).toBeGreaterThanOrEqual(metric('total.allocated'));
   });
 
   test('is a map of maps in RESP3', () => {
@@ -59,7 +57,7 @@ describe('MEMORY STATS', () => {
 });
 
 describe('MEMORY USAGE', () => {
-  test('of a dead key is what it takes until somebody looks, and USAGE does not', () => {
+  test('reports the size of an expired key without deleting it', () => {
     const server = new LoneNode();
     const client = server.connect();
     client.say('DEBUG SET-ACTIVE-EXPIRE 0');
@@ -70,7 +68,7 @@ describe('MEMORY USAGE', () => {
     expect(client.say('MEMORY USAGE k')).toBe('$-1\r\n');
   });
 
-  test('of a string is the block it lies in', () => {
+  test("reports the size of a string's block", () => {
     const client = new LoneNode().connect();
     client.say('SET k v');
     expect(usage(client, 'k')).toBeLessThanOrEqual(24);
@@ -79,19 +77,19 @@ describe('MEMORY USAGE', () => {
     expect(usage(client, 'k')).toBeLessThan(13_000);
   });
 
-  test('of a collection has all of its elements in it', () => {
+  test('includes all elements of a collection', () => {
     const client = new LoneNode().connect();
     for (let i = 0; i < 1000; i++) client.run('ZADD', 'z', `${i}`, `member number ${i}`);
     expect(usage(client, 'z')).toBeGreaterThan(1000 * 16);
   });
 
   test.each(['SADD', 'HSET', 'ZADD', 'RPUSH'])(
-    'of what %s made is reckoned from a few parts; SAMPLES 0 counts all',
+    'estimates a collection built by %s from samples, and SAMPLES 0 is exact',
     (verb) => {
       const client = new LoneNode().connect();
-      const [before, behind] = [verb === 'ZADD' ? ['1'] : [], verb === 'HSET' ? ['v'] : []];
-      client.run(verb, 'k', ...before, 'a'.repeat(100), ...behind); // so that it is no pack
-      for (let i = 0; i < 5000; i++) client.run(verb, 'k', ...before, `member ${i + 10_000}`, ...behind);
+      const [before, after] = [verb === 'ZADD' ? ['1'] : [], verb === 'HSET' ? ['v'] : []];
+      client.run(verb, 'k', ...before, 'a'.repeat(100), ...after); // too long for a listpack
+      for (let i = 0; i < 5000; i++) client.run(verb, 'k', ...before, `member ${i + 10_000}`, ...after);
       const exact = usage(client, 'k SAMPLES 0');
       expect(usage(client, 'k SAMPLES 1000000')).toBe(exact);
       expect(usage(client, 'k')).toBe(usage(client, 'k SAMPLES 5'));
@@ -102,11 +100,11 @@ describe('MEMORY USAGE', () => {
 });
 
 describe('MEMORY DOCTOR', () => {
-  test('has nothing to say of an empty server', () => {
+  test('reports that an empty server has too little data', () => {
     expect(new LoneNode().connect().say('MEMORY DOCTOR')).toContain('hardly any data');
   });
 
-  test('sees a peak that is over', () => {
+  test('reports a past memory peak', () => {
     const client = new LoneNode().connect();
     client.run('SET', 'big', 'x'.repeat(20_000_000));
     client.run('SET', 'small', 'x'.repeat(7_000_000));
@@ -115,7 +113,7 @@ describe('MEMORY DOCTOR', () => {
     expect(client.say('MEMORY DOCTOR')).toContain(' * Peak:');
   });
 
-  test('finds nothing odd about a server that is well', () => {
+  test('finds no problem on a healthy server', () => {
     const server = new LoneNode();
     const client = server.connect();
     client.run('SET', 'k', 'x'.repeat(20_000_000));
@@ -123,9 +121,9 @@ describe('MEMORY DOCTOR', () => {
   });
 });
 
-describe('what is emptied rests, in case that somebody needs it again', () => {
+describe('empty segments are kept for reuse', () => {
   const MIB = 1 << 20;
-  /** A segment that is not used, as long as there is much. */
+  /** The MiB of the spare segment that the arena keeps while it holds a lot of memory. */
   const RESERVE = 16;
 
   function emptied(): { server: LoneNode; client: TestConnection; held: () => number } {
@@ -136,7 +134,7 @@ describe('what is emptied rests, in case that somebody needs it again', () => {
     return { server, client, held: () => server.node.engine.arena.held / MIB };
   }
 
-  test('for ten to twenty seconds', () => {
+  test('and released after ten to twenty seconds', () => {
     const { server, held } = emptied();
     server.pass(9000);
     expect(held()).toBe(48 + RESERVE);
@@ -144,7 +142,7 @@ describe('what is emptied rests, in case that somebody needs it again', () => {
     expect(held()).toBe(0);
   });
 
-  test('or until MEMORY PURGE', () => {
+  test('and released immediately by MEMORY PURGE', () => {
     const { client, held } = emptied();
     expect(held()).toBe(48 + RESERVE);
     expect(client.say('MEMORY PURGE')).toBe('+OK\r\n');

@@ -1,4 +1,4 @@
-/** MODULE as 7.0.15 answers it where no module is loaded, and none can be. */
+/** MODULE replies as in Redis 7.0.15 when no module is loaded and loading fails. */
 import { expect, test } from 'vitest';
 import { LoneNode } from '../../support/lone-node.js';
 
@@ -11,7 +11,7 @@ test.each([
   expect(new LoneNode('enable-module-command yes').connect().say(line)).toBe(reply);
 });
 
-test('without leave only LIST and HELP answer', () => {
+test('without enable-module-command, MODULE LIST works and MODULE LOAD is rejected', () => {
   const client = new LoneNode().connect();
   expect(client.say('MODULE LIST')).toBe('*0\r\n');
   expect(client.say('MODULE LOAD /tmp/any.so')).toMatch(/^-ERR MODULE command not allowed\./);

@@ -1,6 +1,4 @@
-/**
- * MONITOR on a whole node: the line of a command, which commands have one, and in which order lines and replies come.
- */
+/** MONITOR on a full node: the line format, which commands appear, and the order of lines and replies. */
 import { describe, expect, test } from 'vitest';
 import { LoneNode, type TestConnection } from '../../support/lone-node.js';
 
@@ -12,29 +10,29 @@ function watched(...conf: readonly string[]) {
   return { server, client, monitor };
 }
 
-/** Lines without their time. */
+/** Returns the monitor's lines without their timestamps. */
 function linesOf(monitor: TestConnection): string[] {
   const lines = monitor.take().split('\r\n').slice(0, -1);
   return lines.map((line) => line.replace(/^\+\d+\.\d{6} /, ''));
 }
 
-describe('a line', () => {
-  test('has seconds and microseconds, the database after the command, and the client', () => {
+describe('a MONITOR line', () => {
+  test('has a timestamp in microseconds, the database selected after the command, and the client address', () => {
     const { server, client, monitor } = watched();
     server.pass(1.5);
     client.say('SELECT 9');
     expect(monitor.take()).toBe('+1700000000.001500 [9 127.0.0.1:50100] "SELECT" "9"\r\n');
   });
 
-  test('quotes what does not print', () => {
+  test('escapes quotes and non-printable bytes', () => {
     const { client, monitor } = watched();
     client.run('SET', 'a "b" \\', '\r\n\t\x07\x08\x00\xff');
-    // test strings go out as UTF-8: \xff is two bytes
+    // The test client encodes strings as UTF-8, so \xff becomes two bytes.
     expect(linesOf(monitor)).toEqual(['[0 127.0.0.1:50100] "SET" "a \\"b\\" \\\\" "\\r\\n\\t\\a\\b\\x00\\xc3\\xbf"']);
   });
 });
 
-test('what a script does stands behind it, and comes from lua', () => {
+test('MONITOR shows the commands of a script after the EVAL, with lua as the client', () => {
   const { client, monitor } = watched();
   client.run('EVAL', "return redis.call('GET', 'k')", '0');
   expect(linesOf(monitor)).toEqual([
@@ -43,10 +41,10 @@ test('what a script does stands behind it, and comes from lua', () => {
   ]);
 });
 
-describe('a long line', () => {
+describe('a long MONITOR line', () => {
   const MIB = 1 << 20;
 
-  test('is made of bytes, each as long as it gets', () => {
+  test('escapes every byte of a large binary value', () => {
     const { client, monitor } = watched();
     client.run('SET', 'k', Buffer.alloc(3 * MIB, 0xff));
     const line = monitor.take();
@@ -54,7 +52,7 @@ describe('a long line', () => {
     expect(line.endsWith(`"SET" "k" "${'\\xff'.repeat(3 * MIB)}"\r\n`)).toBe(true);
   });
 
-  test('for which there is no memory ends the monitor, not the server', () => {
+  test('closes the monitor instead of crashing the server if its allocation fails', () => {
     const { server, client, monitor } = watched();
     const value = Buffer.alloc(3 * MIB);
     const { allocUnsafeSlow } = Buffer;
@@ -71,27 +69,27 @@ describe('a long line', () => {
   });
 });
 
-describe('who and what is told of', () => {
+describe('commands shown by MONITOR', () => {
   test.each<[string, string | null]>([
     ['GET k', '"GET" "k"'],
-    ['get', null], // did not run
+    ['get', null], // rejected before execution
     ['NOSUCH x', null],
-    ['CONFIG GET port', null], // for administrators
+    ['CONFIG GET port', null], // admin command
     ['CLIENT LIST', null],
     ['CLIENT ID', '"CLIENT" "ID"'],
-    ['HINCRBY k f x', '"HINCRBY" "k" "f" "x"'], // ran, and failed
+    ['HINCRBY k f x', '"HINCRBY" "k" "f" "x"'], // executed, but failed
     ['AUTH not-real', '"AUTH" "(redacted)"'],
     ['hello 2 AUTH not-real not-a-password', '"hello" "2" "AUTH" "(redacted)" "(redacted)"'],
     ['RESET', '"RESET"'],
-  ])('%s', (said, expected) => {
+  ])('%s', (input, expected) => {
     const { client, monitor } = watched();
-    client.say(said);
+    client.say(input);
     expect(linesOf(monitor)).toEqual(expected === null ? [] : [`[0 127.0.0.1:50100] ${expected}`]);
   });
 
-  test('what a transaction queued, then its EXEC', () => {
+  test('queued commands appear before their EXEC', () => {
     const { client, monitor } = watched();
-    for (const said of ['MULTI', 'SET k v', 'SELECT 3', 'EXEC']) client.say(said);
+    for (const input of ['MULTI', 'SET k v', 'SELECT 3', 'EXEC']) client.say(input);
     expect(linesOf(monitor)).toEqual([
       '[0 127.0.0.1:50100] "MULTI"',
       '[0 127.0.0.1:50100] "SET" "k" "v"',
@@ -100,20 +98,20 @@ describe('who and what is told of', () => {
     ]);
   });
 
-  test('an EXEC that is refused closes its MULTI', () => {
+  test('an aborted EXEC appears after its MULTI', () => {
     const { client, monitor } = watched();
-    for (const said of ['MULTI', 'NOSUCH', 'EXEC']) client.say(said);
+    for (const input of ['MULTI', 'NOSUCH', 'EXEC']) client.say(input);
     expect(linesOf(monitor)).toEqual(['[0 127.0.0.1:50100] "MULTI"', '[0 127.0.0.1:50100] "EXEC"']);
   });
 
-  test('so does one that is not even begun, with or without MULTI', () => {
+  test('an EXEC rejected before execution appears, with or without MULTI', () => {
     const { client, monitor } = watched();
-    for (const said of ['EXEC x', 'MULTI', 'EXEC x', 'SUBSCRIBE c', 'EXEC', 'DISCARD x']) client.say(said);
+    for (const input of ['EXEC x', 'MULTI', 'EXEC x', 'SUBSCRIBE c', 'EXEC', 'DISCARD x']) client.say(input);
     const lines = ['"EXEC" "x"', '"MULTI"', '"EXEC" "x"', '"SUBSCRIBE" "c"', '"EXEC"'];
     expect(linesOf(monitor)).toEqual(lines.map((line) => `[0 127.0.0.1:50100] ${line}`));
   });
 
-  test('every monitor, and each reads its own commands between its replies', () => {
+  test('all monitors get the same lines, and a monitor sees its own commands between its replies', () => {
     const { server, client, monitor } = watched();
     const other = server.connect('127.0.0.1:50300');
     other.say('MONITOR');
@@ -130,21 +128,21 @@ describe('who and what is told of', () => {
   });
 });
 
-describe('beginning and end', () => {
-  test('said twice, it is not answered the second time', () => {
+describe('monitor mode', () => {
+  test('a second MONITOR gets no reply', () => {
     const { monitor } = watched();
     expect(monitor.say('MONITOR')).toBe('');
   });
 
-  test.each(['GET k', 'SET k v', 'DEL k', 'KEYS *', 'TOUCH k'])('a monitor may not touch keys: %s', (said) => {
+  test.each(['GET k', 'SET k v', 'DEL k', 'KEYS *', 'TOUCH k'])('a monitor may not access keys: %s', (input) => {
     const { monitor } = watched();
-    expect(monitor.say(said)).toBe("-ERR Replica can't interact with the keyspace\r\n");
+    expect(monitor.say(input)).toBe("-ERR Replica can't interact with the keyspace\r\n");
     expect(monitor.say('PING')).toContain('+PONG');
     monitor.say('RESET');
-    expect(monitor.say(said)).not.toContain('Replica');
+    expect(monitor.say(input)).not.toContain('Replica');
   });
 
-  test('no pause holds a monitor back', () => {
+  test('CLIENT PAUSE does not postpone a monitor', () => {
     const { client, monitor } = watched();
     client.say('CLIENT PAUSE 1000 ALL');
     expect(client.say('PING')).toBe('');
@@ -152,7 +150,7 @@ describe('beginning and end', () => {
     expect(monitor.say('PING')).toContain('+PONG');
   });
 
-  test('not in EXEC', () => {
+  test('MONITOR is rejected inside EXEC', () => {
     const { client } = watched();
     client.say('MULTI');
     client.say('MONITOR');
@@ -160,7 +158,7 @@ describe('beginning and end', () => {
     expect(client.say('GET k')).toBe('$-1\r\n');
   });
 
-  test('RESET, QUIT and a lost connection end it', () => {
+  test('RESET, QUIT and a disconnect end monitor mode', () => {
     const { server, client, monitor } = watched();
     expect(monitor.say('RESET')).toBe('+RESET\r\n');
     client.say('PING');
@@ -176,7 +174,7 @@ describe('beginning and end', () => {
     expect(server.node.checks.alert).toBe(0);
   });
 
-  test('CLIENT REPLY OFF silences the lines as well', () => {
+  test('CLIENT REPLY OFF also suppresses monitor lines', () => {
     const { client, monitor } = watched();
     monitor.say('CLIENT REPLY OFF');
     client.say('PING');

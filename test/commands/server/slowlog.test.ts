@@ -1,6 +1,6 @@
 /**
- * SLOWLOG on a whole node: what is kept, how it is cut, and what nobody may read. Time passes by the look: each look at
- * the clock takes `lookMicros`, and a command that is timed takes one.
+ * SLOWLOG on a full node: which commands are logged, truncation and redaction. The fake clock advances by a fixed
+ * amount on each read, which sets the duration of a timed command.
  */
 import { describe, expect, test } from 'vitest';
 import { ReplyReader, type Reply } from '../../../src/resp/reply-reader.js';
@@ -24,7 +24,7 @@ function entriesOf(client: TestConnection, count = '-1'): Entry[] {
   return valuesOf(client.run('SLOWLOG', 'GET', count)) as Entry[];
 }
 
-/** The arguments of all entries, the oldest first. */
+/** Returns the arguments of all entries, oldest first. */
 function kept(client: TestConnection): string[] {
   return entriesOf(client)
     .map(([, , , args]) => args.join(' '))
@@ -36,8 +36,8 @@ function serverOf(...lines: string[]) {
   return { server, client: server.connect() };
 }
 
-describe('what is kept', () => {
-  test('nothing, as long as all is quick', () => {
+describe('the slow log', () => {
+  test('stays empty while all commands are fast', () => {
     const server = new LoneNode();
     const client = server.connect();
     server.host.lookMicros = 10;
@@ -46,7 +46,7 @@ describe('what is kept', () => {
     expect(client.say('SLOWLOG LEN')).toBe(':0\r\n');
   });
 
-  test('a command that took as long as was asked for, to the microsecond', () => {
+  test('logs a command that reaches the threshold exactly', () => {
     const server = new LoneNode('slowlog-log-slower-than 2000');
     const client = server.connect();
     server.host.lookMicros = 1999;
@@ -57,7 +57,7 @@ describe('what is kept', () => {
     expect(kept(client)).toEqual(['KEYS b']);
   });
 
-  test('number, second, microseconds, arguments, address and name', () => {
+  test('records the ID, timestamp, duration, arguments, address and client name', () => {
     const { server, client } = serverOf();
     client.say('CLIENT SETNAME me');
     client.say('SLOWLOG RESET');
@@ -68,7 +68,7 @@ describe('what is kept', () => {
     expect(entriesOf(client, '1')).toEqual([[2, 1_700_000_005, 700, ['GET', 'k'], '127.0.0.1:50000', 'me']]);
   });
 
-  test('numbers go on after RESET, and the oldest entries go first', () => {
+  test('drops the oldest entries first and keeps counting IDs after SLOWLOG RESET', () => {
     const { client } = serverOf('slowlog-max-len 3');
     for (let i = 0; i < 5; i++) client.say(`GET ${i}`);
     expect(entriesOf(client).map(([id]) => id)).toEqual([4, 3, 2]);
@@ -78,7 +78,7 @@ describe('what is kept', () => {
     expect(client.say('SLOWLOG LEN')).toBe(':1\r\n');
   });
 
-  test('quick commands one by one, and those of a transaction instead of EXEC', () => {
+  test('logs fast commands individually, and queued commands instead of EXEC', () => {
     const { server, client } = serverOf();
     server.host.lookMicros = 1;
     client.send(Buffer.from('MULTI\r\nSET a 1\r\nGET a\r\nEXEC\r\nGET b\r\n'));
@@ -86,7 +86,7 @@ describe('what is kept', () => {
     expect(kept(client)).toEqual(['MULTI', 'SET a 1', 'GET a', 'GET b']);
   });
 
-  test('none below zero, from the command on that says so', () => {
+  test('is disabled by a negative threshold, starting with the CONFIG SET itself', () => {
     const { client } = serverOf();
     client.say('CONFIG SET slowlog-log-slower-than -1');
     client.say('GET k');
@@ -94,7 +94,7 @@ describe('what is kept', () => {
     expect(kept(client)).toEqual(['CONFIG SET slowlog-log-slower-than 0']);
   });
 
-  test('a long request and a long reply of a quick command', () => {
+  test('times a fast command individually if its request or reply is large', () => {
     const server = new LoneNode('slowlog-log-slower-than 2000');
     const client = server.connect();
     server.host.lookMicros = 2000;
@@ -106,7 +106,7 @@ describe('what is kept', () => {
   });
 });
 
-describe('how much of it', () => {
+describe('argument truncation', () => {
   const many = (n: number): string[] => Array.from({ length: n }, (_, i) => `m${i}`);
 
   test.each<[string, string[], string[]]>([
@@ -114,15 +114,15 @@ describe('how much of it', () => {
     ['33 arguments', ['SADD', 's', ...many(31)], ['SADD', 's', ...many(29), '... (2 more arguments)']],
     ['128 bytes', ['GET', 'x'.repeat(128)], ['GET', 'x'.repeat(128)]],
     ['129 bytes', ['GET', 'x'.repeat(129)], ['GET', `${'x'.repeat(128)}... (1 more bytes)`]],
-    ['bytes', ['GET', '\x00\r\n'], ['GET', '\x00\r\n']],
-  ])('%s', (_, said, expected) => {
+    ['binary data', ['GET', '\x00\r\n'], ['GET', '\x00\r\n']],
+  ])('%s', (_, input, expected) => {
     const { client } = serverOf();
-    client.run(...said);
+    client.run(...input);
     expect(entriesOf(client)[0]?.[3]).toEqual(expected);
   });
 });
 
-describe('what nobody may read', () => {
+describe('password redaction', () => {
   test.each([
     ['AUTH secret', 'AUTH (redacted)'],
     ['AUTH me secret', 'AUTH (redacted) (redacted)'],
@@ -133,14 +133,14 @@ describe('what nobody may read', () => {
     ['CONFIG SET MASTERAUTH secret', 'CONFIG SET MASTERAUTH (redacted)'],
     ['CONFIG GET requirepass', 'CONFIG GET requirepass'],
     ['MIGRATE h 1 k 0 9 AUTH secret', 'MIGRATE h 1 k 0 9 AUTH (redacted)'],
-  ])('%s', (said, expected) => {
+  ])('%s', (input, expected) => {
     const { client } = serverOf();
-    client.say(said);
+    client.say(input);
     expect(kept(client)).toEqual([expected]);
   });
 });
 
-describe('what is answered', () => {
+describe('SLOWLOG replies', () => {
   test.each([
     ['SLOWLOG GET -2', '-ERR count should be greater than or equal to -1\r\n'],
     ['SLOWLOG GET x', '-ERR count should be greater than or equal to -1\r\n'],
@@ -149,11 +149,11 @@ describe('what is answered', () => {
     ['SLOWLOG LEN x', "-ERR wrong number of arguments for 'slowlog|len' command\r\n"],
     ['SLOWLOG NO', "-ERR unknown subcommand 'NO'. Try SLOWLOG HELP.\r\n"],
     ['SLOWLOG RESET', '+OK\r\n'],
-  ])('%s', (said, expected) => {
-    expect(serverOf().client.say(said)).toBe(expected);
+  ])('%s', (input, expected) => {
+    expect(serverOf().client.say(input)).toBe(expected);
   });
 
-  test('ten entries, if no count is said', () => {
+  test('SLOWLOG GET returns ten entries by default', () => {
     const { client } = serverOf();
     for (let i = 0; i < 12; i++) client.say('PING');
     expect(valuesOf(client.say('SLOWLOG GET'))).toHaveLength(10);

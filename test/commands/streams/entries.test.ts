@@ -1,7 +1,4 @@
-/**
- * Entries of streams, as Redis 7.0.15 answers with them, and clients that wait for some. What replicas are told is
- * tested with all other commands (propagation.test.ts).
- */
+/** Stream entries and blocked readers, compared with Redis 7.0.15. Propagation is tested in propagation.test.ts. */
 import { playDialogues } from '../../support/play-dialogues.js';
 import { playOnNode } from '../../support/play-on-node.js';
 

@@ -1,4 +1,4 @@
-/** Consumer groups of streams, as Redis 7.0.15 has them: replies, and dialogues of consumers that wait. */
+/** Consumer groups, compared with Redis 7.0.15: replies, and dialogues with blocked consumers. */
 import { expect, test } from 'vitest';
 import { LoneNode } from '../../support/lone-node.js';
 import { playDialogues } from '../../support/play-dialogues.js';
@@ -7,7 +7,7 @@ import { playOnNode } from '../../support/play-on-node.js';
 playOnNode('stream-groups');
 playDialogues('stream-groups');
 
-test('who has a copy of a key hears of a new stream, and not of groups', () => {
+test('XGROUP CREATE sends a tracking invalidation only if it creates the stream', () => {
   const server = new LoneNode();
   const [reader, writer] = [server.connect(), server.connect()];
   reader.say('HELLO 3');
@@ -18,7 +18,7 @@ test('who has a copy of a key hears of a new stream, and not of groups', () => {
   expect(reader.take()).toBe('');
 });
 
-test('counts of streams and groups are kept up to 2^53 − 1', () => {
+test('stream and group counters are capped at 2^53 − 1', () => {
   const client = new LoneNode().connect();
   client.say('XADD s 1-1 f v');
   client.say('XGROUP CREATE s g 0 ENTRIESREAD 9223372036854775807');

@@ -4,7 +4,7 @@ import { seeded } from '../../golden/chance.mjs';
 import { LoneNode, type TestConnection } from '../../support/lone-node.js';
 import { seeds } from '../../support/tries.js';
 
-/** `entries-read/lag` of the only group of stream s; `?` stands for nil. */
+/** Returns `entries-read/lag` for the only group of stream s, with `?` for nil. */
 function progressOf(client: TestConnection): string {
   const [, read = '?', lag = '?'] =
     /entries-read\r\n(?::(\S+)|\$-1)\r\n\$3\r\nlag\r\n(?::(\S+)|\$-1)/.exec(client.say('XINFO GROUPS s')) ?? [];
@@ -13,7 +13,7 @@ function progressOf(client: TestConnection): string {
 
 const READ = 'XREADGROUP GROUP g c COUNT 1 STREAMS s >';
 
-describe('entries-read and lag are those of Redis 8.8', () => {
+describe('entries-read and lag match Redis 8.8', () => {
   // biome-ignore format: a table
   test.each([
     ['XTRIM of unread entries',      ['XTRIM s MAXLEN 2', READ, READ],               '1/2 4/1 5/0'],
@@ -34,7 +34,7 @@ describe('entries-read and lag are those of Redis 8.8', () => {
   });
 });
 
-test.each(seeds(20))('lag counts undelivered entries, also where the propagated commands run (seed %i)', (seed) => {
+test.each(seeds(20))('lag equals the undelivered entries, also on a node that replays the stream (seed %i)', (seed) => {
   const random = seeded(seed);
   const below = (n: number): number => Math.floor(random() * n);
   const primary = new LoneNode();

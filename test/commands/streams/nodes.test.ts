@@ -1,4 +1,4 @@
-/** The nodes of streams after adding, deleting and trimming: DUMP of Redis 7.0.15 has the same bytes. */
+/** Stream node layout after adding, deleting and trimming. DUMP must match Redis 7.0.15 byte for byte. */
 import { playOnNode } from '../../support/play-on-node.js';
 
 playOnNode('stream-nodes');

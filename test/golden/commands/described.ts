@@ -4,7 +4,7 @@
  */
 import { FLAG } from '../../../src/commands/row.js';
 import { type RawReply, printRawReply } from '../../commands/raw-reply.js';
-import { ALL } from '../../commands/table-of-all.js';
+import { ALL } from '../../commands/full-table.js';
 
 /** What both servers have, in the order of the golden files: containers before what they contain. */
 export const SORTED = ALL.commands

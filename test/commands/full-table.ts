@@ -1,7 +1,7 @@
 /**
- * A table of all commands, whether their handlers exist or not, and a way to ask them.
+ * A command table with every row, and a helper that runs COMMAND against it.
  *
- * A row without a handler gets an idle one: then COMMAND speaks of it as it will once it is there.
+ * A row without a handler gets a no-op handler, so that COMMAND describes it too.
  */
 import { GROUPS } from '../../src/commands/groups.js';
 import type { Handler, Session } from '../../src/commands/handler.js';
@@ -26,12 +26,12 @@ export function commandNamed(name: string): Command {
   return command;
 }
 
-/** COMMAND reads the table and nothing else, so nothing else of a session is here. */
+/** COMMAND reads only the table, so the session needs nothing else. */
 const session = { node: { table: ALL } } as Session;
 const noDatabase = {} as Database;
 
-/** The reply to a request whose arguments are parted by blanks, in the form of raw-reply.ts. */
-export function answerTo(line: string): string {
+/** Runs a space-separated command and returns its reply in the format of raw-reply.ts. */
+export function replyTo(line: string): string {
   const request = Request.of(...line.split(' '));
   const command = ALL.commands[ALL.find(request)];
   if (command === undefined) throw new Error(`no command for '${line}'`);

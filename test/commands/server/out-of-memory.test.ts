@@ -1,6 +1,4 @@
-/**
- * No more memory for keys: who asks for some is told so, everything else goes on, and nothing is left half done.
- */
+/** When the keyspace is out of memory, writes fail with OOM and change nothing, and other commands keep working. */
 import { describe, expect, test } from 'vitest';
 import { LoneNode, type TestConnection } from '../../support/lone-node.js';
 
@@ -13,7 +11,7 @@ interface Full {
   client: TestConnection;
 }
 
-/** With segments for a few such values, all of them taken. */
+/** Returns a server whose few arena segments are all filled with large values. */
 function full(): Full {
   const server = new LoneNode();
   const client = server.connect();
@@ -28,8 +26,8 @@ function full(): Full {
 
 const stateOf = (client: TestConnection): string => client.say('DEBUG DIGEST') + client.say('DBSIZE');
 
-describe('a server whose memory is full', () => {
-  test('refuses what needs more, leaves all as it was, and takes it when there is room again', () => {
+describe('a server that is out of memory', () => {
+  test('rejects writes without changing data, and accepts them after memory is freed', () => {
     const { client } = full();
     const before = stateOf(client);
     expect(client.run('SET', 'other', VALUE)).toBe(OOM);
@@ -48,14 +46,14 @@ describe('a server whose memory is full', () => {
     ['COPY big:0 new'],            ['COPY big:0 list REPLACE'], ['COPY long list REPLACE'],
     ['EXPIRE big:0 1000'],         ['LMOVE long list LEFT RIGHT'],
     ['SETRANGE new 20000000 x'],   ['SETRANGE big:0 20000000 x'],
-  ])('what makes much out of little is refused, too: %s', (line) => {
+  ])('rejects a short command that needs a large allocation: %s', (line) => {
     const { client } = full();
     const before = stateOf(client);
     expect(client.say(line)).toBe(OOM);
     expect(stateOf(client)).toBe(before);
   });
 
-  test('in EXEC each command is refused by itself', () => {
+  test('fails only the affected command inside EXEC', () => {
     const { client } = full();
     client.say('MULTI');
     client.say('COPY big:0 new');
@@ -63,7 +61,7 @@ describe('a server whose memory is full', () => {
     expect(client.say('EXEC')).toBe(`*2\r\n${OOM}$-1\r\n`);
   });
 
-  test('evicts keys where it may', () => {
+  test('evicts keys if the policy allows it', () => {
     const server = new LoneNode('maxmemory-policy allkeys-random');
     const client = server.connect();
     server.node.engine.arena.segmentLimit = 9;
@@ -72,18 +70,18 @@ describe('a server whose memory is full', () => {
   });
 });
 
-describe('a reply without an end', () => {
+describe('an unbounded reply', () => {
   test.each([
     ['SADD k member', 'SRANDMEMBER k -9223372036854775807'],
     ['HSET k field v', 'HRANDFIELD k -4611686018427387903 WITHVALUES'],
     ['ZADD k 1 member', 'ZRANDMEMBER k -4611686018427387903'],
-  ])('ends at the limit of its client: %s, %s', (made, asked) => {
+  ])('closes the client at its output buffer limit: %s, %s', (setup, command) => {
     const client = new LoneNode('client-output-buffer-limit normal 1mb 0 0').connect();
-    client.say(made);
-    expect([client.say(asked), client.open]).toEqual(['', false]);
+    client.say(setup);
+    expect([client.say(command), client.open]).toEqual(['', false]);
   });
 
-  test('ends, where there is no limit, when the machine has no memory left', () => {
+  test('closes a client without a limit when the machine runs out of memory', () => {
     const server = new LoneNode();
     const [client, other] = [server.connect(), server.connect()];
     client.say('SETRANGE k 1000000 x');

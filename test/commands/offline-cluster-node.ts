@@ -1,11 +1,11 @@
 /**
- * A node in cluster mode without a network: the cluster core and the keyspace behind the real handlers.
+ * A cluster node without a network: the real command handlers on top of the cluster core and a keyspace.
  *
- *   const bench = new ClusterBench(nodesConf);         as after a start with that file; '' = a new node
- *   bench.run('CLUSTER MYID')                          → '$40 aaaa…'
+ *   const node = new OfflineClusterNode(nodesConf);    starts from that file; '' creates a new node
+ *   node.run('CLUSTER MYID')                           → '$40 aaaa…'
  *
- * `normal` takes out of a reply what no two servers have in common, and sorts what has no order. The golden replies of
- * redis-server 7.0.15 in test/golden/cluster went through it, too.
+ * `normalize` masks the parts of a reply that differ between servers and sorts the unordered parts. It was also applied
+ * to the golden replies of redis-server 7.0.15 in test/golden/cluster.
  */
 import { wrongArity } from '../../src/base/errors.js';
 import type { ClusterApi } from '../../src/commands/cluster/api.js';
@@ -28,7 +28,7 @@ import { printRawReply, type RawReply, readRawReply } from './raw-reply.js';
 const TABLE = new CommandTable(GROUPS);
 const CLOCKS = { nowMs: 100_000, wallMs: 1_700_000_000_000 };
 
-/** As the recorded servers were started. */
+/** The options with which the golden replies were recorded. */
 const OPTIONS: ClusterOptions = {
   port: 7000,
   plainPort: 0,
@@ -44,7 +44,7 @@ const OPTIONS: ClusterOptions = {
   migrationBarrier: 1,
 };
 
-export class ClusterBench {
+export class OfflineClusterNode {
   readonly engine = new Engine({ databaseCount: 1, hashKey: [1, 2], random: seeded(1) });
   readonly session: Session;
   readonly cluster: Cluster;
@@ -57,12 +57,12 @@ export class ClusterBench {
     if (read && !read.ok) throw new Error(`line ${read.line}: ${read.fault.why}`);
     this.cluster = new Cluster(OPTIONS, read?.saved ?? null, seeded(7), CLOCKS);
     this.step({ kind: 'Configured', options: OPTIONS });
-    const node = stubOf<NodeApi>('the node', { engine: this.engine, table: TABLE, clusterApi: this.door() });
+    const node = stubOf<NodeApi>('the node', { engine: this.engine, table: TABLE, clusterApi: this.clusterApi() });
     this.session = stubOf<Session>('the session', { id: 1, node, resp: 2, readOnly: false, asking: false });
   }
 
-  private door(): ClusterApi {
-    const bench = this;
+  private clusterApi(): ClusterApi {
+    const self = this;
     const { cluster } = this;
     return {
       get myId() {
@@ -72,7 +72,7 @@ export class ClusterBench {
         return cluster.role;
       },
       get preferredEndpoint() {
-        return bench.preferredEndpoint;
+        return self.preferredEndpoint;
       },
       slots: cluster.slots,
       usesTls: false,
@@ -82,38 +82,38 @@ export class ClusterBench {
       links: () =>
         cluster.describeLinks(CLOCKS).map((link) => ({ ...link, queuedBytes: link.direction === 'to' ? 0 : 42 })),
       explain: (subject) => cluster.explainSubject(subject, CLOCKS),
-      execute: (order) => this.give(order),
+      execute: (order) => this.execute(order),
       defersReply: () => false,
       dropPackets: () => {},
       killLinks: () => {},
     };
   }
 
-  /** The answer, if the event is an order. */
+  /** Feeds an event to the core. Returns the result if the event is an admin command. */
   step(event: Event): OrderAnswer | null {
     const effects = this.cluster.step(event, CLOCKS);
     for (const effect of effects) if (effect.kind === 'Answer') return effect.answer;
     return null;
   }
 
-  private give(order: Order): OrderAnswer {
+  private execute(order: Order): OrderAnswer {
     const answer = this.step({ kind: 'Order', order });
-    if (answer === null) throw new Error(`no answer to ${order.name}`);
+    if (answer === null) throw new Error(`no result for ${command.name}`);
     return answer;
   }
 
-  /** Gives one command, words parted by blanks, `<me>` for our id; the reply in its normal form. */
+  /** Runs a space-separated command and returns the normalized reply. `<me>` is replaced with this node's ID. */
   run(line: string): string {
     const setting = line.match(/^CONFIG SET cluster-preferred-endpoint-type (.*)$/);
     if (setting) {
       this.preferredEndpoint = setting[1] as EndpointType;
       return '+OK';
     }
-    const words = line.replaceAll('<me>', this.cluster.myId).split(' ');
+    const args = line.replaceAll('<me>', this.cluster.myId).split(' ');
     this.reply.pos = this.reply.from = 0;
     this.reply.resp = this.session.resp;
-    this.dispatch(Request.of(...words));
-    return normal(this.reply.buf.subarray(0, this.reply.pos), this.cluster.myId);
+    this.dispatch(Request.of(...args));
+    return normalize(this.reply.buf.subarray(0, this.reply.pos), this.cluster.myId);
   }
 
   private dispatch(request: Request): void {
@@ -128,40 +128,40 @@ export class ClusterBench {
   }
 }
 
-export function normal(bytes: Uint8Array, myId: string): string {
-  const reply = normalTree(readRawReply(bytes), myId);
+export function normalize(bytes: Uint8Array, myId: string): string {
+  const reply = normalizeTree(readRawReply(bytes), myId);
   if (reply.parts[0]?.parts[0]?.text === 'slots')
     reply.parts.sort((a, b) => (printRawReply(a) < printRawReply(b) ? -1 : 1));
   return printRawReply(reply).replaceAll('\r', '\\r').replaceAll('\n', '\\n');
 }
 
-function normalTree(reply: RawReply, myId: string): RawReply {
-  const parts = reply.parts.map((part) => normalTree(part, myId));
+function normalizeTree(reply: RawReply, myId: string): RawReply {
+  const parts = reply.parts.map((part) => normalizeTree(part, myId));
   const head = reply.head.replaceAll(myId, '<me>');
   if (reply.text === null) return { head, text: null, parts };
   const own = reply.text.replaceAll(myId, '<me>');
   const [, format = '', text = ''] = own.match(/^(txt:)?(.*)$/s) ?? [];
-  const normalText = text.startsWith('cluster_state') ? normalInfo(text) : normalLines(text);
+  const normalText = text.startsWith('cluster_state') ? normalizeInfo(text) : normalizeLines(text);
   return normalText === text ? { head, text: own, parts } : { head: `${head[0]}?`, text: format + normalText, parts };
 }
 
-/** How many pings went out is a matter of time. */
-function normalInfo(text: string): string {
+/** Drops the counters of sent messages, which depend on timing. */
+function normalizeInfo(text: string): string {
   return text
     .split('\n')
     .filter((line) => !line.includes('_sent:'))
     .join('\n');
 }
 
-function normalLines(text: string): string {
+function normalizeLines(text: string): string {
   if (!NODE_LINE.test(text)) return text;
-  return text.split('\n').map(normalLine).sort().join('\n').trimStart();
+  return text.split('\n').map(normalizeLine).sort().join('\n').trimStart();
 }
 
-/** id, address, flags, primary, ping, pong, epoch, link: times become <t>, the link of another node <link>. */
+/** Matches id, address, flags, primary, ping, pong, epoch and link state in a CLUSTER NODES line. */
 const NODE_LINE = /^([0-9a-f<me>]+) (\S+:\d+@\S+) (\S+) (\S+) \S+ \S+ (\d+) ([a-z<>]+)/;
 
-function normalLine(line: string): string {
+function normalizeLine(line: string): string {
   return line.replace(NODE_LINE, (_, id, address, flags: string, primary, epoch, link) => {
     const state = flags.includes('myself') ? link : '<link>';
     return `${id} ${address} ${flags} ${primary} <t> <t> ${epoch} ${state}`;
