@@ -45,7 +45,7 @@ export interface CommandChecks<S extends Session> {
   /** Rejects DEBUG and MODULE as configured, and commands that only the primary may send. */
   checkProtected(name: string, session: S): string | null;
   /**
-   * Reports a command's duration to the slow log and the latency monitor. Skipped for fast commands unless `timeEach` is
+   * Reports a command's duration to the slow log and latency monitor. Skipped for fast commands unless `timeEach` is
    * set.
    */
   reportDuration(request: Request, id: number, session: S, micros: number): void;

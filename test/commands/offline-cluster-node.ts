@@ -98,7 +98,7 @@ export class OfflineClusterNode {
 
   private execute(order: Order): OrderAnswer {
     const answer = this.step({ kind: 'Order', order });
-    if (answer === null) throw new Error(`no result for ${command.name}`);
+    if (answer === null) throw new Error(`no result for ${order.name}`);
     return answer;
   }
 
