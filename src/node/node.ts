@@ -159,7 +159,7 @@ export class Node implements ClientOwner, ClusterHooks {
     config.onAct('maxmemory', () => this.memory.limitChanged());
     config.onChange(() => this.applyConfig());
     this.applyConfig();
-    this.writeGuard.review();
+    this.writeGuard.update();
     this.noteTime(host.monotonicMs());
     for (const [from, to] of config.renamedCommands)
       this.table.rename(Buffer.from(from, 'latin1'), Buffer.from(to, 'latin1'));
@@ -180,7 +180,7 @@ export class Node implements ClientOwner, ClusterHooks {
 
   /** Starts the node: loads the data from disk, then begins the regular tasks, and serves clients. */
   start(ready: () => void = () => {}): void {
-    this.replication.takeRole();
+    this.replication.applyConfiguredRole();
     this.loading.begin(ready);
     this.tick();
     this.host.every(CRON_MS, () => this.tick());
@@ -202,7 +202,7 @@ export class Node implements ClientOwner, ClusterHooks {
     this.replication.tick();
     this.migration.tick(now);
     this.scripting.tick();
-    this.membership?.replicated(this.replication.facts);
+    this.membership?.replicated(this.replication.clusterInfo);
     this.membership?.tick();
     this.blocking.redirect(this.redirector);
     this.tracking.keepLimit();
@@ -377,7 +377,7 @@ export class Node implements ClientOwner, ClusterHooks {
   }
 
   offsetWanted(): void {
-    this.membership?.replicated(this.replication.facts);
+    this.membership?.replicated(this.replication.clusterInfo);
   }
 
   writesResumed(): void {

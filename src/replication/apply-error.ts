@@ -1,8 +1,8 @@
 /**
- * Decides what an error means when a command of the replication stream or of an AOF fails.
+ * Classifies the error of a command that fails in the replication stream or in an AOF.
  *
  * Only commands that succeeded are propagated, so an error normally means that a write is missing here. The exceptions
- * are listed, and every other error counts as a lost write: a later server can fail in ways that no list foresees.
+ * are listed. Every other error counts as a lost write, because a newer server can fail in ways that no list foresees.
  */
 export interface FailedCommand {
   /** Lower case, as in the command table. */
@@ -13,16 +13,16 @@ export interface FailedCommand {
 }
 
 /**
- * `harmless`: the data is the same as at the source. `conflict`: the command is supported, but a key holds something
- * else than it did at the source. `unsupported`: this server cannot run the command.
+ * `harmless`: the data is the same as at the source. `conflict`: the command is supported, but a key has a different
+ * value than it had at the source. `unsupported`: this server cannot run the command.
  */
 export type ApplyError = 'harmless' | 'conflict' | 'unsupported';
 
-/** The commands of a stream that neither change data nor affect the commands after them. */
+/** Commands in the replication stream that neither change data nor affect later commands. */
 const NO_DATA: ReadonlySet<string> = new Set(['ping', 'replconf', 'publish', 'spublish']);
 const SCRIPTS: ReadonlySet<string> = new Set(['eval', 'evalsha']);
 
-/** The beginnings of the errors that depend on what a key holds. */
+/** Prefixes of the errors that depend on the value of a key. */
 const CONFLICTS: readonly string[] = [
   'WRONGTYPE ',
   'BUSYKEY ',
@@ -43,7 +43,7 @@ const CONFLICTS: readonly string[] = [
   'ERR Library not found',
 ];
 
-/** Parts of the errors which show that a script called something that this server lacks. */
+/** Substrings of the errors which show that a script used a feature that this server lacks. */
 const UNSUPPORTED_IN_SCRIPT = [
   'Unknown Redis command',
   'Wrong number of args',

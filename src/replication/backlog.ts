@@ -1,15 +1,16 @@
 /**
- * The replication backlog: the last bytes of the command stream, read by all replicas at once, each at its own place.
+ * The replication backlog: the most recent bytes of the replication stream. All replicas share it, and each reads at
+ * its own offset.
  *
  *   blocks   [ d e f g ][ h i j k ][ l m . . ]
  *              ▲ first      ▲ a replica    ▲ end
  *
- * A block is only ever written behind its used part, so what `read` returns can be given to a link as it is, without a
- * copy. Whole blocks are dropped from the front, as long as `limit` bytes remain and no replica still has to read them:
- * a replica that lags keeps them here, once for all that lag, and not in a buffer of its own. A dropped block is used
- * again, unless it was handed over to a link that could not send it at once.
+ * Blocks are append-only, so the result of `read` can be written to a socket without a copy. Whole blocks are dropped
+ * from the front as long as `limit` bytes remain and no replica still needs them. Lagging replicas therefore share
+ * these blocks instead of each having an output buffer. A dropped block is reused unless a socket may still reference
+ * it (see `pin`).
  *
- * Places are counted as offsets of the stream: the byte at place p is the one with p bytes before it.
+ * Offsets are 0-based: the byte at offset p has p bytes of the stream before it.
  *
  * HOT: append, read. bench: SET with one replica
  */
@@ -21,58 +22,58 @@ interface Block {
   readonly bytes: Buffer;
   readonly view: DataView;
   used: number;
-  isHandedOver: boolean;
+  isPinned: boolean;
 }
 
-/** Redis' own figure for the least block; a sixteenth of the limit keeps what is held too long below 7 %. */
-const BLOCK_MIN = 16 * 1024;
-const BLOCK_MAX = 1024 * 1024;
+/** The minimum block size is the same as in Redis. A block is 1/16 of the limit, so the excess stays below 7 %. */
+const MIN_BLOCK_BYTES = 16 * 1024;
+const MAX_BLOCK_BYTES = 1024 * 1024;
 const BLOCKS = 16;
-/** INFO mem_total_replication_buffers: what a block costs beside its bytes, about. */
-const BLOCK_COST = 96;
+/** Approximate overhead of a block, for mem_total_replication_buffers in INFO. */
+const BLOCK_OVERHEAD = 96;
 
-const NOTHING = Buffer.alloc(0);
+const EMPTY = Buffer.alloc(0);
 
 export class Backlog {
   private blocks: Block[] = [];
-  private heldBytes = 0;
-  private oldest: number;
-  private behind: number;
+  private allocatedBytes = 0;
+  private firstOffset: number;
+  private endOffset: number;
 
-  /** `start` is the offset of the stream so far. */
+  /** `start` is the current replication offset. */
   constructor(
     public limit: number,
     start: number,
-    private readonly spares = new BufferPool(),
+    private readonly pool = new BufferPool(),
   ) {
-    this.oldest = this.behind = start;
+    this.firstOffset = this.endOffset = start;
   }
 
-  /** Place of the oldest byte there is. */
+  /** Offset of the oldest byte in the backlog. */
   get first(): number {
-    return this.oldest;
+    return this.firstOffset;
   }
 
-  /** Place of the next byte to come. */
+  /** Offset of the next byte to be appended. */
   get end(): number {
-    return this.behind;
+    return this.endOffset;
   }
 
   get length(): number {
-    return this.behind - this.oldest;
+    return this.endOffset - this.firstOffset;
   }
 
-  /** Memory taken, with what is not used yet. */
+  /** Allocated memory, including the unused part of the last block. */
   get bytes(): number {
-    return this.heldBytes + this.blocks.length * BLOCK_COST;
+    return this.allocatedBytes + this.blocks.length * BLOCK_OVERHEAD;
   }
 
   append(bytes: Uint8Array, from: number, to: number, view = viewOf(bytes)): void {
-    this.behind += to - from;
+    this.endOffset += to - from;
     let at = from;
     while (at < to) {
       let last = this.blocks[this.blocks.length - 1];
-      if (last === undefined || last.used === last.bytes.length) last = this.grow(this.behind - (to - at));
+      if (last === undefined || last.used === last.bytes.length) last = this.grow(this.endOffset - (to - at));
       const part = Math.min(to - at, last.bytes.length - last.used);
       copyBytes(last.bytes, last.view, last.used, bytes, view, at, part);
       last.used += part;
@@ -80,51 +81,52 @@ export class Backlog {
     }
   }
 
-  private grow(place: number): Block {
-    const size = Math.min(Math.max(BLOCK_MIN, Math.floor(this.limit / BLOCKS)), BLOCK_MAX);
-    const bytes = this.spares.take(size);
-    const block = { from: place, bytes, view: viewOf(bytes), used: 0, isHandedOver: false };
-    this.heldBytes += size;
+  private grow(offset: number): Block {
+    const size = Math.min(Math.max(MIN_BLOCK_BYTES, Math.floor(this.limit / BLOCKS)), MAX_BLOCK_BYTES);
+    const bytes = this.pool.take(size);
+    const block = { from: offset, bytes, view: viewOf(bytes), used: 0, isPinned: false };
+    this.allocatedBytes += size;
     this.blocks.push(block);
     return block;
   }
 
-  /** The bytes from a place on, as far as they lie together; empty at the end. */
-  read(place: number): Buffer {
-    if (place < this.oldest || place > this.behind) throw new Error(`the backlog has no byte ${place}`);
-    const block = this.blocks[this.indexOf(place)];
-    return block === undefined ? NOTHING : block.bytes.subarray(place - block.from, block.used);
+  /** Returns the bytes from `offset` to the end of its block. The result is empty at the end of the stream. */
+  read(offset: number): Buffer {
+    if (offset < this.firstOffset || offset > this.endOffset)
+      throw new Error(`offset ${offset} is outside the backlog`);
+    const block = this.blocks[this.indexOf(offset)];
+    return block === undefined ? EMPTY : block.bytes.subarray(offset - block.from, block.used);
   }
 
-  /** Notes that somebody keeps what was read at this place: it will never change. */
-  handOver(place: number): void {
-    this.blocks[this.indexOf(place)].isHandedOver = true;
+  /** Prevents reuse of the block that contains `offset`, because a socket still references it. */
+  pin(offset: number): void {
+    this.blocks[this.indexOf(offset)].isPinned = true;
   }
 
-  /** The last block that begins at a place or before it. Nearly always it is the last of all. */
-  private indexOf(place: number): number {
+  /** Finds the last block that starts at or before `offset`. This is almost always the newest block. */
+  private indexOf(offset: number): number {
     const { blocks } = this;
     let low = 0;
     let high = blocks.length - 1;
-    if (high < 0 || place >= blocks[high].from) return high;
+    if (high < 0 || offset >= blocks[high].from) return high;
     while (low < high) {
       const middle = (low + high + 1) >> 1;
-      if (blocks[middle].from <= place) low = middle;
+      if (blocks[middle].from <= offset) low = middle;
       else high = middle - 1;
     }
     return low;
   }
 
-  /** Drops old blocks. `needed` is the first place that some replica still has to read. */
+  /** Drops old blocks. `needed` is the lowest offset that a replica still has to read. */
   trim(needed: number): void {
     let count = 0;
     for (; count < this.blocks.length; count++) {
       const block = this.blocks[count];
       const next = block.from + block.used;
-      if (next > needed || this.behind - next < this.limit) break;
-      this.oldest = next;
-      this.heldBytes -= block.bytes.length;
-      if (!block.isHandedOver) this.spares.give(block.bytes);
+      if (next > needed || this.endOffset - next < this.limit) break;
+      this.firstOffset = next;
+      this.allocatedBytes -= block.bytes.length;
+      if (!block.isPinned) this.pool.give(block.bytes);
     }
     if (count > 0) this.blocks.splice(0, count);
   }

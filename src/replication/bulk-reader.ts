@@ -1,38 +1,38 @@
 /**
- * The snapshot as it comes over the link of a primary: a line that says how it ends, then its bytes.
+ * Parses the framing of the RDB that a primary sends in a full sync: a header line, then the payload.
  *
- *   \n \n \n           the primary is alive, and still prepares
- *   $1234\r\n          a file of 1234 bytes; behind it the stream of commands goes on
- *   $EOF:<40 bytes>    a snapshot of unknown length; it ends where these 40 bytes come again. Nothing follows until
- *                      we said that we are ready (REPLCONF ACK)
- *   -ERR …             there will be none
+ *   \n \n \n           keepalives while the primary prepares the RDB
+ *   $1234\r\n          an RDB of 1234 bytes, followed by the replication stream
+ *   $EOF:<40 bytes>    an RDB of unknown length that ends with the same 40 bytes (the EOF mark). The stream starts
+ *                      only after the replica sends REPLCONF ACK
+ *   -ERR …             the primary aborted the sync
  *
- * The last 40 bytes are held back until it is known that they are not the mark.
+ * The last 40 bytes received are held back until it is clear that they are not the EOF mark.
  */
 const MARK_BYTES = 40;
 const LF = 10;
-const LINE_MAX = 1024;
+const MAX_LINE_LENGTH = 1024;
 
 export interface BulkEvents {
-  /** `size` is null where it is not known. */
+  /** `size` is null if the RDB ends with an EOF mark. */
   onHeader(size: number | null): void;
-  /** Bytes of the snapshot, good during the call. */
+  /** Receives a chunk of the RDB. The buffer is valid only during the call. */
   onBody(bytes: Buffer): void;
-  /** Called when the whole snapshot was given. */
+  /** Called after the last chunk of the RDB. */
   onEnd(): void;
   onRefused(line: string): void;
 }
 
 export class BulkReader {
   private line = '';
-  private left = 0;
+  private remaining = 0;
   private mark: Buffer | null = null;
   private held: Buffer = Buffer.alloc(0);
   private phase: 'line' | 'sized' | 'marked' | 'over' = 'line';
 
   constructor(private readonly events: BulkEvents) {}
 
-  /** Takes bytes, and returns how many of them belong to the snapshot: the rest is the stream. */
+  /** Returns the number of bytes consumed. The remaining bytes belong to the replication stream. */
   feed(bytes: Buffer): number {
     let at = 0;
     while (at < bytes.length && this.phase === 'line') at = this.readLine(bytes, at);
@@ -47,7 +47,7 @@ export class BulkReader {
   private readLine(bytes: Buffer, from: number): number {
     const end = bytes.indexOf(LF, from);
     this.line += bytes.toString('latin1', from, end < 0 ? bytes.length : end);
-    if (end < 0 && this.line.length <= LINE_MAX) return bytes.length;
+    if (end < 0 && this.line.length <= MAX_LINE_LENGTH) return bytes.length;
     const line = this.line.endsWith('\r') ? this.line.slice(0, -1) : this.line;
     this.line = '';
     if (line !== '') this.begin(line);
@@ -67,15 +67,15 @@ export class BulkReader {
       return this.events.onRefused(line);
     }
     this.phase = 'sized';
-    this.left = size;
+    this.remaining = size;
     this.events.onHeader(size);
   }
 
   private readSized(bytes: Buffer, from: number): number {
-    const count = Math.min(this.left, bytes.length - from);
-    this.left -= count;
+    const count = Math.min(this.remaining, bytes.length - from);
+    this.remaining -= count;
     if (count > 0) this.events.onBody(bytes.subarray(from, from + count));
-    if (this.left === 0) this.end();
+    if (this.remaining === 0) this.end();
     return count;
   }
 

@@ -1,16 +1,16 @@
 /**
- * Which stream of changes our data is made of, and how far it got: what PSYNC compares.
+ * The replication IDs and offsets of this node, which PSYNC compares.
  *
- *   id, offset             our data is this stream up to this byte
- *   secondId, secondEnd    up to `secondEnd` it was that one: what we copied before we were promoted, or before our
- *                          own primary was
+ *   id, offset               the dataset matches the stream `id` up to `offset` (replid, master_repl_offset)
+ *   secondId, secondOffset   the previous ID, from before this node or its primary was promoted, and the offset up to
+ *                            which it is valid (replid2, second_repl_offset)
  *
- *      ──── secondId ────────┬──── secondId, of the old primary (lost) ──
+ *      ──── secondId ────────┬──── secondId, on the old primary (lost) ──
  *                            └──── id ──────────▶ offset
- *                        secondEnd
+ *                       secondOffset
  *
- * Offsets count bytes and never wrap. Those on the wire that ask for a byte are one higher: they name the first byte
- * wanted, counted from 1, and so does `secondEnd`.
+ * Offsets count bytes and never wrap. The offset in a PSYNC request is one higher, because it names the first byte
+ * wanted, counted from 1. `secondOffset` uses the same convention.
  */
 export const NO_ID = '0'.repeat(40);
 const NO_OFFSET = -1;
@@ -19,44 +19,44 @@ export class History {
   id: string;
   offset = 0;
   secondId = NO_ID;
-  secondEnd = NO_OFFSET;
+  secondOffset = NO_OFFSET;
 
-  /** `drawId` makes 40 hex digits up. */
-  constructor(private readonly drawId: () => string) {
-    this.id = drawId();
+  /** `generateId` returns 40 random hex digits. */
+  constructor(private readonly generateId: () => string) {
+    this.id = generateId();
   }
 
-  /** Begins a history of its own, which no other server shares. */
+  /** Starts a new history that no other server shares. */
   renew(): void {
-    this.id = this.drawId();
-    this.forgetSecond();
+    this.id = this.generateId();
+    this.clearSecondId();
   }
 
-  /** Begins a history of our own when a replica becomes primary: the past is still shared. */
+  /** Switches to a new ID on promotion and keeps the old one as the secondary ID (Redis: shiftReplicationId). */
   branch(): void {
     this.secondId = this.id;
-    this.secondEnd = this.offset + 1;
-    this.id = this.drawId();
+    this.secondOffset = this.offset + 1;
+    this.id = this.generateId();
   }
 
-  /** Takes over the history of another server, after its snapshot has replaced all data. */
+  /** Adopts the ID and offset of another server after its RDB has replaced the dataset. */
   adopt(id: string, offset: number): void {
     this.id = id;
     this.offset = offset;
-    this.forgetSecond();
+    this.clearSecondId();
   }
 
-  /** Our primary goes on under another id, and so do we: true if that is news. */
+  /** Switches to the ID in the primary's +CONTINUE reply. Returns true if the ID changed. */
   continueAs(id: string): boolean {
     if (id === this.id) return false;
     this.secondId = this.id;
-    this.secondEnd = this.offset + 1;
+    this.secondOffset = this.offset + 1;
     this.id = id;
     return true;
   }
 
-  forgetSecond(): void {
+  clearSecondId(): void {
     this.secondId = NO_ID;
-    this.secondEnd = NO_OFFSET;
+    this.secondOffset = NO_OFFSET;
   }
 }

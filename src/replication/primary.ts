@@ -1,44 +1,44 @@
 /**
- * The replicas of a node as it sees them: what each has announced, how far it came, and what is to be done for them.
+ * The primary's view of its replicas: their capabilities, their progress, and when to start a full sync for them.
  *
- *   (a client) ──PSYNC──▶ waiting ──snapshot begins──▶ loading ──all sent──▶ sent ──REPLCONF ACK──▶ online
- *                  │                                      └──file made──▶ sending ──all sent──────────▲
+ *   (a client) ──PSYNC──▶ waiting ──snapshot starts──▶ loading ──all sent──▶ sent ──REPLCONF ACK──▶ online
+ *                  │                                      └──RDB saved──▶ sending ──all sent──────────▲
  *                  └──────── its offset is still in the backlog ──────────────────────────────────────┘
  *
- * A snapshot that goes straight to sockets serves the replicas that were there when it began; the first one that asks
- * waits a while for others. A replica that comes later waits for the next snapshot.
+ * A diskless sync serves only the replicas that were waiting when it started, so it is delayed to let more replicas
+ * arrive. A replica that arrives later waits for the next full sync.
  */
-export type FeedStage = 'none' | 'waiting' | 'loading' | 'sending' | 'sent' | 'online';
+export type ReplicaStage = 'none' | 'waiting' | 'loading' | 'sending' | 'sent' | 'online';
 
-/** The contents that a replica wants in its snapshot. Different wishes need different snapshots. */
-export interface Wishes {
+/** What to leave out of the RDB (REPLCONF rdb-filter-only). Replicas with different filters need separate snapshots. */
+export interface RdbFilter {
   readonly withoutKeys: boolean;
   readonly withoutFunctions: boolean;
 }
 
-const EVERYTHING: Wishes = { withoutKeys: false, withoutFunctions: false };
+const NO_FILTER: RdbFilter = { withoutKeys: false, withoutFunctions: false };
 
-/** A replica, or a client that says it will be one. */
-export class Feed {
-  stage: FeedStage = 'none';
-  /** The address, port and abilities that the replica announces; '' and 0 where it announces none. */
+/** The state of a replica, or of a client that has sent REPLCONF and is about to become one. */
+export class ReplicaState {
+  stage: ReplicaStage = 'none';
+  /** The address, port and capabilities announced with REPLCONF. '' and 0 mean not announced. */
   announcedAddress = '';
   listeningPort = 0;
-  understandsMark = false;
-  understandsNewIds = false;
-  /** True if it wants the snapshot, and no stream after it (redis-cli --rdb). */
+  supportsEofMark = false;
+  supportsPsync2 = false;
+  /** True if the replica wants the RDB but not the replication stream (redis-cli --rdb). */
   rdbOnly = false;
-  wishes: Wishes = EVERYTHING;
-  /** True if it came with SYNC: it never tells its offset (redis-cli --replica). */
-  isSilent = false;
-  /** The place in the backlog of the next byte to send; null while it is to get none yet. */
-  place: number | null = null;
+  filter: RdbFilter = NO_FILTER;
+  /** True if the replica used SYNC instead of PSYNC (redis-cli --replica). Such a replica never sends ACKs. */
+  isPrePsync = false;
+  /** The backlog offset of the next byte to send, or null if the replica has no position in the stream. */
+  sendOffset: number | null = null;
   ackedOffset = 0;
   /** Monotonic ms. */
   ackedAt = 0;
-  askedAt = 0;
-  /** The time at which the link last took bytes of the snapshot. */
-  movedAt = 0;
+  requestedAt = 0;
+  /** When the socket last accepted bytes of the RDB. */
+  progressAt = 0;
 
   get isReplica(): boolean {
     return this.stage !== 'none';
@@ -51,78 +51,87 @@ export class Feed {
 }
 
 export interface SyncOptions {
-  /** repl-diskless-sync, -delay in ms, -max-replicas. */
+  /** repl-diskless-sync, repl-diskless-sync-delay (in ms) and repl-diskless-sync-max-replicas. */
   readonly diskless: boolean;
   readonly delayMs: number;
-  readonly enough: number;
+  readonly maxReplicas: number;
 }
 
 export type SyncVerdict<F> =
-  | { start: true; feeds: readonly F[]; target: 'sockets' | 'disk' }
-  | { start: false; why: 'nobody-waits' | 'others-may-come' };
+  | { start: true; replicas: readonly F[]; target: 'sockets' | 'disk' }
+  | { start: false; why: 'none-waiting' | 'delayed' };
 
 /**
- * Whether a snapshot is to begin now for the replicas that wait, and for which of them. Asked while none is under way.
+ * Decides whether to start a full sync now, and for which waiting replicas. Called only while no snapshot is running.
  */
-export function judgeSync<F extends Feed>(all: readonly F[], options: SyncOptions, nowMs: number): SyncVerdict<F> {
+export function decideFullSync<F extends ReplicaState>(
+  all: readonly F[],
+  options: SyncOptions,
+  nowMs: number,
+): SyncVerdict<F> {
   const waiting = all.filter(({ stage }) => stage === 'waiting');
   const first = waiting[0];
-  if (first === undefined) return { start: false, why: 'nobody-waits' };
-  const feeds = waiting.filter(({ wishes }) => sameWishes(wishes, first.wishes));
-  const maxIdleMs = Math.max(...feeds.map(({ askedAt }) => nowMs - askedAt));
-  const areEnough = options.enough > 0 && feeds.length >= options.enough;
-  const mayWait = options.diskless && feeds.every(({ understandsMark }) => understandsMark);
-  if (mayWait && !areEnough && maxIdleMs < options.delayMs) return { start: false, why: 'others-may-come' };
-  return { start: true, feeds, target: targetOf(feeds, options.diskless) };
+  if (first === undefined) return { start: false, why: 'none-waiting' };
+  const replicas = waiting.filter(({ filter }) => sameFilter(filter, first.filter));
+  const maxIdleMs = Math.max(...replicas.map(({ requestedAt }) => nowMs - requestedAt));
+  const reachedMax = options.maxReplicas > 0 && replicas.length >= options.maxReplicas;
+  const mayWait = options.diskless && replicas.every(({ supportsEofMark }) => supportsEofMark);
+  if (mayWait && !reachedMax && maxIdleMs < options.delayMs) return { start: false, why: 'delayed' };
+  return { start: true, replicas, target: targetOf(replicas, options.diskless) };
 }
 
 /**
- * The way a snapshot takes. A filtered one never becomes a file. Replicas without EOF-mark support need the length
- * first, so they get a file.
+ * Chooses between a diskless and a disk-based sync. A filtered RDB is never saved to a file. Replicas that do not
+ * support the EOF mark need the length in advance, so they get a file.
  */
-function targetOf(feeds: readonly Feed[], diskless: boolean): 'sockets' | 'disk' {
-  const allKnowMarks = feeds.every(({ understandsMark }) => understandsMark);
-  const isFiltered = feeds.some(({ wishes }) => wishes.withoutKeys || wishes.withoutFunctions);
-  return (diskless || isFiltered) && allKnowMarks ? 'sockets' : 'disk';
+function targetOf(replicas: readonly ReplicaState[], diskless: boolean): 'sockets' | 'disk' {
+  const allSupportEofMark = replicas.every(({ supportsEofMark }) => supportsEofMark);
+  const isFiltered = replicas.some(({ filter }) => filter.withoutKeys || filter.withoutFunctions);
+  return (diskless || isFiltered) && allSupportEofMark ? 'sockets' : 'disk';
 }
 
-function sameWishes(a: Wishes, b: Wishes): boolean {
+function sameFilter(a: RdbFilter, b: RdbFilter): boolean {
   return a.withoutKeys === b.withoutKeys && a.withoutFunctions === b.withoutFunctions;
 }
 
-/** The number of replicas that have our stream up to this offset. */
-export function countAcks(feeds: Iterable<Feed>, offset: number): number {
+/** Counts the replicas that have acknowledged `offset`. */
+export function countAcks(replicas: Iterable<ReplicaState>, offset: number): number {
   let count = 0;
-  for (const feed of feeds) if (feed.stage === 'online' && feed.ackedOffset >= offset) count++;
+  for (const replica of replicas) if (replica.stage === 'online' && replica.ackedOffset >= offset) count++;
   return count;
 }
 
-/** min-replicas-max-lag: the number of replicas that have their snapshot, and were heard in the last `maxLagMs`. */
-export function countGood(feeds: Iterable<Feed>, maxLagMs: number, nowMs: number): number {
+/** Counts the replicas that have received the RDB and sent an ACK in the last `maxLagMs` (min-replicas-max-lag). */
+export function countGood(replicas: Iterable<ReplicaState>, maxLagMs: number, nowMs: number): number {
   let count = 0;
-  for (const feed of feeds) if (isServed(feed) && lagSeconds(feed, nowMs) * 1000 <= maxLagMs) count++;
+  for (const replica of replicas) if (hasReceivedRdb(replica) && lagSeconds(replica, nowMs) * 1000 <= maxLagMs) count++;
   return count;
 }
 
-/** Whether INFO calls it online: it has the whole snapshot, and may still load it. */
-function isServed({ stage }: Feed): boolean {
+/** Whether INFO reports the replica as online: the whole RDB has been sent, but the replica may still be loading it. */
+function hasReceivedRdb({ stage }: ReplicaState): boolean {
   return stage === 'online' || stage === 'sent';
 }
 
-/** Seconds since the last ack, as INFO shows them. */
-export function lagSeconds(feed: Feed, nowMs: number): number {
-  return Math.floor((nowMs - feed.ackedAt) / 1000);
+/** Seconds since the last ACK, as shown by INFO. */
+export function lagSeconds(replica: ReplicaState, nowMs: number): number {
+  return Math.floor((nowMs - replica.ackedAt) / 1000);
 }
 
-/** Whether a replica has been silent for too long, and in which part of its life. */
-export function judgeSilence(feed: Feed, timeoutMs: number, nowMs: number): 'streaming sync' | 'full sync' | null {
-  if (isServed(feed)) return !feed.isSilent && nowMs - feed.ackedAt > timeoutMs ? 'streaming sync' : null;
-  return feed.stage === 'loading' && nowMs - feed.movedAt > timeoutMs ? 'full sync' : null;
+/** Returns the phase in which the replica timed out, or null if it has not timed out. */
+export function checkTimeout(
+  replica: ReplicaState,
+  timeoutMs: number,
+  nowMs: number,
+): 'streaming sync' | 'full sync' | null {
+  if (hasReceivedRdb(replica))
+    return !replica.isPrePsync && nowMs - replica.ackedAt > timeoutMs ? 'streaming sync' : null;
+  return replica.stage === 'loading' && nowMs - replica.progressAt > timeoutMs ? 'full sync' : null;
 }
 
-/** The first place in the backlog that some replica still has to read; `end` where none has. */
-export function lowestPlace(feeds: Iterable<Feed>, end: number): number {
+/** Returns the lowest backlog offset that a replica still has to read, or `end` if there is none. */
+export function lowestSendOffset(replicas: Iterable<ReplicaState>, end: number): number {
   let lowest = end;
-  for (const { place } of feeds) if (place !== null && place < lowest) lowest = place;
+  for (const { sendOffset } of replicas) if (sendOffset !== null && sendOffset < lowest) lowest = sendOffset;
   return lowest;
 }

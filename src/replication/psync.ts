@@ -1,88 +1,88 @@
 /**
- * May a replica go on where it stopped? The verdict on PSYNC, with its reason.
+ * Decides between a partial resync and a full sync, and gives the reason (Redis: masterTryPartialResynchronization).
  *
- *   PSYNC <id> <offset>     "I have the stream <id>; the next byte I want is number <offset>, counted from 1"
+ *   PSYNC <id> <offset>     the replica's replication ID and the next byte it needs, counted from 1
  *
- *   our id, or our second id up to where we left it ──▶ do we still have that byte? ──▶ partial
- *   anything else ────────────────────────────────────────────────────────────────────▶ full, and why
+ *   the current ID, or the secondary ID within its range ──▶ offset in the backlog? ──▶ partial resync
+ *   anything else ────────────────────────────────────────────────────────────────────▶ full sync, with the reason
  */
 import type { History } from './history.js';
 
 export interface PsyncRequest {
-  /** 40 hex digits, or `?` for a replica that has no data. */
+  /** 40 hex digits, or `?` to request a full sync. */
   readonly id: string;
   readonly offset: number;
 }
 
-/** The part of the stream that the backlog still holds; null where there is none. */
-export type Kept = { readonly first: number; readonly end: number } | null;
+/** The range of offsets in the backlog, or null if there is no backlog. */
+export type BacklogRange = { readonly first: number; readonly end: number } | null;
 
 export type PsyncVerdict =
   | { partial: true; from: number }
-  | { partial: false; why: 'asked-for-it' }
-  | { partial: false; why: 'other-history' }
-  | { partial: false; why: 'histories-parted'; at: number } // it has more of our former history than we took over
-  | { partial: false; why: 'no-backlog' | 'too-old' | 'from-the-future' };
+  | { partial: false; why: 'requested' }
+  | { partial: false; why: 'id-mismatch' }
+  | { partial: false; why: 'diverged'; at: number } // the replica is past the end of our secondary ID
+  | { partial: false; why: 'no-backlog' | 'too-old' | 'offset-ahead' };
 
-export function judgePsync(request: PsyncRequest, ours: History, kept: Kept): PsyncVerdict {
+export function decidePsync(request: PsyncRequest, history: History, backlog: BacklogRange): PsyncVerdict {
   const { id, offset } = request;
-  const isOurs = sameId(id, ours.id);
-  if (!isOurs) {
-    if (id.startsWith('?')) return { partial: false, why: 'asked-for-it' };
-    if (!sameId(id, ours.secondId)) return { partial: false, why: 'other-history' };
-    if (offset > ours.secondEnd) return { partial: false, why: 'histories-parted', at: ours.secondEnd };
+  const isCurrentId = sameId(id, history.id);
+  if (!isCurrentId) {
+    if (id.startsWith('?')) return { partial: false, why: 'requested' };
+    if (!sameId(id, history.secondId)) return { partial: false, why: 'id-mismatch' };
+    if (offset > history.secondOffset) return { partial: false, why: 'diverged', at: history.secondOffset };
   }
-  if (kept === null) return { partial: false, why: offset > ours.offset ? 'from-the-future' : 'no-backlog' };
-  const place = offset - 1;
-  if (place > kept.end) return { partial: false, why: 'from-the-future' };
-  if (place < kept.first) return { partial: false, why: 'too-old' };
-  return { partial: true, from: place };
+  if (backlog === null) return { partial: false, why: offset > history.offset ? 'offset-ahead' : 'no-backlog' };
+  const from = offset - 1;
+  if (from > backlog.end) return { partial: false, why: 'offset-ahead' };
+  if (from < backlog.first) return { partial: false, why: 'too-old' };
+  return { partial: true, from };
 }
 
 function sameId(a: string, b: string): boolean {
   return a.toLowerCase() === b.toLowerCase();
 }
 
-export interface Line {
+export interface LogLine {
   readonly level: 'notice' | 'warning';
   readonly text: string;
 }
 
-/** The verdict in the words of Redis. `name` is the replica's, as the log shows it. */
+/** Returns the log lines that Redis writes for this verdict. `name` is the replica's name in the log. */
 export function describePsync(
   verdict: PsyncVerdict,
   request: PsyncRequest,
-  ours: History,
-  kept: Kept,
+  history: History,
+  backlog: BacklogRange,
   name: string,
-): Line[] {
+): LogLine[] {
   const { id, offset } = request;
   const refused = 'Partial resynchronization not accepted:';
   if (verdict.partial) {
-    const bytes = kept === null ? 0 : kept.end - verdict.from;
+    const bytes = backlog === null ? 0 : backlog.end - verdict.from;
     const sending = `Sending ${bytes} bytes of backlog starting from offset ${offset}.`;
     return notice(`Partial resynchronization request from ${name} accepted. ${sending}`);
   }
   switch (verdict.why) {
-    case 'asked-for-it':
+    case 'requested':
       return notice(`Full resync requested by replica ${name}`);
-    case 'other-history': {
-      const both = `'${ours.id}' and '${ours.secondId}'`;
+    case 'id-mismatch': {
+      const both = `'${history.id}' and '${history.secondId}'`;
       return notice(`${refused} Replication ID mismatch (Replica asked for '${id}', my replication IDs are ${both})`);
     }
-    case 'histories-parted':
+    case 'diverged':
       return notice(`${refused} Requested offset for second ID was ${offset}, but I can reply up to ${verdict.at}`);
     default:
-      return lackOfBacklog(offset > ours.offset, offset, name);
+      return lackOfBacklog(offset > history.offset, offset, name);
   }
 }
 
-function lackOfBacklog(isAhead: boolean, offset: number, name: string): Line[] {
+function lackOfBacklog(isAhead: boolean, offset: number, name: string): LogLine[] {
   const line = `Unable to partial resync with replica ${name} for lack of backlog (Replica request was: ${offset}).`;
   const ahead = `Warning: replica ${name} tried to PSYNC with an offset that is greater than the master replication offset.`;
   return isAhead ? [...notice(line), { level: 'warning', text: ahead }] : notice(line);
 }
 
-function notice(text: string): Line[] {
+function notice(text: string): LogLine[] {
   return [{ level: 'notice', text }];
 }

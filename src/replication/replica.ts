@@ -1,61 +1,61 @@
 /**
- * A replica's way to its primary, as a state machine: what is said, what is waited for, when it is tried again.
+ * The replica side of replication as a state machine: the handshake, timeouts and retries.
  *
  *   none ──Follow──▶ connecting ──Up──▶ ping ──▶ handshake ──▶ psync ──+FULLRESYNC──▶ transfer ──▶ connected
  *                        ▲                        AUTH           └──+CONTINUE──────────────────────────▲
  *                        │                        REPLCONF …                                           │
- *                        └── connect ◀── an error, silence ────────────────────────────────────────────┘
+ *                        └── connect ◀── error or timeout ─────────────────────────────────────────────┘
  *
- * A try that fails before the data came is repeated with the next tick, once a second; one that fails later, at once:
- * each second counts against the backlog that the primary keeps for us. A full sync costs the primary a snapshot, so
- * full syncs that keep failing, or keep ending in a write that cannot be applied, are retried with exponential back-off.
+ * An attempt that fails before the transfer is retried on the next tick (once a second). A later failure is retried
+ * immediately, because the primary's backlog keeps moving. A full sync costs the primary a snapshot, so full syncs that
+ * keep failing, or keep ending in a write that cannot be applied, are retried with exponential back-off.
  *
- *   step(event, now) ─▶ effects, in their order. The bytes of snapshot and stream do not come through here.
+ * `step(event, now)` returns an ordered list of effects. The RDB and the replication stream do not pass through here.
  */
 export type FollowState = 'none' | 'connect' | 'connecting' | 'ping' | 'handshake' | 'psync' | 'transfer' | 'connected';
 
-/** Facts about the configuration and our data at the moment. */
-export interface FollowerFacts {
-  /** The port that the primary shows for us. */
+/** The configuration and replication state that the state machine reads. */
+export interface FollowerInfo {
+  /** The port to announce to the primary. */
   readonly listeningPort: number;
-  /** The address that the primary shows for us; '' where it shall take the one it sees. */
+  /** The address to announce to the primary. If it is '', the primary uses the peer address of the socket. */
   readonly announcedAddress: string;
   readonly user: string;
   readonly password: string;
   readonly timeoutMs: number;
   /** In a cluster, the node ID that the primary must have. Another node may have taken over its address. */
   readonly primaryId?: string | undefined;
-  /** The stream that our data is made of; null where we have none to go on with. */
+  /** The replication ID and offset to request in PSYNC, or null if a partial resync is not possible. */
   readonly resume: { readonly id: string; readonly offset: number } | null;
 }
 
 export type FollowEvent =
-  | { kind: 'Follow'; host: string; port: number; isHandover: boolean } // handover: our primary role goes to it
+  | { kind: 'Follow'; host: string; port: number; isFailover: boolean } // isFailover: send PSYNC … FAILOVER
   | { kind: 'Leave' }
   | { kind: 'Up' }
-  | { kind: 'Reply'; line: string } // a line of the handshake, as it came
-  | { kind: 'PrimaryVerified' } // the answer to VerifyPrimary
-  | { kind: 'Heard' } // bytes of snapshot or stream, or a sign of life
-  | { kind: 'Synced' } // the snapshot is loaded
-  | { kind: 'SyncFailed' } // the reason was logged
-  | { kind: 'SyncRefused' } // our data is worth more than what is offered: asked again with the next tick
+  | { kind: 'Reply'; line: string } // a raw reply line of the handshake
+  | { kind: 'PrimaryVerified' } // the result of VerifyPrimary
+  | { kind: 'Received' } // RDB bytes, stream bytes or a keepalive
+  | { kind: 'Synced' } // the RDB is loaded
+  | { kind: 'SyncFailed' } // the reason has already been logged
+  | { kind: 'SyncRefused' } // the cluster protects the local data from this RDB; retried on the next tick
   | { kind: 'Halted'; offset: number } // a write of the stream could not be applied
-  | { kind: 'Down'; reason: string; wasLoading?: boolean } // wasLoading: a snapshot, straight from the socket
+  | { kind: 'Down'; reason: string; wasLoading?: boolean } // wasLoading: during a diskless load
   | { kind: 'Tick' }; // once a second
 
 export type FollowEffect =
   | { kind: 'Connect'; host: string; port: number }
-  | { kind: 'Close' } // answered by no Down
+  | { kind: 'Close' } // not followed by a Down event
   | { kind: 'Send'; requests: readonly (readonly string[])[] }
   | { kind: 'Log'; level: 'notice' | 'warning'; text: string }
-  | { kind: 'Transfer'; id: string | null; offset: number } // a snapshot comes; null: of a primary without PSYNC
-  | { kind: 'Resume'; id: string | null } // the stream goes on where we stopped, perhaps under another id
+  | { kind: 'Transfer'; id: string | null; offset: number } // an RDB follows; id is null if PSYNC is unsupported
+  | { kind: 'Resume'; id: string | null } // partial resync, possibly under a new replication ID
   | { kind: 'VerifyPrimary' } // CLUSTER MYID was refused: verify the address over the cluster bus
-  | { kind: 'Lost' } // the stream ended; our data stays what it was
-  | { kind: 'HandedOver'; accepted: boolean };
+  | { kind: 'Lost' } // the stream ended; the dataset is unchanged
+  | { kind: 'FailoverResult'; accepted: boolean };
 
 const ID_DIGITS = 40;
-/** Failures in a row that are retried at once: one or two are usually an accident, such as a restart of the primary. */
+/** Consecutive failures that are retried immediately. One or two are usually transient, such as a primary restart. */
 const IMMEDIATE_RETRIES = 2;
 const FIRST_BACKOFF_MS = 1000;
 const MAX_BACKOFF_MS = 60_000;
@@ -65,56 +65,56 @@ export class Follower {
   host = '';
   port = 0;
   /**
-   * The reason why there is no stream, in the primary's words or ours; '' if there is none. Kept until the next try has
-   * a result.
+   * Why the link is down: the primary's error reply or a local message, or '' if there is no error. Kept until the next
+   * attempt has a result.
    */
-  trouble = '';
-  /** True if `trouble` was found in the current try. */
-  private hasBlamed = false;
-  /** Monotonic ms of the last byte of the primary, or of the last try. */
-  heardAt = 0;
-  /** Monotonic ms before which no new attempt starts. */
+  lastError = '';
+  /** True if `lastError` was set during the current attempt. */
+  private hasRecordedError = false;
+  /** Monotonic time of the last byte from the primary, or of the last connection attempt. */
+  lastIoAt = 0;
+  /** Monotonic time before which no new attempt starts. */
   retryAt = 0;
-  /** Full syncs that failed since the last one that succeeded. */
+  /** Consecutive failed full syncs. */
   private failedSyncs = 0;
   /** Halts since the stream last ran for MAX_BACKOFF_MS. */
   private halts = 0;
   private syncedAt = 0;
-  private isHandover = false;
-  private awaited: string[] = [];
+  private isFailover = false;
+  private pendingReplies: string[] = [];
   private effects: FollowEffect[] = [];
 
-  constructor(private readonly facts: () => FollowerFacts) {}
+  constructor(private readonly info: () => FollowerInfo) {}
 
   step(event: FollowEvent, now: number): FollowEffect[] {
     this.effects = [];
-    this.take(event, now);
+    this.handle(event, now);
     return this.effects;
   }
 
-  private take(event: FollowEvent, now: number): void {
+  private handle(event: FollowEvent, now: number): void {
     switch (event.kind) {
       case 'Follow':
-        return this.follow(event.host, event.port, event.isHandover, now);
+        return this.follow(event.host, event.port, event.isFailover, now);
       case 'Leave':
         return this.leave();
       case 'Up':
-        return this.greet(now);
+        return this.sendPing(now);
       case 'Reply':
-        this.heardAt = now;
-        return this.hear(event.line, now);
+        this.lastIoAt = now;
+        return this.onReply(event.line, now);
       case 'PrimaryVerified':
-        if (this.state === 'handshake' && this.awaited[0] === 'bus') this.askForStream();
+        if (this.state === 'handshake' && this.pendingReplies[0] === 'bus') this.sendPsync();
         return;
-      case 'Heard':
-        this.heardAt = now;
+      case 'Received':
+        this.lastIoAt = now;
         return;
       case 'Synced':
         return this.synced(now);
       case 'SyncFailed':
         return this.failTransfer(now);
       case 'SyncRefused':
-        return this.giveUp();
+        return this.retryOnNextTick();
       case 'Halted':
         return this.halt(event.offset, now);
       case 'Down':
@@ -126,104 +126,104 @@ export class Follower {
     }
   }
 
-  // ── whom to follow ────────────────────────────────────────────────────────
+  // ── changing the primary ──────────────────────────────────────────────────
 
-  private follow(host: string, port: number, isHandover: boolean, now: number): void {
+  private follow(host: string, port: number, isFailover: boolean, now: number): void {
     this.leave();
     this.host = host;
     this.port = port;
-    this.isHandover = isHandover;
+    this.isFailover = isFailover;
     this.log('notice', `Connecting to MASTER ${host}:${port}`);
     this.connect(now);
   }
 
   private leave(): void {
-    if (this.state === 'connected') this.lose();
+    if (this.state === 'connected') this.endStream();
     if (this.state !== 'none' && this.state !== 'connect') this.emit({ kind: 'Close' });
     this.state = 'none';
-    this.trouble = '';
-    this.isHandover = false;
+    this.lastError = '';
+    this.isFailover = false;
     this.failedSyncs = this.halts = this.retryAt = 0;
   }
 
   private connect(now: number): void {
     this.state = 'connecting';
-    this.hasBlamed = false;
-    this.heardAt = now;
+    this.hasRecordedError = false;
+    this.lastIoAt = now;
     this.emit({ kind: 'Connect', host: this.host, port: this.port });
     this.log('notice', 'MASTER <-> REPLICA sync started');
   }
 
-  // ── the handshake ─────────────────────────────────────────────────────────
+  // ── handshake ─────────────────────────────────────────────────────────────
 
-  private greet(now: number): void {
+  private sendPing(now: number): void {
     if (this.state !== 'connecting') return;
-    this.heardAt = now;
+    this.lastIoAt = now;
     this.state = 'ping';
     this.log('notice', 'Non blocking connect for SYNC fired the event.');
     this.send(['PING']);
   }
 
-  private hear(line: string, now: number): void {
-    if (line === '') return; // a sign of life
-    if (this.state === 'ping') return this.hearPong(line);
-    if (this.state === 'handshake') return this.hearAnswer(line);
-    if (this.state === 'psync') this.hearPsync(line, now);
+  private onReply(line: string, now: number): void {
+    if (line === '') return; // keepalive
+    if (this.state === 'ping') return this.onPingReply(line);
+    if (this.state === 'handshake') return this.onHandshakeReply(line);
+    if (this.state === 'psync') this.onPsyncReply(line, now);
   }
 
-  /** Handles the reply to PING. A demand for a password is no error yet: the password is sent next. */
-  private hearPong(line: string): void {
-    const mayGoOn = line.startsWith('+') || ASKS_FOR_LOGIN.some((start) => line.startsWith(start));
-    if (!mayGoOn) return this.refuse(`Error reply to PING from master: '${line}'`, line);
+  /** Handles the reply to PING. An authentication error is acceptable here, because AUTH is sent next. */
+  private onPingReply(line: string): void {
+    const mayContinue = line.startsWith('+') || AUTH_REQUIRED_REPLIES.some((start) => line.startsWith(start));
+    if (!mayContinue) return this.failHandshake(`Error reply to PING from master: '${line}'`, line);
     this.log('notice', 'Master replied to PING, replication can continue...');
-    const facts = this.facts();
-    if (line.startsWith('-NOAUTH') && facts.password === '') {
-      this.blame("NOAUTH: the primary asks for a password, and 'masterauth' is not set");
+    const info = this.info();
+    if (line.startsWith('-NOAUTH') && info.password === '') {
+      this.recordError("NOAUTH: the primary asks for a password, and 'masterauth' is not set");
       this.log('warning', "The master asks for a password, but 'masterauth' is not set here: it will send no data.");
     }
-    this.introduce(facts);
+    this.sendHandshake(info);
   }
 
-  private introduce(facts: FollowerFacts): void {
-    const { user, password, listeningPort, announcedAddress } = facts;
+  private sendHandshake(info: FollowerInfo): void {
+    const { user, password, listeningPort, announcedAddress } = info;
     const requests: string[][] = [];
-    this.awaited = [];
-    const ask = (what: string, ...request: string[]): void => {
-      this.awaited.push(what);
+    this.pendingReplies = [];
+    const enqueue = (what: string, ...request: string[]): void => {
+      this.pendingReplies.push(what);
       requests.push(request);
     };
-    if (password !== '') ask('AUTH', 'AUTH', ...(user === '' ? [] : [user]), password);
-    ask('listening-port', 'REPLCONF', 'listening-port', String(listeningPort));
-    if (announcedAddress !== '') ask('ip-address', 'REPLCONF', 'ip-address', announcedAddress);
-    ask('capa', 'REPLCONF', 'capa', 'eof', 'capa', 'psync2');
-    if (facts.primaryId !== undefined) ask('MYID', 'CLUSTER', 'MYID');
+    if (password !== '') enqueue('AUTH', 'AUTH', ...(user === '' ? [] : [user]), password);
+    enqueue('listening-port', 'REPLCONF', 'listening-port', String(listeningPort));
+    if (announcedAddress !== '') enqueue('ip-address', 'REPLCONF', 'ip-address', announcedAddress);
+    enqueue('capa', 'REPLCONF', 'capa', 'eof', 'capa', 'psync2');
+    if (info.primaryId !== undefined) enqueue('MYID', 'CLUSTER', 'MYID');
     this.state = 'handshake';
     this.send(...requests);
   }
 
-  private hearAnswer(line: string): void {
-    const what = this.awaited.shift();
-    if (what === 'MYID') return this.hearNodeId(line);
-    if (line.startsWith('-') && what === 'AUTH') return this.refuse(`Unable to AUTH to MASTER: ${line}`, line);
+  private onHandshakeReply(line: string): void {
+    const what = this.pendingReplies.shift();
+    if (what === 'MYID') return this.onNodeIdReply(line);
+    if (line.startsWith('-') && what === 'AUTH') return this.failHandshake(`Unable to AUTH to MASTER: ${line}`, line);
     if (line.startsWith('-')) this.log('notice', `(Non critical) Master does not understand REPLCONF ${what}: ${line}`);
-    if (this.awaited.length === 0) this.askForStream();
+    if (this.pendingReplies.length === 0) this.sendPsync();
   }
 
   /** Handles the reply to CLUSTER MYID. The replication user may lack the permission, or CLUSTER may be renamed. */
-  private hearNodeId(line: string): void {
-    const { primaryId } = this.facts();
-    if (primaryId === undefined || line === `+${primaryId}`) return this.askForStream();
+  private onNodeIdReply(line: string): void {
+    const { primaryId } = this.info();
+    if (primaryId === undefined || line === `+${primaryId}`) return this.sendPsync();
     if (line.startsWith('-') && !line.includes('cluster support disabled')) {
-      this.awaited = ['bus'];
+      this.pendingReplies = ['bus'];
       return this.emit({ kind: 'VerifyPrimary' });
     }
     const found = line.startsWith('+') ? `node ${line.slice(1)}` : 'a server without cluster mode';
     const reason = `${this.host}:${this.port} is ${found}, not the primary ${primaryId}`;
-    this.refuse(`Refusing to sync: ${reason}`, reason);
+    this.failHandshake(`Refusing to sync: ${reason}`, reason);
   }
 
-  private askForStream(): void {
-    const { resume } = this.facts();
+  private sendPsync(): void {
+    const { resume } = this.info();
     this.state = 'psync';
     if (resume === null) {
       this.log('notice', 'Partial resynchronization not possible (no cached master)');
@@ -231,69 +231,69 @@ export class Follower {
     }
     const next = String(resume.offset + 1);
     this.log('notice', `Trying a partial resynchronization (request ${resume.id}:${next}).`);
-    this.send(['PSYNC', resume.id, next, ...(this.isHandover ? ['FAILOVER'] : [])]);
+    this.send(['PSYNC', resume.id, next, ...(this.isFailover ? ['FAILOVER'] : [])]);
   }
 
-  private hearPsync(line: string, now: number): void {
+  private onPsyncReply(line: string, now: number): void {
     if (line.startsWith('+FULLRESYNC')) return this.beginTransfer(line, now);
     if (line.startsWith('+CONTINUE')) return this.resume(line, now);
-    const isHandover = this.endHandover(false);
-    this.blame(withoutSign(line));
+    const isFailover = this.endFailover(false);
+    this.recordError(withoutDash(line));
     if (line.startsWith('-NOMASTERLINK') || line.startsWith('-LOADING')) {
       this.log('notice', `Master is currently unable to PSYNC but should be in the future: ${line}`);
-      return this.giveUp();
+      return this.retryOnNextTick();
     }
     if (line.startsWith('-ERR'))
       this.log('notice', `Master does not support PSYNC or is in error state (reply: ${line})`);
     else this.log('warning', `Unexpected reply to PSYNC from master: ${line}`);
-    if (isHandover) return this.giveUp();
+    if (isFailover) return this.retryOnNextTick();
     this.log('notice', 'Retrying with SYNC...');
     this.send(['SYNC']);
     this.state = 'transfer';
-    this.heardAt = now;
+    this.lastIoAt = now;
     this.emit({ kind: 'Transfer', id: null, offset: 0 });
   }
 
   private beginTransfer(line: string, now: number): void {
     const [, id = '', digits = ''] = line.split(' ');
     const offset = Number(digits);
-    this.endHandover(true);
-    const isSound = id.length === ID_DIGITS && digits !== '' && Number.isSafeInteger(offset) && offset >= 0;
-    if (isSound) this.log('notice', `Full resync from master: ${id}:${offset}`);
+    this.endFailover(true);
+    const isValid = id.length === ID_DIGITS && digits !== '' && Number.isSafeInteger(offset) && offset >= 0;
+    if (isValid) this.log('notice', `Full resync from master: ${id}:${offset}`);
     else this.log('warning', 'Master replied with wrong +FULLRESYNC syntax.');
     this.state = 'transfer';
-    this.heardAt = now;
-    this.emit({ kind: 'Transfer', id: isSound ? id : null, offset: isSound ? offset : 0 });
+    this.lastIoAt = now;
+    this.emit({ kind: 'Transfer', id: isValid ? id : null, offset: isValid ? offset : 0 });
   }
 
   private resume(line: string, now: number): void {
     const id = line.slice('+CONTINUE '.length).trim();
-    this.endHandover(true);
+    this.endFailover(true);
     this.log('notice', 'Successful partial resynchronization with master.');
     this.failedSyncs = 0;
     this.state = 'connected';
-    this.trouble = '';
-    this.heardAt = now;
+    this.lastError = '';
+    this.lastIoAt = now;
     this.emit({ kind: 'Resume', id: id.length === ID_DIGITS ? id : null });
     this.log('notice', 'MASTER <-> REPLICA sync: Master accepted a Partial Resynchronization.');
   }
 
-  private endHandover(accepted: boolean): boolean {
-    const { isHandover } = this;
-    if (isHandover) this.emit({ kind: 'HandedOver', accepted });
-    this.isHandover = false;
-    return isHandover;
+  private endFailover(accepted: boolean): boolean {
+    const { isFailover } = this;
+    if (isFailover) this.emit({ kind: 'FailoverResult', accepted });
+    this.isFailover = false;
+    return isFailover;
   }
 
-  // ── the data ──────────────────────────────────────────────────────────────
+  // ── transfer ──────────────────────────────────────────────────────────────
 
   private synced(now: number): void {
     if (this.state !== 'transfer') return;
     this.failedSyncs = 0;
     this.syncedAt = now;
     this.state = 'connected';
-    this.trouble = '';
-    this.heardAt = now;
+    this.lastError = '';
+    this.lastIoAt = now;
   }
 
   private failTransfer(now: number): void {
@@ -308,7 +308,7 @@ export class Follower {
     this.log('warning', `Replication stopped at offset ${offset}: ${HALTED}`);
     this.emit({ kind: 'Close' });
     this.emit({ kind: 'Lost' });
-    this.trouble = 'a write of the primary could not be applied';
+    this.lastError = 'a write of the primary could not be applied';
     this.retry(++this.halts, now);
   }
 
@@ -323,13 +323,13 @@ export class Follower {
     this.retryAt = now + delayMs;
   }
 
-  // ── what goes wrong ───────────────────────────────────────────────────────
+  // ── failures ──────────────────────────────────────────────────────────────
 
-  /** Notes why this try failed. Only the first reason counts: what follows is its consequence. */
-  blame(reason: string): void {
-    if (this.hasBlamed) return;
-    this.trouble = reason;
-    this.hasBlamed = true;
+  /** Records why this attempt failed. Only the first error is kept, because later ones are its consequences. */
+  recordError(reason: string): void {
+    if (this.hasRecordedError) return;
+    this.lastError = reason;
+    this.hasRecordedError = true;
   }
 
   private down(reason: string, wasLoading: boolean, now: number): void {
@@ -339,12 +339,12 @@ export class Follower {
         return;
       case 'connecting':
         this.log('warning', `Error condition on socket for SYNC: ${reason}`);
-        this.blame(reason);
+        this.recordError(reason);
         this.state = 'connect';
         return;
       case 'transfer':
         this.log('warning', `I/O error trying to sync with MASTER: ${reason === '' ? 'connection lost' : reason}`);
-        this.blame('the connection was lost during the full sync; see the log of the primary');
+        this.recordError('the connection was lost during the full sync; see the log of the primary');
         // Redis' test 'diskless loading short read' cuts 100 diskless loads in a row and expects each retry at once.
         return this.retry(wasLoading ? 0 : ++this.failedSyncs, now);
       case 'connected':
@@ -352,22 +352,22 @@ export class Follower {
       default:
         if (reason !== '') this.log('warning', `Failed to read response from the server: ${reason}`);
         this.log('warning', 'Master did not respond to command during SYNC handshake');
-        this.endHandover(false);
+        this.endFailover(false);
         this.state = 'connect';
     }
   }
 
   private reconnect(now: number): void {
-    this.lose();
+    this.endStream();
     this.log('notice', `Reconnecting to MASTER ${this.host}:${this.port}`);
     this.connect(now);
   }
 
-  /** Ends the stream. Its id and offset are kept to continue it later; where there was no data, nothing is kept. */
-  private lose(): void {
+  /** Ends the stream. The replication ID and offset, if any, are kept for a partial resync. */
+  private endStream(): void {
     this.log('warning', 'Connection with master lost.');
     this.emit({ kind: 'Lost' });
-    if (this.facts().resume !== null) this.log('notice', 'Caching the disconnected master state.');
+    if (this.info().resume !== null) this.log('notice', 'Caching the disconnected master state.');
   }
 
   private tick(now: number): void {
@@ -376,26 +376,26 @@ export class Follower {
       this.log('notice', `Connecting to MASTER ${this.host}:${this.port}`);
       return this.connect(now);
     }
-    if (this.state === 'none' || now - this.heardAt <= this.facts().timeoutMs) return;
+    if (this.state === 'none' || now - this.lastIoAt <= this.info().timeoutMs) return;
     this.emit({ kind: 'Close' });
     if (this.state === 'connected') {
       this.log('warning', 'MASTER timeout: no data nor PING received...');
       return this.reconnect(now);
     }
     this.log('warning', this.state === 'transfer' ? TRANSFER_TIMEOUT : 'Timeout connecting to the MASTER...');
-    this.blame('the primary is silent');
+    this.recordError('timed out waiting for the primary');
     this.log('notice', `Reconnecting to MASTER ${this.host}:${this.port} after failure`);
     this.connect(now);
   }
 
-  private refuse(text: string, line: string): void {
-    this.blame(withoutSign(line));
+  private failHandshake(text: string, line: string): void {
+    this.recordError(withoutDash(line));
     this.log('warning', text);
-    this.giveUp();
+    this.retryOnNextTick();
   }
 
-  /** Closes the link; the next tick tries again. */
-  private giveUp(): void {
+  /** Closes the link. The next tick reconnects. */
+  private retryOnNextTick(): void {
     this.emit({ kind: 'Close' });
     this.state = 'connect';
   }
@@ -413,8 +413,8 @@ export class Follower {
   }
 }
 
-/** Replies that ask for a login. Old servers have no error code for it. */
-const ASKS_FOR_LOGIN = ['-NOAUTH', '-NOPERM', '-ERR operation not permitted'];
+/** Replies that mean authentication is required. Old servers have no specific error code for this. */
+const AUTH_REQUIRED_REPLIES = ['-NOAUTH', '-NOPERM', '-ERR operation not permitted'];
 
 const HALTED =
   'the command above could not be applied. This replica acknowledges nothing more and is not eligible for automatic ' +
@@ -424,6 +424,6 @@ const TRANSFER_TIMEOUT =
   'Timeout receiving bulk data from MASTER... If the problem persists try to set the ' +
   "'repl-timeout' parameter in redis.conf to a larger value.";
 
-function withoutSign(line: string): string {
+function withoutDash(line: string): string {
   return line.startsWith('-') ? line.slice(1) : line;
 }

@@ -1,7 +1,7 @@
 /**
- * WAIT: clients that wait until so many replicas have all that the client has seen. Timeouts are handled by the caller.
+ * The clients blocked in WAIT until enough replicas acknowledge their offset. The caller handles timeouts.
  *
- *   WAIT 2 1000 ──▶ offset behind the client's last command ──▶ two replicas acked that much ──▶ how many did
+ *   WAIT 2 1000 ──▶ offset after the client's last command ──▶ two replicas acknowledge it ──▶ reply with the count
  */
 interface Waiter<Client> {
   readonly client: Client;
@@ -9,8 +9,8 @@ interface Waiter<Client> {
   readonly replicas: number;
 }
 
-/** The answer to a client that waited. */
-export interface Waited<Client> {
+/** A client to unblock, and the replica count to reply with. */
+export interface WaitResult<Client> {
   readonly client: Client;
   readonly replicas: number;
 }
@@ -26,9 +26,9 @@ export class WaitList<Client> {
     this.waiters.push({ client, offset, replicas });
   }
 
-  /** Removes and returns the clients whose replicas have acknowledged enough, oldest first. */
-  satisfied(countAt: (offset: number) => number): Waited<Client>[] {
-    const done: Waited<Client>[] = [];
+  /** Removes and returns the clients whose offset enough replicas have acknowledged, oldest first. */
+  satisfied(countAt: (offset: number) => number): WaitResult<Client>[] {
+    const done: WaitResult<Client>[] = [];
     this.waiters = this.waiters.filter(({ client, offset, replicas }) => {
       const count = countAt(offset);
       if (count < replicas) return true;
@@ -38,8 +38,8 @@ export class WaitList<Client> {
     return done;
   }
 
-  /** Called when the client is gone, or does not wait any more. */
-  forget(client: Client): void {
+  /** Called when the client disconnects or is unblocked. */
+  remove(client: Client): void {
     this.waiters = this.waiters.filter((waiter) => waiter.client !== client);
   }
 }

@@ -36,7 +36,7 @@ const MUTATIONS = [
   // name, file, this text, becomes that, and where seeds hardly come to it, the scenario
   ['second-vote',                'gossip/failover/vote.ts',                        'voter.lastVoteEpoch >= voter.currentEpoch',      'false'],
   ['collision-stays',            'gossip/epochs.ts',                      '!mustMoveOn(state.me, sender)',                  'true'],
-  ['psync-past-the-fork',        'replication/psync.ts',                  'offset > ours.secondEnd',                        'false'],
+  ['psync-past-the-fork',        'replication/psync.ts',                  'offset > history.secondOffset',                        'false'],
   ['vote-sent-before-saved',     'gossip/failover/voter.ts',              'turn.saveDurably(`a vote',                       'turn.save(`a vote'],
   ['candidacy-before-saved',     'gossip/failover/candidate.ts',          'turn.saveDurably(`a candidacy',                  'turn.save(`a candidacy'],
   ['fail-without-majority',      'gossip/members/failure.ts',             'agreeing < state.quorum()',                      'agreeing < 1'],
@@ -50,7 +50,7 @@ const MUTATIONS = [
   ['minority-serves',            'gossip/members/coverage.ts',            'c.reachableVoters < quorum',                     'false'],
   ['sleeper-serves',             'gossip/members/coverage.ts',            "c.role === 'primary' && c.stall",                'false && c.stall'],
   ['importing-without-asking',   'slots/redirect.ts',                     '!request.asking',                                'false'],
-  ['wait-counts-stale-acks',     'replication/primary.ts',                'feed.ackedOffset >= offset',                     'true'],
+  ['wait-counts-stale-acks',     'replication/primary.ts',                'replica.ackedOffset >= offset',                     'true'],
   ['same-history-after-rise',    'replication/history.ts',                'this.id = this.drawId();\n  }\n\n  /** Takes',     '}\n\n  /** Takes'],
   ['empty-primary-empties',      'gossip/failover/rescue.ts',             "if (keysHeld === 0)",                            "if (keysHeld >= 0)"],
   ['empty-heir-empties',         'gossip/failover/rescue.ts',             '!isForgetfulHeir(facts)',                        'true', 'empty-heir'],

@@ -77,7 +77,7 @@ test.each([
   const backlog = new Backlog(0, 0);
   backlog.append(Buffer.from('a'), 0, 1);
   const read = backlog.read(0);
-  if (isHandedOver) backlog.handOver(0);
+  if (isHandedOver) backlog.pin(0);
   backlog.trim(backlog.end);
   backlog.append(Buffer.from('b'), 0, 1);
   expect(read.toString()).toBe(letter);

@@ -3,7 +3,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { History, NO_ID } from '../../src/replication/history.js';
-import { describePsync, judgePsync, type Kept, type PsyncRequest } from '../../src/replication/psync.js';
+import { describePsync, decidePsync, type BacklogRange, type PsyncRequest } from '../../src/replication/psync.js';
 
 const OURS = 'a'.repeat(40);
 const FORMER = 'b'.repeat(40);
@@ -18,39 +18,39 @@ function ours(): History {
   history.offset = 1000;
   return history;
 }
-const KEPT: Kept = { first: 400, end: 1000 };
+const KEPT: BacklogRange = { first: 400, end: 1000 };
 
 describe('the verdict', () => {
   // biome-ignore format: a table
-  test.each<[string, PsyncRequest, Kept, string]>([
+  test.each<[string, PsyncRequest, BacklogRange, string]>([
     ['our id, in the middle',                   { id: OURS, offset: 801 },    KEPT, 'from 800'],
     ['the very next byte',                      { id: OURS, offset: 1001 },   KEPT, 'from 1000'],
     ['the oldest byte',                         { id: OURS, offset: 401 },    KEPT, 'from 400'],
     ['one older',                               { id: OURS, offset: 400 },    KEPT, 'too-old'],
-    ['one beyond',                              { id: OURS, offset: 1002 },   KEPT, 'from-the-future'],
+    ['one beyond',                              { id: OURS, offset: 1002 },   KEPT, 'offset-ahead'],
     ['in capitals',                             { id: OURS.toUpperCase(), offset: 801 }, KEPT, 'from 800'],
     ['the former id, where we left it',         { id: FORMER, offset: 501 },  KEPT, 'from 500'],
     ['the former id, before that',              { id: FORMER, offset: 450 },  KEPT, 'from 449'],
-    ['the former id, beyond: it went its way',  { id: FORMER, offset: 502 },  KEPT, 'histories-parted'],
-    ['an unknown id',                           { id: STRANGE, offset: 801 }, KEPT, 'other-history'],
-    ['whoever has nothing',                     { id: '?', offset: -1 },      KEPT, 'asked-for-it'],
+    ['the former id, beyond: it went its way',  { id: FORMER, offset: 502 },  KEPT, 'diverged'],
+    ['an unknown id',                           { id: STRANGE, offset: 801 }, KEPT, 'id-mismatch'],
+    ['whoever has nothing',                     { id: '?', offset: -1 },      KEPT, 'requested'],
     ['nothing kept',                            { id: OURS, offset: 801 },    null, 'no-backlog'],
-    ['nothing kept, and more than we have',     { id: OURS, offset: 1002 },   null, 'from-the-future'],
+    ['nothing kept, and more than we have',     { id: OURS, offset: 1002 },   null, 'offset-ahead'],
   ])('%s', (_, request, kept, expected) => {
-    const verdict = judgePsync(request, ours(), kept);
+    const verdict = decidePsync(request, ours(), kept);
     expect(verdict.partial ? `from ${verdict.from}` : verdict.why).toBe(expected);
   });
 
   test('an empty backlog serves exactly who is up to date', () => {
     const kept = { first: 1000, end: 1000 };
-    expect(judgePsync({ id: OURS, offset: 1001 }, ours(), kept).partial).toBe(true);
-    expect(judgePsync({ id: OURS, offset: 1000 }, ours(), kept).partial).toBe(false);
+    expect(decidePsync({ id: OURS, offset: 1001 }, ours(), kept).partial).toBe(true);
+    expect(decidePsync({ id: OURS, offset: 1000 }, ours(), kept).partial).toBe(false);
   });
 });
 
 describe('its words', () => {
-  const words = (request: PsyncRequest, kept: Kept): string[] => {
-    const verdict = judgePsync(request, ours(), kept);
+  const words = (request: PsyncRequest, kept: BacklogRange): string[] => {
+    const verdict = decidePsync(request, ours(), kept);
     return describePsync(verdict, request, ours(), kept, '10.0.0.9:7001').map(({ level, text }) => `${level}: ${text}`);
   };
 
@@ -91,12 +91,12 @@ describe('its words', () => {
 test('a full sync leaves nothing of the former history', () => {
   const history = ours();
   history.adopt(STRANGE, 77);
-  expect([history.id, history.offset, history.secondId, history.secondEnd]).toEqual([STRANGE, 77, NO_ID, -1]);
+  expect([history.id, history.offset, history.secondId, history.secondOffset]).toEqual([STRANGE, 77, NO_ID, -1]);
 });
 
 test('a primary that goes on under another id takes us along, with our past', () => {
   const history = ours();
   expect(history.continueAs(OURS)).toBe(false);
   expect(history.continueAs(STRANGE)).toBe(true);
-  expect([history.id, history.secondId, history.secondEnd]).toEqual([STRANGE, OURS, 1001]);
+  expect([history.id, history.secondId, history.secondOffset]).toEqual([STRANGE, OURS, 1001]);
 });

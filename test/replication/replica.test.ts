@@ -4,12 +4,12 @@
  * A story is told in short words: `>` what we send, `<` what we hear, in between what is done.
  */
 import { describe, expect, test } from 'vitest';
-import { type FollowEffect, type FollowEvent, Follower, type FollowerFacts } from '../../src/replication/replica.js';
+import { type FollowEffect, type FollowEvent, Follower, type FollowerInfo } from '../../src/replication/replica.js';
 
 const ID = 'a'.repeat(40);
 const NEW_ID = 'b'.repeat(40);
 
-const FACTS: FollowerFacts = {
+const FACTS: FollowerInfo = {
   listeningPort: 7001,
   announcedAddress: '',
   user: '',
@@ -22,7 +22,7 @@ class Story {
   readonly follower: Follower;
   now = 0;
 
-  constructor(facts: Partial<FollowerFacts> = {}) {
+  constructor(facts: Partial<FollowerInfo> = {}) {
     this.follower = new Follower(() => ({ ...FACTS, ...facts }));
   }
 
@@ -43,7 +43,7 @@ class Story {
   }
 
   follow(): string[] {
-    return this.on({ kind: 'Follow', host: '10.0.0.1', port: 7000, isHandover: false });
+    return this.on({ kind: 'Follow', host: '10.0.0.1', port: 7000, isFailover: false });
   }
 
   /** As far as PSYNC. */
@@ -65,7 +65,7 @@ function wordsOf(effect: FollowEffect): string[] {
       return [`transfer ${effect.id} ${effect.offset}`];
     case 'Resume':
       return [`resume ${effect.id}`];
-    case 'HandedOver':
+    case 'FailoverResult':
       return [`handed over: ${effect.accepted}`];
     case 'Log':
       return [`! ${effect.text}`];
@@ -102,7 +102,7 @@ describe('a full sync', () => {
 
   test('its log is that of redis', () => {
     const story = new Story();
-    expect(story.log({ kind: 'Follow', host: '10.0.0.1', port: 7000, isHandover: false })).toEqual([
+    expect(story.log({ kind: 'Follow', host: '10.0.0.1', port: 7000, isFailover: false })).toEqual([
       'Connecting to MASTER 10.0.0.1:7000',
       'MASTER <-> REPLICA sync started',
     ]);
@@ -142,7 +142,7 @@ describe('a partial sync', () => {
 
 describe('what the primary may say instead', () => {
   // biome-ignore format: a table
-  test.each<[string, Partial<FollowerFacts>, string[], string, string]>([
+  test.each<[string, Partial<FollowerInfo>, string[], string, string]>([
 
     ['loading',            {},                      ['-LOADING not yet'],         'connect', 'LOADING not yet'],
     ['without its primary', {},                     ['-NOMASTERLINK no'],         'connect', 'NOMASTERLINK no'],
@@ -151,7 +151,7 @@ describe('what the primary may say instead', () => {
   ])('%s', (_, facts, lines, state, trouble) => {
     const story = new Story(facts).reachPsync();
     story.hear(...lines);
-    expect([story.follower.state, story.follower.trouble]).toEqual([state, trouble]);
+    expect([story.follower.state, story.follower.lastError]).toEqual([state, trouble]);
   });
 
   test('an old server is asked with SYNC', () => {
@@ -181,7 +181,7 @@ describe('passwords', () => {
       '! Unable to AUTH to MASTER: -WRONGPASS invalid username-password pair',
       'close',
     ]);
-    expect(story.follower.trouble).toBe('WRONGPASS invalid username-password pair');
+    expect(story.follower.lastError).toBe('WRONGPASS invalid username-password pair');
     expect(story.on({ kind: 'Tick' })).toEqual(['connect 10.0.0.1:7000']);
   });
 
@@ -192,7 +192,7 @@ describe('passwords', () => {
     expect(story.hear('-NOAUTH Authentication required.')[0]).toContain("'masterauth' is not set");
     story.hear('-NOAUTH Authentication required.', '-NOAUTH Authentication required.');
     story.hear('-NOAUTH Authentication required.');
-    expect(story.follower.trouble).toContain('masterauth');
+    expect(story.follower.lastError).toContain('masterauth');
   });
 });
 
@@ -209,16 +209,16 @@ describe('what stands in the way', () => {
     const story = asked();
     story.now += 60_001;
     story.on({ kind: 'Tick' });
-    expect(story.follower.trouble).toContain('masterauth');
+    expect(story.follower.lastError).toContain('masterauth');
   });
 
   test('it is said until the next try has a word of its own', () => {
     const story = asked();
     story.on({ kind: 'Down', reason: '' });
     story.on({ kind: 'Tick' });
-    expect(story.follower.trouble).toContain('masterauth');
+    expect(story.follower.lastError).toContain('masterauth');
     story.on({ kind: 'Down', reason: 'Connection refused' });
-    expect(story.follower.trouble).toBe('Connection refused');
+    expect(story.follower.lastError).toBe('Connection refused');
   });
 });
 
@@ -298,7 +298,7 @@ describe('silence', () => {
     const story = new Story().reachPsync();
     story.hear('+CONTINUE');
     story.now += 59_000;
-    story.on({ kind: 'Heard' });
+    story.on({ kind: 'Received' });
     story.now += 59_000;
     expect(story.on({ kind: 'Tick' })).toEqual([]);
   });
@@ -307,7 +307,7 @@ describe('silence', () => {
 describe('a handover', () => {
   const handOver = (...lines: readonly string[]): string[] => {
     const story = new Story({ resume: { id: ID, offset: 99 } });
-    story.on({ kind: 'Follow', host: '10.0.0.1', port: 7000, isHandover: true });
+    story.on({ kind: 'Follow', host: '10.0.0.1', port: 7000, isFailover: true });
     story.on({ kind: 'Up' });
     expect(story.hear('+PONG', '+OK', '+OK').at(-1)).toBe(`> PSYNC ${ID} 100 FAILOVER`);
     return story.hear(...lines);

@@ -30,6 +30,6 @@ test('whoever is satisfied is told how many have it, in the order of coming', ()
 
 test('who is gone is not told', () => {
   const list = waiting();
-  list.forget('one at 10');
+  list.remove('one at 10');
   expect(list.satisfied(acks(10)).map(({ client }) => client)).toEqual([]);
 });

@@ -5,7 +5,7 @@
  *   REPLCONF, PSYNC, SYNC  a replica performs the handshake and requests data
  *   REPLCONF ACK, GETACK   a replica reports its offset, which WAIT uses
  */
-import type { Feed } from '../../replication/primary.js';
+import type { ReplicaState } from '../../replication/primary.js';
 import type { PsyncRequest } from '../../replication/psync.js';
 import type { Session } from '../handler.js';
 
@@ -32,7 +32,7 @@ export interface ReplicationApi {
   becomePrimary(by: Session): boolean;
 
   /** Returns the replica state of a connection, which may still be in the handshake. */
-  feedOf(session: Session): Feed;
+  feedOf(session: Session): ReplicaState;
   /** Whether the connection has pending output. */
   hasUnsentReplies(session: Session): boolean;
   /** Starts a sync with a replica. Returns the immediate reply, or '' if there is none. `request` is null for SYNC. */

@@ -56,10 +56,10 @@ function checkSync(reply: ReplyWriter, session: Session): boolean {
 
 function syncError(session: Session): string | null {
   const api = session.node.replicationApi;
-  const { wishes, understandsMark } = api.feedOf(session);
+  const { filter, supportsEofMark } = api.feedOf(session);
   if (api.isFailingOver) return ERRORS.SYNC_IN_FAILOVER;
   if (api.primary !== null && !api.isConnected) return ERRORS.SYNC_WITHOUT_PRIMARY;
   if (api.hasUnsentReplies(session)) return ERRORS.SYNC_PENDING_OUTPUT;
-  if ((wishes.withoutKeys || wishes.withoutFunctions) && !understandsMark) return ERRORS.SYNC_FILTERED;
+  if ((filter.withoutKeys || filter.withoutFunctions) && !supportsEofMark) return ERRORS.SYNC_FILTERED;
   return null;
 }

@@ -59,8 +59,8 @@ function address(request: Request, i: number, reply: ReplyWriter, session: Sessi
 /** Records a replica capability (`capa`). Unknown capabilities are ignored. */
 function capability(request: Request, i: number, _reply: ReplyWriter, session: Session): boolean {
   const feed = session.node.replicationApi.feedOf(session);
-  if (request.is(i, 'eof')) feed.understandsMark = true;
-  else if (request.is(i, 'psync2')) feed.understandsNewIds = true;
+  if (request.is(i, 'eof')) feed.supportsEofMark = true;
+  else if (request.is(i, 'psync2')) feed.supportsPsync2 = true;
   return false;
 }
 
@@ -103,6 +103,6 @@ function rdbFilterOnly(request: Request, i: number, reply: ReplyWriter, session:
     }
     withoutFunctions = false;
   }
-  feed.wishes = { withoutKeys: true, withoutFunctions };
+  feed.filter = { withoutKeys: true, withoutFunctions };
   return false;
 }

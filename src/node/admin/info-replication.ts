@@ -5,7 +5,7 @@
  * replica and its primary, a wrong password above all.
  */
 import type { PrimaryLinkState } from '../../commands/server/time-role.js';
-import { type Feed, lagSeconds } from '../../replication/primary.js';
+import { type ReplicaState, lagSeconds } from '../../replication/primary.js';
 import type { Client } from '../connections/client.js';
 import type { Node } from '../node.js';
 import type { Field } from './info.js';
@@ -33,11 +33,11 @@ export function replicationFields(node: Node): readonly Field[] {
     ['connected_slaves', replicas.size],
     ...goodReplicas(node),
     ...[...replicas.clients].map((client, i): Field => [`slave${i}`, replicaLine(node, client)]),
-    ['master_failover_state', replication.handover.state],
+    ['master_failover_state', replication.failover.state],
     ['master_replid', history.id],
     ['master_replid2', history.secondId],
     ['master_repl_offset', history.offset],
-    ['second_repl_offset', history.secondEnd],
+    ['second_repl_offset', history.secondOffset],
     ['repl_backlog_active', backlog === null ? 0 : 1],
     ['repl_backlog_size', config.replBacklogSize],
     ['repl_backlog_first_byte_offset', backlog === null ? 0 : backlog.first + 1],
@@ -55,7 +55,7 @@ function replicaFields(node: Node, host: string, port: number, feed: PrimaryLink
     ['master_host', host],
     ['master_port', port],
     ['master_link_status', isUp ? 'up' : 'down'],
-    ['master_last_io_seconds_ago', isUp ? secondsSince(primaryLink.heardAt, now) : -1],
+    ['master_last_io_seconds_ago', isUp ? secondsSince(primaryLink.lastIoAt, now) : -1],
     ['master_sync_in_progress', feed === 'sync' ? 1 : 0],
     ['slave_read_repl_offset', primaryLink.stream?.received ?? applied],
     ['slave_repl_offset', applied],
@@ -70,9 +70,9 @@ function replicaFields(node: Node, host: string, port: number, feed: PrimaryLink
 }
 
 function syncFields({ replication }: Node, now: number): readonly Field[] {
-  const { intake } = replication.primaryLink;
-  if (intake === null) return [];
-  const { totalBytes, readBytes, lastIoAt } = intake;
+  const { loader } = replication.primaryLink;
+  if (loader === null) return [];
+  const { totalBytes, readBytes, lastIoAt } = loader;
   const percent = totalBytes < 0 ? '-0.00' : totalBytes === 0 ? '0.00' : ((readBytes * 100) / totalBytes).toFixed(2);
   return [
     ['master_sync_total_bytes', totalBytes],
@@ -87,7 +87,7 @@ function downFields({ replication }: Node, now: number): readonly Field[] {
   const { downAt, follower } = replication.primaryLink;
   const since: Field = ['master_link_down_since_seconds', downAt === null ? -1 : secondsSince(downAt, now)];
   const fields = [since];
-  if (follower.trouble !== '') fields.push(['master_link_error', follower.trouble]);
+  if (follower.lastError !== '') fields.push(['master_link_error', follower.lastError]);
   if (follower.retryAt > now) fields.push(['master_sync_retry_in_seconds', Math.ceil((follower.retryAt - now) / 1000)]);
   return fields;
 }
@@ -116,7 +116,7 @@ function replicaLine({ replication, host }: Node, client: Client): string {
 }
 
 /** The stage of a replica, as INFO and the log name it. */
-export function stateOf({ stage }: Feed): string {
+export function stateOf({ stage }: ReplicaState): string {
   return STATES[stage];
 }
 

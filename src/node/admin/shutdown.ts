@@ -50,7 +50,7 @@ export class Shutdown implements ShutdownApi {
   tick(): void {
     const { wanted, waiting, node } = this;
     if (waiting !== null) {
-      if (node.host.monotonicMs() < waiting.deadline && !node.replication.replicas.haveAll) return;
+      if (node.host.monotonicMs() < waiting.deadline && !node.replication.replicas.areCaughtUp) return;
       if (!this.finish(waiting.order)) this.cancel();
       return;
     }
@@ -83,10 +83,10 @@ export class Shutdown implements ShutdownApi {
     node.log('warning', 'User requested shutdown...');
     node.supervisor.tell('STOPPING=1');
     const { shutdownTimeout } = node.config;
-    if (order.now || shutdownTimeout === 0 || node.replication.replicas.haveAll)
+    if (order.now || shutdownTimeout === 0 || node.replication.replicas.areCaughtUp)
       return this.finish(order) ? 'ends' : 'failed';
     this.waiting = { order, deadline: node.host.monotonicMs() + shutdownTimeout * SECOND_MS };
-    node.replication.askReplicas();
+    node.replication.sendGetAck();
     node.pause('shutdown', 'writes', Number.POSITIVE_INFINITY);
     node.log('notice', 'Waiting for replicas before shutting down.');
     return 'waits';
@@ -123,7 +123,7 @@ export class Shutdown implements ShutdownApi {
     const { node } = this;
     const { aof, saving } = node.storage;
     saving.abandonFinally();
-    node.replication.desk.abandonFinally();
+    node.replication.scheduler.abortForShutdown();
     if (!aof.rewriting.isOn) return true;
     if (aof.state === 'waiting') {
       node.log('warning', force ? 'Writing initial AOF. Exit anyway.' : "Writing initial AOF, can't exit.");

@@ -104,7 +104,7 @@ export class Blocking {
     this.waiters.get(client)?.timer?.cancel();
     if (!this.waiters.delete(client)) return;
     node.keyEvents.awaited.forget(client);
-    node.replication.waits.forget(client);
+    node.replication.waits.remove(client);
   }
 
   // ── keys ──────────────────────────────────────────────────────────────────

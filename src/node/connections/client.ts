@@ -18,7 +18,7 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import type { Addressee, ReplyLink } from './reply-queue.js';
 import type { ApplyGuard } from '../replication/apply-guard.js';
-import type { Feed } from '../../replication/primary.js';
+import type { ReplicaState } from '../../replication/primary.js';
 import type { PubSub } from '../pubsub/pubsub.js';
 import type { Tracking } from '../tracking/tracking.js';
 import type { WatchedKeys } from '../key-events/watched-keys.js';
@@ -169,7 +169,7 @@ export class Client implements Session, Addressee {
   pushedBytes = 0;
   isSubscribed = false;
   /** The state of the client as a replica of this node; null for nearly all. */
-  feed: Feed | null = null;
+  feed: ReplicaState | null = null;
   /** Offset of the stream behind its last command, even if that was a read: WAIT waits for this offset. */
   hasSeen = 0;
   closing = false;

@@ -75,6 +75,6 @@ export class HeldExec {
     if (client.gone) node.gone(client); // it may have subscribed since
     client.waiting = true;
     node.host.endOfIteration(() => node.blocking.letGoOn([client, ...waiting]));
-    node.replication.primaryLink.stream?.goOn();
+    node.replication.primaryLink.stream?.resume();
   }
 }

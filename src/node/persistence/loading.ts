@@ -59,7 +59,7 @@ export class StartLoading {
     const { node } = this;
     const { totalBytes } = load;
     this.facts = { startedAt: Math.floor(node.host.wallMs() / 1000), totalBytes, loadedBytes: 0, isAsync: false };
-    node.writeGuard.review();
+    node.writeGuard.update();
     this.slice(load, new Pace(node.host, () => node.config.keyLoadDelay));
   }
 
@@ -90,7 +90,7 @@ export class StartLoading {
   private complete(load: Load): void {
     const { node } = this;
     this.facts = null;
-    node.writeGuard.review();
+    node.writeGuard.update();
     if (load instanceof AofLoad) return this.noteLog();
     node.log('notice', `DB loaded from disk: ${this.seconds} seconds`);
     if (load instanceof RdbLoad) node.replication.restore(load.loader.aux);

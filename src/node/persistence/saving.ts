@@ -79,7 +79,7 @@ export class Saving implements SavingApi {
 
   /** True while a snapshot for the file or for replicas is being taken. */
   get isSaving(): boolean {
-    return this.job !== null || this.node.replication.desk.isMaking;
+    return this.job !== null || this.node.replication.scheduler.isGenerating;
   }
 
   /** INFO rdb_current_bgsave_time_sec; -1 while there is no save. */
@@ -163,7 +163,7 @@ export class Saving implements SavingApi {
     this.over();
     if (end.kind === 'written' && moveIntoPlace(node, end.path)) this.saved(end.changes);
     else this.notSaved(end);
-    node.replication.desk.review(); // replicas may have waited for this one to end
+    node.replication.scheduler.startIfDue(); // replicas may have waited for this one to end
   }
 
   private saved(changes: number): void {
@@ -203,7 +203,7 @@ export class Saving implements SavingApi {
 
   private setStatus(status: 'ok' | 'err'): void {
     this.status = status;
-    this.node.writeGuard.review();
+    this.node.writeGuard.update();
   }
 
   /** Breaks a save in the background off: what it writes is not wanted any more, and that is no failure. */

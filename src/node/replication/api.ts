@@ -1,11 +1,7 @@
-/**
- * Replication as commands reach it: the one fulfilment of `ReplicationDoor`.
- *
- * It decides nothing; it only knows which client a session is.
- */
+/** Implements `ReplicationApi` for the command handlers. It maps sessions to clients and delegates to `Replication`. */
 import type { FailoverOptions, ReplicationApi } from '../../commands/replication/api.js';
 import type { Session } from '../../commands/handler.js';
-import type { Feed } from '../../replication/primary.js';
+import type { ReplicaState } from '../../replication/primary.js';
 import type { PsyncRequest } from '../../replication/psync.js';
 import type { Client } from '../connections/client.js';
 import type { Node } from '../node.js';
@@ -24,7 +20,7 @@ export class NodeReplication implements ReplicationApi {
     return this.replication.isConnected;
   }
   get isFailingOver(): boolean {
-    return this.replication.handover.isOn;
+    return this.replication.failover.isInProgress;
   }
   get replicationId(): string {
     return this.replication.history.id;
@@ -32,19 +28,19 @@ export class NodeReplication implements ReplicationApi {
 
   replicaOf(host: string, port: number, by: Session): void {
     this.replication.follow(host, port, false);
-    this.node.log('notice', `REPLICAOF ${host}:${port} enabled (user request from '${this.lineOf(by)}')`);
+    this.node.log('notice', `REPLICAOF ${host}:${port} enabled (user request from '${this.describeClient(by)}')`);
   }
 
   becomePrimary(by: Session): boolean {
-    const asked = this.node.table.commands[by.lastCommand]?.name;
-    const who = asked === 'psync' ? 'failover request' : 'user request';
+    const command = this.node.table.commands[by.lastCommand]?.name;
+    const origin = command === 'psync' ? 'failover request' : 'user request';
     if (!this.replication.promote()) return false;
-    this.node.log('notice', `MASTER MODE enabled (${who} from '${this.lineOf(by)}')`);
+    this.node.log('notice', `MASTER MODE enabled (${origin} from '${this.describeClient(by)}')`);
     return true;
   }
 
-  feedOf(session: Session): Feed {
-    return this.replication.desk.feedOf(session as Client);
+  feedOf(session: Session): ReplicaState {
+    return this.replication.scheduler.stateOf(session as Client);
   }
 
   hasUnsentReplies(session: Session): boolean {
@@ -52,7 +48,7 @@ export class NodeReplication implements ReplicationApi {
   }
 
   startSync(session: Session, request: PsyncRequest | null): string {
-    return this.replication.desk.ask(session as Client, request);
+    return this.replication.scheduler.handleRequest(session as Client, request);
   }
 
   nameOf(session: Session): string {
@@ -62,7 +58,7 @@ export class NodeReplication implements ReplicationApi {
   acked(session: Session, offset: number): void {
     const feed = this.feedOf(session);
     feed.acked(offset, this.node.host.monotonicMs());
-    if (feed.stage === 'sent') this.replication.desk.putOnline(session as Client);
+    if (feed.stage === 'sent') this.replication.scheduler.putOnline(session as Client);
     this.replication.acked();
   }
 
@@ -83,14 +79,14 @@ export class NodeReplication implements ReplicationApi {
   }
 
   startFailover(order: FailoverOptions): string | null {
-    return this.replication.handover.begin(order);
+    return this.replication.failover.begin(order);
   }
 
   abortFailover(): boolean {
-    return this.replication.handover.abort('Failover manually aborted');
+    return this.replication.failover.abort('Failover manually aborted');
   }
 
-  private lineOf(session: Session): string {
+  private describeClient(session: Session): string {
     return this.node.clientsApi.describe(session as Client, null);
   }
 }

@@ -1,8 +1,8 @@
 /**
- * Watches the commands of the replication stream or of an AOF, and records the first write that was not applied.
+ * Checks the commands of the replication stream or of an AOF, and records the first write that was not applied.
  *
- * EXEC asks after each queued command and stops there: after a failed SELECT, the rest of the transaction would change
- * the wrong database. The commands before the failure stay applied.
+ * EXEC checks after each queued command and stops at a failure: after a failed SELECT, the rest of the transaction
+ * would change the wrong database. The commands before the failure stay applied.
  */
 import { classifyApplyError } from '../../replication/apply-error.js';
 import type { Request } from '../../resp/request.js';
@@ -11,14 +11,14 @@ import type { Node } from '../node.js';
 const MAX_NAME_LENGTH = 64;
 const MAX_ERROR_LENGTH = 200;
 
-/** A write that was not applied. Both texts are short and printable, so they fit into INFO. */
+/** A write that was not applied. Both strings are short and printable, so that INFO can show them. */
 export interface UnappliedWrite {
   readonly command: string;
   readonly error: string;
 }
 
 export interface ApplyPolicy {
-  /** Whether a key may hold something else here than it did at the source. */
+  /** Whether a key may have a different value here than it had at the source. */
   allowsConflicts(): boolean;
   /** Called for every error, including those that are tolerated. */
   onError(commandId: number, error: string): void;

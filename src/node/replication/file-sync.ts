@@ -1,24 +1,24 @@
 /**
- * A snapshot that goes to replicas by way of a file: made as for BGSAVE, sent to each at its own speed.
+ * A disk-based full sync: saves an RDB file as BGSAVE does, then sends it to each replica at that replica's speed.
  *
- *   temp-….rdb, durable ▸ $<length> ▸ the file ▸ online
- *                          └─ the last one has it ─▶ the file of the last save, where this server saves at all
+ *   temp-….rdb, fsynced ▸ $<length> ▸ file contents ▸ online
+ *                           └─ sent to all replicas ─▶ renamed to dbfilename if persistence is enabled
  */
 import { FileError, messageOf } from '../../base/host.js';
 import type { Client } from '../connections/client.js';
 import type { Node } from '../node.js';
 import { type Aux, discard, writerFor } from '../persistence/rdb-file.js';
 import { type FileEnd, SnapshotFile } from '../persistence/snapshot-file.js';
-import { FullSync, LINK_BYTES, RETRY_MS } from './full-sync.js';
+import { FullSync, MAX_QUEUED_BYTES, RETRY_MS } from './full-sync.js';
 import { keepsFiles, syncFileName } from './temp-rdb-file.js';
 
-const PART_BYTES = 128 * 1024;
-/** How long a file is sent without letting others run. */
+const CHUNK_BYTES = 128 * 1024;
+/** Maximum time spent sending before yielding to the event loop. */
 const SLICE_MS = 1;
 
 interface Written {
   readonly path: string;
-  /** Number of all changes since the start that the file contains. */
+  /** The number of changes since startup that the file includes. */
   readonly changes: number;
 }
 
@@ -27,7 +27,7 @@ export class FileSync extends FullSync {
   /** The complete file, while it is being sent. */
   private written: Written | null = null;
   private length = 0;
-  /** How much of the file each replica has got. */
+  /** Bytes of the file sent to each replica. */
   private readonly sent = new Map<Client, number>();
 
   constructor(node: Node, clients: Set<Client>, aux: Aux, done: () => void) {
@@ -36,68 +36,68 @@ export class FileSync extends FullSync {
     storage.saving.fileBegun();
     const syncsIncrementally = node.config.rdbSaveIncrementalFsync;
     const nameOf = (pid: number): string => syncFileName(host, pid);
-    const order = { writer: writerFor(node), aux: () => aux, nameOf, syncsIncrementally };
-    this.file = new SnapshotFile(node, order, (end) => this.ended(end));
+    const options = { writer: writerFor(node), aux: () => aux, nameOf, syncsIncrementally };
+    this.file = new SnapshotFile(node, options, (end) => this.onSaved(end));
     node.log('notice', `Background saving started by pid ${this.file.pid}`);
   }
 
-  get isSpooling(): boolean {
-    return this.isMaking;
+  get isSavingToFile(): boolean {
+    return this.isGenerating;
   }
 
   /**
-   * Adds a replica to a snapshot that is still being made for others, if the stream from its moment on is kept for
-   * them.
+   * Attaches a replica to the running snapshot. This requires that the backlog retains the stream from the snapshot's
+   * offset, unless the replica wants only the RDB.
    */
   join(client: Client): boolean {
-    if (!this.isMaking || (!this.isStreamKept && client.feed?.rdbOnly !== true)) return false;
+    if (!this.isGenerating || (!this.isStreamKept && client.feed?.rdbOnly !== true)) return false;
     this.clients.add(client);
     return true;
   }
 
-  /** True if a replica needs the stream behind the snapshot; one that wants only the snapshot does not. */
+  /** True if some replica holds the backlog at the snapshot's offset. An rdb-only replica does not. */
   private get isStreamKept(): boolean {
-    for (const { feed } of this.clients) if (feed !== null && feed.place !== null) return true;
+    for (const { feed } of this.clients) if (feed !== null && feed.sendOffset !== null) return true;
     return false;
   }
 
-  /** A snapshot that is wanted as a save as well goes on without replicas. */
-  protected deserted(): void {
-    if (this.written !== null) this.leave(this.written);
+  /** If save points are configured, the snapshot continues without replicas and counts as a save. */
+  protected onLastReplicaGone(): void {
+    if (this.written !== null) this.releaseFile(this.written);
     else if (this.node.config.save.length === 0) {
-      this.wipe();
-      this.over();
+      this.cleanUp();
+      this.finish();
     }
   }
 
-  protected wipe(): void {
+  protected cleanUp(): void {
     if (this.written === null) this.file.abandon();
     else discard(this.node, this.written.path);
   }
 
-  private ended(end: FileEnd): void {
+  private onSaved(end: FileEnd): void {
     const { node } = this;
-    this.made();
+    this.endGeneration();
     if (end.kind !== 'written') {
       node.storage.saving.notSaved(end);
-      this.over();
-      return this.sendAway();
+      this.finish();
+      return this.disconnectReplicas();
     }
     node.log('notice', 'Background saving terminated with success');
     this.written = end;
-    this.tryFile(() => this.announce(end.path));
-    if (this.isOver) return;
-    node.replication.desk.isMade(this);
+    this.tryFile(() => this.sendHeader(end.path));
+    if (this.isFinished) return;
+    node.replication.scheduler.onFileSaved(this);
     this.run();
   }
 
-  private announce(path: string): void {
+  private sendHeader(path: string): void {
     const { node } = this;
     this.length = node.host.files.size(path) ?? 0;
     const header = Buffer.from(`$${this.length}\r\n`);
     for (const client of this.clients) {
       client.link.write(header);
-      node.replication.desk.feedOf(client).stage = 'sending';
+      node.replication.scheduler.stateOf(client).stage = 'sending';
       this.sent.set(client, 0);
     }
   }
@@ -107,56 +107,56 @@ export class FileSync extends FullSync {
   }
 
   /**
-   * Runs `work` on the file. If it cannot be read now, it could not be loaded at a start either: then it does not
-   * become the file of the last save.
+   * Runs `work` and fails the sync if it throws. An unreadable file could not be loaded at startup either, so it is
+   * deleted instead of replacing dbfilename.
    */
   private tryFile(work: () => void): void {
     try {
       work();
     } catch (error) {
       this.node.log('warning', `SYNC failed. ${messageOf(error)}`);
-      this.wipe();
-      this.over();
-      this.sendAway();
+      this.cleanUp();
+      this.finish();
+      this.disconnectReplicas();
     }
   }
 
   private sendSome(): void {
     const { clients, node, written } = this;
-    if (written === null) throw new Error('there is no file to send');
-    const until = node.host.monotonicMs() + SLICE_MS;
+    if (written === null) throw new Error('the RDB file has not been written yet');
+    const deadline = node.host.monotonicMs() + SLICE_MS;
     let isAnyReady = clients.size > 0;
-    while (isAnyReady && node.host.monotonicMs() <= until) {
+    while (isAnyReady && node.host.monotonicMs() <= deadline) {
       isAnyReady = false;
-      for (const client of [...clients]) if (this.sendPart(client, written.path)) isAnyReady = true;
+      for (const client of [...clients]) if (this.sendChunk(client, written.path)) isAnyReady = true;
     }
-    if (clients.size === 0) this.leave(written);
+    if (clients.size === 0) this.releaseFile(written);
     else if (isAnyReady) node.host.endOfIteration(this.run);
-    else this.later(RETRY_MS);
+    else this.scheduleSlice(RETRY_MS);
   }
 
-  /** Sends a replica the next part. False if its link is full, or it has everything. */
-  private sendPart(client: Client, path: string): boolean {
+  /** Sends the next chunk. Returns false if the replica's socket is full or the whole file has been sent. */
+  private sendChunk(client: Client, path: string): boolean {
     const { node, sent } = this;
-    if (client.link.queuedBytes() > LINK_BYTES) return false;
+    if (client.link.queuedBytes() > MAX_QUEUED_BYTES) return false;
     const offset = sent.get(client) ?? 0;
-    const part = node.host.files.readPart(path, offset, PART_BYTES);
-    if (part.length === 0) throw new FileError('', 'Short read');
-    client.link.write(Buffer.from(part.buffer, part.byteOffset, part.length));
-    node.replication.sent(part.length);
-    sent.set(client, offset + part.length);
-    if (offset + part.length < this.length) return true;
+    const chunk = node.host.files.readPart(path, offset, CHUNK_BYTES);
+    if (chunk.length === 0) throw new FileError('', 'Short read');
+    client.link.write(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length));
+    node.replication.sent(chunk.length);
+    sent.set(client, offset + chunk.length);
+    if (offset + chunk.length < this.length) return true;
     this.clients.delete(client);
-    node.replication.desk.putOnline(client);
+    node.replication.scheduler.putOnline(client);
     return false;
   }
 
-  /** Ends the sync when no replica reads the file any more: the file becomes that of the last save, or is removed. */
-  private leave({ path, changes }: Written): void {
+  /** Ends the sync after the last replica is done. The file is renamed to dbfilename or deleted. */
+  private releaseFile({ path, changes }: Written): void {
     const { node } = this;
     const { saving } = node.storage;
     if (keepsFiles(node.config) && saving.isLatest(changes)) saving.adopt(path, changes);
     else discard(node, path);
-    this.over();
+    this.finish();
   }
 }

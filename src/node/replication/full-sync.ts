@@ -1,21 +1,21 @@
 /**
- * A snapshot on its way to replicas, whatever way that is, in slices: each says when the next one comes.
+ * The base class of full syncs on the primary. A sync runs in time slices, and each slice schedules the next.
  *
- *   socket-sync.ts   made and sent at once, to all at the speed of the slowest
- *   file-sync.ts     made into a file, which goes to each at its own speed
+ *   socket-sync.ts   diskless: streams the RDB to all replicas at the speed of the slowest
+ *   file-sync.ts     disk-based: saves the RDB, then sends it to each replica at its own speed
  */
 import type { Timer } from '../../base/host.js';
 import type { Client } from '../connections/client.js';
 import type { Node } from '../node.js';
 
-/** Bytes that may wait in a link before it counts as full. A full link is looked at again after RETRY_MS. */
-export const LINK_BYTES = 512 * 1024;
+/** A socket with more queued bytes than this counts as full and is checked again after RETRY_MS. */
+export const MAX_QUEUED_BYTES = 512 * 1024;
 export const RETRY_MS = 1;
 
 export abstract class FullSync {
-  /** True until the snapshot is taken and its file complete. */
-  isMaking = true;
-  protected isOver = false;
+  /** True until the snapshot has been completely generated. */
+  isGenerating = true;
+  protected isFinished = false;
   protected timer: Timer | null = null;
 
   constructor(
@@ -24,53 +24,53 @@ export abstract class FullSync {
     private readonly done: () => void,
   ) {}
 
-  /** True while the snapshot goes into a file: replicas get no bytes of it yet. */
-  abstract readonly isSpooling: boolean;
-  /** Adds one more replica to the snapshot; false if it comes too late. */
+  /** True while the snapshot is being saved to a file, during which replicas receive none of it. */
+  abstract readonly isSavingToFile: boolean;
+  /** Attaches another replica to the snapshot. Returns false if it is too late. */
   abstract join(client: Client): boolean;
   protected abstract slice(): void;
-  /** Called when the last replica is gone: no one is left who needs the snapshot. */
-  protected abstract deserted(): void;
-  /** Removes all that the sync has made. */
-  protected abstract wipe(): void;
+  /** Called when the last replica has disconnected. */
+  protected abstract onLastReplicaGone(): void;
+  /** Cancels the snapshot and deletes its file, if any. */
+  protected abstract cleanUp(): void;
 
-  /** Called when a replica is gone. */
-  forget(client: Client): void {
-    if (this.clients.delete(client) && this.clients.size === 0 && !this.isOver) this.deserted();
+  /** Called when a replica disconnects. */
+  remove(client: Client): void {
+    if (this.clients.delete(client) && this.clients.size === 0 && !this.isFinished) this.onLastReplicaGone();
   }
 
-  /** Ends the sync from this side: `done` is not called, and all replicas that wait for it have to ask again. */
-  abandon(): void {
+  /** Aborts the sync without calling `done`. Its replicas are disconnected and have to request a new sync. */
+  abort(): void {
     this.stop();
-    this.wipe();
-    this.sendAway();
+    this.cleanUp();
+    this.disconnectReplicas();
   }
 
-  protected sendAway(): void {
+  protected disconnectReplicas(): void {
     for (const client of [...this.clients]) this.node.drop(client);
   }
 
   protected readonly run = (): void => {
     this.timer = null;
-    if (!this.isOver) this.slice();
+    if (!this.isFinished) this.slice();
   };
 
-  protected later(ms: number): void {
+  protected scheduleSlice(ms: number): void {
     this.timer = this.node.host.after(ms, this.run);
   }
 
-  protected made(): void {
-    if (this.isMaking) this.node.storage.saving.over();
-    this.isMaking = false;
+  protected endGeneration(): void {
+    if (this.isGenerating) this.node.storage.saving.over();
+    this.isGenerating = false;
   }
 
   private stop(): void {
-    this.made();
-    this.isOver = true;
+    this.endGeneration();
+    this.isFinished = true;
     this.timer?.cancel();
   }
 
-  protected over(): void {
+  protected finish(): void {
     this.stop();
     this.done();
   }

@@ -1,37 +1,36 @@
 /**
- * Reports what the two ends of a replication link must not say to each other: an error, and from a replica anything at
- * all.
+ * Reports unexpected replies on a replication link: an error in either direction, or any reply to a replica.
  *
- * An error on either side tells that the two do not hold the same data, or that another program pretends to be a
- * replica. Redis logs it as critical; a replica may be told to stop rather than go on (propagation-error-behavior).
+ * An error means that the two datasets differ, or that the peer is not a real replica. Redis logs it as critical. With
+ * propagation-error-behavior, a replica can be configured to panic instead of continuing.
  */
 import type { Request } from '../../resp/request.js';
 import type { Client } from '../connections/client.js';
 import type { Node } from '../node.js';
 
-const MOST_LOGGED = 4096;
+const MAX_LOGGED_LENGTH = 4096;
 
-/** Logs that this end has answered a command of the other end with an error. */
-export function errorToPeer(node: Node, client: Client, command: number, error: string): void {
-  const [here, there] = client.fromPrimary ? ['replica', 'master'] : ['master', 'replica'];
+/** Logs that a command from the primary or from a replica produced an error. */
+export function reportErrorToPeer(node: Node, client: Client, command: number, error: string): void {
+  const [localRole, peerRole] = client.fromPrimary ? ['replica', 'master'] : ['master', 'replica'];
   const name = node.table.commands[command]?.name ?? '<unknown>';
-  const end = `to its ${there}`;
+  const end = `to its ${peerRole}`;
   const what = `after processing the command '${name}'`;
-  const text = asLogged(error).slice(0, MOST_LOGGED);
-  node.log('warning', `== CRITICAL == This ${here} is sending an error ${end}: '${text}' ${what}`);
-  node.replication.erred();
+  const text = asLogged(error).slice(0, MAX_LOGGED_LENGTH);
+  node.log('warning', `== CRITICAL == This ${localRole} is sending an error ${end}: '${text}' ${what}`);
+  node.replication.countUnexpectedError();
   const behavior = node.config.propagationErrorBehavior;
   const mayPanic = behavior === 'panic' || behavior === 'panic-on-replicas';
   if (client.fromPrimary && node.config.replicaReadOnly && mayPanic)
-    node.fatal(`This ${here} panicked sending an error ${end} ${what}`);
+    node.fatal(`This ${localRole} panicked sending an error ${end} ${what}`);
 }
 
-/** An error as Redis logs it: without the code ERR, while any other code has a dash in front. */
+/** Formats an error as Redis logs it: the code ERR is omitted, and any other code is prefixed with a dash. */
 function asLogged(error: string): string {
   return error.startsWith('ERR ') ? error.slice('ERR '.length) : `-${error}`;
 }
 
-/** Runs a command of a client that is, or will be, a replica: once it is one, an answer is the end of its link. */
+/** Executes a command from a current or future replica. If a replica's command produces a reply, it is disconnected. */
 export function serveReplica(node: Node, client: Client, request: Request): void {
   const { out, dispatcher } = node;
   const wasReplica = client.isReplica;
@@ -43,6 +42,6 @@ export function serveReplica(node: Node, client: Client, request: Request): void
   const name = node.table.commands[request.command]?.name ?? '<unknown>';
   const line = node.clientsApi.describe(client, null);
   node.log('warning', `Replica generated a reply to command '${name}', disconnecting it: ${line}`);
-  if (out.errorCount !== errors) errorToPeer(node, client, request.command, out.lastError);
+  if (out.errorCount !== errors) reportErrorToPeer(node, client, request.command, out.lastError);
   node.drop(client);
 }

@@ -1,9 +1,9 @@
 /**
- * Our way to our primary on a host: the state machine of `replication/replica.ts` with its link.
+ * The replica's connection to its primary. Drives the state machine in `replication/replica.ts` and performs its I/O.
  *
- *   bytes of the link ─▶ lines (handshake) ─▶ snapshot (SyncIntake) ─▶ stream of commands (PrimaryStream)
+ *   socket ─▶ reply lines (handshake) ─▶ RDB (SyncLoader) ─▶ replication stream (PrimaryStream)
  *
- * One chunk may hold the end of one and the beginning of the next.
+ * One chunk can contain the end of one phase and the start of the next.
  */
 import { byteString } from '../../base/text.js';
 import type { ByteLink, LinkEvents } from '../../base/host.js';
@@ -12,7 +12,7 @@ import { type Reply, ReplyError, ReplyReader, encodeRequest } from '../../resp/r
 import { type FollowEffect, type FollowEvent, Follower } from '../../replication/replica.js';
 import type { Node } from '../node.js';
 import type { UnappliedWrite } from './apply-guard.js';
-import { PrimaryStream, type StreamKeeper } from './primary-stream.js';
+import { PrimaryStream, type StreamListener } from './primary-stream.js';
 import { SyncLoader, type SyncOutcome } from './sync-loader.js';
 import { ReadThrottle } from './read-throttle.js';
 
@@ -22,34 +22,34 @@ const SYNC_FINISHED = 'MASTER <-> REPLICA sync: Finished with success';
 
 export class PrimaryLink {
   readonly follower: Follower;
-  /** True if our data is the stream of `history` up to its offset: a partial sync may go on there. */
+  /** True if the dataset matches the replication ID and offset in `history`, so a partial resync is possible. */
   canResume = false;
-  /** True if a sync with our current primary was completed, and nothing has replaced its data since. */
+  /** True if a sync with the current primary has completed and the dataset has not been replaced since. */
   isSynced = false;
-  /** Monotonic ms since when there is no stream; null while there is one, or if there never was one. */
+  /** Monotonic time at which the link went down. Null while it is up, or if it has never been up. */
   downAt: number | null = null;
-  /** The write that is missing from our data. Only a completed full sync or a promotion clears it. */
+  /** The write that is missing from the dataset. Only a completed full sync or a promotion clears it. */
   halt: ReplicationHalt | null = null;
-  intake: SyncLoader | null = null;
+  loader: SyncLoader | null = null;
   stream: PrimaryStream | null = null;
   private link: ByteLink | null = null;
   private throttle: ReadThrottle | null = null;
   private reader: ReplyReader | null = null;
-  /** True if a chunk ended within a line: a line end that follows belongs to that line, and is no sign of life. */
-  private isAmidLine = false;
-  /** Number of the current link: events of links that were closed are ignored. */
+  /** True if the last chunk ended inside a line. A newline that follows then ends that line and is not a keepalive. */
+  private isInsideLine = false;
+  /** Identifies the current connection, so that events from closed connections are ignored. */
   private serial = 0;
   private database = 0;
-  /** False for a primary that knows no PSYNC: it gets no offsets. */
-  private takesAcks = true;
+  /** False if the primary does not support PSYNC. Such a primary is not sent ACKs. */
+  private sendsAcks = true;
   private syncOffset = 0;
   private syncId: string | null = null;
-  /** Bytes of the stream that came behind a snapshot which is still being loaded. */
-  private behind: Buffer[] = [];
+  /** Stream bytes received while the RDB is still loading. */
+  private pendingStream: Buffer[] = [];
 
   constructor(
     private readonly node: Node,
-    private readonly keeper: StreamKeeper,
+    private readonly listener: StreamListener,
   ) {
     const { config } = node;
     this.follower = new Follower(() => ({
@@ -64,9 +64,9 @@ export class PrimaryLink {
     }));
   }
 
-  /** Monotonic ms of the last byte of the primary. */
-  get heardAt(): number {
-    return this.follower.heardAt;
+  /** Monotonic time of the last byte from the primary. */
+  get lastIoAt(): number {
+    return this.follower.lastIoAt;
   }
 
   step(event: FollowEvent): void {
@@ -82,9 +82,7 @@ export class PrimaryLink {
         return this.close();
       case 'Send':
         this.link?.write(
-          Buffer.concat(
-            effect.requests.map((words) => encodeRequest(words.map((word) => Buffer.from(word, 'latin1')))),
-          ),
+          Buffer.concat(effect.requests.map((args) => encodeRequest(args.map((arg) => Buffer.from(arg, 'latin1'))))),
         );
         return;
       case 'Log':
@@ -96,47 +94,47 @@ export class PrimaryLink {
       case 'VerifyPrimary':
         return this.node.membership?.verifyPrimary();
       case 'Lost':
-        return this.lose();
-      case 'HandedOver':
-        return this.node.replication.handover.answered(effect.accepted);
+        return this.closeStream();
+      case 'FailoverResult':
+        return this.node.replication.failover.onPsyncReply(effect.accepted);
       default:
         return effect satisfies never;
     }
   }
 
-  // ── the link ──────────────────────────────────────────────────────────────
+  // ── connection ────────────────────────────────────────────────────────────
 
   private connect(host: string, port: number): void {
     const { node } = this;
     const from = node.config.bindSourceAddr;
     this.close();
-    this.isAmidLine = false;
+    this.isInsideLine = false;
     this.reader = new ReplyReader({
       onReply: (reply) => this.step({ kind: 'Reply', line: lineOf(reply) }),
       onGarbage: (reason) => this.drop(reason),
     });
-    const place = { host, port, isSecure: node.config.tlsReplication, ...(from === '' ? {} : { from }) };
-    this.link = node.host.connect(place, this.eventsOf(++this.serial));
+    const target = { host, port, isSecure: node.config.tlsReplication, ...(from === '' ? {} : { from }) };
+    this.link = node.host.connect(target, this.eventsOf(++this.serial));
     this.throttle = new ReadThrottle(node.host, this.link);
   }
 
   private eventsOf(serial: number): LinkEvents {
-    const isPresent = (): boolean => serial === this.serial;
+    const isCurrent = (): boolean => serial === this.serial;
     return {
-      onUp: () => isPresent() && this.step({ kind: 'Up' }),
-      onBytes: (bytes) => isPresent() && this.take(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)),
-      onDown: (reason) => isPresent() && this.down(reason),
+      onUp: () => isCurrent() && this.step({ kind: 'Up' }),
+      onBytes: (bytes) => isCurrent() && this.onData(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)),
+      onDown: (reason) => isCurrent() && this.down(reason),
     };
   }
 
   private down(reason: string): void {
-    const wasLoading = this.intake?.loading != null;
+    const wasLoading = this.loader?.loading != null;
     this.link = null;
-    this.leaveSync();
+    this.abortSync();
     this.step({ kind: 'Down', reason, wasLoading });
   }
 
-  /** Ends the link from this side, as if it had broken. */
+  /** Closes the link and reports it to the state machine as a lost connection. */
   private drop(reason: string): void {
     this.close();
     this.step({ kind: 'Down', reason });
@@ -146,66 +144,66 @@ export class PrimaryLink {
     this.serial++;
     const { link } = this;
     this.link = null;
-    this.leaveSync();
+    this.abortSync();
     link?.close();
   }
 
-  private leaveSync(): void {
-    this.intake?.abandon();
-    this.intake = null;
-    this.behind = [];
+  private abortSync(): void {
+    this.loader?.abort();
+    this.loader = null;
+    this.pendingStream = [];
   }
 
-  // ── what it brings ────────────────────────────────────────────────────────
+  // ── input ─────────────────────────────────────────────────────────────────
 
-  private take(bytes: Buffer): void {
+  private onData(bytes: Buffer): void {
     const { serial, throttle } = this;
     const { host, replication } = this.node;
     const since = host.monotonicMs();
     replication.received(bytes.length);
-    for (let at = 0; at < bytes.length && serial === this.serial; ) at += this.takeSome(bytes.subarray(at));
-    if (serial === this.serial) throttle?.spent(host.monotonicMs() - since);
+    for (let at = 0; at < bytes.length && serial === this.serial; ) at += this.consume(bytes.subarray(at));
+    if (serial === this.serial) throttle?.addTime(host.monotonicMs() - since);
   }
 
-  private takeSome(bytes: Buffer): number {
+  private consume(bytes: Buffer): number {
     if (this.stream !== null) {
-      this.step({ kind: 'Heard' });
+      this.step({ kind: 'Received' });
       this.stream.feed(bytes);
       return bytes.length;
     }
-    if (this.intake !== null) {
+    if (this.loader !== null) {
       const { serial } = this;
-      this.step({ kind: 'Heard' });
-      const used = this.intake.feed(bytes);
-      if (serial !== this.serial) return bytes.length; // it came to nothing, and another link is being opened
-      if (used < bytes.length && this.stream === null) this.behind.push(Buffer.from(bytes.subarray(used)));
+      this.step({ kind: 'Received' });
+      const used = this.loader.feed(bytes);
+      if (serial !== this.serial) return bytes.length; // the sync failed and its link is closed
+      if (used < bytes.length && this.stream === null) this.pendingStream.push(Buffer.from(bytes.subarray(used)));
       return this.stream === null ? bytes.length : used;
     }
     const end = bytes.indexOf(LF) + 1;
     const line = end === 0 ? bytes : bytes.subarray(0, end);
-    if (line.length === 1 && end > 0 && !this.isAmidLine) this.step({ kind: 'Heard' });
+    if (line.length === 1 && end > 0 && !this.isInsideLine) this.step({ kind: 'Received' });
     else this.reader?.feed(Buffer.from(line));
-    this.isAmidLine = end === 0;
+    this.isInsideLine = end === 0;
     return line.length;
   }
 
-  // ── snapshot and stream ───────────────────────────────────────────────────
+  // ── RDB and replication stream ────────────────────────────────────────────
 
   private beginSync(id: string | null, offset: number): void {
     const { throttle } = this;
     if (this.link === null || throttle === null) return;
     this.syncId = id;
     this.syncOffset = offset;
-    this.takesAcks = id !== null;
-    this.intake = new SyncLoader(this.node, throttle, { id, offset }, (outcome) => this.synced(outcome));
+    this.sendsAcks = id !== null;
+    this.loader = new SyncLoader(this.node, throttle, { id, offset }, (outcome) => this.synced(outcome));
   }
 
   private synced(outcome: SyncOutcome): void {
     const { node, link } = this;
-    this.intake = null;
-    if (!outcome.ok && outcome.unapplied !== undefined) this.noteHalt(outcome.unapplied, this.syncOffset);
+    this.loader = null;
+    if (!outcome.ok && outcome.unapplied !== undefined) this.recordHalt(outcome.unapplied, this.syncOffset);
     if (!outcome.ok) return this.step({ kind: outcome.isRefused ? 'SyncRefused' : 'SyncFailed' });
-    if (link === null) throw new Error('a snapshot came without a link');
+    if (link === null) throw new Error('a full sync completed without a link to the primary');
     this.halt = null;
     node.replication.adoptHistory(this.syncId, this.syncOffset);
     this.openStream(link, outcome.database);
@@ -214,94 +212,91 @@ export class PrimaryLink {
     node.supervisor.tell(`STATUS=${SYNC_FINISHED}. Ready to accept connections in read-write mode.`);
     if (outcome.wantsAck) this.sendAck();
     node.storage.aof.restart();
-    for (const bytes of this.behind.splice(0)) this.stream?.feed(bytes);
+    for (const bytes of this.pendingStream.splice(0)) this.stream?.feed(bytes);
   }
 
   private resume(id: string | null): void {
     const { node, link } = this;
-    if (link === null) throw new Error('a stream goes on without a link');
+    if (link === null) throw new Error('a partial resync started without a link to the primary');
     node.replication.continueHistory(id);
     this.openStream(link, this.database);
-    node.storage.aof.restart(); // a sync into spare databases that broke off may have ended it
+    node.storage.aof.restart(); // a failed swapdb sync may have stopped the AOF
   }
 
   private openStream(link: ByteLink, database: number): void {
     const { node } = this;
     this.downAt = null;
     this.canResume = this.isSynced = true;
-    this.stream = new PrimaryStream(node, link, node.replication.history.offset, database, this.keeper);
+    this.stream = new PrimaryStream(node, link, node.replication.history.offset, database, this.listener);
   }
 
-  private lose(): void {
+  private closeStream(): void {
     const { stream } = this;
     this.stream = null;
     this.downAt = stream?.endedAt ?? this.node.host.monotonicMs();
     if (stream === null) return;
     this.database = stream.database;
-    if (!this.takesAcks) this.canResume = false;
+    if (!this.sendsAcks) this.canResume = false;
     stream.end();
   }
 
-  /** Gives up a link that brought something else than a stream: our data may be wrong, so it is not continued from. */
-  streamBroken(reason: string): void {
-    this.node.log('warning', `Protocol error from the primary (${reason}): its stream is given up`);
+  /** Closes the link after a protocol error. The dataset may be wrong, so the next sync is a full sync. */
+  onProtocolError(reason: string): void {
+    this.node.log('warning', `Protocol error from the primary (${reason}). Closing the link; a full sync is required.`);
     this.canResume = false;
     this.drop(reason);
     this.canResume = false;
   }
 
-  /** Stops following the primary, because a write of its stream could not be applied. */
+  /** Stops replicating because a write from the primary could not be applied. */
   haltAt(write: UnappliedWrite): void {
     const { offset } = this.node.replication.history;
-    this.noteHalt(write, offset);
+    this.recordHalt(write, offset);
     this.step({ kind: 'Halted', offset });
   }
 
   /**
-   * Gives up our replication offset: a partial resync would only bring the same write again, and the data may hold part
-   * of a transaction. Without an offset, PSYNC, the RDB file and the cluster bus claim none.
+   * Discards the replication offset: a partial resync would only deliver the same write again, and the dataset may hold
+   * part of a transaction. PSYNC, the RDB file and the cluster bus then report no offset.
    */
-  private noteHalt(write: UnappliedWrite, offset: number): void {
+  private recordHalt(write: UnappliedWrite, offset: number): void {
     const { node } = this;
     this.halt = { ...write, offset };
     this.canResume = this.isSynced = false;
-    node.replication.replicas.disconnectAll(); // they are refused until our link is up again
+    node.replication.replicas.disconnectAll(); // they cannot sync until our link is up again
     node.offsetWanted(); // a vote may arrive before the next tick
   }
 
-  /** Forgets our place in the stream, which is of no use any more. */
-  forgetPlace(): void {
+  /** Discards the state needed for a partial resync (Redis: replicationDiscardCachedMaster). */
+  discardResumeState(): void {
     if (this.canResume) this.node.log('notice', 'Discarding previously cached master state.');
     this.canResume = false;
   }
 
   sendAck(): void {
-    if (this.stream === null || !this.takesAcks) return;
+    if (this.stream === null || !this.sendsAcks) return;
     const offset = String(this.node.replication.history.offset);
-    this.node.replyQueue.prepare(); // what is acknowledged is written down
+    this.node.replyQueue.prepare(); // flush the AOF before acknowledging
     this.link?.write(encodeRequest(['REPLCONF', 'ACK', offset]));
   }
 
-  /** Sends a sign of life while we load: otherwise the primary would end the link. */
-  showLife(): void {
-    if (this.intake?.loading || this.intake?.isChecking) this.link?.write(NEWLINE);
+  /** Sends a newline while the RDB is being checked or loaded, so that the primary does not time out the link. */
+  sendKeepalive(): void {
+    if (this.loader?.loading || this.loader?.isChecking) this.link?.write(NEWLINE);
   }
 
-  /** The database that the stream of our data stands in. */
+  /** The database currently selected in the replication stream. */
   get streamDatabase(): number {
     return this.stream?.database ?? this.database;
   }
 
-  /**
-   * Sets the database at which a new stream begins: a primary that becomes a replica has written in no particular
-   * database.
-   */
-  standAtDatabase(index: number): void {
+  /** Sets the database that is selected when the stream resumes, after a demotion or after loading an RDB file. */
+  setStreamDatabase(index: number): void {
     this.database = index;
   }
 }
 
-/** A reply of the handshake as the line that it was. */
+/** Converts a parsed handshake reply back to a line. */
 function lineOf(reply: Reply): string {
   if (reply instanceof ReplyError) return `-${byteString(reply.text)}`;
   return Buffer.isBuffer(reply) ? `+${reply.toString('latin1')}` : `:${String(reply)}`;

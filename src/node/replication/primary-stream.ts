@@ -1,12 +1,12 @@
 /**
- * The stream of our primary: its commands are run as those of a client that nothing holds back and that gets no
- * answers.
+ * Applies the primary's replication stream. Its commands run as a special client that is never blocked and whose
+ * replies are discarded.
  *
- *   link ──▶ parser ──▶ dispatcher ──▶ keys
- *     └── the very same bytes, as far as they were applied ──▶ backlog ──▶ our own replicas
+ *   link ──▶ parser ──▶ dispatcher ──▶ keyspace
+ *     └── the same bytes, once applied ──▶ backlog ──▶ sub-replicas
  *
- * Only applied commands count: up to the last whole command, and not into a transaction. From there the stream goes
- * on when the link breaks. The stream ends at the first write that cannot be applied.
+ * The replication offset advances only past complete commands and never into a transaction. A partial resync continues
+ * from that offset. The stream ends at the first write that cannot be applied.
  */
 import type { ByteLink } from '../../base/host.js';
 import { FLAG } from '../../commands/row.js';
@@ -16,31 +16,31 @@ import type { Request } from '../../resp/request.js';
 import type { Client, Connection } from '../connections/client.js';
 import type { Node } from '../node.js';
 import { ApplyGuard, type UnappliedWrite } from './apply-guard.js';
-import { errorToPeer } from './peer-errors.js';
-import { diskTrouble } from './refusals.js';
+import { reportErrorToPeer } from './peer-errors.js';
+import { diskError } from './refusals.js';
 
 const BUFFER_BYTES = 64 * 1024;
-/** Size of a buffer that does not outlast the command for which it has grown. */
-const LONGEST_KEPT = 4 << 20;
-const NOTHING = Buffer.alloc(0);
-/** A primary sends arrays, and nothing but line ends beside them: other text shows that the stream is broken. */
-const TYPED =
+/** A parser buffer that has grown beyond this size is released once it is idle. */
+const MAX_IDLE_BUFFER_BYTES = 4 << 20;
+const EMPTY = Buffer.alloc(0);
+/** A primary sends only arrays and newlines. An inline command means that the stream is corrupt. */
+const INLINE_PROTOCOL_WARNING =
   'WARNING: Receiving inline protocol from master, master stream corruption? Closing the master connection and ' +
   'discarding the cached master.';
 
-/** The receiver of all that the stream brings. */
-export interface StreamKeeper {
-  /** The stream is applied up to this offset. */
+/** Receives the progress and the failures of the stream. */
+export interface StreamListener {
+  /** The stream has been applied up to this offset. */
   reached(offset: number): void;
   /** Bytes that were applied, in order. */
   applied(bytes: Uint8Array, from: number, to: number): void;
-  /** The bytes that came are no stream of commands. */
-  broken(reason: string): void;
+  /** The stream has a protocol error. */
+  protocolError(reason: string): void;
   /** A write failed. Nothing after it was applied. */
   halted(write: UnappliedWrite): void;
 }
 
-/** The link as a connection: the primary stands among the clients. */
+/** Adapts the link to `Connection`, so that the primary appears in the client list. */
 class PrimaryConnection implements Connection {
   readonly kind = 'tcp';
   readonly descriptor = -1;
@@ -74,44 +74,44 @@ class PrimaryConnection implements Connection {
 
 export class PrimaryStream {
   readonly client: Client;
-  /** Monotonic ms when the link was ended from here (CLIENT KILL): the link reports that later, maybe much later. */
+  /** Monotonic time of a local close (CLIENT KILL). The link may report the close much later. */
   endedAt: number | null = null;
   private parser: RequestParser;
   private readonly guard: ApplyGuard;
-  /** Offset of the stream behind the last byte that came. */
+  /** The offset after the last byte received. */
   private readOffset: number;
-  /** Offset up to which the bytes were passed on. */
-  private passedOffset: number;
-  private reachedOffset: number;
-  /** Has at its end the bytes that came and are not passed on. */
-  private readonly kept: Backlog;
+  /** The offset up to which bytes have been forwarded to the backlog. */
+  private forwardedOffset: number;
+  private appliedOffset: number;
+  /** Ends with the bytes that have been received but not yet forwarded. */
+  private readonly pending: Backlog;
 
   constructor(
     private readonly node: Node,
     link: ByteLink,
     readonly startOffset: number,
     database: number,
-    private readonly keeper: StreamKeeper,
+    private readonly listener: StreamListener,
   ) {
-    this.readOffset = this.passedOffset = this.reachedOffset = startOffset;
-    this.parser = this.freshParser();
-    this.kept = new Backlog(0, 0, node.requestHandler.spares);
+    this.readOffset = this.forwardedOffset = this.appliedOffset = startOffset;
+    this.parser = this.createParser();
+    this.pending = new Backlog(0, 0, node.requestHandler.spares);
     const connection = new PrimaryConnection(link, () => (this.endedAt ??= node.host.monotonicMs()));
     this.client = node.clients.adopt(connection, node.host.monotonicMs());
     this.client.fromPrimary = true;
     this.client.database = database;
     this.guard = this.client.applyGuard = new ApplyGuard(node, {
       allowsConflicts: () => !node.config.replicaReadOnly,
-      onError: (commandId, error) => errorToPeer(node, this.client, commandId, error),
+      onError: (commandId, error) => reportErrorToPeer(node, this.client, commandId, error),
     });
   }
 
-  private freshParser(): RequestParser {
+  private createParser(): RequestParser {
     const { config, requestHandler } = this.node;
     return new RequestParser(requestHandler.spares.take(BUFFER_BYTES), config, requestHandler.spares);
   }
 
-  /** Offset behind the last byte that came, applied or not. */
+  /** The offset after the last byte received, whether applied or not. */
   get received(): number {
     return this.readOffset;
   }
@@ -122,47 +122,47 @@ export class PrimaryStream {
 
   feed(bytes: Buffer): void {
     const { parser, node } = this;
-    if (!parser.append(bytes, bytes.length)) return this.keeper.broken('too big a command');
+    if (!parser.append(bytes, bytes.length)) return this.listener.protocolError('command too large');
     this.readOffset += bytes.length;
-    if (node.migration.isAmidExec) return this.kept.append(bytes, 0, bytes.length);
+    if (node.migration.isAmidExec) return this.pending.append(bytes, 0, bytes.length);
     node.turnOf(this.client);
-    const isStream = this.runAll();
-    this.passOn(bytes);
-    if (this.guard.unapplied !== null) this.keeper.halted(this.guard.unapplied);
-    else if (!isStream) this.keeper.broken('Master using the inline protocol. Desync?');
-    else if (parser.status === PROTOCOL_ERROR) this.keeper.broken(parser.error);
-    else if (parser.capacity > LONGEST_KEPT && parser.idle) this.parser = this.freshParser();
+    const isValid = this.runAll();
+    this.forward(bytes);
+    if (this.guard.unapplied !== null) this.listener.halted(this.guard.unapplied);
+    else if (!isValid) this.listener.protocolError('Master using the inline protocol. Desync?');
+    else if (parser.status === PROTOCOL_ERROR) this.listener.protocolError(parser.error);
+    else if (parser.capacity > MAX_IDLE_BUFFER_BYTES && parser.idle) this.parser = this.createParser();
   }
 
-  /** Runs the commands that came in the middle of an EXEC, after it. */
-  goOn(): void {
-    if (this.reachedOffset < this.readOffset) this.feed(NOTHING);
+  /** Runs the commands that arrived while an EXEC was suspended. */
+  resume(): void {
+    if (this.appliedOffset < this.readOffset) this.feed(EMPTY);
   }
 
-  /** Runs all complete commands. False if something came that no primary sends: nothing from there on is run. */
+  /** Runs all complete commands. Stops and returns false at an inline command, which a primary never sends. */
   private runAll(): boolean {
     const { node } = this;
     node.engine.suspendExpiry(true);
-    const isStream = this.runBatches();
+    const isValid = this.runBatches();
     node.engine.suspendExpiry(false);
-    if (!isStream) node.log('warning', TYPED);
-    return isStream;
+    if (!isValid) node.log('warning', INLINE_PROTOCOL_WARNING);
+    return isValid;
   }
 
   private runBatches(): boolean {
     const { parser, client, node } = this;
     const { dispatcher } = node;
-    const isInTrouble = diskTrouble(node) !== null;
+    const hasDiskError = diskError(node) !== null;
     do {
       const n = parser.batch();
       if (parser.isTyped) return false;
       dispatcher.prepare(parser.reqs, n, client);
       for (let k = 0; k < n && !client.gone; k++) {
-        if (isInTrouble) this.askDisk(parser.reqs[k]!);
+        if (hasDiskError) this.checkDiskError(parser.reqs[k]!);
         if (!this.runOne(parser.reqs[k]!)) break;
         if (client.transaction === null) {
-          this.reachedOffset = this.readOffset - parser.bytesBehind(k);
-          this.keeper.reached(this.reachedOffset);
+          this.appliedOffset = this.readOffset - parser.bytesBehind(k);
+          this.listener.reached(this.appliedOffset);
         }
       }
       dispatcher.flushTimings();
@@ -170,12 +170,12 @@ export class PrimaryStream {
     return true;
   }
 
-  /** Deals with a command that cannot be kept on disk: it is run nevertheless, or the process ends. */
-  private askDisk({ command }: Request): void {
+  /** Handles a write during a disk error: panics unless replica-ignore-disk-write-errors is set. */
+  private checkDiskError({ command }: Request): void {
     const { node } = this;
     if (((node.table.commands[command]?.flags ?? 0) & FLAG.WRITE) === 0) return;
     if (!node.config.replicaIgnoreDiskWriteErrors) return node.fatal('Replica was unable to write command to disk.');
-    node.replication.obeysInTrouble();
+    node.replication.warnAboutDiskError();
   }
 
   /** Returns false if the command is a write that was not applied. */
@@ -189,23 +189,23 @@ export class PrimaryStream {
     return this.guard.check(request);
   }
 
-  /** Passes applied bytes on. New bytes are copied only if a part of them has to wait. */
-  private passOn(bytes: Buffer): void {
-    if (this.passedOffset + bytes.length === this.readOffset && this.reachedOffset === this.readOffset) {
-      this.keeper.applied(bytes, 0, bytes.length);
-      this.passedOffset = this.readOffset;
+  /** Forwards the applied bytes. A new chunk is copied only if part of it cannot be forwarded yet. */
+  private forward(bytes: Buffer): void {
+    if (this.forwardedOffset + bytes.length === this.readOffset && this.appliedOffset === this.readOffset) {
+      this.listener.applied(bytes, 0, bytes.length);
+      this.forwardedOffset = this.readOffset;
       return;
     }
-    const { kept } = this;
-    kept.append(bytes, 0, bytes.length);
-    const skipped = this.readOffset - kept.end;
-    while (this.passedOffset < this.reachedOffset) {
-      const first = kept.read(this.passedOffset - skipped);
-      const count = Math.min(first.length, this.reachedOffset - this.passedOffset);
-      this.keeper.applied(first, 0, count);
-      this.passedOffset += count;
+    const { pending } = this;
+    pending.append(bytes, 0, bytes.length);
+    const skipped = this.readOffset - pending.end;
+    while (this.forwardedOffset < this.appliedOffset) {
+      const first = pending.read(this.forwardedOffset - skipped);
+      const count = Math.min(first.length, this.appliedOffset - this.forwardedOffset);
+      this.listener.applied(first, 0, count);
+      this.forwardedOffset += count;
     }
-    kept.trim(this.passedOffset - skipped);
+    pending.trim(this.forwardedOffset - skipped);
   }
 
   end(): void {

@@ -1,17 +1,16 @@
 /**
- * The link to our primary as something to be shut: by the part that loads what came, and for the rest of a turn that
- * was long.
+ * Pauses reading from the primary, either at the loader's request or for the rest of a long event-loop iteration.
  *
- *   what came ──▶ dealt with, and timed ──▶ more than a slice in this turn ──▶ shut until the turn is over
+ *   chunk ──▶ processed and timed ──▶ over LOAD_SLICE_MS in this iteration ──▶ paused until the iteration ends
  *
- * The system hands over two MiB in one turn if it has them: tens of thousands of keys, or of commands.
+ * Node reads up to 2 MiB from a socket in one iteration, which can be tens of thousands of keys or commands.
  */
 import type { ByteLink, Host } from '../../base/host.js';
 import { LOAD_SLICE_MS } from '../persistence/load.js';
 
 export class ReadThrottle {
-  private isShut = false;
-  private isResting = false;
+  private isPaused = false;
+  private isYielding = false;
   private isCounting = false;
   private spentMs = 0;
 
@@ -20,33 +19,33 @@ export class ReadThrottle {
     private readonly link: ByteLink,
   ) {}
 
-  /** Stops reading from the link until `open`. */
-  shut(): void {
-    this.isShut = true;
+  /** Stops reading from the link until `resume` is called. */
+  pause(): void {
+    this.isPaused = true;
     this.link.pauseReading();
   }
 
-  open(): void {
-    this.isShut = false;
-    if (!this.isResting) this.link.resumeReading();
+  resume(): void {
+    this.isPaused = false;
+    if (!this.isYielding) this.link.resumeReading();
   }
 
-  /** Notes how long it took to deal with what came. */
-  spent(ms: number): void {
+  /** Records the time spent processing a chunk. */
+  addTime(ms: number): void {
     this.spentMs += ms;
     if (!this.isCounting) {
       this.isCounting = true;
-      this.host.endOfIteration(this.turnIsOver);
+      this.host.endOfIteration(this.onIterationEnd);
     }
-    if (this.spentMs < LOAD_SLICE_MS || this.isResting) return;
-    this.isResting = true;
+    if (this.spentMs < LOAD_SLICE_MS || this.isYielding) return;
+    this.isYielding = true;
     this.link.pauseReading();
   }
 
-  private readonly turnIsOver = (): void => {
-    const { isResting, isShut } = this;
-    this.isCounting = this.isResting = false;
+  private readonly onIterationEnd = (): void => {
+    const { isYielding, isPaused } = this;
+    this.isCounting = this.isYielding = false;
     this.spentMs = 0;
-    if (isResting && !isShut) this.link.resumeReading();
+    if (isYielding && !isPaused) this.link.resumeReading();
   };
 }

@@ -1,33 +1,33 @@
 /**
- * Refuses commands that a node does not run because of its role, or because its data is on the way, in redis' words.
+ * Rejects commands that the node cannot run in its current state, with the same errors as Redis.
  *
- *   MISCONF      the last save failed, and stop-writes-on-bgsave-error is on; or the append-only file cannot be written
- *   NOREPLICAS   min-replicas-to-write: too few replicas keep up
- *   READONLY     a replica takes writes from its primary only
- *   MASTERDOWN   a replica without its primary, and replica-serve-stale-data is off
- *   LOADING      a snapshot is being loaded
- *   BUSY         a script runs for longer than busy-reply-threshold
+ *   MISCONF      the last save failed and stop-writes-on-bgsave-error is on, or the AOF cannot be written
+ *   NOREPLICAS   fewer good replicas than min-replicas-to-write
+ *   READONLY     a replica accepts writes only from its primary
+ *   MASTERDOWN   the link to the primary is down and replica-serve-stale-data is off
+ *   LOADING      the dataset is being loaded
+ *   BUSY         a script has run for longer than busy-reply-threshold
  *
- * As long as none of these can be, commands are not asked: `WriteGuard` keeps the bit of the gate that says so.
+ * The check is skipped while none of these can apply. `WriteGuard` maintains the flag in `CommandChecks` for that.
  */
 import { aofWriteError, ERRORS } from '../../base/errors.js';
 import { FLAG } from '../../commands/row.js';
 import type { Client } from '../connections/client.js';
 import type { Node } from '../node.js';
 
-/** Flags of a command. For EXEC: those of all its commands together, and those that at least one of them lacks. */
-export interface Meant {
+/** The flags that a command has and lacks. For EXEC, each is the union over the queued commands. */
+export interface FlagSummary {
   readonly flags: number;
   readonly lacks: number;
 }
 
-/** Decides whether a command may run: null, or the error. */
-export function refusal(node: Node, id: number, { flags, lacks }: Meant, client: Client): string | null {
+/** Returns the error to reject the command with, or null if it may run. */
+export function refusal(node: Node, id: number, { flags, lacks }: FlagSummary, client: Client): string | null {
   const { replication, config } = node;
   const { busyReply } = node.scripting;
   if (busyReply !== null && (lacks & FLAG.ALLOW_BUSY) !== 0) return busyReply;
   const writes = (flags & FLAG.WRITE) !== 0;
-  const trouble = diskTrouble(node);
+  const trouble = diskError(node);
   if (trouble !== null && (writes || node.table.commands[id]?.name === 'ping')) return trouble;
   if (writes && !hasGoodReplicas(node)) return ERRORS.NO_REPLICAS;
   if (writes && replication.isReplica && config.replicaReadOnly && !client.fromPrimary) return ERRORS.READ_ONLY_REPLICA;
@@ -39,8 +39,8 @@ export function refusal(node: Node, id: number, { flags, lacks }: Meant, client:
   return isRefused ? ERRORS.LOADING : null;
 }
 
-/** The reason why clients must not write, since their changes could be lost; or null. */
-export function diskTrouble({ storage }: Node): string | null {
+/** Returns the MISCONF error if writes are denied because they could not be persisted, otherwise null. */
+export function diskError({ storage }: Node): string | null {
   if (storage.saving.refusesWrites) return ERRORS.CANNOT_SAVE;
   const { trouble } = storage.aof;
   return trouble === null ? null : aofWriteError(trouble);
@@ -53,15 +53,15 @@ export function hasGoodReplicas({ replication, config }: Node): boolean {
 }
 
 /**
- * Decides whether some commands are refused. A part that changes the role, the loading, the last save, the log or
- * `min-replicas` calls `review()`.
+ * Tracks whether any command may have to be rejected. Call `update()` after a change of the role, the loading state,
+ * the save or AOF status, or the busy-script state.
  */
 export class WriteGuard {
   constructor(private readonly node: Node) {
-    node.config.onChange(() => this.review());
+    node.config.onChange(() => this.update());
   }
 
-  review(): void {
+  update(): void {
     const { checks, replication, scripting, storage } = this.node;
     const refusesSome =
       scripting.busyReply !== null ||

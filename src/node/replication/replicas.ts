@@ -1,29 +1,29 @@
 /**
- * Our replicas on their links: each reads the backlog at its own place, as fast as its link takes it.
+ * Sends the replication stream to the replicas. Each reads the backlog at its own offset, as fast as its socket allows.
  *
- *   a command was written ──▶ backlog ──▶ to each replica, before the next reply or at the end of the turn
- *   a link is full        ──▶ looked at again a millisecond later; its replica lags, the others do not
+ *   a command is propagated ──▶ backlog ──▶ each replica, before the next reply or at the end of the iteration
+ *   a socket is full        ──▶ retried after 1 ms; only that replica lags
  *
- * Replicas are clients that said PSYNC: `client.feed` is their state as replicas.
+ * A replica is a client that has sent PSYNC or SYNC, and has a `ReplicaState`.
  */
-import { countAcks, countGood, type Feed, judgeSilence, lowestPlace } from '../../replication/primary.js';
+import { countAcks, countGood, type ReplicaState, checkTimeout, lowestSendOffset } from '../../replication/primary.js';
 import type { Client } from '../connections/client.js';
 import type { Node } from '../node.js';
 
-/** Bytes that may wait in a link. More would only take memory; less, and a fast link runs dry within a millisecond. */
-const LINK_BYTES = 1024 * 1024;
-/** Most bytes for one link in a turn, though it may take more: a backlog is long where a replica was slow. */
-const TURN_BYTES = 1024 * 1024;
+/** Maximum bytes queued in a socket. More only wastes memory; with less, a fast link runs dry within a millisecond. */
+const MAX_QUEUED_BYTES = 1024 * 1024;
+/** Maximum bytes written to one replica at a time, so that a replica catching up does not block the event loop. */
+const MAX_WRITE_BYTES = 1024 * 1024;
 const RETRY_MS = 1;
 const NEWLINE = Buffer.from('\n');
 
 export class Replicas {
   readonly clients = new Set<Client>();
-  /** Monotonic ms since when there has been no replica. */
+  /** Monotonic time since which no replica has been connected. */
   noneSince: number;
   /** The replicas whose reply to PSYNC has been sent. Only they may get the stream ahead of the queued replies. */
-  private answered: Client[] = [];
-  private isArmed = false;
+  private ready: Client[] = [];
+  private isScheduled = false;
   private isRetrying = false;
 
   constructor(private readonly node: Node) {
@@ -34,7 +34,7 @@ export class Replicas {
     return this.clients.size;
   }
 
-  get feeds(): Feed[] {
+  get states(): ReplicaState[] {
     return [...this.clients].map(({ feed }) => feed).filter((feed) => feed !== null);
   }
 
@@ -43,9 +43,9 @@ export class Replicas {
     this.node.checks.set('replicas', true);
   }
 
-  forget(client: Client): void {
+  remove(client: Client): void {
     if (!this.clients.delete(client)) return;
-    this.answered = this.answered.filter((other) => other !== client);
+    this.ready = this.ready.filter((other) => other !== client);
     this.node.log('warning', `Connection with replica ${this.nameOf(client)} lost.`);
     if (client.feed !== null) client.feed.stage = 'none';
     this.node.checks.set('replicas', this.clients.size > 0);
@@ -53,7 +53,7 @@ export class Replicas {
     this.trim();
   }
 
-  /** `ip:port` as the log names it. */
+  /** Returns the replica's `ip:port` for log messages. */
   nameOf(client: Client): string {
     const { feed } = client;
     const host = this.hostOf(client);
@@ -68,46 +68,46 @@ export class Replicas {
   }
 
   countAcks(offset: number): number {
-    return countAcks(this.feeds, offset);
+    return countAcks(this.states, offset);
   }
 
-  /** True if all replicas have the whole stream: nothing would be lost if this node ended. */
-  get haveAll(): boolean {
-    return this.feeds.every(({ ackedOffset }) => ackedOffset === this.node.replication.history.offset);
+  /** True if every replica has acknowledged the current offset, so a shutdown would lose nothing. */
+  get areCaughtUp(): boolean {
+    return this.states.every(({ ackedOffset }) => ackedOffset === this.node.replication.history.offset);
   }
 
   get goodCount(): number {
-    return countGood(this.feeds, this.node.config.minReplicasMaxLag * 1000, this.node.host.monotonicMs());
+    return countGood(this.states, this.node.config.minReplicasMaxLag * 1000, this.node.host.monotonicMs());
   }
 
-  /** Ends the links of all replicas; they come back at once, and perhaps go on where they were. */
+  /** Disconnects all replicas. They reconnect immediately and attempt a partial resync. */
   disconnectAll(): void {
     for (const client of [...this.clients]) this.node.drop(client);
   }
 
-  // ── the stream ────────────────────────────────────────────────────────────
+  // ── replication stream ────────────────────────────────────────────────────
 
-  /** Called when the stream has new bytes: they are sent before the next reply, or when the turn is over. */
+  /** Schedules new stream bytes to be sent before the next client reply, or at the end of the event-loop iteration. */
   wake(): void {
     if (this.clients.size === 0) return;
     if (this.node.config.replStreamBeforeReplies) this.node.replyQueue.replicate = this.writeAhead;
-    if (this.isArmed) return;
-    this.isArmed = true;
+    if (this.isScheduled) return;
+    this.isScheduled = true;
     this.node.host.endOfIteration(this.pump);
   }
 
-  /** Runs in the middle of the outbox's work, so it must not disconnect a replica: `pump` checks the limits. */
+  /** Runs while the reply queue is being flushed, so it must not disconnect a replica. `pump` checks the limits. */
   private readonly writeAhead = (): void => {
-    for (const client of this.answered) this.write(client);
+    for (const client of this.ready) this.write(client);
   };
 
   private readonly pump = (): void => {
-    this.isArmed = false;
+    this.isScheduled = false;
     this.node.replyQueue.sendAll(); // +CONTINUE precedes the stream
     this.node.replyQueue.prepare();
-    if (this.answered.length !== this.clients.size) this.answered = [...this.clients];
+    if (this.ready.length !== this.clients.size) this.ready = [...this.clients];
     let isBehind = false;
-    for (const client of this.answered) if (this.send(client)) isBehind = true;
+    for (const client of this.ready) if (this.send(client)) isBehind = true;
     this.trim();
     if (!isBehind || this.isRetrying) return;
     this.isRetrying = true;
@@ -117,52 +117,52 @@ export class Replicas {
     });
   };
 
-  /** Sends a replica the part of the stream that it has not got; true if its link is full. */
+  /** Sends pending stream bytes and checks the output buffer limit. Returns true if the replica is still behind. */
   private send(client: Client): boolean {
     const { feed, link } = client;
     const backlog = this.node.replication.backlog;
-    if (client.gone || feed === null || feed.place === null || backlog === null) return false;
+    if (client.gone || feed === null || feed.sendOffset === null || backlog === null) return false;
     this.write(client);
-    const waiting = backlog.end - feed.place + link.queuedBytes();
+    const waiting = backlog.end - feed.sendOffset + link.queuedBytes();
     if (!this.node.clientLimits.mayHold(client, waiting)) return false;
-    return feed.stage === 'online' && feed.place < backlog.end;
+    return feed.stage === 'online' && feed.sendOffset < backlog.end;
   }
 
   private write({ feed, link }: Client): void {
     const { replication } = this.node;
     const { backlog } = replication;
-    if (feed?.stage !== 'online' || feed.place === null || backlog === null) return;
-    const until = Math.min(backlog.end, feed.place + TURN_BYTES);
-    while (feed.place < until && link.queuedBytes() < LINK_BYTES) {
-      const part = backlog.read(feed.place);
+    if (feed?.stage !== 'online' || feed.sendOffset === null || backlog === null) return;
+    const until = Math.min(backlog.end, feed.sendOffset + MAX_WRITE_BYTES);
+    while (feed.sendOffset < until && link.queuedBytes() < MAX_QUEUED_BYTES) {
+      const part = backlog.read(feed.sendOffset);
       replication.sent(part.length);
       link.write(part);
-      if (link.queuedBytes() > 0) backlog.handOver(feed.place);
-      feed.place += part.length;
+      if (link.queuedBytes() > 0) backlog.pin(feed.sendOffset);
+      feed.sendOffset += part.length;
     }
   }
 
   private trim(): void {
     const { backlog } = this.node.replication;
-    backlog?.trim(lowestPlace(this.feeds, backlog.end));
+    backlog?.trim(lowestSendOffset(this.states, backlog.end));
   }
 
-  // ── once a second ─────────────────────────────────────────────────────────
+  // ── cron ──────────────────────────────────────────────────────────────────
 
-  /** Sends signs of life to replicas that wait for a snapshot, and ends the connections of those that give none. */
-  tick(isSpooling: boolean): void {
+  /** Sends keepalives to replicas that are waiting for an RDB, and disconnects replicas that have timed out. */
+  tick(isSavingToFile: boolean): void {
     const { node } = this;
     const now = node.host.monotonicMs();
     const timeoutMs = node.config.replTimeout * 1000;
     for (const client of [...this.clients]) {
       const { feed } = client;
       if (feed === null) continue;
-      const hearsNothing = feed.stage === 'loading' && isSpooling;
-      if (hearsNothing) feed.movedAt = now;
-      if (feed.stage === 'waiting' || hearsNothing) client.link.write(NEWLINE);
-      const silence = judgeSilence(feed, timeoutMs, now);
-      if (silence === null) continue;
-      node.log('warning', `Disconnecting timedout replica (${silence}): ${this.nameOf(client)}`);
+      const awaitsFile = feed.stage === 'loading' && isSavingToFile;
+      if (awaitsFile) feed.progressAt = now;
+      if (feed.stage === 'waiting' || awaitsFile) client.link.write(NEWLINE);
+      const phase = checkTimeout(feed, timeoutMs, now);
+      if (phase === null) continue;
+      node.log('warning', `Disconnecting timedout replica (${phase}): ${this.nameOf(client)}`);
       node.drop(client);
     }
     this.wake();

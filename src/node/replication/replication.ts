@@ -1,13 +1,12 @@
 /**
- * The primary that this node copies, and the replicas that copy it: the roles, the stream's history, and what each
- * change of role brings.
+ * The replication state of a node: its role, its replication ID and offset, the backlog, and role changes.
  *
- *   our primary ──▶ Upstream ──▶ keys           (replica)
- *                      └──▶ backlog ──▶ Replicas ──▶ their links
- *   commands ──▶ Propagation ──▶ backlog ──┘      (primary)
+ *   primary ──▶ PrimaryLink ──▶ keyspace          (as a replica)
+ *                      └──▶ backlog ──▶ Replicas ──▶ sockets
+ *   commands ──▶ Propagation ──▶ backlog ──┘      (as a primary)
  *
- * There is one history (`replication/history.ts`), one backlog, and one snapshot at a time. Decisions are made in
- * `replication/`, and carried out here.
+ * A node has one history (`replication/history.ts`), one backlog, and at most one running snapshot. The I/O-free code
+ * in `src/replication` makes the decisions, and this directory performs them.
  */
 import { viewOf } from '../../base/bytes.js';
 import type { ChangeSink } from '../../commands/propagation-targets.js';
@@ -18,7 +17,7 @@ import { History } from '../../replication/history.js';
 import { WaitList } from '../../replication/wait.js';
 import type { Client } from '../connections/client.js';
 import type { Node } from '../node.js';
-import { Handover } from './failover.js';
+import { Failover } from './failover.js';
 import { Replicas } from './replicas.js';
 import { SyncScheduler } from './sync-scheduler.js';
 import type { Loading } from './sync-loader.js';
@@ -26,24 +25,24 @@ import { PrimaryLink } from './primary-link.js';
 
 const ID_DIGITS = 40;
 const SECOND_MS = 1000;
-const HANDOVER_TICK_MS = 100;
-const TELL_TROUBLE_MS = 10_000;
+const FAILOVER_TICK_MS = 100;
+const DISK_WARNING_INTERVAL_MS = 10_000;
 const SYNTHESIZED =
   'Before turning into a replica, using my own master parameters to synthesize a cached master: ' +
   'I may be able to synchronize with the new master with just a partial transfer.';
 
 export class Replication implements ChangeSink {
   readonly history: History;
-  /** The last bytes of the stream; null while there never was a replica. */
+  /** Null until the first sync, and again after repl-backlog-ttl without replicas. */
   backlog: Backlog | null = null;
-  /** The primary that this node copies; null if this node is a primary. */
+  /** The address of this node's primary, or null if this node is a primary. */
   primary: { readonly host: string; readonly port: number } | null = null;
   readonly primaryLink: PrimaryLink;
   readonly replicas: Replicas;
-  readonly desk: SyncScheduler;
-  readonly handover: Handover;
+  readonly scheduler: SyncScheduler;
+  readonly failover: Failover;
   readonly waits = new WaitList<Client>();
-  /** INFO: bytes of the stream and of snapshots. */
+  /** Bytes of replication stream and RDB transferred, for INFO. */
   readonly traffic = { sent: 0, received: 0 };
   /** INFO unexpected_error_replies. */
   unexpectedErrors = 0;
@@ -51,24 +50,24 @@ export class Replication implements ChangeSink {
   private seconds = 0;
   private wantsAcks = false;
   private mayConnect = false;
-  private troubleToldAt = Number.NEGATIVE_INFINITY;
+  private diskWarningAt = Number.NEGATIVE_INFINITY;
 
   constructor(private readonly node: Node) {
     this.history = new History(() => randomId(() => node.host.random()));
     this.primaryLink = new PrimaryLink(node, {
       reached: (offset) => (this.history.offset = offset),
-      applied: (bytes, from, to) => this.passOn(bytes, from, to),
-      broken: (reason) => this.primaryLink.streamBroken(reason),
+      applied: (bytes, from, to) => this.forward(bytes, from, to),
+      protocolError: (reason) => this.primaryLink.onProtocolError(reason),
       halted: (write) => this.primaryLink.haltAt(write),
     });
     this.replicas = new Replicas(node);
-    this.desk = new SyncScheduler(node);
-    this.handover = new Handover(node);
+    this.scheduler = new SyncScheduler(node);
+    this.failover = new Failover(node);
     node.memory.heldBy.backlog = () => this.backlog?.bytes ?? 0;
     node.config.onAct('repl-backlog', () => {
       if (this.backlog !== null) {
         this.backlog.limit = node.config.replBacklogSize;
-        this.pass(this.backlog);
+        this.sendOrTrim(this.backlog);
       }
       return null;
     });
@@ -76,7 +75,7 @@ export class Replication implements ChangeSink {
 
   /** CONFIG RESETSTAT. */
   resetStatistics(): void {
-    const { counts } = this.desk;
+    const { counts } = this.scheduler;
     counts.full = counts.partial = counts.refused = 0;
     this.traffic.sent = this.traffic.received = this.unexpectedErrors = 0;
   }
@@ -90,8 +89,8 @@ export class Replication implements ChangeSink {
     this.traffic.received += bytes;
   }
 
-  /** Counts an error that a primary or replica should not have answered. */
-  erred(): void {
+  /** Counts an error reply to a command from the primary or from a replica. */
+  countUnexpectedError(): void {
     this.unexpectedErrors++;
   }
 
@@ -99,48 +98,48 @@ export class Replication implements ChangeSink {
     return this.primary !== null;
   }
 
-  /** True while the stream of our primary is running. */
+  /** True while the link to the primary is up and streaming. */
   get isConnected(): boolean {
     return this.primaryLink.follower.state === 'connected';
   }
 
   get loading(): Loading | null {
-    return this.primaryLink.intake?.loading ?? this.node.loading.facts;
+    return this.primaryLink.loader?.loading ?? this.node.loading.facts;
   }
 
-  // ── the stream ────────────────────────────────────────────────────────────
+  // ── replication stream ────────────────────────────────────────────────────
 
-  /** Adds the changes of our own commands to the stream. */
+  /** Appends locally propagated commands to the replication stream. */
   append(bytes: Uint8Array, from: number, to: number, view: DataView): void {
     const { backlog } = this;
     if (backlog === null) return;
     backlog.append(bytes, from, to, view);
     this.history.offset = backlog.end;
-    this.pass(backlog);
+    this.sendOrTrim(backlog);
   }
 
-  /** Adds what our primary sent, and this node has applied, to the stream. */
-  private passOn(bytes: Uint8Array, from: number, to: number): void {
+  /** Appends applied bytes of the primary's stream to the backlog, for sub-replicas. */
+  private forward(bytes: Uint8Array, from: number, to: number): void {
     if (this.backlog === null) return;
     this.backlog.append(bytes, from, to);
-    this.pass(this.backlog);
+    this.sendOrTrim(this.backlog);
   }
 
-  /** Passes the stream on to the replicas. Without any, the backlog is cut here, since nothing else keeps it short. */
-  private pass(backlog: Backlog): void {
+  /** Schedules sending to the replicas. Without replicas nothing else trims the backlog, so it is trimmed here. */
+  private sendOrTrim(backlog: Backlog): void {
     if (this.replicas.size > 0) this.replicas.wake();
     else backlog.trim(backlog.end);
   }
 
-  /** Logs now and then that a command of our primary was run although it cannot be kept. */
-  obeysInTrouble(): void {
+  /** Logs a rate-limited warning that a write from the primary was applied but cannot be persisted. */
+  warnAboutDiskError(): void {
     const now = this.node.host.monotonicMs();
-    if (now - this.troubleToldAt <= TELL_TROUBLE_MS) return;
-    this.troubleToldAt = now;
+    if (now - this.diskWarningAt <= DISK_WARNING_INTERVAL_MS) return;
+    this.diskWarningAt = now;
     this.node.log('warning', 'Replica is applying a command even though it is unable to write to disk.');
   }
 
-  /** Begins to keep the stream, when the first replica asks for it. */
+  /** Creates the backlog when the first replica requests a sync. */
   openBacklog(): void {
     if (this.backlog !== null) return;
     this.history.renew();
@@ -161,7 +160,7 @@ export class Replication implements ChangeSink {
 
   // ── roles ─────────────────────────────────────────────────────────────────
 
-  follow(host: string, port: number, isHandover: boolean): void {
+  follow(host: string, port: number, isFailover: boolean): void {
     const { node, primaryLink } = this;
     const wasPrimary = this.primary === null;
     this.primary = { host, port };
@@ -170,34 +169,34 @@ export class Replication implements ChangeSink {
     if (wasPrimary) {
       node.log('notice', SYNTHESIZED);
       primaryLink.canResume = true;
-      primaryLink.standAtDatabase(0);
+      primaryLink.setStreamDatabase(0);
     }
     this.onRoleChange();
     node.server.oomScore.follow();
-    if (this.mayConnect) primaryLink.step({ kind: 'Follow', host, port, isHandover });
+    if (this.mayConnect) primaryLink.step({ kind: 'Follow', host, port, isFailover });
   }
 
-  /** Takes the role from the configuration file, before the data file is loaded. */
-  takeRole(): void {
+  /** Applies the `replicaof` directive before the dataset is loaded. */
+  applyConfiguredRole(): void {
     const { replicaof } = this.node.config;
     if (replicaof === null) return;
     this.primary = replicaof;
     this.onRoleChange();
   }
 
-  /** Connects to the primary, after our own file was loaded: what that lacks may be asked for. */
+  /** Connects to the primary. Called after the local data is loaded, so that a partial resync is possible. */
   begin(): void {
     this.mayConnect = true;
-    if (this.primary !== null) this.primaryLink.step({ kind: 'Follow', ...this.primary, isHandover: false });
+    if (this.primary !== null) this.primaryLink.step({ kind: 'Follow', ...this.primary, isFailover: false });
   }
 
-  /** Makes this replica a primary; false if it is one already. */
+  /** Promotes this replica to primary. Returns false if it is already a primary. */
   promote(): boolean {
     if (this.primary === null) return false;
     const { primaryLink } = this;
     this.primary = null;
     primaryLink.step({ kind: 'Leave' });
-    primaryLink.forgetPlace();
+    primaryLink.discardResumeState();
     primaryLink.downAt = null;
     // A halted replica may hold part of a transaction, so no other server shares its history.
     if (primaryLink.halt === null) this.branch();
@@ -208,11 +207,11 @@ export class Replication implements ChangeSink {
     this.node.dispatcher.propagation.forceSelect('stream');
     this.onRoleChange();
     this.node.server.oomScore.follow();
-    this.node.storage.aof.restart(); // a sync that came to nothing may have ended it
+    this.node.storage.aof.restart(); // a failed sync may have stopped the AOF
     return true;
   }
 
-  /** Takes the role that the cluster has decided. */
+  /** Applies a role change decided by the cluster. */
   roleChanged(primary: { readonly ip: string; readonly port: number } | null): void {
     if (primary === null) this.promote();
     else this.follow(primary.ip, primary.port, false);
@@ -221,50 +220,49 @@ export class Replication implements ChangeSink {
   private branch(): void {
     const { history, node } = this;
     history.branch();
-    const { id, secondId, secondEnd } = history;
-    const past = `Setting secondary replication ID to ${secondId}, valid up to offset: ${secondEnd}`;
+    const { id, secondId, secondOffset } = history;
+    const past = `Setting secondary replication ID to ${secondId}, valid up to offset: ${secondOffset}`;
     node.log('warning', `${past}. New replication ID is ${id}`);
   }
 
-  /** Adapts all parts of the node that depend on its role. */
+  /** Updates the components that depend on the role. */
   private onRoleChange(): void {
     const { node } = this;
     node.dispatcher.propagation.setSink('stream', this.primary === null && this.backlog !== null ? this : null);
     node.followExpiry();
-    this.keepDirective();
-    node.writeGuard.review();
+    this.updateDirective();
+    node.writeGuard.update();
   }
 
-  /** Keeps the directive `replicaof` up to date: CONFIG GET and REWRITE show the current primary, which this node
-   *  follows after a restart. */
-  private keepDirective(): void {
+  /** Keeps the `replicaof` directive current, so that CONFIG GET shows the primary and CONFIG REWRITE persists it. */
+  private updateDirective(): void {
     const { config } = this.node;
     const directive = config.find('replicaof');
-    const words = this.primary === null ? ['no', 'one'] : [this.primary.host, String(this.primary.port)];
-    if (directive !== undefined) config.take(directive, words, { inFile: false });
+    const args = this.primary === null ? ['no', 'one'] : [this.primary.host, String(this.primary.port)];
+    if (directive !== undefined) config.take(directive, args, { inFile: false });
   }
 
   // ── history ───────────────────────────────────────────────────────────────
 
-  /**
-   * Ends the old stream, since our data is about to be replaced by that of a primary: no replica can continue from it.
-   */
+  /** Ends the current history before a full sync replaces the dataset. Sub-replicas cannot continue from it. */
   beginNewHistory(): void {
-    this.primaryLink.forgetPlace();
+    this.primaryLink.discardResumeState();
     this.primaryLink.isSynced = false;
     this.replicas.disconnectAll();
-    this.desk.abandon(); // a file of the old keys would take the place of the new ones
+    this.scheduler.abortAll(); // an RDB of the old dataset could overwrite the new one
     this.dropBacklog();
   }
 
-  /** Takes over the history of data that was loaded: it is this stream, up to this offset. */
+  /** Adopts the replication ID and offset of an RDB loaded from the primary. */
   adoptHistory(id: string | null, offset: number): void {
     if (id === null) this.history.renew();
     else this.history.adopt(id, offset);
     this.createBacklog();
   }
 
-  /** Continues the history after a partial sync was accepted. If it has a new id, our own replicas have to be told. */
+  /**
+   * Continues after a partial resync. If the ID changed, sub-replicas are disconnected so that they learn the new one.
+   */
   continueHistory(id: string | null): void {
     if (id !== null && this.history.continueAs(id)) {
       this.node.log('warning', `Master replication ID changed to ${id}`);
@@ -273,38 +271,41 @@ export class Replication implements ChangeSink {
     if (this.backlog === null) this.createBacklog();
   }
 
-  // ── through files ─────────────────────────────────────────────────────────
+  // ── replication state in RDB files ────────────────────────────────────────
 
-  /** The database a file has to name, so that the stream can go on behind it; null where there is no stream. */
+  /** The value of the repl-stream-db aux field, or null if there is no replication stream to resume. */
   get savedDatabase(): number | null {
     if (this.primary === null) return this.backlog === null ? null : this.node.dispatcher.propagation.selectedDatabase;
     return this.primaryLink.canResume ? this.primaryLink.streamDatabase : null;
   }
 
-  /** Takes over the place in a stream that the loaded file names: a replica continues there, and so may the replicas of
-   *  a primary. */
+  /**
+   * Restores the replication ID and offset from the aux fields of an RDB file, to allow partial resyncs after a
+   * restart.
+   */
   restore(aux: ReadonlyMap<string, string>): void {
     const id = aux.get('repl-id') ?? '';
     const offset = Number(aux.get('repl-offset') ?? -1);
     const database = Number(aux.get('repl-stream-db') ?? -1);
-    const isSaid = id.length === ID_DIGITS && Number.isSafeInteger(offset) && offset >= 0;
-    if (!isSaid || !(database >= 0 && database < this.node.engine.databaseCount) || this.backlog !== null) return;
+    const isValid = id.length === ID_DIGITS && Number.isSafeInteger(offset) && offset >= 0;
+    if (!isValid || !(database >= 0 && database < this.node.engine.databaseCount) || this.backlog !== null) return;
     const { history, primaryLink, node } = this;
     if (node.isReplica) {
       history.adopt(id, offset);
       primaryLink.canResume = true;
-      primaryLink.standAtDatabase(database);
+      primaryLink.setStreamDatabase(database);
       return;
     }
     history.secondId = id;
-    history.secondEnd = offset + 1;
+    history.secondOffset = offset + 1;
     history.offset = offset;
     this.replicas.noneSince = node.host.monotonicMs();
     this.createBacklog();
   }
 
-  /** Tells replicas of an expired key that a primary drops while it loads its file: those that continue its stream have
-   *  to drop it, too. */
+  /**
+   * Propagates the deletion of an expired key that a primary skips while loading, for replicas that resync partially.
+   */
   expiredWhileLoading(database: number, key: Uint8Array, aux: ReadonlyMap<string, string>): void {
     this.restore(aux);
     const { propagation } = this.node.dispatcher;
@@ -320,18 +321,18 @@ export class Replication implements ChangeSink {
     this.requestAcks();
   }
 
-  /** Asks replicas for their offsets, once for all clients that began to wait in this turn. */
+  /** Sends one REPLCONF GETACK for all clients that called WAIT in this event-loop iteration. */
   private requestAcks(): void {
     if (this.wantsAcks) return;
     this.wantsAcks = true;
     this.node.host.endOfIteration(() => {
       this.wantsAcks = false;
-      this.askReplicas();
+      this.sendGetAck();
     });
   }
 
-  /** Asks replicas for their offsets; not in a pause, in which our offset must stay as it is. */
-  askReplicas(): void {
+  /** Sends REPLCONF GETACK, except during a client pause, when the replication offset must not change. */
+  sendGetAck(): void {
     if (this.primary === null && this.node.checks.pause === null)
       this.node.dispatcher.propagation.command('REPLCONF', 'GETACK', '*');
   }
@@ -342,39 +343,46 @@ export class Replication implements ChangeSink {
       this.node.blocking.answer(client, (reply) => reply.integer(replicas));
   }
 
-  // ── time ──────────────────────────────────────────────────────────────────
+  // ── cron ──────────────────────────────────────────────────────────────────
 
   forget(client: Client): void {
-    this.waits.forget(client);
-    this.desk.forget(client);
-    this.replicas.forget(client);
+    this.waits.remove(client);
+    this.scheduler.remove(client);
+    this.replicas.remove(client);
   }
 
-  /** Ten times a second; what follows is done once a second, or as often while our role is handed over. */
+  /**
+   * Called ten times a second. The work runs once a second, or on every call during a FAILOVER (Redis:
+   * replicationCron).
+   */
   tick(): void {
     const now = this.node.host.monotonicMs();
-    const period = this.handover.isOn ? HANDOVER_TICK_MS : SECOND_MS;
-    if (now - this.tickedAt < period - HANDOVER_TICK_MS / 2) return;
+    const period = this.failover.isInProgress ? FAILOVER_TICK_MS : SECOND_MS;
+    if (now - this.tickedAt < period - FAILOVER_TICK_MS / 2) return;
     this.tickedAt = now;
-    this.handover.tick();
+    this.failover.tick();
     this.primaryLink.step({ kind: 'Tick' });
     this.primaryLink.sendAck();
-    this.primaryLink.showLife();
+    this.primaryLink.sendKeepalive();
     if (this.seconds++ % this.node.config.replPingReplicaPeriod === 0) this.pingReplicas();
-    this.replicas.tick(this.desk.isSpooling);
+    this.replicas.tick(this.scheduler.isSavingToFile);
     this.freeUnusedBacklog(now);
-    this.desk.review();
+    this.scheduler.startIfDue();
   }
 
-  /** Sends pings, by which replicas can tell silence from a broken link. While our role is handed over, offsets stay as
-   *  they are. */
+  /**
+   * Pings let replicas tell an idle primary from a broken link. They are skipped during a FAILOVER to keep the offset
+   * fixed.
+   */
   private pingReplicas(): void {
     const isPaused = this.node.checks.isPausedFor('failover');
     if (this.primary === null && this.replicas.size > 0 && !isPaused) this.node.dispatcher.propagation.command('PING');
   }
 
-  /** Drops a backlog without replicas after its time. Without it our offset stands still while data changes, so the
-   *  history ends with it. */
+  /**
+   * Frees the backlog after repl-backlog-ttl without replicas. The offset then stops advancing while the data changes,
+   * so the replication ID must change too.
+   */
   private freeUnusedBacklog(now: number): void {
     const seconds = this.node.config.replBacklogTtl;
     if (this.backlog === null || this.primary !== null || this.replicas.size > 0 || seconds === 0) return;
@@ -384,13 +392,13 @@ export class Replication implements ChangeSink {
     this.node.log('notice', `Replication backlog freed after ${seconds} seconds without connected replicas.`);
   }
 
-  /** Facts about our data for the cluster. */
-  get facts(): Omit<Replicated, 'kind'> {
+  /** The replication state that the cluster core needs. */
+  get clusterInfo(): Omit<Replicated, 'kind'> {
     const { history, primaryLink } = this;
     const keysHeld = this.node.engine.size;
     if (this.primary === null) return { offset: history.offset, ageMs: 0, synced: true, keysHeld };
     const now = this.node.host.monotonicMs();
-    const since = primaryLink.stream === null ? primaryLink.downAt : primaryLink.heardAt;
+    const since = primaryLink.stream === null ? primaryLink.downAt : primaryLink.lastIoAt;
     return {
       offset: primaryLink.canResume ? history.offset : 0,
       ageMs: since === null ? Number.POSITIVE_INFINITY : now - since,

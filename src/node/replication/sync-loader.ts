@@ -1,13 +1,13 @@
 /**
- * A snapshot that our primary sends, from the first line to the last key.
+ * Receives and loads the RDB of a full sync on a replica (Redis: readSyncBulkPayload).
  *
- *   repl-diskless-load     while it comes                                     when it is complete
- *   disabled               into a file; the old keys are served               a dry run, a flush, then the load
- *   on-empty-db            straight into the databases, if they are empty     –
- *   swapdb                 into spare databases                               they take the place of the old ones
+ *   repl-diskless-load     during the transfer                                after the transfer
+ *   disabled               write to a temp file; serve the old dataset        dry run, flush, then load
+ *   on-empty-db            load directly if the databases are empty           –
+ *   swapdb                 load into temporary databases                      swap them with the old ones
  *
- * Everything is done in slices: a chunk that has come, or a part of the file. Loading ends the old history: replicas of
- * our own are sent away, they have to begin again as we do.
+ * All work is done in slices of one received chunk or one part of the file. Loading ends the old replication history,
+ * so sub-replicas are disconnected and need a full sync too.
  */
 import { type FileError, messageOf } from '../../base/host.js';
 import type { ResyncOffer } from '../../gossip/failover/rescue.js';
@@ -25,32 +25,34 @@ import { type UnappliedWrite, unappliedWrite } from './apply-guard.js';
 import { keepsFiles, TempRdbFile } from './temp-rdb-file.js';
 import type { ReadThrottle } from './read-throttle.js';
 
-/** Bytes that are read of the file at a time. A file of one part is loaded at once whatever the clock says: for a few
- *  keys no client is told LOADING, as with Redis. */
-const PART_BYTES = 32 * 1024;
-/** The same while there is a speed limit: a key or two. */
-const SLOW_BYTES = 64;
+/**
+ * Bytes read from the file at a time. A file of up to this size is loaded in a single slice, so that clients never see
+ * LOADING for a tiny dataset, as in Redis.
+ */
+const CHUNK_BYTES = 32 * 1024;
+/** The read size while key-load-delay is set: about one or two keys. */
+const THROTTLED_CHUNK_BYTES = 64;
 
-type Mode = 'disk' | 'direct' | 'spare';
+type Mode = 'disk' | 'direct' | 'swap';
 
 export type SyncOutcome =
   | { ok: true; database: number; wantsAck: boolean }
   | { ok: false; isRefused: boolean; unapplied?: UnappliedWrite };
 
-/** How far loading is: INFO persistence. */
+/** Loading progress, for INFO persistence. */
 export interface Loading {
-  /** Wall seconds. */
+  /** Unix time in seconds. */
   readonly startedAt: number;
   readonly totalBytes: number;
   readonly loadedBytes: number;
-  /** True if the old keys are served until the new ones are loaded. */
+  /** True if the old dataset is served while the new one loads. */
   readonly isAsync: boolean;
 }
 
 export class SyncLoader {
-  /** Bytes of the snapshot so far, and of the whole; -1 where that is not known. */
+  /** Bytes of the RDB received so far. */
   readBytes = 0;
-  /** Size of the snapshot as INFO tells it: -1 before the first word of the primary, 0 where it does not say. */
+  /** The RDB size for INFO: -1 before the header arrives, 0 if the header has no length. */
   totalBytes = -1;
   private endsWithMark = false;
   lastIoAt: number;
@@ -62,11 +64,11 @@ export class SyncLoader {
   private loadedBytes = 0;
   private startedAt = 0;
   private isAsync = false;
-  private isOver = false;
+  private isFinished = false;
   private loaderIsDone = false;
   private isComplete = false;
   private waiting: Buffer[] = [];
-  private pace: Pace;
+  private keyThrottle: Pace;
   private readonly reader: BulkReader;
 
   constructor(
@@ -76,36 +78,36 @@ export class SyncLoader {
     private readonly done: (outcome: SyncOutcome) => void,
   ) {
     this.lastIoAt = node.host.monotonicMs();
-    this.pace = this.freshPace();
+    this.keyThrottle = this.createKeyThrottle();
     this.reader = new BulkReader({
       onHeader: (size) => this.begin(size),
-      onBody: (bytes) => this.take(bytes),
+      onBody: (bytes) => this.onBody(bytes),
       onEnd: () => this.complete(),
       onRefused: (line) => this.refused(line),
     });
   }
 
-  /** Takes bytes, and returns how many of them belong to the snapshot. */
+  /** Returns the number of bytes consumed. The remaining bytes belong to the replication stream. */
   feed(bytes: Buffer): number {
     this.lastIoAt = this.node.host.monotonicMs();
     return this.reader.feed(bytes);
   }
 
   get loading(): Loading | null {
-    if (this.keys === null || this.isOver) return null;
+    if (this.keys === null || this.isFinished) return null;
     const { startedAt, totalBytes, loadedBytes, isAsync } = this;
     return { startedAt, totalBytes: Math.max(totalBytes, loadedBytes), loadedBytes, isAsync };
   }
 
-  /** Gives up, because the link is gone or the snapshot is not wanted any more. */
-  abandon(): void {
-    if (this.isOver) return;
+  /** Aborts the sync because the link is closed or the RDB is no longer needed. */
+  abort(): void {
+    if (this.isFinished) return;
     if (this.keys !== null) {
       const where = `Internal error in RDB reading offset ${this.loadedBytes}, function at sync-intake`;
-      this.note('warning', `${where} -> Unexpected EOF reading RDB file`);
-      this.undo();
+      this.log('warning', `${where} -> Unexpected EOF reading RDB file`);
+      this.discardLoaded();
     }
-    this.leave();
+    this.cleanUp();
   }
 
   private begin(size: number | null): void {
@@ -114,12 +116,12 @@ export class SyncLoader {
     this.mode = this.chooseMode();
     const to = this.mode === 'disk' ? 'to disk' : 'to parser';
     const what = size === null ? 'streamed RDB from master with EOF' : `${size} bytes from master`;
-    this.note('notice', `MASTER <-> REPLICA sync: receiving ${what} ${to}`);
+    this.log('notice', `MASTER <-> REPLICA sync: receiving ${what} ${to}`);
     if (this.mode === 'disk') this.openTempFile();
     else this.startLoading();
   }
 
-  private freshPace(): Pace {
+  private createKeyThrottle(): Pace {
     return new Pace(this.node.host, () => this.node.config.keyLoadDelay);
   }
 
@@ -133,36 +135,36 @@ export class SyncLoader {
 
   private chooseMode(): Mode {
     const { config, engine } = this.node;
-    if (config.replDisklessLoad === 'swapdb') return 'spare';
+    if (config.replDisklessLoad === 'swapdb') return 'swap';
     return config.replDisklessLoad === 'on-empty-db' && engine.size === 0 ? 'direct' : 'disk';
   }
 
   private startLoading(): void {
     const { node } = this;
     const { engine, replication } = node;
-    node.storage.aof.stop(); // what it says is of no use any more
+    node.storage.aof.stop(); // the AOF describes the old dataset
     node.storage.saving.abandonForSync();
-    if (this.mode === 'spare') this.isAsync = replication.history.id === this.from.id;
+    if (this.mode === 'swap') this.isAsync = replication.history.id === this.from.id;
     else {
       replication.beginNewHistory();
-      this.note('notice', 'MASTER <-> REPLICA sync: Flushing old data');
+      this.log('notice', 'MASTER <-> REPLICA sync: Flushing old data');
       node.storage.emptyAll();
     }
-    this.note('notice', 'MASTER <-> REPLICA sync: Loading DB in memory');
+    this.log('notice', 'MASTER <-> REPLICA sync: Loading DB in memory');
     this.startedAt = Math.floor(node.host.wallMs() / 1000);
-    this.pace = this.freshPace();
-    this.keys = new KeyLoad(node, this.mode === 'spare' ? engine.openTempDatabases() : engine, { isPrimary: false });
-    node.writeGuard.review();
+    this.keyThrottle = this.createKeyThrottle();
+    this.keys = new KeyLoad(node, this.mode === 'swap' ? engine.openTempDatabases() : engine, { isPrimary: false });
+    node.writeGuard.update();
   }
 
-  private take(bytes: Buffer): void {
+  private onBody(bytes: Buffer): void {
     this.readBytes += bytes.length;
-    if (this.isOver) return;
-    if (this.keys !== null) return this.loadInTime(bytes);
+    if (this.isFinished) return;
+    if (this.keys !== null) return this.loadThrottled(bytes);
     this.tryFile('Write error or short write writing to', (tempFile) => tempFile.add(bytes));
   }
 
-  /** Runs `work` on the file; null if that failed, and with it the whole sync. */
+  /** Runs `work` on the temp file. On an error, fails the sync and returns null. */
   private tryFile<Result>(what: string, work: (tempFile: TempRdbFile) => Result): Result | null {
     try {
       return this.tempFile === null ? null : work(this.tempFile);
@@ -172,39 +174,39 @@ export class SyncLoader {
     }
   }
 
-  /** Loads bytes no faster than the speed limit allows: the rest waits here, and then at the other end. */
-  private loadInTime(bytes: Buffer): void {
-    if (this.waiting.length === 0 && !this.pace.isSlow) return this.load(bytes);
+  /** Loads bytes no faster than key-load-delay allows. Excess bytes are queued, and reading from the link is paused. */
+  private loadThrottled(bytes: Buffer): void {
+    if (this.waiting.length === 0 && !this.keyThrottle.isSlow) return this.load(bytes);
     this.waiting.push(Buffer.from(bytes));
     if (this.waiting.length === 1) this.loadWaiting();
   }
 
   private readonly loadWaiting = (): void => {
-    while (!this.isOver && this.waiting.length > 0) {
-      const aheadMs = this.pace.aheadMs(this.keys?.loader.keysLoaded ?? 0);
+    while (!this.isFinished && this.waiting.length > 0) {
+      const aheadMs = this.keyThrottle.aheadMs(this.keys?.loader.keysLoaded ?? 0);
       if (aheadMs > 0) {
-        this.throttle.shut();
+        this.throttle.pause();
         this.node.host.after(aheadMs, this.loadWaiting);
         return;
       }
       const first = this.waiting[0] as Buffer;
-      const count = this.pace.isSlow ? Math.min(first.length, SLOW_BYTES) : first.length;
+      const count = this.keyThrottle.isSlow ? Math.min(first.length, THROTTLED_CHUNK_BYTES) : first.length;
       if (count < first.length) this.waiting[0] = first.subarray(count);
       else this.waiting.shift();
       this.load(first.subarray(0, count));
     }
-    if (this.isOver) return;
+    if (this.isFinished) return;
     if (this.isComplete) return this.finish();
-    this.throttle.open(); // what was held back may come within this call, and be the end
+    this.throttle.resume(); // may synchronously deliver buffered bytes, including the end of the RDB
   };
 
   private load(bytes: Uint8Array): void {
     const { keys } = this;
-    if (keys === null || this.isOver) return;
+    if (keys === null || this.isFinished) return;
     if (this.loaderIsDone) return this.fail('Replication stream EOF marker is broken');
     const progress = keys.feedWhatFits(bytes);
     this.loadedBytes += bytes.length;
-    this.node.replication.primaryLink.step({ kind: 'Heard' }); // it cannot speak while we do not read
+    this.node.replication.primaryLink.step({ kind: 'Received' }); // no timeout while the link is not being read
     if (progress.kind === 'broken') this.failLoading(progress.reason);
     else if (progress.kind === 'done') {
       this.loaderIsDone = true;
@@ -212,22 +214,22 @@ export class SyncLoader {
     }
   }
 
-  /** Called when all of the snapshot has come. */
+  /** Called when the whole RDB has been received. */
   private complete(): void {
-    if (this.isOver) return;
+    if (this.isFinished) return;
     this.isComplete = true;
     if (this.mode !== 'disk') {
       if (this.waiting.length === 0) this.finish();
       return;
     }
-    this.throttle.shut(); // what follows is the stream: not before these keys are ours
+    this.throttle.pause(); // the replication stream must wait until the RDB is loaded
     this.tryFile('Write error or short write writing to', (tempFile) =>
-      tempFile.finish((error) => this.fileIsDurable(error)),
+      tempFile.finish((error) => this.onFileSynced(error)),
     );
   }
 
-  private fileIsDurable(error: FileError | null): void {
-    if (this.isOver) return;
+  private onFileSynced(error: FileError | null): void {
+    if (this.isFinished) return;
     if (error !== null)
       return this.fail(
         `Failed trying to sync the temp DB to disk in MASTER <-> REPLICA synchronization: ${error.message}`,
@@ -239,23 +241,23 @@ export class SyncLoader {
     this.checkSlice(new RdbDryRun(engine.databaseCount, { checksum, now: engine.now, isPrimary: false }), 0);
   }
 
-  /** Continues the dry run at this file position. A snapshot that cannot be loaded must not cost the old data. */
+  /** Continues the dry run at `position`. The old dataset is not flushed until the RDB is known to be loadable. */
   private checkSlice(dryRun: RdbDryRun, position: number): void {
-    if (this.isOver) return;
+    if (this.isFinished) return;
     const { host, replication } = this.node;
-    const until = host.monotonicMs() + LOAD_SLICE_MS;
-    replication.primaryLink.step({ kind: 'Heard' }); // the link is not read meanwhile
+    const deadline = host.monotonicMs() + LOAD_SLICE_MS;
+    replication.primaryLink.step({ kind: 'Received' }); // no timeout while the link is not being read
     let at = position;
     do {
-      const part = this.tryFile('Read error on', ({ path }) => host.files.readPart(path, at, PART_BYTES));
-      if (part === null) return;
-      if (part.length === 0) return this.failLoading('premature end of file');
-      at += part.length;
-      const fed = feedDryRun(dryRun, part);
+      const chunk = this.tryFile('Read error on', ({ path }) => host.files.readPart(path, at, CHUNK_BYTES));
+      if (chunk === null) return;
+      if (chunk.length === 0) return this.failLoading('premature end of file');
+      at += chunk.length;
+      const fed = feedDryRun(dryRun, chunk);
       if (fed.kind === 'broken') return this.failLoading(fed.reason);
       if (fed.kind === 'done')
         return at - fed.rest < this.readBytes ? this.fail('Replication stream EOF marker is broken') : this.loadFile();
-    } while (host.monotonicMs() < until);
+    } while (host.monotonicMs() < deadline);
     host.endOfIteration(() => this.checkSlice(dryRun, at));
   }
 
@@ -263,15 +265,15 @@ export class SyncLoader {
     this.isChecking = false;
     const file = this.peekIntoFile();
     if (file === null) return;
-    // Asked even if keys come: a node that stood for election because there were none has no reason any more.
-    if (!this.mayReplace(file.content === 'none' ? 0 : 1, file.aux) || this.isOver) return;
+    // Ask even if the RDB has keys, so that an election started because of an empty primary is called off.
+    if (!this.mayReplace(file.content === 'none' ? 0 : 1, file.aux) || this.isFinished) return;
     this.startLoading();
     this.loadSlice();
   }
 
-  /** Libraries of functions stand in front of the first key, however long they are. Null where it cannot be read. */
+  /** Reads up to the first key, past function libraries of any size. Returns null on a read error. */
   private peekIntoFile(): Peek | null {
-    for (let bytes = PART_BYTES; ; bytes *= 4) {
+    for (let bytes = CHUNK_BYTES; ; bytes *= 4) {
       const head = this.tryFile('Read error on', ({ path }) => this.node.host.files.readPart(path, 0, bytes));
       if (head === null) return null;
       const seen = peek(head);
@@ -281,55 +283,61 @@ export class SyncLoader {
 
   private readonly loadSlice = (): void => {
     const { node } = this;
-    if (this.isOver) return;
-    const until = node.host.monotonicMs() + LOAD_SLICE_MS;
+    if (this.isFinished) return;
+    const deadline = node.host.monotonicMs() + LOAD_SLICE_MS;
     do {
-      const aheadMs = this.pace.aheadMs(this.keys?.loader.keysLoaded ?? 0);
+      const aheadMs = this.keyThrottle.aheadMs(this.keys?.loader.keysLoaded ?? 0);
       if (aheadMs > 0) return void node.host.after(aheadMs, this.loadSlice);
-      const part = this.tryFile('Read error on', ({ path }) => this.readPart(path));
-      if (part === null) return;
-      if (part.length === 0) return this.finish();
-      this.load(part);
-      if (this.isOver) return;
-    } while (this.loaderIsDone || node.host.monotonicMs() < until);
+      const chunk = this.tryFile('Read error on', ({ path }) => this.readChunk(path));
+      if (chunk === null) return;
+      if (chunk.length === 0) return this.finish();
+      this.load(chunk);
+      if (this.isFinished) return;
+    } while (this.loaderIsDone || node.host.monotonicMs() < deadline);
     node.host.endOfIteration(this.loadSlice);
   };
 
-  private readPart(path: string): Uint8Array {
-    return this.node.host.files.readPart(path, this.loadedBytes, this.pace.isSlow ? SLOW_BYTES : PART_BYTES);
+  private readChunk(path: string): Uint8Array {
+    return this.node.host.files.readPart(
+      path,
+      this.loadedBytes,
+      this.keyThrottle.isSlow ? THROTTLED_CHUNK_BYTES : CHUNK_BYTES,
+    );
   }
 
   private finish(): void {
     const { node, keys } = this;
     if (keys === null || !this.loaderIsDone) return this.failLoading('premature end of file');
-    if (this.mode === 'spare') {
+    if (this.mode === 'swap') {
       if (!this.mayReplace(keys.loader.keysLoaded, keys.loader.aux)) return;
       node.replication.beginNewHistory();
-      this.note('notice', 'MASTER <-> REPLICA sync: Swapping active DB with loaded DB');
+      this.log('notice', 'MASTER <-> REPLICA sync: Swapping active DB with loaded DB');
       node.migration.endExec();
       node.engine.swapInTempDatabases();
-      this.note('notice', 'MASTER <-> REPLICA sync: Discarding old DB in background');
+      this.log('notice', 'MASTER <-> REPLICA sync: Discarding old DB in background');
     }
-    const wrong = node.storage.libraries.adopt(keys.loader.libraries);
-    if (wrong !== null) return this.failLibraries(wrong);
-    if (this.mode === 'disk') this.settleFile();
-    else node.engine.dirty++; // nothing on the disk has these keys
+    const error = node.storage.libraries.adopt(keys.loader.libraries);
+    if (error !== null) return this.failLibraries(error);
+    if (this.mode === 'disk') this.installFile();
+    else node.engine.dirty++; // the new dataset is not on disk
     const stated = Number(keys.loader.aux.get('repl-stream-db') ?? 0);
     const database = Number.isInteger(stated) && stated >= 0 && stated < node.engine.databaseCount ? stated : 0;
-    this.leave();
+    this.cleanUp();
     this.done({ ok: true, database, wantsAck: this.endsWithMark });
-    this.throttle.open();
+    this.throttle.resume();
   }
 
-  /** Keeps the loaded keys, but does not follow the primary: its function libraries are missing here. */
+  /** Keeps the loaded keys but does not start streaming, because the primary's function libraries failed to load. */
   private failLibraries(reason: string): void {
-    this.note('warning', `Failed loading the libraries of functions of our primary: ${reason}`);
-    this.leave();
+    this.log('warning', `Failed loading the function libraries of the primary: ${reason}`);
+    this.cleanUp();
     this.done({ ok: false, isRefused: false, unapplied: unappliedWrite('function|load', reason) });
   }
 
-  /** Makes the received file that of the last save, if files are kept: it is what a save would write at this moment. */
-  private settleFile(): void {
+  /**
+   * Renames the temp file to dbfilename if persistence is enabled. It has the same contents as a save would write now.
+   */
+  private installFile(): void {
     const { node, tempFile } = this;
     const { config, host } = node;
     if (tempFile === null || !keepsFiles(config)) return;
@@ -339,11 +347,11 @@ export class SyncLoader {
       this.tempFile = null;
     } catch (error) {
       const what = `Failed trying to rename the temp DB into ${config.dbfilename} in MASTER <-> REPLICA synchronization`;
-      this.note('warning', `${what}: ${messageOf(error)}`);
+      this.log('warning', `${what}: ${messageOf(error)}`);
     }
   }
 
-  /** Whether this snapshot may take the place of our keys: the cluster has a say, where there is one. */
+  /** Whether this RDB may replace the dataset. In cluster mode the cluster core can refuse it. */
   private mayReplace(keysOffered: number, aux: ReadonlyMap<string, string>): boolean {
     const { membership, engine, replication } = this.node;
     const { history } = replication;
@@ -353,8 +361,8 @@ export class SyncLoader {
     const offered = { keysOffered, offsetOffered: this.from.offset, emptiedEpoch };
     const offer: ResyncOffer = { history: isShared ? 'shared' : 'unknown', ...offered, ...held };
     if (membership === null || membership.mayResync(offer)) return true;
-    if (this.keys !== null) this.undo();
-    this.leave();
+    if (this.keys !== null) this.discardLoaded();
+    this.cleanUp();
     this.done({ ok: false, isRefused: true });
     return false;
   }
@@ -371,31 +379,31 @@ export class SyncLoader {
   }
 
   private fail(text: string): void {
-    if (this.isOver) return;
-    this.note('warning', text);
-    this.node.replication.primaryLink.follower.blame(text);
-    if (this.keys !== null) this.undo();
-    this.leave();
+    if (this.isFinished) return;
+    this.log('warning', text);
+    this.node.replication.primaryLink.follower.recordError(text);
+    if (this.keys !== null) this.discardLoaded();
+    this.cleanUp();
     this.done({ ok: false, isRefused: false });
   }
 
-  /** Removes what was loaded so far: it is only a part. */
-  private undo(): void {
+  /** Discards the partially loaded dataset. */
+  private discardLoaded(): void {
     this.keys?.loader.abandon();
     const { engine, storage } = this.node;
-    if (this.mode !== 'spare') return storage.emptyAll();
+    if (this.mode !== 'swap') return storage.emptyAll();
     engine.dropTempDatabases();
-    this.note('notice', 'MASTER <-> REPLICA sync: Discarding temporary DB in background');
+    this.log('notice', 'MASTER <-> REPLICA sync: Discarding temporary DB in background');
   }
 
-  private leave(): void {
-    this.isOver = true;
+  private cleanUp(): void {
+    this.isFinished = true;
     this.tempFile?.close();
     if (this.tempFile !== null) discard(this.node, this.tempFile.path);
-    this.node.writeGuard.review();
+    this.node.writeGuard.update();
   }
 
-  private note(level: 'notice' | 'warning', text: string): void {
+  private log(level: 'notice' | 'warning', text: string): void {
     this.node.log(level, text);
   }
 }

@@ -1,12 +1,12 @@
 /**
- * Where replicas ask for data: go on, or begin with a snapshot, now or together with others.
+ * Handles SYNC and PSYNC on the primary: accepts partial resyncs and schedules full syncs (Redis: syncCommand).
  *
  *   PSYNC ──▶ verdict (replication/psync.ts) ─┬─ partial ──▶ online
  *                                             └─ full ──▶ waiting ──▶ verdict (replication/primary.ts) ──▶ FullSync
  */
 import type { PsyncRequest } from '../../replication/psync.js';
-import { describePsync, judgePsync } from '../../replication/psync.js';
-import { Feed, judgeSync } from '../../replication/primary.js';
+import { describePsync, decidePsync } from '../../replication/psync.js';
+import { ReplicaState, decideFullSync } from '../../replication/primary.js';
 import type { Client } from '../connections/client.js';
 import type { Node } from '../node.js';
 import { syncAux } from '../persistence/rdb-file.js';
@@ -19,111 +19,108 @@ const CANNOT_ATTACH = "Can't attach the replica to the current BGSAVE.";
 export class SyncScheduler {
   /** INFO sync_full, sync_partial_ok, sync_partial_err. */
   readonly counts = { full: 0, partial: 0, refused: 0 };
-  /** The full sync whose snapshot is being taken. */
+  /** The full sync whose snapshot is being generated. */
   private sync: FullSync | null = null;
-  /** Full syncs whose files are complete and being sent: no other snapshot waits for them. */
+  /** Full syncs that are only sending a finished file. They do not block a new snapshot. */
   private readonly sending = new Set<FullSync>();
-  /** Offset of the stream at the moment that the current snapshot shows. */
+  /** The replication offset of the current snapshot. */
   private syncOffset = 0;
 
   constructor(private readonly node: Node) {}
 
-  /** True while a snapshot goes into a file: replicas that wait for it get signs of life. */
-  get isSpooling(): boolean {
-    return this.sync?.isSpooling ?? false;
+  /** True while a snapshot is being saved to a file. The waiting replicas are sent keepalives meanwhile. */
+  get isSavingToFile(): boolean {
+    return this.sync?.isSavingToFile ?? false;
   }
 
-  /** A snapshot for replicas is being taken, or its file is not complete. */
-  get isMaking(): boolean {
-    return this.sync?.isMaking ?? false;
+  /** True while a snapshot for replicas is being generated. */
+  get isGenerating(): boolean {
+    return this.sync?.isGenerating ?? false;
   }
 
-  /** True while a snapshot is on its way to replicas. */
+  /** True while any full sync is in progress. */
   get isBusy(): boolean {
     return this.sync !== null || this.sending.size > 0;
   }
 
-  /** The facts that a client has told of itself as a replica, before it asks for the stream. */
-  feedOf(client: Client): Feed {
-    return (client.feed ??= new Feed());
+  /** Returns the client's replica state, which is created on first use (usually by REPLCONF). */
+  stateOf(client: Client): ReplicaState {
+    return (client.feed ??= new ReplicaState());
   }
 
-  /**
-   * Takes a replica's request for the stream; null if it used the old command SYNC. Returns the immediate answer, ''
-   * for none.
-   */
-  ask(client: Client, request: PsyncRequest | null): string {
+  /** Handles PSYNC, or SYNC if `request` is null. Returns the immediate reply, or '' if there is none. */
+  handleRequest(client: Client, request: PsyncRequest | null): string {
     const { history, replicas } = this.node.replication;
-    const feed = this.feedOf(client);
-    this.note('notice', `Replica ${replicas.nameOf(client)} asks for synchronization`);
+    const feed = this.stateOf(client);
+    this.log('notice', `Replica ${replicas.nameOf(client)} asks for synchronization`);
     if (request !== null) {
       const { backlog } = this.node.replication;
-      const kept = backlog === null ? null : { first: backlog.first, end: backlog.end };
-      const verdict = judgePsync(request, history, kept);
-      for (const { level, text } of describePsync(verdict, request, history, kept, replicas.nameOf(client)))
-        this.note(level, text);
-      if (verdict.partial) return this.goOn(client, feed, verdict.from);
-      if (verdict.why !== 'asked-for-it') this.counts.refused++;
+      const range = backlog === null ? null : { first: backlog.first, end: backlog.end };
+      const verdict = decidePsync(request, history, range);
+      for (const { level, text } of describePsync(verdict, request, history, range, replicas.nameOf(client)))
+        this.log(level, text);
+      if (verdict.partial) return this.acceptPartialResync(client, feed, verdict.from);
+      if (verdict.why !== 'requested') this.counts.refused++;
     }
-    feed.isSilent = request === null;
-    this.startAnew(client, feed);
+    feed.isPrePsync = request === null;
+    this.queueFullSync(client, feed);
     return '';
   }
 
-  private goOn(client: Client, feed: Feed, from: number): string {
+  private acceptPartialResync(client: Client, feed: ReplicaState, from: number): string {
     const { replication } = this.node;
     this.counts.partial++;
     feed.stage = 'online';
-    feed.place = from;
+    feed.sendOffset = from;
     feed.ackedAt = this.node.host.monotonicMs();
     replication.replicas.add(client);
     replication.replicas.wake();
-    return feed.understandsNewIds ? `+CONTINUE ${replication.history.id}\r\n` : '+CONTINUE\r\n';
+    return feed.supportsPsync2 ? `+CONTINUE ${replication.history.id}\r\n` : '+CONTINUE\r\n';
   }
 
-  private startAnew(client: Client, feed: Feed): void {
+  private queueFullSync(client: Client, feed: ReplicaState): void {
     const { node } = this;
     this.counts.full++;
     feed.stage = 'waiting';
-    feed.askedAt = node.host.monotonicMs();
+    feed.requestedAt = node.host.monotonicMs();
     if (node.config.replDisableTcpNodelay) client.link.gatherParts?.();
     node.replication.replicas.add(client);
     node.replication.openBacklog();
     if (this.sync !== null) this.joinOrWait(client, feed, this.sync);
-    else if (node.storage.saving.isBusy) this.note('notice', this.whyDelayed);
-    else if (this.review() === 'others-may-come') this.note('notice', 'Delay next BGSAVE for diskless SYNC');
+    else if (node.storage.saving.isBusy) this.log('notice', this.delayMessage);
+    else if (this.startIfDue() === 'delayed') this.log('notice', 'Delay next BGSAVE for diskless SYNC');
   }
 
-  private joinOrWait(client: Client, feed: Feed, sync: FullSync): void {
-    const { withoutKeys, withoutFunctions } = feed.wishes;
+  private joinOrWait(client: Client, feed: ReplicaState, sync: FullSync): void {
+    const { withoutKeys, withoutFunctions } = feed.filter;
     const wantsAll = !withoutKeys && !withoutFunctions;
     if (wantsAll && sync.join(client)) {
-      this.enlist(client, feed);
-      return this.note('notice', 'Waiting for end of BGSAVE for SYNC');
+      this.attach(client, feed);
+      return this.log('notice', 'Waiting for end of BGSAVE for SYNC');
     }
     const why = sync instanceof FileSync ? CANNOT_ATTACH : 'Current BGSAVE has socket target.';
-    this.note('notice', `${why} Waiting for next BGSAVE for SYNC`);
+    this.log('notice', `${why} Waiting for next BGSAVE for SYNC`);
   }
 
-  /** Log line for a replica that has to wait, because a snapshot for something else is being taken. */
-  private get whyDelayed(): string {
+  /** The log line for a replica that has to wait for a BGSAVE or an AOF rewrite. */
+  private get delayMessage(): string {
     if (this.node.storage.saving.isSaving) return `${CANNOT_ATTACH} Waiting for next BGSAVE for SYNC`;
     return 'No BGSAVE in progress, but another BG operation is active. BGSAVE for replication delayed';
   }
 
-  /** Begins a snapshot for the replicas that wait, if it is time. */
-  review(): string {
+  /** Starts a full sync for the waiting replicas if one is due. */
+  startIfDue(): string {
     const { node } = this;
     const { config, replication, engine, migration } = node;
     if (this.sync !== null || engine.snapshot !== null || engine.mustSweep || migration.isAmidExec) return 'busy';
     const options = {
       diskless: config.replDisklessSync,
       delayMs: config.replDisklessSyncDelay * 1000,
-      enough: config.replDisklessSyncMaxReplicas,
+      maxReplicas: config.replDisklessSyncMaxReplicas,
     };
-    const verdict = judgeSync(replication.replicas.feeds, options, node.host.monotonicMs());
+    const verdict = decideFullSync(replication.replicas.states, options, node.host.monotonicMs());
     if (!verdict.start) return verdict.why;
-    const chosen = new Set(verdict.feeds);
+    const chosen = new Set(verdict.replicas);
     this.start(
       [...replication.replicas.clients].filter(({ feed }) => feed !== null && chosen.has(feed)),
       verdict.target,
@@ -134,84 +131,86 @@ export class SyncScheduler {
   private start(clients: readonly Client[], target: 'sockets' | 'disk'): void {
     const { node } = this;
     const { history } = node.replication;
-    this.note('notice', `Starting BGSAVE for SYNC with target: ${target === 'disk' ? 'disk' : 'replicas sockets'}`);
-    const wishes = this.feedOf(clients[0] as Client).wishes;
+    this.log('notice', `Starting BGSAVE for SYNC with target: ${target === 'disk' ? 'disk' : 'replicas sockets'}`);
+    const filter = this.stateOf(clients[0] as Client).filter;
     this.syncOffset = history.offset;
-    for (const client of clients) this.enlist(client, this.feedOf(client));
+    for (const client of clients) this.attach(client, this.stateOf(client));
     node.dispatcher.propagation.forceSelect('stream');
-    const takers = new Set(clients);
+    const recipients = new Set(clients);
     const aux = syncAux(node);
     const done = (): void => this.ended(sync);
     const sync: FullSync =
-      target === 'disk' ? new FileSync(node, takers, aux, done) : new SocketSync(node, takers, wishes, aux, done);
+      target === 'disk'
+        ? new FileSync(node, recipients, aux, done)
+        : new SocketSync(node, recipients, filter, aux, done);
     this.sync = sync;
   }
 
-  /** Called when the current snapshot is in its file, and being sent: the next one may begin. */
-  isMade(sync: FullSync): void {
+  /** Called when the current snapshot has been saved. The next one can start while this file is being sent. */
+  onFileSaved(sync: FullSync): void {
     this.sync = null;
     this.sending.add(sync);
-    this.review();
+    this.startIfDue();
   }
 
   private ended(sync: FullSync): void {
     if (!this.sending.delete(sync)) this.sync = null;
-    this.review();
+    this.startIfDue();
   }
 
-  /** Adds a replica to the current snapshot. */
-  private enlist({ link }: Client, feed: Feed): void {
+  /** Attaches a replica to the current snapshot (Redis: replicationSetupSlaveForFullResync). */
+  private attach({ link }: Client, feed: ReplicaState): void {
     const { host, replication } = this.node;
     feed.stage = 'loading';
-    feed.movedAt = host.monotonicMs();
-    feed.place = feed.rdbOnly ? null : this.syncOffset;
-    if (!feed.isSilent) link.write(Buffer.from(`+FULLRESYNC ${replication.history.id} ${this.syncOffset}\r\n`));
+    feed.progressAt = host.monotonicMs();
+    feed.sendOffset = feed.rdbOnly ? null : this.syncOffset;
+    if (!feed.isPrePsync) link.write(Buffer.from(`+FULLRESYNC ${replication.history.id} ${this.syncOffset}\r\n`));
   }
 
-  // ── the end of a snapshot ─────────────────────────────────────────────────
+  // ── end of a full sync ────────────────────────────────────────────────────
 
-  /** Puts a replica online: it has the snapshot that it asked for, or has given the first sign of life after it. */
+  /** Puts a replica online after the RDB file has been sent or, in a diskless sync, after its first ACK. */
   putOnline(client: Client): void {
     const { replication } = this.node;
-    const feed = this.feedOf(client);
-    if (feed.rdbOnly) return this.dismiss(client);
+    const feed = this.stateOf(client);
+    if (feed.rdbOnly) return this.closeRdbOnly(client);
     feed.stage = 'online';
     feed.ackedAt = this.node.host.monotonicMs();
-    this.note('notice', `Synchronization with replica ${replication.replicas.nameOf(client)} succeeded`);
+    this.log('notice', `Synchronization with replica ${replication.replicas.nameOf(client)} succeeded`);
     replication.replicas.wake();
   }
 
-  /** Ends the connection of a replica that wanted only the snapshot. */
-  dismiss(client: Client): void {
+  /** Closes the connection of an rdb-only replica. */
+  closeRdbOnly(client: Client): void {
     const { replicas } = this.node.replication;
     const name = replicas.nameOf(client);
-    this.note('notice', `RDB transfer completed, rdb only replica (${name}) should be disconnected asap`);
-    replicas.forget(client);
+    this.log('notice', `RDB transfer completed, rdb only replica (${name}) should be disconnected asap`);
+    replicas.remove(client);
     client.link.end();
   }
 
-  forget(client: Client): void {
-    for (const sync of this.all) sync.forget(client);
+  remove(client: Client): void {
+    for (const sync of this.all) sync.remove(client);
   }
 
   private get all(): FullSync[] {
     return this.sync === null ? [...this.sending] : [this.sync, ...this.sending];
   }
 
-  /** Abandons all snapshots on their way, since they are not wanted any more. */
-  abandon(): void {
-    for (const sync of this.all) sync.abandon();
+  /** Aborts all full syncs. */
+  abortAll(): void {
+    for (const sync of this.all) sync.abort();
     this.sync = null;
     this.sending.clear();
   }
 
-  /** Abandons all snapshots at the end of the process. */
-  abandonFinally(): void {
-    if (this.isSpooling) this.note('warning', 'There is a child saving an .rdb. Killing it!');
-    this.abandon();
+  /** Aborts all full syncs at shutdown. */
+  abortForShutdown(): void {
+    if (this.isSavingToFile) this.log('warning', 'There is a child saving an .rdb. Killing it!');
+    this.abortAll();
   }
 
-  private note(level: 'notice' | 'warning', text: string): void {
+  private log(level: 'notice' | 'warning', text: string): void {
     this.node.log(level, text);
   }
 }

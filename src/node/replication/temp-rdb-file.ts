@@ -1,23 +1,24 @@
 /**
- * A file for a snapshot that comes from our primary: written piece by piece, made durable, then moved or removed.
+ * The temp file in which a replica stores the RDB from its primary. It is written in chunks, fsynced, and then renamed
+ * or deleted.
  *
- * Named as redis names such files, so that a person who tidies up after a crash knows them.
+ * The name follows Redis' pattern, so that an operator who cleans up after a crash recognizes it.
  */
 import { appendAll, type FileError, type Host, type AppendFile } from '../../base/host.js';
 import type { Config } from '../config/config.js';
 
-/** Size of the pieces in which the file is written. */
-const PIECE_BYTES = 256 * 1024;
+/** Size of the write buffer. */
+const BUFFER_BYTES = 256 * 1024;
 
 /**
- * Tells whether the file of a sync is kept. Without save points and append-only file it is deleted: after a restart the
- * node would serve stale data from it, and hand it on.
+ * Whether the RDB file of a sync is kept. Without save points and AOF it is deleted, because after a restart the node
+ * would load stale data from it and replicate that data.
  */
 export function keepsFiles(config: Config): boolean {
   return config.save.length > 0 || config.appendonly;
 }
 
-/** Name of a new file, which differs even within one second and one process. */
+/** Returns a temp file name. The random part keeps it unique within one second and one process. */
 export function syncFileName(host: Host, pid: number): string {
   return `temp-${Math.floor(host.wallMs() / 1000)}.${pid}.${Math.floor(host.random() * 1e6)}.rdb`;
 }
@@ -25,8 +26,8 @@ export function syncFileName(host: Host, pid: number): string {
 export class TempRdbFile {
   readonly path: string;
   private readonly file: AppendFile;
-  private readonly waiting = Buffer.allocUnsafeSlow(PIECE_BYTES);
-  private waitingBytes = 0;
+  private readonly buffer = Buffer.allocUnsafeSlow(BUFFER_BYTES);
+  private bufferedBytes = 0;
   private isOpen = true;
 
   constructor(host: Host) {
@@ -34,24 +35,24 @@ export class TempRdbFile {
     this.file = host.files.openForAppend(this.path, 'new');
   }
 
-  /** Adds bytes to the file, as a copy. */
+  /** Appends a copy of `bytes`. */
   add(bytes: Buffer): void {
     for (let at = 0; at < bytes.length; ) {
-      const count = bytes.copy(this.waiting, this.waitingBytes, at);
+      const count = bytes.copy(this.buffer, this.bufferedBytes, at);
       at += count;
-      this.waitingBytes += count;
-      if (this.waitingBytes === PIECE_BYTES) this.flush();
+      this.bufferedBytes += count;
+      if (this.bufferedBytes === BUFFER_BYTES) this.flush();
     }
   }
 
   private flush(): void {
-    const { waitingBytes } = this;
-    if (waitingBytes === 0) return;
-    this.waitingBytes = 0;
-    appendAll(this.file, this.waiting.subarray(0, waitingBytes));
+    const { bufferedBytes } = this;
+    if (bufferedBytes === 0) return;
+    this.bufferedBytes = 0;
+    appendAll(this.file, this.buffer.subarray(0, bufferedBytes));
   }
 
-  /** Completes the file; `done` is called in a later turn, when it is durable. */
+  /** Flushes, fsyncs and closes the file. `done` is called asynchronously. */
   finish(done: (error: FileError | null) => void): void {
     this.flush();
     this.file.syncInBackground((error) => {

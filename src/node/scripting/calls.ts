@@ -4,7 +4,7 @@
  * They run as those of a client of their own, as EXEC's do: nothing waits, and their changes are one unit. Once a
  * script has written, nothing but its own mistakes ends it: a half of it would be worse than one write too many.
  */
-import { diskTrouble, hasGoodReplicas } from '../replication/refusals.js';
+import { diskError, hasGoodReplicas } from '../replication/refusals.js';
 import { ERRORS } from '../../base/errors.js';
 import { FLAG } from '../../commands/row.js';
 import type { Request } from '../../resp/request.js';
@@ -130,7 +130,7 @@ export class Calls {
     const { node } = this;
     if (caller.fromPrimary) return null;
     if (node.replication.isReplica && node.config.replicaReadOnly) return ERRORS.READ_ONLY_REPLICA;
-    return diskTrouble(node) ?? (hasGoodReplicas(node) ? null : ERRORS.NO_REPLICAS);
+    return diskError(node) ?? (hasGoodReplicas(node) ? null : ERRORS.NO_REPLICAS);
   }
 
   private isFullFor(flags: number, { ignoresMemory, wasFull, hasWritten, caller }: Permit): boolean {

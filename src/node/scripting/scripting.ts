@@ -292,7 +292,7 @@ export class Scripting implements ScriptingApi {
     this.running = null;
     writeQueuedPushes(this.node, running.client);
     this.node.dispatcher.propagation.setTargets(TARGET.ALL);
-    if (running.isBusy) this.node.writeGuard.review();
+    if (running.isBusy) this.node.writeGuard.update();
   }
 
   // ── long ones ─────────────────────────────────────────────────────────────
@@ -320,7 +320,7 @@ export class Scripting implements ScriptingApi {
       `Slow script detected: still in execution after ${Math.round(ranMs)} milliseconds. You can try killing the script ` +
         `using the ${killerOf(running)} command. Script name is: ${running.call.program.name}.`,
     );
-    this.node.writeGuard.review();
+    this.node.writeGuard.update();
   }
 
   /** The answer to other clients while a script runs for long, unless they ask to end it; null if none does. */

@@ -198,7 +198,7 @@ export class DataWatch implements Watcher {
     if (node === null || facts === undefined) return;
     const { replicaValidityFactor, replicaPingPeriodMs } = facts.options;
     const limitMs = replicaPingPeriodMs + this.nodeTimeoutMs * (replicaValidityFactor + 1);
-    const ageMs = Math.min(node.replication.facts.ageMs, this.ageOfOwnData(machine));
+    const ageMs = Math.min(node.replication.clusterInfo.ageMs, this.ageOfOwnData(machine));
     if (replicaValidityFactor > 0 && ageMs >= limitMs + CLOCK_MS)
       this.sim.violate('32: old data does not win', `${machine.name} wins with data of ${Math.round(ageMs)} ms ago`);
     if (this.worth.get(machine) !== 'none') return;

@@ -34,7 +34,9 @@ export class StreamsGoOn implements Watcher {
 function otherHistory(theirs: History, ours: History): string | null {
   if (theirs.id === ours.id) return null;
   if (theirs.id !== ours.secondId) return `it has history ${theirs.id}, not ${ours.id} or ${ours.secondId}`;
-  return theirs.offset < ours.secondEnd ? null : `it is at ${theirs.offset}, and they parted before ${ours.secondEnd}`;
+  return theirs.offset < ours.secondOffset
+    ? null
+    : `it is at ${theirs.offset}, and they parted before ${ours.secondOffset}`;
 }
 
 function notKept(offset: number, kept: Backlog | null): string | null {

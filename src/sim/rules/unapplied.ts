@@ -59,5 +59,5 @@ export class NoWriteIsSkipped implements Watcher {
 
 function contains(history: History, { replicationId, endOffset }: UnknownWrite): boolean {
   if (history.id === replicationId) return endOffset <= history.offset;
-  return history.secondId === replicationId && endOffset < history.secondEnd;
+  return history.secondId === replicationId && endOffset < history.secondOffset;
 }

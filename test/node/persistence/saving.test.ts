@@ -175,7 +175,7 @@ describe('a place in the stream of changes', () => {
     next.pass(1);
     const after = next.node.replication;
     expect(offset).toBeGreaterThan(0);
-    expect(after.history).toMatchObject({ secondId: id, secondEnd: offset + 1, offset });
+    expect(after.history).toMatchObject({ secondId: id, secondOffset: offset + 1, offset });
     expect(after.history.id).not.toBe(id);
     expect(after.backlog).toMatchObject({ first: offset, end: offset });
   });
@@ -204,7 +204,7 @@ describe('a place in the stream of changes', () => {
     const next = new ServerOn(server.pages);
     next.pass(1);
     expect(next.node.replication.backlog).toBe(null);
-    expect(next.node.replication.history).toMatchObject({ secondId: '0'.repeat(40), secondEnd: -1, offset: 0 });
+    expect(next.node.replication.history).toMatchObject({ secondId: '0'.repeat(40), secondOffset: -1, offset: 0 });
   });
 });
 

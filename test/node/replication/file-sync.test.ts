@@ -130,7 +130,7 @@ describe('while a slow replica is sent its file', () => {
     fillNextLink(primary);
     follow(other, primary);
     all.pass(50);
-    primary.node.replication.desk.abandon();
+    primary.node.replication.scheduler.abortAll();
     expect(filesOf(primary)).toEqual([]);
     expect(field(primary, 'connected_slaves')).toBe('0');
   });

@@ -100,7 +100,7 @@ test('a halted replica claims no offset in ACK, PSYNC, RDB or gossip, and has pr
   expect(host.said).not.toContain('ACK');
   expect(host.said).toContain(resp('PSYNC ? -1'));
   expect(auxOf(node).map(([name]) => name)).not.toContain('repl-offset');
-  expect(node.replication.facts).toMatchObject({ offset: 0, synced: false, halt: { command: 'hsetex' } });
+  expect(node.replication.clusterInfo).toMatchObject({ offset: 0, synced: false, halt: { command: 'hsetex' } });
   expect(info()).toMatchObject({
     slave_priority: 0,
     slave_halted_error: "ERR unknown command 'HSETEX'",

@@ -45,7 +45,7 @@ describe.each(FULL_SYNCS)('a full sync, %s', (_, conf) => {
     primary.run('SET', 'more', 'v');
     replica.run('SET', 'mine', 'v');
     follow(replica, primary);
-    for (let ms = 0; ms < 20 && !primary.node.replication.desk.isBusy; ms++) all.pass(1);
+    for (let ms = 0; ms < 20 && !primary.node.replication.scheduler.isBusy; ms++) all.pass(1);
     primary.run('FUNCTION', 'DELETE', 'a');
     all.pass(50);
     expect(kept(replica)).toEqual(codes('b'));

@@ -136,7 +136,7 @@ export class Aof implements AofApi {
     this.state = 'off';
     this.follow();
     this.rewriting.cancel();
-    this.node.writeGuard.review();
+    this.node.writeGuard.update();
   }
 
   /**

@@ -136,7 +136,7 @@ export class AppendLog {
   /** Called when there is a base for the current file. */
   based(): void {
     this.holes.based();
-    this.node.writeGuard.review();
+    this.node.writeGuard.update();
   }
 
   /** Forgets earlier errors, since the log begins again. */
@@ -151,7 +151,7 @@ export class AppendLog {
 
   private setWriteTrouble(trouble: string | null): void {
     this.writeTrouble = trouble;
-    this.node.writeGuard.review();
+    this.node.writeGuard.update();
   }
 
   // ── appending ─────────────────────────────────────────────────────────────
@@ -368,7 +368,7 @@ export class AppendLog {
     const { node, holes } = this;
     if (error === null || !holes.found(number, error.message)) return;
     node.log('warning', `Fail to fsync the AOF file: ${error.message}`);
-    node.writeGuard.review();
+    node.writeGuard.update();
   }
 
   /** Syncs before it returns: at the end, or when another file begins. Null, or the error. */

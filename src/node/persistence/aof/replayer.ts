@@ -55,7 +55,7 @@ export class Replayer {
     const what = `after processing the command '${node.table.commands[id]?.name ?? '<unknown>'}'`;
     const whom = 'sending an error to its AOF-loading-client';
     node.log('warning', `== CRITICAL == This server is ${whom}: '${text}' ${what}`);
-    node.replication.erred();
+    node.replication.countUnexpectedError();
     if (node.config.propagationErrorBehavior === 'panic') node.fatal(`This server panicked ${whom} ${what}`);
   }
 }

@@ -177,7 +177,7 @@ export class Rewriting {
       this.isScheduled = true;
     }
     this.lastSeconds = this.seconds - this.startedAt;
-    node.replication.desk.review(); // replicas may have waited for this one to end
+    node.replication.scheduler.startIfDue(); // replicas may have waited for this one to end
   }
 
   private notWritten(end: Exclude<FileEnd, Written>): void {
