@@ -40,8 +40,8 @@ export const migrate: Handler = (request, reply, db, session) => {
 function reportResult(result: MigrateResult | null, request: Request, reply: ReplyWriter, db: Database): boolean {
   if (result === null) return false;
   const { error, moved } = result;
-  const words = moved.length === 0 ? null : db.engine.changes?.instead(db.index, moved.length + 1).text('DEL');
-  for (const i of moved) words?.argument(request, i);
+  const args = moved.length === 0 ? null : db.engine.changes?.instead(db.index, moved.length + 1).text('DEL');
+  for (const i of moved) args?.argument(request, i);
   if (error === null) reply.ok();
   else reply.error(error);
   return true;
@@ -84,12 +84,12 @@ function readMigrate(request: Request, reply: ReplyWriter): MigrateOptions | nul
 function readOptions(request: Request, reply: ReplyWriter): Options | null {
   const options: Options = { copies: false, replaces: false, auth: [], firstKey: KEY, keyCount: 1 };
   for (let i = OPTIONS; i < request.argc; i++) {
-    const words = request.is(i, 'auth') ? 1 : request.is(i, 'auth2') ? 2 : 0;
+    const authArgs = request.is(i, 'auth') ? 1 : request.is(i, 'auth2') ? 2 : 0;
     if (request.is(i, 'copy')) options.copies = true;
     else if (request.is(i, 'replace')) options.replaces = true;
-    else if (words > 0 && i + words < request.argc) {
+    else if (authArgs > 0 && i + authArgs < request.argc) {
       options.auth = [];
-      for (const last = i + words; i < last; ) options.auth.push(request.bytes(++i));
+      for (const last = i + authArgs; i < last; ) options.auth.push(request.bytes(++i));
     } else if (request.is(i, 'keys')) {
       if (request.len[KEY] !== 0) return refuse(reply, ERRORS.MIGRATE_KEYS);
       options.firstKey = i + 1;

@@ -229,7 +229,7 @@ interface AutoOptions {
   readonly justIds: boolean;
 }
 
-/** Null where an option is wrong, and the reply says so. */
+/** Replies with an error and returns null if an option is invalid. */
 function readAutoOptions(request: Request, reply: ReplyWriter): AutoOptions | null {
   let count = DEFAULT_COUNT;
   let justIds = false;

@@ -8,7 +8,7 @@ import type { ReplyWriter } from '../../../resp/writer.js';
 import type { Handler } from '../../handler.js';
 
 const BIG_NUMBER = '1234567999999999999999999999999999999';
-// biome-ignore lint/suspicious/noApproximativeNumericConstant: as it goes out
+// biome-ignore lint/suspicious/noApproximativeNumericConstant: the value that Redis sends
 const NEARLY_PI = 3.141;
 
 // biome-ignore format: a table
