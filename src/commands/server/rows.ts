@@ -27,7 +27,7 @@ import {
 } from './latency.js';
 import { lolwut } from './lolwut.js';
 import { memoryDoctor, memoryHelp, memoryMallocStats, memoryPurge, memoryStats, memoryUsage } from './memory.js';
-import { moduleHelp, moduleList, moduleLoad, moduleUnload } from '../scripts/modules.js';
+import { moduleHelp, moduleList, moduleLoad, moduleUnload } from './modules.js';
 import { monitor } from './monitor.js';
 import { slowlogGet, slowlogHelp, slowlogLen, slowlogReset } from './slowlog.js';
 import { restore } from '../keys/dump.js';

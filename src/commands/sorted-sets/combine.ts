@@ -7,14 +7,14 @@
  * Union and intersection process the smallest source first. That is faster, and clients can observe the order because
  * floating-point sums depend on it.
  */
-import { ZSET_TREE } from '../../keyspace/entry.js';
+import { ZSET_LISTPACK, ZSET_TREE } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
+import { LEFT, RIGHT } from '../../keyspace/types/common.js';
 import type { Slice } from '../../base/slice.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { isLookupCheaper } from '../sets/combine.js';
-import { shrink, writeOut } from './results.js';
 import { forEachMember, type Form, orZero, type Plan, readPlan, scoreIn, type Source } from './sources.js';
 
 // biome-ignore format: a table
@@ -134,4 +134,38 @@ function subtract(db: Database, plan: Plan, result: number): void {
       sortedSets.delete(result, member);
       return true;
     });
+}
+
+/** Writes all members of a temporary sorted set in order, then frees it. */
+function writeOut(reply: ReplyWriter, db: Database, result: number, withScores: boolean): void {
+  const { sortedSets } = db.engine.values;
+  const { cursor } = sortedSets;
+  const { member } = cursor;
+  const count = sortedSets.count(result);
+  reply.arrayHeader(withScores && reply.resp === 2 ? count * 2 : count);
+  for (let more = sortedSets.seek(result, 0, cursor); more; more = sortedSets.step(cursor, RIGHT)) {
+    if (withScores && reply.resp === 3) reply.arrayHeader(2);
+    reply.bulk(member.u8, member.view, member.off, member.len);
+    if (withScores) reply.double(cursor.score);
+  }
+  db.release(result);
+}
+
+/**
+ * Converts a small result from a tree to a listpack, and returns the entry to use. Inserts the highest member first, so
+ * that each insertion is at the front and needs no search.
+ */
+function shrink(db: Database, result: number): number {
+  const { sortedSets, limits } = db.engine.values;
+  const { cursor } = sortedSets;
+  const count = sortedSets.count(result);
+  if (count > limits.zsetMaxListpackEntries) return result;
+  const listpack = db.temporary(ZSET_LISTPACK);
+  let fits = true;
+  for (let more = sortedSets.seek(result, count - 1, cursor); fits && more; more = sortedSets.step(cursor, LEFT)) {
+    sortedSets.put(listpack, cursor.member, cursor.score);
+    fits = db.kind(listpack) === ZSET_LISTPACK; // a long member converts it back to a tree
+  }
+  db.release(fits ? result : listpack);
+  return fits ? listpack : result;
 }
