@@ -66,18 +66,18 @@ async function inspect(options: DoctorOptions, terminal: Terminal, root: string)
   const { endpoints, others, key } = parseEndpoints(options);
   if (others.length > 1) throw new UsageError(`expected one directory, got ${others.join(' and ')}`);
   if (endpoints.length > 0 && others.length === 0) return examine(endpoints, terminal);
-  const folder = new ClusterFolder(others[0] ?? options.dir);
-  const description = folder.describe();
+  const clusterDir = new ClusterFolder(others[0] ?? options.dir);
+  const description = clusterDir.describe();
   if (!description) {
     throw new UserError(
-      `No cluster found in ${folder.shown}. Specify a directory, a port (--port 7000) or an address (10.0.0.1:7000).`,
+      `No cluster found in ${clusterDir.shown}. Specify a directory, a port (--port 7000) or an address (10.0.0.1:7000).`,
     );
   }
-  const { password, tls } = folder.loginOf(description);
+  const { password, tls } = clusterDir.loginOf(description);
   const credentials = { ...key, tls: key.tls ?? tls, password: (key.user ?? key.password) ? key.password : password };
   const members = description.members.map(({ port }) => ({ address: { host: LOCALHOST, port }, key: credentials }));
-  if (!(await isDown(folder, description, members))) return examine([...endpoints, ...members], terminal);
-  const finding = clusterDownFinding(folder, description, root);
+  if (!(await isDown(clusterDir, description, members))) return examine([...endpoints, ...members], terminal);
+  const finding = clusterDownFinding(clusterDir, description, root);
   if (endpoints.length === 0) return { reports: [], findings: [finding] };
   const { reports, findings } = await examine(endpoints, terminal);
   return { reports, findings: [finding, ...findings] };
@@ -87,18 +87,18 @@ async function inspect(options: DoctorOptions, terminal: Terminal, root: string)
  * True if no node of the cluster is running. A server on one of the cluster's ports that refuses the connection's
  * credentials cannot be identified, so it counts as running.
  */
-async function isDown(folder: ClusterFolder, description: Description, members: readonly Door[]): Promise<boolean> {
-  const processes = await lookAround(folder, description);
+async function isDown(clusterDir: ClusterFolder, description: Description, members: readonly Door[]): Promise<boolean> {
+  const processes = await lookAround(clusterDir, description);
   for (const { connection } of processes) connection?.close();
   if (processes.some(isRunning)) return false;
   const reachable = await visitAll(members);
   return reachable.every(({ access }) => access.kind === 'open' || access.kind === 'unreachable');
 }
 
-function clusterDownFinding(folder: ClusterFolder, { members }: Description, root: string): Finding {
+function clusterDownFinding(clusterDir: ClusterFolder, { members }: Description, root: string): Finding {
   const nodes = members.length === 1 ? 'its node is not running' : `none of its ${members.length} nodes is running`;
-  const remedy = `run "${formatCommand(currentShell(root), 'up', folder.path)}" to restart it with its data`;
-  return { ...wrong(`the cluster in ${folder.shown} is down: ${nodes}`, remedy), at: [] };
+  const remedy = `run "${formatCommand(currentShell(root), 'up', clusterDir.path)}" to restart it with its data`;
+  return { ...wrong(`the cluster in ${clusterDir.shown} is down: ${nodes}`, remedy), at: [] };
 }
 
 async function examine(from: readonly Door[], terminal: Terminal): Promise<Diagnosis> {

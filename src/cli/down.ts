@@ -27,22 +27,23 @@ export const downCommand: Subcommand<typeof OPTIONS> = {
 };
 
 async function runDown(options: DownOptions, terminal: Terminal): Promise<number> {
-  const folder = new ClusterFolder(options.dir);
-  const orphans = await orphansOf(folder.path);
+  const clusterDir = new ClusterFolder(options.dir);
+  const orphans = await orphansOf(clusterDir.path);
   await endOrphans(orphans);
   if (orphans.length > 0) {
     terminal.print(`Stopped ${counted(orphans.length, 'node', 'nodes')} whose directory was removed.`);
   }
-  const description = folder.describe();
+  const description = clusterDir.describe();
   if (!description && orphans.length > 0) return 0;
-  if (!description) throw new UserError(`No cluster found in ${folder.shown}. Use --dir to specify another directory.`);
-  const processes = await lookAround(folder, description);
+  if (!description)
+    throw new UserError(`No cluster found in ${clusterDir.shown}. Use --dir to specify another directory.`);
+  const processes = await lookAround(clusterDir, description);
   const count = processes.filter(isRunning).length;
-  const killed = await bringDown(folder, description, processes);
+  const killed = await bringDown(clusterDir, description, processes);
   terminal.print(
     count === 0
-      ? `No nodes are running in ${folder.shown}.`
-      : `Stopped ${counted(count, 'node', 'nodes')}. The data is kept in ${folder.shown}.`,
+      ? `No nodes are running in ${clusterDir.shown}.`
+      : `Stopped ${counted(count, 'node', 'nodes')}. The data is kept in ${clusterDir.shown}.`,
   );
   for (const name of killed) terminal.printError(`${name} did not shut down and was killed. See its log for details.`);
   return killed.length === 0 ? 0 : 1;

@@ -36,12 +36,12 @@ function play(plot: Plot): Show {
 }
 
 function lineOf({ atMs, who, kind, text }: Mark, { lesson }: Plot): string {
-  const stamp = (atMs / 1000).toFixed(3).padStart(8);
+  const timestamp = (atMs / 1000).toFixed(3).padStart(8);
   if (kind === 'scene') {
     const scenes = LESSONS.find(({ name }) => name === lesson)?.scenes;
     return `\n          ${scenes?.[Number(text)]?.text ?? 'Your turn.'}`;
   }
-  const isOfNode = who !== null && kind !== 'deed';
-  const words = kind === 'typed' ? `> ${text}` : text.trimEnd().replace(/\r?\n/g, `\n${' '.repeat(16)}`);
-  return `${stamp}  ${isOfNode ? who.padEnd(4) : ' ·  '}  ${words}`;
+  const isNodeEvent = who !== null && kind !== 'deed';
+  const message = kind === 'typed' ? `> ${text}` : text.trimEnd().replace(/\r?\n/g, `\n${' '.repeat(16)}`);
+  return `${timestamp}  ${isNodeEvent ? who.padEnd(4) : ' ·  '}  ${message}`;
 }

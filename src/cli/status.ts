@@ -50,18 +50,18 @@ export async function runStatus(
   terminal: Terminal,
   root: string,
 ): Promise<number> {
-  const folder = new ClusterFolder(options.dir);
+  const clusterDir = new ClusterFolder(options.dir);
   const shell = currentShell(root);
-  const getStatus = () => readStatus(folder, shell);
+  const getStatus = () => readStatus(clusterDir, shell);
   if (options.watch) {
     const last = await watch(getStatus, terminal, {
-      full: (status) => asText(status, terminal, shell, folder),
+      full: (status) => asText(status, terminal, shell, clusterDir),
       json: options.json ? (status) => JSON.stringify(asJson(status)) : null,
     });
     return exitCodeOf(last);
   }
   const status = await getStatus();
-  terminal.print(options.json ? JSON.stringify(asJson(status), null, 2) : asText(status, terminal, shell, folder));
+  terminal.print(options.json ? JSON.stringify(asJson(status), null, 2) : asText(status, terminal, shell, clusterDir));
   return exitCodeOf(status);
 }
 
@@ -69,10 +69,10 @@ function exitCodeOf({ state }: Status): number {
   return state === 'ok' ? 0 : 1;
 }
 
-async function readStatus(folder: ClusterFolder, shell: ShellContext): Promise<Status> {
-  const description = folder.describe();
-  if (!description) throw new UserError(await describeMissingCluster(folder, shell));
-  const processes = await lookAround(folder, description);
+async function readStatus(clusterDir: ClusterFolder, shell: ShellContext): Promise<Status> {
+  const description = clusterDir.describe();
+  if (!description) throw new UserError(await describeMissingCluster(clusterDir, shell));
+  const processes = await lookAround(clusterDir, description);
   const reachable: ManagedNode[] = processes.flatMap(({ member, connection }) =>
     connection ? [{ ...member, connection }] : [],
   );
@@ -81,7 +81,7 @@ async function readStatus(folder: ClusterFolder, shell: ShellContext): Promise<S
     const lines = [...topology.members.values()];
     const nodes = processes.map(({ member, pid, connection }) => {
       const line = connection ? lines[reachable.findIndex(({ name }) => name === member.name)] : null;
-      return { member, pid, line: line ?? null, id: folder.nodeIdOf(member) };
+      return { member, pid, line: line ?? null, id: clusterDir.nodeIdOf(member) };
     });
     const absent = nodes.filter(({ line }) => line === null).map(({ member }) => member);
     const foreignNodes = topology.strangers.filter(({ port }) => !absent.some((member) => member.port === port));
@@ -91,23 +91,23 @@ async function readStatus(folder: ClusterFolder, shell: ShellContext): Promise<S
       ...open,
     ];
     const state = reachable.length === 0 ? 'down' : problems.length === 0 ? 'ok' : 'degraded';
-    return { dir: folder.shown, state, slotsCovered: topology.slotsCovered, problems, nodes };
+    return { dir: clusterDir.shown, state, slotsCovered: topology.slotsCovered, problems, nodes };
   } finally {
     for (const { connection } of reachable) connection.close();
   }
 }
 
-async function describeMissingCluster(folder: ClusterFolder, shell: ShellContext): Promise<string> {
-  const orphans = await orphansOf(folder.path);
+async function describeMissingCluster(clusterDir: ClusterFolder, shell: ShellContext): Promise<string> {
+  const orphans = await orphansOf(clusterDir.path);
   if (orphans.length === 0) {
-    return `No cluster found in ${folder.shown}. Run "${formatCommand(shell, 'up', folder.path)}" to create one, or use --dir to specify another directory.`;
+    return `No cluster found in ${clusterDir.shown}. Run "${formatCommand(shell, 'up', clusterDir.path)}" to create one, or use --dir to specify another directory.`;
   }
   const nodes = counted(orphans.length, 'node is', 'nodes are');
-  return `${folder.shown} was removed, but ${nodes} still running. Run "${formatCommand(shell, 'down', folder.path)}" to clean up.`;
+  return `${clusterDir.shown} was removed, but ${nodes} still running. Run "${formatCommand(shell, 'down', clusterDir.path)}" to clean up.`;
 }
 
-function asText(status: Status, terminal: Terminal, shell: ShellContext, folder: ClusterFolder): string {
-  const up = formatCommand(shell, 'up', folder.path);
+function asText(status: Status, terminal: Terminal, shell: ShellContext, clusterDir: ClusterFolder): string {
+  const up = formatCommand(shell, 'up', clusterDir.path);
   if (status.state === 'down') return `The cluster in ${status.dir} is down. Run "${up}" to restart it.`;
   const isHealthy = status.state === 'ok';
   const mark = terminal.paint(isHealthy ? 'green' : 'yellow', '●');

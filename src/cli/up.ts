@@ -91,18 +91,18 @@ function parseDirective(text: string): Setting {
 }
 
 async function runUp(options: UpOptions, terminal: Terminal, root: string): Promise<number> {
-  const folder = new ClusterFolder(options.dir);
+  const clusterDir = new ClusterFolder(options.dir);
   const found = await withProgress(terminal, async (progress) => {
-    await clearOrphans(folder, progress);
-    return claimOrDelegate(folder, progress);
+    await clearOrphans(clusterDir, progress);
+    return claimOrDelegate(clusterDir, progress);
   });
   if ('pid' in found) return reportAlreadyRunning(options, terminal, root, found.broughtBack ?? [], found.pid);
   try {
     const restarted = await withProgress(terminal, (progress) =>
-      restartDetachedNodes(folder, serverOf(root), progress),
+      restartDetachedNodes(clusterDir, serverOf(root), progress),
     );
     if (restarted !== null) return await reportAlreadyRunning(options, terminal, root, restarted, null);
-    return await start(options, terminal, root, folder, found);
+    return await start(options, terminal, root, clusterDir, found);
   } finally {
     found.drop();
   }
@@ -112,7 +112,7 @@ async function start(
   options: UpOptions,
   terminal: Terminal,
   root: string,
-  folder: ClusterFolder,
+  clusterDir: ClusterFolder,
   claim: FolderClaim,
 ): Promise<number> {
   const startedAt = performance.now();
@@ -123,7 +123,7 @@ async function start(
   try {
     cluster = await withProgress(terminal, (progress) =>
       bringUp(
-        folder,
+        clusterDir,
         { ...options, settings: settingsOf(options), port, server: serverOf(root) },
         progress,
         stopRequest.signal,
@@ -134,7 +134,7 @@ async function start(
     throw error;
   }
   printCluster(cluster, performance.now() - startedAt, terminal, currentShell(root).cwd);
-  const command = (name: string) => terminal.paint('bold', formatCommand(currentShell(root), name, folder.path));
+  const command = (name: string) => terminal.paint('bold', formatCommand(currentShell(root), name, clusterDir.path));
   if (options.detach) {
     cluster.detach();
     terminal.print(
@@ -147,7 +147,7 @@ async function start(
     cluster,
     terminal,
     stopRequest.signal,
-    `"${formatCommand(currentShell(root), 'up', folder.path)}"`,
+    `"${formatCommand(currentShell(root), 'up', clusterDir.path)}"`,
   );
   claim.serve(() => supervisor.restartStopped());
   return supervisor.run();
@@ -174,11 +174,11 @@ async function withProgress<T>(terminal: Terminal, work: (progress: Progress) =>
 }
 
 /** Stops nodes whose directory was removed. Users remove it to start over, sometimes while the nodes are running. */
-async function clearOrphans(folder: ClusterFolder, progress: Progress): Promise<void> {
-  const orphans = await orphansOf(folder.path);
+async function clearOrphans(clusterDir: ClusterFolder, progress: Progress): Promise<void> {
+  const orphans = await orphansOf(clusterDir.path);
   if (orphans.length === 0) return;
   progress.note(
-    `${folder.shown} was removed while its nodes were running. Stopping ${counted(orphans.length, 'node', 'nodes')}.`,
+    `${clusterDir.shown} was removed while its nodes were running. Stopping ${counted(orphans.length, 'node', 'nodes')}.`,
   );
   await endOrphans(orphans);
 }
@@ -187,17 +187,18 @@ async function clearOrphans(folder: ClusterFolder, progress: Progress): Promise<
 const SILENT_WAIT_MS = 300;
 
 /** Claims the directory. If another `sextet up` owns it, asks that process to restart any stopped nodes instead. */
-async function claimOrDelegate(folder: ClusterFolder, progress: Progress): Promise<FolderClaim | Tender> {
+async function claimOrDelegate(clusterDir: ClusterFolder, progress: Progress): Promise<FolderClaim | Tender> {
   let timer: NodeJS.Timeout | undefined;
   const reportWaiting = (pid: number) => {
     timer ??= setTimeout(() => progress.step(`waiting for another "sextet up" (pid ${pid})`), SILENT_WAIT_MS);
   };
   try {
     for (let attempts = 1; ; attempts++) {
-      const claim = await claimFolder(folder.path);
+      const claim = await claimFolder(clusterDir.path);
       if (claim !== null) return claim;
-      const isEmpty = folder.describe() === null; // not created yet, or removed and its owner is about to exit
-      const owner = isEmpty && attempts < MAX_ATTEMPTS_WHILE_EMPTY ? null : await askTender(folder.path, reportWaiting);
+      const isEmpty = clusterDir.describe() === null; // not created yet, or removed and its owner is about to exit
+      const owner =
+        isEmpty && attempts < MAX_ATTEMPTS_WHILE_EMPTY ? null : await askTender(clusterDir.path, reportWaiting);
       if (owner?.trouble) throw new UserError(owner.trouble);
       if (owner?.broughtBack) return owner;
       await pause(RETRY_MS); // the owner has exited, so try to claim the directory again
@@ -216,22 +217,22 @@ const MAX_ATTEMPTS_WHILE_EMPTY = 500;
  * afterwards.
  */
 async function restartDetachedNodes(
-  folder: ClusterFolder,
+  clusterDir: ClusterFolder,
   server: ServerCommand,
   progress: Progress,
 ): Promise<readonly string[] | null> {
-  const description = folder.describe();
+  const description = clusterDir.describe();
   if (description === null) return null;
-  const processes = await lookAround(folder, description);
-  const wasForeground = folder.running()?.detached === false;
+  const processes = await lookAround(clusterDir, description);
+  const wasForeground = clusterDir.running()?.detached === false;
   if (wasForeground || !processes.some(isRunning)) {
     if (processes.some(isRunning)) progress.step('waiting for the nodes of a killed "sextet up" to exit');
-    await bringDown(folder, description, processes);
+    await bringDown(clusterDir, description, processes);
     return null;
   }
   for (const { connection } of processes) connection?.close();
   const missing = processes.filter((one) => !isRunning(one)).map(({ member }) => member);
-  if (missing.length > 0) await completeDetached(folder, description, missing, server, progress);
+  if (missing.length > 0) await completeDetached(clusterDir, description, missing, server, progress);
   return missing.map(({ name }) => name);
 }
 
@@ -240,17 +241,17 @@ async function reportAlreadyRunning(
   terminal: Terminal,
   root: string,
   broughtBack: readonly string[],
-  launcher: number | null,
+  ownerPid: number | null,
 ): Promise<number> {
-  const folder = new ClusterFolder(options.dir);
-  const down = formatCommand(currentShell(root), 'down', folder.path);
+  const clusterDir = new ClusterFolder(options.dir);
+  const down = formatCommand(currentShell(root), 'down', clusterDir.path);
   const printStatus = () => runStatus({ dir: options.dir, watch: false, json: false }, terminal, root);
   if (broughtBack.length > 0) {
     terminal.printError(`Restarted ${broughtBack.join(', ')}. Run "${down}" to stop the cluster.`);
     return printStatus();
   }
-  const foreground = launcher === null ? '' : ` (in the foreground, pid ${launcher})`;
-  terminal.printError(`A cluster is already running in ${folder.shown}${foreground}. Run "${down}" to stop it.`);
+  const foreground = ownerPid === null ? '' : ` (in the foreground, pid ${ownerPid})`;
+  terminal.printError(`A cluster is already running in ${clusterDir.shown}${foreground}. Run "${down}" to stop it.`);
   const code = await printStatus();
   return options.detach ? code : 1; // with --detach, a running cluster is the requested result
 }

@@ -16,8 +16,8 @@ import { aof } from '../persistence/aof/files.js';
 import { handMade } from '../persistence/files.js';
 import { ClosedPipe, FakeStream } from './fake-stream.js';
 
-const folder = mkdtempSync(join(tmpdir(), 'aof-cli-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const dir = mkdtempSync(join(tmpdir(), 'aof-cli-'));
+afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
 interface Outcome {
   readonly code: number;
@@ -28,16 +28,16 @@ interface Outcome {
 
 /** Writes the files and checks the first one. The temporary directory is replaced with DIR in the output. */
 async function check(files: Record<string, string | Uint8Array>, args: string[] = [], answer = 'y'): Promise<Outcome> {
-  for (const [name, bytes] of Object.entries(files)) writeFileSync(join(folder, name), bytes);
+  for (const [name, bytes] of Object.entries(files)) writeFileSync(join(dir, name), bytes);
   const [out, err] = [new FakeStream(false), new FakeStream(false)];
-  const path = join(folder, Object.keys(files)[0] ?? 'missing');
+  const path = join(dir, Object.keys(files)[0] ?? 'missing');
   const ask = (question: string): Promise<string> => {
     out.write(question);
     return Promise.resolve(answer);
   };
   const code = await checkAof(parseOptions(checkAofCommand, [...args, path], {}), new Terminal(out, err, {}), ask);
-  const lines = out.text.replaceAll(folder, 'DIR').split('\n').slice(0, -1);
-  return { code, lines, contentOf: (name) => readFileSync(join(folder, name), 'latin1') };
+  const lines = out.text.replaceAll(dir, 'DIR').split('\n').slice(0, -1);
+  return { code, lines, contentOf: (name) => readFileSync(join(dir, name), 'latin1') };
 }
 
 const VALID = aof('SELECT 0', 'SET k v');
@@ -90,7 +90,7 @@ describe('a single file', () => {
   test('a missing file or a directory cannot be opened', async () => {
     await expect(check({})).rejects.toThrow(UserError);
     await expect(check({})).rejects.toThrow(/^Cannot open file .*missing: No such file or directory$/);
-    const directory = parseOptions(checkAofCommand, [folder], {});
+    const directory = parseOptions(checkAofCommand, [dir], {});
     const reading = checkAof(directory, new Terminal(new FakeStream(false), new FakeStream(false), {}), () =>
       Promise.resolve('y'),
     );
@@ -110,7 +110,7 @@ describe('a single file', () => {
   });
 
   test('data appended during the check is ignored', () => {
-    const path = join(folder, 'log');
+    const path = join(dir, 'log');
     writeFileSync(path, VALID);
     const seen: string[] = [];
     const command = (request: Request): void => {
@@ -167,7 +167,7 @@ describe('--fix', () => {
     ['a RESP file',                   ''],
     ['a file with an RDB preamble',   handMade('\xfe\x00', ...Array.from({ length: 9 }, longKey)).toString('latin1')],
   ])('does not truncate a valid file when stdout is closed during the check: %s', async (_, head) => {
-    const path = join(folder, 'log');
+    const path = join(dir, 'log');
     const log = Buffer.from(`${head}${VALID.repeat(50_000)}`, 'latin1');
     writeFileSync(path, log);
     const terminal = new Terminal(new ClosedPipe(), new FakeStream(false), {});

@@ -36,14 +36,14 @@ test.each([
 test('doctor reports a stopped cluster and the command that restarts it', async () => {
   const { port } = await serve(() => null);
   closeServers();
-  const folder = new ClusterFolder(mkdtempSync(join(tmpdir(), 'sextet-down-')));
-  folder.prepare({ replicas: 0, members: [{ name: 'node-1', port }] }, [['requirepass', 'secret']]);
+  const clusterDir = new ClusterFolder(mkdtempSync(join(tmpdir(), 'sextet-down-')));
+  clusterDir.prepare({ replicas: 0, members: [{ name: 'node-1', port }] }, [['requirepass', 'secret']]);
   const stdout = new FakeStream(false);
-  expect(await doctorOn(stdout, {}, folder.path)).toBe(1);
-  expect(stdout.text).toContain(`the cluster in ${folder.shown} is down: its node is not running`);
+  expect(await doctorOn(stdout, {}, clusterDir.path)).toBe(1);
+  expect(stdout.text).toContain(`the cluster in ${clusterDir.shown} is down: its node is not running`);
   expect(stdout.text).toMatch(/fix: run ".* up --dir .*" to restart it with its data/);
   expect(stdout.text).not.toContain('secret');
-  rmSync(folder.path, { recursive: true });
+  rmSync(clusterDir.path, { recursive: true });
 });
 
 test('doctor does not print the password when a server echoes it in an AUTH error', async () => {

@@ -6,10 +6,10 @@ import { parseEndpoints } from '../../src/cli/endpoints.js';
 
 function asText(...args: readonly string[]): string {
   const { endpoints, others } = parseEndpoints(parseOptions(doctorCommand, args, {}));
-  const shown = endpoints.map(({ address: { host, port }, key }) =>
+  const output = endpoints.map(({ address: { host, port }, key }) =>
     [host, port, key.user, key.password, key.tls?.trusts].map((part) => part ?? '-').join(' '),
   );
-  return [...shown, ...others].join(', ');
+  return [...output, ...others].join(', ');
 }
 
 const WITH_LOGIN = ['--user', 'joe', '--password', 'x'];

@@ -68,8 +68,8 @@ test.each<[string, string | number[], string]>([
   ['truncated UTF-8',       [0x61, 0xe6, 0x97],        'a\\xe6\\x97'],
   ['a lone surrogate',      [0xed, 0xa0, 0x80],        '\\xed\\xa0\\x80'],
   ['an overlong encoding',  [0xe0, 0x81, 0x81],        '\\xe0\\x81\\x81'],
-])('formatKey handles %s', (_, key, shown) => {
-  expect(formatKey(Buffer.from(key as string), 60)).toBe(shown);
+])('formatKey handles %s', (_, key, output) => {
+  expect(formatKey(Buffer.from(key as string), 60)).toBe(output);
 });
 
 describe('messages that contain names', () => {
@@ -92,8 +92,8 @@ describe('tables', () => {
     ['日本語', 6, '日本語'],
     ['日本語', 5, '日本…'],
     ['e\u0301'.repeat(9), 4, `${'e\u0301'.repeat(4)}…`],
-  ])('formatKey fits %j into %i columns', (key, columns, shown) => {
-    expect(formatKey(Buffer.from(key), columns)).toBe(shown);
+  ])('formatKey fits %j into %i columns', (key, columns, output) => {
+    expect(formatKey(Buffer.from(key), columns)).toBe(output);
   });
 
   test('columns stay aligned with wide and combining characters', () => {

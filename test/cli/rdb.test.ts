@@ -14,12 +14,12 @@ import { UserError } from '../../src/tools/trouble.js';
 import { goldenFile, handMade } from '../persistence/files.js';
 import { ClosedPipe, FakeStream } from './fake-stream.js';
 
-const folder = mkdtempSync(join(tmpdir(), 'rdb-cli-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const dir = mkdtempSync(join(tmpdir(), 'rdb-cli-'));
+afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
 /** Writes `bytes` to a file and runs the command on it. The path is replaced with FILE in the output. */
 async function run(command: 'check-rdb' | 'rdb', bytes: Uint8Array, ...args: string[]) {
-  const path = join(folder, 'dump.rdb');
+  const path = join(dir, 'dump.rdb');
   writeFileSync(path, bytes);
   const [out, err] = [new FakeStream(false), new FakeStream(false)];
   const subcommand: Subcommand = command === 'rdb' ? rdbCommand : checkRdbCommand;
@@ -240,7 +240,7 @@ describe('rdb', () => {
   test('rejects conflicting formats, a wrong number of arguments and a missing file', async () => {
     await expect(run('rdb', seven, '--json', '--csv')).rejects.toThrow(UsageError);
     await expect(run('rdb', seven, 'other.rdb')).rejects.toThrow('expected one file');
-    const nowhere = parseOptions(rdbCommand, [join(folder, 'nowhere.rdb')], {});
+    const nowhere = parseOptions(rdbCommand, [join(dir, 'nowhere.rdb')], {});
     await expect(runRdb(nowhere, new Terminal(new FakeStream(false), new FakeStream(false), {}))).rejects.toThrow(
       UserError,
     );

@@ -11,7 +11,7 @@ import type { Plot } from '../../src/sim/playback/terms.js';
 import { Terminal } from '../../src/cli/terminal.js';
 import { ClosedPipe, FakeStream } from './fake-stream.js';
 
-const GROUND: Plot = {
+const BASE_SCENARIO: Plot = {
   seed: 7,
   primaries: 3,
   replicasEach: 1,
@@ -71,7 +71,7 @@ describe('sim', () => {
 
   test('a lab link replays with the same checksum as in the lab', async () => {
     const deed = { kind: 'type', node: '7002', line: 'CLUSTER INFO' } as const;
-    const plot: Plot = { ...GROUND, lesson: 'election', steps: [{ atMs: 500, deed }] };
+    const plot: Plot = { ...BASE_SCENARIO, lesson: 'election', steps: [{ atMs: 500, deed }] };
     const page = new ShowHost({ lessons: LESSONS, lua: compileLua() });
     page.answer({ id: 1, method: 'open', args: [plot] });
     const checksum = page.answer({ id: 2, method: 'checksum', args: [3000] });
@@ -84,7 +84,7 @@ describe('sim', () => {
   });
 
   test('a link with an invalid directive fails with an explanation', async () => {
-    const link = linkOf({ ...GROUND, conf: ['no-such-directive 1'] }, 0);
+    const link = linkOf({ ...BASE_SCENARIO, conf: ['no-such-directive 1'] }, 0);
     await expect(sim(link)).rejects.toThrow('Cannot start the simulation of this link: ');
   });
 
@@ -107,7 +107,7 @@ describe('sim', () => {
     ['--nodes 7',                              '7 nodes cannot form three or more primaries with a replica each; try --nodes 8'],
     ['--nodes 8 --replicas 2',                 '8 nodes cannot form three or more primaries with 2 replicas each; try --nodes 9'],
     ['--nodes 2 --replicas 0',                 '2 nodes cannot form three or more primaries with 0 replicas each; try --nodes 3'],
-  ])('rejects %s', async (args, words) => {
-    await expect(sim(...args.split(' '))).rejects.toThrow(new UsageError(words));
+  ])('rejects %s', async (args, message) => {
+    await expect(sim(...args.split(' '))).rejects.toThrow(new UsageError(message));
   });
 });

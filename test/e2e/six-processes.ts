@@ -21,10 +21,10 @@ export interface SixProcesses {
 /** `settings` are added to the redis.conf that `sextet up` writes. */
 export async function startSixProcesses(...settings: readonly Setting[]): Promise<SixProcesses> {
   const tempDir = mkdtempSync(join(tmpdir(), 'sextet-six-'));
-  const folder = new ClusterFolder(join(tempDir, 'data'));
+  const dir = new ClusterFolder(join(tempDir, 'data'));
   const server = serverCommand(ROOT, {});
   const options = { nodes: 6, replicas: 1, port: startAnywhere(Math.random()), settings, server };
-  const cluster = await bringUp(folder, options, QUIET, new AbortController().signal);
+  const cluster = await bringUp(dir, options, QUIET, new AbortController().signal);
   return {
     cluster,
     ports: cluster.processes.map(({ member }) => member.port),

@@ -22,24 +22,27 @@ export interface AofFileInfo {
  * Returns the error message for corrupt data. Returns null if the file ends just before an argument, because
  * redis-check-aof then reports only the length of the valid part.
  */
-export function describeCorruption(damage: AofDamage, part: AofFileInfo): string | null {
-  if (damage.why === 'no-record') return `AOF ${part.name} format error`;
-  const message = messageFor(damage, part);
-  return message === null ? null : `0x${damage.at.toString(16).padStart(16)}: ${message}`;
+export function describeCorruption(corruption: AofDamage, part: AofFileInfo): string | null {
+  if (corruption.why === 'no-record') return `AOF ${part.name} format error`;
+  const message = messageFor(corruption, part);
+  return message === null ? null : `0x${corruption.at.toString(16).padStart(16)}: ${message}`;
 }
 
-function messageFor(damage: Exclude<AofDamage, { why: 'no-record' }>, { path, isInMulti }: AofFileInfo): string | null {
-  switch (damage.why) {
+function messageFor(
+  corruption: Exclude<AofDamage, { why: 'no-record' }>,
+  { path, isInMulti }: AofFileInfo,
+): string | null {
+  switch (corruption.why) {
     case 'truncated':
-      return truncationMessage(damage, isInMulti);
+      return truncationMessage(corruption, isInMulti);
     case 'wrong-prefix':
-      return `Expected prefix '$', got: '${printableBytes(String.fromCharCode(damage.found))}'`;
+      return `Expected prefix '$', got: '${printableBytes(String.fromCharCode(corruption.found))}'`;
     case 'no-line-end':
-      return lineEndMessage(damage.found);
+      return lineEndMessage(corruption.found);
     case 'wrong-length':
-      return `Expected to read string of ${integer(damage.stated)} bytes, which is not in the suitable range`;
+      return `Expected to read string of ${integer(corruption.stated)} bytes, which is not in the suitable range`;
     case 'wrong-count':
-      return `Expected a command of at least one argument, got ${integer(damage.stated)}`;
+      return `Expected a command of at least one argument, got ${integer(corruption.stated)}`;
     case 'nested-multi':
       return `Unexpected MULTI in AOF ${path}`;
     case 'stray-exec':
@@ -47,16 +50,16 @@ function messageFor(damage: Exclude<AofDamage, { why: 'no-record' }>, { path, is
   }
 }
 
-function truncationMessage(damage: Extract<AofDamage, { why: 'truncated' }>, isInMulti: boolean): string | null {
-  switch (damage.missing) {
+function truncationMessage(corruption: Extract<AofDamage, { why: 'truncated' }>, isInMulti: boolean): string | null {
+  switch (corruption.missing) {
     case 'exec':
       return NO_EXEC;
     case 'annotation':
       return 'Reached EOF before the end of an annotation';
     case 'bytes':
-      return `Expected to read ${damage.expected} bytes, got ${damage.got} bytes`;
+      return `Expected to read ${corruption.expected} bytes, got ${corruption.got} bytes`;
     case 'line':
-      if (damage.found !== null) return lineEndMessage(damage.found);
+      if (corruption.found !== null) return lineEndMessage(corruption.found);
       return isInMulti ? NO_EXEC : null; // redis-check-aof prints nothing for EOF between two lines
   }
 }

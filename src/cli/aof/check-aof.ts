@@ -54,7 +54,7 @@ export const checkAofCommand: Subcommand<typeof OPTIONS> = {
 type Prompt = (question: string) => Promise<string>;
 
 /** The result of checking one file. For `failed`, the reason has already been printed. */
-type CheckResult = 'sound' | 'empty' | 'cut' | 'cut-to-timestamp' | 'failed';
+type CheckResult = 'valid' | 'empty' | 'truncated' | 'truncated-to-timestamp' | 'failed';
 
 interface Part {
   /** The name to use in messages. */
@@ -144,10 +144,11 @@ class AofChecker {
   }
 
   private report(title: string, name: string, result: CheckResult): boolean {
-    if (result === 'sound') this.print(`${title} is valid`);
+    if (result === 'valid') this.print(`${title} is valid`);
     else if (result === 'empty') this.print(`${title} is empty`);
-    else if (result === 'cut') this.print(`Successfully truncated AOF ${name}`);
-    else if (result === 'cut-to-timestamp') this.print(`Successfully truncated AOF ${name} to timestamp ${this.until}`);
+    else if (result === 'truncated') this.print(`Successfully truncated AOF ${name}`);
+    else if (result === 'truncated-to-timestamp')
+      this.print(`Successfully truncated AOF ${name} to timestamp ${this.until}`);
     return result !== 'failed';
   }
 
@@ -201,7 +202,7 @@ class AofChecker {
       );
     }
     cutFile(path, at);
-    return 'cut-to-timestamp';
+    return 'truncated-to-timestamp';
   }
 
   private async analyze(part: Part, file: AofFile): Promise<CheckResult> {
@@ -211,11 +212,11 @@ class AofChecker {
     const lost = bytes - soundUpTo;
     if (lost === 0 && this.until !== null) {
       this.print(`Truncate nothing in AOF ${part.name} to timestamp ${this.until}`);
-      return 'sound';
+      return 'valid';
     }
     const summary = `size=${bytes}, ok_up_to=${soundUpTo}, ok_up_to_line=${lineNumber}, diff=${lost}`;
     this.print(`AOF analyzed: filename=${part.name}, ${summary}`);
-    if (lost === 0) return 'sound';
+    if (lost === 0) return 'valid';
     const other = soundUpTo === 0 ? otherKindOf(part.path) : null;
     // --fix would truncate a file of another format to zero bytes.
     if (other !== null) return this.failed(`${other} It cannot be repaired.`);
@@ -230,7 +231,7 @@ class AofChecker {
     const answer = await this.prompt('Continue? [y/N]: ');
     if (!/^y/i.test(answer)) return this.failed('Aborting...');
     cutFile(path, soundUpTo);
-    return 'cut';
+    return 'truncated';
   }
 
   private failed(text: string): CheckResult {

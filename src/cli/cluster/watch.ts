@@ -30,16 +30,16 @@ export async function watch(
   const aborted = new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }));
   const redraws = terminal.isTTY && formatters.json === null;
   let before: Status | null = null;
-  let shown = '';
+  let lastOutput = '';
   let last = await getStatus(); // throws before the screen is switched if there is no cluster
   if (redraws) terminal.openScreen();
   try {
     while (!signal.aborted && !terminal.isStdoutClosed) {
       const text = formatters.json?.(last) ?? formatters.full(last);
-      if (text !== shown) {
+      if (text !== lastOutput) {
         if (redraws) terminal.redraw(`${text}\n\n  Press Ctrl-C to stop watching. The nodes keep running.`);
         else terminal.print(formatters.json ? text : changedLines(last, before).join('\n'));
-        shown = text;
+        lastOutput = text;
         before = last;
       }
       await Promise.race([pause(POLL_MS), aborted]);

@@ -11,22 +11,15 @@ const onPosix = test.skipIf(process.platform === 'win32');
 let tree = '';
 beforeAll(() => {
   tree = realpathSync(mkdtempSync(join(tmpdir(), 'sextet-typed-')));
-  for (const folder of [
-    'package/bin',
-    'package/docs',
-    'project/node_modules/.bin',
-    'project/src',
-    'programs',
-    'home',
-  ]) {
-    mkdirSync(join(tree, folder), { recursive: true });
+  for (const dir of ['package/bin', 'package/docs', 'project/node_modules/.bin', 'project/src', 'programs', 'home']) {
+    mkdirSync(join(tree, dir), { recursive: true });
   }
   for (const file of ['package/bin/sextet.js', 'package/package.json', 'project/package.json']) {
     writeFileSync(join(tree, file), '');
   }
   if (process.platform === 'win32') return; // creating a symbolic link needs a privilege on Windows
-  for (const folder of ['project/node_modules/.bin', 'programs']) {
-    symlinkSync(join(tree, 'package/bin/sextet.js'), join(tree, folder, 'sextet'));
+  for (const dir of ['project/node_modules/.bin', 'programs']) {
+    symlinkSync(join(tree, 'package/bin/sextet.js'), join(tree, dir, 'sextet'));
   }
 });
 afterAll(() => rmSync(tree, { recursive: true }));
@@ -38,12 +31,12 @@ onPosix.each<[string, string, string, string, string]>([
   ['a directory with spaces', 'home', 'programs', "home/it's mine", "sextet down --dir 'it'\\''s mine'"],
   ['a project dependency', 'project/src', '', 'project/src/data', 'npx sextet down --dir data'],
   ['an npm script', 'project', 'project/node_modules/.bin', 'project/sextet-data', 'npx sextet down'],
-  ['a checkout', 'package/docs', '', 'package/sextet-data', 'npx sextet down --dir DISK/package/sextet-data'],
-  ['no installation', 'home', '', 'home/sextet-data', 'node DISK/package/bin/sextet.js down'],
-])('formats the command for %s', (_, cwd, path, folder, expected) => {
+  ['a checkout', 'package/docs', '', 'package/sextet-data', 'npx sextet down --dir ROOT/package/sextet-data'],
+  ['no installation', 'home', '', 'home/sextet-data', 'node ROOT/package/bin/sextet.js down'],
+])('formats the command for %s', (_, cwd, path, dir, expected) => {
   const environment = { PATH: path === '' ? '/nowhere' : join(tree, path) };
   const shell = { cwd: join(tree, cwd), environment, root: join(tree, 'package') };
-  expect(formatCommand(shell, 'down', join(tree, folder))).toBe(expected.replaceAll('DISK', tree));
+  expect(formatCommand(shell, 'down', join(tree, dir))).toBe(expected.replaceAll('ROOT', tree));
 });
 
 onPosix('includes --dir when SEXTET_DIR is set, because another shell may not set it', () => {

@@ -11,7 +11,7 @@ export function post(url: string, body: string, headers: Record<string, string> 
 }
 
 export interface LivePage {
-  readonly spectacle: LiveSpectacle;
+  readonly playback: LiveSpectacle;
   readonly received: readonly string[];
   close(): void;
 }
@@ -30,20 +30,20 @@ export async function openLive(live: string, agrees: (question: string) => boole
       for (const part of parts) listener.heard(part.slice('data: '.length));
     }
   };
-  const spectacle = new LiveSpectacle({
+  const playback = new LiveSpectacle({
     listen: (listener) => void listen(listener).catch(() => {}), // rejects when the stream is aborted
     agrees,
     order: (body) => post(live, body),
   });
-  await spectacle.open(PLOT);
-  return { spectacle, received, close: () => controller.abort() };
+  await playback.open(PLOT);
+  return { playback, received, close: () => controller.abort() };
 }
 
 /** Polls until an event matches `isLast`, and returns all events as text. */
-export async function marksUntil(spectacle: LiveSpectacle, isLast: (mark: Mark) => boolean): Promise<string[]> {
+export async function marksUntil(playback: LiveSpectacle, isLast: (mark: Mark) => boolean): Promise<string[]> {
   const marks: Mark[] = [];
   while (!marks.some(isLast)) {
-    marks.push(...(await spectacle.look()).marks);
+    marks.push(...(await playback.look()).marks);
     await new Promise((resolve) => setImmediate(resolve));
   }
   return marks.map(({ kind, who, text }) => `${kind} ${who}: ${text}`);

@@ -15,21 +15,22 @@ const bulk = (text: string): string => `$${Buffer.byteLength(text)}\r\n${text}\r
 /** A fake Redis node that requires a password and does not support CLUSTER EXPLAIN. */
 function redis(nodes: () => string): (chunk: string) => string {
   let isAuthenticated = false;
-  const answer = (words: string): string => {
-    if (words === `AUTH ${PASSWORD}`) isAuthenticated = true;
+  const reply = (command: string): string => {
+    if (command === `AUTH ${PASSWORD}`) isAuthenticated = true;
     else if (!isAuthenticated) return '-NOAUTH Authentication required.\r\n';
-    if (words === 'CLUSTER NODES') return bulk(nodes());
-    if (words === 'CLUSTER INFO') return bulk('cluster_state:ok\r\ncluster_current_epoch:7\r\ncluster_my_epoch:7\r\n');
-    if (words === 'INFO') return bulk('master_repl_offset:99\r\ndb0:keys=3,expires=0,avg_ttl=0\r\n');
-    if (words === 'GET a') return '-MOVED 15495 127.0.0.1:1\r\n';
-    if (words.startsWith('CLUSTER FAILOVER')) return '-ERR You should send CLUSTER FAILOVER to a replica\r\n';
-    return words.startsWith('CLUSTER EXPLAIN') ? "-ERR unknown subcommand 'EXPLAIN'.\r\n" : '+OK\r\n';
+    if (command === 'CLUSTER NODES') return bulk(nodes());
+    if (command === 'CLUSTER INFO')
+      return bulk('cluster_state:ok\r\ncluster_current_epoch:7\r\ncluster_my_epoch:7\r\n');
+    if (command === 'INFO') return bulk('master_repl_offset:99\r\ndb0:keys=3,expires=0,avg_ttl=0\r\n');
+    if (command === 'GET a') return '-MOVED 15495 127.0.0.1:1\r\n';
+    if (command.startsWith('CLUSTER FAILOVER')) return '-ERR You should send CLUSTER FAILOVER to a replica\r\n';
+    return command.startsWith('CLUSTER EXPLAIN') ? "-ERR unknown subcommand 'EXPLAIN'.\r\n" : '+OK\r\n';
   };
   return (chunk) =>
     [...chunk.matchAll(REQUEST)]
-      .map(([, words = '']) =>
-        answer(
-          words
+      .map(([, command = '']) =>
+        reply(
+          command
             .split('\r\n')
             .filter((_, i) => i % 2 === 1)
             .join(' '),
@@ -56,7 +57,7 @@ beforeAll(async () => {
   ports = [String(one.port), String(two.port)];
   watch = await Watch.begin([{ address: one, key: { user: null, password: PASSWORD, tls: null } }]);
   const api = new LiveApi(watch);
-  server = new PageServer('no such folder', api);
+  server = new PageServer('no-such-directory', api);
   address = await server.listen(0);
   live = `${address}live?key=${api.key}`;
 });
@@ -72,8 +73,8 @@ const browse = (asked: string[] = []) => openLive(live, (question) => asked.push
 
 describe('a running cluster', () => {
   test('the page receives the role, slots and state of each node', async () => {
-    const { spectacle, close } = await browse();
-    const { picture } = await spectacle.look();
+    const { playback, close } = await browse();
+    const { picture } = await playback.look();
     close();
     expect(picture.nodes.map(({ name }) => name)).toEqual(ports);
     expect(picture.nodes[0]).toMatchObject({
@@ -92,13 +93,13 @@ describe('a running cluster', () => {
 
   test('confirmed actions are executed, refusals are reported and passwords are redacted', async () => {
     const asked: string[] = [];
-    const { spectacle, received, close } = await browse(asked);
+    const { playback, received, close } = await browse(asked);
     const [one] = ports;
-    await spectacle.act(0, { kind: 'type', node: one, line: 'SET a "b c"' });
-    await spectacle.act(0, { kind: 'type', node: one, line: `CONFIG SET requirepass ${PASSWORD}` });
-    await spectacle.act(0, { kind: 'failover', node: one, how: 'PLAIN' });
-    await spectacle.act(0, { kind: 'disk', node: one, isFull: true });
-    const marks = await marksUntil(spectacle, ({ text }) => text.includes('really runs'));
+    await playback.act(0, { kind: 'type', node: one, line: 'SET a "b c"' });
+    await playback.act(0, { kind: 'type', node: one, line: `CONFIG SET requirepass ${PASSWORD}` });
+    await playback.act(0, { kind: 'failover', node: one, how: 'PLAIN' });
+    await playback.act(0, { kind: 'disk', node: one, isFull: true });
+    const marks = await marksUntil(playback, ({ text }) => text.includes('really runs'));
     close();
     expect(asked[0]).toBe(`Send this to ${one}?\n\nSET a "b c"`);
     expect(marks).toEqual([
@@ -115,11 +116,11 @@ describe('a running cluster', () => {
   });
 
   test('questions about slots and nodes are answered without CLUSTER EXPLAIN', async () => {
-    const { spectacle, close } = await browse();
+    const { playback, close } = await browse();
     const [node, other] = ports;
-    const slot = await spectacle.ask(0, { about: 'slot', node, slot: 5 });
-    const neighbour = await spectacle.ask(0, { about: 'node', node, other });
-    await expect(spectacle.ask(0, { about: 'cluster', node: 'x' })).rejects.toThrow('there is no node x');
+    const slot = await playback.ask(0, { about: 'slot', node, slot: 5 });
+    const neighbour = await playback.ask(0, { about: 'node', node, other });
+    await expect(playback.ask(0, { about: 'cluster', node: 'x' })).rejects.toThrow('there is no node x');
     close();
     expect(slot?.facts).toContainEqual({ name: 'owner', value: node });
     expect(neighbour?.facts).toContainEqual({ name: 'primary', value: node });

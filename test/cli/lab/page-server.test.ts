@@ -13,14 +13,14 @@ let server: PageServer;
 
 beforeAll(async () => {
   tempDir = mkdtempSync(join(tmpdir(), 'sextet-lab-'));
-  const folder = join(tempDir, 'lab');
-  mkdirSync(join(folder, 'assets'), { recursive: true });
+  const dir = join(tempDir, 'lab');
+  mkdirSync(join(dir, 'assets'), { recursive: true });
   writeFileSync(join(tempDir, 'secret.txt'), 'secret');
-  writeFileSync(join(folder, 'index.html'), '<!doctype html>');
-  writeFileSync(join(folder, 'assets', 'a b.js'), 'export {};');
-  writeFileSync(join(folder, 'assets', 'lua.wasm'), '\0asm');
-  if (process.platform !== 'win32') symlinkSync(join(tempDir, 'secret.txt'), join(folder, 'link.txt'));
-  server = new PageServer(folder, null);
+  writeFileSync(join(dir, 'index.html'), '<!doctype html>');
+  writeFileSync(join(dir, 'assets', 'a b.js'), 'export {};');
+  writeFileSync(join(dir, 'assets', 'lua.wasm'), '\0asm');
+  if (process.platform !== 'win32') symlinkSync(join(tempDir, 'secret.txt'), join(dir, 'link.txt'));
+  server = new PageServer(dir, null);
   address = new URL(await server.listen(0));
 });
 

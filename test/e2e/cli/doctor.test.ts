@@ -43,8 +43,8 @@ async function callAll(...args: [string, ...string[]]): Promise<void> {
 }
 
 test('doctor reports a wrong masterauth, and its suggested fix resolves the problem', async () => {
-  const folder = six.cluster.folder.path;
-  const broken = await doctor(folder);
+  const dir = six.cluster.folder.path;
+  const broken = await doctor(dir);
   expect(broken.out).toContain('6 servers checked');
   expect(broken.out).toContain('its masterauth is not the requirepass of');
   for (const replica of six.ports.slice(3)) {
@@ -55,8 +55,8 @@ test('doctor reports a wrong masterauth, and its suggested fix resolves the prob
   expect(broken.out).toContain('fix: its masterauth is wrong: CONFIG SET masterauth <the requirepass of its primary>');
   expect(broken.code).toBe(1);
   await callAll('CONFIG', 'SET', 'masterauth', PASSWORD);
-  let fixed = await doctor(folder);
-  while (fixed.code !== 0) fixed = await doctor(folder); // a replica reconnects once a second
+  let fixed = await doctor(dir);
+  while (fixed.code !== 0) fixed = await doctor(dir); // a replica reconnects once a second
   expect(fixed.out).toContain('6 servers checked: no problems found');
 });
 
@@ -72,5 +72,5 @@ test('doctor --port requires the password, and reports no problems with it', asy
 
 test('doctor exits with 2 for an invalid address and with 1 for a missing directory', async () => {
   expect((await doctor('127.0.0.1:99999')).code).toBe(2);
-  expect((await doctor('no such folder')).code).toBe(1);
+  expect((await doctor('no-such-directory')).code).toBe(1);
 });

@@ -34,23 +34,23 @@ afterAll(() => rmSync(tempDir, { recursive: true, force: true }));
 interface Lab {
   /** The URL of the live API. */
   readonly live: string;
-  readonly shown: string;
+  readonly output: string;
   /** Sends SIGINT and resolves to the exit code. */
   end(): Promise<number | null>;
 }
 
 async function startLab(...args: readonly string[]): Promise<Lab> {
   const lab = spawn(process.execPath, [join(ROOT, 'bin', 'sextet.js'), 'lab', '--no-open', ...args]);
-  let shown = '';
+  let output = '';
   await new Promise<void>((resolve, reject) => {
     lab.stderr.on('data', (bytes) => reject(new Error(String(bytes))));
     lab.stdout.on('data', (bytes) => {
-      shown += String(bytes);
-      if (shown.includes('Ctrl-C')) resolve();
+      output += String(bytes);
+      if (output.includes('Ctrl-C')) resolve();
     });
   });
-  const [, address, key] = /(http:\S+)#live=(\w+)/.exec(shown) ?? [];
-  return { live: `${address}live?key=${key}`, shown, end: () => endOf(lab, 'SIGINT') };
+  const [, address, key] = /(http:\S+)#live=(\w+)/.exec(output) ?? [];
+  return { live: `${address}live?key=${key}`, output, end: () => endOf(lab, 'SIGINT') };
 }
 
 async function endOf(process: ChildProcess, signal: NodeJS.Signals): Promise<number | null> {
@@ -60,7 +60,7 @@ async function endOf(process: ChildProcess, signal: NodeJS.Signals): Promise<num
 }
 
 async function startThree(name: string): Promise<RunningCluster> {
-  const folder = new ClusterFolder(join(tempDir, name));
+  const dir = new ClusterFolder(join(tempDir, name));
   const settings = [['requirepass', PASSWORD] as const, ['masterauth', PASSWORD] as const];
   const options = {
     nodes: 3,
@@ -69,7 +69,7 @@ async function startThree(name: string): Promise<RunningCluster> {
     settings,
     server: serverCommand(ROOT, {}),
   };
-  return bringUp(folder, options, { step: () => {}, note: () => {} }, new AbortController().signal);
+  return bringUp(dir, options, { step: () => {}, note: () => {} }, new AbortController().signal);
 }
 
 test('the lab moves slots with their keys and kills a node in a sextet cluster', async () => {
@@ -77,24 +77,24 @@ test('the lab moves slots with their keys and kills a node in a sextet cluster',
   try {
     const [first = '', second = '', third = ''] = cluster.processes.map(({ member }) => String(member.port));
     const lab = await startLab('--port', first, '--password', PASSWORD);
-    const { spectacle, received, close } = await openLive(lab.live, () => true);
-    expect((await spectacle.look()).picture.nodes).toMatchObject(Array(3).fill({ life: 'runs', state: 'ok' }));
-    await spectacle.act(0, { kind: 'visit', node: third, line: 'SET {06S} here' }); // slot 0
-    await spectacle.act(0, { kind: 'move', from: first, to: second, slots: [0, 3] });
-    await spectacle.act(0, { kind: 'visit', node: second, line: 'GET {06S}' });
-    await spectacle.act(0, { kind: 'kill', node: third });
-    const marks = await marksUntil(spectacle, ({ text }) => text === 'is gone');
+    const { playback, received, close } = await openLive(lab.live, () => true);
+    expect((await playback.look()).picture.nodes).toMatchObject(Array(3).fill({ life: 'runs', state: 'ok' }));
+    await playback.act(0, { kind: 'visit', node: third, line: 'SET {06S} here' }); // slot 0
+    await playback.act(0, { kind: 'move', from: first, to: second, slots: [0, 3] });
+    await playback.act(0, { kind: 'visit', node: second, line: 'GET {06S}' });
+    await playback.act(0, { kind: 'kill', node: third });
+    const marks = await marksUntil(playback, ({ text }) => text === 'is gone');
     expect(marks).toContain(`answer ${third}: -> Redirected to slot [0] located at 127.0.0.1:${first}`);
     expect(marks).toContain(`answer ${second}: "here"`);
     expect(marks).toContain(`turn ${third}: is gone`);
-    const { nodes } = (await spectacle.look()).picture;
+    const { nodes } = (await playback.look()).picture;
     expect(nodes.find(({ name }) => name === second)?.slots[0]).toEqual([0, 3]);
-    expect(await spectacle.ask(0, { about: 'slot', node: first, slot: 0 })).toMatchObject({
+    expect(await playback.ask(0, { about: 'slot', node: first, slot: 0 })).toMatchObject({
       facts: expect.arrayContaining([{ name: 'owner', value: second }]),
     });
     close();
     expect(await lab.end()).toBe(EXIT_CODE_AFTER_SIGINT);
-    expect(lab.shown + received.join()).not.toContain(PASSWORD);
+    expect(lab.output + received.join()).not.toContain(PASSWORD);
   } finally {
     await cluster.stop();
   }
@@ -125,7 +125,7 @@ test.skipIf(browserPath === undefined)(
         received.push(dialog.message());
         void dialog.accept();
       });
-      await page.goto(/http:\S+/.exec(lab.shown)?.[0] ?? '');
+      await page.goto(/http:\S+/.exec(lab.output)?.[0] ?? '');
       await page.getByLabel('with keyspace events').check();
       await writeOnceWatched(Number(first));
       await page.getByText(`${first} set {06S}9`).waitFor();
@@ -152,10 +152,10 @@ test.skipIf(!existsSync(REDIS))('the lab observes a redis-server node and sends 
     const connection = await until(() => Connection.open(address, null).catch(() => null), POLLING);
     await connection?.order('CLUSTER', 'ADDSLOTSRANGE', 0, 16_383);
     const lab = await startLab(`127.0.0.1:${port}`);
-    const { spectacle, close } = await openLive(lab.live, () => true);
-    await marksUntil(spectacle, ({ text }) => text === 'serves');
-    await spectacle.act(0, { kind: 'type', node: String(port), line: 'SET a 1' });
-    expect(await marksUntil(spectacle, ({ kind }) => kind === 'answer')).toContain(`answer ${port}: OK`);
+    const { playback, close } = await openLive(lab.live, () => true);
+    await marksUntil(playback, ({ text }) => text === 'serves');
+    await playback.act(0, { kind: 'type', node: String(port), line: 'SET a 1' });
+    expect(await marksUntil(playback, ({ kind }) => kind === 'answer')).toContain(`answer ${port}: OK`);
     close();
     connection?.close();
     expect(await lab.end()).toBe(EXIT_CODE_AFTER_SIGINT);
