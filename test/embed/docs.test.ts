@@ -40,12 +40,12 @@ function runExample(code: string, scope: Record<string, unknown>): Promise<void>
 
 describe.each(['docs/IN-TESTS.md', 'README.md'])('%s', (path) => {
   const examples = [...readPage(path).matchAll(/^```js\n(.*?)^```/gms)].map(([, code = '']) => code);
-  const modules = { sextet: { startServer, startCluster }, ioredis: { Redis, Cluster } };
+  const modules = { sextet: { startServer, startCluster }, ioredis: { Redis, Cluster }, 'node:assert/strict': assert };
 
   test('has examples', () => expect(examples).not.toEqual([]));
 
   test.each(examples)('example %# runs', (code) =>
-    runExample(code.replace(/^import (\{.*\}) from '(.*)';$/gm, "const $1 = modules['$2'];"), { modules }),
+    runExample(code.replace(/^import (.*) from '(.*)';$/gm, "const $1 = modules['$2'];"), { modules }),
   );
 });
 

@@ -1,24 +1,23 @@
-/**
- * The documents say nothing that is not there: paths exist, the table of imports is the one that is kept, each
- * difference names a test that has these words, and a directive that is said to do nothing is read by nobody.
- */
+/** Checks the Markdown pages against the repository: paths, links, example configurations and lists. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { GROUPS } from '../../src/commands/groups.js';
 import { DIRECTIVES } from '../../src/node/config/table.js';
+import { LoneNode } from '../support/lone-node.js';
 import { LAYERS } from './house.js';
 import { readFolder } from './source.js';
-import { LoneNode } from '../support/lone-node.js';
 
 const ROOT = new URL('../../', import.meta.url);
-const textOf = (path: string): string => readFileSync(new URL(path, ROOT), 'utf8');
+const read = (path: string | URL): string => readFileSync(new URL(path, ROOT), 'utf8');
 
-const DOCUMENTS = ['README.md', ...readdirSync(new URL('docs/', ROOT)).map((name) => `docs/${name}`)].filter((path) =>
-  path.endsWith('.md'),
-);
+const PAGES = ['', 'docs/', 'bench/']
+  .flatMap((dir) => readdirSync(new URL(dir || '.', ROOT)).map((name) => dir + name))
+  .filter((path) => path.endsWith('.md'));
 
-/** The cells of a document's tables, without heads. */
-function rowsOf(text: string): string[][] {
+const captures = (text: string, pattern: RegExp): string[] => [...text.matchAll(pattern)].map(([, match]) => match!);
+
+/** Returns the cells of all table rows except the header rows. */
+function tableRows(text: string): string[][] {
   const lines = text.split('\n');
   return lines
     .filter((line, i) => line.startsWith('| ') && !(lines[i + 1] ?? '').startsWith('|--'))
@@ -30,69 +29,85 @@ function rowsOf(text: string): string[][] {
     );
 }
 
-test.each(DOCUMENTS)('%s names files and folders that exist', (path) => {
-  const named = [...textOf(path).matchAll(/`((?:src|test|docs|bench|scripts)\/[\w./-]*)`/g)].map(([, name]) => name!);
-  expect(named.filter((name) => !existsSync(new URL(name, ROOT)))).toEqual([]);
-});
+/** Returns the anchors that GitHub generates for the headings of a page. */
+function anchors(text: string): string[] {
+  return captures(text, /^#+ (.*)$/gm).map((heading) =>
+    heading
+      .toLowerCase()
+      .replace(/[^\w -]/g, '')
+      .replaceAll(' ', '-'),
+  );
+}
 
-test.each(DOCUMENTS)('%s has lines that fit, but for rows of tables', (path) => {
-  const long = textOf(path)
-    .split('\n')
-    .filter((line) => !line.startsWith('|') && [...line].length > 120);
-  expect(long).toEqual([]);
-});
+describe.each(PAGES)('%s', (path) => {
+  const text = read(path);
 
-test.each(
-  DOCUMENTS.flatMap((path) =>
-    [...textOf(path).matchAll(/```conf\n([\s\S]*?)```/g)].map(([, lines]) => [path, lines!] as const),
-  ),
-)('%s: a node takes this configuration, and has nothing to say of it', (_, lines) => {
-  const { log } = new LoneNode(...lines.trim().split('\n'));
-  expect(log.filter((line) => line.startsWith('warning'))).toEqual([]);
-});
-
-test('who may import whom is what the style test keeps', () => {
-  const table = rowsOf(textOf('docs/ARCHITECTURE.md'))
-    .filter(([folder]) => LAYERS.has(folder ?? ''))
-    .map(([folder, mayImport, pure]) => {
-      return [folder, mayImport === '–' ? '' : mayImport?.split(', ').sort().join(' '), pure === 'yes'];
-    });
-  const kept = [...LAYERS].map(([folder, layer]) => [folder, [...layer.mayImport].sort().join(' '), layer.isPure]);
-  expect(table).toEqual(kept);
-});
-
-describe('each difference', () => {
-  const [before, after = ''] = textOf('docs/DIFFERENCES.md').split('## Start and configuration');
-  const ours = rowsOf(before ?? '');
-  const rows = [...ours, ...rowsOf(after)];
-
-  test.each(rows.map((row) => [row[1] ?? '', row] as const))('%s', (_, row) => {
-    expect(row).toHaveLength(ours.includes(row) ? 3 : 4);
-    const [, path, words] = /^`(test\/[^`]+)` "(.+)"$/.exec(row.at(-1) ?? '') ?? [];
-    expect(textOf(path ?? 'the last cell has no `test` "words"')).toContain(words);
+  test('names only paths that exist', () => {
+    const paths = captures(text, /`((?:src|test|docs|bench|scripts)\/[\w./-]*)`/g);
+    expect(paths.filter((name) => !existsSync(new URL(name, ROOT)))).toEqual([]);
   });
 
-  test('there are some', () => expect(rows.length).toBeGreaterThan(30));
+  test('has no broken relative links', () => {
+    const isBroken = (link: string): boolean => {
+      const url = new URL(link, new URL(path, ROOT));
+      return !existsSync(url) || (url.hash !== '' && !anchors(read(url)).includes(url.hash.slice(1)));
+    };
+    expect(captures(text, /\]\((?!https?:)([^)\s]+)\)/g).filter(isBroken)).toEqual([]);
+  });
 
-  test('what its row calls ours is named among what is only here', () => {
+  test('has no line over 120 columns outside tables', () => {
+    expect(text.split('\n').filter((line) => !line.startsWith('|') && [...line].length > 120)).toEqual([]);
+  });
+
+  test.each(captures(text, /```conf\n([\s\S]*?)```/g))('configuration %# loads without warnings', (config) => {
+    const { log } = new LoneNode(...config.trim().split('\n'));
+    expect(log.filter((line) => line.startsWith('warning'))).toEqual([]);
+  });
+});
+
+test('the README links to every page in docs/', () => {
+  const readme = read('README.md');
+  expect(PAGES.filter((path) => path.startsWith('docs/') && !readme.includes(`](${path})`))).toEqual([]);
+});
+
+test('the layer table in ARCHITECTURE.md matches the import rules', () => {
+  const documented = tableRows(read('docs/ARCHITECTURE.md'))
+    .filter(([dir]) => LAYERS.has(dir ?? ''))
+    .map(([dir, mayImport, pure]) => {
+      return [dir, mayImport === '–' ? '' : mayImport?.split(', ').sort().join(' '), pure === 'yes'];
+    });
+  const enforced = [...LAYERS].map(([dir, layer]) => [dir, [...layer.mayImport].sort().join(' '), layer.isPure]);
+  expect(documented).toEqual(enforced);
+});
+
+describe('DIFFERENCES.md', () => {
+  const text = read('docs/DIFFERENCES.md');
+
+  test('cites a test file in every row', () => {
+    const rows = tableRows(text);
+    expect(rows.length).toBeGreaterThan(30);
+    expect(rows.filter((row) => !/^`test\/[\w./-]+\.(ts|mjs)`$/.test(row.at(-1) ?? ''))).toEqual([]);
+  });
+
+  test('lists every command and directive that is flagged as an extension', () => {
+    const [, extensions = ''] = text.split('\n## Extensions\n');
     const commands = GROUPS.flatMap(({ rows }) => rows).filter(([, , flags]) => flags.split(' ').includes('extension'));
-    const directives = DIRECTIVES.filter(([, , , , change]) => change.split(' ').includes('extension'));
+    const directives = DIRECTIVES.filter(([, , , , flags]) => flags.split(' ').includes('extension'));
     const names = [
       ...commands.map(([name]) => name.replace('|', ' ').toUpperCase()),
       ...directives.map(([name]) => name),
     ];
     expect(names.length).toBeGreaterThan(1);
-    expect(names.filter((name) => !ours.some(([what]) => what?.includes(name)))).toEqual([]);
+    expect(names.filter((name) => !extensions.includes(name))).toEqual([]);
   });
-});
 
-test('directives without effect are read by nobody', () => {
-  const [, list = ''] = /There is nothing here that they act on:([^:]*?)\.\n/.exec(textOf('docs/DIFFERENCES.md')) ?? [];
-  const named = [...list.matchAll(/`([^`]+)`/g)].map(([, name]) => name!);
-  expect(named.length).toBeGreaterThan(10);
-  const known = new Set<string>(DIRECTIVES.map(([name]) => name));
-  expect(named.filter((name) => !known.has(name))).toEqual([]);
-  const code = readFolder('src', '.ts').filter(({ path }) => !path.startsWith('src/node/config'));
-  const field = (name: string): string => name.replace(/[-_]([a-z])/g, (_, letter: string) => letter.toUpperCase());
-  expect(named.filter((name) => code.some(({ text }) => text.includes(`.${field(name)}`)))).toEqual([]);
+  test('lists as ignored only directives that no code reads', () => {
+    const [list = ''] = captures(text, /nothing for them to control:([^:]*?)\.\n/g);
+    const names = captures(list, /`([^`]+)`/g);
+    expect(names.length).toBeGreaterThan(10);
+    expect(DIRECTIVES.map(([name]) => name)).toEqual(expect.arrayContaining(names));
+    const sources = readFolder('src', '.ts').filter(({ path }) => !path.startsWith('src/node/config'));
+    const field = (name: string): string => name.replace(/[-_]([a-z])/g, (_, char: string) => char.toUpperCase());
+    expect(names.filter((name) => sources.some((source) => source.text.includes(`.${field(name)}`)))).toEqual([]);
+  });
 });

@@ -1,26 +1,24 @@
-/** Each command line of README.md is there; `test/e2e/toolbox/readme.test.ts` runs those that are cheap. */
+/** Checks that every shell command in README.md is valid. `test/e2e/readme.test.ts` executes the cheap ones. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { parseCommandLine } from '../../src/cli/command-line.js';
-import { commandsOfReadme, waysOf } from './readme-commands.js';
+import { readmeCommands } from './readme-commands.js';
 
 const PACKAGE = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8'));
-const OF_NPM = ['ci', 'install'];
+const NPM_COMMANDS = ['ci', 'install', 'pack'];
 
-function problemOf(command: string): string | null {
-  const [program = '', first = '', second = '', ...rest] = command.split(' ');
+test.each(readmeCommands())('%s is a valid command', (command) => {
+  const [program, first = '', ...rest] = command.split(' ');
   if (program === 'npm') {
-    const script = first === 'run' ? second : first;
-    return OF_NPM.includes(first) || script in PACKAGE.scripts ? null : `no script ${script}`;
+    expect([...NPM_COMMANDS, ...Object.keys(PACKAGE.scripts)]).toContain(first === 'run' ? rest[0] : first);
+  } else if (program === 'npx') {
+    expect(Object.keys(PACKAGE.bin)).toContain(first);
+    if (first === 'sextet') expect(() => parseCommandLine(rest, {})).not.toThrow();
+  } else {
+    expect(program).toBe('redis-cli');
   }
-  if (program === 'npx' && first === 'sextet') {
-    parseCommandLine([second, ...rest], {}); // throws
-    return null;
-  }
-  const isKnown = program === 'redis-cli' || (program === 'npx' && first in PACKAGE.bin);
-  return isKnown ? null : `nobody knows ${program} ${first}`;
-}
+});
 
-test.each(commandsOfReadme().flatMap(waysOf))('%s', (command) => expect(problemOf(command)).toBeNull());
-
-test('there are some', () => expect(commandsOfReadme().length).toBeGreaterThan(15));
+test('the README installs the tarball of the current version', () => {
+  expect(readmeCommands()).toContain(`npm install --save-dev ../sextet/sextet-${PACKAGE.version}.tgz`);
+});

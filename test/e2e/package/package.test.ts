@@ -22,7 +22,8 @@ afterAll(() => rmSync(parentDir, { recursive: true, force: true }));
 
 test('the package has no dependencies and contains no paths of the build machine', () => {
   expect(readdirSync(join(installed, '..')).filter((name) => !name.startsWith('.'))).toEqual(['sextet']);
-  expect(readdirSync(installed).sort()).toEqual(['LICENSE', 'README.md', 'bin', 'dist', 'docs', 'lib', 'package.json']);
+  const pages = ['CHANGELOG.md', 'LICENSE', 'README.md', 'SECURITY.md'];
+  expect(readdirSync(installed).sort()).toEqual([...pages, 'bin', 'dist', 'docs', 'lib', 'package.json']);
   for (const entry of readdirSync(installed, { recursive: true, withFileTypes: true })) {
     if (!entry.isFile()) continue;
     const bytes = readFileSync(join(entry.parentPath, entry.name));

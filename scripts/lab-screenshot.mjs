@@ -1,0 +1,47 @@
+/**
+ * Generates docs/lab.png, the README's screenshot of the lab during an election.
+ *
+ *   npm run build && npm run build:lab && node scripts/lab-screenshot.mjs [path of Chromium]
+ *
+ * The lab is deterministic, so the link below always shows the same instant.
+ */
+import { spawn } from 'node:child_process';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { chromium } from 'playwright-core';
+
+const ROOT = join(import.meta.dirname, '..');
+const LINK = 'v1/seed=1/primaries=3/replicasEach=1/clients=2/steps=0:kill:7001/atMs=3560';
+
+async function readUrl(stdout) {
+  for await (const line of createInterface({ input: stdout })) {
+    const [url] = /http:\/\/\S+/.exec(line) ?? [];
+    if (url !== undefined) return url;
+  }
+  throw new Error('sextet lab exited without printing its URL.');
+}
+
+async function takeScreenshot(url) {
+  const executablePath = process.argv[2] ?? '/usr/bin/chromium';
+  const browser = await chromium.launch({ executablePath, args: ['--no-sandbox'] });
+  try {
+    const page = await browser.newPage({ viewport: { width: 1366, height: 768 }, reducedMotion: 'reduce' });
+    page.setDefaultTimeout(120_000);
+    await page.goto(url);
+    await page.locator('.node').first().waitFor();
+    await page.screenshot({ path: join(ROOT, 'docs', 'lab.png') });
+  } finally {
+    await browser.close();
+  }
+}
+
+const lab = spawn(process.execPath, [join(ROOT, 'bin', 'sextet.js'), 'lab', '--no-open', LINK], {
+  env: { ...process.env, NO_COLOR: '1' },
+  stdio: ['ignore', 'pipe', 'inherit'],
+});
+try {
+  await takeScreenshot(await readUrl(lab.stdout));
+  console.log('Wrote docs/lab.png');
+} finally {
+  lab.kill();
+}
