@@ -1,11 +1,11 @@
 /**
- * Everything one node remembers of its cluster: the fields that all parts of the core read and write.
+ * The state that one node keeps about its cluster (Redis' `clusterState`). Every part of the core reads and writes it.
  *
- *   cluster.ts ──▶ heartbeat · hearing · members/ · failover/ · operator/ ──▶ ClusterState ──▶ NodeTable, SlotMap,
- *                        each a few functions of (state, …, turn)                              SlotMoves
+ *   cluster.ts ──▶ heartbeat · process-heartbeat · members/ · failover/ · operator/ ──▶ ClusterState
+ *                  each a few functions of (state, …, ctx)                              NodeTable, SlotMap, SlotMoves
  *
- * It holds the relations between these facts (the owner of a slot, the right to vote, the facts that a restart needs),
- * and no rule of the protocol. A vote is held by a primary with slots: a node without data has no say over data.
+ * This file has the data and the queries on it, but no protocol rules. A "voter" is a primary that serves at least one
+ * slot: only voters count towards a quorum.
  */
 
 import { SlotMap } from '../slots/slot-map.js';
@@ -19,38 +19,38 @@ import { NEVER, NodeTable, newNode } from './node-table.js';
 import { MESSAGES, type MessageName } from './bus/packet-layout.js';
 import type { VoteVerdict } from './failover/vote.js';
 
-/** The part of the configuration that the core uses. CONFIG SET gives a new one by the event `Configured`. */
+/** The configuration that the core uses. CONFIG SET replaces it through the `Configured` event. */
 export interface ClusterOptions {
-  port: number; // as announced: with TLS on the bus, the port with TLS
-  plainPort: number; // the one without TLS in that case, else 0
+  port: number; // the announced port; the TLS port with `tls-cluster yes`
+  plainPort: number; // the plaintext port with `tls-cluster yes`, otherwise 0
   busPort: number;
-  announceIp: string; // '' = others tell us
+  announceIp: string; // '' = learn the address from inbound connections
   hostname: string; // '' = none
   nodeTimeoutMs: Millis;
   requireFullCoverage: boolean;
   allowReplicaMigration: boolean;
   noFailover: boolean; // cluster-replica-no-failover
-  replicaValidityFactor: number; // 0 = data of any age may be promoted
+  replicaValidityFactor: number; // 0 = no limit on the age of a candidate's data
   replicaPingPeriodMs: Millis;
-  migrationBarrier: number; // replicas that work and stay, before one moves to a primary without any
+  migrationBarrier: number; // working replicas that a primary must keep when one migrates away
 }
 
 export interface LinkRecord {
   readonly id: LinkId;
   readonly inbound: boolean;
-  node: Node | null; // for an inbound link: known once a member has sent a packet on it
+  node: Node | null; // for an inbound link: null until a known node sends a packet on it
   up: boolean;
   remoteIp: string;
   localIp: string;
 }
 
-/** A failover ordered by an operator, see failover/manual-failover.ts. */
+/** The state of a manual failover. See failover/manual-failover.ts. */
 export interface ManualFailover {
   endsAt: Millis;
-  by: NodeId | null; // at the primary: the replica that asked
-  paused: boolean; // at the primary: our offset is final
-  primaryOffset: number | null; // at the replica: where we must get to
-  agreed: boolean; // at the replica: we may ask for votes
+  by: NodeId | null; // on the primary: the replica that sent MFSTART
+  paused: boolean; // on the primary: writes are paused and the replication offset is final
+  primaryOffset: number | null; // on the replica: the offset to reach before the election
+  agreed: boolean; // on the replica: the election may start (Redis' `mf_can_start`)
 }
 
 export interface VoteRecord {
@@ -60,12 +60,12 @@ export interface VoteRecord {
 }
 
 /**
- * Whether a new primary has the data of its shard. `taken`: we were in step with the primary that we have replaced.
- * `seen`: and we have seen keys since.
+ * Whether a promoted replica is known to have its shard's data. `taken`: it was in sync with the primary that it
+ * replaced. `seen`: it has also held keys since its promotion.
  */
 export type Inheritance = 'unproven' | 'taken' | 'seen';
 
-/** See failover/rescue.ts. */
+/** An election against a primary that restarted without its data. See failover/rescue.ts. */
 export interface Rescue {
   readonly since: Millis;
   readonly keysHeld: number;
@@ -73,20 +73,21 @@ export interface Rescue {
   readonly dataAt: Millis;
 }
 
-/** See members/stall.ts. */
+/** A period in which this process did not run. See members/stall.ts. */
 export interface Stall {
-  readonly at: Millis; // when it ended
+  readonly at: Millis; // when the stall ended
   readonly gapMs: Millis;
-  readonly epoch: number; // our clock then
-  /** Answers that were sent before it ended: they prove nothing. */
+  readonly epoch: number; // our current epoch at that time
+  /**
+   * Per node, the number of PONGs still due for pings sent before the stall ended. They do not count as confirmation.
+   */
   readonly oldAnswers: Map<NodeId, number>;
   readonly heard: Set<NodeId>;
 }
 
 /**
- * The number of node timeouts for which a report counts that a node is unreachable: in that time two nodes exchange at
- * least eight heartbeats, so the reports of a majority overlap. Longer, and an old suspicion would help to fail a
- * healthy node.
+ * A failure report is valid for this many node timeouts. Two nodes exchange at least eight heartbeats in that time, so
+ * the reports of a majority overlap. With a longer period, stale reports could get a healthy node marked FAIL.
  */
 const FAIL_REPORT_VALIDITY = 2;
 
@@ -95,66 +96,66 @@ export class ClusterState {
   readonly slots: SlotMap<NodeId>;
   readonly moves = new SlotMoves<NodeId>();
   /**
-   * Slots whose owner stopped claiming them, but that no other node claims yet. They stay with it, so that clients are
-   * not redirected for nothing, but any node may take them, and we do not repeat the old claim.
+   * Slots that their owner no longer claims and no other node claims yet. They stay assigned to the owner, so clients
+   * are still redirected to it, but any claim wins them and our UPDATE messages leave them out.
    */
   readonly abandoned = new Set<number>();
-  /** Slots whose import has ended: from whom, and when. Packets of the source that claim them may be under way. */
+  /** The source node and end time of finished imports. Packets in which the source claims the slot may be in flight. */
   readonly imported = new Map<number, { readonly sourceId: NodeId; readonly at: Millis }>();
   /**
-   * For slots that we import: the node that claims them with an epoch newer than their owner's. Only an operator may
-   * make it their owner here, but the slots count as served.
+   * For slots that we are importing: the node that claims the slot with a higher config epoch than its owner. Only
+   * CLUSTER SETSLOT changes the owner of such a slot, but the slot counts as covered.
    */
   readonly heirs = new Map<number, NodeId>();
   readonly links = new Map<LinkId, LinkRecord>();
-  /** Ids that gossip may not bring back, each with the end of its ban. */
+  /** Nodes removed by CLUSTER FORGET, each with the time until which gossip may not add it again. */
   readonly forgotten = new Map<NodeId, Millis>();
 
-  currentEpoch = 0; // the highest epoch heard of: the cluster's clock
+  currentEpoch = 0; // the highest epoch seen: the cluster's logical clock
   lastVoteEpoch = 0;
   health: ClusterHealth = { state: 'fail', why: 'not-judged-yet' };
   healthIsStale = true;
-  startedAt: Millis | null = null; // the first tick; NEVER for a node without a past, which nobody can have replaced
+  startedAt: Millis | null = null; // time of the first tick; NEVER for a new node, which cannot have been replaced
   inMinorityAt: Millis = NEVER;
   tickCount = 0;
   linksOpened = 0;
-  linksOverLimit = 0; // closed for too long a send buffer
+  linksOverLimit = 0; // links closed for exceeding cluster-link-sendbuf-limit
   readonly sentCounts = new Array<number>(MESSAGES.length).fill(0);
   readonly receivedCounts = new Array<number>(MESSAGES.length).fill(0);
 
-  /** The primary that our replication was told to copy; null = none yet, or we are a primary. */
+  /** The primary that replication was told to connect to. Null on a primary, and until the address is known. */
   following: { id: NodeId; ip: string; port: number } | null = null;
   /** A pending VerifyPrimary: our link to the primary, and the number of earlier pings that are unanswered on it. */
   primaryCheck: { link: LinkId | null; oldAnswers: number } | null = null;
-  /** The time at which replication last heard our primary. */
+  /** When replication last received data from our primary. */
   replicatedAt: Millis = NEVER;
-  /** The time at which we became a replica after having been primary. */
+  /** When this node last changed from primary to replica. */
   ledUntil: Millis = NEVER;
   election: Election | null = null;
   manualFailover: ManualFailover | null = null;
-  /** The reason logged last why our candidacy does not proceed, and the time. */
+  /** The latest "Currently unable to failover" reason, and when a reason was last logged. */
   complaint: string | null = null;
   complainedAt: Millis = NEVER;
-  /** Our last votes, by candidate. */
+  /** Our verdict on the latest vote request of each candidate, kept for CLUSTER EXPLAIN. */
   readonly verdicts = new Map<NodeId, VoteRecord>();
-  /** At a replica: the kind of its data. At a primary its own data is the measure. */
+  /** Where a replica's data came from. Always `synced` on a primary. */
   data: DataKind = 'synced';
-  /** At a replica: the write of its primary that it could not apply. */
+  /** On a replica: the write from its primary that it could not apply. */
   halt: ReplicationHalt | null = null;
-  /** The primary with which a sync of ours was last completed. */
+  /** The primary with which we last completed a sync. */
   syncedWith: NodeId | null = null;
-  /** For data `of-shard`: the config epoch of the primary that it came from; infinite if a restart forgot it. */
+  /** For `of-shard` data: the config epoch of the primary that it came from. Infinite if unknown after a restart. */
   dataEpoch = Number.POSITIVE_INFINITY;
-  /** At a primary: whether it has all data that its shard had, see failover/rescue.ts. */
+  /** On a primary: whether it is known to have all of its shard's data. See failover/rescue.ts. */
   inheritance: Inheritance = 'unproven';
-  /** Our latest config epoch in which clients had deleted all keys of our shard; 0 = none. */
+  /** Our latest config epoch in which clients deleted all keys of the shard, or 0. */
   emptiedEpoch = 0;
-  /** Set when our primary came back without any data, and we have it still: we stand for election although it lives. */
+  /** Set when our primary restarted empty and we still have the data. We then run for election although it is up. */
   rescue: Rescue | null = null;
   stall: Stall | null = null;
-  /** The time since which our primary has been a replica itself. */
+  /** Since when our primary has been a replica itself. */
   subReplicaAt: Millis = NEVER;
-  /** The last tick: a long time without one was a stall of ours. */
+  /** Time of the last tick. A long gap means that this process stalled. */
   tickedAt: Millis = NEVER;
 
   constructor(
@@ -183,7 +184,7 @@ export class ClusterState {
   }
 
   /**
-   * Gives a slot to a node. A primary with its first slot may get replicas by migration if other primaries have some.
+   * Assigns a slot. With its first slot, a primary becomes a target for replica migration if any primary has a replica.
    */
   giveSlot(slot: number, node: Node): void {
     if (this.slots.ownerOf(slot) !== node.id) this.heirs.delete(slot);
@@ -192,7 +193,7 @@ export class ClusterState {
     if (this.slotCount(node) === 1 && this.someReplicaFollows()) node.canBeOrphaned = true;
   }
 
-  /** The same for all slots at the start, when nobody has any. */
+  /** Assigns the slots from nodes.conf at startup, while all slots are unassigned. */
   restoreSlots(saved: readonly { id: NodeId; slots: readonly SlotRange[] }[]): void {
     for (const { id, slots } of saved) for (const range of slots) this.slots.assignFree(range, id);
     if (!this.someReplicaFollows()) return;
@@ -206,18 +207,18 @@ export class ClusterState {
     }
   }
 
-  /** The node that serves a slot which we import, or did until a moment ago, if its owner was replaced. */
+  /** The node that took over a slot from its owner while we were importing that slot, if any. */
   heirOf(slot: number): Node | null {
     const id = this.heirs.get(slot);
     return id === undefined ? null : this.table.get(id);
   }
 
-  /** Whether any node may claim a slot. */
+  /** Whether any claim would win the slot. */
   isUnclaimed(slot: number): boolean {
     return this.slots.ownerOf(slot) === null || this.abandoned.has(slot);
   }
 
-  /** The slots of an owner, without those that it has stopped claiming. */
+  /** The slot bitmap of a node, without the slots that it no longer claims. */
   claimsOf(node: Node): Uint8Array {
     const claims = this.slots.bitmapOf(node.id).slice();
     for (const slot of this.abandoned) clearSlot(claims, slot);
@@ -228,7 +229,9 @@ export class ClusterState {
     return this.table.all().some((node) => this.table.primaryOf(node)?.role === 'primary');
   }
 
-  /** The replication offset in our header: 0 while our data is not that of our primary. */
+  /**
+   * The replication offset for our packet header. It is 0 on a replica that has not synced with its current primary.
+   */
   announcedOffset(): number {
     return this.me.role === 'replica' && this.data !== 'synced' ? 0 : this.me.replOffset;
   }
@@ -246,7 +249,7 @@ export class ClusterState {
     return Math.floor(this.voters().length / 2) + 1;
   }
 
-  /** The number of valid reports that a node is unreachable. Old ones are dropped here. */
+  /** Counts the valid failure reports about a node, and deletes the expired ones. */
   failReportCount(about: Node, now: Millis): number {
     for (const [reporter, at] of about.failReports) {
       if (!this.reportCounts(at, now)) about.failReports.delete(reporter);
@@ -254,7 +257,7 @@ export class ClusterState {
     return about.failReports.size;
   }
 
-  /** The valid reports that a node is unreachable. Nothing is dropped: a question leaves no trace. */
+  /** Lists the valid failure reports about a node. Deletes nothing, so that CLUSTER EXPLAIN has no side effects. */
   failReportsOf(about: Node, now: Millis): [reporter: NodeId, at: Millis][] {
     return [...about.failReports].filter(([, at]) => this.reportCounts(at, now));
   }
@@ -273,13 +276,13 @@ export class ClusterState {
   }
 }
 
-/** Our own address as the configuration has it; the ip may have to be learnt. */
+/** The address that this node announces. `learntIp` applies unless cluster-announce-ip is set. */
 export function announcedAddress(options: ClusterOptions, learntIp: string): BusAddress {
   const { port, busPort, plainPort, announceIp } = options;
   return { ip: announceIp || learntIp, port, busPort, plainPort };
 }
 
-/** Node ids and provisional names: 40 hexadecimal digits. */
+/** Generates a node ID: 40 hexadecimal digits. Nodes in handshake get one as a temporary name. */
 export function randomId(random: () => number): NodeId {
   let id = '';
   for (let i = 0; i < 40; i++) id += Math.floor(random() * 16).toString(16);

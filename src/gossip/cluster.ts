@@ -1,13 +1,16 @@
 /**
- * The cluster core of a node: a state machine without sockets or clock.
+ * The cluster core of a node: a state machine that does no I/O and reads no clock.
  *
- *   Tick      ──▶ links, pings, suspicion (members/patrol) · elections (failover/) · may we serve? (members/health)
- *   PING, PONG, MEET ──▶ hearing: the sender's role, slots, epochs; gossip of third nodes
- *   FAIL ──▶ believe it      UPDATE ──▶ slot-claims      AUTH_REQUEST ──▶ vote      AUTH_ACK ──▶ count
- *   Order     ──▶ operator/: what CLUSTER commands change
+ *   Tick                   ──▶ members/cron (links, pings, PFAIL) · failover/ (elections) · members/health
+ *   PING, PONG, MEET       ──▶ process-heartbeat: the sender's role, slots and epochs, and gossip about other nodes
+ *   FAIL                   ──▶ members/failure
+ *   UPDATE                 ──▶ slot-claims
+ *   FAILOVER_AUTH_REQUEST  ──▶ failover/voter
+ *   FAILOVER_AUTH_ACK      ──▶ failover/candidate
+ *   AdminCommand           ──▶ operator/: the CLUSTER subcommands that change state
  *
- * Decisions are pure and stand alone, each with its truth table: vote, election, slot-claims, members/coverage. This
- * file passes each event to the part that gathers the facts for its decision.
+ * The decisions are pure functions, each tested with a truth table: see failover/vote, failover/election, slot-claims
+ * and members/coverage. This file only dispatches events to the code that collects the inputs of those decisions.
  */
 
 import { announcedAddress, type ClusterOptions, ClusterState, randomId } from './cluster-state.js';
@@ -49,8 +52,8 @@ export class Cluster {
   private readonly isNew: boolean;
 
   /**
-   * `saved` is the content of nodes.conf; null makes a new node. `random` gives numbers in [0, 1): a seeded one makes
-   * every run repeatable.
+   * `saved` is the content of nodes.conf, or null for a new node. `random` returns numbers in [0, 1); a seeded
+   * generator makes a run reproducible.
    */
   constructor(options: ClusterOptions, saved: SavedCluster | null, random: () => number, clocks: Clocks) {
     this.isNew = saved === null;
@@ -69,7 +72,7 @@ export class Cluster {
     return turn.effects(() => snapshot(this.state, turn));
   }
 
-  // ── what others may look at ───────────────────────────────────────────────
+  // ── queries ───────────────────────────────────────────────────────────────
   get myId(): NodeId {
     return this.state.me.id;
   }
@@ -85,12 +88,12 @@ export class Cluster {
   get role(): 'primary' | 'replica' {
     return this.state.me.role === 'replica' ? 'replica' : 'primary';
   }
-  /** The node whose slots we serve or copy: ourselves, or our primary. */
+  /** The primary of our shard: this node, or the node that it replicates. */
   get shardPrimaryId(): NodeId {
     return this.state.table.shardPrimary().id;
   }
 
-  /** All that this node knows, for checks of its rules: the simulator uses it. */
+  /** The complete state, read-only. The simulator checks its invariants against it. */
   get facts(): Readonly<ClusterState> {
     return this.state;
   }
@@ -112,7 +115,7 @@ export class Cluster {
     const node = this.state.table.get(id);
     return node && this.state.failReportCount(node, turnAt(clocks).now);
   }
-  /** Explains the state of this node in sentences. */
+  /** Summarizes in a few sentences why this node is not serving or not promoted, and how it voted. */
   explain(clocks: Clocks): string[] {
     return explain(this.state, turnAt(clocks).now);
   }
@@ -163,7 +166,7 @@ export class Cluster {
   private start(turn: Turn): void {
     if (!this.isNew) return turn.log('notice', `Node configuration loaded, I'm ${this.myId}`);
     turn.log('notice', `No cluster configuration found, I'm ${this.myId}`);
-    turn.saveDurably('a new node');
+    turn.saveDurably('new node');
   }
 
   private tick(turn: Turn): void {
@@ -181,7 +184,7 @@ export class Cluster {
       pursueElection(state, turn);
       migrateIfNeeded(state, turn);
     }
-    if (state.health.state === 'fail') state.healthIsStale = true; // a delay may be over
+    if (state.health.state === 'fail') state.healthIsStale = true; // a delay may have elapsed
   }
 
   private onLinkUp(id: LinkId, turn: Turn): void {
@@ -197,7 +200,7 @@ export class Cluster {
     const { state } = this;
     state.me.replOffset = offset;
     state.halt = halt ?? null;
-    state.replicatedAt = turn.now - Math.floor(ageMs); // whole milliseconds, as all times in the core
+    state.replicatedAt = turn.now - Math.floor(ageMs); // the core uses integer milliseconds
     if (state.me.role === 'replica') {
       if (synced) state.syncedWith = state.me.primaryId;
       if (synced || offset === 0 || state.data === 'none') state.data = synced ? 'synced' : 'none';
@@ -219,9 +222,7 @@ export class Cluster {
     turn.save('the configuration changed');
   }
 
-  /**
-   * Sends a message to all nodes, or within our shard: a sharded channel concerns only the nodes that serve its slot.
-   */
+  /** Broadcasts a pub/sub message. A sharded message goes only to our shard, which serves the channel's slot. */
   private publish(channel: Uint8Array, message: Uint8Array, sharded: boolean, turn: Turn): void {
     const { state } = this;
     const { table } = state;
@@ -238,7 +239,7 @@ export class Cluster {
   private onReceived(id: LinkId, packet: Packet, turn: Turn): void {
     const { state } = this;
     const link = state.links.get(id);
-    if (!link) return; // closed by us while it was on its way
+    if (!link) return; // we closed the link while the packet was in flight
     state.countReceived(packet.type);
     const found = state.table.get(packet.sender.senderId);
     const sender = found && found !== state.me && !found.inHandshake ? found : null;
@@ -274,16 +275,16 @@ export class Cluster {
       case 'PING':
       case 'PONG':
       case 'MEET':
-        return; // heartbeats are heard in `hearing.ts`
+        return; // handled by processHeartbeat
       case 'MODULE':
-        return; // no modules here
+        return; // modules are not supported
       default:
         return packet satisfies never;
     }
   }
 }
 
-/** Whole milliseconds: the host's clock may have a fraction, log lines and packets have none. */
+/** Rounds the clocks down: the host's may have fractions, but log lines and packets use integer milliseconds. */
 function turnAt({ nowMs, wallMs }: Clocks): Turn {
   return new Turn({ nowMs: Math.floor(nowMs), wallMs: Math.floor(wallMs) });
 }

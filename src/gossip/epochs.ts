@@ -1,12 +1,12 @@
 /**
- * Epochs: the cluster's logical clock, and the age of claims.
+ * Epochs, the logical clock of the cluster.
  *
- *   currentEpoch   one a node: the highest heard of. Only an election, a collision or an operator raises it.
- *   configEpoch    one a primary: the currentEpoch at which it won its slots. The higher claim to a slot wins.
+ *   currentEpoch   per node: the highest epoch seen. Only an election, a collision or an operator increments it.
+ *   configEpoch    per primary: the current epoch in which it won its slots. The claim with the higher one wins a slot.
  *
- * An election makes a new epoch with the agreement of a majority, so it is unique. A finished resharding and a
- * takeover make one without asking, so two primaries may come to the same one. Then the one with the smaller id moves
- * on; the greatest id never does, so all end up apart.
+ * An election creates a config epoch with the agreement of a majority, so that epoch is unique. Finishing a slot
+ * migration and CLUSTER FAILOVER TAKEOVER create one without agreement, so two primaries can collide. The node with the
+ * smaller ID then takes a new epoch. The node with the greatest ID never does, so all config epochs end up distinct.
  */
 
 import type { ClusterState } from './cluster-state.js';
@@ -17,7 +17,7 @@ export function highestEpoch(state: ClusterState): number {
   return state.table.all().reduce((highest, node) => Math.max(highest, node.configEpoch), state.currentEpoch);
 }
 
-/** Takes over the epochs of a member: the maximum of both clocks, and its newer claim. */
+/** Raises our current epoch and the sender's config epoch to the values in a packet header. */
 export function adoptEpochs(
   state: ClusterState,
   sender: Node,
@@ -27,23 +27,26 @@ export function adoptEpochs(
   state.currentEpoch = Math.max(state.currentEpoch, said.currentEpoch);
   if (said.configEpoch <= sender.configEpoch) return;
   sender.configEpoch = said.configEpoch;
-  // Only the epoch of an owner of slots decides anything; a cluster that forms would wait for the disk many times.
+  // A config epoch matters only for a node with slots. Syncing the others would slow down the creation of a cluster.
   if (state.isVoter(sender)) turn.saveDurably('a newer config epoch');
   else turn.save('a newer config epoch');
 }
 
-/** Raises our own epoch without asking the others. False if ours is the newest claim already. */
+/**
+ * Takes a new config epoch without an election (Redis' `clusterBumpConfigEpochWithoutConsensus`). Returns false if ours
+ * is already the highest.
+ */
 export function bumpEpochAlone(state: ClusterState, turn: Turn): boolean {
   const { me } = state;
   if (me.configEpoch !== 0 && me.configEpoch === highestEpoch(state)) return false;
   state.currentEpoch++;
   me.configEpoch = state.currentEpoch;
-  turn.saveAndConfirm('a new config epoch of mine');
+  turn.saveAndConfirm('my config epoch was bumped');
   turn.log('warning', `New configEpoch set to ${me.configEpoch}`);
   return true;
 }
 
-/** True if two primaries have the same epoch and ours has to change: that of the smaller id does. */
+/** Whether two primaries have the same config epoch and this node, having the smaller ID, must take a new one. */
 export function mustMoveOn(me: Claimant, other: Claimant): boolean {
   const collide = me.role === 'primary' && other.role === 'primary' && me.configEpoch === other.configEpoch;
   return collide && me.id < other.id;

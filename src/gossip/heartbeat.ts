@@ -1,11 +1,11 @@
 /**
- * The heartbeats that we send: the header about ourselves, and gossip about a few other nodes.
+ * Builds outgoing heartbeats: a header that describes this node, and gossip about some other nodes.
  *
- *   PING, PONG, MEET = header (my role, slots, epochs, offset) · entries about others · my host name
+ *   PING, PONG, MEET = header (role, slots, epochs, offset) · gossip entries · hostname extension
  *
- * How many entries: a tenth of the nodes, at least three, and all suspects besides. Why a tenth: within the two node
- * timeouts for which a report counts, two nodes exchange at least eight heartbeats; a tenth of the nodes in each makes
- * 0.8 reports a node and pair, so that a majority of primaries speaks in time even if many fail at once.
+ * A heartbeat has entries for a tenth of the nodes, at least three, plus every PFAIL node. A failure report is valid
+ * for two node timeouts, in which two nodes exchange at least eight heartbeats. A tenth of the nodes in each gives 0.8
+ * reports about a node from each peer, so a quorum is reached in time even if many nodes fail at once.
  */
 
 import type { ClusterState, LinkRecord } from './cluster-state.js';
@@ -25,13 +25,16 @@ export function packetFrom<T extends MessageName>(state: ClusterState, type: T, 
   return { type, sender: introduceMyself(state), body };
 }
 
-/** Our header. A replica announces its primary's slots and epoch; its flags tell that it only repeats them. */
+/**
+ * Builds our packet header. A replica announces its primary's slots and config epoch, and its flags mark it as a
+ * replica.
+ */
 function introduceMyself(state: ClusterState): Sender {
   const { me, options, table } = state;
   const shardPrimary = table.shardPrimary();
   const paused = me.role === 'primary' && state.manualFailover?.paused === true;
   return {
-    ip: options.announceIp, // '' = take it from the connection
+    ip: options.announceIp, // '' = the receiver uses the connection's address
     port: options.port,
     plainPort: options.plainPort,
     busPort: options.busPort,
@@ -54,7 +57,7 @@ function heartbeat(state: ClusterState, type: HeartbeatName, receiver: Node | nu
 }
 
 /**
- * Chooses the nodes to gossip about: some at random, so that news travels; then all suspects, so that reports meet in
+ * Chooses the nodes to gossip about: a random sample, plus all PFAIL nodes so that failure reports reach a quorum in
  * time.
  */
 function subjectsFor(state: ClusterState, receiver: Node | null): Node[] {
@@ -62,7 +65,7 @@ function subjectsFor(state: ClusterState, receiver: Node | null): Node[] {
   const rest: Node[] = [];
   for (const node of state.table.all()) {
     if (node === state.me || node === receiver || node.inHandshake) continue;
-    if (node.noAddress && node.health !== 'failed') continue; // once failed, it is reported to nodes that missed the FAIL
+    if (node.noAddress && node.health !== 'failed') continue; // once it is FAIL, gossip informs nodes that missed that
     if (node.health === 'suspected') suspects.push(node);
     else if (node.link !== null || state.slotCount(node) > 0) rest.push(node);
   }
@@ -82,8 +85,7 @@ function pickSome(nodes: Node[], wanted: number, random: () => number): Node[] {
 }
 
 /**
- * Makes a gossip entry, field by field: it is done for a tenth of the nodes in each heartbeat, and a spread takes
- * several times as long.
+ * Builds a gossip entry field by field. An object spread is several times slower, and each heartbeat has many entries.
  */
 function gossipAbout(node: Node, me: Node, turn: Turn): GossipEntry {
   const { ip, port, busPort, plainPort } = node.address;
@@ -100,8 +102,8 @@ function gossipAbout(node: Node, me: Node, turn: Turn): GossipEntry {
 }
 
 /**
- * Asks for an answer. The time of an earlier unanswered ping is kept: repeating must not postpone suspicion. While the
- * link is still connecting only the time is set; `greet` asks as soon as it is up.
+ * Sends a PING. The time of an earlier unanswered ping is kept, so that a retry does not postpone PFAIL. While the link
+ * is connecting, this only starts the timer; `sendFirstPacket` pings once the link is up.
  */
 export function ping(state: ClusterState, node: Node, turn: Turn): void {
   if (node.link === null) return;
@@ -111,9 +113,9 @@ export function ping(state: ClusterState, node: Node, turn: Turn): void {
   sendTo(state, [node], heartbeat(state, 'PING', node, turn), turn);
 }
 
-/** Sends the first packet on a new link: at once, because a node that was just reconnected should not look silent. */
+/** Sends a PING or MEET as soon as a link is up, so that a node that has just reconnected does not time out. */
 export function greet(state: ClusterState, node: Node, turn: Turn): void {
-  const isStranger = node.inHandshake && node.metByOrder; // the one before may have been lost with its link
+  const isStranger = node.inHandshake && node.metByOrder; // an earlier MEET may have been lost with its link
   if (node.meetPending || isStranger) meet(state, node, turn);
   else ping(state, node, turn);
 }
@@ -128,12 +130,15 @@ export function answer(state: ClusterState, link: LinkRecord, sender: Node | nul
   sendBack(state, link, heartbeat(state, 'PONG', sender, turn), turn);
 }
 
-/** Sends a PONG that no node has asked for: the quickest way to tell that our configuration changed. */
+/** Sends an unsolicited PONG, the quickest way to announce a configuration change. */
 export function tell(state: ClusterState, nodes: readonly Node[], turn: Turn): void {
   for (const node of nodes) sendTo(state, [node], heartbeat(state, 'PONG', node, turn), turn);
 }
 
-/** An UPDATE about a third node, without the slots that it has stopped claiming: those we must not spread. */
+/**
+ * Builds an UPDATE about a node. It leaves out the slots that the node no longer claims, so that old claims do not
+ * spread.
+ */
 export function updatePacket(state: ClusterState, about: Node): Packet {
   const { id: nodeId, configEpoch } = about;
   return packetFrom(state, 'UPDATE', { kind: 'update', nodeId, configEpoch, slots: state.claimsOf(about) });

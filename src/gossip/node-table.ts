@@ -1,19 +1,19 @@
 /**
- * All nodes that this node knows, itself included, with everything it knows of each.
+ * The table of all known nodes, including this one (Redis' `clusterNode` records).
  *
- * The health of a node, as judged from here:
+ * A node's `health`, as seen from this node:
  *
- *             no answer for the        a majority of voters suspects it,
- *             node timeout             or a FAIL packet says so
- *      ok ───────────────────▶ suspected ───────────────────▶ failed
+ *             no reply for the         a quorum of primaries reports it,
+ *             node timeout             or a FAIL message arrives
+ *      ok ───────────────────▶ suspected (PFAIL) ───────────▶ failed (FAIL)
  *      ▲ ▲                         │                            │
- *      │ └────── it answers ───────┘                            │
- *      └── it answers, and no replica has taken its slots ──────┘
+ *      │ └────── it replies ───────┘                            │
+ *      └── it replies and has no slots, or kept them for 2 × T ─┘
  *
- * Redis prints `suspected` as "fail?" (PFAIL) and `failed` as "fail" (FAIL).
+ * CLUSTER NODES prints PFAIL as "fail?" and FAIL as "fail". T is the node timeout.
  *
- * Times are monotonic: a clock that is set back must not revive or fail any node. Only packets and files have wall
- * time. The owners of slots are not kept here but in `slots/slot-map.ts`, by node id.
+ * Times are monotonic, so that a change of the system clock cannot fail or revive a node. Only packets and files use
+ * wall time. Slot ownership is stored in `slots/slot-map.ts`, by node ID.
  */
 
 import type { SlotMove } from '../slots/slot-moves.js';
@@ -23,14 +23,14 @@ import { FLAG } from './bus/packet-layout.js';
 export type NodeId = string;
 export type Millis = number;
 /**
- * The number of a bus link. The core counts those it opens up from 1, the host counts those it accepts down from −1.
+ * Identifies a bus link. The core numbers outbound links up from 1, and the host numbers inbound links down from −1.
  */
 export type LinkId = number;
 
-/** A time that never was: any span since then is infinite. */
+/** The timestamp of something that has not happened. The time elapsed since NEVER is infinite. */
 export const NEVER: Millis = Number.NEGATIVE_INFINITY;
 
-/** `plainPort` is the port without TLS where `port` is the one with it, else 0. */
+/** If `port` is a TLS port, `plainPort` is the plaintext port. Otherwise it is 0. */
 export interface BusAddress {
   ip: string;
   port: number;
@@ -38,52 +38,52 @@ export interface BusAddress {
   plainPort: number;
 }
 
-/** The role of a node. `unknown`: in handshake, or named by another node before it was heard itself. */
+/** `unknown`: the node is in handshake, or has only been mentioned by another node. */
 export type Role = 'primary' | 'replica' | 'unknown';
 export type Health = 'ok' | 'suspected' | 'failed';
 
 export interface Node {
-  id: NodeId; // a made-up one until the handshake tells the true one
+  id: NodeId; // temporary until the handshake completes
   address: BusAddress;
   hostname: string;
   role: Role;
-  primaryId: NodeId | null; // the primary that a replica copies; null also while it is unknown here
-  formerPrimaryId: NodeId | null; // for a primary: the node that it replaced, or copied before
-  primarySince: Millis; // when it became one under our eyes, else NEVER
+  primaryId: NodeId | null; // for a replica: its primary, or null if we do not know that node
+  formerPrimaryId: NodeId | null; // for a primary: the node that it replicated before
+  primarySince: Millis; // when we saw it become a primary, or NEVER
   health: Health;
   inHandshake: boolean;
-  meetPending: boolean; // our first packet to it is a MEET: it must take us in
-  metByOrder: boolean; // an operator told us to meet it: it is asked until it has called back
-  noAddress: boolean; // another node answered at its address
-  noFailover: boolean; // it never asks for votes by itself
-  canBeOrphaned: boolean; // it has, or had, or should have replicas: others may migrate to it
-  configEpoch: number; // the age of its claim to slots; the higher one wins
+  meetPending: boolean; // our first packet to it must be a MEET, so that it adds us
+  metByOrder: boolean; // added by CLUSTER MEET: MEET is repeated until it connects back
+  noAddress: boolean; // another node replied at its address
+  noFailover: boolean; // it never starts an automatic failover
+  canBeOrphaned: boolean; // it has, had or should have replicas (Redis' MIGRATE_TO flag)
+  configEpoch: number; // the version of its slot claim; the higher one wins
   replOffset: number;
-  heardEpoch: number; // its clock when last heard: a packet with a lower one was overtaken on the other link
+  heardEpoch: number; // the highest current epoch it has sent; a packet with a lower one is stale
   createdAt: Millis;
-  pingSentAt: Millis; // the first ping still unanswered, else NEVER
+  pingSentAt: Millis; // when the oldest unanswered ping was sent, or NEVER
   pongReceivedAt: Millis;
-  heardAt: Millis; // any packet is a sign of life
+  heardAt: Millis; // when any packet last arrived from it
   failedAt: Millis;
-  failedBy: NodeId | null; // the node that told us so; null: reports of a majority came here
+  failedBy: NodeId | null; // the sender of the FAIL message; null if this node counted the quorum
   votedAt: Millis; // when we last voted for a replica of this primary
-  orphanedAt: Millis; // since when a primary that should have replicas has none that works, else NEVER
-  uncalledAt: Millis; // since when it answers us and does not call, else NEVER
-  link: LinkId | null; // opened by us; it may still be connecting
+  orphanedAt: Millis; // since when this primary has been orphaned, or NEVER
+  uncalledAt: Millis; // since when it has replied to pings without opening an inbound link, or NEVER
+  link: LinkId | null; // outbound; may still be connecting
   linkCreatedAt: Millis;
-  unanswered: number; // pings sent over our present link that it has not answered yet
-  inboundLink: LinkId | null; // opened by it
+  unanswered: number; // pings on the current outbound link that have no PONG yet
+  inboundLink: LinkId | null;
   inboundCreatedAt: Millis;
   readonly failReports: Map<NodeId, Millis>;
 }
 
-/** The content of nodes.conf, as data: the facts that outlast a restart. Times are wall milliseconds, 0 = never. */
+/** The parsed content of nodes.conf. Times are Unix milliseconds, and 0 means never. */
 export interface SavedCluster {
   nodes: SavedNode[];
   currentEpoch: number;
   lastVoteEpoch: number;
-  emptiedEpoch?: number; // absent where that has not happened, see failover/rescue.ts
-  migrating: SlotMove<NodeId>[]; // our slots on their way to another node
+  emptiedEpoch?: number; // absent unless the shard was emptied; see failover/rescue.ts
+  migrating: SlotMove<NodeId>[]; // our slots that are migrating to another node
   importing: SlotMove<NodeId>[];
 }
 
@@ -99,9 +99,9 @@ export interface SavedNode {
   noFailover: boolean;
   pingSentMs: number;
   pongReceivedMs: number;
-  configEpoch: number; // for a replica: that of its primary
+  configEpoch: number; // for a replica: its primary's
   connected: boolean;
-  slots: readonly SlotRange[]; // ascending, both ends included
+  slots: readonly SlotRange[]; // ascending, with inclusive bounds
 }
 
 export class NodeTable {
@@ -127,18 +127,18 @@ export class NodeTable {
     return this.all().filter((node) => node !== this.me);
   }
 
-  /** Nodes that have given us their true names. */
+  /** All other nodes that have completed the handshake. */
   members(): Node[] {
     return this.all().filter((node) => node !== this.me && !node.inHandshake);
   }
 
   add(node: Node): Node {
-    if (this.byId.has(node.id)) throw new Error(`node ${node.id} is in the table already`);
+    if (this.byId.has(node.id)) throw new Error(`node ${node.id} is already in the table`);
     this.byId.set(node.id, node);
     return node;
   }
 
-  /** Removes a node. Its slots must be taken away first: see `forgetNode`. */
+  /** Removes a node. Its slots must be unassigned first: see `forgetNode`. */
   remove(node: Node): void {
     if (node === this.me) throw new Error('a node cannot remove itself');
     for (const other of this.byId.values()) {
@@ -150,7 +150,7 @@ export class NodeTable {
   }
 
   rename(node: Node, id: NodeId): void {
-    if (this.byId.has(id)) throw new Error(`node ${id} is in the table already`);
+    if (this.byId.has(id)) throw new Error(`node ${id} is already in the table`);
     this.byId.delete(node.id);
     node.id = id;
     this.byId.set(id, node);
@@ -165,12 +165,12 @@ export class NodeTable {
     return this.all().filter((node) => node.primaryId === primary.id);
   }
 
-  /** The node whose slots we serve or copy. */
+  /** The primary of our shard: this node, or the node that it replicates. */
   shardPrimary(): Node {
     return this.primaryOf(this.me) ?? this.me;
   }
 
-  /** Sets the primary of a node, or makes it a primary: all changes of roles after the handshake come through here. */
+  /** Sets a node's primary, or makes the node a primary if `primary` is null. */
   setPrimaryOf(node: Node, primary: Node | null): void {
     const before = node.primaryId;
     if (primary === null) {
@@ -187,7 +187,7 @@ export class NodeTable {
     if (before !== node.primaryId) this.leaveOrphanhood(before);
   }
 
-  /** Notes that a primary needs no replicas of others, if its last one has left on purpose. */
+  /** A primary whose last replica was removed on purpose is no longer a target for replica migration. */
   private leaveOrphanhood(primaryId: NodeId | null): void {
     const primary = primaryId === null ? null : this.get(primaryId);
     if (primary && this.replicasOf(primary).length === 0) primary.canBeOrphaned = false;
@@ -231,7 +231,7 @@ export function newNode(id: NodeId, address: BusAddress, createdAt: Millis): Nod
   };
 }
 
-/** The flags of a node as packets carry them. */
+/** The flags of a node, as encoded in packets. */
 export function flagsOf(node: Node, me: Node): number {
   return (
     (node === me ? FLAG.myself : 0) |

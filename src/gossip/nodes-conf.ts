@@ -1,16 +1,16 @@
 /**
- * nodes.conf: what a node must find again after a restart, as text. Who reads and writes the file is not known here.
+ * Parses and formats nodes.conf. The file I/O is in node/cluster/nodes-file.ts.
  *
  *    <a line for each node, see text/node-line.ts>
  *    <…>
  *    vars currentEpoch 6 lastVoteEpoch 5
  *
- * The variable `emptiedEpoch` is ours (see failover/rescue.ts), and there only if it says something. Redis passes over
+ * The `emptiedEpoch` variable is a sextet extension (see failover/rescue.ts), written only when it is set. Redis skips
  * it.
  *
- * The file is the memory of our votes and slots: to read it wrong is worse than not to start. So the reader believes
- * nothing, and says which line is wrong and why. It is stricter than Redis, which lets a number be any text and a slot
- * have two owners; whatever Redis itself has written is read, and written back to the byte.
+ * The file records votes and slot ownership, so misreading it is worse than refusing to start. The parser validates
+ * every field and reports the line and the reason. It is stricter than Redis, which accepts any text as a number and
+ * two owners for one slot. A file that Redis wrote is accepted and formatted back byte for byte.
  */
 
 import { splitArguments } from '../base/quoting.js';
@@ -37,7 +37,7 @@ export type ReadConf =
 const LINE_END = 0x0a;
 const EMPTIED_EPOCH = 'emptiedEpoch';
 
-/** An empty file is not read but made anew: Redis creates it before it writes it, to lock it. */
+/** The caller treats an empty file as a new node, because Redis creates and locks the file before it writes to it. */
 export function parseNodesConf(text: Uint8Array): ReadConf {
   const reader = new ConfReader();
   let line = 0;
@@ -60,7 +60,7 @@ class ConfReader {
   private readonly slotsSeen = new Uint8Array(SLOT_COUNT);
   private readonly saved: SavedCluster = { nodes: [], currentEpoch: 0, lastVoteEpoch: 0, migrating: [], importing: [] };
 
-  /** Empty lines are what is left where a shorter text was written over a longer one. */
+  /** Empty lines are skipped. They pad the file when a shorter text is written over a longer one. */
   readLine(line: Uint8Array): ConfFault | null {
     if (line.length === 0) return null;
     const bytes = splitArguments(line);
@@ -70,13 +70,13 @@ class ConfReader {
     return words[0]!.toLowerCase() === 'vars' ? this.readVariables(words) : this.readNode(words);
   }
 
-  /** null where no line was about this node itself. */
+  /** Returns null if no line was flagged `myself`. */
   finish(): SavedCluster | null {
     const { nodes, saved, mentioned } = this;
     if (![...nodes.values()].some((node) => node.myself)) return null;
     for (const id of mentioned) if (!nodes.has(id)) nodes.set(id, nodeWithoutLine(id));
     saved.nodes = [...nodes.values()];
-    // Only a hand-made file has a current epoch that is lower than one of its nodes'.
+    // Only a hand-edited file has a current epoch below one of its config epochs.
     for (const node of saved.nodes) saved.currentEpoch = Math.max(saved.currentEpoch, node.configEpoch);
     return saved;
   }
@@ -99,7 +99,7 @@ class ConfReader {
     const read = new NodeLineReader(words).read();
     if (!read.ok) return read.fault;
     const { node, inHandshake, migrating, importing } = read;
-    if (inHandshake && !node.myself) return null; // its id is a made-up one: no node will ever answer to it
+    if (inHandshake && !node.myself) return null; // its ID is temporary and matches no real node
     if (this.nodes.has(node.id)) return { why: 'node-repeated', id: node.id };
     if (node.myself && [...this.nodes.values()].some((other) => other.myself)) return { why: 'two-myselves' };
     const repeated = this.noteSlots(node.slots);
@@ -131,7 +131,9 @@ function repeatedMove(moves: readonly { slot: number }[]): ConfFault | null {
   return null;
 }
 
-/** A node of which only the id is known, as a primary or a partner of a move without a line: gossip will tell more. */
+/**
+ * A placeholder for a node that is mentioned, as a primary or a migration peer, but has no line. Gossip fills it in.
+ */
 export function nodeWithoutLine(id: NodeId): SavedNode {
   return {
     id,
@@ -151,7 +153,7 @@ export function nodeWithoutLine(id: NodeId): SavedNode {
   };
 }
 
-/** Made anew for each slot that moves: so there is one object a line, written out. */
+/** This runs for every migrated slot, so each line's object is a plain literal instead of a slower spread. */
 export function formatNodesConf(saved: SavedCluster): string {
   let text = '';
   for (const node of saved.nodes) {
@@ -176,31 +178,31 @@ export function formatNodesConf(saved: SavedCluster): string {
   return `${text}vars currentEpoch ${saved.currentEpoch} lastVoteEpoch ${saved.lastVoteEpoch}${emptied}\n`;
 }
 
-/** Follows Redis' line "Unrecoverable error: corrupted cluster config file.", which does not say where. */
+/** The detail logged after Redis' message "Unrecoverable error: corrupted cluster config file.", which gives none. */
 export function describeConfFault(fault: ConfFault): string {
   switch (fault.why) {
     case 'bad-quotes':
-      return 'quotes are not balanced';
+      return 'unbalanced quotes';
     case 'cut-line':
-      return 'the line has no line end, so it may be cut off. If it is whole, add one; Redis would read it as it stands';
+      return 'the line has no newline and may be truncated. If it is complete, add a newline (Redis would accept it as is)';
     case 'too-few-fields':
-      return `${fault.count} fields, where a node has at least 8`;
+      return `expected at least 8 fields, found ${fault.count}`;
     case 'bad-field':
-      return `the ${fault.field} cannot be '${fault.text}'`;
+      return `invalid ${fault.field} '${fault.text}'`;
     case 'unknown-flag':
-      return `there is no flag '${fault.flag}'`;
+      return `unknown flag '${fault.flag}'`;
     case 'two-roles':
-      return 'a node cannot be master and slave';
+      return 'a node cannot be both master and slave';
     case 'primary-of-a-primary':
-      return `a master cannot follow ${fault.primaryId}`;
+      return `a master cannot replicate ${fault.primaryId}`;
     case 'bad-variable':
-      return `the variable ${fault.name} has no number`;
+      return `the variable ${fault.name} needs a numeric value`;
     case 'node-repeated':
-      return `node ${fault.id} has a line already`;
+      return `node ${fault.id} is listed twice`;
     case 'slot-repeated':
-      return `slot ${fault.slot} has an owner already`;
+      return `slot ${fault.slot} is assigned twice`;
     case 'move-repeated':
-      return `slot ${fault.slot} is on its way already`;
+      return `slot ${fault.slot} is listed twice as migrating or importing`;
     case 'two-myselves':
       return 'two nodes are marked as myself';
     case 'no-myself':

@@ -1,12 +1,12 @@
 /**
- * The facts that a heartbeat teaches us, in the order in which they are believed.
+ * Processes incoming PING, PONG and MEET packets. A heartbeat gives three kinds of information, applied in this order:
  *
- *   of the link     whose it is, and that the node behind it lives (a PONG on our own link)
- *   of the sender   address, host name, role, slots, epoch: all of it firsthand
- *   of third nodes  that they exist, that they look dead or alive, where they are: never their role, slots or epochs
+ *   the link      which node is at the other end, and that it is alive (a PONG on our outbound link)
+ *   the sender    its address, hostname, role, slots and epochs, all first-hand
+ *   other nodes   that they exist, their health and their addresses; never their slots or epochs
  *
- * A packet that says it comes from ourselves teaches nothing but our own address. One that was overtaken by a later one
- * on the other link of the pair proves life, and nothing else.
+ * A packet with our own node ID can only update our own address. Two nodes share two links, so packets can arrive out
+ * of order. A stale packet only shows that its sender is alive.
  */
 
 import { sameBitmap } from '../slots/slot-set.js';
@@ -28,10 +28,10 @@ import type { Turn } from './turn.js';
 
 export type Heartbeat = PacketOf<'PING'> | PacketOf<'PONG'> | PacketOf<'MEET'>;
 
-/** Gossip of pong times may be ahead of our clock by this much; more, and a wrong clock would hide a dead node. */
+/** How far a gossiped PONG time may be ahead of our clock. Beyond that, a wrong clock could hide a dead node. */
 const CLOCK_TOLERANCE_MS = 500;
 
-/** Any packet of a member: it lives, and its clock and offset are so far. */
+/** Records what every packet from a known node carries: proof that it is alive, its epochs and its offset. */
 export function hearSender(state: ClusterState, sender: Node, packet: Packet, link: LinkRecord, turn: Turn): void {
   recognise(state, link, sender, turn);
   sender.heardAt = turn.now;
@@ -41,7 +41,7 @@ export function hearSender(state: ClusterState, sender: Node, packet: Packet, li
   hearPause(state, sender, packet.sender.messageFlags, turn);
 }
 
-/** `sender` is null for a stranger. */
+/** `sender` is null if the sending node is unknown. */
 export function hearHeartbeat(
   state: ClusterState,
   packet: Heartbeat,
@@ -58,17 +58,18 @@ export function hearHeartbeat(
     answer(state, link, sender, turn);
   }
   if (!link.inbound && !hearOnOurLink(state, packet, link, sender, turn)) return;
-  const isNew = sender === null && !link.inbound; // the handshake was completed by this very packet
+  const isNew = sender === null && !link.inbound; // this packet completed the handshake
   if (isNew) hearSender(state, link.node!, packet, link, turn);
   const member = isNew ? link.node : sender;
   if (member && !isOvertaken(state, member, packet.sender, turn)) hearMember(state, packet, link, member, turn);
 }
 
 /**
- * Whether a later packet came first, on the other link. The sender's clock tells; but it stands still between the
- * moment in which a replica asks for votes and the one in which it wins. To believe that the winner still follows its
- * old primary would leave its slots without an owner. After a node timeout no packet of that time can still be on its
- * way: then the sender does follow that primary.
+ * Whether a newer packet from the same node has already arrived on the other link.
+ *
+ * The sender's current epoch usually shows this, but it does not change between a replica's vote request and its
+ * promotion. Believing that the winner still replicates its old primary would leave its slots unassigned, so such a
+ * packet counts as stale for one node timeout. After that no old packet can be in flight, and the role is accepted.
  */
 function isOvertaken(state: ClusterState, member: Node, said: Sender, turn: Turn): boolean {
   if (said.currentEpoch < member.heardEpoch) return true;
@@ -78,8 +79,8 @@ function isOvertaken(state: ClusterState, member: Node, said: Sender, turn: Turn
 }
 
 /**
- * Handles a heartbeat on a link that we opened, where we know which node should be at the other end. False if the rest
- * of it is to be ignored.
+ * Handles a heartbeat on an outbound link, where we know which node should be at the other end. Returns false if the
+ * rest of the packet must be ignored.
  */
 function hearOnOurLink(
   state: ClusterState,
@@ -88,7 +89,7 @@ function hearOnOurLink(
   sender: Node | null,
   turn: Turn,
 ): boolean {
-  const node = link.node!; // links of ours always have one
+  const node = link.node!; // an outbound link always has a node
   if (node.inHandshake) {
     if (completeHandshake(state, node, packet, turn)) {
       if (packet.type === 'PONG') hearAnswer(state, node, turn);
@@ -131,8 +132,7 @@ function hearMember(state: ClusterState, packet: Heartbeat, link: LinkRecord, se
 }
 
 /**
- * Updates a node's address to the one that it states, or from which it connects. Our own link to it follows on the next
- * tick.
+ * Updates a node's address to the one that it announces or connects from. The next tick reconnects the outbound link.
  */
 function updateAddress(state: ClusterState, node: Node, address: BusAddress, turn: Turn): void {
   const same = sameAddress(node.address, address) && node.address.plainPort === address.plainPort;
@@ -172,20 +172,14 @@ function hearOfKnown(state: ClusterState, node: Node, entry: GossipEntry, sender
   moveTo(state, node, { ip, port, busPort, plainPort }, turn);
 }
 
-/**
- * Takes over the pong time of a node that others have heard, which saves us a ping: in a big cluster that is most of
- * them.
- */
+/** Adopts a more recent PONG time from gossip. This saves a ping, and in a large cluster it saves most of them. */
 function trustPongTime(state: ClusterState, node: Node, entry: GossipEntry, turn: Turn): void {
   if (node.pingSentAt !== NEVER || state.failReportCount(node, turn.now) > 0) return;
   const pongAt = turn.momentOf(entry.pongReceivedSec * 1000);
   if (pongAt <= turn.now + CLOCK_TOLERANCE_MS && pongAt > node.pongReceivedAt) node.pongReceivedAt = pongAt;
 }
 
-/**
- * Takes over the host name of a sender; one that sends none has none. Later versions send extensions that we do not
- * know: they are logged.
- */
+/** Stores the sender's hostname, or clears it if the packet has none. Logs the unknown extensions of later versions. */
 function hearHostname(packet: Heartbeat, sender: Node, turn: Turn): void {
   let hostname = '';
   for (const extension of packet.body.extensions) {
@@ -194,5 +188,5 @@ function hearHostname(packet: Heartbeat, sender: Node, turn: Turn): void {
   }
   if (sender.hostname === hostname) return;
   sender.hostname = hostname;
-  turn.save('a node changed its host name');
+  turn.save('a node changed its hostname');
 }

@@ -1,16 +1,16 @@
 /**
- * The winner of a slot that a node claims in a heartbeat, or that an UPDATE reports of it.
+ * Resolves the slot claims in heartbeats and UPDATE messages (Redis' `clusterUpdateSlotsConfigWith`).
  *
- *   claimed, owned by the claimant already         →  it confirms
- *   claimed, without an owner                      →  the claim wins
- *   claimed, its owner does not claim it any more  →  the claim wins
- *   claimed, being imported by us                  →  only an operator decides; a newer claim than the owner's is noted
- *   claimed by whom we have just imported it from  →  it loses: the claim may be older than the operator's order
- *   claimed with a higher epoch than the owner's   →  the claim wins
- *   owned by the claimant, no longer claimed       →  stays with it, free for the next claim
+ *   claimed, and already owned by the claimant     →  confirmed
+ *   claimed, and unassigned                        →  the claim wins
+ *   claimed, and no longer claimed by its owner    →  the claim wins
+ *   claimed while we are importing it              →  the operator decides; a newer claim is recorded as a successor
+ *   claimed by the node we just imported it from   →  the claim loses, because it may predate CLUSTER SETSLOT
+ *   claimed with a higher config epoch             →  the claim wins
+ *   owned by the claimant, but no longer claimed   →  stays assigned until another node claims it
  *
- * What follows for ourselves: a primary that lost its last slot was replaced, and becomes a replica of the winner; so
- * does a replica whose primary lost its last one. A primary that lost only some has to drop their keys.
+ * A primary that loses its last slot has been replaced, and becomes a replica of the winner. So do its replicas. A
+ * primary that loses only some slots deletes their keys.
  */
 
 import { countSlots, differingSlots, firstCommonSlot, hasSlot, SLOT_COUNT } from '../slots/slot-set.js';
@@ -27,17 +27,17 @@ export type SlotVerdict = 'confirmed' | 'operator-decides' | 'wins' | 'loses';
 export interface SlotFacts {
   owner: { id: NodeId; configEpoch: number } | null;
   abandoned: boolean; // the owner stopped claiming it
-  importing: boolean; // we are taking it over by hand
-  justImported: boolean; // we took it over from the claimant, no longer than a node timeout ago
+  importing: boolean; // we are importing it
+  justImported: boolean; // we imported it from the claimant within the last node timeout
 }
 
-/** Judges a claim to one slot. At a tie of epochs the current owner stays, or two nodes would swap slots for ever. */
+/** Decides a claim to one slot. With equal config epochs the owner keeps it, or two nodes would swap slots forever. */
 export function judgeClaim(claimantId: NodeId, claimEpoch: number, slot: SlotFacts): SlotVerdict {
   if (slot.owner?.id === claimantId) return 'confirmed';
-  if (slot.owner === null) return 'wins'; // also one that we import, and whose owner was replaced in the meantime
-  if (slot.abandoned) return 'wins'; // the same, where the owner was replaced and has other slots to live on
+  if (slot.owner === null) return 'wins'; // even if we are importing it: its owner was replaced meanwhile
+  if (slot.abandoned) return 'wins'; // likewise, if the replaced owner still has other slots
   if (slot.importing) return 'operator-decides';
-  if (slot.justImported) return 'loses'; // else we drop its keys, and nobody has it once the source lets go
+  if (slot.justImported) return 'loses'; // otherwise we delete its keys and the source then releases it
   return claimEpoch > slot.owner.configEpoch ? 'wins' : 'loses';
 }
 
@@ -46,7 +46,7 @@ interface Claim {
   bitmap: Uint8Array;
 }
 
-/** The changes that a claim has made, for us and for the shard we are in. */
+/** How a claim changed the slots of this node and of its shard. */
 interface Outcome {
   won: number;
   wonFromShard: number;
@@ -62,7 +62,7 @@ export function applyClaim(state: ClusterState, claimant: Node, epoch: number, b
   const outcome = redistribute(state, claimant, { epoch, bitmap }, turn.now);
   if (outcome.won > 0) {
     state.healthIsStale = true;
-    // Changes between other nodes would only be announced again. A slot that we lost was taken by a newer claim.
+    // Heartbeats would repeat a change between other nodes, so only a change in our own shard is written immediately.
     if (outcome.lostByMe.length > 0 || outcome.wonFromShard > 0) turn.saveWritten('slots changed their owner');
     else turn.save('slots changed their owner');
   }
@@ -74,10 +74,7 @@ export function applyClaim(state: ClusterState, claimant: Node, epoch: number, b
   }
 }
 
-/**
- * Applies a claim to all slots that it changes: those that the claimant has here and does not claim, or claims and has
- * not. Most slots are neither.
- */
+/** Applies a claim. Visits only the slots in which the claimed bitmap differs from our record of the claimant. */
 function redistribute(state: ClusterState, claimant: Node, { epoch, bitmap }: Claim, now: Millis): Outcome {
   const outcome: Outcome = { won: 0, wonFromShard: 0, lostByMe: [] };
   const shardPrimary = state.table.shardPrimary();
@@ -105,7 +102,7 @@ function redistribute(state: ClusterState, claimant: Node, { epoch, bitmap }: Cl
   return outcome;
 }
 
-/** Whether a slot of ours came from this node a moment ago, and is not on its way back. */
+/** Whether we imported a slot from this node within the last node timeout, and are not migrating it back. */
 function isJustImported(state: ClusterState, slot: number, source: Node, now: Millis): boolean {
   const arrival = state.imported.get(slot);
   if (arrival?.sourceId !== source.id || state.moves.migratingTo(slot) === source.id) return false;
@@ -125,8 +122,8 @@ function dropHeir(state: ClusterState, slot: number, claimant: Node): void {
 }
 
 /**
- * Whether our primary was replaced. If we may not migrate, that is so only if the claimant owns nothing but slots of
- * our shard.
+ * Whether the claimant replaced our shard's primary. With replica migration disabled, that requires the claimant to own
+ * only slots that it won from our shard.
  */
 function isReplaced(state: ClusterState, shardPrimary: Node, { wonFromShard }: Outcome, claims: Uint8Array): boolean {
   if (wonFromShard === 0 || state.slotCount(shardPrimary) > 0) return false;
@@ -134,27 +131,27 @@ function isReplaced(state: ClusterState, shardPrimary: Node, { wonFromShard }: O
 }
 
 /**
- * Follows the primary of our primary, if ours is a replica itself and no node took slots from it: then nothing else
- * would make us move on.
+ * If our primary has become a replica, replicates its primary instead. No slot changed owner in that case, so no other
+ * rule would reconfigure this node.
  */
 function leaveSubReplica(state: ClusterState, turn: Turn): boolean {
   const primary = state.table.primaryOf(state.me);
   const grandPrimary = primary && state.table.primaryOf(primary);
-  if (!grandPrimary || grandPrimary === state.me) return false; // a circle is left to the operator
+  if (!grandPrimary || grandPrimary === state.me) return false; // a replication cycle is left to the operator
   turn.log('warning', `I'm a sub-replica! Reconfiguring myself as a replica of grandmaster ${grandPrimary.id}`);
   becomeReplicaOf(state, grandPrimary, 'of-shard', turn);
   return true;
 }
 
 /**
- * The time after which a replica acts on a primary that became a replica by order. Such a primary loses no slots, so no
- * claim tells us.
+ * How long a replica waits after its primary was made a replica by CLUSTER REPLICATE. Such a primary loses no slots, so
+ * no slot claim triggers the reconfiguration.
  */
 const SUB_REPLICA_FOR_MS = 1000;
 
 /**
- * Watches, on every tick of a replica, for a primary that is a replica itself. A second is enough for the heir of our
- * shard to announce itself.
+ * Checks on each tick whether our primary is itself a replica. The one-second delay lets a newly promoted replica of
+ * our shard announce itself first.
  */
 export function noticeSubReplica(state: ClusterState, turn: Turn): void {
   const primary = state.table.primaryOf(state.me);
@@ -165,8 +162,8 @@ export function noticeSubReplica(state: ClusterState, turn: Turn): void {
 }
 
 /**
- * A sender with an outdated claim learns of the newer owner from us: that owner may be cut off from it. One UPDATE a
- * heartbeat; the next heartbeat brings the next.
+ * Sends an UPDATE to a node whose claim is outdated, since the new owner may be unable to reach it. Each heartbeat
+ * triggers at most one UPDATE.
  */
 export function correctOldClaim(
   state: ClusterState,
@@ -190,7 +187,9 @@ export function correctOldClaim(
   sendTo(state, [sender], updatePacket(state, newer), turn);
 }
 
-/** Handles news of a third node, from a member: only a newer claim than the known one is news. */
+/**
+ * Handles an UPDATE message. It is ignored unless its config epoch is higher than the one that we have for the node.
+ */
 export function hearUpdate(
   state: ClusterState,
   news: { nodeId: NodeId; configEpoch: number; slots: Uint8Array },

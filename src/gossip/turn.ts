@@ -1,5 +1,5 @@
 /**
- * The doors of the core: its events, its effects, and their order.
+ * The interface of the cluster core: its events, its effects, and the order of the effects.
  *
  *            Event, clocks                    Effect[]
  *    Host ────────────────▶ Cluster.step ────────────────▶ Host
@@ -7,9 +7,9 @@
  *    sockets,               its own fields,                2. the rest, in
  *    files)                 nothing else                      order of creation
  *
- * Save comes before every Send and every Answer of the same step. A vote that was sent but not saved could be given
- * twice after a crash: two winners in one epoch, two owners of a slot. No handler can get this order wrong, because
- * none decides it: they gather effects in a Turn, and `effects` puts the Save in front.
+ * Save comes before every Send and Reply of the same step. A vote that was sent but not saved could be granted again
+ * after a crash, giving one epoch two winners and a slot two owners. A handler cannot get this order wrong: it only
+ * collects effects in a StepContext, and `effects` puts the Save first.
  *
  * Events and effects are plain data, so that a run can be recorded and replayed.
  */
@@ -21,37 +21,37 @@ import type { LinkId, Millis, NodeId, SavedCluster } from './node-table.js';
 import type { Order, OrderAnswer } from './operator/order.js';
 import type { Malformed, Packet } from './bus/packet-codec.js';
 
-/** Timeouts run by the first, which never goes back; the seconds in packets and files come from the second. */
+/** Timeouts use the monotonic `nowMs`. Timestamps in packets and files use `wallMs`. */
 export interface Clocks {
   nowMs: Millis;
   wallMs: Millis;
 }
 
 export type Event =
-  | { kind: 'Start' } // once, before all others
+  | { kind: 'Start' } // once, before any other event
   | { kind: 'Tick' } // ten times a second
   | { kind: 'LinkAccepted'; link: LinkId; remoteIp: string; localIp: string }
-  | { kind: 'LinkUp'; link: LinkId } // one that a Connect asked for
-  | { kind: 'LinkDown'; link: LinkId; reason: string } // either kind, also before it was up
+  | { kind: 'LinkUp'; link: LinkId } // the result of a Connect effect
+  | { kind: 'LinkDown'; link: LinkId; reason: string } // inbound or outbound, or a failed Connect
   | { kind: 'LinkCongested'; link: LinkId; queuedBytes: number } // over cluster-link-sendbuf-limit
   | { kind: 'Received'; link: LinkId; packet: Packet; byteCount: number }
   | { kind: 'ReceivedMalformed'; link: LinkId; malformed: Malformed }
   | { kind: 'Order'; order: Order }
   | { kind: 'Configured'; options: ClusterOptions } // CONFIG SET
   | Replicated
-  | { kind: 'ResyncOffered'; offer: ResyncOffer } // before a full sync replaces our data: answered by one Resync
+  | { kind: 'ResyncOffered'; offer: ResyncOffer } // before a full sync; yields one Resync effect
   | { kind: 'VerifyPrimary' } // before a sync, see members/addresses.ts
-  | { kind: 'Loaded'; populatedSlots: readonly number[] } // the files were read: slots with keys in them
+  | { kind: 'Loaded'; populatedSlots: readonly number[] } // data was loaded from disk; these slots have keys
   | { kind: 'Publish'; channel: Uint8Array; message: Uint8Array; sharded: boolean };
 
 /**
- * The state of replication, sent before each Tick, as soon as a WritesPaused is in force, and in answer to an
+ * The replication state. The host sends it before each Tick, once WritesPaused has taken effect, and in response to
  * OffsetWanted.
  *
- * `offset`: at a replica what it has applied, at a primary what it has sent. 0 where there is no data.
- * `ageMs`: how long our primary has been silent; infinite before it was heard; 0 at a primary.
- * `synced`: a sync with our current primary has been completed, and no other is replacing our data. It stays true when
- * the connection breaks, and is true at a primary.
+ * `offset`: what a replica has applied or a primary has sent; 0 without data.
+ * `ageMs`: the time since our primary last sent anything; infinite if it never has; 0 on a primary.
+ * `synced`: a sync with the current primary has completed and no new one is loading. It stays true when the connection
+ * breaks, and is true on a primary.
  */
 export interface Replicated {
   kind: 'Replicated';
@@ -63,10 +63,13 @@ export interface Replicated {
 }
 
 /**
- * The care that a save needs. `soon`: before long, since other nodes would only repeat it. `written`: it outlasts a
- * process that is killed, but maybe not a loss of power: a slot that we gave up is in the newer claim of its new owner,
- * too. `durable`: on disk before another node is sent anything that follows from it, as others rely on it: votes,
- * epochs, claims. `confirmed`: the same, and before the operator's order is answered, as Redis does with new epochs.
+ * How durable a save must be.
+ *
+ * `soon`: written on the next tick. Other nodes would repeat the information if it were lost.
+ * `written`: survives a killed process, but maybe not a power failure. Enough for a slot that we gave up, which its new
+ * owner claims with a higher epoch.
+ * `durable`: synced before any later packet is sent. For votes, epochs and claims, on which other nodes rely.
+ * `confirmed`: also synced before the admin command's reply, as Redis does for new epochs.
  */
 export type Care = 'soon' | 'written' | 'durable' | 'confirmed';
 
@@ -75,23 +78,27 @@ export type LogLevel = 'debug' | 'verbose' | 'notice' | 'warning';
 export type Effect =
   | { kind: 'Save'; reasons: readonly string[]; care: Care; state: SavedCluster }
   | { kind: 'Connect'; link: LinkId; nodeId: NodeId; ip: string; busPort: number }
-  | { kind: 'CloseLink'; link: LinkId } // answered by no LinkDown: the core has forgotten it already
-  | { kind: 'Send'; links: readonly LinkId[]; packet: Packet } // one packet for all: encoded once
+  | { kind: 'CloseLink'; link: LinkId } // no LinkDown follows: the core has already dropped the link
+  | { kind: 'Send'; links: readonly LinkId[]; packet: Packet } // encoded once for all links
   | { kind: 'RoleChanged'; role: 'primary' }
   | { kind: 'RoleChanged'; role: 'replica'; primary: { id: NodeId; ip: string; port: number } }
-  | { kind: 'PrimaryVerified' } // of the latest VerifyPrimary, at most one
-  | { kind: 'SlotsLost'; slots: readonly number[] } // while we stay primary: their keys go
-  | { kind: 'KeysOutdated' } // a replica was reset: all of its keys go
-  | { kind: 'WritesPaused'; untilMs: Millis } // monotonic; once it is done, Replicated is to tell the final offset
+  | { kind: 'PrimaryVerified' } // at most once, for the latest VerifyPrimary
+  | { kind: 'SlotsLost'; slots: readonly number[] } // we remain a primary; delete the keys in these slots
+  | { kind: 'KeysOutdated' } // a replica was reset; delete all keys
+  | { kind: 'WritesPaused'; untilMs: Millis } // monotonic; the host then reports the final offset in Replicated
   | { kind: 'WritesResumed' }
-  | { kind: 'OffsetWanted' } // Replicated is to tell what we have applied by now
-  | { kind: 'Resync'; verdict: ResyncVerdict } // of a ResyncOffered, exactly one
+  | { kind: 'OffsetWanted' } // the host must send Replicated now
+  | { kind: 'Resync'; verdict: ResyncVerdict } // exactly one per ResyncOffered
   | { kind: 'StateChanged'; state: 'ok' | 'fail' }
-  | { kind: 'Published'; channel: Uint8Array; message: Uint8Array; sharded: boolean } // for our own subscribers
-  | { kind: 'Answer'; answer: OrderAnswer } // of an Order, exactly one
+  | { kind: 'Published'; channel: Uint8Array; message: Uint8Array; sharded: boolean } // deliver to local subscribers
+  | { kind: 'Answer'; answer: OrderAnswer } // exactly one per AdminCommand
   | { kind: 'Log'; level: LogLevel; text: string };
 
-/** A call of `step`: its clocks, and the effects gathered so far. */
+/**
+ * The context of one `step` call: its clocks and the effects collected so far.
+ *
+ * The text of every log line, at any level, enters the checksum of a lab link. Rewording one changes that checksum.
+ */
 export class Turn {
   private readonly gathered: Effect[] = [];
   private readonly saveReasons: string[] = [];
@@ -103,12 +110,12 @@ export class Turn {
     return this.clocks.nowMs;
   }
 
-  /** Wall time of a monotonic moment, 0 for NEVER: what packets, files and replies show. */
+  /** Converts a monotonic time to the wall time used in packets, files and replies. NEVER becomes 0. */
   wallOf(at: Millis): Millis {
     return at === Number.NEGATIVE_INFINITY ? 0 : Math.round(this.clocks.wallMs - (this.now - at));
   }
 
-  /** The monotonic moment of a wall time that another node stated. */
+  /** Converts a wall time from another node to our monotonic clock. */
   momentOf(wallMs: Millis): Millis {
     return this.now - (this.clocks.wallMs - wallMs);
   }
@@ -125,33 +132,30 @@ export class Turn {
     this.gathered.push(effect);
   }
 
-  /** Saves something that a restart should still know. Called often, done once a step. */
+  /** Requests a save of nodes.conf. All requests of a step are merged into one Save effect. */
   save(reason: string): void {
     if (!this.saveReasons.includes(reason)) this.saveReasons.push(reason);
   }
 
-  /** Saves something that must survive a crash before any other node is told of it. */
+  /** Requests a save that is synced to disk before any further packet is sent. */
   saveDurably(reason: string): void {
     if (this.care !== 'confirmed') this.care = 'durable';
     this.save(reason);
   }
 
-  /** Saves durably, and before the order is answered. */
+  /** Requests a durable save that also delays the reply to the admin command. */
   saveAndConfirm(reason: string): void {
     this.care = 'confirmed';
     this.save(reason);
   }
 
-  /** Saves something that must survive the end of this process. */
+  /** Requests a save that survives a crash of this process. */
   saveWritten(reason: string): void {
     this.beWritten();
     this.save(reason);
   }
 
-  /**
-   * Raises the care of all saves of this step: they are to survive the end of this process, since an operator is told
-   * that the order is done.
-   */
+  /** Makes any save of this step survive a crash of this process, as the reply to an admin command promises. */
   beWritten(): void {
     if (this.care === 'soon') this.care = 'written';
   }

@@ -53,7 +53,7 @@ test.each<[string, Circumstances, string]>([
 test('a reason tells its numbers', () => {
   const health = judgeHealth(but({ reachableVoters: 1 }));
   expect(health.state === 'fail' && describeNotServing(health)).toBe(
-    'I reach 1 of the primaries with slots, a majority would be 2',
+    'this node reaches 1 of the primaries with slots, and the quorum is 2',
   );
 });
 

@@ -53,7 +53,7 @@ test('why it is down, and who ails', () => {
     ailing: [{ node: idOf(7001), health: 'failed' }],
   });
   expect(JSON.stringify(told)).toMatch(
-    /for \d+ ms: (a majority of primaries reported it|7\d{39} said so); silent for \d+ ms/,
+    /FAIL for \d+ ms: (reported by a quorum of primaries|announced by 7\d{39}); silent for \d+ ms/,
   );
 });
 
@@ -90,7 +90,7 @@ test('who has voted, who is silent, and why', () => {
   });
   expect(ask(sim, 7003)).toMatchObject({
     votes: expect.arrayContaining([
-      expect.objectContaining({ candidate: idOf(7004), verdict: 'granted', words: 'it has my vote' }),
+      expect.objectContaining({ candidate: idOf(7004), verdict: 'granted', words: 'this node granted its vote' }),
     ]),
   });
 });
@@ -151,7 +151,7 @@ test('a slot: who serves it, and if nobody, why', () => {
   expect(ask(sim, 7001, slot(2))).toMatchObject({ owner: null, reason: 'slot-unbound', 'config-epoch': null });
   expect(ask(sim, 7001, slot(0))).toMatchObject({
     reason: 'cluster-down',
-    words: expect.stringContaining('1 slots have no owner'),
+    words: expect.stringContaining('unassigned slots: 1'),
   });
 });
 

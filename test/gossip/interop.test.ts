@@ -197,5 +197,5 @@ test('a vote counts once, in the election it was given in', () => {
   const clocks = { nowMs: 100_000, wallMs: 1_700_000_000_000 };
   node.cluster.step({ kind: 'Order', order: { name: 'FAILOVER', how: 'forced' } }, clocks); // asks in epoch 7
   expect(node.hear('auth-ack', 'auth-ack').map(({ kind }) => kind)).not.toContain('RoleChanged');
-  expect(node.cluster.explain(clocks)).toContain('Not promoted: I have 1 of 2 votes.');
+  expect(node.cluster.explain(clocks)).toContain('Not promoted: this replica has 1 of the 2 votes that it needs.');
 });

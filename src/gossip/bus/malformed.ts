@@ -1,9 +1,9 @@
 /**
- * The faults that make a packet unreadable, and the words for them.
+ * The ways in which a packet can be malformed, and their log messages.
  *
- * Beyond lengths there are two faults of content. A number above 2^53 cannot be kept exactly, and as an epoch it would
- * be a weapon. Names and addresses end up in nodes.conf and in replies, one node a line: a letter that could break such
- * a line is refused before anyone stores it. Redis trusts both.
+ * Besides lengths, two kinds of content are checked that Redis does not check. A number above 2^53 cannot be
+ * represented exactly, and as an epoch it would spread through the cluster. IDs, hostnames and addresses are written to
+ * nodes.conf and to replies, one node per line, so characters that could break a line are rejected.
  */
 
 import { MESSAGES, type MessageName } from './packet-layout.js';
@@ -21,7 +21,7 @@ export type Malformed =
   | { why: 'number-too-large'; type: MessageName; field: string }
   | { why: 'bad-text'; type: MessageName; field: string };
 
-/** Describes a fault, in the words of Redis where it has some: people search the log for them. */
+/** Returns the log message. It uses Redis' wording where Redis has one, because operators search logs for it. */
 export function describeMalformed(malformed: Malformed): string {
   if (!('type' in malformed) || malformed.why === 'unknown-type') return describeAlien(malformed);
   const name = MESSAGES.find(([type]) => type === malformed.type)![2];
@@ -60,7 +60,7 @@ function describeAlien(malformed: Alien): string {
   }
 }
 
-// ── what a field may hold, beyond fitting into its bytes ────────────────────
+// ── field validation ────────────────────────────────────────────────────────
 type Rule = 'safe' | 'id' | 'id-or-none' | 'address';
 export type Rules = readonly (readonly [field: string, rule: Rule])[];
 
@@ -82,8 +82,8 @@ export const UPDATE_RULES: Rules = [
 export function faultIn(type: MessageName, record: object, rules: Rules): Malformed | null {
   for (const [field, rule] of rules) {
     const value = (record as Record<string, unknown>)[field];
-    // 2^53 bytes are nine petabytes of replication. A larger number is damage or an attack, and an epoch once adopted
-    // is never lowered again: keep it out.
+    // 2^53 bytes are nine petabytes of replication. A larger number is corruption or an attack, and an adopted epoch
+    // can never be lowered.
     if (rule === 'safe' && !Number.isSafeInteger(value)) return { why: 'number-too-large', type, field };
     if (rule !== 'safe' && !isFit(value as string, rule)) return { why: 'bad-text', type, field };
   }
@@ -101,7 +101,7 @@ function isFit(text: string, rule: Exclude<Rule, 'safe'>): boolean {
   }
 }
 
-/** Redis makes ids of hexadecimal digits, and accepts all small letters. */
+/** Redis generates hexadecimal IDs, but accepts any lowercase letter. */
 export function isNodeId(text: string): boolean {
   if (text.length !== 40) return false;
   for (let i = 0; i < 40; i++) {
@@ -111,7 +111,7 @@ export function isNodeId(text: string): boolean {
   return true;
 }
 
-/** Whether a text consists of characters that IPv4, IPv6 with a zone, and host names have. */
+/** Whether a string has only characters that occur in hostnames, IPv4 addresses, and IPv6 addresses with a zone. */
 export function isAddressText(text: string): boolean {
   for (let i = 0; i < text.length; i++) {
     const c = text.charCodeAt(i);

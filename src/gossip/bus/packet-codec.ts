@@ -1,13 +1,13 @@
 /**
- * Bytes ⇄ packets, driven by the tables of packet-layout.ts.
+ * Encodes and decodes cluster bus packets, using the tables in packet-layout.ts.
  *
  *   link ──chunks──▶ PacketSplitter ──whole packets──▶ decodePacket ──▶ Packet
  *   link ◀──────────────── bytes ◀──────────────────── encodePacket ◀── Packet
  *
- * A peer may send anything, so a packet that cannot be read is a value (`Malformed`), not an exception. No stated
- * length is believed: each is compared with the bytes that are there, in numbers that cannot wrap at 2^32.
+ * A peer can send anything, so an invalid packet is a value (`Malformed`), not an exception. Every length field is
+ * checked against the bytes received, with arithmetic that does not wrap at 2^32.
  *
- * A decoded packet shares no memory with the bytes it came from.
+ * A decoded packet shares no memory with the input.
  */
 
 import type { BodyKindOf, Layout, MessageName, RecordOf } from './packet-layout.js';
@@ -45,17 +45,16 @@ import {
 } from './malformed.js';
 import { copyOf, only, readRecord, readText, writeRecord, writeText } from './record.js';
 
-/** Passed on for callers of the decoder, which name the fault as well. */
 export { describeMalformed, isNodeId, type Malformed } from './malformed.js';
 
-/** The part of the header that follows from type and body; one of the message's flags does as well. */
+/** The header fields that are derived from the type and the body. One bit of `messageFlags` is, too. */
 const ENVELOPE = only(
   HEADER,
   ...(['signature', 'totalLength', 'version', 'type', 'count', 'extensionCount', 'messageFlags'] as const),
 );
 type Envelope = RecordOf<typeof ENVELOPE>;
 
-/** The facts that a sender states about itself. */
+/** The header fields that describe the sender. */
 const SENDER = only(
   HEADER,
   ...(['port', 'currentEpoch', 'configEpoch', 'replOffset', 'senderId', 'slots', 'primaryId', 'ip'] as const),
@@ -69,9 +68,7 @@ const ENTRY = only(
 );
 export type GossipEntry = RecordOf<typeof ENTRY>;
 
-/**
- * An extension of a heartbeat. Unknown ones are kept, and ignored by the reader: clusters of mixed versions have them.
- */
+/** A heartbeat extension. Unknown types are decoded but not interpreted; they occur in mixed-version clusters. */
 export type PingExtension =
   | { kind: 'hostname'; hostname: string }
   | { kind: 'unknown'; type: number; bytes: Uint8Array };
@@ -86,7 +83,7 @@ export type Body =
 
 export type BodyOf<T extends MessageName> = Extract<Body, { kind: BodyKindOf<T> }>;
 
-/** A union with one member for each message: `packet.type === 'FAIL'` tells the compiler the type of `packet.body`. */
+/** One union member per message type, so that `packet.type === 'FAIL'` narrows the type of `packet.body`. */
 export type PacketOf<T extends MessageName> = { type: T; sender: Sender; body: BodyOf<T> };
 export type Packet = { [T in MessageName]: PacketOf<T> }[MessageName];
 
@@ -94,12 +91,12 @@ export type Decoded = { ok: true; packet: Packet } | { ok: false; malformed: Mal
 
 const TYPE_OFFSET = HEADER.find(([, , , name]) => name === 'type')?.[0] ?? 0;
 
-/** The type number of a packet that is whole but was not decoded. */
+/** Reads the type number of a complete packet without decoding it. */
 export function typeNumberOf(packet: Uint8Array): number {
   return ((packet[TYPE_OFFSET] ?? 0) << 8) | (packet[TYPE_OFFSET + 1] ?? 0);
 }
 
-/** A body that was read, or why it could not be. */
+/** A decoded body, or the reason why it is invalid. */
 type Read = { ok: true; body: Body } | { ok: false; malformed: Malformed };
 
 export function encodePacket({ type, sender, body }: Packet): Uint8Array {
@@ -119,7 +116,7 @@ export function encodePacket({ type, sender, body }: Packet): Uint8Array {
   return packet;
 }
 
-/** The header of the last published message: a flood has the same one again and again, but for its length. */
+/** Caches the header of the last pub/sub packet. In a burst, consecutive headers differ only in their length field. */
 export class LastHeader {
   private readonly bytes = Buffer.alloc(HEADER_SIZE);
   private sender: Sender | null = null;
@@ -159,7 +156,7 @@ export function decodePacket(bytes: Uint8Array, last?: LastHeader): Decoded {
   return { ok: true, packet: { type, sender, body: read.body } as Packet };
 }
 
-// ── bodies: size, bytes out, bytes in ───────────────────────────────────────
+// ── bodies: size, encoding, decoding ────────────────────────────────────────
 function bodySize(body: Body): number {
   switch (body.kind) {
     case 'gossip':
@@ -184,7 +181,7 @@ function entriesSize(count: number): number {
   return count * GOSSIP_ENTRY_SIZE;
 }
 
-/** The size of an extension. A host name takes its NUL with it; every extension fills up to a multiple of eight. */
+/** The size of an extension, padded to a multiple of eight. A hostname includes its NUL terminator. */
 function extensionSize(extension: PingExtension): number {
   const length = extension.kind === 'hostname' ? extension.hostname.length + 1 : extension.bytes.length;
   return EXTENSION_HEAD_SIZE + Math.ceil(length / 8) * 8;
@@ -269,7 +266,7 @@ function readGossip(type: MessageName, envelope: Envelope, bytes: Uint8Array): R
 }
 
 /**
- * Reads the extensions. Their count is valid only if its flag is set, as in Redis: older versions have no such field.
+ * Reads the extensions. As in Redis, the count is valid only if its flag is set, because older versions lack the field.
  */
 function readExtensions(type: MessageName, envelope: Envelope, bytes: Uint8Array, entries: GossipEntry[]): Read {
   const extensions: PingExtension[] = [];

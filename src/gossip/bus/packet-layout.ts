@@ -1,8 +1,8 @@
 /**
- * The cluster bus packet, stated once, as tables.
+ * The wire layout of cluster bus packets, as tables.
  *
- * Every packet starts with the same 2,256-byte header, in which the sender says who it is and what it owns. What
- * follows depends on the type.
+ * Every packet starts with the same 2,256-byte header, which identifies the sender and its slots. The body depends on
+ * the type.
  *
  *    0    4       8   10   12   14   16      24      32       40
  *    ├────┼───────┼───┼────┼────┼────┼───────┼───────┼────────┤
@@ -18,15 +18,15 @@
  *    │      failed node's id · nothing (votes) · a message …  │
  *    └────────────────────────────────────────────────────────┘
  *
- * All numbers are big-endian. A row states its offset although the sizes above it already imply one: the reader gets
- * the number, `sizeOf` compares. The last column is the name in cluster.h, so that a search for either finds both.
+ * All numbers are big-endian. Each row has its offset for the reader's benefit, and `sizeOf` checks it against the
+ * sizes above it. The last column is the field's name in Redis' cluster.h.
  */
 
 export type FieldType = 'u8' | 'u16' | 'u32' | 'u64' | 'text' | 'bytes';
 export type Row = readonly [offset: number, type: FieldType, size: number, name: string, cName: string];
 export type Layout = readonly Row[];
 
-/** The JavaScript value of a field. `text` is padded with NUL on the wire, never here. */
+/** The JavaScript type of each field type. `text` is NUL-padded on the wire only. */
 interface ValueOf {
   u8: number;
   u16: number;
@@ -36,7 +36,7 @@ interface ValueOf {
   bytes: Uint8Array;
 }
 
-/** The record a layout describes: the type follows the table, so they cannot drift apart. */
+/** The record type that a layout describes, derived from the table. */
 export type RecordOf<L extends Layout> = { [R in L[number] as R[3]]: ValueOf[R[1]] };
 
 // biome-ignore format: a table
@@ -61,7 +61,7 @@ export const HEADER = [
   [   2248, 'u16',      2, 'busPort',         'cport'        ],
   [   2250, 'u16',      2, 'flags',           'flags'        ],
   [   2252, 'u8',       1, 'clusterState',    'state'        ],
-  [   2253, 'u8',       1, 'messageFlags',    'mflags'       ], // three bytes in C, one of them in use
+  [   2253, 'u8',       1, 'messageFlags',    'mflags'       ], // three bytes in C; only one is used
   [   2254, 'bytes',    2, 'reservedFlags',   'mflags'       ],
 ] as const satisfies Layout;
 
@@ -78,7 +78,7 @@ export const GOSSIP_ENTRY = [
   [    102, 'u16',      2, 'reserved',        'notused1'     ],
 ] as const satisfies Layout;
 
-/** Stands in front of each extension of a heartbeat; its length counts itself and is a multiple of eight. */
+/** Precedes each heartbeat extension. The length includes this header and is a multiple of eight. */
 // biome-ignore format: a table
 export const EXTENSION_HEAD = [
   [      0, 'u32',      4, 'length',          'length'       ],
@@ -105,7 +105,7 @@ export const UPDATE_BODY = [
   [     48, 'bytes', 2048, 'slots',           'slots'        ],
 ] as const satisfies Layout;
 
-/** The payload follows at once, where C has three bytes of padding. The module's id is a number for modules alone. */
+/** The payload follows immediately, without the C struct's three bytes of padding. The module ID is opaque. */
 // biome-ignore format: a table
 export const MODULE_HEAD = [
   [      0, 'bytes',    8, 'moduleId',        'module_id'    ],
@@ -116,7 +116,7 @@ export const MODULE_HEAD = [
 /** Kinds of bodies that follow the header. */
 export type BodyKind = 'gossip' | 'fail' | 'publish' | 'empty' | 'update' | 'module';
 
-/** Position in this list = type number on the wire. The last column is the name in logs and in CLUSTER INFO. */
+/** The index in this list is the type number on the wire. The last column is the name in logs and in CLUSTER INFO. */
 // biome-ignore format: a table
 export const MESSAGES = [
   /*  0 */ ['PING',                  'gossip',  'ping'        ],
@@ -137,7 +137,7 @@ export type MessageName = (typeof MESSAGES)[number][0];
 /** The kind of body each message has: `BodyKindOf<'FAIL'>` is `'fail'`. */
 export type BodyKindOf<T extends MessageName> = Extract<(typeof MESSAGES)[number], readonly [T, ...unknown[]]>[1];
 
-/** Types of extensions in a heartbeat. Later versions of the bus have more; those are kept unread. */
+/** Heartbeat extension types. Later Redis versions define more, which are decoded as `unknown`. */
 export const EXTENSION = { hostname: 0 } as const;
 
 /** Bits of the `flags` fields, in the header and in gossip entries. */
@@ -163,7 +163,7 @@ export const STATE = { ok: 0, fail: 1 } as const;
 export const SIGNATURE = 'RCmb';
 export const PROTOCOL_VERSION = 1;
 export const HEADER_SIZE = sizeOf(HEADER); //                   2,256
-/** The bytes with signature and length: enough to know how many must come. */
+/** The size of the signature and length fields, which is enough to know the size of the packet. */
 export const PREFIX_SIZE = 8;
 /** Size of the `ip` fields (NET_IP_STR_LEN). Redis needs the last byte for a NUL. */
 export const IP_FIELD_SIZE = GOSSIP_ENTRY[3][2];
@@ -174,7 +174,7 @@ export const PUBLISH_HEAD_SIZE = sizeOf(PUBLISH_HEAD); //           8
 export const UPDATE_BODY_SIZE = sizeOf(UPDATE_BODY); //         2,096
 export const MODULE_HEAD_SIZE = sizeOf(MODULE_HEAD); //            13
 
-/** A table whose offsets contradict its sizes stops the program before it sends a byte. */
+/** Returns the size of a layout. Throws when the module loads if an offset contradicts the sizes above it. */
 function sizeOf(layout: Layout): number {
   return layout.reduce((end, [offset, , size, name]) => {
     if (offset !== end) throw new Error(`layout: ${name} is at ${offset}, but the rows above end at ${end}`);

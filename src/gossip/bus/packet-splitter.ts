@@ -1,14 +1,14 @@
 /**
- * Cuts the byte stream of one link into whole packets, whatever the sizes of its chunks.
+ * Splits the byte stream of one link into complete packets.
  *
  *   chunks   ├──────┼───────────┼──┼──────────────┤
- *   packets  ├────────────┼──────────────┼────────┤     what is left waits in `pending`
+ *   packets  ├────────────┼──────────────┼────────┤     the remainder is buffered in `pending`
  *
- * A wrong signature means that the stream is lost: no later byte can be trusted to start a packet. So the splitter
- * stays broken, says why, and its link must be closed.
+ * After a wrong signature the packet boundaries are lost. The splitter then stays `broken`, and the caller must close
+ * the link.
  *
- * The stated length is not believed before the bytes are there: memory grows with what came, and a packet that wants
- * to be larger than its sender may send ends the link at its first fourteen bytes.
+ * The length field is not trusted: the buffer grows only with the bytes received, and a packet that exceeds its
+ * sender's limit breaks the stream within its first fourteen bytes.
  */
 
 import { viewOf } from '../../base/bytes.js';
@@ -16,20 +16,19 @@ import { SLOT_COUNT } from '../../slots/slot-set.js';
 import { GOSSIP_ENTRY_SIZE, HEADER_SIZE, MESSAGES, PREFIX_SIZE, SIGNATURE } from './packet-layout.js';
 import { readText } from './record.js';
 
-/** The standing of the other end: whether it has proved to be a member. That decides how large its packets may be. */
+/** Whether the peer has been identified as a known node. This decides the size limit of its packets. */
 export type Standing = 'stranger' | 'member';
 
 /**
- * The largest gossip of a member: about as many nodes as there are slots. More cannot be primaries, and gossip names
- * each node once. That is 1.8 MB, decoded in under 30 ms; without a bound a member could make us hold 1 GB.
+ * The size limit for a known node's heartbeat: one gossip entry per slot, since a cluster cannot have more primaries
+ * than slots. That is 1.8 MB and decodes in under 30 ms. Without this limit, a peer could make us buffer 1 GB.
  */
 const GOSSIP_MAX = HEADER_SIZE + SLOT_COUNT * GOSSIP_ENTRY_SIZE + 64 * 1024;
 
 /**
- * The largest packets that each may send. A stranger has nothing to send but MEET: a header, gossip of up to a thousand
- * nodes (as many as Redis recommends at most, and a tenth of them are sent), and a few extensions. A member gossips of
- * any cluster there can be, and may send in a `message` all that a client may PUBLISH: 512 MiB as a channel, and as
- * much again.
+ * Packet size limits. An unknown peer only needs to send MEET: a header, some extensions, and gossip about up to 1,000
+ * nodes (the largest cluster that Redis recommends, of which a heartbeat lists a tenth). A known node may forward
+ * anything that a client can PUBLISH: a 512 MiB channel name and a 512 MiB message.
  */
 export const PACKET_LIMIT: Record<Standing, { gossip: number; message: number }> = {
   stranger: { gossip: HEADER_SIZE + 1000 * GOSSIP_ENTRY_SIZE + 64 * 1024, message: GOSSIP_MAX },
@@ -41,9 +40,9 @@ export type BrokenStream =
   | { why: 'length-below-header'; stated: number }
   | { why: 'length-above-limit'; stated: number; limit: number };
 
-/** The bytes up to the type, with which it is known whether the length is too much. */
+/** The size of the header up to and including the type, which selects the size limit. */
 const PREFIX_WITH_TYPE = 14;
-/** The bodies whose length depends on a client. */
+/** The body kinds whose size a client controls. */
 const MESSAGE_KINDS: readonly string[] = ['publish', 'module'];
 const FIRST_CAPACITY = 4096;
 const NO_BYTES = new Uint8Array(0);
@@ -55,17 +54,17 @@ export class PacketSplitter {
   private pending = NO_BYTES;
   private pendingLength = 0;
 
-  /** Allows larger packets once the link's other end is known. Never taken back. */
+  /** Raises the size limits permanently, once the peer is identified as a known node. */
   trust(): void {
     this.limits = PACKET_LIMIT.member;
   }
 
-  /** Bytes held for a packet that is not complete. */
+  /** The size of the buffer for an incomplete packet. */
   get heldBytes(): number {
     return this.pending.length;
   }
 
-  /** The whole packets that end in this chunk: views, good until the chunk is overwritten or more is pushed. */
+  /** Returns the packets that end in this chunk. They are views, valid until the chunk is reused or the next `push`. */
   push(chunk: Uint8Array): readonly Uint8Array[] {
     if (this.broken) return NO_PACKETS;
     const packets: Uint8Array[] = [];
@@ -85,7 +84,7 @@ export class PacketSplitter {
     return packets;
   }
 
-  /** Takes the missing bytes of the pending packet from the chunk; returns their number. */
+  /** Appends bytes from the chunk to the pending packet, and returns how many it consumed. */
   private complete(chunk: Uint8Array, packets: Uint8Array[]): number {
     let taken = 0;
     if (this.pendingLength < PREFIX_SIZE) {
@@ -99,9 +98,9 @@ export class PacketSplitter {
     this.hold(chunk, taken, end);
     if (this.pendingLength === length) {
       packets.push(this.pending.subarray(0, length));
-      this.pending = NO_BYTES; // handed out: the next packet gets memory of its own
+      this.pending = NO_BYTES; // the caller has a view of it, so the next packet needs a new buffer
       this.pendingLength = 0;
-    } else this.lengthAt(this.pending, 0, this.pendingLength); // its type may have come by now
+    } else this.lengthAt(this.pending, 0, this.pendingLength); // check again: the type may have arrived
     return end;
   }
 
@@ -118,7 +117,7 @@ export class PacketSplitter {
     this.pendingLength = length;
   }
 
-  /** The stated length of the packet that begins here, of which so many bytes have come. */
+  /** Returns the length field of the packet at `at`, and sets `broken` if the available bytes are invalid. */
   private lengthAt(bytes: Uint8Array, at: number, available: number): number {
     const view = viewOf(bytes);
     const stated = view.getUint32(at + 4);

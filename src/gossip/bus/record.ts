@@ -1,13 +1,13 @@
 /**
- * Records ⇄ bytes: the only code that knows how a field type of packet-layout.ts looks on the wire.
+ * Reads and writes records. This is the only code that knows the wire encoding of the field types in packet-layout.ts.
  *
- * Reading checks nothing: the caller has made sure that the record lies inside the packet. A 64-bit number above
- * 2^53 arrives rounded, and is still above 2^53: the codec refuses it.
+ * Reads are not bounds-checked: the caller ensures that the record is inside the packet. A 64-bit number above 2^53 is
+ * rounded but stays unsafe, so the codec rejects it.
  */
 
 import type { FieldType, Layout, RecordOf } from './packet-layout.js';
 
-/** Some rows of a layout, in its order: to read just these is cheaper than to drop the others. */
+/** Selects rows of a layout, in layout order. Reading only these is cheaper than discarding the others afterwards. */
 export function only<L extends Layout, Name extends L[number][3]>(
   layout: L,
   ...names: Name[]
@@ -41,7 +41,7 @@ export function readRecord<L extends Layout>(layout: L, bytes: Uint8Array, base:
   return record as RecordOf<L>;
 }
 
-/** Writes a record. Fields that are left out stay zero, as the protocol wants of reserved bytes. */
+/** Writes a record. Omitted fields stay zero, as the protocol requires for reserved bytes. */
 export function writeRecord<L extends Layout>(
   layout: L,
   bytes: Uint8Array,
@@ -77,7 +77,7 @@ export function writeRecord<L extends Layout>(
   }
 }
 
-/** Reads up to four bytes, the highest first. To make a DataView takes longer than all numbers of a record. */
+/** Reads a big-endian number of up to four bytes. Creating a DataView would cost more than reading the whole record. */
 function readNumber(bytes: Uint8Array, at: number, size: number): number {
   let n = 0;
   for (let i = 0; i < size; i++) n = (n << 8) | bytes[at + i]!;
@@ -88,17 +88,15 @@ function writeNumber(n: number, bytes: Uint8Array, at: number, size: number): vo
   for (let i = size - 1, rest = n; i >= 0; i--, rest >>>= 8) bytes[at + i] = rest;
 }
 
-/**
- * Copies bytes into memory of their own. `slice` of a Buffer would be a view: of memory that the next chunk overwrites.
- */
+/** Copies bytes. `Buffer.slice` would return a view of memory that the next chunk overwrites. */
 export function copyOf(bytes: Uint8Array, from: number, to: number): Uint8Array {
   return new Uint8Array(bytes.subarray(from, to));
 }
 
-/** Up to so many letters are joined sooner than a Buffer is made. */
+/** Up to this length, concatenating characters is faster than creating a Buffer. */
 const FEW_LETTERS = 12;
 
-/** Reads one letter a byte, up to the first NUL. */
+/** Reads a Latin-1 string up to the first NUL. */
 export function readText(bytes: Uint8Array, at: number, size: number): string {
   let end = at;
   while (end < at + size && bytes[end] !== 0) end++;

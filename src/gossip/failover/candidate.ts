@@ -1,8 +1,11 @@
 /**
- * A replica on its way to be primary: election.ts decides the next step, and this file carries it out.
+ * Runs a replica's election. election.ts decides the next step, and this file executes it.
  *
- *   wait ── complain, seldom     schedule ── tell the fellow replicas our offset     yield ── wait longer
- *   ask ── epoch + 1, Save, AUTH_REQUEST to all     promote ── take the slots, Save, RoleChanged, PONG to all
+ *   wait       log the reason, rate-limited
+ *   schedule   set the start time, and send our offset to the sibling replicas
+ *   yield      add delay for a worse replica rank
+ *   ask        increment the current epoch, Save, broadcast FAILOVER_AUTH_REQUEST
+ *   promote    take the slots, Save, RoleChanged, broadcast PONG
  */
 
 import type { ClusterState } from '../cluster-state.js';
@@ -15,13 +18,13 @@ import { MESSAGE_FLAG } from '../bus/packet-layout.js';
 import type { Turn } from '../turn.js';
 import { endManualFailover } from './manual-failover.js';
 
-/** The time before the same complaint is repeated. None is made while a failover may still be quick. */
+/** The interval at which the same reason is logged again. Nothing is logged while a failover may still be quick. */
 const COMPLAINT_PAUSE_MS = 5 * 60_000;
-const COMPLAINT_GRACE_MS = 5000; // + node timeout, after the failure
+const COMPLAINT_GRACE_MS = 5000; // plus the node timeout, counted from the FAIL
 
 /**
- * Takes the next steps of our candidacy. A failover by order is scheduled and asked for in one go, all others advance
- * by one step a tick or a vote.
+ * Advances the election. A manual failover is scheduled and requests votes in one call. An automatic one advances by
+ * one step per tick or vote.
  */
 export function pursueElection(state: ClusterState, turn: Turn): void {
   for (;;) {
@@ -71,7 +74,7 @@ export function candidacy(state: Readonly<ClusterState>, now: Millis): Candidacy
     ahead: primariesAhead(state, primary),
     currentEpoch: state.currentEpoch,
     manual: manualFailover === null ? 'none' : manualFailover.agreed ? 'agreed' : 'wanted',
-    // Until the failure was seen, silence was nobody's fault: that much of it is not counted.
+    // Detecting the failure takes one node timeout, so that much does not count towards the data age.
     dataAgeMs: silentMs > nodeTimeoutMs ? silentMs - nodeTimeoutMs : silentMs,
     dataAgeLimitMs:
       replicaValidityFactor === 0
@@ -84,7 +87,7 @@ export function candidacy(state: Readonly<ClusterState>, now: Millis): Candidacy
   };
 }
 
-/** Notes that a primary before ours is being replaced: our wait for the others begins anew. */
+/** Records that another primary's failover is progressing, which restarts our wait for the primaries ahead. */
 export function noteProgress(state: ClusterState, turn: Turn): void {
   if (state.election !== null) state.election.progressAt = turn.now;
 }
@@ -99,7 +102,7 @@ function scheduleElection(state: ClusterState, turn: Turn): void {
   state.election = { startsAt, rank, ahead, progressAt: turn.now, epoch: null, claimEpoch: 0, votes: new Set() };
   const { replOffset } = state.me;
   turn.log('warning', `Start of election delayed for ${delayMs} milliseconds (rank #${rank}, offset ${replOffset}).`);
-  tell(state, fellowReplicas(state), turn); // our offset, hence their rank
+  tell(state, fellowReplicas(state), turn); // they compute their ranks from our offset
 }
 
 function yieldTo(state: ClusterState, rank: number, delayMs: Millis, turn: Turn): void {
@@ -108,7 +111,9 @@ function yieldTo(state: ClusterState, rank: number, delayMs: Millis, turn: Turn)
   turn.log('warning', `Replica rank updated to #${rank}, added ${delayMs} milliseconds of delay.`);
 }
 
-/** Asks for votes. They count from this moment, however long others went first. */
+/**
+ * Starts the election in a new epoch. The election timeout runs from now, however long we waited for other replicas.
+ */
 function stand(state: ClusterState, turn: Turn): void {
   state.currentEpoch++;
   state.election!.epoch = state.currentEpoch;
@@ -126,8 +131,8 @@ function askForVotes(state: ClusterState, turn: Turn): void {
 }
 
 /**
- * Counts a vote. A voter sends it within the step that grants it: its epoch is the one it voted in, and if that is not
- * ours, the vote is not for us.
+ * Counts a FAILOVER_AUTH_ACK. A voter sends it in the step that grants the vote, so the header has the epoch of the
+ * vote. An ACK from any other epoch belongs to another election.
  */
 export function onVote(state: ClusterState, voter: Node, epochOfVoter: number, turn: Turn): void {
   const epoch = state.election?.epoch ?? null;
@@ -136,10 +141,7 @@ export function onVote(state: ClusterState, voter: Node, epochOfVoter: number, t
   pursueElection(state, turn);
 }
 
-/**
- * Becomes primary by a majority. The winner's own vote of this epoch was for itself: as a voter it has none left for
- * another candidate.
- */
+/** Promotes this replica after it won. It counts as having voted for itself, so it cannot vote again in this epoch. */
 function promoteByVotes(state: ClusterState, epoch: number, turn: Turn): void {
   state.lastVoteEpoch = Math.max(state.lastVoteEpoch, epoch);
   turn.log('warning', "Failover election won: I'm the new master.");
@@ -150,21 +152,21 @@ function promoteByVotes(state: ClusterState, epoch: number, turn: Turn): void {
   replacePrimary(state, turn);
 }
 
-/** Takes the place of our primary. The caller has made sure that our config epoch wins. */
+/** Takes over our primary's slots. The caller has already given this node a winning config epoch. */
 export function replacePrimary(state: ClusterState, turn: Turn): void {
   const { me } = state;
   const old = state.table.primaryOf(me);
   if (me.role === 'primary' || old === null) return;
   state.table.setPrimaryOf(me, null);
   state.following = null;
-  state.election = null; // with it the votes: the next failover counts anew
+  state.election = null; // discards the votes, so that a later election starts from zero
   state.rescue = null;
   state.inheritance = state.data === 'synced' ? 'taken' : 'unproven';
   state.data = 'synced';
   for (const slot of state.slots.slotsOf(old.id)) state.giveSlot(slot, me);
   turn.saveDurably(`primary in epoch ${me.configEpoch}`);
   turn.emit({ kind: 'RoleChanged', role: 'primary' });
-  reviewHealth(state, turn); // before the PONGs: they carry the state
+  reviewHealth(state, turn); // before the PONGs, which carry the cluster state
   tell(state, state.table.members(), turn);
   endManualFailover(state, turn);
 }
@@ -175,8 +177,7 @@ function fellowReplicas(state: Readonly<ClusterState>): Node[] {
 }
 
 /**
- * The number of fellow replicas with more data, as they see it: data that is not in step with our primary's counts for
- * nothing.
+ * The replica rank: the number of sibling replicas with a higher offset. Our offset counts as 0 until we have synced.
  */
 function rankOf(state: Readonly<ClusterState>): number {
   const offset = state.announcedOffset();
@@ -191,8 +192,8 @@ function betterFellow(state: Readonly<ClusterState>, now: Millis): Candidacy['be
 }
 
 /**
- * The number of primaries with a smaller id than ours that a replica is about to replace. Suspected ones count, too:
- * they fail in a moment.
+ * Counts the unreachable primaries that have a smaller ID than ours and an eligible replica. PFAIL counts too, because
+ * FAIL is likely to follow.
  */
 function primariesAhead(state: Readonly<ClusterState>, mine: Node | null): number {
   if (mine === null) return 0;

@@ -1,49 +1,48 @@
 /**
- * The candidate's side: may this replica replace its primary, and what is next?
+ * Decides whether a replica may replace its primary, and what its next step is (Redis' `clusterHandleSlaveFailover`).
  *
- *                       schedule              ask                 promote
- *   primary is FAIL ──▶ delay of ──────────▶ epoch + 1, ────────▶ quorum of
- *                       0.5–1 s              ask every node       votes: take
- *                       + 1 s per rank            │               the slots
- *                            ▲                    │ no quorum in time
- *                            └── after the retry ─┴─ time
+ *                       schedule               ask                    promote
+ *   primary is FAIL ──▶ wait 0.5–1 s ─────────▶ current epoch + 1, ───▶ quorum of votes:
+ *                       + 1 s per rank          request votes          take the slots
+ *                            ▲                       │ no quorum in time
+ *                            └──── retry delay ──────┘
  *
- * The rank is the number of fellow replicas with more data, so the freshest one asks first and usually wins before the
- * next one starts. A manual failover goes the same way, without the delay and without a failed primary.
+ * The replica rank is the number of sibling replicas with a higher offset. The most up-to-date replica therefore asks
+ * first, and usually wins before the next one starts. A manual failover follows the same steps, without the delay and
+ * without a failed primary.
  *
- * Where many primaries failed at once, their replicas go in the order of the primaries' ids: a voter has one vote an
- * epoch, and candidates that ask in the same moment would split them for minutes. The next one begins as soon as the
- * one before has won, or when nothing has moved for half a second for each that is still before it.
+ * If several primaries fail at once, their replicas start in the order of the primaries' IDs. A voter has one vote per
+ * epoch, so simultaneous candidates could split the votes for minutes. A replica starts when those ahead of it have
+ * won, or when there has been no progress for half a second per primary still ahead.
  *
- * `judgeCandidacy` only decides: failover/candidate.ts carries out the next step, and `explain` repeats the reasons
- * against it.
+ * `judgeCandidacy` only decides. candidate.ts executes the step, and CLUSTER EXPLAIN reports the reason for waiting.
  */
 
 import type { Health, Millis, NodeId, Role } from '../node-table.js';
 
 export const ELECTION = {
-  settleMs: 500, // lets the FAIL packet reach the voters before our request does
-  jitterMs: 500, // keeps replicas of equal rank apart
+  settleMs: 500, // lets the FAIL message reach the voters before our request
+  jitterMs: 500, // keeps replicas of equal rank from starting together
   perRankMs: 1000,
   minTimeoutMs: 2000,
-  timeoutFactor: 2, // × node timeout: how long votes count
-  retryFactor: 2, // × election timeout: pause until the next attempt
-  perPrimaryMs: 500, // for each failed primary that is replaced before ours: five ticks, where one round needs two
+  timeoutFactor: 2, // × node timeout: how long votes are accepted
+  retryFactor: 2, // × election timeout: time from one attempt to the next
+  perPrimaryMs: 500, // per failed primary ahead of ours: five ticks, and an election needs two
 } as const;
 
 export interface Election {
   startsAt: Millis;
   rank: number;
-  ahead: number; // primaries that were to be replaced before ours, when we looked last
-  progressAt: Millis; // when there was one less of them, or one of their replicas asked for votes
-  epoch: number | null; // null until votes were asked for
-  claimEpoch: number; // the config epoch that the request stated
+  ahead: number; // failed primaries ahead of ours at the last check
+  progressAt: Millis; // when that number last fell, or a replica of another primary requested votes
+  epoch: number | null; // null until votes are requested
+  claimEpoch: number; // the config epoch in our vote request
   readonly votes: Set<NodeId>; // a set, so that a repeated ACK is not a second vote
 }
 
 /**
- * The kind of a replica's data. `synced`: that of our primary, up to our offset. `of-shard`: that of an earlier
- * primary, which ours has replaced. `none`: nothing, or another shard's data.
+ * Where a replica's data came from. `synced`: its current primary. `of-shard`: an earlier primary of the same shard.
+ * `none`: it has no data, or data from another shard.
  */
 export type DataKind = 'synced' | 'of-shard' | 'none';
 
@@ -58,18 +57,18 @@ export interface Candidacy {
   role: Role;
   noFailover: boolean;
   primary: { health: Health; slotCount: number; configEpoch: number } | null;
-  /** True if our primary lives, but has lost all of its data: see failover/rescue.ts. */
+  /** True if our primary is up but has lost all of its data. See rescue.ts. */
   rescue: boolean;
   data: DataKind;
   halt: ReplicationHalt | null;
   /**
-   * A fellow replica that works and announces data, while ours is not synced; and the time since our primary failed.
+   * Set if we are not synced but a working sibling replica announces data. Includes the time since our primary failed.
    */
   betterFellow: { id: NodeId; offset: number; failedForMs: Millis } | null;
-  /** Failed primaries that are to be replaced before ours. */
+  /** The number of failed primaries whose replicas go before us. */
   ahead: number;
   currentEpoch: number;
-  /** The state of a manual failover. `agreed`: an operator wants it, and our data is complete or need not be. */
+  /** The manual failover state. `agreed`: the replica has caught up with the paused primary, or FORCE was given. */
   manual: 'none' | 'wanted' | 'agreed';
   dataAgeMs: Millis;
   dataAgeLimitMs: Millis;
@@ -98,9 +97,9 @@ export type NotPromoted =
 export type Judgement =
   | { next: 'wait'; because: NotPromoted }
   | { next: 'schedule' }
-  | { next: 'yield'; rank: number; delayMs: Millis } // fellow replicas turned out to have more data
+  | { next: 'yield'; rank: number; delayMs: Millis } // our rank got worse
   | { next: 'ask' }
-  | { next: 'ask-again' } // in the same epoch, because our claim was refused as outdated, and is not any more
+  | { next: 'ask-again' } // in the same epoch, with the higher config epoch that we have since learned
   | { next: 'promote'; epoch: number };
 
 export function judgeCandidacy(c: Candidacy, now: Millis): Judgement {
@@ -126,7 +125,7 @@ function electionTimes(nodeTimeoutMs: Millis): { timeoutMs: Millis; retryMs: Mil
   return { timeoutMs, retryMs: timeoutMs * ELECTION.retryFactor };
 }
 
-/** Decides whether a scheduled election may begin. */
+/** Decides whether a scheduled election may start. */
 function judgeStart(c: Candidacy, { startsAt, rank, progressAt }: Election, now: Millis): Judgement {
   const byOrder = c.manual !== 'none';
   if (!byOrder && c.rank > rank) {
@@ -138,7 +137,7 @@ function judgeStart(c: Candidacy, { startsAt, rank, progressAt }: Election, now:
   return c.ahead > 0 && leftMs > 0 ? wait({ why: 'others-go-first', ahead: c.ahead, leftMs }) : { next: 'ask' };
 }
 
-/** Counts the votes: decides whether there are enough, and whether there may still be more. */
+/** Decides whether the election is won, still open, or lost. */
 function judgeVotes(
   c: Candidacy,
   { startsAt, votes: voters, claimEpoch }: Election,
@@ -162,7 +161,7 @@ function judgeVotes(
   return wait({ why: 'waiting-for-votes', votes, quorum });
 }
 
-/** The reason why a replica may not stand for election at all, whatever the votes. */
+/** Returns the reason why this node may not run for election at all, or null if it is eligible. */
 export function unfitness(c: Candidacy): NotPromoted | null {
   const agreed = c.manual === 'agreed';
   if (c.role !== 'replica') return { why: 'not-a-replica' };
@@ -177,46 +176,46 @@ export function unfitness(c: Candidacy): NotPromoted | null {
   return ageMs > limitMs ? { why: 'data-too-old', ageMs, limitMs } : null;
 }
 
-/** Describes a reason for `explain`, with its numbers, because the numbers are the lesson. */
+/** Describes why a replica is not promoted, for CLUSTER EXPLAIN. */
 export function describeNotPromoted(reason: NotPromoted): string {
   switch (reason.why) {
     case 'not-a-replica':
-      return 'I am a primary already';
+      return 'this node is already a primary';
     case 'primary-unknown':
-      return 'I do not know my primary yet';
+      return 'this replica does not know its primary yet';
     case 'primary-is-up':
-      return 'my primary is not marked FAIL by a majority';
+      return 'the primary is not marked FAIL';
     case 'failover-switched-off':
       return 'cluster-replica-no-failover is set';
     case 'primary-has-no-slots':
-      return 'my primary serves no slots';
+      return 'the primary serves no slots';
     case 'data-too-old':
-      return `my data is ${reason.ageMs} ms old, the limit is ${reason.limitMs} ms`;
+      return `this replica's data is ${reason.ageMs} ms old, and the limit is ${reason.limitMs} ms`;
     case 'replication-halted': {
       const { command, error, offset } = reason.halt;
       return `replication stopped at offset ${offset}, because '${command}' could not be applied: ${error}`;
     }
     case 'never-synced':
-      return 'I have never had the data of my primary';
+      return 'this replica has never synced with its primary';
     case 'fellow-has-data':
-      return `my data is not in step, and replica ${reason.nodeId} has data up to ${reason.offset}: it has ${reason.leftMs} ms`;
+      return `this replica is not synced; ${reason.nodeId} (offset ${reason.offset}) has priority for ${reason.leftMs} ms`;
     case 'others-go-first':
-      return `${reason.ahead} failed primaries are replaced before mine, I ask in ${reason.leftMs} ms at the latest`;
+      return `failed primaries ahead in line: ${reason.ahead}; the election starts within ${reason.leftMs} ms`;
     case 'election-overtaken':
       return (
-        `${reason.votes} of ${reason.quorum} votes came in epoch ${reason.epoch}, the cluster is in epoch ` +
-        `${reason.currentEpoch} already; next try in ${reason.retryInMs} ms`
+        `got ${reason.votes} of ${reason.quorum} votes in epoch ${reason.epoch}, but the current epoch is already` +
+        ` ${reason.currentEpoch}; next attempt in ${reason.retryInMs} ms`
       );
     case 'waiting-for-delay':
-      return `I ask for votes in ${reason.leftMs} ms (rank ${reason.rank})`;
+      return `the election starts in ${reason.leftMs} ms (replica rank ${reason.rank})`;
     case 'waiting-for-votes':
-      return `I have ${reason.votes} of ${reason.quorum} votes`;
+      return `this replica has ${reason.votes} of the ${reason.quorum} votes that it needs`;
     case 'election-expired':
-      return `${reason.votes} of ${reason.quorum} votes came in time, next try in ${reason.retryInMs} ms`;
+      return `the election timed out with ${reason.votes} of ${reason.quorum} votes; next attempt in ${reason.retryInMs} ms`;
   }
 }
 
-/** The reason that Redis logs after "Currently unable to failover: "; null where it logs none. */
+/** The text that Redis logs after "Currently unable to failover: ", or null if it logs nothing. */
 export function complaintOf(reason: NotPromoted): string | null {
   switch (reason.why) {
     case 'never-synced':

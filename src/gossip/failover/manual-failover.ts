@@ -1,17 +1,17 @@
 /**
- * CLUSTER FAILOVER: a replica takes over from a healthy primary, without losing a write.
+ * Manual failover (CLUSTER FAILOVER): a replica replaces a healthy primary without losing a write.
  *
  *   replica                                         primary
  *      │ PING (to all voters), MFSTART                 │
- *      ├──────────────────────────────────────────────▶│ pauses its writers
- *      │ PING, `paused` flag, offset o                 │
+ *      ├──────────────────────────────────────────────▶│ pauses client writes
+ *      │ PING with the `paused` flag and offset o      │
  *      │◀──────────────────────────────────────────────┤
- *      │ has applied o: agreed; asks for votes with the `force` flag, since the primary is well
+ *      │ reaches offset o, then requests votes with the `forceAck` flag, because the primary is not FAIL
  *
- * FORCE leaves out the agreement, TAKEOVER the votes as well.
+ * FORCE skips the exchange with the primary. TAKEOVER also skips the election.
  *
- * The primary says `paused` only when the pause is in force and the offset was taken after it: an offset of before
- * could be overtaken by a write, and the replica would start without it.
+ * The primary sets `paused` only after the pause has taken effect and it has read its offset again. An earlier offset
+ * could miss a write, and the replica would be promoted without it.
  */
 
 import type { ClusterState } from '../cluster-state.js';
@@ -23,26 +23,26 @@ import type { Turn } from '../turn.js';
 
 const MANUAL_FAILOVER = {
   timeoutMs: 5000,
-  pauseFactor: 2, // × timeout: writers stay paused while the election may still be going on
+  pauseFactor: 2, // × timeout: writes stay paused while the election may still be running
 } as const;
 
 const NOTHING_YET = { by: null, paused: false, primaryOffset: null, agreed: false } as const;
 
-/** Begins a failover at the replica, by order. */
+/** Starts a manual failover on the replica. */
 export function beginManualFailover(state: ClusterState, how: 'agreed' | 'forced', primary: Node, turn: Turn): void {
   endManualFailover(state, turn);
-  state.election = null; // an attempt of before must not hold this one up
+  state.election = null; // an earlier election must not delay this one
   const endsAt = turn.now + MANUAL_FAILOVER.timeoutMs;
   state.manualFailover = { ...NOTHING_YET, endsAt, agreed: how === 'forced' };
-  // Only heartbeats tell our role. We may have it since this moment, and a node that does not know it ignores MFSTART
-  // and the request for its vote.
+  // Only heartbeats announce our role, and we may have just become a replica. A node that still sees us as a primary
+  // would ignore MFSTART and refuse its vote.
   for (const node of new Set([primary, ...state.voters()])) ping(state, node, turn);
   if (how === 'forced') return turn.log('warning', 'Forced failover user request accepted.');
   turn.log('warning', 'Manual failover user request accepted.');
   sendTo(state, [primary], packetFrom(state, 'MFSTART', { kind: 'empty' }), turn);
 }
 
-/** Begins a failover at the primary, when one of its replicas asks for it. */
+/** Handles MFSTART on the primary: pauses client writes for the replica that sent it. */
 export function onManualFailoverStart(state: ClusterState, replica: Node, turn: Turn): void {
   if (state.me.role !== 'primary' || replica.primaryId !== state.me.id) return;
   endManualFailover(state, turn);
@@ -52,7 +52,7 @@ export function onManualFailoverStart(state: ClusterState, replica: Node, turn: 
   turn.log('warning', `Manual failover requested by replica ${replica.id}.`);
 }
 
-/** Called at the primary when the host has told the offset, after it paused the writers. */
+/** On the primary: once the host reports the offset after pausing writes, sends that offset to the replica. */
 export function onOffsetKnown(state: ClusterState, turn: Turn): void {
   const { manualFailover } = state;
   if (!manualFailover || manualFailover.by === null || manualFailover.paused) return;
@@ -61,17 +61,17 @@ export function onOffsetKnown(state: ClusterState, turn: Turn): void {
   if (replica) ping(state, replica, turn);
 }
 
-/** Notes, at the replica, the offset at which our primary has paused. */
+/** On the replica: records the offset at which the primary paused. */
 export function hearPause(state: ClusterState, sender: Node, messageFlags: number, turn: Turn): void {
   const { manualFailover, me } = state;
   if (!manualFailover || manualFailover.agreed || me.role !== 'replica' || me.primaryId !== sender.id) return;
   if ((messageFlags & MESSAGE_FLAG.paused) === 0 || manualFailover.primaryOffset !== null) return;
   manualFailover.primaryOffset = sender.replOffset;
   turn.log('warning', `Received replication offset for paused master manual failover: ${sender.replOffset}`);
-  turn.emit({ kind: 'OffsetWanted' }); // the offset that we know of ourselves is that of the last tick
+  turn.emit({ kind: 'OffsetWanted' }); // our own offset dates from the last tick
 }
 
-/** Lets the election begin, at the replica, once all of the primary's stream is applied. */
+/** On the replica: allows the election once the primary's whole replication stream is applied. */
 export function agreeIfCaughtUp(state: ClusterState, turn: Turn): void {
   const { manualFailover, me } = state;
   if (!manualFailover || me.role !== 'replica' || manualFailover.agreed) return;
@@ -81,14 +81,14 @@ export function agreeIfCaughtUp(state: ClusterState, turn: Turn): void {
 }
 
 /**
- * Ends a failover that was agreed at an offset of a stream which the primary no longer has: it was restarted, knows of
- * no pause, and takes writes that our win would lose.
+ * Aborts a manual failover when the primary offers a new replication stream. The primary has restarted, so it is no
+ * longer paused, and promoting this replica would lose the writes that it accepts.
  */
 export function giveUpAtNewStream(state: ClusterState, turn: Turn): void {
   if (!state.manualFailover?.agreed || state.manualFailover.primaryOffset === null) return;
   turn.log('warning', 'Manual failover given up: the master has lost the replication stream that it had paused.');
   endManualFailover(state, turn);
-  state.election = null; // its votes were given for that order
+  state.election = null; // the votes were granted for that manual failover
 }
 
 export function giveUpInTime(state: ClusterState, turn: Turn): void {

@@ -1,17 +1,18 @@
 /**
- * A primary without any replica that works gets one from where there are two or more.
+ * Replica migration: an orphaned primary, one without a working replica, gets a replica from a primary that has
+ * several.
  *
- *      A ── a1 a2      B ── b1 (failed)          B is orphaned. After five seconds the replica with the smallest id
- *           │                                    of those that can be spared goes there: a1.
+ *      A ── a1 a2      B ── b1 (FAIL)            B is orphaned. After five seconds, the spare replica with the
+ *           │                                    smallest node ID migrates to it: a1.
  *           └────────▶ a1
  *
- * A replica can be spared only if its primary keeps at least `cluster-migration-barrier` replicas, and no primary has
- * more of them. The five seconds are for replicas that are only on their way, as after a failover. Only a primary that
- * has, had or should have replicas is orphaned (`canBeOrphaned`).
+ * A replica is spare only if its primary keeps at least `cluster-migration-barrier` replicas and no other primary has
+ * more. The delay lets a replica that is about to attach, as after a failover, do so first. Only a primary that has,
+ * had or should have replicas can be orphaned (`canBeOrphaned`).
  *
- * In 7.0 a failed replica with the smallest id of all prevents all others from moving; here only those that work are
- * compared. The first of them may not move either: each node judges by what it has seen for itself which primary should
- * have replicas, and a packet that was delayed for long can mislead it. The next replica then moves after a while.
+ * In Redis 7.0, a failed replica with the smallest ID blocks all others from migrating. Here only working replicas are
+ * compared. The first of them may still stay, because each node has its own view of which primaries should have
+ * replicas, and a long-delayed packet can mislead it. The next replica then migrates after a further delay.
  */
 
 import type { ClusterState } from '../cluster-state.js';
@@ -20,17 +21,19 @@ import type { Millis, Node, NodeId } from '../node-table.js';
 import { NEVER } from '../node-table.js';
 import type { Turn } from '../turn.js';
 
-/** Replicas on their way to this primary announce themselves within a heartbeat or two. */
+/** A replica that is about to attach to the primary announces itself within a heartbeat or two. */
 const ORPHANED_FOR_MS = 5000;
 
-/** How long each replica waits for the one before it, in node timeouts: within one of them all nodes see the orphan,
- *  within another one they hear that a replica has moved there. */
+/**
+ * How long each replica waits for the previous one, in node timeouts: one for all nodes to see the orphaned primary,
+ * and one to learn that a replica has migrated to it.
+ */
 const TURN_FACTOR = 2;
 
-/** The fewest replicas of a primary that can spare one. */
+/** A primary needs at least this many replicas to give one up. */
 const ENOUGH_TO_SHARE = 2;
 
-/** Replicas that work, by primary; no team is empty. */
+/** Working replicas by primary ID. No list is empty. */
 type Teams = ReadonlyMap<NodeId, readonly Node[]>;
 
 const NOBODY: readonly Node[] = [];
@@ -41,12 +44,12 @@ export interface Migration {
   isAllowed: boolean;
   clusterIsOk: boolean;
   barrier: number;
-  /** The number of working replicas of my primary, and of the primary with the most. */
+  /** The number of working replicas of our primary, and the highest such number of any primary. */
   fellows: number;
   mostFellows: number;
-  /** The smallest id among the working replicas of primaries with the most. */
+  /** The smallest ID among the working replicas of the primaries that have the most. */
   firstId: NodeId | null;
-  /** How many of those have a smaller id than mine. */
+  /** How many of those replicas have a smaller ID than ours. */
   before: number;
   nodeTimeoutMs: Millis;
   orphan: { id: NodeId; forMs: Millis } | null;
@@ -79,36 +82,36 @@ export function judgeMigration(m: Migration): MigrationVerdict {
 export function describeNotMigrating(reason: NotMigrating): string {
   switch (reason.why) {
     case 'not-a-replica':
-      return 'I am a primary';
+      return 'this node is a primary';
     case 'nobody-is-orphaned':
-      return 'every primary that should have a replica has one that works';
+      return 'no primary is orphaned';
     case 'switched-off':
       return 'cluster-allow-replica-migration is off';
     case 'cluster-is-down':
       return 'the cluster is down';
     case 'nobody-to-spare':
-      return 'no primary has two replicas that work';
+      return 'no primary has two working replicas';
     case 'others-have-more':
-      return `my primary has ${reason.fellows} replicas that work, another one has ${reason.mostFellows}`;
+      return `this replica's primary has ${reason.fellows} working replicas, and another has ${reason.mostFellows}`;
     case 'too-few-would-stay':
-      return `my primary has ${reason.fellows} replicas that work, and cluster-migration-barrier is ${reason.barrier}`;
+      return `this replica's primary has ${reason.fellows} working replicas; cluster-migration-barrier is ${reason.barrier}`;
     case 'another-goes':
-      return `replica ${reason.nodeId} is first, I go in ${reason.leftMs} ms if it stays`;
+      return `replica ${reason.nodeId} should migrate first; if it does not, this one migrates in ${reason.leftMs} ms`;
     case 'not-orphaned-for-long':
-      return `primary ${reason.nodeId} has no replica, I go there in ${reason.leftMs} ms`;
+      return `primary ${reason.nodeId} is orphaned; this replica migrates to it in ${reason.leftMs} ms`;
   }
 }
 
-/** Moves to an orphaned primary if this replica is the one to go; called on every tick. */
+/** Migrates this replica to an orphaned primary if it is the chosen one. Runs on every tick. */
 export function migrateIfNeeded(state: ClusterState, turn: Turn): void {
-  if (state.table.all().every(({ orphanedAt }) => orphanedAt === NEVER)) return; // as on nearly every tick
+  if (state.table.all().every(({ orphanedAt }) => orphanedAt === NEVER)) return; // the common case
   const verdict = judgeMigration(migration(state, turn.now));
   if (!verdict.go) return;
   turn.log('warning', `Migrating to orphaned master ${verdict.to}`);
-  becomeReplicaOf(state, state.table.get(verdict.to)!, 'none', turn); // it was found in the table just now
+  becomeReplicaOf(state, state.table.get(verdict.to)!, 'none', turn); // the verdict names a node from the table
 }
 
-/** Notes since when each primary is orphaned. */
+/** Records since when each primary has been orphaned. */
 export function noteOrphans(state: ClusterState, turn: Turn): void {
   const working = workingReplicas(state);
   for (const node of state.table.all()) {
@@ -148,7 +151,7 @@ function isOrphaned(state: ClusterState, node: Node, working: Teams): boolean {
 }
 
 /**
- * Working replicas by primary, for all in one pass: it is made on every tick, and a cluster may have a thousand nodes.
+ * Groups the working replicas by primary in one pass. This runs on every tick, and a cluster may have a thousand nodes.
  */
 function workingReplicas(state: ClusterState): Teams {
   const teams = new Map<NodeId, Node[]>();

@@ -1,31 +1,32 @@
 /**
- * An empty primary must not wipe its replicas.
+ * Rescue: keeps a primary that restarted empty from wiping its replicas. Redis has no such protection.
  *
- *   primary P holds keys ── is killed ── is started again, without a file, before anybody marked it FAIL
- *   replica R asks for a sync: P offers a new history without a single key. A copy of it would be the end of the data.
- *   Here R refuses, and stands for election instead, with the flag that a failover by order has: voters need no FAIL.
- *   R wins, P follows R, and gets the data back.
+ *   1. Primary P is killed and restarts without its data, before any node has marked it FAIL.
+ *   2. Replica R reconnects. P offers a full sync with a new replication ID and no keys, which would destroy the data.
+ *   3. R refuses and starts an election with the `forceAck` flag of a manual failover, so voters do not require FAIL.
+ *   4. R wins. P becomes its replica and gets the data back.
  *
- * The wire is that of 7.0: voters of any make understand. Refusals are limited to few cases, because a replica that
- * does not follow is a danger, too. It must be the very primary we were in step with; a history that shares nothing
- * with ours; no key in it at all, and keys here. A FLUSHALL is not that (its history goes on), nor is a primary that
- * was elected, nor one that loaded its file. An operator who wants the emptiness says CLUSTER REPLICATE once more, or
- * has set `cluster-replica-no-failover`.
+ * The messages are those of Redis 7.0, so Redis nodes can vote too. A replica that stops following its primary is also
+ * a risk, so it refuses only if it was in sync with this same primary, the replication histories are unrelated, the
+ * snapshot has no keys, and the replica has some. That excludes FLUSHALL (the history continues), a newly elected
+ * primary, and a primary that loaded its data. To accept the empty data set, run CLUSTER REPLICATE again or set
+ * `cluster-replica-no-failover`.
  *
- * The same holds for a node that was primary itself, or follows the heir of its primary: it was never in step with this
- * one, but an heir has the data of its predecessor. Here a shared history may be forgotten by two failovers with a
- * FLUSHALL between them, so there is one more condition: an offset behind ours, as only a restart makes it.
+ * The rule also protects a former primary, or a sibling replica, that now follows a promoted replica. It has never
+ * synced with the new primary, but that node should have the shard's data. Two failovers with a FLUSHALL between them
+ * can also leave the histories unrelated, so one more condition applies: the offered offset is lower than ours, which
+ * only a restart can cause.
  *
- * An heir may be rightly empty, too: its clients have deleted all keys, and then it was restarted. The data that the
- * old primary still has must not come back. So an heir that was in step with the primary it replaced, and has no key
- * left, notes its config epoch (`emptiedEpoch` in nodes.conf). With an empty snapshot it tells that epoch: data of an
- * older one was deleted for ever, and a node that still has some copies the emptiness. An heir that has lost its memory
- * has no such note. One case is left open: a replica that was in step with this very primary, and cut off while
- * everything was deleted. Its data is of the same epoch, as are keys that were written after that, so it keeps them.
+ * A promoted replica can also be legitimately empty: clients deleted all keys, and then it restarted. The old primary's
+ * data must not come back in that case. So a promoted replica that was in sync with its predecessor records its config
+ * epoch when its last key is deleted (`emptiedEpoch` in nodes.conf), and sends that epoch with an empty snapshot. A
+ * node with data from an older epoch then accepts the sync. A node that merely lost its data has no such record. One
+ * case remains: a replica that synced with this same primary and was disconnected while the keys were deleted. Its data
+ * has the same epoch as keys written after the deletion, so it keeps the data.
  *
- * Nor is a primary copied that was marked FAIL and comes back with an older file, while its replica stands for
- * election: it would win with what is left after the copy. If nobody wins, FAIL ends after two node timeouts, and R
- * follows.
+ * A replica also refuses to sync with a primary that is marked FAIL and came back with an older file, because it could
+ * then win the election with only the older data. If no replica wins, FAIL is cleared after two node timeouts and the
+ * sync proceeds.
  */
 
 import type { ClusterState } from '../cluster-state.js';
@@ -34,15 +35,15 @@ import type { NodeId } from '../node-table.js';
 import type { Turn } from '../turn.js';
 import { giveUpAtNewStream } from './manual-failover.js';
 
-/** A full sync that a primary offers, once it is known whether any key comes with it. */
+/** A full sync that a primary offers, described once it is known whether the snapshot has any keys. */
 export interface ResyncOffer {
-  /** Whether one of the primary's two replication ids is that of our data. */
+  /** `shared` if our replication ID is one of the primary's two. */
   history: 'shared' | 'unknown';
   keysOffered: number;
   keysHeld: number;
   offsetOffered: number;
   offsetHeld: number;
-  /** The config epoch in which the primary's shard had no key left, 0 where it tells of none. */
+  /** The config epoch in which the primary's shard was emptied, or 0 if it reports none. */
   emptiedEpoch: number;
 }
 
@@ -55,7 +56,7 @@ export interface ResyncFacts extends ResyncOffer {
   primary: { id: NodeId; slotCount: number; failed: boolean } | null;
   syncedWith: NodeId | null;
   data: DataKind;
-  /** The config epoch of our data, if it is that of an earlier primary. */
+  /** The config epoch of our data, if it came from an earlier primary. */
   dataEpoch: number;
   noFailover: boolean;
 }
@@ -80,30 +81,30 @@ export function judgeResync(facts: ResyncFacts): ResyncVerdict {
 }
 
 /**
- * Whether the primary is an heir that has lost the data of our shard. The heir went on from the data that we have, and
- * offsets only grow.
+ * Whether the primary is a promoted replica that has since lost the shard's data. It continued from the data that we
+ * have and offsets only grow, so a lower offset means that it restarted.
  */
 function isForgetfulHeir({ data, keysOffered, offsetOffered, offsetHeld }: ResyncFacts): boolean {
   return data === 'of-shard' && keysOffered === 0 && offsetOffered < offsetHeld;
 }
 
 export function describeRescue({ keysHeld }: { keysHeld: number }): string {
-  return `my primary came back without any data, I keep my ${keysHeld} keys and stand for election`;
+  return `the primary restarted without data, so this replica keeps its ${keysHeld} keys and runs for election`;
 }
 
 /**
- * Notes the epoch in which a primary has lost all keys to its clients; called on each tick. Keys must have been seen
- * first: an heir without any may follow one that lost them.
+ * Records the config epoch in which clients deleted a primary's last key. Runs on every tick. The node must have held
+ * keys since its promotion: otherwise it may have synced with a primary that had lost them.
  */
 export function noteEmptied(state: ClusterState, keysHeld: number, turn: Turn): void {
   if (state.inheritance === 'taken') state.inheritance = keysHeld > 0 ? 'seen' : 'unproven';
   const { configEpoch } = state.me;
   if (state.inheritance !== 'seen' || keysHeld > 0 || state.emptiedEpoch === configEpoch) return;
   state.emptiedEpoch = configEpoch;
-  turn.save('all keys of the shard are gone');
+  turn.save('the shard was emptied');
 }
 
-/** Answers replication, which asks before it gives up its data. */
+/** Decides whether replication may replace our data with a full sync, and starts a rescue if the primary is empty. */
 export function onResyncOffered(state: ClusterState, offer: ResyncOffer, turn: Turn): void {
   const primary = state.me.role === 'replica' ? state.table.primaryOf(state.me) : null;
   const verdict = judgeResync({
@@ -120,8 +121,8 @@ export function onResyncOffered(state: ClusterState, offer: ResyncOffer, turn: T
     state.rescue = null;
     return;
   }
-  if (state.rescue !== null || verdict.why === 'primary-has-failed') return; // the election is on already
-  // Data from our own file counts from our start: where both were restarted, it is all that the shard has left.
+  if (state.rescue !== null || verdict.why === 'primary-has-failed') return; // an election is already under way
+  // Data loaded from disk is dated at our startup. If both nodes restarted, it is the shard's only copy.
   const dataAt = Math.max(state.replicatedAt, state.ledUntil, state.me.createdAt);
   state.rescue = { since: turn.now, keysHeld: verdict.keysHeld, dataAt };
   const words = `My master ${verdict.primaryId} was restarted without data: I keep my ${verdict.keysHeld} keys`;

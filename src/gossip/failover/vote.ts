@@ -1,18 +1,17 @@
 /**
- * Does this primary give its vote to a replica that asks for it?
+ * Decides whether this primary votes for a replica.
  *
  *    replica                                    primary (voter)
  *       │  FAILOVER_AUTH_REQUEST, epoch e            │
  *       ├───────────────────────────────────────────▶│ decideVote
- *       │                                            │ granted? Save, then
+ *       │                                            │ granted: Save, then
  *       │◀───────────────────────────────────────────┤ FAILOVER_AUTH_ACK
- *       │                                            │ refused? say nothing
+ *       │                                            │ refused: no reply
  *
- * A refusal is never sent, so a lost election looks like silence from outside.
- * That is why it is a value here: the same refusal decides, is logged in the
- * words of Redis, and answers `explain`.
+ * A refusal is never sent, so the candidate only sees silence. The refusal is returned as a value, which the caller
+ * logs in Redis' wording and keeps for CLUSTER EXPLAIN.
  *
- * Pure: everything the decision needs is on the ballot.
+ * The decision is pure: the Ballot has all of its inputs.
  */
 
 import type { Millis, NodeId, Role } from '../node-table.js';
@@ -20,10 +19,10 @@ import type { Millis, NodeId, Role } from '../node-table.js';
 export interface Ballot {
   voter: { role: Role; slotCount: number; currentEpoch: number; lastVoteEpoch: number };
   candidate: { id: NodeId; role: Role };
-  /** The primary to be replaced, as the voter knows it. */
+  /** The candidate's primary, as the voter sees it. */
   primary: { failed: boolean; votedAgoMs: Millis } | null;
   request: { currentEpoch: number; configEpoch: number; forced: boolean };
-  /** A slot the candidate claims, whose owner's claim is newer than its own. */
+  /** A slot that the candidate claims but whose owner has a higher config epoch. */
   newerOwner: { slot: number; configEpoch: number } | null;
   nodeTimeoutMs: Millis;
 }
@@ -40,13 +39,12 @@ export type VoteRefusal =
 
 export type VoteVerdict = { granted: true; epoch: number } | { granted: false; refusal: VoteRefusal };
 
-/** Node timeouts for which the other replicas of a primary wait after a vote for one of them. */
+/** After voting for a replica, a voter refuses all replicas of the same primary for this many node timeouts. */
 const REVOTE_PAUSE = 2;
 
 /**
- * The order of the checks is part of the behaviour: it decides which reason is
- * given when several hold. `already-voted` is the one safety rests on (one vote
- * per epoch, so one winner per epoch); `voted-recently` only calms the traffic.
+ * The order of the checks decides which reason is given when several apply. Safety depends on `already-voted`: one vote
+ * per epoch means at most one winner per epoch. `voted-recently` only avoids needless elections.
  */
 export function decideVote(ballot: Ballot): VoteVerdict {
   const { voter, candidate, primary, request, newerOwner } = ballot;
@@ -74,11 +72,11 @@ export function decideVote(ballot: Ballot): VoteVerdict {
   return { granted: true, epoch: voter.currentEpoch };
 }
 
-/** The words Redis logs after "Failover auth denied to <id>: ". It is silent about the first. */
+/** The text that Redis logs after "Failover auth denied to <id>: ". It logs nothing for `voter-has-no-vote`. */
 export function describeRefusal(refusal: VoteRefusal): string {
   switch (refusal.why) {
     case 'voter-has-no-vote':
-      return 'I am not a primary with slots';
+      return 'this node is not a primary with slots';
     case 'request-is-old':
       return `reqEpoch (${refusal.requestEpoch}) < curEpoch(${refusal.currentEpoch})`;
     case 'already-voted':

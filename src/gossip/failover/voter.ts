@@ -1,8 +1,9 @@
 /**
- * A request for our vote: the ballot is filled in, vote.ts decides, the vote is saved, then sent.
+ * Handles FAILOVER_AUTH_REQUEST (Redis' `clusterSendFailoverAuthIfNeeded`): collects the inputs, lets vote.ts decide,
+ * persists the vote and then sends it.
  *
- * A refusal is logged and kept for `explain`, never sent: the candidate gets no answer, and tries again later. Only if
- * its claim is older than the one we know is it told the news, by an UPDATE.
+ * A refusal is logged and kept for CLUSTER EXPLAIN, but never sent. The candidate times out and retries. Only a
+ * candidate with an outdated slot claim gets a response, an UPDATE.
  */
 
 import { slotsIn } from '../../slots/slot-set.js';
@@ -23,15 +24,15 @@ export function onVoteRequest(state: ClusterState, candidate: Node, packet: Pack
   state.verdicts.set(candidate.id, { verdict, epoch: packet.sender.currentEpoch, at: turn.now });
   if (!verdict.granted) return denyVote(state, candidate, verdict.refusal, turn);
   state.lastVoteEpoch = verdict.epoch;
-  state.table.primaryOf(candidate)!.votedAt = turn.now; // without a primary there is no vote
+  state.table.primaryOf(candidate)!.votedAt = turn.now; // decideVote refuses if the primary is unknown
   turn.saveDurably(`a vote in epoch ${verdict.epoch}`);
   sendTo(state, [candidate], packetFrom(state, 'FAILOVER_AUTH_ACK', { kind: 'empty' }), turn);
   turn.log('warning', `Failover auth granted to ${candidate.id} for epoch ${verdict.epoch}`);
 }
 
 /**
- * Logs a refusal. A candidate that claims slots by an old epoch may have missed the news, and could never succeed: it
- * is sent an UPDATE.
+ * Logs a refused vote. A candidate that claims slots with an old config epoch can never win until it learns the newer
+ * one, so it is sent an UPDATE.
  */
 function denyVote(state: ClusterState, candidate: Node, refusal: VoteRefusal, turn: Turn): void {
   if (refusal.why === 'voter-has-no-vote') return;

@@ -1,8 +1,8 @@
 /**
- * Addresses that change and are reused, as in Kubernetes and Docker. Only the node ID identifies a node.
+ * Handles addresses that change and get reused, as in Kubernetes and Docker. Only the node ID identifies a node.
  *
- *   another node answers at a node's address ──▶ `noaddr` ──▶ silent for the node timeout ──▶ FAIL (failure.ts)
- *                                                   └──▶ it pings us, or gossip has its new address (hearing.ts)
+ *   another node replies at a node's address ──▶ `noaddr` ──▶ silent for the node timeout ──▶ FAIL (failure.ts)
+ *                                                   └──▶ it pings us, or gossip has its new address
  *
  * A replica checks the ID of its primary with CLUSTER MYID before each sync. If that command is refused, it pings the
  * primary over the bus instead, which needs no permission.
@@ -15,7 +15,7 @@ import type { Packet } from '../bus/packet-codec.js';
 import type { Turn } from '../turn.js';
 import { closeLink } from './links.js';
 
-/** Drops the address of a node at which another node answers. */
+/** Clears a node's address and flags it `noaddr`, because another node replied at that address. */
 export function loseAddress(state: ClusterState, node: Node, turn: Turn): void {
   const age = Math.floor(turn.now - node.createdAt);
   turn.log('notice', `PONG contains mismatching sender ID. About node ${node.id} added ${age} ms ago`);
@@ -27,7 +27,8 @@ export function loseAddress(state: ClusterState, node: Node, turn: Turn): void {
 
 /**
  * Learns our own address from an inbound PING or MEET, unless one is configured. A MEET always sets it. A PING sets it
- * if we have none, or if a member sent it and no inbound link uses the old address, as after a restart at a new one.
+ * if we have none, or if a known node sent it and no inbound link uses the old address, as after a restart at a new
+ * one.
  */
 export function learnMyAddress(state: ClusterState, packet: Packet, link: LinkRecord, turn: Turn): void {
   const { me, options } = state;
@@ -36,10 +37,10 @@ export function learnMyAddress(state: ClusterState, packet: Packet, link: LinkRe
   if (packet.type !== 'MEET' && me.address.ip !== '' && !hasMoved) return;
   me.address = { ...me.address, ip: link.localIp };
   turn.log('warning', `IP address for this node updated to ${link.localIp}`);
-  turn.save('my address was learnt');
+  turn.save('my address was learned');
 }
 
-/** Pings our primary. Replication is connected already, so an answer proves that it is connected to the primary. */
+/** Pings our primary. Replication is already connected, so a PONG proves that it is connected to the right node. */
 export function verifyPrimary(state: ClusterState, turn: Turn): void {
   const primary = state.table.primaryOf(state.me);
   if (primary === null) return;
@@ -47,7 +48,7 @@ export function verifyPrimary(state: ClusterState, turn: Turn): void {
   ping(state, primary, turn);
 }
 
-/** Handles a PONG on our own link. An answer to an earlier ping proves nothing: its sender may have died since. */
+/** Handles a PONG on an outbound link. A reply to an earlier ping proves nothing: its sender may have died since. */
 export function completePrimaryCheck(state: ClusterState, node: Node, pong: Packet, turn: Turn): void {
   const { primaryCheck: check, following } = state;
   if (check === null || node.id !== following?.id) return;

@@ -1,26 +1,26 @@
 /**
- * May this node serve? The `cluster_state` of CLUSTER INFO, as a verdict with its reason.
+ * Decides whether this node may serve requests: the `cluster_state` of CLUSTER INFO, with a reason (Redis'
+ * `clusterUpdateState`).
  *
- *   all slots served (or not required)  and  a majority of voters reachable  and  not too soon  →  ok
+ *   ok = all slots covered (if required)  and  a majority of voters reachable  and  no rejoin delay pending
  *
- * Too soon: a primary that was away may have been replaced meanwhile. It waits until it would have heard of that, two
- * seconds after its start, and half a second to five after it was in a minority. Replicas take no writes, so they need
- * not wait; nor does a node without a past, nor one that has not yet heard of any primary with slots. After a stall of
- * its own a primary first asks the others (stall.ts).
+ * A primary that was away may have been replaced, so it waits long enough to find out: two seconds after startup, and
+ * 0.5 to 5 seconds after being in a minority partition. Replicas accept no writes and do not wait. Neither does a new
+ * node, nor one that knew of no primary with slots. After a stall, a primary first pings the other voters (stall.ts).
  */
 
 import type { Millis, NodeId, Role } from '../node-table.js';
 
 const COVERAGE = {
   afterStartMs: 2000,
-  afterMinorityMinMs: 500, // between these two: the node timeout
+  afterMinorityMinMs: 500, // the delay is the node timeout, clamped to this range
   afterMinorityMaxMs: 5000,
 } as const;
 
 export type NotServing =
   | { why: 'not-judged-yet' }
   | { why: 'just-started'; leftMs: Millis }
-  | { why: 'no-voters' } // nobody serves a slot: no cluster yet, so not a minority of one either
+  | { why: 'no-voters' } // no node serves a slot, so there is no cluster to be a minority of
   | { why: 'slots-unassigned'; count: number }
   | { why: 'slot-owner-failed'; nodeId: NodeId }
   | { why: 'in-minority'; reachable: number; quorum: number }
@@ -30,7 +30,7 @@ export type NotServing =
 export type ClusterHealth = { state: 'ok' } | ({ state: 'fail' } & NotServing);
 
 export interface Circumstances {
-  role: Role; // our own
+  role: Role; // of this node
   before: 'ok' | 'fail';
   sinceStartMs: Millis;
   sinceMinorityMs: Millis;
@@ -40,7 +40,7 @@ export interface Circumstances {
   reachableVoters: number;
   voters: number;
   nodeTimeoutMs: Millis;
-  /** We stood still, and since then a majority was not heard. */
+  /** Set if this process stalled and a majority of voters has not replied since. */
   stall: { gapMs: Millis; heard: number } | null;
 }
 
@@ -63,28 +63,28 @@ export function judgeHealth(c: Circumstances): ClusterHealth {
   return { state: 'ok' };
 }
 
-/** Describes, for `explain`, why the cluster is down. */
+/** Describes why the cluster is down, for CLUSTER EXPLAIN. */
 export function describeNotServing(reason: NotServing): string {
   switch (reason.why) {
     case 'not-judged-yet':
-      return 'I have just been created';
+      return 'this node has not evaluated the cluster state yet';
     case 'just-started':
-      return `I started a moment ago, and may have been replaced: ${reason.leftMs} ms to go`;
+      return `this primary has just started and may have been replaced; it waits another ${reason.leftMs} ms`;
     case 'no-voters':
       return 'no node serves a slot';
     case 'slots-unassigned':
-      return `${reason.count} slots have no owner`;
+      return `unassigned slots: ${reason.count}`;
     case 'slot-owner-failed':
-      return `the slots of ${reason.nodeId} are not served: it has failed`;
+      return `the slots of ${reason.nodeId} are not served because it is marked FAIL`;
     case 'in-minority':
-      return `I reach ${reason.reachable} of the primaries with slots, a majority would be ${reason.quorum}`;
+      return `this node reaches ${reason.reachable} of the primaries with slots, and the quorum is ${reason.quorum}`;
     case 'stalled':
       return (
-        `I stood still for ${reason.gapMs} ms, and may have been replaced: ` +
-        `${reason.heard} of ${reason.quorum} primaries were heard since`
+        `this primary stalled for ${reason.gapMs} ms and may have been replaced;` +
+        ` ${reason.heard} of the required ${reason.quorum} primaries have confirmed it since`
       );
     case 'minority-just-left':
-      return `I was in a minority, and may have been replaced: ${reason.leftMs} ms to go`;
+      return `this primary was in a minority and may have been replaced; it waits another ${reason.leftMs} ms`;
   }
 }
 

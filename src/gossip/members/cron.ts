@@ -1,12 +1,12 @@
 /**
- * The round made on every tick: who needs a link, who is due for a ping, who has been silent for too long.
+ * The periodic work of each tick (part of Redis' `clusterCron`): opens links, sends pings and detects timeouts.
  *
- *   pong older than   T/2 ── ping it                        T = node timeout
- *   ping unanswered,  T/2 ── reopen the link: it may be the connection alone
- *   and nothing heard,  T ── suspect it
+ *   last PONG older than T/2     ──▶ send a PING                       T = node timeout
+ *   PING pending, silent for T/2 ──▶ reopen the link, in case only the connection is broken
+ *   PING pending, silent for T   ──▶ flag the node PFAIL
  *
- * Besides, one ping a second goes to the node heard of longest ago among five drawn at random: in a big cluster that
- * keeps most nodes fresh, and the rule of T/2 has little to do.
+ * Once a second, it also samples five random nodes and pings the one with the oldest PONG. In a large cluster this
+ * keeps most nodes fresh, so the T/2 rule rarely applies.
  */
 
 import type { ClusterState } from '../cluster-state.js';
@@ -52,9 +52,9 @@ function pingSomebody(state: ClusterState, turn: Turn): void {
 }
 
 /**
- * We know a node that an operator told us to meet, but it does not call us: it gave up its side of the handshake, or
- * has never heard our MEET. So it is sent another one. Once it has called us for so long that its side must be
- * complete, the order is carried out: if a node forgets us later, that is on purpose.
+ * Sends MEET again to a node that replies to pings but opens no link to us: it missed our MEET, or its side of the
+ * handshake timed out. Retries stop once an inbound link has existed long enough for that handshake to be complete. If
+ * the node forgets us after that, an operator asked it to.
  */
 function meetAgain(state: ClusterState, node: Node, handshakeLimitMs: number, turn: Turn): void {
   const isUp = node.link !== null && state.links.get(node.link)?.up === true;
@@ -76,8 +76,7 @@ function watch(state: ClusterState, node: Node, turn: Turn): void {
 }
 
 /**
- * Whether to open a link anew: not twice within a node timeout, since a node that is really gone is handled by
- * `suspect`.
+ * Whether to reopen a link. This happens at most once per node timeout; a node that is really down gets flagged PFAIL.
  */
 function linkLooksDead(node: Node, nodeTimeoutMs: number, now: number): boolean {
   const isOld = node.link !== null && now - node.linkCreatedAt > nodeTimeoutMs;

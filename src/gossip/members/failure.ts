@@ -1,13 +1,13 @@
 /**
- * From silence to suspicion to a verdict, and back.
+ * Failure detection: sets and clears the PFAIL and FAIL flags.
  *
- *   suspected   one node's opinion: no answer for the node timeout
- *   failed      a majority of voters had that opinion within two node timeouts; told to all by a FAIL packet
+ *   PFAIL (`suspected`)   one node's view: a ping has had no reply for the node timeout
+ *   FAIL (`failed`)       a quorum of primaries reported PFAIL within two node timeouts; broadcast in a FAIL message
  *
- * Opinions travel in heartbeats. 7.0 leaves it to chance when the next one reaches a node that has the same opinion:
- * 0.2 s in the middle, up to 0.7 s, in a cluster of six. Here a voter tells its new suspicion at once.
+ * Failure reports travel in heartbeats. Redis 7.0 waits for the next regular one, which in a six-node cluster takes 0.2
+ * s typically and up to 0.7 s. Here a voter sends a heartbeat as soon as it flags a node PFAIL.
  *
- * FAIL only triggers an election, so this weak agreement is enough; the votes make it safe.
+ * This weak agreement is enough because FAIL only triggers an election. The election makes the failover safe.
  */
 
 import type { ClusterState } from '../cluster-state.js';
@@ -19,21 +19,23 @@ import type { Turn } from '../turn.js';
 import { sendTo } from './links.js';
 import { hearAfterStall } from './stall.js';
 
-/** A failed primary with slots stays failed this many node timeouts, while a replica may be taking them over. */
+/** A primary with slots stays FAIL for at least this many node timeouts, to give a replica time to take over. */
 const FAIL_UNDO_AFTER = 2;
 
 /**
- * The number of voters, by id, to which a new suspicion is told at once, so that suspicions meet; in a small cluster
- * that is all of them.
+ * A new PFAIL is sent immediately to this many voters, those with the smallest IDs, so that the reports collect at the
+ * same nodes. In a small cluster that is every voter.
  */
 const CONFIDANTS = 10;
 
-/** The time for which a node has not answered: any packet from it counts as a sign of life. 0 if it was not asked. */
+/**
+ * How long a node has been silent while a ping is pending, or 0 if none is. Any packet from the node resets the time.
+ */
 export function silenceOf(node: Pick<Node, 'pingSentAt' | 'heardAt'>, now: Millis): Millis {
   return node.pingSentAt === NEVER ? 0 : Math.min(now - node.pingSentAt, now - node.heardAt);
 }
 
-/** Suspects nodes that have been silent for too long. Reports of others may have come before our own opinion. */
+/** Flags nodes that timed out as PFAIL. Reports from other nodes may already complete the quorum for FAIL. */
 export function suspect(state: ClusterState, silent: readonly Node[], turn: Turn): void {
   const news = silent.filter(({ health }) => health === 'ok');
   if (news.length === 0) return;
@@ -61,12 +63,12 @@ function failIfQuorum(state: ClusterState, node: Node, turn: Turn): void {
 }
 
 /**
- * Marks a node without an address as failed once it has been silent for the node timeout. There is no quorum to wait
- * for, because Redis never suspects such a node. Valkey needs none either, and does not wait at all; the wait spares a
- * failover when the node has only moved.
+ * Marks a `noaddr` node FAIL once it has been silent for the node timeout. A quorum would never form, because Redis
+ * does not flag such a node PFAIL. Valkey needs no quorum either and does not wait; waiting avoids a failover when the
+ * node has only moved.
  */
 export function failIfLost(state: ClusterState, node: Node, turn: Turn): void {
-  if (node.pingSentAt === NEVER) node.pingSentAt = turn.now; // no ping can be sent, but the silence counts
+  if (node.pingSentAt === NEVER) node.pingSentAt = turn.now; // no ping can be sent, but the timer starts
   if (node.health === 'failed' || silenceOf(node, turn.now) <= state.options.nodeTimeoutMs) return;
   turn.log('notice', `Marking node ${node.id} as failing (another node has its address).`);
   announceFail(state, node, turn);
@@ -78,7 +80,7 @@ function announceFail(state: ClusterState, node: Node, turn: Turn): void {
   replaceIfMine(state, node, turn);
 }
 
-/** Starts our candidacy with the FAIL, not with our next tick, so that its delay begins at once. */
+/** If the failed node is our primary, schedules the election now instead of on the next tick. */
 function replaceIfMine(state: ClusterState, failed: Node, turn: Turn): void {
   if (state.me.primaryId === failed.id) pursueElection(state, turn);
 }
@@ -91,7 +93,7 @@ function markFailed(state: ClusterState, node: Node, by: NodeId | null, turn: Tu
   turn.save('a node failed');
 }
 
-/** Notes a primary's opinion of a third node's health. A replica's opinion has no weight. */
+/** Adds or removes a primary's failure report about another node. The caller ignores reports from replicas. */
 export function hearReport(state: ClusterState, about: Node, sender: Node, isDown: boolean, turn: Turn): void {
   if (isDown) {
     const isNews = !about.failReports.has(sender.id);
@@ -111,7 +113,7 @@ export function hearFail(state: ClusterState, failedId: NodeId, sender: Node, tu
   replaceIfMine(state, node, turn);
 }
 
-/** Notes that a node has answered a ping of ours. */
+/** Handles a PONG to one of our pings. It clears PFAIL, and may clear FAIL. */
 export function hearAnswer(state: ClusterState, node: Node, turn: Turn): void {
   node.pongReceivedAt = turn.now;
   node.pingSentAt = NEVER;

@@ -1,14 +1,14 @@
 /**
- * The way in which a stranger becomes a member.
+ * The handshake, by which an unknown node joins the cluster.
  *
- *   operator: MEET b ──▶ a                                              b
- *                        │ knows b under a made-up name, connects ────▶ │ MEET from a stranger: it is let in, under
- *                        │                                              │ a made-up name too, and gets a PONG
- *                        │ ◀─────────────── PONG, with b's true name ── │
- *                        │ renames b: done       b connects to a, sends PING, takes a's true name from the PONG: done
+ *   CLUSTER MEET b ──▶ a                                              b
+ *                      │ adds b with a temporary ID ───── MEET ───────▶ │ adds a with a temporary ID
+ *                      │ gives b its real ID ◀─────────── PONG ──────── │
+ *                      │ ◀─────────────────────────────── PING ──────── │ on b's own outbound link
+ *                      │ ──────────────────────────────── PONG ───────▶ │ gives a its real ID
  *
- * A true name is only ever taken from the answer to our own packet, not on trust. All others learn of the two by
- * gossip: a member's word is enough to add a node under its true name.
+ * A handshake takes the real ID only from the reply to our own packet. The other nodes learn of both through gossip: an
+ * entry from a known node is enough to add a node under its real ID.
  */
 
 import { type ClusterState, type LinkRecord, randomId } from '../cluster-state.js';
@@ -19,10 +19,10 @@ import { FLAG } from '../bus/packet-layout.js';
 import type { Turn } from '../turn.js';
 import { closeLinksOf } from './links.js';
 
-/** A handshake that takes longer than the node timeout is given up, but not within a second. */
+/** A handshake times out after the node timeout, or after this time if that is longer. */
 export const MIN_HANDSHAKE_MS = 1000;
 
-/** Begins a handshake by CLUSTER MEET. A second one for the same address changes nothing. */
+/** Starts a handshake for CLUSTER MEET, unless one with that address is already in progress. */
 export function startHandshake(state: ClusterState, address: BusAddress, turn: Turn): void {
   const known = state.table.all().some((node) => node.inHandshake && sameAddress(node.address, address));
   if (known) return;
@@ -30,16 +30,19 @@ export function startHandshake(state: ClusterState, address: BusAddress, turn: T
   state.table.add({ ...node, inHandshake: true, meetPending: true, metByOrder: true });
 }
 
-/** Begins a handshake by a MEET packet. Its gossip is believed, too: an operator has ordered its sender to meet us. */
+/** Starts a handshake with the sender of a MEET. The sender is trusted because an operator told it to meet us. */
 export function letIn(state: ClusterState, packet: Packet, link: LinkRecord, turn: Turn): void {
   const address = statedAddress(packet, link);
   const known = state.table.all().some((node) => node.inHandshake && sameAddress(node.address, address));
-  if (known || address.ip === '') return; // the MEET was repeated: one provisional entry is enough
+  if (known || address.ip === '') return; // a repeated MEET needs no second entry
   state.table.add({ ...newNode(randomId(state.random), address, turn.now), inHandshake: true });
   turn.save('a handshake began');
 }
 
-/** Takes the name of a node from its first answer; false if the name is known already, and this entry is removed. */
+/**
+ * Gives a node its real ID from its first reply. Returns false if that ID is already known; the caller then removes the
+ * duplicate.
+ */
 export function completeHandshake(state: ClusterState, node: Node, packet: Packet, turn: Turn): boolean {
   const { senderId, flags } = packet.sender;
   if (state.table.get(senderId)) {
@@ -55,7 +58,7 @@ export function completeHandshake(state: ClusterState, node: Node, packet: Packe
   return true;
 }
 
-/** Adds a node that a member gossips about, unless it was forgotten by order a short while ago. */
+/** Adds a node from a gossip entry, unless CLUSTER FORGET removed it within the last minute. */
 export function takeIn(state: ClusterState, entry: GossipEntry, turn: Turn): void {
   if (entry.flags & (FLAG.noAddress | FLAG.handshake) || isForgotten(state, entry.nodeId, turn)) return;
   const { ip, port, busPort, plainPort } = entry;
@@ -70,7 +73,7 @@ export function takeIn(state: ClusterState, entry: GossipEntry, turn: Turn): voi
   state.healthIsStale = true;
 }
 
-/** Removes a node with everything that belongs to it: slots, moves, links, reports. */
+/** Removes a node with its slots, slot migrations, links and failure reports. */
 export function forgetNode(state: ClusterState, node: Node, turn: Turn): void {
   closeLinksOf(state, node, turn);
   state.takeSlots(node);
@@ -85,7 +88,7 @@ function isForgotten(state: ClusterState, id: string, turn: Turn): boolean {
   return state.forgotten.has(id);
 }
 
-/** The address that a node states; without an ip, the one it connects from. */
+/** The address in a packet header. If the header has no IP, the link's remote IP is used. */
 export function statedAddress({ sender }: Packet, link: LinkRecord): BusAddress {
   const { ip, port, busPort, plainPort } = sender;
   return { ip: ip || link.remoteIp, port, busPort, plainPort };

@@ -1,7 +1,7 @@
 /**
- * Whether the cluster is up, as this node sees it: the facts for coverage.ts, and the consequences of its verdict.
+ * Updates this node's view of the cluster state: collects the inputs for coverage.ts and applies its verdict.
  *
- * A step that changes one of these facts marks the verdict stale; at the end of the step it is judged anew, once.
+ * Code that changes one of the inputs sets `healthIsStale`. The state is then evaluated once, at the end of the step.
  */
 
 import { SLOT_COUNT } from '../../slots/slot-set.js';
@@ -10,7 +10,7 @@ import type { Millis, Node, NodeId } from '../node-table.js';
 import type { Turn } from '../turn.js';
 import { type Circumstances, judgeHealth } from './coverage.js';
 
-/** Judges anew, and announces a change. */
+/** Evaluates the cluster state again, and logs and emits a change. */
 export function reviewHealth(state: ClusterState, turn: Turn): void {
   state.healthIsStale = false;
   const circumstances = circumstancesOf(state, turn.now);
@@ -23,13 +23,15 @@ export function reviewHealth(state: ClusterState, turn: Turn): void {
   turn.emit({ kind: 'StateChanged', state: health.state });
 }
 
-/** Whether an owner has failed, and some of its slots are not served by another node. */
+/** Whether a slot owner is marked FAIL and at least one of its slots has no successor that serves it. */
 function isMissed(state: ClusterState, owner: NodeId): boolean {
   if (state.table.get(owner)?.health !== 'failed') return false;
   return !state.slots.slotsOf(owner).every((slot) => serves(state.heirOf(slot)));
 }
 
-/** The number of slots that an heir will claim with its next heartbeat: their old owner is back as a replica. */
+/**
+ * Counts the unassigned slots that a successor will claim in its next heartbeat. Their old owner rejoined as a replica.
+ */
 function claimedByHeirs(state: ClusterState): number {
   const isWaiting = (slot: number): boolean => state.slots.ownerOf(slot) === null && serves(state.heirOf(slot));
   return [...state.heirs.keys()].filter(isWaiting).length;

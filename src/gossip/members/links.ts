@@ -1,12 +1,12 @@
 /**
- * Links to the other nodes: two for each pair, because each side opens one.
+ * Cluster bus links. Each pair of nodes has two, because each side opens one.
  *
- *      we ──PING──▶ it          `link`: ours, opened on every tick that finds none. Its PONG tells us that it lives.
- *      we ◀──PONG── it
- *      we ◀──PING── it          `inboundLink`: its own, known as soon as a member speaks on it.
- *      we ──PONG──▶ it
+ *      we ──PING──▶ peer        `link`: outbound, reopened on the next tick if closed. A PONG on it shows liveness.
+ *      we ◀──PONG── peer
+ *      we ◀──PING── peer        `inboundLink`: attributed to the peer when its first packet arrives.
+ *      we ──PONG──▶ peer
  *
- * A closed link is forgotten at once: what the host still delivers on it finds no record here.
+ * Closing a link deletes its record immediately, so later events for that link are ignored.
  */
 
 import type { ClusterState, LinkRecord } from '../cluster-state.js';
@@ -15,7 +15,7 @@ import { NEVER } from '../node-table.js';
 import type { Packet } from '../bus/packet-codec.js';
 import type { Turn } from '../turn.js';
 
-/** Every node with an address has a link of ours, or is getting one. */
+/** Opens the outbound link to a node, if the node has an address and no link. */
 export function connect(state: ClusterState, node: Node, turn: Turn): void {
   const { ip, busPort } = node.address;
   if (node.link !== null || node.noAddress || ip === '' || busPort === 0) return;
@@ -24,7 +24,7 @@ export function connect(state: ClusterState, node: Node, turn: Turn): void {
   node.link = id;
   node.linkCreatedAt = turn.now;
   node.unanswered = 0;
-  state.stall?.oldAnswers.delete(node.id); // a new link has none on their way
+  state.stall?.oldAnswers.delete(node.id); // a new link has no PONGs in flight
   turn.emit({ kind: 'Connect', link: id, nodeId: node.id, ip, busPort });
 }
 
@@ -32,7 +32,7 @@ export function acceptLink(state: ClusterState, id: LinkId, remoteIp: string, lo
   state.links.set(id, { id, inbound: true, node: null, up: true, remoteIp, localIp });
 }
 
-/** A member spoke on a link it opened. A link it had before is an old one that we have not seen ending yet. */
+/** Attributes an inbound link to its sender. A previous inbound link of that node is stale and is closed. */
 export function recognise(state: ClusterState, link: LinkRecord, sender: Node, turn: Turn): void {
   if (!link.inbound || link.node === sender) return;
   if (link.node?.inboundLink === link.id) link.node.inboundLink = null;
@@ -57,8 +57,8 @@ export function closeLinksOf(state: ClusterState, node: Node, turn: Turn): void 
 }
 
 /**
- * A link ended by itself. Nothing may have been asked of the node, and silence would count for nothing: so the end, or
- * the refused connection, starts the clock that an unanswered ping would have started.
+ * Handles a link that was closed by the peer or could not connect. For an outbound link this starts the ping timer:
+ * without a link no ping is sent, so the node would otherwise never time out.
  */
 export function onLinkDown(state: ClusterState, id: LinkId, reason: string, turn: Turn): void {
   const link = state.links.get(id);
@@ -72,7 +72,7 @@ export function onLinkDown(state: ClusterState, id: LinkId, reason: string, turn
   turn.log('verbose', `Connection with Node ${node.id} at ${ip}:${busPort} failed: ${reason}`);
 }
 
-/** The peer takes our packets too slowly; the link is reopened on the next tick. */
+/** Closes a link whose send buffer is over the limit. An outbound link is reopened on the next tick. */
 export function onLinkCongested(state: ClusterState, id: LinkId, queuedBytes: number, turn: Turn): void {
   const link = state.links.get(id);
   if (!link) return;
@@ -91,14 +91,14 @@ function dropLink(state: ClusterState, id: LinkId): void {
   if (link.node?.inboundLink === id) link.node.inboundLink = null;
 }
 
-/** Sends a packet over our own links. A node without one is left out: its next heartbeat will bring it up to date. */
+/** Sends a packet over outbound links. A node without one is skipped; a later heartbeat brings it up to date. */
 export function sendTo(state: ClusterState, nodes: readonly Node[], packet: Packet, turn: Turn): void {
   const links = nodes.flatMap((node) => (node.link === null ? [] : [node.link]));
   state.countSent(packet.type, links.length);
   turn.send(links, packet);
 }
 
-/** Back by the link a packet came by. */
+/** Replies on the link on which a packet arrived. */
 export function sendBack(state: ClusterState, link: LinkRecord, packet: Packet, turn: Turn): void {
   state.countSent(packet.type, 1);
   turn.send([link.id], packet);

@@ -1,11 +1,11 @@
 /**
- * Keys that were read from files, and slots that nodes.conf gives to others: which of the two is right?
+ * Reconciles the keys loaded from disk with the slot assignment in nodes.conf (Redis' `verifyClusterConfigWithData`).
  *
- *   key's slot is ours, or being imported ──▶ fine
- *   it has no owner                       ──▶ it is ours from now on
- *   it has another owner                  ──▶ we import it from there: nothing is deleted, and redis-cli sees it
+ *   the key's slot is ours or importing ──▶ no change
+ *   the slot is unassigned              ──▶ assign it to this node
+ *   another node owns the slot          ──▶ set it to importing: no key is deleted, and redis-cli reports the slot
  *
- * A replica depends on its primary alone and is not asked.
+ * Replicas skip this check, because their data comes from the primary.
  */
 
 import type { ClusterState } from '../cluster-state.js';
@@ -22,7 +22,7 @@ export interface Adoption {
   import: { slot: number; from: NodeId }[];
 }
 
-/** Decides the changes for slots that have keys. */
+/** Decides which of the slots that have keys to take and which to import. */
 export function reconcile(populatedSlots: readonly number[], myId: NodeId, record: SlotRecord): Adoption {
   const adoption: Adoption = { take: [], import: [] };
   for (const slot of populatedSlots) {

@@ -1,8 +1,8 @@
 /**
- * A cluster as nodes.conf remembers it.
+ * Rebuilds the cluster state from the content of nodes.conf.
  *
- * A node that is only named there, as a primary or as the other end of a slot's move, is known without an address until
- * gossip brings one. What was failed is failed anew from now on; no ping is open, and no link is up.
+ * A node that is only mentioned there, as a primary or as the peer of a slot migration, has no address until gossip
+ * provides one. A FAIL flag is dated at the restart. No ping is pending and no link is open.
  */
 
 import { announcedAddress, type ClusterOptions, ClusterState } from '../cluster-state.js';
@@ -13,7 +13,7 @@ import { IP_FIELD_SIZE } from '../bus/packet-layout.js';
 
 export function restore(saved: SavedCluster, options: ClusterOptions, random: () => number, now: Millis): ClusterState {
   const myself = saved.nodes.find((node) => node.myself);
-  if (!myself) throw new Error('a saved cluster without ourselves');
+  if (!myself) throw new Error('the saved cluster has no node flagged myself');
   const state = new ClusterState(options, myself.id, random, now);
   for (const node of saved.nodes) restoreNode(state, node, now);
   for (const { primaryId } of saved.nodes) if (primaryId !== null) know(state, primaryId, now);

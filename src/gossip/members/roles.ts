@@ -1,7 +1,7 @@
 /**
- * Changes of roles: other nodes have the role that they state, and our own follows from events.
+ * Role changes, of other nodes and of this one.
  *
- * A role is firsthand knowledge: only a node's own heartbeat, or a newer claim to slots in its name, changes it here.
+ * Gossip never changes the role of a known node. Only its own heartbeat or an UPDATE about it does.
  */
 
 import type { ClusterState } from '../cluster-state.js';
@@ -10,7 +10,7 @@ import type { Node, NodeId } from '../node-table.js';
 import { NEVER } from '../node-table.js';
 import type { Turn } from '../turn.js';
 
-/** Notes that a node acts as a primary now. */
+/** Records that a node is now a primary. */
 export function becomePrimary(state: ClusterState, node: Node, turn: Turn): void {
   if (node.role === 'primary') return;
   state.table.setPrimaryOf(node, null);
@@ -20,13 +20,13 @@ export function becomePrimary(state: ClusterState, node: Node, turn: Turn): void
 }
 
 /**
- * Makes us follow another primary, and give up all slots of our own. `data` is the value of ours until the first sync:
- * `of-shard` if the primary is the heir of the one we followed, or were.
+ * Makes this node a replica of `primary` and releases its slots (Redis' `clusterSetMaster`). `data` describes our data
+ * until the first sync: `of-shard` if the new primary replaced us or our previous primary.
  */
 export function becomeReplicaOf(state: ClusterState, primary: Node, data: 'of-shard' | 'none', turn: Turn): void {
   const { me } = state;
-  if (primary === me) throw new Error('a node cannot copy itself');
-  state.takeSlots(me); // none is left, unless an operator gave slots to a replica
+  if (primary === me) throw new Error('a node cannot replicate itself');
+  state.takeSlots(me); // usually none are left, unless an operator assigned slots to a replica
   if (me.role === 'primary') state.dataEpoch = me.configEpoch;
   else if (state.syncedWith !== null) state.dataEpoch = state.table.primaryOf(me)?.configEpoch ?? Infinity;
   state.emptiedEpoch = 0;
@@ -42,26 +42,26 @@ export function becomeReplicaOf(state: ClusterState, primary: Node, data: 'of-sh
   state.subReplicaAt = NEVER;
   state.data = state.data === 'none' ? 'none' : data;
   state.healthIsStale = true;
-  turn.saveDurably('I follow another primary');
+  turn.saveDurably('my primary changed');
   followPrimary(state, primary, turn);
-  endManualFailover(state, turn); // last: writers that were paused must find a replica
+  endManualFailover(state, turn); // last, so that clients resume on a node that is already a replica
 }
 
-/** Tells replication which primary to copy, again after each change of address. */
+/** Points replication at a primary. Called again whenever that primary's address changes. */
 export function followPrimary(state: ClusterState, primary: Node, turn: Turn): void {
   const { ip, port } = primary.address;
   state.following = { id: primary.id, ip, port };
   turn.emit({ kind: 'RoleChanged', role: 'replica', primary: { id: primary.id, ip, port } });
 }
 
-/** Begins to follow our primary as soon as its address is known: after a restart, or if it was not known before. */
+/** Starts replication as soon as our primary's address is known, for example after a restart. */
 export function followWhenPossible(state: ClusterState, turn: Turn): void {
   const primary = state.me.role === 'replica' ? state.table.primaryOf(state.me) : null;
   if (!primary || state.following !== null || primary.noAddress || primary.address.ip === '') return;
   followPrimary(state, primary, turn);
 }
 
-/** Applies the role that a sender states in its heartbeat. A primary that became a replica has no slots any more. */
+/** Applies the role in a sender's heartbeat. A primary that became a replica loses its slots. */
 export function onRoleChange(state: ClusterState, sender: Node, primaryId: NodeId | '', turn: Turn): void {
   if (primaryId === '') return becomePrimary(state, sender, turn);
   if (sender.role !== 'replica') {
@@ -74,5 +74,5 @@ export function onRoleChange(state: ClusterState, sender: Node, primaryId: NodeI
   const primary = state.table.get(primaryId);
   if (!primary || primary === sender || sender.primaryId === primaryId) return;
   state.table.setPrimaryOf(sender, primary);
-  turn.save('a replica follows another primary');
+  turn.save('a replica changed its primary');
 }

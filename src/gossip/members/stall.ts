@@ -1,21 +1,20 @@
 /**
- * We stood still (stopped, swapped out, a virtual machine on its way): the cluster may have gone on without us.
+ * Detects that this process stalled (it was stopped, swapped out, or its VM was migrated) and may have been replaced.
  *
  *        ticks │ │ │ │                     │ │ │
  *   time ──────┴─┴─┴─┴──── no tick ────────┴─┴─┴──────▶
- *            longer than T/2, and three ticks  ▲ from here on no write, until a majority has answered
+ *            longer than T/2 and three ticks  ▲ from here, no writes until a majority has replied
  *
- * A node that is stopped has not seen the silence it made: 7.0 serves writes for some moments, although a replica may
- * have taken its slots. Here every primary with slots is asked first. Only an answer to a question put after the stall
- * counts: those to earlier ones may have lain in the buffers all the while. How many those are is known, because a
- * link is answered in order.
+ * After a stall, Redis 7.0 briefly accepts writes although a replica may have taken over its slots. Here a primary
+ * first pings every voter. Only a reply to a ping sent after the stall counts, because older replies may have been
+ * waiting in socket buffers. Replies on a link arrive in order, so the number of older ones is known.
  *
- * What the answers prove: whoever was elected meanwhile has the votes of a majority, and each of these voters is in the
- * epoch of that election. Two majorities meet, so if nobody tells a later epoch than ours, nobody was elected. If
- * somebody does, we wait as after a minority: the news is on its way. (A TAKEOVER asks nobody, and stays the
- * operator's business.)
+ * Why a majority is enough: a replica that was elected meanwhile has the votes of a majority, and each of those voters
+ * has reached the epoch of that election. Any two majorities overlap. So if no reply has a higher current epoch than
+ * ours, no election took place. If one has, the node waits for the new configuration as it does after a minority
+ * partition. CLUSTER FAILOVER TAKEOVER needs no votes and is not covered.
  *
- * Our stall is not the others' silence: whoever owed us an answer gets the node timeout anew.
+ * The stall must not count against other nodes, so every pending ping gets a full node timeout again.
  */
 
 import type { ClusterState } from '../cluster-state.js';
@@ -24,12 +23,14 @@ import type { Node, NodeId } from '../node-table.js';
 import { NEVER } from '../node-table.js';
 import type { Turn } from '../turn.js';
 
-/** × node timeout. Others suspect us after one; half of it leaves them time to vote, and us none to be replaced. */
+/** The shortest stall, in node timeouts. Other nodes need a full timeout to flag us PFAIL, so half is a safe margin. */
 const STALL_FACTOR = 1 / 2;
-/** The shortest stall: three ticks. No node is replaced sooner, since a candidate waits for 500 ms. */
+/**
+ * The lower bound for that limit: three ticks. No node is replaced faster, because a candidate waits at least 500 ms.
+ */
 const MIN_STALL_MS = 300;
 
-/** Notes a stall. Called before anything else of each step: the first event after a stall must find it noted. */
+/** Runs first in every step, so that a stall is detected before the first event after it is handled. */
 export function noteStall(state: ClusterState, turn: Turn): void {
   const gapMs = turn.now - state.tickedAt;
   const limitMs = Math.max(state.options.nodeTimeoutMs * STALL_FACTOR, MIN_STALL_MS);
@@ -45,7 +46,7 @@ export function noteStall(state: ClusterState, turn: Turn): void {
   for (const node of voters) if (node !== state.me) ping(state, node, turn);
 }
 
-/** A node has answered a ping of ours. */
+/** Counts a PONG towards the majority that a primary needs after a stall. */
 export function hearAfterStall(state: ClusterState, node: Node, turn: Turn): void {
   const { stall } = state;
   if (stall === null) return;

@@ -1,7 +1,7 @@
 /**
- * An order finds whoever carries it out: slot-orders.ts, member-orders.ts.
+ * Dispatches an admin command to slot-commands.ts or member-commands.ts.
  *
- * Each of them judges first and changes then: a refused order has changed nothing.
+ * Each handler validates before it changes anything, so a refused command has no effect.
  */
 
 import type { ClusterState } from '../cluster-state.js';
@@ -35,7 +35,7 @@ export function carryOut(state: ClusterState, order: Order, turn: Turn): OrderAn
     case 'FAILOVER':
       return failover(state, order.how, turn);
     case 'SAVECONFIG':
-      turn.saveAndConfirm('an order to save');
+      turn.saveAndConfirm('CLUSTER SAVECONFIG');
       return ACCEPTED;
   }
 }

@@ -1,10 +1,9 @@
 /**
- * CLUSTER EXPLAIN: the reasons for the state of the cluster, as this node sees them, as data.
+ * Builds the reply of CLUSTER EXPLAIN: the reasons for the cluster's state, as this node sees it.
  *
- *   the same verdict ──▶ decides ──▶ is logged in Redis' words ──▶ and is told here, with its numbers
- *
- * Nothing is decided here, and nothing is remembered for this alone: the subject is judged once more. A refused vote is
- * never sent over the bus, so a candidate knows which voters are silent, and each voter knows why: ask there.
+ * This file decides nothing. It calls the same pure functions that drive the protocol and reports their verdicts with
+ * the numbers behind them. A refused vote is never sent over the bus, so a candidate only knows which voters are
+ * silent. The reason is in the voter's own CLUSTER EXPLAIN.
  */
 
 import type { ClusterState, VoteRecord } from '../cluster-state.js';
@@ -18,12 +17,12 @@ import type { Millis, Node, NodeId } from '../node-table.js';
 import { NEVER } from '../node-table.js';
 import { describeRefusal, type VoteRefusal } from '../failover/vote.js';
 
-/** A part of an explanation. A map keeps the order of its fields. */
+/** A value in the reply. A Map keeps its fields in order. */
 export type Told = string | number | null | readonly Told[] | Map<string, Told>;
 
 export type ExplainSubject = { kind: 'cluster' } | { kind: 'node'; id: NodeId } | { kind: 'slot'; slot: number };
 
-/** Every `reason` that an explanation can give, by what it is given for. */
+/** Every `reason` code, grouped by what it explains. Programs read these codes, so they never change. */
 export interface Reasons {
   readonly service: 'served' | 'owner-no-address' | NotServing['why'];
   readonly candidacy: Exclude<Judgement['next'], 'wait'> | NotPromoted['why'];
@@ -37,10 +36,10 @@ export interface Reasons {
     | ('owner-failed' | 'owner-no-address' | 'owner-replaced' | 'owner-gave-up');
 }
 
-/** A reason, and the sentence with its numbers. */
+/** A reason code and its sentence. */
 type Because<Subject extends keyof Reasons> = [why: Reasons[Subject], words: string];
 
-/** Explains a subject; null where the node is not known. */
+/** Returns null if the subject is an unknown node. */
 export function explainSubject(state: ClusterState, subject: ExplainSubject, now: Millis): Told {
   switch (subject.kind) {
     case 'cluster':
@@ -54,7 +53,7 @@ export function explainSubject(state: ClusterState, subject: ExplainSubject, now
   }
 }
 
-// ── the cluster, and our part in it ─────────────────────────────────────────
+// ── the cluster and this node ───────────────────────────────────────────────
 function explainCluster(state: ClusterState, now: Millis): Told {
   const { health, me } = state;
   const ailing = state.table.members().filter((node) => node.health !== 'ok' || node.noAddress);
@@ -77,8 +76,8 @@ function serviceOfCluster(state: ClusterState): Because<'service'> {
   const { health } = state;
   if (health.state === 'fail') return [health.why, describeNotServing(health)];
   const lost = state.voters().find((node) => node.noAddress);
-  if (lost) return ['owner-no-address', `the slots of ${lost.id} are not served: another node has its address`];
-  return ['served', 'every check is passed'];
+  if (lost) return ['owner-no-address', `the slots of ${lost.id} are not served because another node has its address`];
+  return ['served', 'the cluster is up'];
 }
 
 function brieflyAilment(state: ClusterState, node: Node, now: Millis): Told {
@@ -91,7 +90,7 @@ function brieflyAilment(state: ClusterState, node: Node, now: Millis): Told {
   ]);
 }
 
-/** Explains our own candidacy; null at a primary. */
+/** Explains this replica's candidacy. Returns null on a primary. */
 function explainFailover(state: ClusterState, now: Millis): Told {
   if (state.me.role !== 'replica') return null;
   const facts = candidacy(state, now);
@@ -115,10 +114,10 @@ function explainFailover(state: ClusterState, now: Millis): Told {
 
 function wordsOf(state: ClusterState, judgement: Judgement): string {
   const rescue = state.rescue === null ? '' : `${describeRescue(state.rescue)}; `;
-  return rescue + (judgement.next === 'wait' ? describeNotPromoted(judgement.because) : `next: ${judgement.next}`);
+  return rescue + (judgement.next === 'wait' ? describeNotPromoted(judgement.because) : `the next step is ${judgement.next}`);
 }
 
-/** Voters that have not answered our request, with what is known of the reason. */
+/** Lists the voters that have not granted our request, each with the likely reason. */
 function silentVoters(state: ClusterState, epoch: number, votes: ReadonlySet<NodeId>): Told[] {
   return state
     .voters()
@@ -134,10 +133,10 @@ function silentVoters(state: ClusterState, epoch: number, votes: ReadonlySet<Nod
 }
 
 function reasonOfSilence(voter: Node, epoch: number): Because<'silence'> {
-  if (voter.health === 'failed') return ['voter-failed', 'it has failed'];
-  if (voter.health === 'suspected') return ['voter-suspected', 'it does not answer pings either'];
-  if (voter.heardEpoch > epoch) return ['voter-moved-on', `it is in epoch ${voter.heardEpoch} already`];
-  return ['no-answer', 'it has refused, or its answer is on the way: CLUSTER EXPLAIN there tells'];
+  if (voter.health === 'failed') return ['voter-failed', 'the voter is marked FAIL'];
+  if (voter.health === 'suspected') return ['voter-suspected', 'the voter is flagged PFAIL'];
+  if (voter.heardEpoch > epoch) return ['voter-moved-on', `the voter is already in epoch ${voter.heardEpoch}`];
+  return ['no-answer', 'the voter refused or its vote is in flight; run CLUSTER EXPLAIN on it for the reason'];
 }
 
 function explainMigration(state: ClusterState, now: Millis): Told {
@@ -145,7 +144,7 @@ function explainMigration(state: ClusterState, now: Millis): Told {
   const verdict = judgeMigration(migration(state, now));
   return new Map<string, Told>([
     ['reason', verdict.go ? 'go' : verdict.because.why],
-    ['words', verdict.go ? `I go to ${verdict.to}` : describeNotMigrating(verdict.because)],
+    ['words', verdict.go ? `this replica is about to migrate to ${verdict.to}` : describeNotMigrating(verdict.because)],
   ]);
 }
 
@@ -156,7 +155,7 @@ function explainVote(candidate: NodeId, { verdict, epoch, at }: VoteRecord, now:
     ['ms-ago', now - at],
     ['verdict', verdict.granted ? 'granted' : 'refused'],
     ['reason', verdict.granted ? 'granted' : verdict.refusal.why],
-    ['words', verdict.granted ? 'it has my vote' : describeRefusal(verdict.refusal)],
+    ['words', verdict.granted ? 'this node granted its vote' : describeRefusal(verdict.refusal)],
   ]);
 }
 
@@ -189,7 +188,7 @@ function explainNode(state: ClusterState, node: Node, now: Millis): Told {
   ]);
 }
 
-/** The facts known here of a replica that may replace its primary. */
+/** Describes a replica as a failover candidate, from what this node knows about it. */
 function explainReplica(state: ClusterState, replica: Node, now: Millis): Told {
   const fellows = state.table.all().filter((node) => node !== replica && node.primaryId === replica.primaryId);
   const rank = fellows.filter((node) => !node.noFailover && node.replOffset > replica.replOffset).length;
@@ -209,37 +208,39 @@ function hindranceOf(state: ClusterState, replica: Node, rank: number, now: Mill
     const judgement = judgeCandidacy(candidacy(state, now), now);
     return [judgement.next === 'wait' ? judgement.because.why : judgement.next, wordsOf(state, judgement)];
   }
-  if (replica.health !== 'ok') return ['replica-unreachable', `it is ${replica.health} itself`];
-  if (replica.noAddress) return ['replica-unreachable', 'another node has its address'];
-  if (replica.noFailover) return ['failover-switched-off', 'cluster-replica-no-failover is set there'];
+  if (replica.health !== 'ok')
+    return ['replica-unreachable', `the replica is flagged ${replica.health === 'failed' ? 'FAIL' : 'PFAIL'}`];
+  if (replica.noAddress) return ['replica-unreachable', "another node has the replica's address"];
+  if (replica.noFailover) return ['failover-switched-off', 'cluster-replica-no-failover is set on the replica'];
   if (state.table.primaryOf(replica)?.health !== 'failed') return ['primary-is-up', 'its primary is not marked FAIL'];
-  if (replica.replOffset === 0) return ['never-synced', 'it tells of no data'];
-  if (rank > 0) return ['fellow-has-data', `${rank} fellow replicas have more data`];
-  return ['candidate', 'nothing is known from here that would keep it: CLUSTER EXPLAIN there tells more'];
+  if (replica.replOffset === 0) return ['never-synced', 'the replica announces replication offset 0'];
+  if (rank > 0) return ['fellow-has-data', `its replica rank is ${rank}: a sibling replica has more data`];
+  return ['candidate', 'the replica appears eligible; run CLUSTER EXPLAIN on it for details'];
 }
 
-/** The reason why a node is well, suspected or failed. */
+/** The reason why a node is healthy, PFAIL or FAIL. */
 function ailmentOf(state: ClusterState, node: Node, now: Millis): Because<'health'> {
-  if (node === state.me) return ['myself', 'I am here'];
-  if (node.inHandshake) return ['handshake', 'it has not told its name yet'];
-  if (node.noAddress) return ['no-address', 'somebody else answered at its address'];
+  if (node === state.me) return ['myself', 'this is the node that you asked'];
+  if (node.inHandshake) return ['handshake', 'the handshake is not complete'];
+  if (node.noAddress) return ['no-address', 'another node replied at its address'];
   const silentMs = silenceOf(node, now);
   const limitMs = state.options.nodeTimeoutMs;
   if (node.health === 'failed') return failedBecause(node, silentMs, now);
   if (node.health === 'suspected') {
     const agreeing = state.failReportsOf(node, now).length + (state.me.role === 'primary' ? 1 : 0);
-    const words = `silent for ${silentMs} ms, the limit is ${limitMs} ms; ${agreeing} of ${state.quorum()} primaries agree`;
+    const words = `PFAIL: silent for ${silentMs} ms (node timeout ${limitMs} ms); reports: ${agreeing}, quorum: ${state.quorum()}`;
     return ['silent', words];
   }
-  if (silentMs > 0) return ['ping-unanswered', `a ping is unanswered for ${silentMs} of ${limitMs} ms`];
-  return ['answers', 'it answers'];
+  if (silentMs > 0)
+    return ['ping-unanswered', `a ping has been pending for ${silentMs} ms (node timeout ${limitMs} ms)`];
+  return ['answers', 'the node replies to pings'];
 }
 
 function failedBecause({ failedAt, failedBy }: Node, silentMs: Millis, now: Millis): Because<'health'> {
-  const since = failedAt === NEVER ? '' : `for ${now - failedAt} ms: `;
-  const silence = silentMs > 0 ? `; silent for ${silentMs} ms` : '; it answers, and is not cleared yet';
-  if (failedBy === null) return ['quorum', `${since}a majority of primaries reported it${silence}`];
-  return ['told', `${since}${failedBy} said so${silence}`];
+  const since = failedAt === NEVER ? '' : ` for ${now - failedAt} ms`;
+  const silence = silentMs > 0 ? `; silent for ${silentMs} ms` : '; it replies again, but FAIL is not cleared yet';
+  if (failedBy === null) return ['quorum', `FAIL${since}: reported by a quorum of primaries${silence}`];
+  return ['told', `FAIL${since}: announced by ${failedBy}${silence}`];
 }
 
 // ── a slot ──────────────────────────────────────────────────────────────────
@@ -259,23 +260,27 @@ function explainSlot(state: ClusterState, slot: number): Told {
 
 function serviceOf(state: ClusterState, slot: number, owner: Node | null): Because<'slot'> {
   const { health } = state;
-  if (owner === null) return ['slot-unbound', 'nobody owns it'];
-  if (health.state === 'fail') return ['cluster-down', `the cluster is down here: ${describeNotServing(health)}`];
+  if (owner === null) return ['slot-unbound', 'the slot is unassigned'];
+  if (health.state === 'fail')
+    return ['cluster-down', `this node sees the cluster as down: ${describeNotServing(health)}`];
   const heir = owner.health === 'failed' ? state.heirOf(slot) : null;
   if (heir !== null)
-    return ['owner-replaced', `${heir.id} serves it, its owner has failed; an operator ends the import`];
-  if (owner.health === 'failed') return ['owner-failed', 'its owner has failed, and nobody has taken it yet'];
-  if (owner.noAddress) return ['owner-no-address', 'another node has the address of its owner'];
+    return [
+      'owner-replaced',
+      `the owner is marked FAIL and ${heir.id} serves the slot; end the import with CLUSTER SETSLOT`,
+    ];
+  if (owner.health === 'failed') return ['owner-failed', 'the owner is marked FAIL and no replica has taken over yet'];
+  if (owner.noAddress) return ['owner-no-address', "another node has the owner's address"];
   if (state.abandoned.has(slot))
-    return ['owner-gave-up', 'its owner does not claim it any more, nor does anybody else'];
-  if (owner !== state.me) return ['moved', `${owner.id} serves it`];
+    return ['owner-gave-up', 'the owner no longer claims the slot, and no other node claims it'];
+  if (owner !== state.me) return ['moved', `${owner.id} serves the slot`];
   return state.moves.migratingTo(slot) === null
-    ? ['served', 'I serve it']
-    : ['migrating', 'I serve the keys that are here'];
+    ? ['served', 'this node serves the slot']
+    : ['migrating', 'the slot is migrating; this node serves the keys that it still has'];
 }
 
-// ── in a few sentences ──────────────────────────────────────────────────────
-/** The short form: the reasons against our candidacy, and our votes. Stories are told with it. */
+// ── summary ─────────────────────────────────────────────────────────────────
+/** A summary in sentences, used in the recorded traces: what blocks serving, promotion or migration, and our votes. */
 export function explain(state: ClusterState, now: Millis): string[] {
   const judgement = judgeCandidacy(candidacy(state, now), now);
   const votes = [...state.verdicts].map(([id, { verdict }]) =>

@@ -1,5 +1,5 @@
 /**
- * IP addresses as CLUSTER MEET takes them: numbers only, and one spelling for each, so that an address can be compared.
+ * Validates and normalizes the IP address of CLUSTER MEET, so that addresses can be compared. Hostnames are rejected.
  *
  *   127.0.0.1 → 127.0.0.1      0:0:0::1 → ::1      ::ffff:10.0.0.1 → ::ffff:10.0.0.1      example.org → null
  */
@@ -12,7 +12,7 @@ export function normalIp(text: string): string | null {
   return groups === null ? null : formatV6(groups);
 }
 
-/** Four numbers up to 255, without leading zeros: those would be octal to some. */
+/** Parses four octets. Leading zeros are rejected, because some parsers read them as octal. */
 function parseV4(text: string): number[] | null {
   const parts = text.split('.').map(parseOctet);
   return parts.length === 4 && parts.every((part) => part !== null) ? parts : null;
@@ -24,7 +24,7 @@ function parseOctet(text: string): number | null {
   return Number(text) <= 255 ? Number(text) : null;
 }
 
-/** `::` stands, once, for as many zero groups as are missing. */
+/** `::` may appear once, and expands to the missing zero groups. */
 function parseV6(text: string): number[] | null {
   const halves = text.split('::');
   if (halves.length > 2) return null;
@@ -57,7 +57,7 @@ function isHexGroup(text: string): boolean {
   return true;
 }
 
-/** The longest run of zero groups becomes `::`; addresses that embed an IPv4 one show it. */
+/** Compresses the longest run of zero groups to `::`, and prints an embedded IPv4 address in dotted form. */
 function formatV6(groups: number[]): string {
   const [from, to] = longestZeroRun(groups);
   const embedsV4 = from === 0 && (to === 6 || (to === 5 && groups[5] === 0xffff));
@@ -71,7 +71,7 @@ function formatV6(groups: number[]): string {
   return text;
 }
 
-/** The first of the longest ones: [start, end). */
+/** Returns [start, end) of the longest run of zeros, or of the first such run if there is a tie. */
 function longestZeroRun(groups: number[]): [number, number] {
   let best: [number, number] = [0, 0];
   for (let from = 0; from < groups.length; from++) {

@@ -1,7 +1,7 @@
 /**
- * Orders about members: who is in, who follows whom, which epoch we start with, and starting all over.
+ * The CLUSTER subcommands that change membership, roles and epochs.
  *
- * FORGET is local: a node is gone when all have forgotten it within a minute, before gossip brings it back.
+ * FORGET is local. To remove a node, send it to every other node within a minute, or gossip adds the node again.
  */
 
 import { type ClusterState, randomId } from '../cluster-state.js';
@@ -16,7 +16,7 @@ import { ACCEPTED, type Order, type OrderAnswer, refuse } from './order.js';
 
 type OrderNamed<N extends Order['name']> = Extract<Order, { name: N }>;
 
-/** Gossip may not bring a forgotten node back for this long: time to have it forgotten by all others, too. */
+/** Gossip cannot add a forgotten node for this long, which gives the operator time to send FORGET to all nodes. */
 const FORGOTTEN_FOR_MS = 60_000;
 
 export function meet(state: ClusterState, { ip, port, busPort, given }: OrderNamed<'MEET'>, turn: Turn): OrderAnswer {
@@ -50,7 +50,7 @@ export function replicate(state: ClusterState, nodeId: string, holdsKeys: boolea
 }
 
 /**
- * CLUSTER SET-CONFIG-EPOCH: only for a node that has met no other yet, so that a new cluster starts without collisions.
+ * CLUSTER SET-CONFIG-EPOCH lets a new cluster start without epoch collisions. The node must not know any other node.
  */
 export function setConfigEpoch(state: ClusterState, epoch: number, turn: Turn): OrderAnswer {
   if (epoch < 0) return refuse({ why: 'epoch-negative', epoch });
@@ -69,7 +69,7 @@ export function bumpEpoch(state: ClusterState, turn: Turn): OrderAnswer {
   return { ok: true, text: `${bumped ? 'BUMPED' : 'STILL'} ${state.me.configEpoch}` };
 }
 
-/** Everything is forgotten; a hard reset makes a new node of us, with a new name and no epochs. */
+/** CLUSTER RESET forgets all nodes and slots. HARD also generates a new node ID and sets the epochs to 0. */
 export function reset(state: ClusterState, hard: boolean, holdsKeys: boolean, turn: Turn): OrderAnswer {
   const { me } = state;
   if (me.role === 'primary' && holdsKeys) return refuse({ why: 'reset-with-keys' });
@@ -83,7 +83,7 @@ export function reset(state: ClusterState, hard: boolean, holdsKeys: boolean, tu
   state.election = null;
   state.rescue = null;
   state.stall = null;
-  state.data = 'synced'; // our data is our own from here on, and empty
+  state.data = 'synced'; // the node is now an empty primary
   state.inheritance = 'unproven';
   state.emptiedEpoch = 0;
   state.moves.closeAll();

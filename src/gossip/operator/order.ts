@@ -1,9 +1,9 @@
 /**
- * Orders of an operator to the cluster core, and its answers.
+ * Admin commands, the CLUSTER subcommands that change the core's state, and their replies.
  *
- * An order is a CLUSTER sub-command whose arguments were read: numbers are numbers, slots are within 0–16,383. Facts
- * that only the keyspace knows come along (`keysInSlot`, `holdsKeys`). All other conditions are judged where the order
- * is carried out, by the state of the core at that moment, and a refusal is a value with its facts in it.
+ * The arguments are already parsed, and slots are within 0–16,383. The caller adds what only the keyspace knows
+ * (`keysInSlot`, `holdsKeys`). The core checks every other condition when it executes the command, and returns a
+ * refusal as a value.
  */
 
 import type { NodeId } from '../node-table.js';
@@ -11,7 +11,7 @@ import type { NodeId } from '../node-table.js';
 export type Order =
   | { name: 'MEET'; ip: string; port: number; busPort: number; given: { ip: string; port: string } }
   | { name: 'FORGET'; nodeId: string }
-  | { name: 'ADDSLOTS'; slots: readonly number[] } // also ADDSLOTSRANGE, unrolled, in the order given
+  | { name: 'ADDSLOTS'; slots: readonly number[] } // also ADDSLOTSRANGE, expanded in argument order
   | { name: 'DELSLOTS'; slots: readonly number[] }
   | { name: 'FLUSHSLOTS'; holdsKeys: boolean }
   | { name: 'SETSLOT'; slot: number; move: SlotOrder }
@@ -33,7 +33,7 @@ export type OrderAnswer = { ok: true; text: string } | { ok: false; refusal: Ord
 export type OrderRefusal =
   | { why: 'bad-address'; ip: string; port: string }
   | { why: 'node-unknown'; nodeId: string }
-  | { why: 'node-not-heard-of'; nodeId: string } // the same, in the words of MIGRATING and IMPORTING
+  | { why: 'node-not-heard-of'; nodeId: string } // the same error, as MIGRATING and IMPORTING word it
   | { why: 'target-not-primary' }
   | { why: 'forget-myself' }
   | { why: 'forget-my-primary' }
@@ -62,7 +62,7 @@ export function refuse(refusal: OrderRefusal): OrderAnswer {
   return { ok: false, refusal };
 }
 
-/** The error replies of Redis, without their "ERR ". */
+/** Returns Redis' error text, without the "ERR " prefix. */
 export function describeOrderRefusal(refusal: OrderRefusal): string {
   switch (refusal.why) {
     case 'bad-address':

@@ -1,12 +1,12 @@
 /**
- * Orders about slots: they change the owner of a slot, or move it by hand.
+ * The CLUSTER subcommands that assign and migrate slots.
  *
- *   source: SETSLOT s MIGRATING target   …keys move…   SETSLOT s NODE target   gives the slot away
- *   target: SETSLOT s IMPORTING source   …keys move…   SETSLOT s NODE target   takes it, in a new epoch, and tells all
+ *   source: SETSLOT s MIGRATING target   …keys move…   SETSLOT s NODE target   releases the slot
+ *   target: SETSLOT s IMPORTING source   …keys move…   SETSLOT s NODE target   takes it, bumps its epoch, broadcasts
  *
- * The new epoch at the target is what makes its claim win everywhere. A claim of ours is on disk before any other node
- * is told of it. A slot that a source gives up, and the moves of slots, are only written: a source that lost them in a
- * power failure meets the target's newer claim.
+ * The target's new config epoch makes its claim win on every node. A claim is synced to disk before it is announced.
+ * Releasing a slot and the migrating and importing states are written without waiting for the sync: a source that loses
+ * them in a power failure is corrected by the target's newer claim.
  */
 
 import type { ClusterState } from '../cluster-state.js';
@@ -24,7 +24,7 @@ export function addSlots(state: ClusterState, slots: readonly number[], turn: Tu
   });
   if (refusal) return refuse(refusal);
   for (const slot of slots) {
-    state.moves.import(slot, null); // we are its owner now
+    state.moves.import(slot, null); // we own the slot now
     state.giveSlot(slot, state.me);
   }
   turn.saveDurably('slots were added');
@@ -43,7 +43,7 @@ export function deleteSlots(state: ClusterState, slots: readonly number[], turn:
   return done(state);
 }
 
-/** Checks an order as a whole: the first slot that cannot be changed, or comes twice, refuses all of it. */
+/** Validates all slots first. One slot that cannot be changed or is listed twice fails the whole command. */
 function firstRefusal(slots: readonly number[], judge: (slot: number) => OrderRefusal | null): OrderRefusal | null {
   const seen = new Set<number>();
   for (const slot of slots) {
@@ -66,12 +66,12 @@ export function setSlot(state: ClusterState, slot: number, move: SlotOrder, turn
   if (state.me.role === 'replica') return refuse({ why: 'setslot-on-replica' });
   const before = standingOf(state, slot);
   const answer = moveSlot(state, slot, move, turn);
-  if (!answer.ok || standingOf(state, slot) === before) return answer; // most nodes have heard of it by gossip already
+  if (!answer.ok || standingOf(state, slot) === before) return answer; // unchanged: most nodes already know from gossip
   turn.save('a slot was set');
   return done(state);
 }
 
-/** The owner of a slot and its move, as one text to compare. */
+/** A slot's owner and migration state as one string, to detect a change. */
 function standingOf({ slots, moves, abandoned }: ClusterState, slot: number): string {
   return `${slots.ownerOf(slot)} ${moves.migratingTo(slot)} ${moves.importingFrom(slot)} ${abandoned.has(slot)}`;
 }
@@ -103,7 +103,7 @@ function assignTo(state: ClusterState, slot: number, node: Node, keysInSlot: num
     turn.log('warning', `Configuration change detected. Reconfiguring myself as a replica of ${node.id}`);
     becomeReplicaOf(state, node, 'none', turn);
   }
-  if (node === me && !wasMine) turn.saveDurably('a slot is mine');
+  if (node === me && !wasMine) turn.saveDurably('a slot was assigned to me');
   const sourceId = state.moves.importingFrom(slot);
   if (node === me && sourceId !== null) finishImport(state, slot, sourceId, turn);
   return ACCEPTED;

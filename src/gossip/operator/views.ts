@@ -1,7 +1,7 @@
 /**
- * The data that the CLUSTER commands show: their texts are made in `commands/cluster/`.
+ * The data behind the CLUSTER commands that only read. `commands/cluster/` formats the replies.
  *
- * A view is a copy: it does not change with the cluster. Times are wall time, 0 = never.
+ * A view is a copy and does not change with the cluster. Times are Unix milliseconds, and 0 means never.
  */
 
 import type { SlotMove } from '../../slots/slot-moves.js';
@@ -18,12 +18,12 @@ export interface NodeView extends SavedNode {
 
 export interface ClusterView {
   myId: NodeId;
-  nodes: NodeView[]; // in the order in which they were met
+  nodes: NodeView[]; // in the order in which they were added
   health: ClusterHealth;
   slots: { assigned: number; ok: number; suspected: number; failed: number }; // by the health of their owners
   size: number; // primaries with slots
   currentEpoch: number;
-  myEpoch: number; // for a replica: that of its primary
+  myEpoch: number; // for a replica: its primary's config epoch
   lastVoteEpoch: number;
   migrating: SlotMove<NodeId>[];
   importing: SlotMove<NodeId>[];
@@ -32,7 +32,7 @@ export interface ClusterView {
   linksOverLimit: number;
 }
 
-/** `name` as CLUSTER INFO has it: `auth-req`. In the order of type numbers, without those that never came. */
+/** `name` is the one in CLUSTER INFO, such as `auth-req`. Lists are in type order and omit types with a count of 0. */
 export interface MessageCount {
   name: string;
   count: number;
@@ -67,7 +67,7 @@ export function viewCluster(state: ClusterState, turn: Turn): ClusterView {
 
 export function viewNode(state: ClusterState, node: Node, turn: Turn): NodeView {
   const { inHandshake, replOffset } = node;
-  return Object.assign(savedNode(state, node, turn), { inHandshake, replOffset }); // a spread takes microseconds
+  return Object.assign(savedNode(state, node, turn), { inHandshake, replOffset }); // faster than a spread
 }
 
 export function viewLinks(state: ClusterState, turn: Turn): LinkView[] {
@@ -82,7 +82,7 @@ export function viewLinks(state: ClusterState, turn: Turn): LinkView[] {
   });
 }
 
-/** The content of nodes.conf. Nodes in handshake have no true name yet: a restart would not know them again. */
+/** The content of nodes.conf. Nodes in handshake are left out, because their IDs are temporary. */
 export function snapshot(state: ClusterState, turn: Turn): SavedCluster {
   const known = state.table.all().filter((node) => !node.inHandshake);
   return { nodes: known.map((node) => savedNode(state, node, turn)), ...movesAndEpochs(state) };

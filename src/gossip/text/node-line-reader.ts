@@ -1,7 +1,7 @@
 /**
- * Reads the words of one line of nodes.conf: a field that is not what it must be is a fault with its name.
+ * Parses the fields of one node line in nodes.conf. An invalid field is reported by name.
  *
- * Numbers are digits and nothing else; an epoch stays below 2^53, a port below 2^16, a slot below 16,384.
+ * Numbers consist of digits only. An epoch is below 2^53, a port below 2^16, and a slot below 16,384.
  */
 
 import type { SlotMove } from '../../slots/slot-moves.js';
@@ -23,10 +23,10 @@ export type ReadLine =
   | { ok: false; fault: LineFault };
 
 const FIELD_COUNT = 8;
-/** Files of Redis 3 and older have no bus port: it was the client port and this. */
+/** Files from Redis 3 and older have no bus port. It is the client port plus this offset. */
 const BUS_PORT_STEP = 10_000;
 const PORT_MAX = 65_535;
-/** A name and a value of letters that need no quotes. */
+/** A `name=value` pair whose characters need no quoting. */
 const FIELD = /^[a-z-]+=[!#-&(-[\]-~]*$/;
 
 export class NodeLineReader {
@@ -51,8 +51,8 @@ export class NodeLineReader {
       health: healthIn(flags),
       noAddress: (flags & FLAG.noAddress) !== 0,
       noFailover: (flags & FLAG.noFailover) !== 0,
-      pingSentMs: this.number('time of the ping', words[4]!),
-      pongReceivedMs: this.number('time of the pong', words[5]!),
+      pingSentMs: this.number('ping time', words[4]!),
+      pongReceivedMs: this.number('pong time', words[5]!),
       configEpoch: this.number('config epoch', words[6]!),
       connected: this.linkState(words[7]!),
       slots: this.slots,
@@ -63,7 +63,7 @@ export class NodeLineReader {
     return { ok: true, node, inHandshake: (flags & FLAG.handshake) !== 0, migrating, importing };
   }
 
-  /** Notes a fault. Only the first one counts: later ones may follow from it. */
+  /** Records the first error only, because later ones may be caused by it. */
   private refuse(fault: LineFault): void {
     this.fault ??= fault;
   }
@@ -89,9 +89,8 @@ export class NodeLineReader {
   }
 
   /**
-   * Reads `ip:port@busPort,hostname`; the address may have colons itself, and may be empty while it is not known. Texts
-   * that later versions write behind it (`,tls-port=0,shard-id=…`) become a part of the host name, as in Redis 7.0,
-   * until the node tells its name itself.
+   * Parses `ip:port@busPort,hostname`. The IP may contain colons, and is empty while unknown. As in Redis 7.0, fields
+   * that later versions append (`,tls-port=0,shard-id=…`) become part of the hostname until the node's next heartbeat.
    */
   private readAddress(text: string): { address: BusAddress; hostname: string } {
     const comma = text.indexOf(',');
@@ -129,7 +128,7 @@ export class NodeLineReader {
     return flags & FLAG.replica ? 'replica' : 'unknown';
   }
 
-  /** `7`, `7-9`, `[7->-id]` on its way out, `[7-<-id]` on its way in. */
+  /** Parses `7`, `7-9`, `[7->-id]` (migrating) or `[7-<-id]` (importing). */
   private readSlots(word: string): void {
     if (word.startsWith('[')) {
       this.readMove(word);
@@ -146,14 +145,14 @@ export class NodeLineReader {
     const slot = readNumber(word.slice(1, Math.max(dash, 1))) ?? SLOT_COUNT;
     const direction = word.slice(dash, dash + 3);
     const nodeId = word.slice(dash + 3, -1);
-    if (slot >= SLOT_COUNT || !word.endsWith(']') || !isNodeId(nodeId)) this.bad('moving slot', word);
+    if (slot >= SLOT_COUNT || !word.endsWith(']') || !isNodeId(nodeId)) this.bad('slot migration', word);
     else if (direction === '->-') this.migrating.push({ slot, with: nodeId });
     else if (direction === '-<-') this.importing.push({ slot, with: nodeId });
-    else this.bad('moving slot', word);
+    else this.bad('slot migration', word);
   }
 }
 
-/** A host name, and fields of later versions: `alpha,tls-port=0`. */
+/** Accepts a hostname followed by fields of later versions, such as `alpha,tls-port=0`. */
 function isNameText(text: string): boolean {
   const [name = '', ...fields] = text.split(',');
   return isAddressText(name) && fields.every((field) => FIELD.test(field));
@@ -164,7 +163,7 @@ function healthIn(flags: number): Health {
   return flags & FLAG.suspected ? 'suspected' : 'ok';
 }
 
-/** A safe integer of digits alone, else null. */
+/** Parses a safe integer that consists of digits only. Returns null for anything else. */
 export function readNumber(text: string): number | null {
   if (text.length === 0 || text.length > 16) return null;
   for (let i = 0; i < text.length; i++) {

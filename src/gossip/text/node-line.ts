@@ -1,8 +1,8 @@
 /**
- * A node as one line of text: in nodes.conf, and in CLUSTER NODES and REPLICAS.
+ * Formats a node as one line, for nodes.conf, CLUSTER NODES and CLUSTER REPLICAS.
  *
  *    07c3… 127.0.0.1:7000@17000,alpha myself,master - 0 1700000000000 3 connected 0-5460 5462 [5461->-e9d1…]
- *    │     │         │    │     │     │             │ │ │             │ │         │           └ on its way
+ *    │     │         │    │     │     │             │ │ │             │ │         │           └ migrating
  *    id    ip        port bus   name  flags   primary ping pong   epoch link      slots
  */
 
@@ -15,20 +15,20 @@ import { formatRanges } from '../../slots/slot-set.js';
 export interface NodeLine {
   readonly id: NodeId;
   readonly ip: string;
-  readonly port: number; // the one that fits the reader: with or without TLS
+  readonly port: number; // the TLS or plaintext port, to match the client's connection
   readonly busPort: number;
   readonly hostname: string;
   /** Bits of FLAG. */
   readonly flags: number;
   readonly primaryId: NodeId | null;
-  readonly pingSentMs: number; // wall time, 0 = none under way
+  readonly pingSentMs: number; // wall time; 0 = no ping is pending
   readonly pongReceivedMs: number;
   readonly configEpoch: number;
   readonly connected: boolean;
   readonly slots: readonly SlotRange[];
 }
 
-/** The words of Redis, in the order in which it writes them. */
+/** Redis' flag names, in the order in which it writes them. */
 // biome-ignore format: a table
 export const FLAG_WORDS = [
   ['myself',     FLAG.myself],
@@ -43,7 +43,7 @@ export const FLAG_WORDS = [
 
 export const NO_FLAGS = 'noflags';
 
-/** Texts of flags, each made once: a table is written for each slot that moves, and there are few kinds of nodes. */
+/** Caches formatted flags. nodes.conf is formatted for every migrated slot, and few combinations of flags occur. */
 const knownFlags = new Map<number, string>();
 
 function formatFlags(flags: number): string {
@@ -55,9 +55,7 @@ function formatFlags(flags: number): string {
   return text;
 }
 
-/**
- * Writes a node's line, without its line end. Only its line about itself has moves of slots: no other node knows them.
- */
+/** Formats a node's line, without the newline. Only the `myself` line lists migrating and importing slots. */
 export function formatNodeLine(
   node: NodeLine,
   migrating: readonly SlotMove<NodeId>[],
@@ -72,14 +70,14 @@ export function formatNodeLine(
   return `${who} ${pingSentMs} ${pongReceivedMs} ${configEpoch} ${link}${slots}${moves}`;
 }
 
-/** Ascending; where a slot is in both lists Redis names the migration alone. */
+/** Sorted by slot. As in Redis, a slot that is in both lists is shown as migrating only. */
 function formatMoves(migrating: readonly SlotMove<NodeId>[], importing: readonly SlotMove<NodeId>[]): string[] {
   const words = new Map(importing.map((move) => [move.slot, `[${move.slot}-<-${move.with}]`]));
   for (const move of migrating) words.set(move.slot, `[${move.slot}->-${move.with}]`);
   return [...words].sort(([a], [b]) => a - b).map(([, word]) => word);
 }
 
-/** The flags of a node as data, as far as they have words. */
+/** The flag bits of a saved node, limited to those that have a name in FLAG_NAMES. */
 export function flagsOfNode(node: SavedNode & { inHandshake?: boolean }): number {
   return (
     (node.myself ? FLAG.myself : 0) |

@@ -1,6 +1,6 @@
 /**
- * The cluster as one node sees it, as text: nodes that give the same one agree.
- * Null while the cluster is down for that node.
+ * One node's view of the cluster as a canonical string. Nodes agree on the configuration if their strings are equal.
+ * Returns null while the node's cluster state is `fail`.
  */
 import type { Cluster } from '../cluster.js';
 

@@ -1,7 +1,5 @@
 /**
- * CLUSTER as clients reach it: what the core knows, with what only the host and the configuration know.
- *
- * The one fulfilment of `ClusterDoor`; it decides nothing.
+ * Implements `ClusterApi` for the CLUSTER commands, by combining the core's state with the host and the configuration.
  */
 import type { ClusterApi, LinkReport } from '../../commands/cluster/api.js';
 import type { Session } from '../../commands/handler.js';
@@ -18,7 +16,7 @@ import type { Membership } from './membership.js';
 /** Directives without the prefix `cluster-` that the core uses. */
 const ALSO_USED = ['port', 'tls-port', 'tls-cluster', 'repl-ping-replica-period'];
 
-/** Tells the core of changes of the directives that concern it. */
+/** Passes changes of cluster-related directives to the core. */
 export function followClusterConfig(config: Config, membership: Membership): void {
   for (const act of ['cluster-flags', 'cluster-hostname', 'cluster-ip', 'cluster-ports'] as const)
     config.onAct(act, () => {
@@ -81,7 +79,7 @@ export class NodeCluster implements ClusterApi {
 
   defersReply(session: Session): boolean {
     const { membership } = this;
-    if (session.inExec) membership.keepNow(); // it has one answer, and that one cannot wait
+    if (session.inExec) membership.keepNow(); // EXEC has a single reply, which cannot be deferred
     return membership.isConfirmedLater(() => this.endWait(session));
   }
 

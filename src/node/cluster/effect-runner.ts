@@ -1,11 +1,11 @@
 /**
- * Does what the cluster core decided, one effect after the other, in the order the core gave them.
+ * Runs the effects of the cluster core in order.
  *
- *    Save, durable ──▶ nodes-file.ts ──synced by a thread──▶ what waits is sent
- *    Send ──────────▶ waits, while a durable Save before it is not on disk
+ *    durable Save ──▶ nodes-file.ts ──background fsync──▶ held packets are sent
+ *    Send ──────────▶ held while an earlier durable Save is not on disk
  *
- * So a vote is never sent before it is kept, and only those wait for the disk whom it concerns: other nodes, clients
- * that gave an order that Redis answers behind its sync, and writers at a node that has just become a primary.
+ * A vote is therefore never sent before it is persisted. Only three things wait for the disk: bus packets, replies to
+ * admin commands that Redis sends after its fsync, and client writes on a newly promoted primary.
  */
 import { type ByteLink, FileError, type Host } from '../../base/host.js';
 import type { LinkId } from '../../gossip/node-table.js';
@@ -13,23 +13,23 @@ import { encodePacket } from '../../gossip/bus/packet-codec.js';
 import type { Effect } from '../../gossip/turn.js';
 import type { NodesFile } from './nodes-file.js';
 
-/** Effects of the cluster's decisions on the rest of the node. */
+/** The callbacks through which the cluster core affects the rest of the node. */
 export interface ClusterHooks {
   roleChanged(primary: { id: string; ip: string; port: number } | null): void;
-  /** The primary has answered at the address that replication is connected to. */
+  /** The primary has replied at the address that replication is connected to. */
   primaryVerified(): void;
   slotsLost(slots: readonly number[]): void;
   keysOutdated(): void;
   writesPaused(untilMs: number): void;
   writesResumed(): void;
-  /** The core must be told at once what replication knows. */
+  /** The core needs the current replication state now. */
   offsetWanted(): void;
   published(channel: Uint8Array, message: Uint8Array, sharded: boolean): void;
-  /** A step is done: slots may have other owners, nodes other roles. */
+  /** Called after each step. Slot owners and node roles may have changed. */
   stepDone(): void;
-  /** True while this node is a primary and that is not on disk yet: no client may write before it is. */
+  /** True from a promotion until it is persisted. Client writes must be paused meanwhile. */
   unkept(isUnkept: boolean): void;
-  /** The cluster's memory cannot be kept: the node must not go on. */
+  /** The cluster state cannot be persisted, so the node must stop. */
   saveFailed(reason: string): void;
 }
 
@@ -41,22 +41,22 @@ export interface Links {
 
 interface HeldSend {
   readonly sinceMs: number;
-  /** Number of the state that must be on disk before. */
+  /** The sequence number of the state that must be on disk first. */
   readonly state: number;
   readonly links: readonly LinkId[];
   readonly bytes: Uint8Array;
 }
 
-/** Bytes of held messages beyond which the node waits for a disk that hangs. */
+/** When held packets exceed this size, the node blocks until the fsync completes. */
 const MOST_HELD_BYTES = 16 << 20;
 
 export class EffectRunner {
-  /** Number of the newest state that others rely on. */
+  /** The sequence number of the latest durable save. */
   private needed = 0;
   private held: HeldSend[] = [];
   private heldBytes = 0;
   private isUnkept = false;
-  /** Functions to be called when all is on disk. */
+  /** Callbacks to run once every durable save is on disk. */
   private waiters: (() => void)[] = [];
 
   constructor(
@@ -100,9 +100,9 @@ export class EffectRunner {
         return hooks.keysOutdated();
       case 'Answer':
       case 'Resync':
-        return; // the part that gave the order, or was offered the sync, looks for it
+        return; // the caller of `step` picks these out of the effects
       case 'StateChanged':
-        return; // the redirector looks at the state for each command
+        return; // the redirector reads the state for each command
       case 'WritesPaused':
         return hooks.writesPaused(effect.untilMs);
       case 'WritesResumed':
@@ -125,14 +125,14 @@ export class EffectRunner {
     });
   }
 
-  // ── what waits for the disk ───────────────────────────────────────────────
+  // ── waiting for the fsync ─────────────────────────────────────────────────
 
-  /** True if all that others rely on is on disk. */
+  /** Whether every durable save is on disk. */
   get isKept(): boolean {
     return this.file.keptUpTo >= this.needed;
   }
 
-  /** Calls `run` once all is on disk. */
+  /** Calls `run` once every durable save is on disk. */
   whenKept(run: () => void): void {
     this.waiters.push(run);
   }
@@ -152,7 +152,7 @@ export class EffectRunner {
     for (const id of links) this.links.linkOf(id)?.write(bytes);
   }
 
-  /** Waits for the disk at once. */
+  /** Blocks until everything written is on disk. */
   keepNow(): void {
     this.attempt(() => this.file.keepNow());
   }
@@ -178,8 +178,8 @@ export class EffectRunner {
   }
 
   /**
-   * Puts saved states in place. A node that could send nothing for `mostSilentMs` because of its disk stops and waits
-   * for it, as Redis does: others may replace it.
+   * Runs the periodic work of nodes.conf. If a packet has been held for longer than `maxHeldMs`, the node blocks on the
+   * fsync as Redis does, and may be failed over meanwhile.
    */
   tick(mostSilentMs: number): void {
     this.attempt(() => this.file.tick());

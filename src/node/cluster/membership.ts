@@ -1,10 +1,10 @@
 /**
- * This node's part in a cluster, on a host: the pure core with its links, its clock and its file.
+ * Runs the cluster core on a host: connects it to the bus links, the clock and nodes.conf.
  *
- *   bus link ──▶ PacketSplitter ──▶ decodePacket ──▶ Cluster.step ──▶ Performer ──▶ nodes.conf, links, keys, log
+ *   bus link ──▶ PacketSplitter ──▶ decodePacket ──▶ Cluster.step ──▶ EffectRunner ──▶ nodes.conf, links, keys, log
  *   every 100 ms, CONFIG SET, CLUSTER … ──────────────────┘
  *
- * All that the core decides is done in its order, and nothing else is.
+ * The core makes all protocol decisions. This layer only executes its effects, in order.
  */
 import { type ByteLink, FileError, type Host, type LinkEvents } from '../../base/host.js';
 import { Cluster } from '../../gossip/cluster.js';
@@ -21,19 +21,19 @@ import { busPortOf, checkAnnounceIp, isAnnounceable, mainPortOf } from '../confi
 import { NodesFile } from './nodes-file.js';
 import { type ClusterHooks, EffectRunner } from './effect-runner.js';
 
-/** Memory of a link with nothing in it: as much as that of a client. */
+/** The memory accounted for an idle link, the same as for a client. */
 const LINK_BYTES = 2048;
 
 export type Opening = { ok: true; membership: Membership } | { ok: false; log: readonly string[] };
 
-/** The receiver of all that happens on links. */
+/** Receives the events of all links. */
 interface Listener {
   up(peer: PeerLink): void;
   bytes(peer: PeerLink, bytes: Uint8Array): void;
   down(peer: PeerLink, reason: string): void;
 }
 
-/** A link with what has come of its next packet. It has no closures: 500 simulated nodes have half a million links. */
+/** A link and its packet splitter. It allocates no closures, because 500 simulated nodes have half a million links. */
 class PeerLink implements LinkEvents {
   readonly splitter = new PacketSplitter();
   readonly link: ByteLink;
@@ -61,18 +61,18 @@ class PeerLink implements LinkEvents {
 
 export class Membership {
   private readonly links = new Map<LinkId, PeerLink>();
-  /** The port on which the bus listens. It stays when CONFIG SET changes the client port. */
+  /** The port on which the bus listens. It does not change when CONFIG SET changes the client port. */
   readonly busPort: number;
   private readonly effectRunner: EffectRunner;
   private readonly lastHeader = new LastHeader();
   private accepted = 0;
-  /** True if the last order was one that Redis answers only after a sync. */
+  /** True if the last admin command is one to which Redis replies only after an fsync. */
   private mustConfirm = false;
-  /** DEBUG DROP-CLUSTER-PACKET-FILTER; -1: none. */
+  /** The packet type set by DEBUG DROP-CLUSTER-PACKET-FILTER, or -1. */
   droppedType = -1;
-  /** Time by which a tick must come: otherwise the process was stopped, or too busy (gossip/members/stall.ts). */
+  /** The deadline for the next tick. Missing it means that the process stalled (gossip/members/stall.ts). */
   private lateAt = Number.POSITIVE_INFINITY;
-  /** Sees each step with its effects, before they are done: the simulator proves rules with it. */
+  /** Called with each event and its effects before they run. The simulator checks invariants with it. */
   witness: ((event: Event, effects: readonly Effect[]) => void) | null = null;
 
   private constructor(
@@ -90,7 +90,7 @@ export class Membership {
     });
   }
 
-  /** Takes the lock of nodes.conf, reads it, and begins. Refusals in redis' words. */
+  /** Locks and reads nodes.conf, then starts the core. On failure, returns the lines to log in Redis' wording. */
   static open(host: Host, config: Config, hooks: ClusterHooks): Opening {
     const path = config.clusterConfigFile;
     const locked = attempt(() => host.files.lock(path));
@@ -117,9 +117,9 @@ export class Membership {
     return { nowMs: this.host.monotonicMs(), wallMs: this.host.wallMs() };
   }
 
-  // ── time, orders, configuration ───────────────────────────────────────────
+  // ── ticks, admin commands, configuration ──────────────────────────────────
 
-  /** Called before a client is served: a node that stood still must know it before it answers. */
+  /** Called before a client is served, so that a node detects a stall before it replies. */
   wakeIfLate(now: number): void {
     if (now > this.lateAt) this.tick();
   }
@@ -138,17 +138,19 @@ export class Membership {
     const effects = this.step({ kind: 'Order', order });
     this.mustConfirm = effects.some((effect) => effect.kind === 'Save' && effect.care === 'confirmed');
     for (const effect of effects) if (effect.kind === 'Answer') return effect.answer;
-    throw new Error(`the order ${order.name} was not answered`);
+    throw new Error(`the cluster core did not reply to ${order.name}`);
   }
 
-  /** Whether the last order is to be answered only when it is on disk; `run` is called then. */
+  /**
+   * Returns true if the reply to the last admin command must wait for an fsync. `run` is then called after the fsync.
+   */
   isConfirmedLater(run: () => void): boolean {
     if (!this.mustConfirm || this.effectRunner.isKept) return false;
     this.effectRunner.whenKept(run);
     return true;
   }
 
-  /** Waits for the disk at once. */
+  /** Blocks until nodes.conf's pending changes are on disk. */
   keepNow(): void {
     this.effectRunner.keepNow();
   }
@@ -158,12 +160,12 @@ export class Membership {
     this.step({ kind: 'Publish', channel, message, sharded });
   }
 
-  /** Tells the cluster what replication knows: before each tick, and as soon as writers are paused. */
+  /** Reports the replication state to the core. Called before each tick and as soon as writes are paused. */
   replicated(facts: Omit<Replicated, 'kind'>): void {
     this.step({ kind: 'Replicated', ...facts });
   }
 
-  /** Decides whether a full sync may replace our data. Asked when it is known whether any key comes with it. */
+  /** Whether a full sync may replace our data. Called once it is known whether the snapshot has any keys. */
   mayResync(offer: ResyncOffer): boolean {
     const effects = this.step({ kind: 'ResyncOffered', offer });
     return effects.some((effect) => effect.kind === 'Resync' && effect.verdict.may);
@@ -174,7 +176,7 @@ export class Membership {
     this.step({ kind: 'VerifyPrimary' });
   }
 
-  /** Tells the core that data was read from files, and which slots have keys. */
+  /** Reports which slots have keys after data was loaded from disk. */
   loaded(populatedSlots: readonly number[]): void {
     this.step({ kind: 'Loaded', populatedSlots });
   }
@@ -183,24 +185,24 @@ export class Membership {
     this.step({ kind: 'Configured', options: optionsOf(this.config, this.busPort) });
   }
 
-  /** Saves what is not saved yet: at the end of the process. */
+  /** Saves pending changes at shutdown. */
   finish(): void {
     this.effectRunner.finish();
   }
 
-  /** Bytes that wait to be sent over a link. */
+  /** The size of a link's send queue. */
   queuedBytes(link: LinkId): number {
     return this.links.get(link)?.link.queuedBytes() ?? 0;
   }
 
-  /** Memory of all links, with what waits in them. */
+  /** The memory of all links, including their send queues. */
   get linkBytes(): number {
     let sum = 0;
     for (const { link } of this.links.values()) sum += LINK_BYTES + link.queuedBytes();
     return sum;
   }
 
-  /** Gives the core an event. The effects are done when it returns. */
+  /** Passes an event to the core and runs the resulting effects. */
   private step(event: Event): readonly Effect[] {
     const effects = this.cluster.step(event, this.clocks);
     this.witness?.(event, effects);
@@ -257,12 +259,12 @@ export class Membership {
     peer.link.close();
   }
 
-  /** Closes a link as if the network had. */
+  /** Closes a link as a network failure would: the core gets a LinkDown event. */
   cut(id: LinkId): void {
     this.links.get(id)?.link.close();
   }
 
-  /** Closes a link that the core has forgotten already: it gets no more events of it. */
+  /** Closes a link that the core has already dropped, without a LinkDown event. */
   private close(id: LinkId): void {
     const peer = this.links.get(id);
     this.links.delete(id);
@@ -290,7 +292,7 @@ function alreadyUsed(path: string): string {
   );
 }
 
-/** The ports that others are told, which are those of a proxy or a container where they were given. */
+/** The ports announced to other nodes. The cluster-announce-* directives override them, for a proxy or a container. */
 function announcedPorts(config: Config, ownBusPort: number): Pick<ClusterOptions, 'port' | 'plainPort' | 'busPort'> {
   const { tlsCluster, clusterAnnouncePort, clusterAnnounceTlsPort } = config;
   const busPort = config.clusterAnnounceBusPort || ownBusPort;

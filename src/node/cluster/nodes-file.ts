@@ -1,18 +1,18 @@
 /**
- * nodes.conf on a host, and the states that are not in it yet.
+ * Persists nodes.conf through a write-ahead log (state-log.ts), without blocking the event loop.
  *
- *    soon       memory ── on the next tick ──┐
- *    written    at once ─────────────────────┼──▶ the log beside it ──synced by a thread──▶ nodes.conf, in place
- *    durable    at once, `keptUpTo` tells ───┘    (state-log.ts)        others may hear      ten times a second at most
+ *    soon       appended on the next tick ──┐
+ *    written    appended now ───────────────┼──▶ nodes.conf.log ──background fsync──▶ checkpoint to nodes.conf
+ *    durable    appended now and synced ────┘                     (`syncedUpTo`)       at most ten times a second
  *
- * Nothing here waits for a disk while the node serves. nodes.conf is written as Redis writes it, over itself: links,
- * mounts and locks of the file stay, and a person finds the cluster of a moment ago. That can be torn by a crash, so it
- * begins only when the log has the same state on disk. A clean end leaves nodes.conf alone.
+ * A checkpoint overwrites nodes.conf in place, as Redis does, so links, mounts and locks on the file stay valid. A
+ * crash can tear that write, so it starts only when the log has the same state on disk. A clean shutdown leaves only
+ * nodes.conf.
  *
- * The next start compares: a nodes.conf that is a state of the log, or is made of two of them, goes on with the newest
- * state of the log. Any other one was changed by hand since, and is right.
+ * At startup, if nodes.conf matches a state in the log or is a torn mix of them, the newest state in the log is used.
+ * Otherwise the file was edited by hand, and it wins.
  *
- * A disk that is slow to sync is asked seldom: putting in place takes a twentieth of the time at most.
+ * Checkpoints take at most a twentieth of the time, so a slow disk gets fewer of them.
  */
 import { FileError, type Files, type Host, type AppendFile } from '../../base/host.js';
 import type { SavedCluster } from '../../gossip/node-table.js';
@@ -21,21 +21,21 @@ import { dropReplacement, readReplacement } from './older-replacement.js';
 import { StateLog } from './state-log.js';
 import type { RecordedState } from './state-record.js';
 
-/** Pause after putting a state in place, as a multiple of the time that this took; only need makes it shorter. */
+/** The pause after a checkpoint, as a multiple of the time that the checkpoint took. */
 const REST_FACTOR = 20;
-/** Pause before a full disk is tried again. */
+/** The pause before a checkpoint is retried on a full disk. */
 const FULL_REST_MS = 1000;
 
 export class NodesFile {
-  /** Called when more states are on disk than before. */
+  /** Called when `syncedUpTo` advances. */
   onKept: () => void = () => {};
-  /** Called when the cluster's state cannot be kept. */
+  /** Called when the cluster state cannot be persisted. */
   onFailed: (reason: string) => void = () => {};
   private readonly files: Files;
   private readonly folder: string;
   private readonly log: StateLog;
   private waiting: SavedCluster | null = null;
-  /** The state that nodes.conf has on disk, as the log counts them. */
+  /** The sequence number of the state that nodes.conf has on disk. */
   private placed = 0;
   private isPlacing = false;
   private hasFailedOnce = false;
@@ -54,9 +54,9 @@ export class NodesFile {
     });
   }
 
-  // ── the start ─────────────────────────────────────────────────────────────
+  // ── startup ───────────────────────────────────────────────────────────────
 
-  /** Reads the saved cluster; null if there is none. */
+  /** Reads the saved cluster. Returns null if there is none. */
   read(): ReadConf | null {
     const { files, log, path } = this;
     const inPlace = files.read(path);
@@ -66,10 +66,10 @@ export class NodesFile {
     if (newest !== undefined && newest.text.length > 0) return this.takeUp(newest);
     if (inPlace.length === 0) return this.beginAnew();
     const read = parseNodesConf(inPlace);
-    if (!read.ok) return read; // the log stays: it may fit what is put in its place
+    if (!read.ok) return read; // keep the log: it may match a restored nodes.conf
     log.remove();
     log.inPlace = [inPlace];
-    if (states === null) read.warnings.push(`${path} was changed since its log was written: the log is dropped`);
+    if (states === null) read.warnings.push(`${path} was modified after its log was written, so the log is discarded`);
     const replacement = readReplacement(files, path, read.saved);
     return replacement === null ? read : this.replaceBy(replacement);
   }
@@ -80,7 +80,7 @@ export class NodesFile {
     return null;
   }
 
-  /** Puts the last state in place that an earlier process had written before it was killed. */
+  /** Checkpoints the last state that a killed process left in the log. */
   private takeUp({ number, text }: RecordedState): ReadConf {
     this.log.keepRead();
     this.log.written = number;
@@ -103,7 +103,7 @@ export class NodesFile {
     this.waiting = state;
   }
 
-  /** Writes a state in such a way that it outlives this process. */
+  /** Appends a state to the log, so that it survives a crash of this process. */
   write(state: SavedCluster): void {
     this.waiting = null;
     const text = Buffer.from(formatNodesConf(state), 'latin1');
@@ -112,11 +112,13 @@ export class NodesFile {
     } catch (error) {
       if (!(error instanceof FileError)) throw error;
       this.log.written++;
-      this.placeNow(text); // a full disk has no room for a log, but the place of the file itself
+      this.placeNow(text); // a full disk has no space for the log, but nodes.conf can be overwritten
     }
   }
 
-  /** Saves a state and returns its number: once `keptUpTo` has reached that, the state survives a power failure. */
+  /**
+   * Saves a state and returns its sequence number. It survives a power failure once `syncedUpTo` reaches that number.
+   */
   saveDurably(state: SavedCluster): number {
     this.write(state);
     this.log.sync();
@@ -127,7 +129,7 @@ export class NodesFile {
     return this.log.synced;
   }
 
-  /** Waits until all that was written is on disk. */
+  /** Blocks until everything written is on disk. */
   keepNow(): void {
     this.log.syncNow();
   }
@@ -146,7 +148,7 @@ export class NodesFile {
     if (isDue && this.log.synced === this.log.written && this.placed < this.log.synced) this.place();
   }
 
-  /** Puts everything into nodes.conf at the end of the process, and removes the log. */
+  /** Writes the final checkpoint at shutdown and removes the log. */
   finish(): void {
     if (this.waiting !== null) this.write(this.waiting);
     const { log } = this;
@@ -155,14 +157,15 @@ export class NodesFile {
     log.remove();
   }
 
-  // ── putting in place ──────────────────────────────────────────────────────
+  // ── checkpoints ───────────────────────────────────────────────────────────
 
   private place(): void {
     const { host, log } = this;
     const { synced: number, syncedText: text } = log;
     if (text === null) return;
     const begunAt = host.monotonicMs();
-    if (!log.inPlace.includes(text)) log.inPlace = [...log.inPlace, text]; // or else a disk stays full
+    // no duplicates: retries must not fill the disk
+    if (!log.inPlace.includes(text)) log.inPlace = [...log.inPlace, text];
     const file = this.overwrite(text);
     if (file === null) return;
     this.isPlacing = true;
@@ -176,7 +179,7 @@ export class NodesFile {
     file.close();
   }
 
-  /** Writes nodes.conf over itself. Null if the disk is full: the log has the state, so there is no hurry. */
+  /** Overwrites nodes.conf in place. Returns null if the disk is full; the log has the state, so a retry can wait. */
   private overwrite(text: Uint8Array): AppendFile | null {
     try {
       return this.files.overwrite(this.path, text);
@@ -188,8 +191,8 @@ export class NodesFile {
   }
 
   /**
-   * Notes a failed write, which Linux reports only once: the next tick writes everything again, and a second failure
-   * ends the node.
+   * Handles a failed fsync, which Linux reports only once. The next checkpoint rewrites the whole file, and a second
+   * failure stops the node.
    */
   private noteFailure(error: FileError): void {
     if (this.hasFailedOnce) this.onFailed(error.message);

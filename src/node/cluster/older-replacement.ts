@@ -1,6 +1,6 @@
 /**
- * `nodes.conf.new`: where earlier releases wrote a state before they put it in place. A process that was killed in
- * between has left it beside nodes.conf, and it is right, if it is whole, goes on from the file, and is no older.
+ * Recovers `nodes.conf.new`, the temporary file that earlier releases wrote before updating nodes.conf. A process
+ * killed between the two writes leaves it behind. It is used if it is complete, continues nodes.conf, and is not older.
  */
 import type { Files } from '../../base/host.js';
 import type { SavedCluster } from '../../gossip/node-table.js';
@@ -8,7 +8,7 @@ import { parseNodesConf } from '../../gossip/nodes-conf.js';
 
 const LINE_END = 0x0a;
 
-/** Text of the replacement, or null if there is none that counts. */
+/** Returns the content of nodes.conf.new, or null if it is missing or unusable. An unusable file is deleted. */
 export function readReplacement(files: Files, path: string, inPlace: SavedCluster): Uint8Array | null {
   const beside = nameOf(path);
   const bytes = files.read(beside);
@@ -20,7 +20,7 @@ export function readReplacement(files: Files, path: string, inPlace: SavedCluste
   return null;
 }
 
-/** Removes the replacement once its state is in place: it must not come back. */
+/** Deletes nodes.conf.new durably, once its state is in nodes.conf. */
 export function dropReplacement(files: Files, path: string, folder: string): void {
   files.remove(nameOf(path));
   files.syncDirectory(folder);
@@ -30,15 +30,14 @@ function nameOf(path: string): string {
   return `${path}.new`;
 }
 
-/** True if no part of the file is missing: the epochs are its last line, and missing blocks would be zeros. */
+/** Whether the file is complete: the `vars` line comes last, and unwritten blocks would read as zeros. */
 function isWhole(bytes: Uint8Array): boolean {
   const lastLine = Buffer.from(bytes.subarray(bytes.lastIndexOf(LINE_END, bytes.length - 2) + 1));
   return lastLine.toString('latin1').startsWith('vars ') && !bytes.includes(0);
 }
 
 /**
- * True if the newer state belongs to the same node and no epoch was set back: otherwise an operator has replaced
- * nodes.conf since.
+ * Whether the newer state has the same node ID and no lower epoch. If not, an operator has replaced nodes.conf since.
  */
 function goesOnFrom(older: SavedCluster, newer: SavedCluster): boolean {
   const clocks = newer.currentEpoch >= older.currentEpoch && newer.lastVoteEpoch >= older.lastVoteEpoch;

@@ -1,8 +1,8 @@
 /**
- * Decides whether a request's keys are served here, for every command of a node in cluster mode.
+ * Decides for every command in cluster mode whether this node serves its keys (Redis' `getNodeByQuery`).
  *
- *   one key, its slot ours and not moving, cluster up ──▶ go on          three bytes looked at
- *   anything else ──▶ KeyTally ──▶ decideRedirect ──▶ the error text
+ *   one key, in a stable slot of ours, cluster up ──▶ execute          the fast path reads three bytes
+ *   anything else ──▶ KeyTally ──▶ decideRedirect ──▶ execute, or reply with an error
  *
  * HOT. bench: GET, SET in cluster mode
  */
@@ -32,9 +32,11 @@ export class Redirector implements SlotView<NodeId> {
   private readonly places = new KeyPositions();
   private readonly singleKey: Uint8Array;
   private readonly keyless: Uint8Array;
-  /** By command: 1 for SSUBSCRIBE and its kin: their channels go where keys of those names would. */
+  /** By command ID: 1 for commands such as SSUBSCRIBE, whose shard channels are routed like keys. */
   private readonly onShardChannels: Uint8Array;
-  /** By command: 1 for ZUNIONSTORE and its kin: redis judges their sources first, the destination last. */
+  /**
+   * By command ID: 1 for commands such as ZUNIONSTORE, for which Redis checks the source keys before the destination.
+   */
   private readonly sourcesFirst: Uint8Array;
   private readonly execId: number;
   private readonly migrateId: number;
@@ -44,7 +46,7 @@ export class Redirector implements SlotView<NodeId> {
     private readonly table: CommandTable,
     private readonly engine: Engine,
     private readonly config: Config,
-    /** Knows the flags that the script or function of a call has declared; null if it has none. */
+    /** Returns the flags declared by the script or function that a request calls, or null if there are none. */
     private readonly programs: { declaredBy(request: Request): number | null },
   ) {
     const movable = (flags: number): boolean => (flags & FLAG.MOVABLEKEYS) !== 0;
@@ -85,9 +87,9 @@ export class Redirector implements SlotView<NodeId> {
     return this.cluster.moves.importingFrom(slot);
   }
 
-  // ── the question ──────────────────────────────────────────────────────────
+  // ── redirection ───────────────────────────────────────────────────────────
 
-  /** Null where the request is served here, else the error text. */
+  /** Returns null if this node serves the request, or else the error text. */
   redirect(request: Request, id: number, client: Client): string | null {
     if (this.keyless[id] === 1 && id !== this.execId) return null;
     const { cluster, tally } = this;
@@ -104,14 +106,14 @@ export class Redirector implements SlotView<NodeId> {
     return verdict.serve ? null : describeRedirect(verdict, (owner) => this.endpointOf(owner, client));
   }
 
-  /** The slot of a request's keys, -1 where it has none. */
+  /** The slot of a request's keys, or -1 if it has no keys. */
   slotOf(request: Request, id: number): number {
     this.tally.reset();
     this.addKeys(request, id);
     return this.tally.slot;
   }
 
-  /** Decides whether a client may go on waiting here for the key in argument i: null, or the error text. */
+  /** Returns null if a client may stay blocked on the key in argument `i`, or else the error text. */
   refuseToWait(request: Request, i: number, client: Client): string | null {
     const slot = keySlot(request.buf, request.off[i] ?? 0, request.len[i] ?? 0);
     const isRead = ((this.table.flags[request.command] ?? 0) & FLAG.WRITE) === 0;
@@ -119,7 +121,7 @@ export class Redirector implements SlotView<NodeId> {
     return verdict.serve ? null : describeRedirect(verdict, (owner) => this.endpointOf(owner, client));
   }
 
-  /** Finds hash and slot of the keys at once: the keyspace will not have to hash the key again. */
+  /** Computes the key's hash and slot in one pass, and caches both in the request for the keyspace. */
   private hash(request: Request): void {
     const { hasher } = this.engine;
     request.hash = hasher.hash(request.buf, request.view, request.off[1] ?? 0, request.len[1] ?? 0);
@@ -168,7 +170,7 @@ export class Redirector implements SlotView<NodeId> {
     };
   }
 
-  /** Counts the keys of these requests: how many are here, and how many are not. */
+  /** Counts how many keys of these requests exist on this node and how many are missing. */
   private countKeys(requests: readonly Request[]): { here: number; missing: number } {
     const db = this.engine.database(0);
     let here = 0;
@@ -183,10 +185,10 @@ export class Redirector implements SlotView<NodeId> {
     return { here, missing };
   }
 
-  /** How this client reaches a node. */
+  /** The host and port at which this client can reach a node. */
   private endpointOf(owner: NodeId, client: Client): Endpoint {
     const node = this.cluster.node(owner);
-    if (node === null) throw new Error(`slots are owned by ${owner}, whom nobody knows`);
+    if (node === null) throw new Error(`slots are assigned to the unknown node ${owner}`);
     const host = preferredHost(node, this.config.clusterPreferredEndpointType);
     return { host, port: clientPort(node, transportOf(client)) };
   }

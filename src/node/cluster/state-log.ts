@@ -1,52 +1,52 @@
 /**
- * The log beside nodes.conf: each new state is added to it at once, and synced by a thread.
+ * The write-ahead log of nodes.conf. Each new state is appended immediately and synced in the background.
  *
- *    add ──▶ written: a killed process has it        sync ──▶ synced: so has a machine without power
+ *    add ──▶ written: survives a killed process        sync ──▶ synced: survives a power failure
  *
- * Many states share one sync: a state that comes while one runs is served by the next. Two files take turns,
- * nodes.conf.log and nodes.conf.log2: where one grows too long, or could not be synced, the other begins with the whole
- * state. The system reports a failed sync only once, so a file of which one sync failed is not relied on again.
+ * States added while an fsync is running share the next one. The log alternates between nodes.conf.log and
+ * nodes.conf.log2, and switches when a file grows too large or its fsync fails. The OS reports a failed fsync only
+ * once, so that file cannot be trusted afterwards.
  *
- * Each file begins with what nodes.conf has, so that its reader knows whether it belongs to it.
+ * Each file starts with the current content of nodes.conf, so that recovery can tell whether the two belong together.
  */
 import { FileError, type Host, type AppendFile } from '../../base/host.js';
 import { formatRecord, LOG_ENDINGS, type RecordedState, statesBehind } from './state-record.js';
 
-/** Size beyond which a file does not grow if the other one is free. */
+/** Above this size, the log switches to the other file if that one is free. */
 const LONGEST_BYTES = 1 << 20;
-/** Syncs between two ticks that may follow each other at once, as an election needs them. */
+/** The number of fsyncs per tick that run without a pause. An election needs several in quick succession. */
 const QUICK_SYNCS = 10;
-/** Pause between two other syncs: slots that move by the hundred share them, and other programs may use this disk. */
+/** The pause between further fsyncs. It batches the saves of a resharding and leaves the disk to other programs. */
 const REST_MS = 5;
 
 interface Events {
-  /** More states are on disk than before. */
+  /** Called when `synced` advances. */
   synced(): void;
   failed(error: FileError): void;
 }
 
 export class StateLog {
-  /** The newest state that was added, and the newest that is on disk; before any, those of the file. */
+  /** The sequence numbers of the latest state added and of the latest state on disk. */
   written = 0;
   synced = 0;
-  /** The text of `synced`, null where nodes.conf has it. */
+  /** The text of state `synced`, or null if nodes.conf already has it. */
   syncedText: Uint8Array | null = null;
-  /** Texts that nodes.conf may contain at this moment. */
+  /** The texts that nodes.conf may currently contain. */
   inPlace: readonly Uint8Array[] = [];
   private text: Uint8Array | null = null;
   private file: AppendFile | null = null;
   private turn = 0;
   private bytes = 0;
-  /** Number of the first state in the current file: once it is synced the other file is free. */
+  /** The sequence number of the first state in the current file. Once it is synced, the other file is free. */
   private first = 0;
-  /** True if the other file holds nothing that is not elsewhere. */
+  /** True if the other file is no longer needed for recovery. */
   private isOtherFree = true;
-  /** Number of the newest state whose sync was asked for. */
+  /** The sequence number of the latest state for which a sync was requested. */
   private wanted = 0;
   private isBusy = false;
   private quickSyncs = QUICK_SYNCS;
   private readonly paths: readonly string[];
-  /** The files that exist, and whether their names are on disk. */
+  /** For each log file that exists, whether its directory entry is synced. */
   private readonly isNamed = new Map<string, boolean>();
 
   constructor(
@@ -58,7 +58,7 @@ export class StateLog {
     this.paths = LOG_ENDINGS.map((ending) => path + ending);
   }
 
-  /** States that an earlier process has left; null if they do not belong to this nodes.conf. */
+  /** Reads the states that an earlier process left. Returns null if they do not belong to this nodes.conf. */
   read(inPlace: Uint8Array): RecordedState[] | null {
     return statesBehind(
       inPlace,
@@ -66,13 +66,13 @@ export class StateLog {
     );
   }
 
-  /** Makes sure that the states which were read are on disk: then nodes.conf can be written over. */
+  /** Syncs the log files that were read, so that nodes.conf can be overwritten safely. */
   keepRead(): void {
     for (const path of this.paths) if (this.host.files.size(path) !== null) this.host.files.sync(path);
     this.host.files.syncDirectory(this.folder);
   }
 
-  /** Adds a state. Throws a FileError if there is no room. */
+  /** Appends a state. Throws a FileError if the disk is full. */
   add(text: Uint8Array): void {
     if (this.file === null || (this.bytes > LONGEST_BYTES && this.isOtherFree)) this.begin();
     const number = this.written + 1;
@@ -85,7 +85,7 @@ export class StateLog {
     this.text = text;
   }
 
-  /** Begins a file: the other one, if there is one. Where that cannot be opened, all stays as it is. */
+  /** Opens the first log file, or switches to the other one. Changes nothing if the file cannot be opened. */
   private begin(): void {
     const turn = this.file === null ? this.turn : 1 - this.turn;
     const file = this.host.files.openForAppend(this.paths[turn] as string, 'new');
@@ -111,8 +111,8 @@ export class StateLog {
   }
 
   /**
-   * Begins to sync all that was added so far; `synced` tells when it is on disk. The sync starts after the replies of
-   * this turn.
+   * Requests an fsync of everything added so far. It starts after the replies of this event-loop iteration, and the
+   * `synced` event reports its completion.
    */
   sync(): void {
     this.wanted = this.written;
@@ -148,12 +148,12 @@ export class StateLog {
     if (this.wanted > this.synced) this.sync();
   }
 
-  /** Ten times a second. */
+  /** Called ten times a second. */
   tick(): void {
     this.quickSyncs = QUICK_SYNCS;
   }
 
-  /** Syncs, and returns when that is done. */
+  /** Syncs the log and blocks until that is done. */
   syncNow(): void {
     const { file, written, text } = this;
     if (file === null || this.synced === written) return;
@@ -171,10 +171,10 @@ export class StateLog {
     this.events.synced();
   }
 
-  /** Continues in the other file with the whole state, if that is free. */
+  /** Recovers from a failed fsync by writing the latest state to the other file, if that one is free. */
   private recover(error: FileError): void {
     const { text } = this;
-    if (text === null || this.synced === this.written) return; // nodes.conf has it by now
+    if (text === null || this.synced === this.written) return; // the state reached the disk in the meantime
     if (!this.isOtherFree) return this.events.failed(error);
     try {
       this.begin();
@@ -186,7 +186,7 @@ export class StateLog {
     }
   }
 
-  /** Empties the log, since nodes.conf has the newest state on disk. */
+  /** Empties the log. Called once nodes.conf has the latest state on disk. */
   clear(): void {
     if (this.bytes > 0) this.file?.truncate(0);
     this.bytes = 0;

@@ -1,12 +1,10 @@
 /**
- * The record of a state of nodes.conf in the log beside it, and the way to recognise a file that was written over in
- * place.
+ * The record format of nodes.conf.log, and the detection of a torn nodes.conf.
  *
- *    state 17 412 0123456789abcdef      its number, how many bytes, their CRC64
+ *    state 17 412 0123456789abcdef      sequence number, length in bytes, CRC64
  *    <the text of nodes.conf>
  *
- * Each record is a whole state: the last one that is whole is right, whatever became of the records before and after
- * it.
+ * Each record holds a complete state, so recovery needs only the last valid one.
  */
 import { Crc64 } from '../../base/crc64.js';
 
@@ -15,14 +13,14 @@ export interface RecordedState {
   readonly text: Uint8Array;
 }
 
-/** Endings that turn the name of nodes.conf into those of the log's two files. */
+/** The suffixes that the two log files add to the name of nodes.conf. */
 export const LOG_ENDINGS = ['.log', '.log2'] as const;
 
 const LINE_END = 0x0a;
-/** Longest first line of a record: `state`, two numbers, a CRC. */
+/** The maximum length of a record's header line. */
 const HEAD_MAX = 64;
 const HEAD = /^state (\d{1,15}) (\d{1,9}) ([0-9a-f]{16})$/;
-/** A disk writes blocks of this size whole, or not at all. */
+/** A disk writes a block of this size atomically. */
 const SECTOR = 512;
 
 const crc = new Crc64();
@@ -37,7 +35,7 @@ export function formatRecord({ number, text }: RecordedState): Uint8Array[] {
   return [Buffer.from(`state ${number} ${text.length} ${crcOf(text)}\n`, 'latin1'), text];
 }
 
-/** Reads all whole records, up to the first that is not. */
+/** Reads records up to the first one that is truncated or corrupt. */
 function readRecords(bytes: Uint8Array): RecordedState[] {
   const found: RecordedState[] = [];
   for (let at = 0; at < bytes.length; ) {
@@ -54,8 +52,8 @@ function readRecords(bytes: Uint8Array): RecordedState[] {
 }
 
 /**
- * States in the logs of a nodes.conf, in the order in which they were written. Null if the file is neither one of them
- * nor made of two: then it was changed by hand since, and counts alone.
+ * Returns the states in the logs, oldest first. Returns null if nodes.conf is neither one of them nor a torn mix of
+ * them, which means that it was edited by hand.
  */
 export function statesBehind(file: Uint8Array, logs: readonly (Uint8Array | null)[]): RecordedState[] | null {
   const states = logs.flatMap((log) => (log === null ? [] : readRecords(log)));
@@ -65,8 +63,8 @@ export function statesBehind(file: Uint8Array, logs: readonly (Uint8Array | null
 }
 
 /**
- * Whether a file is one of these texts, or what a crash leaves where one is written over another: blocks of both, line
- * ends and zeros where one is shorter, and an end that is cut off.
+ * Whether a file is one of these texts, or a torn write of one over another: sectors from either, newline or zero
+ * padding after the shorter one, and possibly a truncated end.
  */
 function isMadeOf(file: Uint8Array, texts: readonly Uint8Array[]): boolean {
   if (file.length === 0) return texts.some((text) => text.length === 0);

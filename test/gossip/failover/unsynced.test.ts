@@ -31,7 +31,7 @@ test('who was never in step is not elected, even alone', () => {
   expect(sim.runUntil(() => healthOf(sim, 7005, 7001) === 'failed', 10_000)).toBe(true);
   sim.run(15_000);
   expect(sim.cluster(7005).role).toBe('replica');
-  expect(sim.cluster(7005).explain(sim.clocks()).join()).toContain('I have never had the data of my primary');
+  expect(sim.cluster(7005).explain(sim.clocks()).join()).toContain('has never synced with its primary');
   expect(storyOf(sim)).toContain('Currently unable to failover: Disconnected from master for longer than allowed.');
 });
 
@@ -59,7 +59,7 @@ test('a replica whose new primary fails before the first sync still has the data
   sim.run(1000);
   const winner = sim.cluster(7004).role === 'primary' ? 7004 : 7005;
   const other = winner === 7004 ? 7005 : 7004;
-  expect(sim.cluster(other).explain(sim.clocks()).join()).toContain('my primary is not marked FAIL');
+  expect(sim.cluster(other).explain(sim.clocks()).join()).toContain('the primary is not marked FAIL');
   sim.kill(winner);
   expect(sim.runUntil(() => sim.cluster(other).role === 'primary', 15_000)).toBe(true);
   expect(sim.copy(other).writes.join('')).toBe('abc');

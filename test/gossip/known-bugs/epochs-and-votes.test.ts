@@ -81,7 +81,7 @@ test('8: votes of one failover do not count for the next (redis #8753)', () => {
   accept(sim.order(7004, { name: 'FAILOVER', how: 'forced' }));
   sim.run(2000);
   expect(sim.cluster(7004).role).toBe('replica');
-  expect(sim.cluster(7004).explain(sim.clocks()).join()).toMatch(/I have [01] of 2 votes/);
+  expect(sim.cluster(7004).explain(sim.clocks()).join()).toMatch(/has [01] of the 2 votes/);
 });
 
 function fivePrimaries(seed: number): World {

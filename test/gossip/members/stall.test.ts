@@ -91,7 +91,7 @@ test('the reason is told, with its numbers', () => {
   sim.run(150);
   expect(sim.cluster(7001).health).toMatchObject({ state: 'fail', why: 'stalled', heard: 1, quorum: 2 });
   expect(sim.cluster(7001).explain(sim.clocks())[0]).toMatch(
-    /^Not serving: I stood still for 1\d\d\d ms, and may have been replaced: 1 of 2 primaries were heard since\.$/,
+    /^Not serving: this primary stalled for 1\d\d\d ms and may have been replaced; 1 of the required 2 primaries/,
   );
   sim.heal();
   expect(sim.runUntil(() => isOk(sim, 7001), 3000)).toBe(true);

@@ -257,7 +257,7 @@ test('a nodes.conf that was changed by hand counts, and its log does not', () =>
   expect(read).toMatchObject({
     ok: true,
     saved: { currentEpoch: 6 },
-    warnings: ['nodes.conf was changed since its log was written: the log is dropped'],
+    warnings: ['nodes.conf was modified after its log was written, so the log is discarded'],
   });
   expect(host.files.read('nodes.conf.log')).toBeNull();
 });
