@@ -81,7 +81,7 @@ export interface Stall {
   /**
    * Per node, the number of PONGs still due for pings sent before the stall ended. They do not count as confirmation.
    */
-  readonly oldAnswers: Map<NodeId, number>;
+  readonly stalePongs: Map<NodeId, number>;
   readonly heard: Set<NodeId>;
 }
 
@@ -106,7 +106,7 @@ export class ClusterState {
    * For slots that we are importing: the node that claims the slot with a higher config epoch than its owner. Only
    * CLUSTER SETSLOT changes the owner of such a slot, but the slot counts as covered.
    */
-  readonly heirs = new Map<number, NodeId>();
+  readonly successors = new Map<number, NodeId>();
   readonly links = new Map<LinkId, LinkRecord>();
   /** Nodes removed by CLUSTER FORGET, each with the time until which gossip may not add it again. */
   readonly forgotten = new Map<NodeId, Millis>();
@@ -126,16 +126,16 @@ export class ClusterState {
   /** The primary that replication was told to connect to. Null on a primary, and until the address is known. */
   following: { id: NodeId; ip: string; port: number } | null = null;
   /** A pending VerifyPrimary: our link to the primary, and the number of earlier pings that are unanswered on it. */
-  primaryCheck: { link: LinkId | null; oldAnswers: number } | null = null;
+  primaryCheck: { link: LinkId | null; stalePongs: number } | null = null;
   /** When replication last received data from our primary. */
   replicatedAt: Millis = NEVER;
   /** When this node last changed from primary to replica. */
-  ledUntil: Millis = NEVER;
+  demotedAt: Millis = NEVER;
   election: Election | null = null;
   manualFailover: ManualFailover | null = null;
   /** The latest "Currently unable to failover" reason, and when a reason was last logged. */
-  complaint: string | null = null;
-  complainedAt: Millis = NEVER;
+  cantFailoverReason: string | null = null;
+  cantFailoverLoggedAt: Millis = NEVER;
   /** Our verdict on the latest vote request of each candidate, kept for CLUSTER EXPLAIN. */
   readonly verdicts = new Map<NodeId, VoteRecord>();
   /** Where a replica's data came from. Always `synced` on a primary. */
@@ -186,8 +186,8 @@ export class ClusterState {
   /**
    * Assigns a slot. With its first slot, a primary becomes a target for replica migration if any primary has a replica.
    */
-  giveSlot(slot: number, node: Node): void {
-    if (this.slots.ownerOf(slot) !== node.id) this.heirs.delete(slot);
+  assignSlot(slot: number, node: Node): void {
+    if (this.slots.ownerOf(slot) !== node.id) this.successors.delete(slot);
     this.slots.assign(slot, node.id);
     this.abandoned.delete(slot);
     if (this.slotCount(node) === 1 && this.someReplicaFollows()) node.canBeOrphaned = true;
@@ -200,7 +200,7 @@ export class ClusterState {
     for (const node of this.table.all()) if (this.slotCount(node) > 0) node.canBeOrphaned = true;
   }
 
-  takeSlots(from: Node): void {
+  unassignSlots(from: Node): void {
     for (const slot of this.slots.slotsOf(from.id)) {
       this.slots.assign(slot, null);
       this.abandoned.delete(slot);
@@ -208,8 +208,8 @@ export class ClusterState {
   }
 
   /** The node that took over a slot from its owner while we were importing that slot, if any. */
-  heirOf(slot: number): Node | null {
-    const id = this.heirs.get(slot);
+  successorOf(slot: number): Node | null {
+    const id = this.successors.get(slot);
     return id === undefined ? null : this.table.get(id);
   }
 
@@ -252,17 +252,17 @@ export class ClusterState {
   /** Counts the valid failure reports about a node, and deletes the expired ones. */
   failReportCount(about: Node, now: Millis): number {
     for (const [reporter, at] of about.failReports) {
-      if (!this.reportCounts(at, now)) about.failReports.delete(reporter);
+      if (!this.isReportValid(at, now)) about.failReports.delete(reporter);
     }
     return about.failReports.size;
   }
 
   /** Lists the valid failure reports about a node. Deletes nothing, so that CLUSTER EXPLAIN has no side effects. */
   failReportsOf(about: Node, now: Millis): [reporter: NodeId, at: Millis][] {
-    return [...about.failReports].filter(([, at]) => this.reportCounts(at, now));
+    return [...about.failReports].filter(([, at]) => this.isReportValid(at, now));
   }
 
-  private reportCounts(at: Millis, now: Millis): boolean {
+  private isReportValid(at: Millis, now: Millis): boolean {
     return now - at <= this.options.nodeTimeoutMs * FAIL_REPORT_VALIDITY;
   }
 

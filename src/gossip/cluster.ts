@@ -14,25 +14,25 @@
  */
 
 import { announcedAddress, type ClusterOptions, ClusterState, randomId } from './cluster-state.js';
-import { onVote, pursueElection } from './failover/candidate.js';
-import { agreeIfCaughtUp, giveUpInTime, onManualFailoverStart, onOffsetKnown } from './failover/manual-failover.js';
-import { migrateIfNeeded, noteOrphans } from './failover/replica-migration.js';
-import { noteEmptied, onResyncOffered } from './failover/rescue.js';
+import { onVote, advanceElection } from './failover/candidate.js';
+import { agreeIfCaughtUp, abortOnTimeout, onManualFailoverStart, onOffsetKnown } from './failover/manual-failover.js';
+import { migrateIfNeeded, trackOrphans } from './failover/replica-migration.js';
+import { recordEmptied, onResyncOffered } from './failover/rescue.js';
 import { onVoteRequest } from './failover/voter.js';
-import { greet, packetFrom } from './heartbeat.js';
-import { hearHeartbeat, hearSender } from './process-heartbeat.js';
+import { sendFirstPacket, packetFrom } from './heartbeat.js';
+import { processHeartbeat, processHeader } from './process-heartbeat.js';
 import { verifyPrimary } from './members/addresses.js';
-import { hearFail } from './members/failure.js';
-import { reviewHealth } from './members/health.js';
+import { processFail } from './members/failure.js';
+import { updateHealth } from './members/health.js';
 import { acceptLink, onLinkCongested, onLinkDown, sendTo } from './members/links.js';
 import { adoptLoadedSlots } from './members/loaded-slots.js';
-import { patrol } from './members/cron.js';
+import { clusterCron } from './members/cron.js';
 import { followWhenPossible } from './members/roles.js';
-import { noteStall } from './members/stall.js';
+import { detectStall } from './members/stall.js';
 import type { LinkId, Node, NodeId, SavedCluster } from './node-table.js';
 import { NEVER } from './node-table.js';
-import { carryOut } from './operator/carry-out.js';
-import { type ExplainSubject, explain, explainSubject, type Told } from './operator/explain.js';
+import { executeAdminCommand } from './operator/execute.js';
+import { type ExplainSubject, explain, explainSubject, type ExplainValue } from './operator/explain.js';
 import {
   type ClusterView,
   type LinkView,
@@ -44,8 +44,8 @@ import {
 } from './operator/views.js';
 import { describeMalformed, type Packet } from './bus/packet-codec.js';
 import { restore } from './members/restore.js';
-import { hearUpdate, noticeSubReplica } from './slot-claims.js';
-import { type Clocks, type Effect, type Event, type Replicated, Turn } from './turn.js';
+import { processUpdate, checkSubReplica } from './slot-claims.js';
+import { type Clocks, type Effect, type Event, type Replicated, StepContext } from './step.js';
 
 export class Cluster {
   private readonly state: ClusterState;
@@ -65,11 +65,11 @@ export class Cluster {
   }
 
   step(event: Event, clocks: Clocks): Effect[] {
-    const turn = turnAt(clocks);
-    noteStall(this.state, turn);
-    this.dispatch(event, turn);
-    if (this.state.healthIsStale) reviewHealth(this.state, turn);
-    return turn.effects(() => snapshot(this.state, turn));
+    const ctx = contextAt(clocks);
+    detectStall(this.state, ctx);
+    this.dispatch(event, ctx);
+    if (this.state.healthIsStale) updateHealth(this.state, ctx);
+    return ctx.effects(() => snapshot(this.state, ctx));
   }
 
   // ── queries ───────────────────────────────────────────────────────────────
@@ -102,116 +102,116 @@ export class Cluster {
     return this.state.table.get(id);
   }
   describeCluster(clocks: Clocks): ClusterView {
-    return viewCluster(this.state, turnAt(clocks));
+    return viewCluster(this.state, contextAt(clocks));
   }
   describeNode(id: NodeId, clocks: Clocks): NodeView | null {
     const node = this.state.table.get(id);
-    return node && viewNode(this.state, node, turnAt(clocks));
+    return node && viewNode(this.state, node, contextAt(clocks));
   }
   describeLinks(clocks: Clocks): LinkView[] {
-    return viewLinks(this.state, turnAt(clocks));
+    return viewLinks(this.state, contextAt(clocks));
   }
   failureReportCount(id: NodeId, clocks: Clocks): number | null {
     const node = this.state.table.get(id);
-    return node && this.state.failReportCount(node, turnAt(clocks).now);
+    return node && this.state.failReportCount(node, contextAt(clocks).now);
   }
   /** Summarizes in a few sentences why this node is not serving or not promoted, and how it voted. */
   explain(clocks: Clocks): string[] {
-    return explain(this.state, turnAt(clocks).now);
+    return explain(this.state, contextAt(clocks).now);
   }
-  explainSubject(subject: ExplainSubject, clocks: Clocks): Told {
-    return explainSubject(this.state, subject, turnAt(clocks).now);
+  explainSubject(subject: ExplainSubject, clocks: Clocks): ExplainValue {
+    return explainSubject(this.state, subject, contextAt(clocks).now);
   }
 
   // ── events ────────────────────────────────────────────────────────────────
-  private dispatch(event: Event, turn: Turn): void {
+  private dispatch(event: Event, ctx: StepContext): void {
     const { state } = this;
     switch (event.kind) {
       case 'Start':
-        return this.start(turn);
+        return this.start(ctx);
       case 'Tick':
-        return this.tick(turn);
+        return this.tick(ctx);
       case 'LinkAccepted':
         return acceptLink(state, event.link, event.remoteIp, event.localIp);
       case 'LinkUp':
-        return this.onLinkUp(event.link, turn);
+        return this.onLinkUp(event.link, ctx);
       case 'LinkDown':
-        return onLinkDown(state, event.link, event.reason, turn);
+        return onLinkDown(state, event.link, event.reason, ctx);
       case 'LinkCongested':
-        return onLinkCongested(state, event.link, event.queuedBytes, turn);
+        return onLinkCongested(state, event.link, event.queuedBytes, ctx);
       case 'Received':
-        return this.onReceived(event.link, event.packet, turn);
+        return this.onReceived(event.link, event.packet, ctx);
       case 'ReceivedMalformed':
-        return turn.log('warning', describeMalformed(event.malformed));
-      case 'Order':
-        turn.beWritten();
-        return turn.emit({ kind: 'Answer', answer: carryOut(state, event.order, turn) });
+        return ctx.log('warning', describeMalformed(event.malformed));
+      case 'AdminCommand':
+        ctx.requireWritten();
+        return ctx.emit({ kind: 'Reply', reply: executeAdminCommand(state, event.command, ctx) });
       case 'Configured':
-        return this.configure(event.options, turn);
+        return this.configure(event.options, ctx);
       case 'Replicated':
-        return this.onReplicated(event, turn);
+        return this.onReplicated(event, ctx);
       case 'ResyncOffered':
-        return onResyncOffered(state, event.offer, turn);
+        return onResyncOffered(state, event.offer, ctx);
       case 'VerifyPrimary':
-        return verifyPrimary(state, turn);
+        return verifyPrimary(state, ctx);
       case 'Loaded':
-        return adoptLoadedSlots(state, event.populatedSlots, turn);
+        return adoptLoadedSlots(state, event.populatedSlots, ctx);
       case 'Publish':
-        return this.publish(event.channel, event.message, event.sharded, turn);
+        return this.publish(event.channel, event.message, event.sharded, ctx);
       default:
         return event satisfies never;
     }
   }
 
-  private start(turn: Turn): void {
-    if (!this.isNew) return turn.log('notice', `Node configuration loaded, I'm ${this.myId}`);
-    turn.log('notice', `No cluster configuration found, I'm ${this.myId}`);
-    turn.saveDurably('new node');
+  private start(ctx: StepContext): void {
+    if (!this.isNew) return ctx.log('notice', `Node configuration loaded, I'm ${this.myId}`);
+    ctx.log('notice', `No cluster configuration found, I'm ${this.myId}`);
+    ctx.saveDurably('new node');
   }
 
-  private tick(turn: Turn): void {
+  private tick(ctx: StepContext): void {
     const { state } = this;
-    state.startedAt ??= turn.now;
-    state.tickedAt = turn.now;
+    state.startedAt ??= ctx.now;
+    state.tickedAt = ctx.now;
     state.tickCount++;
-    patrol(state, turn);
-    followWhenPossible(state, turn);
-    giveUpInTime(state, turn);
-    agreeIfCaughtUp(state, turn);
-    noteOrphans(state, turn);
+    clusterCron(state, ctx);
+    followWhenPossible(state, ctx);
+    abortOnTimeout(state, ctx);
+    agreeIfCaughtUp(state, ctx);
+    trackOrphans(state, ctx);
     if (state.me.role === 'replica') {
-      noticeSubReplica(state, turn);
-      pursueElection(state, turn);
-      migrateIfNeeded(state, turn);
+      checkSubReplica(state, ctx);
+      advanceElection(state, ctx);
+      migrateIfNeeded(state, ctx);
     }
     if (state.health.state === 'fail') state.healthIsStale = true; // a delay may have elapsed
   }
 
-  private onLinkUp(id: LinkId, turn: Turn): void {
+  private onLinkUp(id: LinkId, ctx: StepContext): void {
     const link = this.state.links.get(id);
     if (!link?.node || link.inbound) return;
     link.up = true;
     const { ip, busPort } = link.node.address;
-    greet(this.state, link.node, turn);
-    turn.log('debug', `Connecting with Node ${link.node.id} at ${ip}:${busPort}`);
+    sendFirstPacket(this.state, link.node, ctx);
+    ctx.log('debug', `Connecting with Node ${link.node.id} at ${ip}:${busPort}`);
   }
 
-  private onReplicated({ offset, ageMs, synced, keysHeld, halt }: Replicated, turn: Turn): void {
+  private onReplicated({ offset, ageMs, synced, keysHeld, halt }: Replicated, ctx: StepContext): void {
     const { state } = this;
     state.me.replOffset = offset;
     state.halt = halt ?? null;
-    state.replicatedAt = turn.now - Math.floor(ageMs); // the core uses integer milliseconds
+    state.replicatedAt = ctx.now - Math.floor(ageMs); // the core uses integer milliseconds
     if (state.me.role === 'replica') {
       if (synced) state.syncedWith = state.me.primaryId;
       if (synced || offset === 0 || state.data === 'none') state.data = synced ? 'synced' : 'none';
       else state.data = 'of-shard';
-    } else noteEmptied(state, keysHeld, turn);
-    onOffsetKnown(state, turn);
-    agreeIfCaughtUp(state, turn);
-    if (state.manualFailover?.agreed) pursueElection(state, turn);
+    } else recordEmptied(state, keysHeld, ctx);
+    onOffsetKnown(state, ctx);
+    agreeIfCaughtUp(state, ctx);
+    if (state.manualFailover?.agreed) advanceElection(state, ctx);
   }
 
-  private configure(options: ClusterOptions, turn: Turn): void {
+  private configure(options: ClusterOptions, ctx: StepContext): void {
     const { state } = this;
     const learntIp = options.announceIp === '' && state.options.announceIp !== '' ? '' : state.me.address.ip;
     state.options = options;
@@ -219,58 +219,58 @@ export class Cluster {
     state.me.hostname = options.hostname;
     state.me.noFailover = options.noFailover;
     state.healthIsStale = true;
-    turn.save('the configuration changed');
+    ctx.save('the configuration changed');
   }
 
   /** Broadcasts a pub/sub message. A sharded message goes only to our shard, which serves the channel's slot. */
-  private publish(channel: Uint8Array, message: Uint8Array, sharded: boolean, turn: Turn): void {
+  private publish(channel: Uint8Array, message: Uint8Array, sharded: boolean, ctx: StepContext): void {
     const { state } = this;
     const { table } = state;
     const body = { kind: 'publish', channel, message } as const;
-    if (!sharded) return sendTo(state, table.members(), packetFrom(state, 'PUBLISH', body), turn);
+    if (!sharded) return sendTo(state, table.members(), packetFrom(state, 'PUBLISH', body), ctx);
     const shard = [table.shardPrimary(), ...table.replicasOf(table.shardPrimary())];
     // A primary without slots may have joined this shard by CLUSTER REPLICATE since its last heartbeat.
     const mayHaveJoined = (node: Node) => node.role === 'primary' && state.slotCount(node) === 0;
     const others = table.members().filter((node) => shard.includes(node) || mayHaveJoined(node));
-    sendTo(state, others, packetFrom(state, 'PUBLISHSHARD', body), turn);
+    sendTo(state, others, packetFrom(state, 'PUBLISHSHARD', body), ctx);
   }
 
   // ── packets ───────────────────────────────────────────────────────────────
-  private onReceived(id: LinkId, packet: Packet, turn: Turn): void {
+  private onReceived(id: LinkId, packet: Packet, ctx: StepContext): void {
     const { state } = this;
     const link = state.links.get(id);
     if (!link) return; // we closed the link while the packet was in flight
     state.countReceived(packet.type);
     const found = state.table.get(packet.sender.senderId);
     const sender = found && found !== state.me && !found.inHandshake ? found : null;
-    if (sender) hearSender(state, sender, packet, link, turn);
+    if (sender) processHeader(state, sender, packet, link, ctx);
     if (packet.type === 'PING' || packet.type === 'PONG' || packet.type === 'MEET') {
-      hearHeartbeat(state, packet, link, sender, turn);
+      processHeartbeat(state, packet, link, sender, ctx);
     } else if (sender) {
-      this.onMessage(packet, sender, turn);
+      this.onMessage(packet, sender, ctx);
     } else if (packet.type === 'FAIL') {
-      const words = `Ignoring FAIL message from unknown node ${packet.sender.senderId} about ${packet.body.nodeId}`;
-      turn.log('notice', words);
+      const message = `Ignoring FAIL message from unknown node ${packet.sender.senderId} about ${packet.body.nodeId}`;
+      ctx.log('notice', message);
     }
   }
 
-  private onMessage(packet: Packet, sender: Node, turn: Turn): void {
+  private onMessage(packet: Packet, sender: Node, ctx: StepContext): void {
     const { state } = this;
     switch (packet.type) {
       case 'FAIL':
-        return hearFail(state, packet.body.nodeId, sender, turn);
+        return processFail(state, packet.body.nodeId, sender, ctx);
       case 'UPDATE':
-        return hearUpdate(state, packet.body, turn);
+        return processUpdate(state, packet.body, ctx);
       case 'FAILOVER_AUTH_REQUEST':
-        return onVoteRequest(state, sender, packet, turn);
+        return onVoteRequest(state, sender, packet, ctx);
       case 'FAILOVER_AUTH_ACK':
-        return onVote(state, sender, packet.sender.currentEpoch, turn);
+        return onVote(state, sender, packet.sender.currentEpoch, ctx);
       case 'MFSTART':
-        return onManualFailoverStart(state, sender, turn);
+        return onManualFailoverStart(state, sender, ctx);
       case 'PUBLISH':
       case 'PUBLISHSHARD': {
         const { channel, message } = packet.body;
-        return turn.emit({ kind: 'Published', channel, message, sharded: packet.type === 'PUBLISHSHARD' });
+        return ctx.emit({ kind: 'Published', channel, message, sharded: packet.type === 'PUBLISHSHARD' });
       }
       case 'PING':
       case 'PONG':
@@ -285,6 +285,6 @@ export class Cluster {
 }
 
 /** Rounds the clocks down: the host's may have fractions, but log lines and packets use integer milliseconds. */
-function turnAt({ nowMs, wallMs }: Clocks): Turn {
-  return new Turn({ nowMs: Math.floor(nowMs), wallMs: Math.floor(wallMs) });
+function contextAt({ nowMs, wallMs }: Clocks): StepContext {
+  return new StepContext({ nowMs: Math.floor(nowMs), wallMs: Math.floor(wallMs) });
 }

@@ -11,7 +11,7 @@
 
 import type { ClusterState } from './cluster-state.js';
 import type { Node } from './node-table.js';
-import type { Turn } from './turn.js';
+import type { StepContext } from './step.js';
 
 export function highestEpoch(state: ClusterState): number {
   return state.table.all().reduce((highest, node) => Math.max(highest, node.configEpoch), state.currentEpoch);
@@ -21,44 +21,44 @@ export function highestEpoch(state: ClusterState): number {
 export function adoptEpochs(
   state: ClusterState,
   sender: Node,
-  said: { currentEpoch: number; configEpoch: number },
-  turn: Turn,
+  header: { currentEpoch: number; configEpoch: number },
+  ctx: StepContext,
 ): void {
-  state.currentEpoch = Math.max(state.currentEpoch, said.currentEpoch);
-  if (said.configEpoch <= sender.configEpoch) return;
-  sender.configEpoch = said.configEpoch;
+  state.currentEpoch = Math.max(state.currentEpoch, header.currentEpoch);
+  if (header.configEpoch <= sender.configEpoch) return;
+  sender.configEpoch = header.configEpoch;
   // A config epoch matters only for a node with slots. Syncing the others would slow down the creation of a cluster.
-  if (state.isVoter(sender)) turn.saveDurably('a newer config epoch');
-  else turn.save('a newer config epoch');
+  if (state.isVoter(sender)) ctx.saveDurably('a newer config epoch');
+  else ctx.save('a newer config epoch');
 }
 
 /**
  * Takes a new config epoch without an election (Redis' `clusterBumpConfigEpochWithoutConsensus`). Returns false if ours
  * is already the highest.
  */
-export function bumpEpochAlone(state: ClusterState, turn: Turn): boolean {
+export function bumpEpochWithoutConsensus(state: ClusterState, ctx: StepContext): boolean {
   const { me } = state;
   if (me.configEpoch !== 0 && me.configEpoch === highestEpoch(state)) return false;
   state.currentEpoch++;
   me.configEpoch = state.currentEpoch;
-  turn.saveAndConfirm('my config epoch was bumped');
-  turn.log('warning', `New configEpoch set to ${me.configEpoch}`);
+  ctx.saveAndConfirm('my config epoch was bumped');
+  ctx.log('warning', `New configEpoch set to ${me.configEpoch}`);
   return true;
 }
 
 /** Whether two primaries have the same config epoch and this node, having the smaller ID, must take a new one. */
-export function mustMoveOn(me: Claimant, other: Claimant): boolean {
+export function mustBumpEpoch(me: Claimant, other: Claimant): boolean {
   const collide = me.role === 'primary' && other.role === 'primary' && me.configEpoch === other.configEpoch;
   return collide && me.id < other.id;
 }
 
 type Claimant = Pick<Node, 'id' | 'role' | 'configEpoch'>;
 
-export function resolveCollision(state: ClusterState, sender: Node, turn: Turn): void {
-  if (!mustMoveOn(state.me, sender)) return;
+export function resolveCollision(state: ClusterState, sender: Node, ctx: StepContext): void {
+  if (!mustBumpEpoch(state.me, sender)) return;
   state.currentEpoch++;
   state.me.configEpoch = state.currentEpoch;
-  turn.saveDurably('a config epoch collision');
-  const words = `WARNING: configEpoch collision with node ${sender.id}. configEpoch set to ${state.me.configEpoch}`;
-  turn.log('verbose', words);
+  ctx.saveDurably('a config epoch collision');
+  const message = `WARNING: configEpoch collision with node ${sender.id}. configEpoch set to ${state.me.configEpoch}`;
+  ctx.log('verbose', message);
 }

@@ -14,7 +14,7 @@ import type { Node } from './node-table.js';
 import { flagsOf, NEVER } from './node-table.js';
 import type { BodyOf, GossipEntry, Packet, PacketOf, PingExtension, Sender } from './bus/packet-codec.js';
 import { MESSAGE_FLAG, type MessageName, STATE } from './bus/packet-layout.js';
-import type { Turn } from './turn.js';
+import type { StepContext } from './step.js';
 
 const GOSSIP_SHARE = 1 / 10;
 const GOSSIP_MINIMUM = 3;
@@ -22,14 +22,14 @@ const GOSSIP_MINIMUM = 3;
 export type HeartbeatName = 'PING' | 'PONG' | 'MEET';
 
 export function packetFrom<T extends MessageName>(state: ClusterState, type: T, body: BodyOf<T>): PacketOf<T> {
-  return { type, sender: introduceMyself(state), body };
+  return { type, sender: buildHeader(state), body };
 }
 
 /**
  * Builds our packet header. A replica announces its primary's slots and config epoch, and its flags mark it as a
  * replica.
  */
-function introduceMyself(state: ClusterState): Sender {
+function buildHeader(state: ClusterState): Sender {
   const { me, options, table } = state;
   const shardPrimary = table.shardPrimary();
   const paused = me.role === 'primary' && state.manualFailover?.paused === true;
@@ -50,8 +50,8 @@ function introduceMyself(state: ClusterState): Sender {
   };
 }
 
-function heartbeat(state: ClusterState, type: HeartbeatName, receiver: Node | null, turn: Turn): Packet {
-  const entries = subjectsFor(state, receiver).map((node) => gossipAbout(node, state.me, turn));
+function heartbeat(state: ClusterState, type: HeartbeatName, receiver: Node | null, ctx: StepContext): Packet {
+  const entries = gossipTargets(state, receiver).map((node) => gossipAbout(node, state.me, ctx));
   const extensions: PingExtension[] = state.me.hostname ? [{ kind: 'hostname', hostname: state.me.hostname }] : [];
   return packetFrom(state, type, { kind: 'gossip', entries, extensions });
 }
@@ -60,7 +60,7 @@ function heartbeat(state: ClusterState, type: HeartbeatName, receiver: Node | nu
  * Chooses the nodes to gossip about: a random sample, plus all PFAIL nodes so that failure reports reach a quorum in
  * time.
  */
-function subjectsFor(state: ClusterState, receiver: Node | null): Node[] {
+function gossipTargets(state: ClusterState, receiver: Node | null): Node[] {
   const suspects: Node[] = [];
   const rest: Node[] = [];
   for (const node of state.table.all()) {
@@ -70,10 +70,10 @@ function subjectsFor(state: ClusterState, receiver: Node | null): Node[] {
     else if (node.link !== null || state.slotCount(node) > 0) rest.push(node);
   }
   const wanted = Math.max(GOSSIP_MINIMUM, Math.floor(state.table.size * GOSSIP_SHARE));
-  return [...pickSome(rest, wanted, state.random), ...suspects];
+  return [...sample(rest, wanted, state.random), ...suspects];
 }
 
-function pickSome(nodes: Node[], wanted: number, random: () => number): Node[] {
+function sample(nodes: Node[], wanted: number, random: () => number): Node[] {
   const picked: Node[] = [];
   while (picked.length < wanted && nodes.length > 0) {
     const i = Math.floor(random() * nodes.length);
@@ -87,7 +87,7 @@ function pickSome(nodes: Node[], wanted: number, random: () => number): Node[] {
 /**
  * Builds a gossip entry field by field. An object spread is several times slower, and each heartbeat has many entries.
  */
-function gossipAbout(node: Node, me: Node, turn: Turn): GossipEntry {
+function gossipAbout(node: Node, me: Node, ctx: StepContext): GossipEntry {
   const { ip, port, busPort, plainPort } = node.address;
   return {
     ip,
@@ -96,8 +96,8 @@ function gossipAbout(node: Node, me: Node, turn: Turn): GossipEntry {
     plainPort,
     nodeId: node.id,
     flags: flagsOf(node, me),
-    pingSentSec: Math.floor(turn.wallOf(node.pingSentAt) / 1000),
-    pongReceivedSec: Math.floor(turn.wallOf(node.pongReceivedAt) / 1000),
+    pingSentSec: Math.floor(ctx.toWallTime(node.pingSentAt) / 1000),
+    pongReceivedSec: Math.floor(ctx.toWallTime(node.pongReceivedAt) / 1000),
   };
 }
 
@@ -105,34 +105,34 @@ function gossipAbout(node: Node, me: Node, turn: Turn): GossipEntry {
  * Sends a PING. The time of an earlier unanswered ping is kept, so that a retry does not postpone PFAIL. While the link
  * is connecting, this only starts the timer; `sendFirstPacket` pings once the link is up.
  */
-export function ping(state: ClusterState, node: Node, turn: Turn): void {
+export function ping(state: ClusterState, node: Node, ctx: StepContext): void {
   if (node.link === null) return;
-  if (node.pingSentAt === NEVER) node.pingSentAt = turn.now;
+  if (node.pingSentAt === NEVER) node.pingSentAt = ctx.now;
   if (!state.links.get(node.link)?.up) return;
   node.unanswered++;
-  sendTo(state, [node], heartbeat(state, 'PING', node, turn), turn);
+  sendTo(state, [node], heartbeat(state, 'PING', node, ctx), ctx);
 }
 
 /** Sends a PING or MEET as soon as a link is up, so that a node that has just reconnected does not time out. */
-export function greet(state: ClusterState, node: Node, turn: Turn): void {
-  const isStranger = node.inHandshake && node.metByOrder; // an earlier MEET may have been lost with its link
-  if (node.meetPending || isStranger) meet(state, node, turn);
-  else ping(state, node, turn);
+export function sendFirstPacket(state: ClusterState, node: Node, ctx: StepContext): void {
+  const isMeeting = node.inHandshake && node.metByCommand; // an earlier MEET may have been lost with its link
+  if (node.meetPending || isMeeting) meet(state, node, ctx);
+  else ping(state, node, ctx);
 }
 
-export function meet(state: ClusterState, node: Node, turn: Turn): void {
+export function meet(state: ClusterState, node: Node, ctx: StepContext): void {
   node.meetPending = false;
   node.unanswered++;
-  sendTo(state, [node], heartbeat(state, 'MEET', node, turn), turn);
+  sendTo(state, [node], heartbeat(state, 'MEET', node, ctx), ctx);
 }
 
-export function answer(state: ClusterState, link: LinkRecord, sender: Node | null, turn: Turn): void {
-  sendBack(state, link, heartbeat(state, 'PONG', sender, turn), turn);
+export function replyPong(state: ClusterState, link: LinkRecord, sender: Node | null, ctx: StepContext): void {
+  sendBack(state, link, heartbeat(state, 'PONG', sender, ctx), ctx);
 }
 
 /** Sends an unsolicited PONG, the quickest way to announce a configuration change. */
-export function tell(state: ClusterState, nodes: readonly Node[], turn: Turn): void {
-  for (const node of nodes) sendTo(state, [node], heartbeat(state, 'PONG', node, turn), turn);
+export function sendPongs(state: ClusterState, nodes: readonly Node[], ctx: StepContext): void {
+  for (const node of nodes) sendTo(state, [node], heartbeat(state, 'PONG', node, ctx), ctx);
 }
 
 /**

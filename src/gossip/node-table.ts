@@ -53,7 +53,7 @@ export interface Node {
   health: Health;
   inHandshake: boolean;
   meetPending: boolean; // our first packet to it must be a MEET, so that it adds us
-  metByOrder: boolean; // added by CLUSTER MEET: MEET is repeated until it connects back
+  metByCommand: boolean; // added by CLUSTER MEET: MEET is repeated until it connects back
   noAddress: boolean; // another node replied at its address
   noFailover: boolean; // it never starts an automatic failover
   canBeOrphaned: boolean; // it has, had or should have replicas (Redis' MIGRATE_TO flag)
@@ -68,7 +68,7 @@ export interface Node {
   failedBy: NodeId | null; // the sender of the FAIL message; null if this node counted the quorum
   votedAt: Millis; // when we last voted for a replica of this primary
   orphanedAt: Millis; // since when this primary has been orphaned, or NEVER
-  uncalledAt: Millis; // since when it has replied to pings without opening an inbound link, or NEVER
+  noInboundLinkSince: Millis; // since when it has replied to pings without opening an inbound link, or NEVER
   link: LinkId | null; // outbound; may still be connecting
   linkCreatedAt: Millis;
   unanswered: number; // pings on the current outbound link that have no PONG yet
@@ -146,7 +146,7 @@ export class NodeTable {
       if (other.primaryId === node.id) other.primaryId = null;
     }
     this.byId.delete(node.id);
-    this.leaveOrphanhood(node.primaryId);
+    this.clearMigrationTarget(node.primaryId);
   }
 
   rename(node: Node, id: NodeId): void {
@@ -184,11 +184,11 @@ export class NodeTable {
       node.primaryId = primary.id;
       primary.canBeOrphaned = true;
     }
-    if (before !== node.primaryId) this.leaveOrphanhood(before);
+    if (before !== node.primaryId) this.clearMigrationTarget(before);
   }
 
   /** A primary whose last replica was removed on purpose is no longer a target for replica migration. */
-  private leaveOrphanhood(primaryId: NodeId | null): void {
+  private clearMigrationTarget(primaryId: NodeId | null): void {
     const primary = primaryId === null ? null : this.get(primaryId);
     if (primary && this.replicasOf(primary).length === 0) primary.canBeOrphaned = false;
   }
@@ -207,7 +207,7 @@ export function newNode(id: NodeId, address: BusAddress, createdAt: Millis): Nod
     health: 'ok',
     inHandshake: false,
     meetPending: false,
-    metByOrder: false,
+    metByCommand: false,
     noAddress: false,
     noFailover: false,
     canBeOrphaned: false,
@@ -221,7 +221,7 @@ export function newNode(id: NodeId, address: BusAddress, createdAt: Millis): Nod
     failedBy: null,
     votedAt: NEVER,
     orphanedAt: NEVER,
-    uncalledAt: NEVER,
+    noInboundLinkSince: NEVER,
     link: null,
     linkCreatedAt: NEVER,
     unanswered: 0,

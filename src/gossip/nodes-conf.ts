@@ -65,9 +65,9 @@ class ConfReader {
     if (line.length === 0) return null;
     const bytes = splitArguments(line);
     if (!bytes) return { why: 'bad-quotes' };
-    const words = bytes.map((word) => word.toString('latin1'));
-    if (words.length === 0) return null;
-    return words[0]!.toLowerCase() === 'vars' ? this.readVariables(words) : this.readNode(words);
+    const fields = bytes.map((token) => token.toString('latin1'));
+    if (fields.length === 0) return null;
+    return fields[0]!.toLowerCase() === 'vars' ? this.readVariables(fields) : this.readNode(fields);
   }
 
   /** Returns null if no line was flagged `myself`. */
@@ -81,11 +81,11 @@ class ConfReader {
     return saved;
   }
 
-  private readVariables(words: string[]): ConfFault | null {
-    if (words.length % 2 === 0) return { why: 'bad-variable', name: words.at(-1)! };
-    for (let i = 1; i < words.length; i += 2) {
-      const name = words[i]!;
-      const value = readNumber(words[i + 1]!);
+  private readVariables(fields: string[]): ConfFault | null {
+    if (fields.length % 2 === 0) return { why: 'bad-variable', name: fields.at(-1)! };
+    for (let i = 1; i < fields.length; i += 2) {
+      const name = fields[i]!;
+      const value = readNumber(fields[i + 1]!);
       if (value === null) return { why: 'bad-variable', name };
       if (name.toLowerCase() === 'currentepoch') this.saved.currentEpoch = value;
       else if (name.toLowerCase() === 'lastvoteepoch') this.saved.lastVoteEpoch = value;
@@ -95,8 +95,8 @@ class ConfReader {
     return null;
   }
 
-  private readNode(words: string[]): ConfFault | null {
-    const read = new NodeLineReader(words).read();
+  private readNode(fields: string[]): ConfFault | null {
+    const read = new NodeLineReader(fields).read();
     if (!read.ok) return read.fault;
     const { node, inHandshake, migrating, importing } = read;
     if (inHandshake && !node.myself) return null; // its ID is temporary and matches no real node

@@ -12,19 +12,26 @@
 import { sameBitmap } from '../slots/slot-set.js';
 import type { ClusterState, LinkRecord } from './cluster-state.js';
 import { adoptEpochs, resolveCollision } from './epochs.js';
-import { hearPause } from './failover/manual-failover.js';
-import { answer } from './heartbeat.js';
+import { processPausedOffset } from './failover/manual-failover.js';
+import { replyPong } from './heartbeat.js';
 import { completePrimaryCheck, learnMyAddress, loseAddress } from './members/addresses.js';
-import { hearAnswer, hearReport } from './members/failure.js';
-import { completeHandshake, forgetNode, letIn, sameAddress, statedAddress, takeIn } from './members/handshake.js';
-import { closeLink, recognise } from './members/links.js';
+import { processPong, processFailureReport } from './members/failure.js';
+import {
+  completeHandshake,
+  forgetNode,
+  acceptMeet,
+  sameAddress,
+  statedAddress,
+  addFromGossip,
+} from './members/handshake.js';
+import { closeLink, attachInboundLink } from './members/links.js';
 import { followPrimary, onRoleChange } from './members/roles.js';
 import type { BusAddress, Node } from './node-table.js';
 import { NEVER } from './node-table.js';
 import type { GossipEntry, Packet, PacketOf, Sender } from './bus/packet-codec.js';
 import { FLAG } from './bus/packet-layout.js';
 import { applyClaim, correctOldClaim } from './slot-claims.js';
-import type { Turn } from './turn.js';
+import type { StepContext } from './step.js';
 
 export type Heartbeat = PacketOf<'PING'> | PacketOf<'PONG'> | PacketOf<'MEET'>;
 
@@ -32,36 +39,42 @@ export type Heartbeat = PacketOf<'PING'> | PacketOf<'PONG'> | PacketOf<'MEET'>;
 const CLOCK_TOLERANCE_MS = 500;
 
 /** Records what every packet from a known node carries: proof that it is alive, its epochs and its offset. */
-export function hearSender(state: ClusterState, sender: Node, packet: Packet, link: LinkRecord, turn: Turn): void {
-  recognise(state, link, sender, turn);
-  sender.heardAt = turn.now;
+export function processHeader(
+  state: ClusterState,
+  sender: Node,
+  packet: Packet,
+  link: LinkRecord,
+  ctx: StepContext,
+): void {
+  attachInboundLink(state, link, sender, ctx);
+  sender.heardAt = ctx.now;
   sender.heardEpoch = Math.max(sender.heardEpoch, packet.sender.currentEpoch);
   sender.replOffset = packet.sender.replOffset;
-  adoptEpochs(state, sender, packet.sender, turn);
-  hearPause(state, sender, packet.sender.messageFlags, turn);
+  adoptEpochs(state, sender, packet.sender, ctx);
+  processPausedOffset(state, sender, packet.sender.messageFlags, ctx);
 }
 
 /** `sender` is null if the sending node is unknown. */
-export function hearHeartbeat(
+export function processHeartbeat(
   state: ClusterState,
   packet: Heartbeat,
   link: LinkRecord,
   sender: Node | null,
-  turn: Turn,
+  ctx: StepContext,
 ): void {
   if (packet.type !== 'PONG') {
-    learnMyAddress(state, packet, link, turn);
+    learnMyAddress(state, packet, link, ctx);
     if (packet.type === 'MEET' && !sender && packet.sender.senderId !== state.me.id) {
-      letIn(state, packet, link, turn);
-      for (const entry of packet.body.entries) hearOfUnknown(state, entry, turn);
+      acceptMeet(state, packet, link, ctx);
+      for (const entry of packet.body.entries) addIfUnknown(state, entry, ctx);
     }
-    answer(state, link, sender, turn);
+    replyPong(state, link, sender, ctx);
   }
-  if (!link.inbound && !hearOnOurLink(state, packet, link, sender, turn)) return;
+  if (!link.inbound && !processOnOutboundLink(state, packet, link, sender, ctx)) return;
   const isNew = sender === null && !link.inbound; // this packet completed the handshake
-  if (isNew) hearSender(state, link.node!, packet, link, turn);
+  if (isNew) processHeader(state, link.node!, packet, link, ctx);
   const member = isNew ? link.node : sender;
-  if (member && !isOvertaken(state, member, packet.sender, turn)) hearMember(state, packet, link, member, turn);
+  if (member && !isStale(state, member, packet.sender, ctx)) processKnownSender(state, packet, link, member, ctx);
 }
 
 /**
@@ -71,122 +84,128 @@ export function hearHeartbeat(
  * promotion. Believing that the winner still replicates its old primary would leave its slots unassigned, so such a
  * packet counts as stale for one node timeout. After that no old packet can be in flight, and the role is accepted.
  */
-function isOvertaken(state: ClusterState, member: Node, said: Sender, turn: Turn): boolean {
-  if (said.currentEpoch < member.heardEpoch) return true;
-  const follows = member.role === 'primary' && said.primaryId !== '' && said.primaryId === member.formerPrimaryId;
-  const isRecent = turn.now - member.primarySince <= state.options.nodeTimeoutMs;
-  return follows && isRecent && said.configEpoch < member.configEpoch;
+function isStale(state: ClusterState, member: Node, header: Sender, ctx: StepContext): boolean {
+  if (header.currentEpoch < member.heardEpoch) return true;
+  const follows = member.role === 'primary' && header.primaryId !== '' && header.primaryId === member.formerPrimaryId;
+  const isRecent = ctx.now - member.primarySince <= state.options.nodeTimeoutMs;
+  return follows && isRecent && header.configEpoch < member.configEpoch;
 }
 
 /**
  * Handles a heartbeat on an outbound link, where we know which node should be at the other end. Returns false if the
  * rest of the packet must be ignored.
  */
-function hearOnOurLink(
+function processOnOutboundLink(
   state: ClusterState,
   packet: Heartbeat,
   link: LinkRecord,
   sender: Node | null,
-  turn: Turn,
+  ctx: StepContext,
 ): boolean {
   const node = link.node!; // an outbound link always has a node
   if (node.inHandshake) {
-    if (completeHandshake(state, node, packet, turn)) {
-      if (packet.type === 'PONG') hearAnswer(state, node, turn);
+    if (completeHandshake(state, node, packet, ctx)) {
+      if (packet.type === 'PONG') processPong(state, node, ctx);
       return true;
     }
-    if (sender) updateAddress(state, sender, statedAddress(packet, link), turn);
-    forgetNode(state, node, turn);
+    if (sender) updateAddress(state, sender, statedAddress(packet, link), ctx);
+    forgetNode(state, node, ctx);
     return false;
   }
   if (node !== sender) {
-    loseAddress(state, node, turn);
+    loseAddress(state, node, ctx);
     return false;
   }
   if (packet.type === 'PONG') {
-    hearAnswer(state, node, turn);
-    completePrimaryCheck(state, node, packet, turn);
+    processPong(state, node, ctx);
+    completePrimaryCheck(state, node, packet, ctx);
   }
   return true;
 }
 
-function hearMember(state: ClusterState, packet: Heartbeat, link: LinkRecord, sender: Node, turn: Turn): void {
+function processKnownSender(
+  state: ClusterState,
+  packet: Heartbeat,
+  link: LinkRecord,
+  sender: Node,
+  ctx: StepContext,
+): void {
   const { flags, primaryId, configEpoch, slots } = packet.sender;
   sender.noFailover = (flags & FLAG.noFailover) !== 0;
-  if (packet.type === 'PING' && link.inbound) updateAddress(state, sender, statedAddress(packet, link), turn);
-  onRoleChange(state, sender, primaryId, turn);
+  if (packet.type === 'PING' && link.inbound) updateAddress(state, sender, statedAddress(packet, link), ctx);
+  onRoleChange(state, sender, primaryId, ctx);
 
-  const speaksFor = sender.role === 'primary' ? sender : state.table.primaryOf(sender);
-  if (speaksFor && !sameBitmap(slots, state.slots.bitmapOf(speaksFor.id))) {
-    if (sender.role === 'primary') applyClaim(state, sender, configEpoch, slots, turn);
-    correctOldClaim(state, sender, configEpoch, slots, turn);
+  const shardPrimary = sender.role === 'primary' ? sender : state.table.primaryOf(sender);
+  if (shardPrimary && !sameBitmap(slots, state.slots.bitmapOf(shardPrimary.id))) {
+    if (sender.role === 'primary') applyClaim(state, sender, configEpoch, slots, ctx);
+    correctOldClaim(state, sender, configEpoch, slots, ctx);
   }
-  if (configEpoch === state.me.configEpoch) resolveCollision(state, sender, turn);
+  if (configEpoch === state.me.configEpoch) resolveCollision(state, sender, ctx);
 
   for (const entry of packet.body.entries) {
     const node = state.table.get(entry.nodeId);
-    if (node) hearOfKnown(state, node, entry, sender, turn);
-    else takeIn(state, entry, turn);
+    if (node) processGossipEntry(state, node, entry, sender, ctx);
+    else addFromGossip(state, entry, ctx);
   }
-  hearHostname(packet, sender, turn);
+  processHostname(packet, sender, ctx);
 }
 
 /**
  * Updates a node's address to the one that it announces or connects from. The next tick reconnects the outbound link.
  */
-function updateAddress(state: ClusterState, node: Node, address: BusAddress, turn: Turn): void {
+function updateAddress(state: ClusterState, node: Node, address: BusAddress, ctx: StepContext): void {
   const same = sameAddress(node.address, address) && node.address.plainPort === address.plainPort;
   if (same || address.ip === '' || node === state.me) return;
-  moveTo(state, node, address, turn);
-  turn.log('warning', `Address updated for node ${node.id}, now ${address.ip}:${address.port}`);
-  turn.save('a node changed its address');
+  moveTo(state, node, address, ctx);
+  ctx.log('warning', `Address updated for node ${node.id}, now ${address.ip}:${address.port}`);
+  ctx.save('a node changed its address');
 }
 
-function moveTo(state: ClusterState, node: Node, address: BusAddress, turn: Turn): void {
-  closeLink(state, node.link, turn);
+function moveTo(state: ClusterState, node: Node, address: BusAddress, ctx: StepContext): void {
+  closeLink(state, node.link, ctx);
   node.address = address;
   node.noAddress = false;
   state.healthIsStale = true;
   const { me, following } = state;
   if (me.primaryId !== node.id || me.role !== 'replica') return;
   const isFollowed = following?.id === node.id && following.ip === address.ip && following.port === address.port;
-  if (!isFollowed) followPrimary(state, node, turn);
+  if (!isFollowed) followPrimary(state, node, ctx);
 }
 
 // ── gossip ──────────────────────────────────────────────────────────────────
-function hearOfUnknown(state: ClusterState, entry: GossipEntry, turn: Turn): void {
-  if (!state.table.get(entry.nodeId)) takeIn(state, entry, turn);
+function addIfUnknown(state: ClusterState, entry: GossipEntry, ctx: StepContext): void {
+  if (!state.table.get(entry.nodeId)) addFromGossip(state, entry, ctx);
 }
 
-function hearOfKnown(state: ClusterState, node: Node, entry: GossipEntry, sender: Node, turn: Turn): void {
+function processGossipEntry(state: ClusterState, node: Node, entry: GossipEntry, sender: Node, ctx: StepContext): void {
   if (node === state.me) return;
   const isDown = (entry.flags & (FLAG.suspected | FLAG.failed)) !== 0;
-  if (sender.role === 'primary') hearReport(state, node, sender, isDown, turn);
+  if (sender.role === 'primary') processFailureReport(state, node, sender, isDown, ctx);
   if (isDown) return;
-  trustPongTime(state, node, entry, turn);
+  adoptPongTime(state, node, entry, ctx);
 
   const { ip, port, busPort, plainPort } = entry;
   const reachableThere = (entry.flags & FLAG.noAddress) === 0 && ip !== '';
   const isUnreachable = node.health !== 'ok' || node.noAddress;
   if (!isUnreachable || !reachableThere || sameAddress(node.address, entry)) return;
-  moveTo(state, node, { ip, port, busPort, plainPort }, turn);
+  moveTo(state, node, { ip, port, busPort, plainPort }, ctx);
 }
 
 /** Adopts a more recent PONG time from gossip. This saves a ping, and in a large cluster it saves most of them. */
-function trustPongTime(state: ClusterState, node: Node, entry: GossipEntry, turn: Turn): void {
-  if (node.pingSentAt !== NEVER || state.failReportCount(node, turn.now) > 0) return;
-  const pongAt = turn.momentOf(entry.pongReceivedSec * 1000);
-  if (pongAt <= turn.now + CLOCK_TOLERANCE_MS && pongAt > node.pongReceivedAt) node.pongReceivedAt = pongAt;
+function adoptPongTime(state: ClusterState, node: Node, entry: GossipEntry, ctx: StepContext): void {
+  if (node.pingSentAt !== NEVER || state.failReportCount(node, ctx.now) > 0) return;
+  const pongAt = ctx.toMonotonic(entry.pongReceivedSec * 1000);
+  if (pongAt <= ctx.now + CLOCK_TOLERANCE_MS && pongAt > node.pongReceivedAt) node.pongReceivedAt = pongAt;
 }
 
 /** Stores the sender's hostname, or clears it if the packet has none. Logs the unknown extensions of later versions. */
-function hearHostname(packet: Heartbeat, sender: Node, turn: Turn): void {
+function processHostname(packet: Heartbeat, sender: Node, ctx: StepContext): void {
   let hostname = '';
   for (const extension of packet.body.extensions) {
     if (extension.kind === 'hostname') hostname = extension.hostname;
-    else turn.log('warning', `Received unknown extension type ${extension.type}`);
+    else ctx.log('warning', `Received unknown extension type ${extension.type}`);
   }
   if (sender.hostname === hostname) return;
   sender.hostname = hostname;
-  turn.save('a node changed its hostname');
+  ctx.save('a node changed its hostname');
 }

@@ -20,11 +20,11 @@ import { sendTo } from './members/links.js';
 import { becomePrimary, becomeReplicaOf } from './members/roles.js';
 import type { Millis, Node, NodeId } from './node-table.js';
 import { NEVER } from './node-table.js';
-import type { Turn } from './turn.js';
+import type { StepContext } from './step.js';
 
 export type SlotVerdict = 'confirmed' | 'operator-decides' | 'wins' | 'loses';
 
-export interface SlotFacts {
+export interface SlotInfo {
   owner: { id: NodeId; configEpoch: number } | null;
   abandoned: boolean; // the owner stopped claiming it
   importing: boolean; // we are importing it
@@ -32,7 +32,7 @@ export interface SlotFacts {
 }
 
 /** Decides a claim to one slot. With equal config epochs the owner keeps it, or two nodes would swap slots forever. */
-export function judgeClaim(claimantId: NodeId, claimEpoch: number, slot: SlotFacts): SlotVerdict {
+export function judgeClaim(claimantId: NodeId, claimEpoch: number, slot: SlotInfo): SlotVerdict {
   if (slot.owner?.id === claimantId) return 'confirmed';
   if (slot.owner === null) return 'wins'; // even if we are importing it: its owner was replaced meanwhile
   if (slot.abandoned) return 'wins'; // likewise, if the replaced owner still has other slots
@@ -47,40 +47,46 @@ interface Claim {
 }
 
 /** How a claim changed the slots of this node and of its shard. */
-interface Outcome {
+interface ClaimOutcome {
   won: number;
   wonFromShard: number;
   lostByMe: number[];
 }
 
-export function applyClaim(state: ClusterState, claimant: Node, epoch: number, bitmap: Uint8Array, turn: Turn): void {
+export function applyClaim(
+  state: ClusterState,
+  claimant: Node,
+  epoch: number,
+  bitmap: Uint8Array,
+  ctx: StepContext,
+): void {
   if (claimant === state.me) {
-    turn.log('warning', 'Discarding UPDATE message about myself.');
+    ctx.log('warning', 'Discarding UPDATE message about myself.');
     return;
   }
   const shardPrimary = state.table.shardPrimary();
-  const outcome = redistribute(state, claimant, { epoch, bitmap }, turn.now);
+  const outcome = redistribute(state, claimant, { epoch, bitmap }, ctx.now);
   if (outcome.won > 0) {
     state.healthIsStale = true;
     // Heartbeats would repeat a change between other nodes, so only a change in our own shard is written immediately.
-    if (outcome.lostByMe.length > 0 || outcome.wonFromShard > 0) turn.saveWritten('slots changed their owner');
-    else turn.save('slots changed their owner');
+    if (outcome.lostByMe.length > 0 || outcome.wonFromShard > 0) ctx.saveWritten('slots changed their owner');
+    else ctx.save('slots changed their owner');
   }
   if (isReplaced(state, shardPrimary, outcome, bitmap)) {
-    turn.log('warning', `Configuration change detected. Reconfiguring myself as a replica of ${claimant.id}`);
-    becomeReplicaOf(state, claimant, claimant.formerPrimaryId === shardPrimary.id ? 'of-shard' : 'none', turn);
-  } else if (!leaveSubReplica(state, turn) && outcome.lostByMe.length > 0) {
-    turn.emit({ kind: 'SlotsLost', slots: outcome.lostByMe });
+    ctx.log('warning', `Configuration change detected. Reconfiguring myself as a replica of ${claimant.id}`);
+    becomeReplicaOf(state, claimant, claimant.formerPrimaryId === shardPrimary.id ? 'of-shard' : 'none', ctx);
+  } else if (!leaveSubReplica(state, ctx) && outcome.lostByMe.length > 0) {
+    ctx.emit({ kind: 'SlotsLost', slots: outcome.lostByMe });
   }
 }
 
 /** Applies a claim. Visits only the slots in which the claimed bitmap differs from our record of the claimant. */
-function redistribute(state: ClusterState, claimant: Node, { epoch, bitmap }: Claim, now: Millis): Outcome {
-  const outcome: Outcome = { won: 0, wonFromShard: 0, lostByMe: [] };
+function redistribute(state: ClusterState, claimant: Node, { epoch, bitmap }: Claim, now: Millis): ClaimOutcome {
+  const outcome: ClaimOutcome = { won: 0, wonFromShard: 0, lostByMe: [] };
   const shardPrimary = state.table.shardPrimary();
   for (const slot of state.abandoned)
     if (hasSlot(bitmap, slot) && state.ownerOf(slot) === claimant) state.abandoned.delete(slot);
-  for (const slot of state.heirs.keys()) if (!hasSlot(bitmap, slot)) dropHeir(state, slot, claimant);
+  for (const slot of state.successors.keys()) if (!hasSlot(bitmap, slot)) dropSuccessor(state, slot, claimant);
   for (const slot of differingSlots(bitmap, state.slots.bitmapOf(claimant.id))) {
     const owner = state.ownerOf(slot);
     if (owner === claimant) {
@@ -91,13 +97,13 @@ function redistribute(state: ClusterState, claimant: Node, { epoch, bitmap }: Cl
     const abandoned = state.abandoned.has(slot);
     const justImported = owner === state.me && isJustImported(state, slot, claimant, now);
     const verdict = judgeClaim(claimant.id, epoch, { owner, abandoned, importing, justImported });
-    if (verdict === 'operator-decides' && epoch > owner!.configEpoch) noteHeir(state, slot, claimant);
-    if (verdict === 'operator-decides' && epoch <= owner!.configEpoch) dropHeir(state, slot, claimant);
+    if (verdict === 'operator-decides' && epoch > owner!.configEpoch) recordSuccessor(state, slot, claimant);
+    if (verdict === 'operator-decides' && epoch <= owner!.configEpoch) dropSuccessor(state, slot, claimant);
     if (verdict !== 'wins') continue;
     outcome.won++;
     if (owner === state.me) outcome.lostByMe.push(slot);
     if (owner === shardPrimary) outcome.wonFromShard++;
-    state.giveSlot(slot, claimant);
+    state.assignSlot(slot, claimant);
   }
   return outcome;
 }
@@ -109,15 +115,15 @@ function isJustImported(state: ClusterState, slot: number, source: Node, now: Mi
   return now - arrival.at < state.options.nodeTimeoutMs;
 }
 
-function noteHeir(state: ClusterState, slot: number, heir: Node): void {
-  if (state.heirs.get(slot) === heir.id) return;
-  state.heirs.set(slot, heir.id);
+function recordSuccessor(state: ClusterState, slot: number, successor: Node): void {
+  if (state.successors.get(slot) === successor.id) return;
+  state.successors.set(slot, successor.id);
   state.healthIsStale = true;
 }
 
-function dropHeir(state: ClusterState, slot: number, claimant: Node): void {
-  if (state.heirs.get(slot) !== claimant.id) return;
-  state.heirs.delete(slot);
+function dropSuccessor(state: ClusterState, slot: number, claimant: Node): void {
+  if (state.successors.get(slot) !== claimant.id) return;
+  state.successors.delete(slot);
   state.healthIsStale = true;
 }
 
@@ -125,7 +131,12 @@ function dropHeir(state: ClusterState, slot: number, claimant: Node): void {
  * Whether the claimant replaced our shard's primary. With replica migration disabled, that requires the claimant to own
  * only slots that it won from our shard.
  */
-function isReplaced(state: ClusterState, shardPrimary: Node, { wonFromShard }: Outcome, claims: Uint8Array): boolean {
+function isReplaced(
+  state: ClusterState,
+  shardPrimary: Node,
+  { wonFromShard }: ClaimOutcome,
+  claims: Uint8Array,
+): boolean {
   if (wonFromShard === 0 || state.slotCount(shardPrimary) > 0) return false;
   return state.options.allowReplicaMigration || countSlots(claims) === wonFromShard;
 }
@@ -134,12 +145,12 @@ function isReplaced(state: ClusterState, shardPrimary: Node, { wonFromShard }: O
  * If our primary has become a replica, replicates its primary instead. No slot changed owner in that case, so no other
  * rule would reconfigure this node.
  */
-function leaveSubReplica(state: ClusterState, turn: Turn): boolean {
+function leaveSubReplica(state: ClusterState, ctx: StepContext): boolean {
   const primary = state.table.primaryOf(state.me);
   const grandPrimary = primary && state.table.primaryOf(primary);
   if (!grandPrimary || grandPrimary === state.me) return false; // a replication cycle is left to the operator
-  turn.log('warning', `I'm a sub-replica! Reconfiguring myself as a replica of grandmaster ${grandPrimary.id}`);
-  becomeReplicaOf(state, grandPrimary, 'of-shard', turn);
+  ctx.log('warning', `I'm a sub-replica! Reconfiguring myself as a replica of grandmaster ${grandPrimary.id}`);
+  becomeReplicaOf(state, grandPrimary, 'of-shard', ctx);
   return true;
 }
 
@@ -153,12 +164,12 @@ const SUB_REPLICA_FOR_MS = 1000;
  * Checks on each tick whether our primary is itself a replica. The one-second delay lets a newly promoted replica of
  * our shard announce itself first.
  */
-export function noticeSubReplica(state: ClusterState, turn: Turn): void {
+export function checkSubReplica(state: ClusterState, ctx: StepContext): void {
   const primary = state.table.primaryOf(state.me);
   const grandPrimary = primary && state.table.primaryOf(primary);
   if (grandPrimary?.role !== 'primary') state.subReplicaAt = NEVER;
-  else if (state.subReplicaAt === NEVER) state.subReplicaAt = turn.now;
-  else if (turn.now - state.subReplicaAt >= SUB_REPLICA_FOR_MS) leaveSubReplica(state, turn);
+  else if (state.subReplicaAt === NEVER) state.subReplicaAt = ctx.now;
+  else if (ctx.now - state.subReplicaAt >= SUB_REPLICA_FOR_MS) leaveSubReplica(state, ctx);
 }
 
 /**
@@ -170,7 +181,7 @@ export function correctOldClaim(
   sender: Node,
   epoch: number,
   bitmap: Uint8Array,
-  turn: Turn,
+  ctx: StepContext,
 ): void {
   let newer: Node | null = null;
   let first = SLOT_COUNT;
@@ -183,23 +194,23 @@ export function correctOldClaim(
     newer = owner;
   }
   if (newer === null) return;
-  turn.log('verbose', `Node ${sender.id} has old slots configuration, sending an UPDATE message about ${newer.id}`);
-  sendTo(state, [sender], updatePacket(state, newer), turn);
+  ctx.log('verbose', `Node ${sender.id} has old slots configuration, sending an UPDATE message about ${newer.id}`);
+  sendTo(state, [sender], updatePacket(state, newer), ctx);
 }
 
 /**
  * Handles an UPDATE message. It is ignored unless its config epoch is higher than the one that we have for the node.
  */
-export function hearUpdate(
+export function processUpdate(
   state: ClusterState,
-  news: { nodeId: NodeId; configEpoch: number; slots: Uint8Array },
-  turn: Turn,
+  update: { nodeId: NodeId; configEpoch: number; slots: Uint8Array },
+  ctx: StepContext,
 ): void {
-  const node = state.table.get(news.nodeId);
-  if (!node || node.inHandshake || node.configEpoch >= news.configEpoch) return;
-  if (node === state.me) return turn.log('warning', 'Discarding UPDATE message about myself.');
-  if (node.role === 'replica') becomePrimary(state, node, turn);
-  node.configEpoch = news.configEpoch;
-  turn.saveDurably('a newer config epoch');
-  applyClaim(state, node, news.configEpoch, news.slots, turn);
+  const node = state.table.get(update.nodeId);
+  if (!node || node.inHandshake || node.configEpoch >= update.configEpoch) return;
+  if (node === state.me) return ctx.log('warning', 'Discarding UPDATE message about myself.');
+  if (node.role === 'replica') becomePrimary(state, node, ctx);
+  node.configEpoch = update.configEpoch;
+  ctx.saveDurably('a newer config epoch');
+  applyClaim(state, node, update.configEpoch, update.slots, ctx);
 }

@@ -25,7 +25,7 @@ import { ClientEviction } from './connections/client-eviction.js';
 import { ClientList } from './connections/client-list.js';
 import { Clients, isLocal } from './connections/clients.js';
 import type { Config } from './config/config.js';
-import { followClusterConfig, NodeCluster } from './cluster/api.js';
+import { watchClusterConfig, NodeCluster } from './cluster/api.js';
 import { NodeConfig } from './config/api.js';
 import { NodeCommandChecks, type PauseCause } from './command-checks.js';
 import { Diagnosis } from './diagnosis/diagnosis.js';
@@ -346,7 +346,7 @@ export class Node implements ClientOwner, ClusterHooks {
     );
     this.redirector = new Redirector(opening.membership.cluster, this.table, this.engine, this.config, this.scripting);
     this.checks.set('cluster', true);
-    followClusterConfig(this.config, opening.membership);
+    watchClusterConfig(this.config, opening.membership);
     this.followExpiry();
     return null;
   }
@@ -394,7 +394,7 @@ export class Node implements ClientOwner, ClusterHooks {
     this.pubsub.reviewShard();
   }
 
-  unkept(isUnkept: boolean): void {
+  promotionPending(isUnkept: boolean): void {
     if (isUnkept) this.pause('claim', 'writes', Number.POSITIVE_INFINITY);
     else this.unpause('claim');
   }

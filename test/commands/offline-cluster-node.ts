@@ -15,8 +15,8 @@ import { CommandTable, UNKNOWN_SUBCOMMAND } from '../../src/commands/table.js';
 import { Cluster } from '../../src/gossip/cluster.js';
 import type { ClusterOptions } from '../../src/gossip/cluster-state.js';
 import { parseNodesConf } from '../../src/gossip/nodes-conf.js';
-import type { Order, OrderAnswer } from '../../src/gossip/operator/order.js';
-import type { Event } from '../../src/gossip/turn.js';
+import type { AdminCommand, AdminReply } from '../../src/gossip/operator/admin-command.js';
+import type { Event } from '../../src/gossip/step.js';
 import { Engine } from '../../src/keyspace/engine.js';
 import { Request } from '../../src/resp/request.js';
 import { ReplyWriter } from '../../src/resp/writer.js';
@@ -90,15 +90,15 @@ export class OfflineClusterNode {
   }
 
   /** Feeds an event to the core. Returns the result if the event is an admin command. */
-  step(event: Event): OrderAnswer | null {
+  step(event: Event): AdminReply | null {
     const effects = this.cluster.step(event, CLOCKS);
-    for (const effect of effects) if (effect.kind === 'Answer') return effect.answer;
+    for (const effect of effects) if (effect.kind === 'Reply') return effect.reply;
     return null;
   }
 
-  private execute(order: Order): OrderAnswer {
-    const answer = this.step({ kind: 'Order', order });
-    if (answer === null) throw new Error(`no result for ${order.name}`);
+  private execute(command: AdminCommand): AdminReply {
+    const answer = this.step({ kind: 'AdminCommand', command });
+    if (answer === null) throw new Error(`no result for ${command.name}`);
     return answer;
   }
 

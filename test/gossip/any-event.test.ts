@@ -5,10 +5,10 @@ import { expect, test } from 'vitest';
 import { Cluster } from '../../src/gossip/cluster.js';
 import type { ClusterOptions } from '../../src/gossip/cluster-state.js';
 import type { LinkId, SavedCluster, SavedNode } from '../../src/gossip/node-table.js';
-import type { Order } from '../../src/gossip/operator/order.js';
+import type { AdminCommand } from '../../src/gossip/operator/admin-command.js';
 import type { Packet, Sender } from '../../src/gossip/bus/packet-codec.js';
 import { MESSAGES } from '../../src/gossip/bus/packet-layout.js';
-import type { Effect, Event } from '../../src/gossip/turn.js';
+import type { Effect, Event } from '../../src/gossip/step.js';
 import { bitmapOf, type SlotRange } from '../../src/slots/slot-set.js';
 import { tries } from '../support/tries.js';
 
@@ -206,10 +206,10 @@ class Tormentor {
     }
   }
 
-  order({ which, who, slots, flag, epoch: number }: OrderPlan): Order {
+  order({ which, who, slots, flag, epoch: number }: OrderPlan): AdminCommand {
     const nodeId = this.id(who);
     const slot = slots[0] ?? 0;
-    const orders: Order[] = [
+    const orders: AdminCommand[] = [
       { name: 'MEET', ip: '127.0.0.1', port: 7001, busPort: 17001, given: { ip: '', port: '' } },
       { name: 'FORGET', nodeId },
       { name: 'ADDSLOTS', slots },
@@ -235,7 +235,7 @@ function torment(asReplica: boolean, plans: readonly Plan[]): void {
     if (step.kind === 'packet')
       t.give({ kind: 'Received', link: t.link(step.link), packet: t.packet(step.packet), byteCount: 0 });
     if (step.kind === 'time') t.wait(step.ms);
-    if (step.kind === 'order') t.give({ kind: 'Order', order: t.order(step.order) });
+    if (step.kind === 'order') t.give({ kind: 'AdminCommand', command: t.order(step.order) });
     if (step.kind === 'data')
       t.give({
         kind: 'Replicated',

@@ -1,10 +1,10 @@
 /** Truth table of `cluster_state`: one fair case, and what each single change does to it; then a partition. */
 
 import { expect, test } from 'vitest';
-import { type Circumstances, describeNotServing, judgeHealth } from '../../src/gossip/members/coverage.js';
+import { type HealthInput, describeNotServing, judgeHealth } from '../../src/gossip/members/coverage.js';
 import { agree, isOk, NODE_TIMEOUT, PRIMARIES, SEEDS, storyOf, threePrimaries } from './stage/scenes.js';
 
-const FAIR: Circumstances = {
+const FAIR: HealthInput = {
   role: 'primary',
   before: 'fail',
   sinceStartMs: 60_000,
@@ -17,12 +17,12 @@ const FAIR: Circumstances = {
   nodeTimeoutMs: 15_000,
   stall: null,
 };
-const but = (change: Partial<Circumstances>): Circumstances => ({ ...FAIR, ...change });
+const but = (change: Partial<HealthInput>): HealthInput => ({ ...FAIR, ...change });
 const REPLICA = { role: 'replica' } as const;
 const LAX = { requireFullCoverage: false } as const;
 
 // biome-ignore format: a table
-test.each<[string, Circumstances, string]>([
+test.each<[string, HealthInput, string]>([
   // what is special                         circumstances                                      verdict
   ['nothing',                                FAIR,                                              'ok'],
   ['a slot without owner',                   but({ unassignedSlots: 1 }),                       'slots-unassigned'],

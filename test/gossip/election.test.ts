@@ -1,7 +1,12 @@
 /** Truth table of the candidate: a replica whose primary failed, and what each single change does to it. */
 
 import { expect, test } from 'vitest';
-import { type Candidacy, complaintOf, type Election, judgeCandidacy } from '../../src/gossip/failover/election.js';
+import {
+  type Candidacy,
+  cantFailoverMessage,
+  type Election,
+  judgeCandidacy,
+} from '../../src/gossip/failover/election.js';
 import type { Health } from '../../src/gossip/node-table.js';
 
 const NOW = 100_000;
@@ -12,7 +17,7 @@ const FRESH: Candidacy = {
   rescue: false,
   data: 'synced',
   halt: null,
-  betterFellow: null,
+  betterSibling: null,
   ahead: 0,
   currentEpoch: 8,
   manual: 'none',
@@ -80,9 +85,9 @@ test.each<[string, Candidacy, string]>([
   ['never synced',                           but({ data: 'none' }),                             'never-synced'],
   ['never synced, but age does not matter',  but({ data: 'none', ...ANY_AGE }),                 'schedule'],
   ['data of the primary before',             but({ data: 'of-shard' }),                         'schedule'],
-  ['the same, and a fellow tells of data',   but({ data: 'of-shard', betterFellow: fellow(0) }), 'fellow-has-data'],
-  ['a fellow tells of data, at any age',     but({ ...ANY_AGE, data: 'none', betterFellow: fellow(1) }), FELLOW],
-  ['the fellow had its time',                but({ data: 'of-shard', betterFellow: fellow(20_000) }), 'schedule'],
+  ['the same, and a fellow tells of data',   but({ data: 'of-shard', betterSibling: fellow(0) }), 'fellow-has-data'],
+  ['a fellow tells of data, at any age',     but({ ...ANY_AGE, data: 'none', betterSibling: fellow(1) }), FELLOW],
+  ['the fellow had its time',                but({ data: 'of-shard', betterSibling: fellow(20_000) }), 'schedule'],
   // many primaries failed
   ['two are before us, for a second',        but({ ...since(0), ahead: 2 }),                    'others-go-first'],
   ['the second is over',                     but({ ...since(1000), ahead: 2 }),                 'ask'],
@@ -113,8 +118,8 @@ test('yielding costs a second for each rank fallen', () => {
 });
 
 test('what Redis logs of a candidacy that does not get on', () => {
-  expect(complaintOf({ why: 'election-expired', votes: 1, quorum: 2, retryInMs: 10 })).toBe(
+  expect(cantFailoverMessage({ why: 'election-expired', votes: 1, quorum: 2, retryInMs: 10 })).toBe(
     'Failover attempt expired.',
   );
-  expect(complaintOf({ why: 'primary-is-up' })).toBeNull();
+  expect(cantFailoverMessage({ why: 'primary-is-up' })).toBeNull();
 });

@@ -1,7 +1,7 @@
 /** Epochs: who moves on when two primaries have the same one, and what an operator may make. */
 
 import { expect, test } from 'vitest';
-import { mustMoveOn } from '../../src/gossip/epochs.js';
+import { mustBumpEpoch } from '../../src/gossip/epochs.js';
 import type { Role } from '../../src/gossip/node-table.js';
 import { idOf } from './stage/lone-node.js';
 import { World } from './stage/mini-world.js';
@@ -19,7 +19,7 @@ test.each([
   [claimant('a', 3, 'replica'),    claimant('b', 3),             false], // it only repeats its primary's epoch
   [claimant('a', 3),               claimant('b', 3, 'replica'),  false],
 ])('%o meets %o: %s', (me, other, moves) => {
-  expect(mustMoveOn(me, other)).toBe(moves);
+  expect(mustBumpEpoch(me, other)).toBe(moves);
 });
 
 function threeInEpochZero(seed: number): World {

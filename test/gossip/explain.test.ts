@@ -1,13 +1,13 @@
 /** CLUSTER EXPLAIN: the verdicts that decide, told with their reasons. */
 
 import { expect, test } from 'vitest';
-import type { ExplainSubject, Told } from '../../src/gossip/operator/explain.js';
+import type { ExplainSubject, ExplainValue } from '../../src/gossip/operator/explain.js';
 import { idOf } from './stage/lone-node.js';
 import type { World } from './stage/mini-world.js';
 import { accept, follow, healthOf, sixNodes, threePrimaries } from './stage/scenes.js';
 
 /** Maps as objects: they are easier to compare. */
-function plain(told: Told): unknown {
+function plain(told: ExplainValue): unknown {
   if (told instanceof Map) return Object.fromEntries([...told].map(([name, value]) => [name, plain(value)]));
   return Array.isArray(told) ? told.map(plain) : told;
 }

@@ -1,7 +1,7 @@
 /** A primary is lost and replaced; what must never happen on the way is looked at after every step. */
 
 import { expect, test } from 'vitest';
-import type { Effect } from '../../src/gossip/turn.js';
+import type { Effect } from '../../src/gossip/step.js';
 import { idOf } from './stage/lone-node.js';
 import type { World } from './stage/mini-world.js';
 import {
@@ -37,7 +37,7 @@ function watch(sim: World): void {
   sim.onStep = (port, effects) => {
     const sends = effects.filter((effect) => effect.kind === 'Send');
     const visible = sends.find(({ packet }) => packet.type.startsWith('FAILOVER_AUTH'));
-    if (visible) expect(effects[0]).toMatchObject({ kind: 'Save', care: 'durable' });
+    if (visible) expect(effects[0]).toMatchObject({ kind: 'Save', durability: 'durable' });
     for (const effect of effects) {
       if (effect.kind !== 'Save') continue;
       const { currentEpoch, lastVoteEpoch, nodes } = effect.state;
@@ -117,7 +117,7 @@ test('a vote is saved before it is sent, and a second one is not given', () => {
   expect(voting).toHaveLength(2); // 7002 and 7003
   for (const effects of voting) {
     expect(effects.map((effect) => effect.kind)).toEqual(['Save', 'Send', 'Log']);
-    expect(effects[0]).toMatchObject({ care: 'durable', state: { lastVoteEpoch: 7 } });
+    expect(effects[0]).toMatchObject({ durability: 'durable', state: { lastVoteEpoch: 7 } });
   }
 });
 

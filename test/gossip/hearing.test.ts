@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import type { Cluster } from '../../src/gossip/cluster.js';
 import type { GossipEntry, Packet, Sender } from '../../src/gossip/bus/packet-codec.js';
 import { FLAG, MESSAGE_FLAG } from '../../src/gossip/bus/packet-layout.js';
-import type { Effect } from '../../src/gossip/turn.js';
+import type { Effect } from '../../src/gossip/step.js';
 import { bitmapOf, emptyBitmap } from '../../src/slots/slot-set.js';
 import { idOf } from './stage/lone-node.js';
 import type { World } from './stage/mini-world.js';

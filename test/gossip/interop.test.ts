@@ -8,7 +8,7 @@ import { Cluster } from '../../src/gossip/cluster.js';
 import type { ClusterOptions } from '../../src/gossip/cluster-state.js';
 import type { NodeId, SavedCluster, SavedNode } from '../../src/gossip/node-table.js';
 import type { Packet } from '../../src/gossip/bus/packet-codec.js';
-import type { Clocks, Effect } from '../../src/gossip/turn.js';
+import type { Clocks, Effect } from '../../src/gossip/step.js';
 import { goldenPacket } from './wire/golden-packets.js';
 
 const ID = {
@@ -147,7 +147,7 @@ test('a suspicion is a report, and FAIL is believed', () => {
 test('a replica of a failed primary gets our vote, once', () => {
   const node = standIn(23402, [23401]);
   const effects = node.hear('auth-request');
-  expect(effects[0]).toMatchObject({ kind: 'Save', care: 'durable', state: { lastVoteEpoch: 8 } });
+  expect(effects[0]).toMatchObject({ kind: 'Save', durability: 'durable', state: { lastVoteEpoch: 8 } });
   expect(sent(effects)).toMatchObject([
     { type: 'FAILOVER_AUTH_ACK', sender: { senderId: ID[23402], currentEpoch: 8 } },
   ]);
@@ -176,7 +176,7 @@ test('the primary pauses its writers when its replica asks, and says so once its
 test('the replica of a paused primary waits until it has caught up', () => {
   const node = standIn(23403);
   const clocks = { nowMs: 100_000, wallMs: 1_700_000_000_000 };
-  node.cluster.step({ kind: 'Order', order: { name: 'FAILOVER', how: 'agreed' } }, clocks);
+  node.cluster.step({ kind: 'AdminCommand', command: { name: 'FAILOVER', how: 'agreed' } }, clocks);
   const heard = logged(node.hear('ping-while-paused'));
   expect(heard).toContain('Received replication offset for paused master manual failover: 14');
   const caughtUp = node.cluster.step({ kind: 'Replicated', offset: 14, ageMs: 0, synced: true, keysHeld: 1 }, clocks);
@@ -195,7 +195,7 @@ test('messages of the publish kind come through, those of modules are not ours',
 test('a vote counts once, in the election it was given in', () => {
   const node = standIn(23403);
   const clocks = { nowMs: 100_000, wallMs: 1_700_000_000_000 };
-  node.cluster.step({ kind: 'Order', order: { name: 'FAILOVER', how: 'forced' } }, clocks); // asks in epoch 7
+  node.cluster.step({ kind: 'AdminCommand', command: { name: 'FAILOVER', how: 'forced' } }, clocks); // asks in epoch 7
   expect(node.hear('auth-ack', 'auth-ack').map(({ kind }) => kind)).not.toContain('RoleChanged');
   expect(node.cluster.explain(clocks)).toContain('Not promoted: this replica has 1 of the 2 votes that it needs.');
 });

@@ -1,39 +1,39 @@
 /** What an operator may not ask, and the words for it. */
 
 import { expect, test } from 'vitest';
-import { normalIp } from '../../src/gossip/operator/ip-address.js';
+import { normalizeIp } from '../../src/gossip/operator/ip-address.js';
 import {
-  describeOrderRefusal,
-  type Order,
-  type OrderRefusal,
-  type SlotOrder,
-} from '../../src/gossip/operator/order.js';
-import type { Care } from '../../src/gossip/turn.js';
+  describeAdminRefusal,
+  type AdminCommand,
+  type AdminRefusal,
+  type SetSlotAction,
+} from '../../src/gossip/operator/admin-command.js';
+import type { Durability } from '../../src/gossip/step.js';
 import { idOf } from './stage/lone-node.js';
 import type { World } from './stage/mini-world.js';
 import { sixNodes, slotsFrom } from './stage/scenes.js';
 
 const STRANGER = 'f'.repeat(40);
-const meet = (ip: string, port: number, busPort = port + 10000): Order => ({
+const meet = (ip: string, port: number, busPort = port + 10000): AdminCommand => ({
   name: 'MEET',
   ip,
   port,
   busPort,
   given: { ip, port: String(port) },
 });
-const setSlot = (slot: number, move: Extract<Order, { name: 'SETSLOT' }>['move']): Order => ({
+const setSlot = (slot: number, move: Extract<AdminCommand, { name: 'SETSLOT' }>['move']): AdminCommand => ({
   name: 'SETSLOT',
   slot,
   move,
 });
-const replicate = (nodeId: string, holdsKeys = false): Order => ({ name: 'REPLICATE', nodeId, holdsKeys });
+const replicate = (nodeId: string, holdsKeys = false): AdminCommand => ({ name: 'REPLICATE', nodeId, holdsKeys });
 const one = idOf(7001);
 const two = idOf(7002);
 const four = idOf(7004);
 
-const to: Record<'migrating' | 'importing', (nodeId: string) => SlotOrder> & {
-  stable: SlotOrder;
-  node(nodeId: string, keysInSlot?: number): SlotOrder;
+const to: Record<'migrating' | 'importing', (nodeId: string) => SetSlotAction> & {
+  stable: SetSlotAction;
+  node(nodeId: string, keysInSlot?: number): SetSlotAction;
 } = {
   stable: { to: 'stable' },
   migrating: (nodeId) => ({ to: 'migrating', nodeId }),
@@ -42,7 +42,7 @@ const to: Record<'migrating' | 'importing', (nodeId: string) => SlotOrder> & {
 };
 
 // biome-ignore format: a table
-test.each<[string, number, Order, string]>([
+test.each<[string, number, AdminCommand, string]>([
   // what                                  at    order                                              answer
   ['meet somebody',                        7001, meet('10.0.0.9', 7009),                            'OK'],
   ['meet a name',                          7001, meet('example.org', 7009),                         'bad-address'],
@@ -77,7 +77,7 @@ test.each<[string, number, Order, string]>([
 });
 
 // biome-ignore format: a table
-test.each<[OrderRefusal, string]>([
+test.each<[AdminRefusal, string]>([
   [{ why: 'bad-address', ip: 'a.b', port: '7' },      'Invalid node address specified: a.b:7'],
   [{ why: 'node-unknown', nodeId: 'abc' },            'Unknown node abc'],
   [{ why: 'node-not-heard-of', nodeId: 'abc' },       "I don't know about node abc"],
@@ -91,12 +91,12 @@ test.each<[OrderRefusal, string]>([
   [{ why: 'forget-myself' },                          "I tried hard but I can't forget myself..."],
   [{ why: 'failover-primary-down' },                  'Master is down or failed, please use CLUSTER FAILOVER FORCE'],
 ])('%o is refused in the words of Redis', (refusal, words) => {
-  expect(describeOrderRefusal(refusal)).toBe(words);
+  expect(describeAdminRefusal(refusal)).toBe(words);
 });
 
-function answerTo(sim: World, port: number, order: Order): string {
+function answerTo(sim: World, port: number, order: AdminCommand): string {
   const answer = sim.order(port, order);
-  return answer.ok ? answer.text : describeOrderRefusal(answer.refusal);
+  return answer.ok ? answer.text : describeAdminRefusal(answer.refusal);
 }
 
 test('an order about several slots is carried out as a whole or not at all', () => {
@@ -110,13 +110,13 @@ test('an order about several slots is carried out as a whole or not at all', () 
 
 test('every order is answered once, and a change is saved before the answer', () => {
   const sim = sixNodes(1);
-  const effects = sim.tell(7001, { kind: 'Order', order: { name: 'DELSLOTS', slots: [5] } });
-  expect(effects.map((effect) => effect.kind)).toEqual(['Save', 'Answer', 'Log', 'StateChanged']);
-  expect(effects[0]).toMatchObject({ care: 'written' });
+  const effects = sim.tell(7001, { kind: 'AdminCommand', command: { name: 'DELSLOTS', slots: [5] } });
+  expect(effects.map((effect) => effect.kind)).toEqual(['Save', 'Reply', 'Log', 'StateChanged']);
+  expect(effects[0]).toMatchObject({ durability: 'written' });
 });
 
 // biome-ignore format: a table
-test.each<[string, Order, Care]>([
+test.each<[string, AdminCommand, Durability]>([
   ['slots of nobody become ours',       { name: 'ADDSLOTS', slots: [5] },                                 'durable'],
   ['a slot of another one becomes ours', setSlot(6000, to.node(one)),            'durable'],
   ['a slot is given away',              setSlot(0, to.node(two)),               'written'],
@@ -126,11 +126,11 @@ test.each<[string, Order, Care]>([
   ['a new epoch is made',               { name: 'BUMPEPOCH' },                                            'confirmed'],
   ['all is saved',                      { name: 'SAVECONFIG' },                                           'confirmed'],
   ['all is begun anew',                 { name: 'RESET', hard: false, holdsKeys: false },                 'confirmed'],
-])('a claim is on disk before anybody hears of it, an epoch before it is answered, all else in the file: %s', (_, order, care) => {
+])('a claim is on disk before anybody hears of it, an epoch before it is answered, all else in the file: %s', (_, command, care) => {
   const sim = sixNodes(1);
   answerTo(sim, 7001, { name: 'DELSLOTS', slots: [5] });
-  const saves = sim.tell(7001, { kind: 'Order', order }).filter(({ kind }) => kind === 'Save');
-  expect(saves).toMatchObject([{ care }]);
+  const saves = sim.tell(7001, { kind: 'AdminCommand', command }).filter(({ kind }) => kind === 'Save');
+  expect(saves).toMatchObject([{ durability: care }]);
 });
 
 test('giving away the last slot makes a replica of a primary', () => {
@@ -181,5 +181,5 @@ test.each([
   ['12345::',                     null],
   ['g::',                         null],
 ])('the address %s is %s', (text, expected) => {
-  expect(normalIp(text)).toBe(expected);
+  expect(normalizeIp(text)).toBe(expected);
 });

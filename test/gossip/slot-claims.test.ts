@@ -1,12 +1,12 @@
 /** Who serves a slot that two nodes claim: the truth table, then the ways in which a newer claim gets around. */
 
 import { expect, test } from 'vitest';
-import type { Effect } from '../../src/gossip/turn.js';
-import { judgeClaim, type SlotFacts } from '../../src/gossip/slot-claims.js';
+import type { Effect } from '../../src/gossip/step.js';
+import { judgeClaim, type SlotInfo } from '../../src/gossip/slot-claims.js';
 import { idOf } from './stage/lone-node.js';
 import { accept, agree, isOk, PRIMARIES, picture, SEEDS, storyOf, threePrimaries } from './stage/scenes.js';
 
-const FACTS: SlotFacts = {
+const FACTS: SlotInfo = {
   owner: { id: 'owner', configEpoch: 3 },
   abandoned: false,
   importing: false,
@@ -14,7 +14,7 @@ const FACTS: SlotFacts = {
 };
 
 // biome-ignore format: a table
-test.each<[string, number, Partial<SlotFacts>, string]>([
+test.each<[string, number, Partial<SlotInfo>, string]>([
   // what is special                       epoch  facts                                        verdict
   ['nobody owned it',                          1, { owner: null },                             'wins'],
   ['the winner of a later election',           4, {},                                          'wins'],
@@ -119,7 +119,7 @@ test('what others do among themselves waits for the next tick, what is taken fro
   sim.onStep = (port, effects) => {
     for (const effect of effects)
       if (effect.kind === 'Save' && effect.reasons.includes('slots changed their owner'))
-        saves.push(`${port} ${effect.care}`);
+        saves.push(`${port} ${effect.durability}`);
   };
   take(6, 7001);
   expect(saves.sort()).toEqual(['7001 written', '7003 soon']);

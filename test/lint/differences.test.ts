@@ -3,7 +3,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { Cluster } from '../../src/gossip/cluster.js';
-import type { Effect } from '../../src/gossip/turn.js';
+import type { Effect } from '../../src/gossip/step.js';
 import { parseCommandLine } from '../../src/node/config/command-line.js';
 import { pagesWorld } from '../../src/node/config/env.js';
 import { Config } from '../../src/node/config/config.js';

@@ -62,7 +62,7 @@ export const FAULTS = [
   ['getex-persist-is-no-change',      'commands/strings/set.ts',                'db.wrote(request, 1, EVENT.persist, 1);',                       '',                                         'commands/strings'],
 
   // ── gossip ────────────────────────────────────────────────────────────────
-  ['half-known-for-good',            'gossip/members/cron.ts',               'isUp && silenceOf(node, turn.now)',                            'isUp && turn.now - node.heardAt',          'gossip/known-bugs/membership'],
+  ['half-known-for-good',            'gossip/members/cron.ts',               'isUp && silenceOf(node, ctx.now)',                            'isUp && ctx.now - node.heardAt',          'gossip/known-bugs/membership'],
 
   // ── keyspace ──────────────────────────────────────────────────────────────
   ['result-keeps-the-old-time',      'keyspace/database.ts',                   'this.move(before, this.kind(temporary), NO_EXPIRY, 0)',             'this.move(before, this.kind(temporary), this.expireAt(before), 0)', 'commands/collections'],

@@ -5,8 +5,8 @@
  *                           └─ execute(command) ─▶ result        run an admin command synchronously
  */
 import type { NodeId } from '../../gossip/node-table.js';
-import type { Order, OrderAnswer } from '../../gossip/operator/order.js';
-import type { ExplainSubject, Told } from '../../gossip/operator/explain.js';
+import type { AdminCommand, AdminReply } from '../../gossip/operator/admin-command.js';
+import type { ExplainSubject, ExplainValue } from '../../gossip/operator/explain.js';
 import type { ClusterView, LinkView } from '../../gossip/operator/views.js';
 import type { EndpointType } from '../../slots/endpoint.js';
 import type { SlotMap } from '../../slots/slot-map.js';
@@ -31,8 +31,8 @@ export interface ClusterApi {
   failureReportCount(id: string): number | null;
   links(): LinkReport[];
   /** Returns null for an unknown node. */
-  explain(subject: ExplainSubject): Told;
-  execute(command: Order): OrderAnswer;
+  explain(subject: ExplainSubject): ExplainValue;
+  execute(command: AdminCommand): AdminReply;
   /** Whether the reply to the last admin command must wait for nodes.conf. If so, the node unblocks the session. */
   defersReply(session: Session): boolean;
   /** For DEBUG: drops incoming packets of this type. -1 turns the filter off. */

@@ -8,7 +8,7 @@
  * The reply is a map. Each verdict has a `reason` code and a sentence in `words`. docs/EXPLAIN.md lists the fields.
  */
 import { quotedLast } from '../../base/errors.js';
-import type { ExplainSubject, Told } from '../../gossip/operator/explain.js';
+import type { ExplainSubject, ExplainValue } from '../../gossip/operator/explain.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
@@ -31,7 +31,7 @@ function subjectOf(request: Request): ExplainSubject {
   return slot >= 0 && slot < SLOT_COUNT ? { kind: 'slot', slot } : { kind: 'node', id: request.text(2) };
 }
 
-function write(value: Told, reply: ReplyWriter): void {
+function write(value: ExplainValue, reply: ReplyWriter): void {
   if (value === null) return reply.nil();
   if (typeof value === 'number') return reply.integer(value);
   if (typeof value === 'string') return reply.bulkText(value);
@@ -40,7 +40,7 @@ function write(value: Told, reply: ReplyWriter): void {
   for (const item of value) write(item, reply);
 }
 
-function writeMap(map: ReadonlyMap<string, Told>, reply: ReplyWriter): void {
+function writeMap(map: ReadonlyMap<string, ExplainValue>, reply: ReplyWriter): void {
   reply.mapHeader(map.size);
   for (const [name, value] of map) {
     reply.bulkText(name);

@@ -5,8 +5,8 @@
  */
 import { ERRORS, quotedLast, wrongSubcommand } from '../../base/errors.js';
 import type { Database } from '../../keyspace/database.js';
-import type { Order, OrderAnswer } from '../../gossip/operator/order.js';
-import { describeOrderRefusal } from '../../gossip/operator/order.js';
+import type { AdminCommand, AdminReply } from '../../gossip/operator/admin-command.js';
+import { describeAdminRefusal } from '../../gossip/operator/admin-command.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
@@ -33,14 +33,14 @@ export function inCluster(run: (call: ClusterCall) => void): Handler {
 }
 
 /** Runs an admin command. Replies immediately, or after the result is persisted if the node requires that. */
-export function runAdminCommand({ request, reply, session, cluster }: ClusterCall, command: Order): void {
+export function runAdminCommand({ request, reply, session, cluster }: ClusterCall, command: AdminCommand): void {
   const result = cluster.execute(command);
   if (!result.ok || !cluster.defersReply(session)) return writeResult(reply, result);
   session.block(request, { timeoutMs: 0, keys: null, timedOut: (later) => writeResult(later, result) });
 }
 
-function writeResult(reply: ReplyWriter, result: OrderAnswer): void {
-  if (!result.ok) return reply.error(`ERR ${quotedLast(describeOrderRefusal(result.refusal))}`);
+function writeResult(reply: ReplyWriter, result: AdminReply): void {
+  if (!result.ok) return reply.error(`ERR ${quotedLast(describeAdminRefusal(result.refusal))}`);
   if (result.text === 'OK') reply.ok();
   else reply.simple(result.text);
 }

@@ -4,8 +4,8 @@
  * This file parses the arguments. The cluster core in src/gossip validates and applies the commands.
  */
 import { ERRORS, wrongArity } from '../../base/errors.js';
-import type { SlotOrder } from '../../gossip/operator/order.js';
-import { describeOrderRefusal } from '../../gossip/operator/order.js';
+import type { SetSlotAction } from '../../gossip/operator/admin-command.js';
+import { describeAdminRefusal } from '../../gossip/operator/admin-command.js';
 import type { Handler } from '../handler.js';
 import { type ClusterCall, runAdminCommand, inCluster, readSlot } from './in-cluster.js';
 
@@ -49,9 +49,9 @@ function changeRanges(call: ClusterCall, name: Change): void {
 /** Validates each slot while parsing, so that an error in one range is reported before a later syntax error. */
 function rejectsSlot({ reply, cluster }: ClusterCall, name: Change, slot: number, seen: Set<number>): boolean {
   const ownerId = cluster.slots.ownerOf(slot);
-  if (name === 'ADDSLOTS' && ownerId !== null) return refuse(describeOrderRefusal({ why: 'slot-busy', slot, ownerId }));
-  if (name === 'DELSLOTS' && ownerId === null) return refuse(describeOrderRefusal({ why: 'slot-unassigned', slot }));
-  if (seen.has(slot)) return refuse(describeOrderRefusal({ why: 'slot-repeated', slot }));
+  if (name === 'ADDSLOTS' && ownerId !== null) return refuse(describeAdminRefusal({ why: 'slot-busy', slot, ownerId }));
+  if (name === 'DELSLOTS' && ownerId === null) return refuse(describeAdminRefusal({ why: 'slot-unassigned', slot }));
+  if (seen.has(slot)) return refuse(describeAdminRefusal({ why: 'slot-repeated', slot }));
   seen.add(slot);
   return false;
 
@@ -67,7 +67,7 @@ export const flushSlots: Handler = inCluster((call) => {
 
 export const setSlot: Handler = inCluster((call) => {
   const { request, reply, cluster } = call;
-  if (cluster.role === 'replica') return reply.error(`ERR ${describeOrderRefusal({ why: 'setslot-on-replica' })}`);
+  if (cluster.role === 'replica') return reply.error(`ERR ${describeAdminRefusal({ why: 'setslot-on-replica' })}`);
   const slot = readSlot(request, 2, reply);
   if (Number.isNaN(slot)) return;
   const move = readMove(call, slot);
@@ -75,7 +75,7 @@ export const setSlot: Handler = inCluster((call) => {
   runAdminCommand(call, { name: 'SETSLOT', slot, move });
 });
 
-function readMove({ request, db }: ClusterCall, slot: number): SlotOrder | null {
+function readMove({ request, db }: ClusterCall, slot: number): SetSlotAction | null {
   if (request.argc === 4) return request.is(3, 'stable') ? { to: 'stable' } : null;
   if (request.argc !== 5) return null;
   const nodeId = request.text(4);

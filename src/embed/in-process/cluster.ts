@@ -3,7 +3,7 @@
  * state directly and partition the network between them.
  */
 import type { Timer } from '../../base/host.js';
-import { pictureOf } from '../../gossip/text/picture.js';
+import { configFingerprint } from '../../gossip/text/fingerprint.js';
 import type { RealHost } from '../../server/real-host.js';
 import type { SlotRange } from '../../slots/slot-set.js';
 import { clusterLines, type TestClusterNode, TestCluster } from '../cluster.js';
@@ -70,7 +70,7 @@ class EmbeddedNode extends EmbeddedServer implements TestClusterNode {
     if (instance === null || core === null) return null;
     if (this.role === 'replica' && !instance.node.replication.isConnected) return null;
     const missesFailure = core.facts.table.all().some(({ health, id }) => health !== 'failed' && downIds.includes(id));
-    return missesFailure ? null : pictureOf(core);
+    return missesFailure ? null : configFingerprint(core);
   }
 }
 

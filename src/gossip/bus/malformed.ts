@@ -23,7 +23,7 @@ export type Malformed =
 
 /** Returns the log message. It uses Redis' wording where Redis has one, because operators search logs for it. */
 export function describeMalformed(malformed: Malformed): string {
-  if (!('type' in malformed) || malformed.why === 'unknown-type') return describeAlien(malformed);
+  if (!('type' in malformed) || malformed.why === 'unknown-type') return describeForeignPacket(malformed);
   const name = MESSAGES.find(([type]) => type === malformed.type)![2];
   switch (malformed.why) {
     case 'wrong-length':
@@ -46,9 +46,9 @@ export function describeMalformed(malformed: Malformed): string {
   }
 }
 
-type Alien = Extract<Malformed, { why: 'too-short' | 'wrong-signature' | 'wrong-version' | 'unknown-type' }>;
+type ForeignPacket = Extract<Malformed, { why: 'too-short' | 'wrong-signature' | 'wrong-version' | 'unknown-type' }>;
 
-function describeAlien(malformed: Alien): string {
+function describeForeignPacket(malformed: ForeignPacket): string {
   switch (malformed.why) {
     case 'too-short':
     case 'wrong-signature':

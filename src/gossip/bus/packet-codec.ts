@@ -143,13 +143,13 @@ export function decodePacket(bytes: Uint8Array, last?: LastHeader): Decoded {
   if (envelope.totalLength !== bytes.length) {
     return refuse({ why: 'wrong-length', type, stated: envelope.totalLength, expected: bytes.length });
   }
-  const flood = kind === 'publish' ? last : undefined;
-  let sender = flood?.senderOf(bytes) ?? null;
+  const cache = kind === 'publish' ? last : undefined;
+  let sender = cache?.senderOf(bytes) ?? null;
   if (sender === null) {
     sender = readRecord(SENDER, bytes, 0);
     const fault = faultIn(type, sender, SENDER_RULES);
     if (fault) return refuse(fault);
-    flood?.note(bytes, sender);
+    cache?.note(bytes, sender);
   }
   const read = READERS[kind](type, envelope, bytes);
   if (!read.ok) return read;
@@ -273,11 +273,11 @@ function readExtensions(type: MessageName, envelope: Envelope, bytes: Uint8Array
   const count = envelope.messageFlags & MESSAGE_FLAG.extensions ? envelope.extensionCount : 0;
   let at = HEADER_SIZE + entriesSize(entries.length);
   for (let i = 0; i < count; i++) {
-    const room = bytes.length - at;
-    if (room < EXTENSION_HEAD_SIZE) return refuse({ why: 'extension-outside', type, stated: bytes.length });
+    const remaining = bytes.length - at;
+    if (remaining < EXTENSION_HEAD_SIZE) return refuse({ why: 'extension-outside', type, stated: bytes.length });
     const { length, type: extension } = readRecord(EXTENSION_HEAD, bytes, at);
     if (length < EXTENSION_HEAD_SIZE || length % 8 !== 0) return refuse({ why: 'extension-length', type, length });
-    if (room < length) return refuse({ why: 'extension-outside', type, stated: bytes.length });
+    if (remaining < length) return refuse({ why: 'extension-outside', type, stated: bytes.length });
     const content = copyOf(bytes, at + EXTENSION_HEAD_SIZE, at + length);
     if (extension !== EXTENSION.hostname) extensions.push({ kind: 'unknown', type: extension, bytes: content });
     else if (content.at(-1) !== 0) return refuse({ why: 'extension-unterminated', type, extension });

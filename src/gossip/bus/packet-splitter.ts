@@ -17,7 +17,7 @@ import { GOSSIP_ENTRY_SIZE, HEADER_SIZE, MESSAGES, PREFIX_SIZE, SIGNATURE } from
 import { readText } from './record.js';
 
 /** Whether the peer has been identified as a known node. This decides the size limit of its packets. */
-export type Standing = 'stranger' | 'member';
+export type PeerKind = 'stranger' | 'member';
 
 /**
  * The size limit for a known node's heartbeat: one gossip entry per slot, since a cluster cannot have more primaries
@@ -30,8 +30,8 @@ const GOSSIP_MAX = HEADER_SIZE + SLOT_COUNT * GOSSIP_ENTRY_SIZE + 64 * 1024;
  * nodes (the largest cluster that Redis recommends, of which a heartbeat lists a tenth). A known node may forward
  * anything that a client can PUBLISH: a 512 MiB channel name and a 512 MiB message.
  */
-export const PACKET_LIMIT: Record<Standing, { gossip: number; message: number }> = {
-  stranger: { gossip: HEADER_SIZE + 1000 * GOSSIP_ENTRY_SIZE + 64 * 1024, message: GOSSIP_MAX },
+export const PACKET_LIMIT: Record<PeerKind, { gossip: number; message: number }> = {
+  unknown: { gossip: HEADER_SIZE + 1000 * GOSSIP_ENTRY_SIZE + 64 * 1024, message: GOSSIP_MAX },
   member: { gossip: GOSSIP_MAX, message: HEADER_SIZE + 2 * 512 * 1024 * 1024 + 1024 },
 };
 
@@ -50,7 +50,7 @@ const NO_PACKETS: readonly Uint8Array[] = [];
 
 export class PacketSplitter {
   broken: BrokenStream | null = null;
-  private limits = PACKET_LIMIT.stranger;
+  private limits = PACKET_LIMIT.unknown;
   private pending = NO_BYTES;
   private pendingLength = 0;
 

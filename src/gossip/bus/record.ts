@@ -94,13 +94,13 @@ export function copyOf(bytes: Uint8Array, from: number, to: number): Uint8Array 
 }
 
 /** Up to this length, concatenating characters is faster than creating a Buffer. */
-const FEW_LETTERS = 12;
+const SHORT_STRING = 12;
 
 /** Reads a Latin-1 string up to the first NUL. */
 export function readText(bytes: Uint8Array, at: number, size: number): string {
   let end = at;
   while (end < at + size && bytes[end] !== 0) end++;
-  if (end - at > FEW_LETTERS) return Buffer.from(bytes.buffer, bytes.byteOffset + at, end - at).toString('latin1');
+  if (end - at > SHORT_STRING) return Buffer.from(bytes.buffer, bytes.byteOffset + at, end - at).toString('latin1');
   let text = '';
   for (let i = at; i < end; i++) text += String.fromCharCode(bytes[i]!);
   return text;

@@ -9,45 +9,45 @@
  */
 
 import type { ClusterState } from '../cluster-state.js';
-import { type Candidacy, complaintOf, ELECTION, judgeCandidacy, type NotPromoted } from './election.js';
-import { packetFrom, tell } from '../heartbeat.js';
-import { reviewHealth } from '../members/health.js';
+import { type Candidacy, cantFailoverMessage, ELECTION, judgeCandidacy, type NotPromoted } from './election.js';
+import { packetFrom, sendPongs } from '../heartbeat.js';
+import { updateHealth } from '../members/health.js';
 import { sendTo } from '../members/links.js';
 import type { Millis, Node } from '../node-table.js';
 import { MESSAGE_FLAG } from '../bus/packet-layout.js';
-import type { Turn } from '../turn.js';
+import type { StepContext } from '../step.js';
 import { endManualFailover } from './manual-failover.js';
 
 /** The interval at which the same reason is logged again. Nothing is logged while a failover may still be quick. */
-const COMPLAINT_PAUSE_MS = 5 * 60_000;
-const COMPLAINT_GRACE_MS = 5000; // plus the node timeout, counted from the FAIL
+const RELOG_PERIOD_MS = 5 * 60_000;
+const LOG_GRACE_MS = 5000; // plus the node timeout, counted from the FAIL
 
 /**
  * Advances the election. A manual failover is scheduled and requests votes in one call. An automatic one advances by
  * one step per tick or vote.
  */
-export function pursueElection(state: ClusterState, turn: Turn): void {
+export function advanceElection(state: ClusterState, ctx: StepContext): void {
   for (;;) {
-    const facts = candidacy(state, turn.now);
-    if (state.election !== null && facts.ahead < state.election.ahead) noteProgress(state, turn);
-    if (state.election !== null) state.election.ahead = facts.ahead;
-    const judgement = judgeCandidacy(facts, turn.now);
+    const input = candidacy(state, ctx.now);
+    if (state.election !== null && input.ahead < state.election.ahead) recordProgress(state, ctx);
+    if (state.election !== null) state.election.ahead = input.ahead;
+    const judgement = judgeCandidacy(input, ctx.now);
     switch (judgement.next) {
       case 'wait':
-        return complain(state, judgement.because, turn);
+        return logCantFailover(state, judgement.because, ctx);
       case 'schedule':
-        scheduleElection(state, turn);
+        scheduleElection(state, ctx);
         if (state.manualFailover === null) return;
         break;
       case 'yield':
-        yieldTo(state, judgement.rank, judgement.delayMs, turn);
+        updateRank(state, judgement.rank, judgement.delayMs, ctx);
         break;
       case 'ask':
-        return stand(state, turn);
+        return startElection(state, ctx);
       case 'ask-again':
-        return askForVotes(state, turn);
+        return requestVotes(state, ctx);
       case 'promote':
-        return promoteByVotes(state, judgement.epoch, turn);
+        return promoteByVotes(state, judgement.epoch, ctx);
       default:
         return judgement satisfies never;
     }
@@ -70,7 +70,7 @@ export function candidacy(state: Readonly<ClusterState>, now: Millis): Candidacy
     rescue: state.rescue !== null,
     data: state.data,
     halt: state.halt,
-    betterFellow: state.data === 'synced' ? null : betterFellow(state, now),
+    betterSibling: state.data === 'synced' ? null : betterSibling(state, now),
     ahead: primariesAhead(state, primary),
     currentEpoch: state.currentEpoch,
     manual: manualFailover === null ? 'none' : manualFailover.agreed ? 'agreed' : 'wanted',
@@ -88,72 +88,72 @@ export function candidacy(state: Readonly<ClusterState>, now: Millis): Candidacy
 }
 
 /** Records that another primary's failover is progressing, which restarts our wait for the primaries ahead. */
-export function noteProgress(state: ClusterState, turn: Turn): void {
-  if (state.election !== null) state.election.progressAt = turn.now;
+export function recordProgress(state: ClusterState, ctx: StepContext): void {
+  if (state.election !== null) state.election.progressAt = ctx.now;
 }
 
-function scheduleElection(state: ClusterState, turn: Turn): void {
+function scheduleElection(state: ClusterState, ctx: StepContext): void {
   const manual = state.manualFailover !== null;
   const rank = manual ? 0 : rankOf(state);
-  const chanceMs = Math.floor(state.random() * ELECTION.jitterMs);
-  const delayMs = manual ? 0 : ELECTION.settleMs + chanceMs + rank * ELECTION.perRankMs;
+  const jitterMs = Math.floor(state.random() * ELECTION.jitterMs);
+  const delayMs = manual ? 0 : ELECTION.settleMs + jitterMs + rank * ELECTION.perRankMs;
   const ahead = primariesAhead(state, state.table.primaryOf(state.me));
-  const startsAt = turn.now + delayMs;
-  state.election = { startsAt, rank, ahead, progressAt: turn.now, epoch: null, claimEpoch: 0, votes: new Set() };
+  const startsAt = ctx.now + delayMs;
+  state.election = { startsAt, rank, ahead, progressAt: ctx.now, epoch: null, claimEpoch: 0, votes: new Set() };
   const { replOffset } = state.me;
-  turn.log('warning', `Start of election delayed for ${delayMs} milliseconds (rank #${rank}, offset ${replOffset}).`);
-  tell(state, fellowReplicas(state), turn); // they compute their ranks from our offset
+  ctx.log('warning', `Start of election delayed for ${delayMs} milliseconds (rank #${rank}, offset ${replOffset}).`);
+  sendPongs(state, siblingReplicas(state), ctx); // they compute their ranks from our offset
 }
 
-function yieldTo(state: ClusterState, rank: number, delayMs: Millis, turn: Turn): void {
+function updateRank(state: ClusterState, rank: number, delayMs: Millis, ctx: StepContext): void {
   state.election!.startsAt += delayMs;
   state.election!.rank = rank;
-  turn.log('warning', `Replica rank updated to #${rank}, added ${delayMs} milliseconds of delay.`);
+  ctx.log('warning', `Replica rank updated to #${rank}, added ${delayMs} milliseconds of delay.`);
 }
 
 /**
  * Starts the election in a new epoch. The election timeout runs from now, however long we waited for other replicas.
  */
-function stand(state: ClusterState, turn: Turn): void {
+function startElection(state: ClusterState, ctx: StepContext): void {
   state.currentEpoch++;
   state.election!.epoch = state.currentEpoch;
-  state.election!.startsAt = turn.now;
-  turn.saveDurably(`a candidacy in epoch ${state.currentEpoch}`);
-  turn.log('warning', `Starting a failover election for epoch ${state.currentEpoch}.`);
-  askForVotes(state, turn);
+  state.election!.startsAt = ctx.now;
+  ctx.saveDurably(`a candidacy in epoch ${state.currentEpoch}`);
+  ctx.log('warning', `Starting a failover election for epoch ${state.currentEpoch}.`);
+  requestVotes(state, ctx);
 }
 
-function askForVotes(state: ClusterState, turn: Turn): void {
+function requestVotes(state: ClusterState, ctx: StepContext): void {
   const request = packetFrom(state, 'FAILOVER_AUTH_REQUEST', { kind: 'empty' });
   state.election!.claimEpoch = request.sender.configEpoch;
   if (state.manualFailover !== null || state.rescue !== null) request.sender.messageFlags |= MESSAGE_FLAG.forceAck;
-  sendTo(state, state.table.members(), request, turn);
+  sendTo(state, state.table.members(), request, ctx);
 }
 
 /**
  * Counts a FAILOVER_AUTH_ACK. A voter sends it in the step that grants the vote, so the header has the epoch of the
  * vote. An ACK from any other epoch belongs to another election.
  */
-export function onVote(state: ClusterState, voter: Node, epochOfVoter: number, turn: Turn): void {
+export function onVote(state: ClusterState, voter: Node, epochOfVoter: number, ctx: StepContext): void {
   const epoch = state.election?.epoch ?? null;
   if (epoch === null || !state.isVoter(voter) || epochOfVoter !== epoch) return;
   state.election!.votes.add(voter.id);
-  pursueElection(state, turn);
+  advanceElection(state, ctx);
 }
 
 /** Promotes this replica after it won. It counts as having voted for itself, so it cannot vote again in this epoch. */
-function promoteByVotes(state: ClusterState, epoch: number, turn: Turn): void {
+function promoteByVotes(state: ClusterState, epoch: number, ctx: StepContext): void {
   state.lastVoteEpoch = Math.max(state.lastVoteEpoch, epoch);
-  turn.log('warning', "Failover election won: I'm the new master.");
+  ctx.log('warning', "Failover election won: I'm the new master.");
   if (state.me.configEpoch < epoch) {
     state.me.configEpoch = epoch;
-    turn.log('warning', `configEpoch set to ${epoch} after successful failover`);
+    ctx.log('warning', `configEpoch set to ${epoch} after successful failover`);
   }
-  replacePrimary(state, turn);
+  replacePrimary(state, ctx);
 }
 
 /** Takes over our primary's slots. The caller has already given this node a winning config epoch. */
-export function replacePrimary(state: ClusterState, turn: Turn): void {
+export function replacePrimary(state: ClusterState, ctx: StepContext): void {
   const { me } = state;
   const old = state.table.primaryOf(me);
   if (me.role === 'primary' || old === null) return;
@@ -163,15 +163,15 @@ export function replacePrimary(state: ClusterState, turn: Turn): void {
   state.rescue = null;
   state.inheritance = state.data === 'synced' ? 'taken' : 'unproven';
   state.data = 'synced';
-  for (const slot of state.slots.slotsOf(old.id)) state.giveSlot(slot, me);
-  turn.saveDurably(`primary in epoch ${me.configEpoch}`);
-  turn.emit({ kind: 'RoleChanged', role: 'primary' });
-  reviewHealth(state, turn); // before the PONGs, which carry the cluster state
-  tell(state, state.table.members(), turn);
-  endManualFailover(state, turn);
+  for (const slot of state.slots.slotsOf(old.id)) state.assignSlot(slot, me);
+  ctx.saveDurably(`primary in epoch ${me.configEpoch}`);
+  ctx.emit({ kind: 'RoleChanged', role: 'primary' });
+  updateHealth(state, ctx); // before the PONGs, which carry the cluster state
+  sendPongs(state, state.table.members(), ctx);
+  endManualFailover(state, ctx);
 }
 
-function fellowReplicas(state: Readonly<ClusterState>): Node[] {
+function siblingReplicas(state: Readonly<ClusterState>): Node[] {
   const primary = state.table.primaryOf(state.me);
   return primary === null ? [] : state.table.replicasOf(primary).filter((node) => node !== state.me);
 }
@@ -181,14 +181,14 @@ function fellowReplicas(state: Readonly<ClusterState>): Node[] {
  */
 function rankOf(state: Readonly<ClusterState>): number {
   const offset = state.announcedOffset();
-  return fellowReplicas(state).filter((node) => !node.noFailover && node.replOffset > offset).length;
+  return siblingReplicas(state).filter((node) => !node.noFailover && node.replOffset > offset).length;
 }
 
-function betterFellow(state: Readonly<ClusterState>, now: Millis): Candidacy['betterFellow'] {
+function betterSibling(state: Readonly<ClusterState>, now: Millis): Candidacy['betterSibling'] {
   const fits = (node: Node): boolean => node.health === 'ok' && !node.noFailover && node.replOffset > 0;
-  const fellow = fellowReplicas(state).find(fits);
+  const sibling = siblingReplicas(state).find(fits);
   const failedAt = state.rescue?.since ?? state.table.primaryOf(state.me)?.failedAt ?? now;
-  return fellow ? { id: fellow.id, offset: fellow.replOffset, failedForMs: now - failedAt } : null;
+  return sibling ? { id: sibling.id, offset: sibling.replOffset, failedForMs: now - failedAt } : null;
 }
 
 /**
@@ -198,20 +198,20 @@ function betterFellow(state: Readonly<ClusterState>, now: Millis): Candidacy['be
 function primariesAhead(state: Readonly<ClusterState>, mine: Node | null): number {
   if (mine === null) return 0;
   const isAhead = (node: Node): boolean => node.health !== 'ok' && node.id < mine.id && state.isVoter(node);
-  const canStand = (node: Node): boolean => node.health === 'ok' && !node.noFailover;
-  return state.table.all().filter((node) => isAhead(node) && state.table.replicasOf(node).some(canStand)).length;
+  const isEligible = (node: Node): boolean => node.health === 'ok' && !node.noFailover;
+  return state.table.all().filter((node) => isAhead(node) && state.table.replicasOf(node).some(isEligible)).length;
 }
 
-function complain(state: ClusterState, because: NotPromoted, turn: Turn): void {
-  const words = complaintOf(because);
+function logCantFailover(state: ClusterState, because: NotPromoted, ctx: StepContext): void {
+  const message = cantFailoverMessage(because);
   const primary = state.table.primaryOf(state.me);
-  const isNews = state.complaint !== words;
-  state.complaint = words;
-  if (words === null || primary === null) return;
-  if (!isNews && turn.now - state.complainedAt < COMPLAINT_PAUSE_MS) return;
+  const isNew = state.cantFailoverReason !== message;
+  state.cantFailoverReason = message;
+  if (message === null || primary === null) return;
+  if (!isNew && ctx.now - state.cantFailoverLoggedAt < RELOG_PERIOD_MS) return;
   if (because.why === 'replication-halted' && primary.health !== 'failed' && state.rescue === null) return;
-  const failedForMs = turn.now - primary.failedAt;
-  if (primary.health === 'failed' && failedForMs < state.options.nodeTimeoutMs + COMPLAINT_GRACE_MS) return;
-  state.complainedAt = turn.now;
-  turn.log('warning', `Currently unable to failover: ${words}`);
+  const failedForMs = ctx.now - primary.failedAt;
+  if (primary.health === 'failed' && failedForMs < state.options.nodeTimeoutMs + LOG_GRACE_MS) return;
+  state.cantFailoverLoggedAt = ctx.now;
+  ctx.log('warning', `Currently unable to failover: ${message}`);
 }

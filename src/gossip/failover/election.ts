@@ -64,7 +64,7 @@ export interface Candidacy {
   /**
    * Set if we are not synced but a working sibling replica announces data. Includes the time since our primary failed.
    */
-  betterFellow: { id: NodeId; offset: number; failedForMs: Millis } | null;
+  betterSibling: { id: NodeId; offset: number; failedForMs: Millis } | null;
   /** The number of failed primaries whose replicas go before us. */
   ahead: number;
   currentEpoch: number;
@@ -94,7 +94,7 @@ export type NotPromoted =
   | { why: 'election-overtaken'; epoch: number; currentEpoch: number; votes: number; quorum: number; retryInMs: Millis }
   | { why: 'election-expired'; votes: number; quorum: number; retryInMs: Millis };
 
-export type Judgement =
+export type ElectionStep =
   | { next: 'wait'; because: NotPromoted }
   | { next: 'schedule' }
   | { next: 'yield'; rank: number; delayMs: Millis } // our rank got worse
@@ -102,17 +102,17 @@ export type Judgement =
   | { next: 'ask-again' } // in the same epoch, with the higher config epoch that we have since learned
   | { next: 'promote'; epoch: number };
 
-export function judgeCandidacy(c: Candidacy, now: Millis): Judgement {
-  const unfit = unfitness(c);
+export function judgeCandidacy(c: Candidacy, now: Millis): ElectionStep {
+  const unfit = ineligibility(c);
   if (unfit) return wait(unfit);
   const times = electionTimes(c.nodeTimeoutMs);
-  const fellow = c.manual === 'agreed' ? null : c.betterFellow;
-  if (fellow !== null && fellow.failedForMs < times.retryMs) {
+  const sibling = c.manual === 'agreed' ? null : c.betterSibling;
+  if (sibling !== null && sibling.failedForMs < times.retryMs) {
     return wait({
       why: 'fellow-has-data',
-      nodeId: fellow.id,
-      offset: fellow.offset,
-      leftMs: times.retryMs - fellow.failedForMs,
+      nodeId: sibling.id,
+      offset: sibling.offset,
+      leftMs: times.retryMs - sibling.failedForMs,
     });
   }
   const { election } = c;
@@ -126,13 +126,13 @@ function electionTimes(nodeTimeoutMs: Millis): { timeoutMs: Millis; retryMs: Mil
 }
 
 /** Decides whether a scheduled election may start. */
-function judgeStart(c: Candidacy, { startsAt, rank, progressAt }: Election, now: Millis): Judgement {
-  const byOrder = c.manual !== 'none';
-  if (!byOrder && c.rank > rank) {
+function judgeStart(c: Candidacy, { startsAt, rank, progressAt }: Election, now: Millis): ElectionStep {
+  const isManual = c.manual !== 'none';
+  if (!isManual && c.rank > rank) {
     return { next: 'yield', rank: c.rank, delayMs: (c.rank - rank) * ELECTION.perRankMs };
   }
   if (now < startsAt) return wait({ why: 'waiting-for-delay', leftMs: startsAt - now, rank });
-  if (byOrder) return { next: 'ask' };
+  if (isManual) return { next: 'ask' };
   const leftMs = Math.max(startsAt, progressAt) + c.ahead * ELECTION.perPrimaryMs - now;
   return c.ahead > 0 && leftMs > 0 ? wait({ why: 'others-go-first', ahead: c.ahead, leftMs }) : { next: 'ask' };
 }
@@ -143,7 +143,7 @@ function judgeVotes(
   { startsAt, votes: voters, claimEpoch }: Election,
   epoch: number,
   now: Millis,
-): Judgement {
+): ElectionStep {
   const { quorum, currentEpoch } = c;
   const { timeoutMs, retryMs } = electionTimes(c.nodeTimeoutMs);
   const votes = voters.size;
@@ -162,7 +162,7 @@ function judgeVotes(
 }
 
 /** Returns the reason why this node may not run for election at all, or null if it is eligible. */
-export function unfitness(c: Candidacy): NotPromoted | null {
+export function ineligibility(c: Candidacy): NotPromoted | null {
   const agreed = c.manual === 'agreed';
   if (c.role !== 'replica') return { why: 'not-a-replica' };
   if (c.primary === null) return { why: 'primary-unknown' };
@@ -216,7 +216,7 @@ export function describeNotPromoted(reason: NotPromoted): string {
 }
 
 /** The text that Redis logs after "Currently unable to failover: ", or null if it logs nothing. */
-export function complaintOf(reason: NotPromoted): string | null {
+export function cantFailoverMessage(reason: NotPromoted): string | null {
   switch (reason.why) {
     case 'never-synced':
     case 'data-too-old':
@@ -240,6 +240,6 @@ export function complaintOf(reason: NotPromoted): string | null {
   }
 }
 
-function wait(because: NotPromoted): Judgement {
+function wait(because: NotPromoted): ElectionStep {
   return { next: 'wait', because };
 }

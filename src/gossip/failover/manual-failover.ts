@@ -19,85 +19,90 @@ import { packetFrom, ping } from '../heartbeat.js';
 import { sendTo } from '../members/links.js';
 import type { Node } from '../node-table.js';
 import { MESSAGE_FLAG } from '../bus/packet-layout.js';
-import type { Turn } from '../turn.js';
+import type { StepContext } from '../step.js';
 
 const MANUAL_FAILOVER = {
   timeoutMs: 5000,
   pauseFactor: 2, // × timeout: writes stay paused while the election may still be running
 } as const;
 
-const NOTHING_YET = { by: null, paused: false, primaryOffset: null, agreed: false } as const;
+const INITIAL_STATE = { by: null, paused: false, primaryOffset: null, agreed: false } as const;
 
 /** Starts a manual failover on the replica. */
-export function beginManualFailover(state: ClusterState, how: 'agreed' | 'forced', primary: Node, turn: Turn): void {
-  endManualFailover(state, turn);
+export function beginManualFailover(
+  state: ClusterState,
+  how: 'agreed' | 'forced',
+  primary: Node,
+  ctx: StepContext,
+): void {
+  endManualFailover(state, ctx);
   state.election = null; // an earlier election must not delay this one
-  const endsAt = turn.now + MANUAL_FAILOVER.timeoutMs;
-  state.manualFailover = { ...NOTHING_YET, endsAt, agreed: how === 'forced' };
+  const endsAt = ctx.now + MANUAL_FAILOVER.timeoutMs;
+  state.manualFailover = { ...INITIAL_STATE, endsAt, agreed: how === 'forced' };
   // Only heartbeats announce our role, and we may have just become a replica. A node that still sees us as a primary
   // would ignore MFSTART and refuse its vote.
-  for (const node of new Set([primary, ...state.voters()])) ping(state, node, turn);
-  if (how === 'forced') return turn.log('warning', 'Forced failover user request accepted.');
-  turn.log('warning', 'Manual failover user request accepted.');
-  sendTo(state, [primary], packetFrom(state, 'MFSTART', { kind: 'empty' }), turn);
+  for (const node of new Set([primary, ...state.voters()])) ping(state, node, ctx);
+  if (how === 'forced') return ctx.log('warning', 'Forced failover user request accepted.');
+  ctx.log('warning', 'Manual failover user request accepted.');
+  sendTo(state, [primary], packetFrom(state, 'MFSTART', { kind: 'empty' }), ctx);
 }
 
 /** Handles MFSTART on the primary: pauses client writes for the replica that sent it. */
-export function onManualFailoverStart(state: ClusterState, replica: Node, turn: Turn): void {
+export function onManualFailoverStart(state: ClusterState, replica: Node, ctx: StepContext): void {
   if (state.me.role !== 'primary' || replica.primaryId !== state.me.id) return;
-  endManualFailover(state, turn);
-  state.manualFailover = { ...NOTHING_YET, endsAt: turn.now + MANUAL_FAILOVER.timeoutMs, by: replica.id };
-  const untilMs = turn.now + MANUAL_FAILOVER.timeoutMs * MANUAL_FAILOVER.pauseFactor;
-  turn.emit({ kind: 'WritesPaused', untilMs });
-  turn.log('warning', `Manual failover requested by replica ${replica.id}.`);
+  endManualFailover(state, ctx);
+  state.manualFailover = { ...INITIAL_STATE, endsAt: ctx.now + MANUAL_FAILOVER.timeoutMs, by: replica.id };
+  const untilMs = ctx.now + MANUAL_FAILOVER.timeoutMs * MANUAL_FAILOVER.pauseFactor;
+  ctx.emit({ kind: 'WritesPaused', untilMs });
+  ctx.log('warning', `Manual failover requested by replica ${replica.id}.`);
 }
 
 /** On the primary: once the host reports the offset after pausing writes, sends that offset to the replica. */
-export function onOffsetKnown(state: ClusterState, turn: Turn): void {
+export function onOffsetKnown(state: ClusterState, ctx: StepContext): void {
   const { manualFailover } = state;
   if (!manualFailover || manualFailover.by === null || manualFailover.paused) return;
   manualFailover.paused = true;
   const replica = state.table.get(manualFailover.by);
-  if (replica) ping(state, replica, turn);
+  if (replica) ping(state, replica, ctx);
 }
 
 /** On the replica: records the offset at which the primary paused. */
-export function hearPause(state: ClusterState, sender: Node, messageFlags: number, turn: Turn): void {
+export function processPausedOffset(state: ClusterState, sender: Node, messageFlags: number, ctx: StepContext): void {
   const { manualFailover, me } = state;
   if (!manualFailover || manualFailover.agreed || me.role !== 'replica' || me.primaryId !== sender.id) return;
   if ((messageFlags & MESSAGE_FLAG.paused) === 0 || manualFailover.primaryOffset !== null) return;
   manualFailover.primaryOffset = sender.replOffset;
-  turn.log('warning', `Received replication offset for paused master manual failover: ${sender.replOffset}`);
-  turn.emit({ kind: 'OffsetWanted' }); // our own offset dates from the last tick
+  ctx.log('warning', `Received replication offset for paused master manual failover: ${sender.replOffset}`);
+  ctx.emit({ kind: 'OffsetWanted' }); // our own offset dates from the last tick
 }
 
 /** On the replica: allows the election once the primary's whole replication stream is applied. */
-export function agreeIfCaughtUp(state: ClusterState, turn: Turn): void {
+export function agreeIfCaughtUp(state: ClusterState, ctx: StepContext): void {
   const { manualFailover, me } = state;
   if (!manualFailover || me.role !== 'replica' || manualFailover.agreed) return;
   if (manualFailover.primaryOffset !== me.replOffset || state.data !== 'synced') return;
   manualFailover.agreed = true;
-  turn.log('warning', 'All master replication stream processed, manual failover can start.');
+  ctx.log('warning', 'All master replication stream processed, manual failover can start.');
 }
 
 /**
  * Aborts a manual failover when the primary offers a new replication stream. The primary has restarted, so it is no
  * longer paused, and promoting this replica would lose the writes that it accepts.
  */
-export function giveUpAtNewStream(state: ClusterState, turn: Turn): void {
+export function abortOnNewStream(state: ClusterState, ctx: StepContext): void {
   if (!state.manualFailover?.agreed || state.manualFailover.primaryOffset === null) return;
-  turn.log('warning', 'Manual failover given up: the master has lost the replication stream that it had paused.');
-  endManualFailover(state, turn);
+  ctx.log('warning', 'Manual failover given up: the master has lost the replication stream that it had paused.');
+  endManualFailover(state, ctx);
   state.election = null; // the votes were granted for that manual failover
 }
 
-export function giveUpInTime(state: ClusterState, turn: Turn): void {
-  if (!state.manualFailover || turn.now <= state.manualFailover.endsAt) return;
-  turn.log('warning', 'Manual failover timed out.');
-  endManualFailover(state, turn);
+export function abortOnTimeout(state: ClusterState, ctx: StepContext): void {
+  if (!state.manualFailover || ctx.now <= state.manualFailover.endsAt) return;
+  ctx.log('warning', 'Manual failover timed out.');
+  endManualFailover(state, ctx);
 }
 
-export function endManualFailover(state: ClusterState, turn: Turn): void {
-  if (state.manualFailover && state.manualFailover.by !== null) turn.emit({ kind: 'WritesResumed' });
+export function endManualFailover(state: ClusterState, ctx: StepContext): void {
+  if (state.manualFailover && state.manualFailover.by !== null) ctx.emit({ kind: 'WritesResumed' });
   state.manualFailover = null;
 }

@@ -19,7 +19,7 @@ import type { ClusterState } from '../cluster-state.js';
 import { becomeReplicaOf } from '../members/roles.js';
 import type { Millis, Node, NodeId } from '../node-table.js';
 import { NEVER } from '../node-table.js';
-import type { Turn } from '../turn.js';
+import type { StepContext } from '../step.js';
 
 /** A replica that is about to attach to the primary announces itself within a heartbeat or two. */
 const ORPHANED_FOR_MS = 5000;
@@ -28,15 +28,15 @@ const ORPHANED_FOR_MS = 5000;
  * How long each replica waits for the previous one, in node timeouts: one for all nodes to see the orphaned primary,
  * and one to learn that a replica has migrated to it.
  */
-const TURN_FACTOR = 2;
+const STAGGER_FACTOR = 2;
 
 /** A primary needs at least this many replicas to give one up. */
-const ENOUGH_TO_SHARE = 2;
+const MIN_REPLICAS_TO_SPARE = 2;
 
 /** Working replicas by primary ID. No list is empty. */
-type Teams = ReadonlyMap<NodeId, readonly Node[]>;
+type ReplicasByPrimary = ReadonlyMap<NodeId, readonly Node[]>;
 
-const NOBODY: readonly Node[] = [];
+const NO_REPLICAS: readonly Node[] = [];
 
 export interface Migration {
   myId: NodeId;
@@ -45,8 +45,8 @@ export interface Migration {
   clusterIsOk: boolean;
   barrier: number;
   /** The number of working replicas of our primary, and the highest such number of any primary. */
-  fellows: number;
-  mostFellows: number;
+  siblings: number;
+  maxSiblings: number;
   /** The smallest ID among the working replicas of the primaries that have the most. */
   firstId: NodeId | null;
   /** How many of those replicas have a smaller ID than ours. */
@@ -57,8 +57,8 @@ export interface Migration {
 
 export type NotMigrating =
   | { why: 'not-a-replica' | 'nobody-is-orphaned' | 'switched-off' | 'cluster-is-down' | 'nobody-to-spare' }
-  | { why: 'others-have-more'; fellows: number; mostFellows: number }
-  | { why: 'too-few-would-stay'; fellows: number; barrier: number }
+  | { why: 'others-have-more'; siblings: number; maxSiblings: number }
+  | { why: 'too-few-would-stay'; siblings: number; barrier: number }
   | { why: 'another-goes'; nodeId: NodeId | null; leftMs: Millis }
   | { why: 'not-orphaned-for-long'; nodeId: NodeId; leftMs: Millis };
 
@@ -68,12 +68,12 @@ export function judgeMigration(m: Migration): MigrationVerdict {
   if (!m.isReplica) return stay({ why: 'not-a-replica' });
   if (m.orphan === null) return stay({ why: 'nobody-is-orphaned' });
   if (!m.isAllowed) return stay({ why: 'switched-off' });
-  const { fellows, mostFellows, barrier } = m;
-  if (mostFellows < ENOUGH_TO_SHARE) return stay({ why: 'nobody-to-spare' });
-  if (fellows < mostFellows) return stay({ why: 'others-have-more', fellows, mostFellows });
+  const { siblings, maxSiblings, barrier } = m;
+  if (maxSiblings < MIN_REPLICAS_TO_SPARE) return stay({ why: 'nobody-to-spare' });
+  if (siblings < maxSiblings) return stay({ why: 'others-have-more', siblings, maxSiblings });
   if (!m.clusterIsOk) return stay({ why: 'cluster-is-down' });
-  if (fellows <= barrier) return stay({ why: 'too-few-would-stay', fellows, barrier });
-  const leftMs = ORPHANED_FOR_MS + m.before * TURN_FACTOR * m.nodeTimeoutMs - m.orphan.forMs;
+  if (siblings <= barrier) return stay({ why: 'too-few-would-stay', siblings, barrier });
+  const leftMs = ORPHANED_FOR_MS + m.before * STAGGER_FACTOR * m.nodeTimeoutMs - m.orphan.forMs;
   if (leftMs >= 0 && m.before > 0) return stay({ why: 'another-goes', nodeId: m.firstId, leftMs });
   if (leftMs >= 0) return stay({ why: 'not-orphaned-for-long', nodeId: m.orphan.id, leftMs });
   return { go: true, to: m.orphan.id };
@@ -92,9 +92,9 @@ export function describeNotMigrating(reason: NotMigrating): string {
     case 'nobody-to-spare':
       return 'no primary has two working replicas';
     case 'others-have-more':
-      return `this replica's primary has ${reason.fellows} working replicas, and another has ${reason.mostFellows}`;
+      return `this replica's primary has ${reason.siblings} working replicas, and another has ${reason.maxSiblings}`;
     case 'too-few-would-stay':
-      return `this replica's primary has ${reason.fellows} working replicas; cluster-migration-barrier is ${reason.barrier}`;
+      return `this replica's primary has ${reason.siblings} working replicas; cluster-migration-barrier is ${reason.barrier}`;
     case 'another-goes':
       return `replica ${reason.nodeId} should migrate first; if it does not, this one migrates in ${reason.leftMs} ms`;
     case 'not-orphaned-for-long':
@@ -103,20 +103,20 @@ export function describeNotMigrating(reason: NotMigrating): string {
 }
 
 /** Migrates this replica to an orphaned primary if it is the chosen one. Runs on every tick. */
-export function migrateIfNeeded(state: ClusterState, turn: Turn): void {
+export function migrateIfNeeded(state: ClusterState, ctx: StepContext): void {
   if (state.table.all().every(({ orphanedAt }) => orphanedAt === NEVER)) return; // the common case
-  const verdict = judgeMigration(migration(state, turn.now));
+  const verdict = judgeMigration(migration(state, ctx.now));
   if (!verdict.go) return;
-  turn.log('warning', `Migrating to orphaned master ${verdict.to}`);
-  becomeReplicaOf(state, state.table.get(verdict.to)!, 'none', turn); // the verdict names a node from the table
+  ctx.log('warning', `Migrating to orphaned master ${verdict.to}`);
+  becomeReplicaOf(state, state.table.get(verdict.to)!, 'none', ctx); // the verdict names a node from the table
 }
 
 /** Records since when each primary has been orphaned. */
-export function noteOrphans(state: ClusterState, turn: Turn): void {
+export function trackOrphans(state: ClusterState, ctx: StepContext): void {
   const working = workingReplicas(state);
   for (const node of state.table.all()) {
     if (!isOrphaned(state, node, working)) node.orphanedAt = NEVER;
-    else if (node.orphanedAt === NEVER) node.orphanedAt = turn.now;
+    else if (node.orphanedAt === NEVER) node.orphanedAt = ctx.now;
   }
 }
 
@@ -124,9 +124,9 @@ export function migration(state: ClusterState, now: Millis): Migration {
   const { me, options, table } = state;
   const working = workingReplicas(state);
   const primaries = table.members().filter((node) => node.role === 'primary' && node.health !== 'failed');
-  const teams = primaries.map((primary) => working.get(primary.id) ?? NOBODY);
-  const mostFellows = teams.reduce((most, { length }) => Math.max(most, length), 0);
-  const candidates = teams.filter(({ length }) => length === mostFellows).flat();
+  const groups = primaries.map((primary) => working.get(primary.id) ?? NO_REPLICAS);
+  const maxSiblings = groups.reduce((most, { length }) => Math.max(most, length), 0);
+  const candidates = groups.filter(({ length }) => length === maxSiblings).flat();
   const ids = candidates.map(({ id }) => id).sort();
   const mine = table.primaryOf(me);
   const orphan = primaries.find((node) => isOrphaned(state, node, working));
@@ -136,8 +136,8 @@ export function migration(state: ClusterState, now: Millis): Migration {
     isAllowed: options.allowReplicaMigration,
     clusterIsOk: state.health.state === 'ok',
     barrier: options.migrationBarrier,
-    fellows: mine === null || mine.health === 'failed' ? 0 : (working.get(mine.id) ?? NOBODY).length,
-    mostFellows,
+    siblings: mine === null || mine.health === 'failed' ? 0 : (working.get(mine.id) ?? NO_REPLICAS).length,
+    maxSiblings,
     firstId: ids[0] ?? null,
     before: ids.filter((id) => id < me.id).length,
     nodeTimeoutMs: options.nodeTimeoutMs,
@@ -145,7 +145,7 @@ export function migration(state: ClusterState, now: Millis): Migration {
   };
 }
 
-function isOrphaned(state: ClusterState, node: Node, working: Teams): boolean {
+function isOrphaned(state: ClusterState, node: Node, working: ReplicasByPrimary): boolean {
   const serves = node.role === 'primary' && node.health !== 'failed' && state.slotCount(node) > 0;
   return serves && node.canBeOrphaned && !working.has(node.id);
 }
@@ -153,15 +153,15 @@ function isOrphaned(state: ClusterState, node: Node, working: Teams): boolean {
 /**
  * Groups the working replicas by primary in one pass. This runs on every tick, and a cluster may have a thousand nodes.
  */
-function workingReplicas(state: ClusterState): Teams {
-  const teams = new Map<NodeId, Node[]>();
+function workingReplicas(state: ClusterState): ReplicasByPrimary {
+  const groups = new Map<NodeId, Node[]>();
   for (const node of state.table.all()) {
     if (node.primaryId === null || node.health === 'failed') continue;
-    const team = teams.get(node.primaryId);
-    if (team === undefined) teams.set(node.primaryId, [node]);
-    else team.push(node);
+    const group = groups.get(node.primaryId);
+    if (group === undefined) groups.set(node.primaryId, [node]);
+    else group.push(node);
   }
-  return teams;
+  return groups;
 }
 
 function stay(because: NotMigrating): MigrationVerdict {

@@ -32,8 +32,8 @@
 import type { ClusterState } from '../cluster-state.js';
 import type { DataKind } from './election.js';
 import type { NodeId } from '../node-table.js';
-import type { Turn } from '../turn.js';
-import { giveUpAtNewStream } from './manual-failover.js';
+import type { StepContext } from '../step.js';
+import { abortOnNewStream } from './manual-failover.js';
 
 /** A full sync that a primary offers, described once it is known whether the snapshot has any keys. */
 export interface ResyncOffer {
@@ -52,7 +52,7 @@ export type ResyncVerdict =
   | { may: true; because: 'rightly-empty' | 'another-primary' | 'primary-has-no-slots' | 'failover-switched-off' }
   | { may: false; why: 'primary-is-empty' | 'primary-has-failed'; primaryId: NodeId; keysHeld: number };
 
-export interface ResyncFacts extends ResyncOffer {
+export interface ResyncInput extends ResyncOffer {
   primary: { id: NodeId; slotCount: number; failed: boolean } | null;
   syncedWith: NodeId | null;
   data: DataKind;
@@ -61,17 +61,18 @@ export interface ResyncFacts extends ResyncOffer {
   noFailover: boolean;
 }
 
-export function judgeResync(facts: ResyncFacts): ResyncVerdict {
-  const { primary, keysHeld } = facts;
+export function judgeResync(input: ResyncInput): ResyncVerdict {
+  const { primary, keysHeld } = input;
   if (primary === null) return { may: true, because: 'not-a-replica' };
-  if (facts.history === 'shared') return { may: true, because: 'history-shared' };
-  if (facts.keysOffered > 0 && !primary.failed) return { may: true, because: 'keys-offered' };
+  if (input.history === 'shared') return { may: true, because: 'history-shared' };
+  if (input.keysOffered > 0 && !primary.failed) return { may: true, because: 'keys-offered' };
   if (keysHeld === 0) return { may: true, because: 'nothing-to-lose' };
-  if (facts.syncedWith !== primary.id && facts.emptiedEpoch > facts.dataEpoch)
+  if (input.syncedWith !== primary.id && input.emptiedEpoch > input.dataEpoch)
     return { may: true, because: 'rightly-empty' };
-  if (facts.syncedWith !== primary.id && !isForgetfulHeir(facts)) return { may: true, because: 'another-primary' };
+  if (input.syncedWith !== primary.id && !isSuccessorThatLostData(input))
+    return { may: true, because: 'another-primary' };
   if (primary.slotCount === 0) return { may: true, because: 'primary-has-no-slots' };
-  if (facts.noFailover) return { may: true, because: 'failover-switched-off' };
+  if (input.noFailover) return { may: true, because: 'failover-switched-off' };
   return {
     may: false,
     why: primary.failed ? 'primary-has-failed' : 'primary-is-empty',
@@ -84,7 +85,7 @@ export function judgeResync(facts: ResyncFacts): ResyncVerdict {
  * Whether the primary is a promoted replica that has since lost the shard's data. It continued from the data that we
  * have and offsets only grow, so a lower offset means that it restarted.
  */
-function isForgetfulHeir({ data, keysOffered, offsetOffered, offsetHeld }: ResyncFacts): boolean {
+function isSuccessorThatLostData({ data, keysOffered, offsetOffered, offsetHeld }: ResyncInput): boolean {
   return data === 'of-shard' && keysOffered === 0 && offsetOffered < offsetHeld;
 }
 
@@ -96,16 +97,16 @@ export function describeRescue({ keysHeld }: { keysHeld: number }): string {
  * Records the config epoch in which clients deleted a primary's last key. Runs on every tick. The node must have held
  * keys since its promotion: otherwise it may have synced with a primary that had lost them.
  */
-export function noteEmptied(state: ClusterState, keysHeld: number, turn: Turn): void {
+export function recordEmptied(state: ClusterState, keysHeld: number, ctx: StepContext): void {
   if (state.inheritance === 'taken') state.inheritance = keysHeld > 0 ? 'seen' : 'unproven';
   const { configEpoch } = state.me;
   if (state.inheritance !== 'seen' || keysHeld > 0 || state.emptiedEpoch === configEpoch) return;
   state.emptiedEpoch = configEpoch;
-  turn.save('the shard was emptied');
+  ctx.save('the shard was emptied');
 }
 
 /** Decides whether replication may replace our data with a full sync, and starts a rescue if the primary is empty. */
-export function onResyncOffered(state: ClusterState, offer: ResyncOffer, turn: Turn): void {
+export function onResyncOffered(state: ClusterState, offer: ResyncOffer, ctx: StepContext): void {
   const primary = state.me.role === 'replica' ? state.table.primaryOf(state.me) : null;
   const verdict = judgeResync({
     ...offer,
@@ -115,16 +116,16 @@ export function onResyncOffered(state: ClusterState, offer: ResyncOffer, turn: T
     dataEpoch: state.dataEpoch,
     noFailover: state.options.noFailover,
   });
-  turn.emit({ kind: 'Resync', verdict });
-  giveUpAtNewStream(state, turn);
+  ctx.emit({ kind: 'Resync', verdict });
+  abortOnNewStream(state, ctx);
   if (verdict.may) {
     state.rescue = null;
     return;
   }
   if (state.rescue !== null || verdict.why === 'primary-has-failed') return; // an election is already under way
   // Data loaded from disk is dated at our startup. If both nodes restarted, it is the shard's only copy.
-  const dataAt = Math.max(state.replicatedAt, state.ledUntil, state.me.createdAt);
-  state.rescue = { since: turn.now, keysHeld: verdict.keysHeld, dataAt };
-  const words = `My master ${verdict.primaryId} was restarted without data: I keep my ${verdict.keysHeld} keys`;
-  turn.log('warning', `${words} and ask to replace it.`);
+  const dataAt = Math.max(state.replicatedAt, state.demotedAt, state.me.createdAt);
+  state.rescue = { since: ctx.now, keysHeld: verdict.keysHeld, dataAt };
+  const message = `My master ${verdict.primaryId} was restarted without data: I keep my ${verdict.keysHeld} keys`;
+  ctx.log('warning', `${message} and ask to replace it.`);
 }

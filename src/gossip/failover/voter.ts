@@ -10,35 +10,35 @@ import { slotsIn } from '../../slots/slot-set.js';
 import type { ClusterState } from '../cluster-state.js';
 import { packetFrom, updatePacket } from '../heartbeat.js';
 import { sendTo } from '../members/links.js';
-import { noteProgress } from './candidate.js';
+import { recordProgress } from './candidate.js';
 import type { Millis, Node } from '../node-table.js';
 import type { Packet } from '../bus/packet-codec.js';
 import { MESSAGE_FLAG } from '../bus/packet-layout.js';
-import type { Turn } from '../turn.js';
+import type { StepContext } from '../step.js';
 import { type Ballot, decideVote, describeRefusal, type VoteRefusal } from './vote.js';
 
-export function onVoteRequest(state: ClusterState, candidate: Node, packet: Packet, turn: Turn): void {
-  if (candidate.primaryId !== state.me.primaryId) noteProgress(state, turn);
-  const ballot = ballotFor(state, candidate, packet, turn.now);
+export function onVoteRequest(state: ClusterState, candidate: Node, packet: Packet, ctx: StepContext): void {
+  if (candidate.primaryId !== state.me.primaryId) recordProgress(state, ctx);
+  const ballot = ballotFor(state, candidate, packet, ctx.now);
   const verdict = decideVote(ballot);
-  state.verdicts.set(candidate.id, { verdict, epoch: packet.sender.currentEpoch, at: turn.now });
-  if (!verdict.granted) return denyVote(state, candidate, verdict.refusal, turn);
+  state.verdicts.set(candidate.id, { verdict, epoch: packet.sender.currentEpoch, at: ctx.now });
+  if (!verdict.granted) return denyVote(state, candidate, verdict.refusal, ctx);
   state.lastVoteEpoch = verdict.epoch;
-  state.table.primaryOf(candidate)!.votedAt = turn.now; // decideVote refuses if the primary is unknown
-  turn.saveDurably(`a vote in epoch ${verdict.epoch}`);
-  sendTo(state, [candidate], packetFrom(state, 'FAILOVER_AUTH_ACK', { kind: 'empty' }), turn);
-  turn.log('warning', `Failover auth granted to ${candidate.id} for epoch ${verdict.epoch}`);
+  state.table.primaryOf(candidate)!.votedAt = ctx.now; // decideVote refuses if the primary is unknown
+  ctx.saveDurably(`a vote in epoch ${verdict.epoch}`);
+  sendTo(state, [candidate], packetFrom(state, 'FAILOVER_AUTH_ACK', { kind: 'empty' }), ctx);
+  ctx.log('warning', `Failover auth granted to ${candidate.id} for epoch ${verdict.epoch}`);
 }
 
 /**
  * Logs a refused vote. A candidate that claims slots with an old config epoch can never win until it learns the newer
  * one, so it is sent an UPDATE.
  */
-function denyVote(state: ClusterState, candidate: Node, refusal: VoteRefusal, turn: Turn): void {
+function denyVote(state: ClusterState, candidate: Node, refusal: VoteRefusal, ctx: StepContext): void {
   if (refusal.why === 'voter-has-no-vote') return;
-  turn.log('warning', `Failover auth denied to ${candidate.id}: ${describeRefusal(refusal)}`);
+  ctx.log('warning', `Failover auth denied to ${candidate.id}: ${describeRefusal(refusal)}`);
   const owner = refusal.why === 'slot-claim-is-old' ? state.ownerOf(refusal.slot) : null;
-  if (owner !== null) sendTo(state, [candidate], updatePacket(state, owner), turn);
+  if (owner !== null) sendTo(state, [candidate], updatePacket(state, owner), ctx);
 }
 
 function ballotFor(state: ClusterState, candidate: Node, { sender: request }: Packet, now: Millis): Ballot {

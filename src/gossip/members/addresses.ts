@@ -12,17 +12,17 @@ import type { ClusterState, LinkRecord } from '../cluster-state.js';
 import { ping } from '../heartbeat.js';
 import type { Node } from '../node-table.js';
 import type { Packet } from '../bus/packet-codec.js';
-import type { Turn } from '../turn.js';
+import type { StepContext } from '../step.js';
 import { closeLink } from './links.js';
 
 /** Clears a node's address and flags it `noaddr`, because another node replied at that address. */
-export function loseAddress(state: ClusterState, node: Node, turn: Turn): void {
-  const age = Math.floor(turn.now - node.createdAt);
-  turn.log('notice', `PONG contains mismatching sender ID. About node ${node.id} added ${age} ms ago`);
+export function loseAddress(state: ClusterState, node: Node, ctx: StepContext): void {
+  const age = Math.floor(ctx.now - node.createdAt);
+  ctx.log('notice', `PONG contains mismatching sender ID. About node ${node.id} added ${age} ms ago`);
   node.noAddress = true;
   node.address = { ip: '', port: 0, busPort: 0, plainPort: 0 };
-  closeLink(state, node.link, turn);
-  turn.save('a node lost its address');
+  closeLink(state, node.link, ctx);
+  ctx.save('a node lost its address');
 }
 
 /**
@@ -30,30 +30,30 @@ export function loseAddress(state: ClusterState, node: Node, turn: Turn): void {
  * if we have none, or if a known node sent it and no inbound link uses the old address, as after a restart at a new
  * one.
  */
-export function learnMyAddress(state: ClusterState, packet: Packet, link: LinkRecord, turn: Turn): void {
+export function learnMyAddress(state: ClusterState, packet: Packet, link: LinkRecord, ctx: StepContext): void {
   const { me, options } = state;
   if (options.announceIp !== '' || link.localIp === '' || link.localIp === me.address.ip) return;
   const hasMoved = link.node !== null && ![...state.links.values()].some(({ localIp }) => localIp === me.address.ip);
   if (packet.type !== 'MEET' && me.address.ip !== '' && !hasMoved) return;
   me.address = { ...me.address, ip: link.localIp };
-  turn.log('warning', `IP address for this node updated to ${link.localIp}`);
-  turn.save('my address was learned');
+  ctx.log('warning', `IP address for this node updated to ${link.localIp}`);
+  ctx.save('my address was learned');
 }
 
 /** Pings our primary. Replication is already connected, so a PONG proves that it is connected to the right node. */
-export function verifyPrimary(state: ClusterState, turn: Turn): void {
+export function verifyPrimary(state: ClusterState, ctx: StepContext): void {
   const primary = state.table.primaryOf(state.me);
   if (primary === null) return;
-  state.primaryCheck = { link: primary.link, oldAnswers: primary.unanswered };
-  ping(state, primary, turn);
+  state.primaryCheck = { link: primary.link, stalePongs: primary.unanswered };
+  ping(state, primary, ctx);
 }
 
 /** Handles a PONG on an outbound link. A reply to an earlier ping proves nothing: its sender may have died since. */
-export function completePrimaryCheck(state: ClusterState, node: Node, pong: Packet, turn: Turn): void {
+export function completePrimaryCheck(state: ClusterState, node: Node, pong: Packet, ctx: StepContext): void {
   const { primaryCheck: check, following } = state;
   if (check === null || node.id !== following?.id) return;
-  if (node.link === check.link && check.oldAnswers-- > 0) return;
+  if (node.link === check.link && check.stalePongs-- > 0) return;
   if (node.address.ip !== following.ip || pong.sender.port !== following.port) return;
   state.primaryCheck = null;
-  turn.emit({ kind: 'PrimaryVerified' });
+  ctx.emit({ kind: 'PrimaryVerified' });
 }

@@ -29,7 +29,7 @@ export type NotServing =
 
 export type ClusterHealth = { state: 'ok' } | ({ state: 'fail' } & NotServing);
 
-export interface Circumstances {
+export interface HealthInput {
   role: Role; // of this node
   before: 'ok' | 'fail';
   sinceStartMs: Millis;
@@ -44,7 +44,7 @@ export interface Circumstances {
   stall: { gapMs: Millis; heard: number } | null;
 }
 
-export function judgeHealth(c: Circumstances): ClusterHealth {
+export function judgeHealth(c: HealthInput): ClusterHealth {
   const waits = c.role === 'primary' && c.before === 'fail';
   const startLeftMs = COVERAGE.afterStartMs - c.sinceStartMs;
   if (waits && startLeftMs > 0) return fail({ why: 'just-started', leftMs: startLeftMs });

@@ -13,32 +13,32 @@ import type { ClusterState } from '../cluster-state.js';
 import { meet, ping } from '../heartbeat.js';
 import type { Node } from '../node-table.js';
 import { NEVER } from '../node-table.js';
-import type { Turn } from '../turn.js';
-import { failIfLost, silenceOf, suspect } from './failure.js';
+import type { StepContext } from '../step.js';
+import { failIfLost, silenceOf, markPfail } from './failure.js';
 import { forgetNode, MIN_HANDSHAKE_MS } from './handshake.js';
 import { closeLink, connect } from './links.js';
 
 const TICKS_PER_RANDOM_PING = 10;
 const RANDOM_PING_SAMPLE = 5;
 
-export function patrol(state: ClusterState, turn: Turn): void {
+export function clusterCron(state: ClusterState, ctx: StepContext): void {
   const handshakeLimitMs = Math.max(state.options.nodeTimeoutMs, MIN_HANDSHAKE_MS);
   for (const node of state.table.others()) {
-    if (node.inHandshake && turn.now - node.createdAt > handshakeLimitMs) forgetNode(state, node, turn);
-    else connect(state, node, turn);
+    if (node.inHandshake && ctx.now - node.createdAt > handshakeLimitMs) forgetNode(state, node, ctx);
+    else connect(state, node, ctx);
   }
-  if (state.tickCount % TICKS_PER_RANDOM_PING === 0) pingSomebody(state, turn);
-  for (const node of state.table.members()) if (node.noAddress) failIfLost(state, node, turn);
+  if (state.tickCount % TICKS_PER_RANDOM_PING === 0) pingRandomNode(state, ctx);
+  for (const node of state.table.members()) if (node.noAddress) failIfLost(state, node, ctx);
   const members = state.table.members().filter((node) => !node.noAddress);
   for (const node of members) {
-    if (node.metByOrder) meetAgain(state, node, handshakeLimitMs, turn);
-    watch(state, node, turn);
+    if (node.metByCommand) retryMeet(state, node, handshakeLimitMs, ctx);
+    checkNode(state, node, ctx);
   }
-  const silent = members.filter((node) => silenceOf(node, turn.now) > state.options.nodeTimeoutMs);
-  suspect(state, silent, turn);
+  const silent = members.filter((node) => silenceOf(node, ctx.now) > state.options.nodeTimeoutMs);
+  markPfail(state, silent, ctx);
 }
 
-function pingSomebody(state: ClusterState, turn: Turn): void {
+function pingRandomNode(state: ClusterState, ctx: StepContext): void {
   const nodes = state.table.all();
   let chosen: Node | null = null;
   for (let i = 0; i < RANDOM_PING_SAMPLE; i++) {
@@ -47,8 +47,8 @@ function pingSomebody(state: ClusterState, turn: Turn): void {
     if (chosen === null || node.pongReceivedAt < chosen.pongReceivedAt) chosen = node;
   }
   if (chosen === null) return;
-  turn.log('debug', `Pinging node ${chosen.id}`);
-  ping(state, chosen, turn);
+  ctx.log('debug', `Pinging node ${chosen.id}`);
+  ping(state, chosen, ctx);
 }
 
 /**
@@ -56,23 +56,23 @@ function pingSomebody(state: ClusterState, turn: Turn): void {
  * handshake timed out. Retries stop once an inbound link has existed long enough for that handshake to be complete. If
  * the node forgets us after that, an operator asked it to.
  */
-function meetAgain(state: ClusterState, node: Node, handshakeLimitMs: number, turn: Turn): void {
+function retryMeet(state: ClusterState, node: Node, handshakeLimitMs: number, ctx: StepContext): void {
   const isUp = node.link !== null && state.links.get(node.link)?.up === true;
-  const answers = isUp && silenceOf(node, turn.now) <= state.options.nodeTimeoutMs / 2;
-  if (node.inboundLink !== null && turn.now - node.inboundCreatedAt > handshakeLimitMs * 2) node.metByOrder = false;
-  if (node.inboundLink !== null || !answers) node.uncalledAt = NEVER;
-  else if (node.uncalledAt === NEVER) node.uncalledAt = turn.now;
-  if (node.uncalledAt === NEVER || turn.now - node.uncalledAt <= handshakeLimitMs) return;
-  node.uncalledAt = turn.now;
-  turn.log('notice', `Sending MEET packet to node ${node.id} because there is no inbound link for it`);
-  meet(state, node, turn);
+  const answers = isUp && silenceOf(node, ctx.now) <= state.options.nodeTimeoutMs / 2;
+  if (node.inboundLink !== null && ctx.now - node.inboundCreatedAt > handshakeLimitMs * 2) node.metByCommand = false;
+  if (node.inboundLink !== null || !answers) node.noInboundLinkSince = NEVER;
+  else if (node.noInboundLinkSince === NEVER) node.noInboundLinkSince = ctx.now;
+  if (node.noInboundLinkSince === NEVER || ctx.now - node.noInboundLinkSince <= handshakeLimitMs) return;
+  node.noInboundLinkSince = ctx.now;
+  ctx.log('notice', `Sending MEET packet to node ${node.id} because there is no inbound link for it`);
+  meet(state, node, ctx);
 }
 
-function watch(state: ClusterState, node: Node, turn: Turn): void {
+function checkNode(state: ClusterState, node: Node, ctx: StepContext): void {
   const { nodeTimeoutMs } = state.options;
-  if (linkLooksDead(node, nodeTimeoutMs, turn.now)) closeLink(state, node.link, turn);
-  if (node.pingSentAt === NEVER && turn.now - node.pongReceivedAt > nodeTimeoutMs / 2) return ping(state, node, turn);
-  if (state.manualFailover?.by === node.id && state.manualFailover.paused) ping(state, node, turn);
+  if (linkLooksDead(node, nodeTimeoutMs, ctx.now)) closeLink(state, node.link, ctx);
+  if (node.pingSentAt === NEVER && ctx.now - node.pongReceivedAt > nodeTimeoutMs / 2) return ping(state, node, ctx);
+  if (state.manualFailover?.by === node.id && state.manualFailover.paused) ping(state, node, ctx);
 }
 
 /**

@@ -11,13 +11,13 @@
  */
 
 import type { ClusterState } from '../cluster-state.js';
-import { pursueElection } from '../failover/candidate.js';
-import { packetFrom, tell } from '../heartbeat.js';
+import { advanceElection } from '../failover/candidate.js';
+import { packetFrom, sendPongs } from '../heartbeat.js';
 import type { Millis, Node, NodeId } from '../node-table.js';
 import { NEVER } from '../node-table.js';
-import type { Turn } from '../turn.js';
+import type { StepContext } from '../step.js';
 import { sendTo } from './links.js';
-import { hearAfterStall } from './stall.js';
+import { countPongAfterStall } from './stall.js';
 
 /** A primary with slots stays FAIL for at least this many node timeouts, to give a replica time to take over. */
 const FAIL_UNDO_AFTER = 2;
@@ -26,7 +26,7 @@ const FAIL_UNDO_AFTER = 2;
  * A new PFAIL is sent immediately to this many voters, those with the smallest IDs, so that the reports collect at the
  * same nodes. In a small cluster that is every voter.
  */
-const CONFIDANTS = 10;
+const PFAIL_RECIPIENTS = 10;
 
 /**
  * How long a node has been silent while a ping is pending, or 0 if none is. Any packet from the node resets the time.
@@ -36,30 +36,30 @@ export function silenceOf(node: Pick<Node, 'pingSentAt' | 'heardAt'>, now: Milli
 }
 
 /** Flags nodes that timed out as PFAIL. Reports from other nodes may already complete the quorum for FAIL. */
-export function suspect(state: ClusterState, silent: readonly Node[], turn: Turn): void {
+export function markPfail(state: ClusterState, silent: readonly Node[], ctx: StepContext): void {
   const news = silent.filter(({ health }) => health === 'ok');
   if (news.length === 0) return;
   for (const node of news) {
     node.health = 'suspected';
-    turn.log('debug', `*** NODE ${node.id} possibly failing`);
+    ctx.log('debug', `*** NODE ${node.id} possibly failing`);
   }
   state.healthIsStale = true;
-  for (const node of news) failIfQuorum(state, node, turn);
+  for (const node of news) failIfQuorum(state, node, ctx);
   if (state.isVoter(state.me) && news.some(({ health }) => health === 'suspected'))
-    tell(state, confidants(state), turn);
+    sendPongs(state, pfailRecipients(state), ctx);
 }
 
-function confidants(state: ClusterState): Node[] {
+function pfailRecipients(state: ClusterState): Node[] {
   const others = state.voters().filter((node) => node !== state.me && node.health === 'ok');
-  return others.sort((a, b) => (a.id < b.id ? -1 : 1)).slice(0, CONFIDANTS);
+  return others.sort((a, b) => (a.id < b.id ? -1 : 1)).slice(0, PFAIL_RECIPIENTS);
 }
 
-function failIfQuorum(state: ClusterState, node: Node, turn: Turn): void {
+function failIfQuorum(state: ClusterState, node: Node, ctx: StepContext): void {
   if (node.health !== 'suspected') return;
-  const agreeing = state.failReportCount(node, turn.now) + (state.me.role === 'primary' ? 1 : 0);
+  const agreeing = state.failReportCount(node, ctx.now) + (state.me.role === 'primary' ? 1 : 0);
   if (agreeing < state.quorum()) return;
-  turn.log('notice', `Marking node ${node.id} as failing (quorum reached).`);
-  announceFail(state, node, turn);
+  ctx.log('notice', `Marking node ${node.id} as failing (quorum reached).`);
+  announceFail(state, node, ctx);
 }
 
 /**
@@ -67,76 +67,82 @@ function failIfQuorum(state: ClusterState, node: Node, turn: Turn): void {
  * does not flag such a node PFAIL. Valkey needs no quorum either and does not wait; waiting avoids a failover when the
  * node has only moved.
  */
-export function failIfLost(state: ClusterState, node: Node, turn: Turn): void {
-  if (node.pingSentAt === NEVER) node.pingSentAt = turn.now; // no ping can be sent, but the timer starts
-  if (node.health === 'failed' || silenceOf(node, turn.now) <= state.options.nodeTimeoutMs) return;
-  turn.log('notice', `Marking node ${node.id} as failing (another node has its address).`);
-  announceFail(state, node, turn);
+export function failIfLost(state: ClusterState, node: Node, ctx: StepContext): void {
+  if (node.pingSentAt === NEVER) node.pingSentAt = ctx.now; // no ping can be sent, but the timer starts
+  if (node.health === 'failed' || silenceOf(node, ctx.now) <= state.options.nodeTimeoutMs) return;
+  ctx.log('notice', `Marking node ${node.id} as failing (another node has its address).`);
+  announceFail(state, node, ctx);
 }
 
-function announceFail(state: ClusterState, node: Node, turn: Turn): void {
-  markFailed(state, node, null, turn);
-  sendTo(state, state.table.members(), packetFrom(state, 'FAIL', { kind: 'fail', nodeId: node.id }), turn);
-  replaceIfMine(state, node, turn);
+function announceFail(state: ClusterState, node: Node, ctx: StepContext): void {
+  markFailed(state, node, null, ctx);
+  sendTo(state, state.table.members(), packetFrom(state, 'FAIL', { kind: 'fail', nodeId: node.id }), ctx);
+  runIfOurPrimary(state, node, ctx);
 }
 
 /** If the failed node is our primary, schedules the election now instead of on the next tick. */
-function replaceIfMine(state: ClusterState, failed: Node, turn: Turn): void {
-  if (state.me.primaryId === failed.id) pursueElection(state, turn);
+function runIfOurPrimary(state: ClusterState, failed: Node, ctx: StepContext): void {
+  if (state.me.primaryId === failed.id) advanceElection(state, ctx);
 }
 
-function markFailed(state: ClusterState, node: Node, by: NodeId | null, turn: Turn): void {
+function markFailed(state: ClusterState, node: Node, by: NodeId | null, ctx: StepContext): void {
   node.health = 'failed';
-  node.failedAt = turn.now;
+  node.failedAt = ctx.now;
   node.failedBy = by;
   state.healthIsStale = true;
-  turn.save('a node failed');
+  ctx.save('a node failed');
 }
 
 /** Adds or removes a primary's failure report about another node. The caller ignores reports from replicas. */
-export function hearReport(state: ClusterState, about: Node, sender: Node, isDown: boolean, turn: Turn): void {
+export function processFailureReport(
+  state: ClusterState,
+  about: Node,
+  sender: Node,
+  isDown: boolean,
+  ctx: StepContext,
+): void {
   if (isDown) {
-    const isNews = !about.failReports.has(sender.id);
-    about.failReports.set(sender.id, turn.now);
-    if (isNews) turn.log('verbose', `Node ${sender.id} reported node ${about.id} as not reachable.`);
-    failIfQuorum(state, about, turn);
+    const isNew = !about.failReports.has(sender.id);
+    about.failReports.set(sender.id, ctx.now);
+    if (isNew) ctx.log('verbose', `Node ${sender.id} reported node ${about.id} as not reachable.`);
+    failIfQuorum(state, about, ctx);
   } else if (about.failReports.delete(sender.id)) {
-    turn.log('verbose', `Node ${sender.id} reported node ${about.id} is back online.`);
+    ctx.log('verbose', `Node ${sender.id} reported node ${about.id} is back online.`);
   }
 }
 
-export function hearFail(state: ClusterState, failedId: NodeId, sender: Node, turn: Turn): void {
+export function processFail(state: ClusterState, failedId: NodeId, sender: Node, ctx: StepContext): void {
   const node = state.table.get(failedId);
   if (!node || node === state.me || node.inHandshake || node.health === 'failed') return;
-  turn.log('notice', `FAIL message received from ${sender.id} about ${node.id}`);
-  markFailed(state, node, sender.id, turn);
-  replaceIfMine(state, node, turn);
+  ctx.log('notice', `FAIL message received from ${sender.id} about ${node.id}`);
+  markFailed(state, node, sender.id, ctx);
+  runIfOurPrimary(state, node, ctx);
 }
 
 /** Handles a PONG to one of our pings. It clears PFAIL, and may clear FAIL. */
-export function hearAnswer(state: ClusterState, node: Node, turn: Turn): void {
-  node.pongReceivedAt = turn.now;
+export function processPong(state: ClusterState, node: Node, ctx: StepContext): void {
+  node.pongReceivedAt = ctx.now;
   node.pingSentAt = NEVER;
-  hearAfterStall(state, node, turn);
+  countPongAfterStall(state, node, ctx);
   if (node.unanswered > 0) node.unanswered--;
-  if (node.health === 'suspected') recover(state, node, turn);
-  else if (node.health === 'failed') recoverFromFail(state, node, turn);
+  if (node.health === 'suspected') recover(state, node, ctx);
+  else if (node.health === 'failed') recoverFromFail(state, node, ctx);
 }
 
-function recoverFromFail(state: ClusterState, node: Node, turn: Turn): void {
+function recoverFromFail(state: ClusterState, node: Node, ctx: StepContext): void {
   const who = node.role === 'replica' ? 'replica' : 'master without slots';
   if (node.role === 'replica' || state.slotCount(node) === 0) {
-    turn.log('notice', `Clear FAIL state for node ${node.id}: ${who} is reachable again.`);
-    recover(state, node, turn);
-  } else if (turn.now - node.failedAt > state.options.nodeTimeoutMs * FAIL_UNDO_AFTER) {
-    const words = 'is reachable again and nobody is serving its slots after some time.';
-    turn.log('notice', `Clear FAIL state for node ${node.id}: ${words}`);
-    recover(state, node, turn);
+    ctx.log('notice', `Clear FAIL state for node ${node.id}: ${who} is reachable again.`);
+    recover(state, node, ctx);
+  } else if (ctx.now - node.failedAt > state.options.nodeTimeoutMs * FAIL_UNDO_AFTER) {
+    const message = 'is reachable again and nobody is serving its slots after some time.';
+    ctx.log('notice', `Clear FAIL state for node ${node.id}: ${message}`);
+    recover(state, node, ctx);
   }
 }
 
-function recover(state: ClusterState, node: Node, turn: Turn): void {
+function recover(state: ClusterState, node: Node, ctx: StepContext): void {
   node.health = 'ok';
   state.healthIsStale = true;
-  turn.save('a node recovered');
+  ctx.save('a node recovered');
 }

@@ -16,75 +16,75 @@ import type { BusAddress, Node } from '../node-table.js';
 import { newNode, roleOf } from '../node-table.js';
 import type { GossipEntry, Packet } from '../bus/packet-codec.js';
 import { FLAG } from '../bus/packet-layout.js';
-import type { Turn } from '../turn.js';
+import type { StepContext } from '../step.js';
 import { closeLinksOf } from './links.js';
 
 /** A handshake times out after the node timeout, or after this time if that is longer. */
 export const MIN_HANDSHAKE_MS = 1000;
 
 /** Starts a handshake for CLUSTER MEET, unless one with that address is already in progress. */
-export function startHandshake(state: ClusterState, address: BusAddress, turn: Turn): void {
+export function startHandshake(state: ClusterState, address: BusAddress, ctx: StepContext): void {
   const known = state.table.all().some((node) => node.inHandshake && sameAddress(node.address, address));
   if (known) return;
-  const node = newNode(randomId(state.random), address, turn.now);
-  state.table.add({ ...node, inHandshake: true, meetPending: true, metByOrder: true });
+  const node = newNode(randomId(state.random), address, ctx.now);
+  state.table.add({ ...node, inHandshake: true, meetPending: true, metByCommand: true });
 }
 
 /** Starts a handshake with the sender of a MEET. The sender is trusted because an operator told it to meet us. */
-export function letIn(state: ClusterState, packet: Packet, link: LinkRecord, turn: Turn): void {
+export function acceptMeet(state: ClusterState, packet: Packet, link: LinkRecord, ctx: StepContext): void {
   const address = statedAddress(packet, link);
   const known = state.table.all().some((node) => node.inHandshake && sameAddress(node.address, address));
   if (known || address.ip === '') return; // a repeated MEET needs no second entry
-  state.table.add({ ...newNode(randomId(state.random), address, turn.now), inHandshake: true });
-  turn.save('a handshake began');
+  state.table.add({ ...newNode(randomId(state.random), address, ctx.now), inHandshake: true });
+  ctx.save('a handshake began');
 }
 
 /**
  * Gives a node its real ID from its first reply. Returns false if that ID is already known; the caller then removes the
  * duplicate.
  */
-export function completeHandshake(state: ClusterState, node: Node, packet: Packet, turn: Turn): boolean {
+export function completeHandshake(state: ClusterState, node: Node, packet: Packet, ctx: StepContext): boolean {
   const { senderId, flags } = packet.sender;
   if (state.table.get(senderId)) {
-    turn.log('verbose', `Handshake: we already know node ${senderId}, updating the address if needed.`);
+    ctx.log('verbose', `Handshake: we already know node ${senderId}, updating the address if needed.`);
     return false;
   }
-  turn.log('debug', `Renaming node ${node.id} into ${senderId}`);
+  ctx.log('debug', `Renaming node ${node.id} into ${senderId}`);
   state.table.rename(node, senderId);
-  turn.log('debug', `Handshake with node ${node.id} completed.`);
+  ctx.log('debug', `Handshake with node ${node.id} completed.`);
   node.inHandshake = false;
   node.role = roleOf(flags);
-  turn.save('a handshake completed');
+  ctx.save('a handshake completed');
   return true;
 }
 
 /** Adds a node from a gossip entry, unless CLUSTER FORGET removed it within the last minute. */
-export function takeIn(state: ClusterState, entry: GossipEntry, turn: Turn): void {
-  if (entry.flags & (FLAG.noAddress | FLAG.handshake) || isForgotten(state, entry.nodeId, turn)) return;
+export function addFromGossip(state: ClusterState, entry: GossipEntry, ctx: StepContext): void {
+  if (entry.flags & (FLAG.noAddress | FLAG.handshake) || isForgotten(state, entry.nodeId, ctx)) return;
   const { ip, port, busPort, plainPort } = entry;
-  const node = state.table.add(newNode(entry.nodeId, { ip, port, busPort, plainPort }, turn.now));
+  const node = state.table.add(newNode(entry.nodeId, { ip, port, busPort, plainPort }, ctx.now));
   node.role = roleOf(entry.flags);
   node.noFailover = (entry.flags & FLAG.noFailover) !== 0;
   if (entry.flags & FLAG.suspected) node.health = 'suspected';
   if (entry.flags & FLAG.failed) {
     node.health = 'failed';
-    node.failedAt = turn.now;
+    node.failedAt = ctx.now;
   }
   state.healthIsStale = true;
 }
 
 /** Removes a node with its slots, slot migrations, links and failure reports. */
-export function forgetNode(state: ClusterState, node: Node, turn: Turn): void {
-  closeLinksOf(state, node, turn);
-  state.takeSlots(node);
+export function forgetNode(state: ClusterState, node: Node, ctx: StepContext): void {
+  closeLinksOf(state, node, ctx);
+  state.unassignSlots(node);
   state.moves.rename(node.id, null);
   state.table.remove(node);
   state.verdicts.delete(node.id);
   state.healthIsStale = true;
 }
 
-function isForgotten(state: ClusterState, id: string, turn: Turn): boolean {
-  for (const [name, until] of state.forgotten) if (turn.now > until) state.forgotten.delete(name);
+function isForgotten(state: ClusterState, id: string, ctx: StepContext): boolean {
+  for (const [name, until] of state.forgotten) if (ctx.now > until) state.forgotten.delete(name);
   return state.forgotten.has(id);
 }
 

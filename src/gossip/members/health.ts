@@ -7,41 +7,41 @@
 import { SLOT_COUNT } from '../../slots/slot-set.js';
 import type { ClusterState } from '../cluster-state.js';
 import type { Millis, Node, NodeId } from '../node-table.js';
-import type { Turn } from '../turn.js';
-import { type Circumstances, judgeHealth } from './coverage.js';
+import type { StepContext } from '../step.js';
+import { type HealthInput, judgeHealth } from './coverage.js';
 
 /** Evaluates the cluster state again, and logs and emits a change. */
-export function reviewHealth(state: ClusterState, turn: Turn): void {
+export function updateHealth(state: ClusterState, ctx: StepContext): void {
   state.healthIsStale = false;
-  const circumstances = circumstancesOf(state, turn.now);
+  const input = healthInputOf(state, ctx.now);
   const before = state.health.state;
-  const health = judgeHealth(circumstances);
-  if (health.state === 'fail' && health.why === 'in-minority') state.inMinorityAt = turn.now;
+  const health = judgeHealth(input);
+  if (health.state === 'fail' && health.why === 'in-minority') state.inMinorityAt = ctx.now;
   state.health = health;
   if (health.state === before) return;
-  turn.log('warning', `Cluster state changed: ${health.state}`);
-  turn.emit({ kind: 'StateChanged', state: health.state });
+  ctx.log('warning', `Cluster state changed: ${health.state}`);
+  ctx.emit({ kind: 'StateChanged', state: health.state });
 }
 
 /** Whether a slot owner is marked FAIL and at least one of its slots has no successor that serves it. */
-function isMissed(state: ClusterState, owner: NodeId): boolean {
+function hasUncoveredSlots(state: ClusterState, owner: NodeId): boolean {
   if (state.table.get(owner)?.health !== 'failed') return false;
-  return !state.slots.slotsOf(owner).every((slot) => serves(state.heirOf(slot)));
+  return !state.slots.slotsOf(owner).every((slot) => serves(state.successorOf(slot)));
 }
 
 /**
  * Counts the unassigned slots that a successor will claim in its next heartbeat. Their old owner rejoined as a replica.
  */
-function claimedByHeirs(state: ClusterState): number {
-  const isWaiting = (slot: number): boolean => state.slots.ownerOf(slot) === null && serves(state.heirOf(slot));
-  return [...state.heirs.keys()].filter(isWaiting).length;
+function claimedBySuccessors(state: ClusterState): number {
+  const isWaiting = (slot: number): boolean => state.slots.ownerOf(slot) === null && serves(state.successorOf(slot));
+  return [...state.successors.keys()].filter(isWaiting).length;
 }
 
-function serves(heir: Node | null): boolean {
-  return heir?.role === 'primary' && heir.health !== 'failed';
+function serves(successor: Node | null): boolean {
+  return successor?.role === 'primary' && successor.health !== 'failed';
 }
 
-function circumstancesOf(state: ClusterState, now: Millis): Circumstances {
+function healthInputOf(state: ClusterState, now: Millis): HealthInput {
   const voters = state.voters();
   return {
     role: state.me.role,
@@ -49,8 +49,8 @@ function circumstancesOf(state: ClusterState, now: Millis): Circumstances {
     sinceStartMs: now - (state.startedAt ?? now),
     sinceMinorityMs: now - state.inMinorityAt,
     requireFullCoverage: state.options.requireFullCoverage,
-    unassignedSlots: SLOT_COUNT - state.slots.assignedCount - claimedByHeirs(state),
-    failedOwner: state.slots.holders.find((id) => isMissed(state, id)) ?? null,
+    unassignedSlots: SLOT_COUNT - state.slots.assignedCount - claimedBySuccessors(state),
+    failedOwner: state.slots.holders.find((id) => hasUncoveredSlots(state, id)) ?? null,
     reachableVoters: voters.filter((node) => node.health === 'ok').length,
     voters: voters.length,
     nodeTimeoutMs: state.options.nodeTimeoutMs,

@@ -13,19 +13,19 @@ import type { ClusterState, LinkRecord } from '../cluster-state.js';
 import type { LinkId, Node } from '../node-table.js';
 import { NEVER } from '../node-table.js';
 import type { Packet } from '../bus/packet-codec.js';
-import type { Turn } from '../turn.js';
+import type { StepContext } from '../step.js';
 
 /** Opens the outbound link to a node, if the node has an address and no link. */
-export function connect(state: ClusterState, node: Node, turn: Turn): void {
+export function connect(state: ClusterState, node: Node, ctx: StepContext): void {
   const { ip, busPort } = node.address;
   if (node.link !== null || node.noAddress || ip === '' || busPort === 0) return;
   const id = ++state.linksOpened;
   state.links.set(id, { id, inbound: false, node, up: false, remoteIp: ip, localIp: '' });
   node.link = id;
-  node.linkCreatedAt = turn.now;
+  node.linkCreatedAt = ctx.now;
   node.unanswered = 0;
-  state.stall?.oldAnswers.delete(node.id); // a new link has no PONGs in flight
-  turn.emit({ kind: 'Connect', link: id, nodeId: node.id, ip, busPort });
+  state.stall?.stalePongs.delete(node.id); // a new link has no PONGs in flight
+  ctx.emit({ kind: 'Connect', link: id, nodeId: node.id, ip, busPort });
 }
 
 export function acceptLink(state: ClusterState, id: LinkId, remoteIp: string, localIp: string): void {
@@ -33,54 +33,54 @@ export function acceptLink(state: ClusterState, id: LinkId, remoteIp: string, lo
 }
 
 /** Attributes an inbound link to its sender. A previous inbound link of that node is stale and is closed. */
-export function recognise(state: ClusterState, link: LinkRecord, sender: Node, turn: Turn): void {
+export function attachInboundLink(state: ClusterState, link: LinkRecord, sender: Node, ctx: StepContext): void {
   if (!link.inbound || link.node === sender) return;
   if (link.node?.inboundLink === link.id) link.node.inboundLink = null;
   if (sender.inboundLink !== null) {
-    turn.log('debug', `Replacing inbound link ${sender.inboundLink} from node ${sender.id} with ${link.id}`);
-    closeLink(state, sender.inboundLink, turn);
+    ctx.log('debug', `Replacing inbound link ${sender.inboundLink} from node ${sender.id} with ${link.id}`);
+    closeLink(state, sender.inboundLink, ctx);
   }
   link.node = sender;
   sender.inboundLink = link.id;
-  sender.inboundCreatedAt = turn.now;
+  sender.inboundCreatedAt = ctx.now;
 }
 
-export function closeLink(state: ClusterState, id: LinkId | null, turn: Turn): void {
+export function closeLink(state: ClusterState, id: LinkId | null, ctx: StepContext): void {
   if (id === null) return;
   dropLink(state, id);
-  turn.emit({ kind: 'CloseLink', link: id });
+  ctx.emit({ kind: 'CloseLink', link: id });
 }
 
-export function closeLinksOf(state: ClusterState, node: Node, turn: Turn): void {
-  closeLink(state, node.link, turn);
-  closeLink(state, node.inboundLink, turn);
+export function closeLinksOf(state: ClusterState, node: Node, ctx: StepContext): void {
+  closeLink(state, node.link, ctx);
+  closeLink(state, node.inboundLink, ctx);
 }
 
 /**
  * Handles a link that was closed by the peer or could not connect. For an outbound link this starts the ping timer:
  * without a link no ping is sent, so the node would otherwise never time out.
  */
-export function onLinkDown(state: ClusterState, id: LinkId, reason: string, turn: Turn): void {
+export function onLinkDown(state: ClusterState, id: LinkId, reason: string, ctx: StepContext): void {
   const link = state.links.get(id);
   if (!link) return;
   const { node } = link;
   dropLink(state, id);
   if (link.inbound || node === null) return;
-  if (node.pingSentAt === NEVER) node.pingSentAt = turn.now;
-  if (link.up) return turn.log('debug', `I/O error reading from node link: ${reason}`);
+  if (node.pingSentAt === NEVER) node.pingSentAt = ctx.now;
+  if (link.up) return ctx.log('debug', `I/O error reading from node link: ${reason}`);
   const { ip, busPort } = node.address;
-  turn.log('verbose', `Connection with Node ${node.id} at ${ip}:${busPort} failed: ${reason}`);
+  ctx.log('verbose', `Connection with Node ${node.id} at ${ip}:${busPort} failed: ${reason}`);
 }
 
 /** Closes a link whose send buffer is over the limit. An outbound link is reopened on the next tick. */
-export function onLinkCongested(state: ClusterState, id: LinkId, queuedBytes: number, turn: Turn): void {
+export function onLinkCongested(state: ClusterState, id: LinkId, queuedBytes: number, ctx: StepContext): void {
   const link = state.links.get(id);
   if (!link) return;
   const direction = link.inbound ? 'from' : 'to';
   const peer = `${direction} node ${link.node?.id ?? ''}, used memory: ${queuedBytes}`;
-  turn.log('warning', `Freeing cluster link(${peer}) due to exceeding send buffer memory limit.`);
+  ctx.log('warning', `Freeing cluster link(${peer}) due to exceeding send buffer memory limit.`);
   state.linksOverLimit++;
-  closeLink(state, id, turn);
+  closeLink(state, id, ctx);
 }
 
 function dropLink(state: ClusterState, id: LinkId): void {
@@ -92,14 +92,14 @@ function dropLink(state: ClusterState, id: LinkId): void {
 }
 
 /** Sends a packet over outbound links. A node without one is skipped; a later heartbeat brings it up to date. */
-export function sendTo(state: ClusterState, nodes: readonly Node[], packet: Packet, turn: Turn): void {
+export function sendTo(state: ClusterState, nodes: readonly Node[], packet: Packet, ctx: StepContext): void {
   const links = nodes.flatMap((node) => (node.link === null ? [] : [node.link]));
   state.countSent(packet.type, links.length);
-  turn.send(links, packet);
+  ctx.send(links, packet);
 }
 
 /** Replies on the link on which a packet arrived. */
-export function sendBack(state: ClusterState, link: LinkRecord, packet: Packet, turn: Turn): void {
+export function sendBack(state: ClusterState, link: LinkRecord, packet: Packet, ctx: StepContext): void {
   state.countSent(packet.type, 1);
-  turn.send([link.id], packet);
+  ctx.send([link.id], packet);
 }

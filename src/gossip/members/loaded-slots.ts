@@ -10,7 +10,7 @@
 
 import type { ClusterState } from '../cluster-state.js';
 import type { NodeId } from '../node-table.js';
-import type { Turn } from '../turn.js';
+import type { StepContext } from '../step.js';
 
 export interface SlotRecord {
   ownerOf(slot: number): NodeId | null;
@@ -34,7 +34,7 @@ export function reconcile(populatedSlots: readonly number[], myId: NodeId, recor
   return adoption;
 }
 
-export function adoptLoadedSlots(state: ClusterState, populatedSlots: readonly number[], turn: Turn): void {
+export function adoptLoadedSlots(state: ClusterState, populatedSlots: readonly number[], ctx: StepContext): void {
   if (state.me.role === 'replica') return;
   const { slots, moves, me } = state;
   const adoption = reconcile(populatedSlots, me.id, {
@@ -42,15 +42,15 @@ export function adoptLoadedSlots(state: ClusterState, populatedSlots: readonly n
     importingFrom: (slot) => moves.importingFrom(slot),
   });
   for (const slot of adoption.take) {
-    turn.log('warning', `I have keys for unassigned slot ${slot}. Taking responsibility for it.`);
-    state.giveSlot(slot, me);
+    ctx.log('warning', `I have keys for unassigned slot ${slot}. Taking responsibility for it.`);
+    state.assignSlot(slot, me);
   }
   for (const { slot, from } of adoption.import) {
-    const words = `I have keys for slot ${slot}, but the slot is assigned to another node.`;
-    turn.log('warning', `${words} Setting it to importing state.`);
+    const message = `I have keys for slot ${slot}, but the slot is assigned to another node.`;
+    ctx.log('warning', `${message} Setting it to importing state.`);
     moves.import(slot, from);
   }
   if (adoption.take.length + adoption.import.length === 0) return;
   state.healthIsStale = true;
-  turn.saveDurably('loaded keys need slots');
+  ctx.saveDurably('loaded keys need slots');
 }

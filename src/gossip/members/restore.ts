@@ -16,11 +16,11 @@ export function restore(saved: SavedCluster, options: ClusterOptions, random: ()
   if (!myself) throw new Error('the saved cluster has no node flagged myself');
   const state = new ClusterState(options, myself.id, random, now);
   for (const node of saved.nodes) restoreNode(state, node, now);
-  for (const { primaryId } of saved.nodes) if (primaryId !== null) know(state, primaryId, now);
+  for (const { primaryId } of saved.nodes) if (primaryId !== null) getOrAddNode(state, primaryId, now);
   for (const node of saved.nodes) restoreRole(state, node);
   state.restoreSlots(saved.nodes);
-  for (const { slot, with: to } of saved.migrating) state.moves.migrate(slot, know(state, to, now).id);
-  for (const { slot, with: from } of saved.importing) state.moves.import(slot, know(state, from, now).id);
+  for (const { slot, with: to } of saved.migrating) state.moves.migrate(slot, getOrAddNode(state, to, now).id);
+  for (const { slot, with: from } of saved.importing) state.moves.import(slot, getOrAddNode(state, from, now).id);
   state.lastVoteEpoch = saved.lastVoteEpoch;
   state.emptiedEpoch = saved.emptiedEpoch ?? 0;
   state.currentEpoch = saved.currentEpoch;
@@ -29,7 +29,7 @@ export function restore(saved: SavedCluster, options: ClusterOptions, random: ()
 }
 
 function restoreNode(state: ClusterState, saved: SavedNode, now: Millis): void {
-  const node = know(state, saved.id, now);
+  const node = getOrAddNode(state, saved.id, now);
   // Earlier releases saved a cluster-announce-ip of any length. One that no packet can hold has to be learned again.
   const ip = saved.address.ip.length > IP_FIELD_SIZE ? '' : saved.address.ip;
   node.address = saved.myself ? announcedAddress(state.options, ip) : { ...saved.address, ip };
@@ -49,6 +49,6 @@ function restoreRole(state: ClusterState, { id, role, primaryId }: SavedNode): v
   if (primary && primary !== node) state.table.setPrimaryOf(node, primary);
 }
 
-function know(state: ClusterState, id: NodeId, now: Millis) {
+function getOrAddNode(state: ClusterState, id: NodeId, now: Millis) {
   return state.table.get(id) ?? state.table.add(newNode(id, { ip: '', port: 0, busPort: 0, plainPort: 0 }, now));
 }

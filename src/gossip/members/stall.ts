@@ -21,7 +21,7 @@ import type { ClusterState } from '../cluster-state.js';
 import { ping } from '../heartbeat.js';
 import type { Node, NodeId } from '../node-table.js';
 import { NEVER } from '../node-table.js';
-import type { Turn } from '../turn.js';
+import type { StepContext } from '../step.js';
 
 /** The shortest stall, in node timeouts. Other nodes need a full timeout to flag us PFAIL, so half is a safe margin. */
 const STALL_FACTOR = 1 / 2;
@@ -31,34 +31,34 @@ const STALL_FACTOR = 1 / 2;
 const MIN_STALL_MS = 300;
 
 /** Runs first in every step, so that a stall is detected before the first event after it is handled. */
-export function noteStall(state: ClusterState, turn: Turn): void {
-  const gapMs = turn.now - state.tickedAt;
+export function detectStall(state: ClusterState, ctx: StepContext): void {
+  const gapMs = ctx.now - state.tickedAt;
   const limitMs = Math.max(state.options.nodeTimeoutMs * STALL_FACTOR, MIN_STALL_MS);
   if (state.tickedAt === NEVER || gapMs <= limitMs) return;
-  state.tickedAt = turn.now;
-  for (const node of state.table.others()) if (node.pingSentAt !== NEVER) node.pingSentAt = turn.now;
+  state.tickedAt = ctx.now;
+  for (const node of state.table.others()) if (node.pingSentAt !== NEVER) node.pingSentAt = ctx.now;
   const voters = state.voters();
   if (!voters.includes(state.me) || voters.length < 2) return;
-  const oldAnswers = new Map<NodeId, number>(voters.map(({ id, unanswered }) => [id, unanswered]));
-  state.stall = { at: turn.now, gapMs, epoch: state.currentEpoch, oldAnswers, heard: new Set([state.me.id]) };
+  const stalePongs = new Map<NodeId, number>(voters.map(({ id, unanswered }) => [id, unanswered]));
+  state.stall = { at: ctx.now, gapMs, epoch: state.currentEpoch, stalePongs, heard: new Set([state.me.id]) };
   state.healthIsStale = true;
-  turn.log('verbose', `No tick for ${gapMs} milliseconds: asking the other masters before serving again.`);
-  for (const node of voters) if (node !== state.me) ping(state, node, turn);
+  ctx.log('verbose', `No tick for ${gapMs} milliseconds: asking the other masters before serving again.`);
+  for (const node of voters) if (node !== state.me) ping(state, node, ctx);
 }
 
 /** Counts a PONG towards the majority that a primary needs after a stall. */
-export function hearAfterStall(state: ClusterState, node: Node, turn: Turn): void {
+export function countPongAfterStall(state: ClusterState, node: Node, ctx: StepContext): void {
   const { stall } = state;
   if (stall === null) return;
-  const old = stall.oldAnswers.get(node.id) ?? 0;
+  const old = stall.stalePongs.get(node.id) ?? 0;
   if (old > 0) {
-    stall.oldAnswers.set(node.id, old - 1);
+    stall.stalePongs.set(node.id, old - 1);
     return;
   }
   if (!state.isVoter(node)) return;
   stall.heard.add(node.id);
   state.healthIsStale = true;
   if (state.voters().filter(({ id }) => stall.heard.has(id)).length < state.quorum()) return;
-  if (state.currentEpoch > stall.epoch) state.inMinorityAt = turn.now;
+  if (state.currentEpoch > stall.epoch) state.inMinorityAt = ctx.now;
   state.stall = null;
 }

@@ -7,7 +7,7 @@
  */
 
 import type { ClusterState, VoteRecord } from '../cluster-state.js';
-import { describeNotPromoted, type Judgement, judgeCandidacy, type NotPromoted } from '../failover/election.js';
+import { describeNotPromoted, type ElectionStep, judgeCandidacy, type NotPromoted } from '../failover/election.js';
 import { candidacy } from '../failover/candidate.js';
 import { describeNotMigrating, judgeMigration, migration, type NotMigrating } from '../failover/replica-migration.js';
 import { describeRescue } from '../failover/rescue.js';
@@ -18,14 +18,14 @@ import { NEVER } from '../node-table.js';
 import { describeRefusal, type VoteRefusal } from '../failover/vote.js';
 
 /** A value in the reply. A Map keeps its fields in order. */
-export type Told = string | number | null | readonly Told[] | Map<string, Told>;
+export type ExplainValue = string | number | null | readonly ExplainValue[] | Map<string, ExplainValue>;
 
 export type ExplainSubject = { kind: 'cluster' } | { kind: 'node'; id: NodeId } | { kind: 'slot'; slot: number };
 
 /** Every `reason` code, grouped by what it explains. Programs read these codes, so they never change. */
 export interface Reasons {
   readonly service: 'served' | 'owner-no-address' | NotServing['why'];
-  readonly candidacy: Exclude<Judgement['next'], 'wait'> | NotPromoted['why'];
+  readonly candidacy: Exclude<ElectionStep['next'], 'wait'> | NotPromoted['why'];
   readonly replica: Reasons['candidacy'] | 'replica-unreachable' | 'candidate';
   readonly silence: 'voter-failed' | 'voter-suspected' | 'voter-moved-on' | 'no-answer';
   readonly migration: 'go' | NotMigrating['why'];
@@ -40,7 +40,7 @@ export interface Reasons {
 type Because<Subject extends keyof Reasons> = [why: Reasons[Subject], words: string];
 
 /** Returns null if the subject is an unknown node. */
-export function explainSubject(state: ClusterState, subject: ExplainSubject, now: Millis): Told {
+export function explainSubject(state: ClusterState, subject: ExplainSubject, now: Millis): ExplainValue {
   switch (subject.kind) {
     case 'cluster':
       return explainCluster(state, now);
@@ -54,25 +54,25 @@ export function explainSubject(state: ClusterState, subject: ExplainSubject, now
 }
 
 // ── the cluster and this node ───────────────────────────────────────────────
-function explainCluster(state: ClusterState, now: Millis): Told {
+function explainCluster(state: ClusterState, now: Millis): ExplainValue {
   const { health, me } = state;
   const ailing = state.table.members().filter((node) => node.health !== 'ok' || node.noAddress);
-  const [why, words] = serviceOfCluster(state);
-  return new Map<string, Told>([
+  const [why, words] = clusterReason(state);
+  return new Map<string, ExplainValue>([
     ['node', me.id],
     ['role', me.role],
     ['state', health.state],
     ['reason', why],
     ['words', words],
     ['epoch', state.currentEpoch],
-    ['ailing', ailing.map((node) => brieflyAilment(state, node, now))],
+    ['ailing', ailing.map((node) => summarizeHealth(state, node, now))],
     ['failover', explainFailover(state, now)],
     ['migration', explainMigration(state, now)],
     ['votes', [...state.verdicts].map(([id, record]) => explainVote(id, record, now))],
   ]);
 }
 
-function serviceOfCluster(state: ClusterState): Because<'service'> {
+function clusterReason(state: ClusterState): Because<'service'> {
   const { health } = state;
   if (health.state === 'fail') return [health.why, describeNotServing(health)];
   const lost = state.voters().find((node) => node.noAddress);
@@ -80,9 +80,9 @@ function serviceOfCluster(state: ClusterState): Because<'service'> {
   return ['served', 'the cluster is up'];
 }
 
-function brieflyAilment(state: ClusterState, node: Node, now: Millis): Told {
-  const [why, words] = ailmentOf(state, node, now);
-  return new Map<string, Told>([
+function summarizeHealth(state: ClusterState, node: Node, now: Millis): ExplainValue {
+  const [why, words] = healthReason(state, node, now);
+  return new Map<string, ExplainValue>([
     ['node', node.id],
     ['health', node.health],
     ['reason', why],
@@ -91,16 +91,16 @@ function brieflyAilment(state: ClusterState, node: Node, now: Millis): Told {
 }
 
 /** Explains this replica's candidacy. Returns null on a primary. */
-function explainFailover(state: ClusterState, now: Millis): Told {
+function explainFailover(state: ClusterState, now: Millis): ExplainValue {
   if (state.me.role !== 'replica') return null;
   const facts = candidacy(state, now);
   const judgement = judgeCandidacy(facts, now);
   const { epoch, votes } = state.election ?? { epoch: null, votes: new Set<NodeId>() };
-  return new Map<string, Told>([
+  return new Map<string, ExplainValue>([
     ['primary', state.me.primaryId],
     ['next', judgement.next],
     ['reason', judgement.next === 'wait' ? judgement.because.why : judgement.next],
-    ['words', wordsOf(state, judgement)],
+    ['words', describeStep(state, judgement)],
     ['data', state.data],
     ['offset', state.me.replOffset],
     ['data-age-ms', Number.isFinite(facts.dataAgeMs) ? facts.dataAgeMs : null],
@@ -112,19 +112,21 @@ function explainFailover(state: ClusterState, now: Millis): Told {
   ]);
 }
 
-function wordsOf(state: ClusterState, judgement: Judgement): string {
+function describeStep(state: ClusterState, judgement: ElectionStep): string {
   const rescue = state.rescue === null ? '' : `${describeRescue(state.rescue)}; `;
-  return rescue + (judgement.next === 'wait' ? describeNotPromoted(judgement.because) : `the next step is ${judgement.next}`);
+  return (
+    rescue + (judgement.next === 'wait' ? describeNotPromoted(judgement.because) : `the next step is ${judgement.next}`)
+  );
 }
 
 /** Lists the voters that have not granted our request, each with the likely reason. */
-function silentVoters(state: ClusterState, epoch: number, votes: ReadonlySet<NodeId>): Told[] {
+function silentVoters(state: ClusterState, epoch: number, votes: ReadonlySet<NodeId>): ExplainValue[] {
   return state
     .voters()
     .filter((voter) => !votes.has(voter.id))
     .map((voter) => {
-      const [why, words] = reasonOfSilence(voter, epoch);
-      return new Map<string, Told>([
+      const [why, words] = missingVoteReason(voter, epoch);
+      return new Map<string, ExplainValue>([
         ['node', voter.id],
         ['reason', why],
         ['words', words],
@@ -132,24 +134,24 @@ function silentVoters(state: ClusterState, epoch: number, votes: ReadonlySet<Nod
     });
 }
 
-function reasonOfSilence(voter: Node, epoch: number): Because<'silence'> {
+function missingVoteReason(voter: Node, epoch: number): Because<'silence'> {
   if (voter.health === 'failed') return ['voter-failed', 'the voter is marked FAIL'];
   if (voter.health === 'suspected') return ['voter-suspected', 'the voter is flagged PFAIL'];
   if (voter.heardEpoch > epoch) return ['voter-moved-on', `the voter is already in epoch ${voter.heardEpoch}`];
   return ['no-answer', 'the voter refused or its vote is in flight; run CLUSTER EXPLAIN on it for the reason'];
 }
 
-function explainMigration(state: ClusterState, now: Millis): Told {
+function explainMigration(state: ClusterState, now: Millis): ExplainValue {
   if (state.me.role !== 'replica') return null;
   const verdict = judgeMigration(migration(state, now));
-  return new Map<string, Told>([
+  return new Map<string, ExplainValue>([
     ['reason', verdict.go ? 'go' : verdict.because.why],
     ['words', verdict.go ? `this replica is about to migrate to ${verdict.to}` : describeNotMigrating(verdict.because)],
   ]);
 }
 
-function explainVote(candidate: NodeId, { verdict, epoch, at }: VoteRecord, now: Millis): Told {
-  return new Map<string, Told>([
+function explainVote(candidate: NodeId, { verdict, epoch, at }: VoteRecord, now: Millis): ExplainValue {
+  return new Map<string, ExplainValue>([
     ['candidate', candidate],
     ['epoch', epoch],
     ['ms-ago', now - at],
@@ -160,17 +162,17 @@ function explainVote(candidate: NodeId, { verdict, epoch, at }: VoteRecord, now:
 }
 
 // ── a node ──────────────────────────────────────────────────────────────────
-function explainNode(state: ClusterState, node: Node, now: Millis): Told {
-  const [why, words] = ailmentOf(state, node, now);
+function explainNode(state: ClusterState, node: Node, now: Millis): ExplainValue {
+  const [why, words] = healthReason(state, node, now);
   const record = state.verdicts.get(node.id);
   const reports = state.failReportsOf(node, now).map(
     ([reporter, at]) =>
-      new Map<string, Told>([
+      new Map<string, ExplainValue>([
         ['node', reporter],
         ['ms-ago', now - at],
       ]),
   );
-  return new Map<string, Told>([
+  return new Map<string, ExplainValue>([
     ['node', node.id],
     ['role', node.role],
     ['primary', node.primaryId],
@@ -189,11 +191,11 @@ function explainNode(state: ClusterState, node: Node, now: Millis): Told {
 }
 
 /** Describes a replica as a failover candidate, from what this node knows about it. */
-function explainReplica(state: ClusterState, replica: Node, now: Millis): Told {
-  const fellows = state.table.all().filter((node) => node !== replica && node.primaryId === replica.primaryId);
-  const rank = fellows.filter((node) => !node.noFailover && node.replOffset > replica.replOffset).length;
-  const [why, words] = hindranceOf(state, replica, rank, now);
-  return new Map<string, Told>([
+function explainReplica(state: ClusterState, replica: Node, now: Millis): ExplainValue {
+  const siblings = state.table.all().filter((node) => node !== replica && node.primaryId === replica.primaryId);
+  const rank = siblings.filter((node) => !node.noFailover && node.replOffset > replica.replOffset).length;
+  const [why, words] = replicaReason(state, replica, rank, now);
+  return new Map<string, ExplainValue>([
     ['node', replica.id],
     ['health', replica.health],
     ['offset', replica.replOffset],
@@ -203,10 +205,10 @@ function explainReplica(state: ClusterState, replica: Node, now: Millis): Told {
   ]);
 }
 
-function hindranceOf(state: ClusterState, replica: Node, rank: number, now: Millis): Because<'replica'> {
+function replicaReason(state: ClusterState, replica: Node, rank: number, now: Millis): Because<'replica'> {
   if (replica === state.me) {
     const judgement = judgeCandidacy(candidacy(state, now), now);
-    return [judgement.next === 'wait' ? judgement.because.why : judgement.next, wordsOf(state, judgement)];
+    return [judgement.next === 'wait' ? judgement.because.why : judgement.next, describeStep(state, judgement)];
   }
   if (replica.health !== 'ok')
     return ['replica-unreachable', `the replica is flagged ${replica.health === 'failed' ? 'FAIL' : 'PFAIL'}`];
@@ -219,13 +221,13 @@ function hindranceOf(state: ClusterState, replica: Node, rank: number, now: Mill
 }
 
 /** The reason why a node is healthy, PFAIL or FAIL. */
-function ailmentOf(state: ClusterState, node: Node, now: Millis): Because<'health'> {
+function healthReason(state: ClusterState, node: Node, now: Millis): Because<'health'> {
   if (node === state.me) return ['myself', 'this is the node that you asked'];
   if (node.inHandshake) return ['handshake', 'the handshake is not complete'];
   if (node.noAddress) return ['no-address', 'another node replied at its address'];
   const silentMs = silenceOf(node, now);
   const limitMs = state.options.nodeTimeoutMs;
-  if (node.health === 'failed') return failedBecause(node, silentMs, now);
+  if (node.health === 'failed') return failReason(node, silentMs, now);
   if (node.health === 'suspected') {
     const agreeing = state.failReportsOf(node, now).length + (state.me.role === 'primary' ? 1 : 0);
     const words = `PFAIL: silent for ${silentMs} ms (node timeout ${limitMs} ms); reports: ${agreeing}, quorum: ${state.quorum()}`;
@@ -236,7 +238,7 @@ function ailmentOf(state: ClusterState, node: Node, now: Millis): Because<'healt
   return ['answers', 'the node replies to pings'];
 }
 
-function failedBecause({ failedAt, failedBy }: Node, silentMs: Millis, now: Millis): Because<'health'> {
+function failReason({ failedAt, failedBy }: Node, silentMs: Millis, now: Millis): Because<'health'> {
   const since = failedAt === NEVER ? '' : ` for ${now - failedAt} ms`;
   const silence = silentMs > 0 ? `; silent for ${silentMs} ms` : '; it replies again, but FAIL is not cleared yet';
   if (failedBy === null) return ['quorum', `FAIL${since}: reported by a quorum of primaries${silence}`];
@@ -244,10 +246,10 @@ function failedBecause({ failedAt, failedBy }: Node, silentMs: Millis, now: Mill
 }
 
 // ── a slot ──────────────────────────────────────────────────────────────────
-function explainSlot(state: ClusterState, slot: number): Told {
+function explainSlot(state: ClusterState, slot: number): ExplainValue {
   const owner = state.ownerOf(slot);
-  const [why, words] = serviceOf(state, slot, owner);
-  return new Map<string, Told>([
+  const [why, words] = slotReason(state, slot, owner);
+  return new Map<string, ExplainValue>([
     ['slot', slot],
     ['owner', owner?.id ?? null],
     ['reason', why],
@@ -258,16 +260,16 @@ function explainSlot(state: ClusterState, slot: number): Told {
   ]);
 }
 
-function serviceOf(state: ClusterState, slot: number, owner: Node | null): Because<'slot'> {
+function slotReason(state: ClusterState, slot: number, owner: Node | null): Because<'slot'> {
   const { health } = state;
   if (owner === null) return ['slot-unbound', 'the slot is unassigned'];
   if (health.state === 'fail')
     return ['cluster-down', `this node sees the cluster as down: ${describeNotServing(health)}`];
-  const heir = owner.health === 'failed' ? state.heirOf(slot) : null;
-  if (heir !== null)
+  const successor = owner.health === 'failed' ? state.successorOf(slot) : null;
+  if (successor !== null)
     return [
       'owner-replaced',
-      `the owner is marked FAIL and ${heir.id} serves the slot; end the import with CLUSTER SETSLOT`,
+      `the owner is marked FAIL and ${successor.id} serves the slot; end the import with CLUSTER SETSLOT`,
     ];
   if (owner.health === 'failed') return ['owner-failed', 'the owner is marked FAIL and no replica has taken over yet'];
   if (owner.noAddress) return ['owner-no-address', "another node has the owner's address"];

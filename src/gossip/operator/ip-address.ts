@@ -6,7 +6,7 @@
 
 const V6_GROUPS = 8;
 
-export function normalIp(text: string): string | null {
+export function normalizeIp(text: string): string | null {
   if (!text.includes(':')) return parseV4(text) === null ? null : text;
   const groups = parseV6(text);
   return groups === null ? null : formatV6(groups);
@@ -20,7 +20,7 @@ function parseV4(text: string): number[] | null {
 
 function parseOctet(text: string): number | null {
   if (text.length === 0 || text.length > 3 || (text.length > 1 && text[0] === '0')) return null;
-  for (const letter of text) if (letter < '0' || letter > '9') return null;
+  for (const char of text) if (char < '0' || char > '9') return null;
   return Number(text) <= 255 ? Number(text) : null;
 }
 
@@ -51,8 +51,8 @@ function parseGroups(text: string): number[] | null {
 
 function isHexGroup(text: string): boolean {
   if (text.length < 1 || text.length > 4) return false;
-  for (const letter of text.toLowerCase()) {
-    if (!((letter >= '0' && letter <= '9') || (letter >= 'a' && letter <= 'f'))) return false;
+  for (const char of text.toLowerCase()) {
+    if (!((char >= '0' && char <= '9') || (char >= 'a' && char <= 'f'))) return false;
   }
   return true;
 }

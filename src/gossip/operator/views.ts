@@ -9,7 +9,7 @@ import type { ClusterState } from '../cluster-state.js';
 import type { ClusterHealth } from '../members/coverage.js';
 import type { LinkId, Millis, Node, NodeId, SavedCluster, SavedNode } from '../node-table.js';
 import { MESSAGES } from '../bus/packet-layout.js';
-import type { Turn } from '../turn.js';
+import type { StepContext } from '../step.js';
 
 export interface NodeView extends SavedNode {
   inHandshake: boolean;
@@ -45,12 +45,12 @@ export interface LinkView {
   createdMs: Millis; // wall time
 }
 
-export function viewCluster(state: ClusterState, turn: Turn): ClusterView {
+export function viewCluster(state: ClusterState, ctx: StepContext): ClusterView {
   const { me, table } = state;
   const { lastVoteEpoch, currentEpoch, migrating, importing } = movesAndEpochs(state);
   return {
     myId: me.id,
-    nodes: table.all().map((node) => viewNode(state, node, turn)),
+    nodes: table.all().map((node) => viewNode(state, node, ctx)),
     health: state.health,
     slots: countByHealth(state),
     size: state.voters().length,
@@ -65,16 +65,16 @@ export function viewCluster(state: ClusterState, turn: Turn): ClusterView {
   };
 }
 
-export function viewNode(state: ClusterState, node: Node, turn: Turn): NodeView {
+export function viewNode(state: ClusterState, node: Node, ctx: StepContext): NodeView {
   const { inHandshake, replOffset } = node;
-  return Object.assign(savedNode(state, node, turn), { inHandshake, replOffset }); // faster than a spread
+  return Object.assign(savedNode(state, node, ctx), { inHandshake, replOffset }); // faster than a spread
 }
 
-export function viewLinks(state: ClusterState, turn: Turn): LinkView[] {
+export function viewLinks(state: ClusterState, ctx: StepContext): LinkView[] {
   return state.table.all().flatMap((node): LinkView[] => {
     const { id: nodeId, link, linkCreatedAt, inboundLink, inboundCreatedAt } = node;
-    const to = { direction: 'to', nodeId, createdMs: turn.wallOf(linkCreatedAt) } as const;
-    const from = { direction: 'from', nodeId, createdMs: turn.wallOf(inboundCreatedAt) } as const;
+    const to = { direction: 'to', nodeId, createdMs: ctx.toWallTime(linkCreatedAt) } as const;
+    const from = { direction: 'from', nodeId, createdMs: ctx.toWallTime(inboundCreatedAt) } as const;
     return [
       ...(link === null ? [] : [{ ...to, link }]),
       ...(inboundLink === null ? [] : [{ ...from, link: inboundLink }]),
@@ -83,12 +83,12 @@ export function viewLinks(state: ClusterState, turn: Turn): LinkView[] {
 }
 
 /** The content of nodes.conf. Nodes in handshake are left out, because their IDs are temporary. */
-export function snapshot(state: ClusterState, turn: Turn): SavedCluster {
+export function snapshot(state: ClusterState, ctx: StepContext): SavedCluster {
   const known = state.table.all().filter((node) => !node.inHandshake);
-  return { nodes: known.map((node) => savedNode(state, node, turn)), ...movesAndEpochs(state) };
+  return { nodes: known.map((node) => savedNode(state, node, ctx)), ...movesAndEpochs(state) };
 }
 
-function savedNode(state: ClusterState, node: Node, turn: Turn): SavedNode {
+function savedNode(state: ClusterState, node: Node, ctx: StepContext): SavedNode {
   const { id, hostname, role, primaryId, health, noAddress, noFailover } = node;
   const { ip, port, busPort, plainPort } = node.address;
   return {
@@ -101,8 +101,8 @@ function savedNode(state: ClusterState, node: Node, turn: Turn): SavedNode {
     health,
     noAddress,
     noFailover,
-    pingSentMs: turn.wallOf(node.pingSentAt),
-    pongReceivedMs: turn.wallOf(node.pongReceivedAt),
+    pingSentMs: ctx.toWallTime(node.pingSentAt),
+    pongReceivedMs: ctx.toWallTime(node.pongReceivedAt),
     configEpoch: (state.table.primaryOf(node) ?? node).configEpoch,
     connected: node === state.me || node.link !== null,
     slots: state.slots.rangesOf(id),

@@ -6,7 +6,7 @@
 
 import type { SlotMove } from '../../slots/slot-moves.js';
 import { SLOT_COUNT, type SlotRange } from '../../slots/slot-set.js';
-import { FLAG_WORDS, NO_FLAGS } from './node-line.js';
+import { FLAG_NAMES, NO_FLAGS } from './node-line.js';
 import type { BusAddress, Health, NodeId, Role, SavedNode } from '../node-table.js';
 import { FLAG } from '../bus/packet-layout.js';
 import { isAddressText, isNodeId } from '../bus/malformed.js';
@@ -24,7 +24,7 @@ export type ReadLine =
 
 const FIELD_COUNT = 8;
 /** Files from Redis 3 and older have no bus port. It is the client port plus this offset. */
-const BUS_PORT_STEP = 10_000;
+const BUS_PORT_OFFSET = 10_000;
 const PORT_MAX = 65_535;
 /** A `name=value` pair whose characters need no quoting. */
 const FIELD = /^[a-z-]+=[!#-&(-[\]-~]*$/;
@@ -35,29 +35,29 @@ export class NodeLineReader {
   private readonly migrating: SlotMove<NodeId>[] = [];
   private readonly importing: SlotMove<NodeId>[] = [];
 
-  constructor(private readonly words: readonly string[]) {}
+  constructor(private readonly fields: readonly string[]) {}
 
   read(): ReadLine {
-    const { words } = this;
-    if (words.length < FIELD_COUNT) return { ok: false, fault: { why: 'too-few-fields', count: words.length } };
-    const flags = this.readFlags(words[2]!);
-    const primaryId = words[3] === '-' ? null : this.nodeId('master', words[3]!);
+    const { fields } = this;
+    if (fields.length < FIELD_COUNT) return { ok: false, fault: { why: 'too-few-fields', count: fields.length } };
+    const flags = this.readFlags(fields[2]!);
+    const primaryId = fields[3] === '-' ? null : this.nodeId('master', fields[3]!);
     const node: SavedNode = {
-      id: this.nodeId('node id', words[0]!),
-      ...this.readAddress(words[1]!),
+      id: this.nodeId('node id', fields[0]!),
+      ...this.readAddress(fields[1]!),
       myself: (flags & FLAG.myself) !== 0,
       role: this.roleIn(flags, primaryId),
       primaryId,
       health: healthIn(flags),
       noAddress: (flags & FLAG.noAddress) !== 0,
       noFailover: (flags & FLAG.noFailover) !== 0,
-      pingSentMs: this.number('ping time', words[4]!),
-      pongReceivedMs: this.number('pong time', words[5]!),
-      configEpoch: this.number('config epoch', words[6]!),
-      connected: this.linkState(words[7]!),
+      pingSentMs: this.number('ping time', fields[4]!),
+      pongReceivedMs: this.number('pong time', fields[5]!),
+      configEpoch: this.number('config epoch', fields[6]!),
+      connected: this.linkState(fields[7]!),
       slots: this.slots,
     };
-    for (const word of words.slice(FIELD_COUNT)) this.readSlots(word);
+    for (const token of fields.slice(FIELD_COUNT)) this.readSlots(token);
     if (this.fault) return { ok: false, fault: this.fault };
     const { migrating, importing } = this;
     return { ok: true, node, inHandshake: (flags & FLAG.handshake) !== 0, migrating, importing };
@@ -100,7 +100,7 @@ export class NodeLineReader {
     if (colon < 0 || !isAddressText(address.slice(0, colon)) || !isNameText(hostname)) this.bad('address', text);
     const [portText = '', busPortText, ...rest] = address.slice(colon + 1).split('@');
     const port = readNumber(portText);
-    const busPort = busPortText === undefined ? (port ?? 0) + BUS_PORT_STEP : readNumber(busPortText);
+    const busPort = busPortText === undefined ? (port ?? 0) + BUS_PORT_OFFSET : readNumber(busPortText);
     if (port === null || busPort === null || port > PORT_MAX || busPort > PORT_MAX || rest.length > 0) {
       this.bad('address', text);
     }
@@ -112,10 +112,10 @@ export class NodeLineReader {
 
   private readFlags(text: string): number {
     let flags = 0;
-    for (const word of text.split(',')) {
-      const known = FLAG_WORDS.find(([name]) => name === word.toLowerCase());
+    for (const token of text.split(',')) {
+      const known = FLAG_NAMES.find(([name]) => name === token.toLowerCase());
       if (known) flags |= known[1];
-      else if (word.toLowerCase() !== NO_FLAGS) this.refuse({ why: 'unknown-flag', flag: word });
+      else if (token.toLowerCase() !== NO_FLAGS) this.refuse({ why: 'unknown-flag', flag: token });
     }
     return flags;
   }
@@ -129,26 +129,26 @@ export class NodeLineReader {
   }
 
   /** Parses `7`, `7-9`, `[7->-id]` (migrating) or `[7-<-id]` (importing). */
-  private readSlots(word: string): void {
-    if (word.startsWith('[')) {
-      this.readMove(word);
+  private readSlots(token: string): void {
+    if (token.startsWith('[')) {
+      this.readMove(token);
       return;
     }
-    const [from = '', to = from, ...rest] = word.split('-');
+    const [from = '', to = from, ...rest] = token.split('-');
     const range = { from: readNumber(from) ?? SLOT_COUNT, to: readNumber(to) ?? SLOT_COUNT };
-    if (rest.length > 0 || range.from > range.to || range.to >= SLOT_COUNT) this.bad('slot range', word);
+    if (rest.length > 0 || range.from > range.to || range.to >= SLOT_COUNT) this.bad('slot range', token);
     else this.slots.push(range);
   }
 
-  private readMove(word: string): void {
-    const dash = word.indexOf('-');
-    const slot = readNumber(word.slice(1, Math.max(dash, 1))) ?? SLOT_COUNT;
-    const direction = word.slice(dash, dash + 3);
-    const nodeId = word.slice(dash + 3, -1);
-    if (slot >= SLOT_COUNT || !word.endsWith(']') || !isNodeId(nodeId)) this.bad('slot migration', word);
+  private readMove(token: string): void {
+    const dash = token.indexOf('-');
+    const slot = readNumber(token.slice(1, Math.max(dash, 1))) ?? SLOT_COUNT;
+    const direction = token.slice(dash, dash + 3);
+    const nodeId = token.slice(dash + 3, -1);
+    if (slot >= SLOT_COUNT || !token.endsWith(']') || !isNodeId(nodeId)) this.bad('slot migration', token);
     else if (direction === '->-') this.migrating.push({ slot, with: nodeId });
     else if (direction === '-<-') this.importing.push({ slot, with: nodeId });
-    else this.bad('slot migration', word);
+    else this.bad('slot migration', token);
   }
 }
 

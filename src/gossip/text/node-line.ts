@@ -30,7 +30,7 @@ export interface NodeLine {
 
 /** Redis' flag names, in the order in which it writes them. */
 // biome-ignore format: a table
-export const FLAG_WORDS = [
+export const FLAG_NAMES = [
   ['myself',     FLAG.myself],
   ['master',     FLAG.primary],
   ['slave',      FLAG.replica],
@@ -49,7 +49,7 @@ const knownFlags = new Map<number, string>();
 function formatFlags(flags: number): string {
   const known = knownFlags.get(flags);
   if (known !== undefined) return known;
-  const words = FLAG_WORDS.filter(([, bit]) => flags & bit).map(([word]) => word);
+  const words = FLAG_NAMES.filter(([, bit]) => flags & bit).map(([word]) => word);
   const text = words.length === 0 ? NO_FLAGS : words.join(',');
   knownFlags.set(flags, text);
   return text;

@@ -4,8 +4,8 @@
 import type { ClusterApi, LinkReport } from '../../commands/cluster/api.js';
 import type { Session } from '../../commands/handler.js';
 import type { NodeId } from '../../gossip/node-table.js';
-import type { ExplainSubject, Told } from '../../gossip/operator/explain.js';
-import type { Order, OrderAnswer } from '../../gossip/operator/order.js';
+import type { ExplainSubject, ExplainValue } from '../../gossip/operator/explain.js';
+import type { AdminCommand, AdminReply } from '../../gossip/operator/admin-command.js';
 import type { ClusterView } from '../../gossip/operator/views.js';
 import type { EndpointType } from '../../slots/endpoint.js';
 import type { SlotMap } from '../../slots/slot-map.js';
@@ -17,7 +17,7 @@ import type { Membership } from './membership.js';
 const ALSO_USED = ['port', 'tls-port', 'tls-cluster', 'repl-ping-replica-period'];
 
 /** Passes changes of cluster-related directives to the core. */
-export function followClusterConfig(config: Config, membership: Membership): void {
+export function watchClusterConfig(config: Config, membership: Membership): void {
   for (const act of ['cluster-flags', 'cluster-hostname', 'cluster-ip', 'cluster-ports'] as const)
     config.onAct(act, () => {
       membership.reconfigure();
@@ -69,17 +69,17 @@ export class NodeCluster implements ClusterApi {
     return links.map((link) => ({ ...link, queuedBytes: this.membership.queuedBytes(link.link) }));
   }
 
-  explain(subject: ExplainSubject): Told {
+  explain(subject: ExplainSubject): ExplainValue {
     return this.membership.cluster.explainSubject(subject, this.membership.clocks);
   }
 
-  execute(order: Order): OrderAnswer {
-    return this.membership.order(order);
+  execute(adminCommand: AdminCommand): AdminReply {
+    return this.membership.adminCommand(adminCommand);
   }
 
   defersReply(session: Session): boolean {
     const { membership } = this;
-    if (session.inExec) membership.keepNow(); // EXEC has a single reply, which cannot be deferred
+    if (session.inExec) membership.syncNow(); // EXEC has a single reply, which cannot be deferred
     return membership.isConfirmedLater(() => this.endWait(session));
   }
 

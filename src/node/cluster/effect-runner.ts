@@ -10,7 +10,7 @@
 import { type ByteLink, FileError, type Host } from '../../base/host.js';
 import type { LinkId } from '../../gossip/node-table.js';
 import { encodePacket } from '../../gossip/bus/packet-codec.js';
-import type { Effect } from '../../gossip/turn.js';
+import type { Effect } from '../../gossip/step.js';
 import type { NodesFile } from './nodes-file.js';
 
 /** The callbacks through which the cluster core affects the rest of the node. */
@@ -28,7 +28,7 @@ export interface ClusterHooks {
   /** Called after each step. Slot owners and node roles may have changed. */
   stepDone(): void;
   /** True from a promotion until it is persisted. Client writes must be paused meanwhile. */
-  unkept(isUnkept: boolean): void;
+  promotionPending(isPromotionPending: boolean): void;
   /** The cluster state cannot be persisted, so the node must stop. */
   saveFailed(reason: string): void;
 }
@@ -48,14 +48,14 @@ interface HeldSend {
 }
 
 /** When held packets exceed this size, the node blocks until the fsync completes. */
-const MOST_HELD_BYTES = 16 << 20;
+const MAX_HELD_BYTES = 16 << 20;
 
 export class EffectRunner {
   /** The sequence number of the latest durable save. */
   private needed = 0;
   private held: HeldSend[] = [];
   private heldBytes = 0;
-  private isUnkept = false;
+  private isPromotionPending = false;
   /** Callbacks to run once every durable save is on disk. */
   private waiters: (() => void)[] = [];
 
@@ -65,22 +65,22 @@ export class EffectRunner {
     private readonly hooks: ClusterHooks,
     private readonly links: Links,
   ) {
-    file.onKept = () => this.release();
+    file.onSynced = () => this.release();
     file.onFailed = (reason) => hooks.saveFailed(reason);
   }
 
-  perform(effects: readonly Effect[]): void {
-    for (const effect of effects) this.performOne(effect);
+  run(effects: readonly Effect[]): void {
+    for (const effect of effects) this.runOne(effect);
     this.hooks.stepDone();
   }
 
-  private performOne(effect: Effect): void {
+  private runOne(effect: Effect): void {
     const { hooks, host, links } = this;
     switch (effect.kind) {
       case 'Save':
         return this.save(effect);
       case 'Send':
-        if (effect.packet.body.kind === 'publish') this.gather(effect.links);
+        if (effect.packet.body.kind === 'publish') this.cork(effect.links);
         return this.send(effect.links, encodePacket(effect.packet));
       case 'Connect':
         return links.connect(effect.link, effect.ip, effect.busPort);
@@ -90,7 +90,7 @@ export class EffectRunner {
         return host.log.log(effect.level, effect.text);
       case 'RoleChanged':
         hooks.roleChanged(effect.role === 'replica' ? effect.primary : null);
-        if (effect.role === 'primary' && !this.isKept) this.setUnkept(true);
+        if (effect.role === 'primary' && !this.isSynced) this.setPromotionPending(true);
         return;
       case 'PrimaryVerified':
         return hooks.primaryVerified();
@@ -98,7 +98,7 @@ export class EffectRunner {
         return hooks.slotsLost(effect.slots);
       case 'KeysOutdated':
         return hooks.keysOutdated();
-      case 'Answer':
+      case 'Reply':
       case 'Resync':
         return; // the caller of `step` picks these out of the effects
       case 'StateChanged':
@@ -116,11 +116,11 @@ export class EffectRunner {
     }
   }
 
-  private save({ care, state }: Extract<Effect, { kind: 'Save' }>): void {
+  private save({ durability, state }: Extract<Effect, { kind: 'Save' }>): void {
     const { file } = this;
-    if (care === 'soon') return file.writeSoon(state);
+    if (durability === 'soon') return file.writeSoon(state);
     this.attempt(() => {
-      if (care === 'written') file.write(state);
+      if (durability === 'written') file.write(state);
       else this.needed = file.saveDurably(state);
     });
   }
@@ -128,23 +128,23 @@ export class EffectRunner {
   // ── waiting for the fsync ─────────────────────────────────────────────────
 
   /** Whether every durable save is on disk. */
-  get isKept(): boolean {
-    return this.file.keptUpTo >= this.needed;
+  get isSynced(): boolean {
+    return this.file.syncedUpTo >= this.needed;
   }
 
   /** Calls `run` once every durable save is on disk. */
-  whenKept(run: () => void): void {
+  whenSynced(run: () => void): void {
     this.waiters.push(run);
   }
 
   private send(links: readonly LinkId[], bytes: Uint8Array): void {
-    if (this.isKept) return this.write(links, bytes);
+    if (this.isSynced) return this.write(links, bytes);
     this.held.push({ sinceMs: this.host.monotonicMs(), state: this.needed, links, bytes });
     this.heldBytes += bytes.length;
-    if (this.heldBytes > MOST_HELD_BYTES) this.keepNow();
+    if (this.heldBytes > MAX_HELD_BYTES) this.syncNow();
   }
 
-  private gather(links: readonly LinkId[]): void {
+  private cork(links: readonly LinkId[]): void {
     for (const id of links) this.links.linkOf(id)?.cork?.();
   }
 
@@ -153,38 +153,38 @@ export class EffectRunner {
   }
 
   /** Blocks until everything written is on disk. */
-  keepNow(): void {
-    this.attempt(() => this.file.keepNow());
+  syncNow(): void {
+    this.attempt(() => this.file.syncNow());
   }
 
   private release(): void {
     const { held, file } = this;
     let count = 0;
-    while (count < held.length && (held[count] as HeldSend).state <= file.keptUpTo) count++;
+    while (count < held.length && (held[count] as HeldSend).state <= file.syncedUpTo) count++;
     for (const { links, bytes } of held.splice(0, count)) {
       this.heldBytes -= bytes.length;
-      this.gather(links);
+      this.cork(links);
       this.write(links, bytes);
     }
-    if (!this.isKept) return;
-    this.setUnkept(false);
+    if (!this.isSynced) return;
+    this.setPromotionPending(false);
     for (const run of this.waiters.splice(0)) run();
   }
 
-  private setUnkept(isUnkept: boolean): void {
-    if (this.isUnkept === isUnkept) return;
-    this.isUnkept = isUnkept;
-    this.hooks.unkept(isUnkept);
+  private setPromotionPending(isPromotionPending: boolean): void {
+    if (this.isPromotionPending === isPromotionPending) return;
+    this.isPromotionPending = isPromotionPending;
+    this.hooks.promotionPending(isPromotionPending);
   }
 
   /**
    * Runs the periodic work of nodes.conf. If a packet has been held for longer than `maxHeldMs`, the node blocks on the
    * fsync as Redis does, and may be failed over meanwhile.
    */
-  tick(mostSilentMs: number): void {
+  tick(maxHeldMs: number): void {
     this.attempt(() => this.file.tick());
     const [oldest] = this.held;
-    if (oldest !== undefined && this.host.monotonicMs() - oldest.sinceMs > mostSilentMs) this.keepNow();
+    if (oldest !== undefined && this.host.monotonicMs() - oldest.sinceMs > maxHeldMs) this.syncNow();
   }
 
   finish(): void {

@@ -12,10 +12,10 @@ import type { ClusterOptions } from '../../gossip/cluster-state.js';
 import type { ResyncOffer } from '../../gossip/failover/rescue.js';
 import type { LinkId } from '../../gossip/node-table.js';
 import { describeConfFault } from '../../gossip/nodes-conf.js';
-import type { Order, OrderAnswer } from '../../gossip/operator/order.js';
+import type { AdminCommand, AdminReply } from '../../gossip/operator/admin-command.js';
 import { decodePacket, LastHeader, typeNumberOf } from '../../gossip/bus/packet-codec.js';
 import { describeBroken, PacketSplitter } from '../../gossip/bus/packet-splitter.js';
-import type { Clocks, Effect, Event, Replicated } from '../../gossip/turn.js';
+import type { Clocks, Effect, Event, Replicated } from '../../gossip/step.js';
 import type { Config } from '../config/config.js';
 import { busPortOf, checkAnnounceIp, isAnnounceable, mainPortOf } from '../config/announced.js';
 import { NodesFile } from './nodes-file.js';
@@ -24,7 +24,7 @@ import { type ClusterHooks, EffectRunner } from './effect-runner.js';
 /** The memory accounted for an idle link, the same as for a client. */
 const LINK_BYTES = 2048;
 
-export type Opening = { ok: true; membership: Membership } | { ok: false; log: readonly string[] };
+export type OpenResult = { ok: true; membership: Membership } | { ok: false; log: readonly string[] };
 
 /** Receives the events of all links. */
 interface Listener {
@@ -73,7 +73,7 @@ export class Membership {
   /** The deadline for the next tick. Missing it means that the process stalled (gossip/members/stall.ts). */
   private lateAt = Number.POSITIVE_INFINITY;
   /** Called with each event and its effects before they run. The simulator checks invariants with it. */
-  witness: ((event: Event, effects: readonly Effect[]) => void) | null = null;
+  onStep: ((event: Event, effects: readonly Effect[]) => void) | null = null;
 
   private constructor(
     readonly cluster: Cluster,
@@ -91,7 +91,7 @@ export class Membership {
   }
 
   /** Locks and reads nodes.conf, then starts the core. On failure, returns the lines to log in Redis' wording. */
-  static open(host: Host, config: Config, hooks: ClusterHooks): Opening {
+  static open(host: Host, config: Config, hooks: ClusterHooks): OpenResult {
     const path = config.clusterConfigFile;
     const locked = attempt(() => host.files.lock(path));
     if (locked instanceof FileError) return refuse(`Can't open ${path} in order to acquire a lock: ${locked.message}`);
@@ -134,25 +134,25 @@ export class Membership {
     this.effectRunner.tick(this.config.clusterNodeTimeout / 2);
   }
 
-  order(order: Order): OrderAnswer {
-    const effects = this.step({ kind: 'Order', order });
-    this.mustConfirm = effects.some((effect) => effect.kind === 'Save' && effect.care === 'confirmed');
-    for (const effect of effects) if (effect.kind === 'Answer') return effect.answer;
-    throw new Error(`the cluster core did not reply to ${order.name}`);
+  adminCommand(adminCommand: AdminCommand): AdminReply {
+    const effects = this.step({ kind: 'AdminCommand', command: adminCommand });
+    this.mustConfirm = effects.some((effect) => effect.kind === 'Save' && effect.durability === 'confirmed');
+    for (const effect of effects) if (effect.kind === 'Reply') return effect.reply;
+    throw new Error(`the cluster core did not reply to ${adminCommand.name}`);
   }
 
   /**
    * Returns true if the reply to the last admin command must wait for an fsync. `run` is then called after the fsync.
    */
   isConfirmedLater(run: () => void): boolean {
-    if (!this.mustConfirm || this.effectRunner.isKept) return false;
-    this.effectRunner.whenKept(run);
+    if (!this.mustConfirm || this.effectRunner.isSynced) return false;
+    this.effectRunner.whenSynced(run);
     return true;
   }
 
   /** Blocks until nodes.conf's pending changes are on disk. */
-  keepNow(): void {
-    this.effectRunner.keepNow();
+  syncNow(): void {
+    this.effectRunner.syncNow();
   }
 
   /** Publishes a message to all nodes, or to those of our shard. */
@@ -205,8 +205,8 @@ export class Membership {
   /** Passes an event to the core and runs the resulting effects. */
   private step(event: Event): readonly Effect[] {
     const effects = this.cluster.step(event, this.clocks);
-    this.witness?.(event, effects);
-    this.effectRunner.perform(effects);
+    this.onStep?.(event, effects);
+    this.effectRunner.run(effects);
     return effects;
   }
 
@@ -281,7 +281,7 @@ function attempt<T>(action: () => T): T | FileError {
   }
 }
 
-function refuse(...log: string[]): Opening {
+function refuse(...log: string[]): OpenResult {
   return { ok: false, log };
 }
 

@@ -22,24 +22,24 @@ import { StateLog } from './state-log.js';
 import type { RecordedState } from './state-record.js';
 
 /** The pause after a checkpoint, as a multiple of the time that the checkpoint took. */
-const REST_FACTOR = 20;
+const PAUSE_FACTOR = 20;
 /** The pause before a checkpoint is retried on a full disk. */
-const FULL_REST_MS = 1000;
+const DISK_FULL_PAUSE_MS = 1000;
 
 export class NodesFile {
   /** Called when `syncedUpTo` advances. */
-  onKept: () => void = () => {};
+  onSynced: () => void = () => {};
   /** Called when the cluster state cannot be persisted. */
   onFailed: (reason: string) => void = () => {};
   private readonly files: Files;
-  private readonly folder: string;
+  private readonly dir: string;
   private readonly log: StateLog;
   private waiting: SavedCluster | null = null;
   /** The sequence number of the state that nodes.conf has on disk. */
-  private placed = 0;
-  private isPlacing = false;
+  private checkpointed = 0;
+  private isCheckpointing = false;
   private hasFailedOnce = false;
-  private restsUntil = 0;
+  private nextCheckpointAt = 0;
 
   constructor(
     private readonly host: Host,
@@ -47,8 +47,8 @@ export class NodesFile {
   ) {
     const slash = path.lastIndexOf('/');
     this.files = host.files;
-    this.folder = slash < 0 ? '.' : path.slice(0, slash || 1);
-    this.log = new StateLog(host, path, this.folder, {
+    this.dir = slash < 0 ? '.' : path.slice(0, slash || 1);
+    this.log = new StateLog(host, path, this.dir, {
       synced: () => this.onLogSynced(),
       failed: (error) => this.onFailed(error.message),
     });
@@ -60,11 +60,11 @@ export class NodesFile {
   read(): ReadConf | null {
     const { files, log, path } = this;
     const inPlace = files.read(path);
-    if (inPlace === null) return this.beginAnew();
+    if (inPlace === null) return this.startFresh();
     const states = log.read(inPlace);
     const newest = states?.at(-1);
-    if (newest !== undefined && newest.text.length > 0) return this.takeUp(newest);
-    if (inPlace.length === 0) return this.beginAnew();
+    if (newest !== undefined && newest.text.length > 0) return this.recoverFromLog(newest);
+    if (inPlace.length === 0) return this.startFresh();
     const read = parseNodesConf(inPlace);
     if (!read.ok) return read; // keep the log: it may match a restored nodes.conf
     log.remove();
@@ -74,17 +74,17 @@ export class NodesFile {
     return replacement === null ? read : this.replaceBy(replacement);
   }
 
-  private beginAnew(): null {
+  private startFresh(): null {
     this.log.remove();
     this.log.inPlace = [new Uint8Array(0)];
     return null;
   }
 
   /** Checkpoints the last state that a killed process left in the log. */
-  private takeUp({ number, text }: RecordedState): ReadConf {
-    this.log.keepRead();
+  private recoverFromLog({ number, text }: RecordedState): ReadConf {
+    this.log.syncExisting();
     this.log.written = number;
-    this.placeNow(text);
+    this.checkpointNow(text);
     this.log.remove();
     return parseNodesConf(text);
   }
@@ -92,8 +92,8 @@ export class NodesFile {
   private replaceBy(text: Uint8Array): ReadConf {
     this.log.add(text);
     this.log.syncNow();
-    this.placeNow(text);
-    dropReplacement(this.files, this.path, this.folder);
+    this.checkpointNow(text);
+    dropReplacement(this.files, this.path, this.dir);
     return parseNodesConf(text);
   }
 
@@ -112,7 +112,7 @@ export class NodesFile {
     } catch (error) {
       if (!(error instanceof FileError)) throw error;
       this.log.written++;
-      this.placeNow(text); // a full disk has no space for the log, but nodes.conf can be overwritten
+      this.checkpointNow(text); // a full disk has no space for the log, but nodes.conf can be overwritten
     }
   }
 
@@ -125,27 +125,32 @@ export class NodesFile {
     return this.log.written;
   }
 
-  get keptUpTo(): number {
+  get syncedUpTo(): number {
     return this.log.synced;
   }
 
   /** Blocks until everything written is on disk. */
-  keepNow(): void {
+  syncNow(): void {
     this.log.syncNow();
   }
 
   tick(): void {
     this.log.tick();
     if (this.waiting !== null) this.write(this.waiting);
-    if (this.isPlacing || this.placed === this.log.written || this.host.monotonicMs() < this.restsUntil) return;
-    if (this.log.synced > this.placed) this.place();
+    if (
+      this.isCheckpointing ||
+      this.checkpointed === this.log.written ||
+      this.host.monotonicMs() < this.nextCheckpointAt
+    )
+      return;
+    if (this.log.synced > this.checkpointed) this.checkpoint();
     else this.log.sync();
   }
 
   private onLogSynced(): void {
-    this.onKept();
-    const isDue = !this.isPlacing && this.host.monotonicMs() >= this.restsUntil;
-    if (isDue && this.log.synced === this.log.written && this.placed < this.log.synced) this.place();
+    this.onSynced();
+    const isDue = !this.isCheckpointing && this.host.monotonicMs() >= this.nextCheckpointAt;
+    if (isDue && this.log.synced === this.log.written && this.checkpointed < this.log.synced) this.checkpoint();
   }
 
   /** Writes the final checkpoint at shutdown and removes the log. */
@@ -153,13 +158,13 @@ export class NodesFile {
     if (this.waiting !== null) this.write(this.waiting);
     const { log } = this;
     log.syncNow();
-    if (log.syncedText !== null) this.placeNow(log.syncedText);
+    if (log.syncedText !== null) this.checkpointNow(log.syncedText);
     log.remove();
   }
 
   // ── checkpoints ───────────────────────────────────────────────────────────
 
-  private place(): void {
+  private checkpoint(): void {
     const { host, log } = this;
     const { synced: number, syncedText: text } = log;
     if (text === null) return;
@@ -168,13 +173,13 @@ export class NodesFile {
     if (!log.inPlace.includes(text)) log.inPlace = [...log.inPlace, text];
     const file = this.overwrite(text);
     if (file === null) return;
-    this.isPlacing = true;
+    this.isCheckpointing = true;
     file.syncInBackground((error) => {
-      this.isPlacing = false;
+      this.isCheckpointing = false;
       const endedAt = host.monotonicMs();
-      this.restsUntil = endedAt + (endedAt - begunAt) * REST_FACTOR;
+      this.nextCheckpointAt = endedAt + (endedAt - begunAt) * PAUSE_FACTOR;
       if (error !== null) return this.noteFailure(error);
-      if (number > this.placed) this.notePlaced(number, text);
+      if (number > this.checkpointed) this.onCheckpointed(number, text);
     });
     file.close();
   }
@@ -185,7 +190,7 @@ export class NodesFile {
       return this.files.overwrite(this.path, text);
     } catch (error) {
       if (!(error instanceof FileError)) throw error;
-      this.restsUntil = this.host.monotonicMs() + FULL_REST_MS;
+      this.nextCheckpointAt = this.host.monotonicMs() + DISK_FULL_PAUSE_MS;
       return null;
     }
   }
@@ -199,20 +204,20 @@ export class NodesFile {
     this.hasFailedOnce = true;
   }
 
-  private notePlaced(number: number, text: Uint8Array): void {
+  private onCheckpointed(number: number, text: Uint8Array): void {
     this.hasFailedOnce = false;
-    this.placed = number;
+    this.checkpointed = number;
     this.log.inPlace = [text];
     if (number === this.log.written) this.log.clear();
   }
 
-  private placeNow(text: Uint8Array): void {
+  private checkpointNow(text: Uint8Array): void {
     const file = this.files.overwrite(this.path, text);
     try {
       file.sync();
     } finally {
       file.close();
     }
-    this.notePlaced(this.log.written, text);
+    this.onCheckpointed(this.log.written, text);
   }
 }

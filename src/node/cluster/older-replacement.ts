@@ -10,20 +10,20 @@ const LINE_END = 0x0a;
 
 /** Returns the content of nodes.conf.new, or null if it is missing or unusable. An unusable file is deleted. */
 export function readReplacement(files: Files, path: string, inPlace: SavedCluster): Uint8Array | null {
-  const beside = nameOf(path);
-  const bytes = files.read(beside);
+  const tempPath = nameOf(path);
+  const bytes = files.read(tempPath);
   if (bytes === null) return null;
-  const isYounger = (files.modifiedAt(beside) ?? 0) >= (files.modifiedAt(path) ?? 0);
+  const isNewer = (files.modifiedAt(tempPath) ?? 0) >= (files.modifiedAt(path) ?? 0);
   const read = parseNodesConf(bytes);
-  if (isYounger && read.ok && isWhole(bytes) && goesOnFrom(inPlace, read.saved)) return bytes;
-  files.remove(beside);
+  if (isNewer && read.ok && isComplete(bytes) && continues(inPlace, read.saved)) return bytes;
+  files.remove(tempPath);
   return null;
 }
 
 /** Deletes nodes.conf.new durably, once its state is in nodes.conf. */
-export function dropReplacement(files: Files, path: string, folder: string): void {
+export function dropReplacement(files: Files, path: string, dir: string): void {
   files.remove(nameOf(path));
-  files.syncDirectory(folder);
+  files.syncDirectory(dir);
 }
 
 function nameOf(path: string): string {
@@ -31,7 +31,7 @@ function nameOf(path: string): string {
 }
 
 /** Whether the file is complete: the `vars` line comes last, and unwritten blocks would read as zeros. */
-function isWhole(bytes: Uint8Array): boolean {
+function isComplete(bytes: Uint8Array): boolean {
   const lastLine = Buffer.from(bytes.subarray(bytes.lastIndexOf(LINE_END, bytes.length - 2) + 1));
   return lastLine.toString('latin1').startsWith('vars ') && !bytes.includes(0);
 }
@@ -39,7 +39,7 @@ function isWhole(bytes: Uint8Array): boolean {
 /**
  * Whether the newer state has the same node ID and no lower epoch. If not, an operator has replaced nodes.conf since.
  */
-function goesOnFrom(older: SavedCluster, newer: SavedCluster): boolean {
+function continues(older: SavedCluster, newer: SavedCluster): boolean {
   const clocks = newer.currentEpoch >= older.currentEpoch && newer.lastVoteEpoch >= older.lastVoteEpoch;
   return clocks && idOf(newer) === idOf(older);
 }

@@ -130,7 +130,7 @@ export class Redirector implements SlotView<NodeId> {
   }
 
   private addKeys(request: Request, id: number): void {
-    const count = this.findPlaces(request, id);
+    const count = this.findKeyPositions(request, id);
     const start = this.sourcesFirst[id] ?? 0;
     for (let k = 0; k < count; k++) {
       const i = this.places.at[(start + k) % count] ?? 0;
@@ -139,7 +139,7 @@ export class Redirector implements SlotView<NodeId> {
   }
 
   /** Finds the arguments that decide which node serves the request: keys or shard channels. */
-  private findPlaces(request: Request, id: number): number {
+  private findKeyPositions(request: Request, id: number): number {
     const { places } = this;
     const command = this.table.commands[id];
     if (command === undefined) return 0;
@@ -176,7 +176,7 @@ export class Redirector implements SlotView<NodeId> {
     let here = 0;
     let missing = 0;
     for (const request of requests) {
-      const count = this.findPlaces(request, request.command);
+      const count = this.findKeyPositions(request, request.command);
       for (let k = 0; k < count; k++) {
         if (db.peek(request, this.places.at[k] ?? 0) === 0) missing++;
         else here++;

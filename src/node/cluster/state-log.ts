@@ -10,14 +10,14 @@
  * Each file starts with the current content of nodes.conf, so that recovery can tell whether the two belong together.
  */
 import { FileError, type Host, type AppendFile } from '../../base/host.js';
-import { formatRecord, LOG_ENDINGS, type RecordedState, statesBehind } from './state-record.js';
+import { formatRecord, LOG_SUFFIXES, type RecordedState, statesInLogs } from './state-record.js';
 
 /** Above this size, the log switches to the other file if that one is free. */
-const LONGEST_BYTES = 1 << 20;
+const MAX_FILE_BYTES = 1 << 20;
 /** The number of fsyncs per tick that run without a pause. An election needs several in quick succession. */
 const QUICK_SYNCS = 10;
 /** The pause between further fsyncs. It batches the saves of a resharding and leaves the disk to other programs. */
-const REST_MS = 5;
+const PAUSE_MS = 5;
 
 interface Events {
   /** Called when `synced` advances. */
@@ -35,7 +35,7 @@ export class StateLog {
   inPlace: readonly Uint8Array[] = [];
   private text: Uint8Array | null = null;
   private file: AppendFile | null = null;
-  private turn = 0;
+  private fileIndex = 0;
   private bytes = 0;
   /** The sequence number of the first state in the current file. Once it is synced, the other file is free. */
   private first = 0;
@@ -47,34 +47,34 @@ export class StateLog {
   private quickSyncs = QUICK_SYNCS;
   private readonly paths: readonly string[];
   /** For each log file that exists, whether its directory entry is synced. */
-  private readonly isNamed = new Map<string, boolean>();
+  private readonly isEntrySynced = new Map<string, boolean>();
 
   constructor(
     private readonly host: Pick<Host, 'after' | 'endOfIteration' | 'files'>,
     path: string,
-    private readonly folder: string,
+    private readonly dir: string,
     private readonly events: Events,
   ) {
-    this.paths = LOG_ENDINGS.map((ending) => path + ending);
+    this.paths = LOG_SUFFIXES.map((ending) => path + ending);
   }
 
   /** Reads the states that an earlier process left. Returns null if they do not belong to this nodes.conf. */
   read(inPlace: Uint8Array): RecordedState[] | null {
-    return statesBehind(
+    return statesInLogs(
       inPlace,
       this.paths.map((path) => this.host.files.read(path)),
     );
   }
 
   /** Syncs the log files that were read, so that nodes.conf can be overwritten safely. */
-  keepRead(): void {
+  syncExisting(): void {
     for (const path of this.paths) if (this.host.files.size(path) !== null) this.host.files.sync(path);
-    this.host.files.syncDirectory(this.folder);
+    this.host.files.syncDirectory(this.dir);
   }
 
   /** Appends a state. Throws a FileError if the disk is full. */
   add(text: Uint8Array): void {
-    if (this.file === null || (this.bytes > LONGEST_BYTES && this.isOtherFree)) this.begin();
+    if (this.file === null || (this.bytes > MAX_FILE_BYTES && this.isOtherFree)) this.begin();
     const number = this.written + 1;
     const before = this.bytes > 0 ? [] : this.inPlace.flatMap((old) => formatRecord({ number: 0, text: old }));
     const record = Buffer.concat([...before, ...formatRecord({ number, text })]);
@@ -87,20 +87,20 @@ export class StateLog {
 
   /** Opens the first log file, or switches to the other one. Changes nothing if the file cannot be opened. */
   private begin(): void {
-    const turn = this.file === null ? this.turn : 1 - this.turn;
-    const file = this.host.files.openForAppend(this.paths[turn] as string, 'new');
+    const fileIndex = this.file === null ? this.fileIndex : 1 - this.fileIndex;
+    const file = this.host.files.openForAppend(this.paths[fileIndex] as string, 'new');
     if (this.file !== null) {
       this.file.close();
       this.isOtherFree = false;
     }
-    this.turn = turn;
+    this.fileIndex = fileIndex;
     this.file = file;
-    if (!this.isNamed.has(this.path)) this.isNamed.set(this.path, false);
+    if (!this.isEntrySynced.has(this.path)) this.isEntrySynced.set(this.path, false);
     this.bytes = 0;
   }
 
   private get path(): string {
-    return this.paths[this.turn] as string;
+    return this.paths[this.fileIndex] as string;
   }
 
   private append(record: Uint8Array): void {
@@ -123,27 +123,27 @@ export class StateLog {
 
   private beginSync(): void {
     const { file, path, written, text } = this;
-    if (file === null || this.synced >= this.wanted) return this.rest();
+    if (file === null || this.synced >= this.wanted) return this.pause();
     const done = (error: FileError | null): void => {
       if (error === null) this.noteSynced(written, text);
       else this.recover(error);
-      this.rest();
+      this.pause();
     };
     file.syncInBackground((error) => {
-      if (error !== null || this.isNamed.get(path)) return done(error);
-      this.host.files.syncDirectoryInBackground(this.folder, (refusal) => {
-        if (this.isNamed.has(path)) this.isNamed.set(path, true);
+      if (error !== null || this.isEntrySynced.get(path)) return done(error);
+      this.host.files.syncDirectoryInBackground(this.dir, (refusal) => {
+        if (this.isEntrySynced.has(path)) this.isEntrySynced.set(path, true);
         done(refusal);
       });
     });
   }
 
-  private rest(): void {
-    if (--this.quickSyncs >= 0) this.goOn();
-    else this.host.after(REST_MS, () => this.goOn());
+  private pause(): void {
+    if (--this.quickSyncs >= 0) this.resume();
+    else this.host.after(PAUSE_MS, () => this.resume());
   }
 
-  private goOn(): void {
+  private resume(): void {
     this.isBusy = false;
     if (this.wanted > this.synced) this.sync();
   }
@@ -158,8 +158,8 @@ export class StateLog {
     const { file, written, text } = this;
     if (file === null || this.synced === written) return;
     file.sync();
-    if (!this.isNamed.get(this.path)) this.host.files.syncDirectory(this.folder);
-    this.isNamed.set(this.path, true);
+    if (!this.isEntrySynced.get(this.path)) this.host.files.syncDirectory(this.dir);
+    this.isEntrySynced.set(this.path, true);
     this.noteSynced(written, text);
   }
 
@@ -190,8 +190,8 @@ export class StateLog {
   clear(): void {
     if (this.bytes > 0) this.file?.truncate(0);
     this.bytes = 0;
-    const other = this.paths[1 - this.turn] as string;
-    if (this.isNamed.delete(other)) this.host.files.remove(other);
+    const other = this.paths[1 - this.fileIndex] as string;
+    if (this.isEntrySynced.delete(other)) this.host.files.remove(other);
     this.isOtherFree = true;
     this.noteSynced(this.written, null);
     this.syncedText = this.text = null;
@@ -201,7 +201,7 @@ export class StateLog {
   remove(): void {
     this.file?.close();
     this.file = null;
-    this.isNamed.clear();
+    this.isEntrySynced.clear();
     for (const path of this.paths) this.host.files.remove(path);
   }
 }

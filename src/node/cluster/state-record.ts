@@ -14,7 +14,7 @@ export interface RecordedState {
 }
 
 /** The suffixes that the two log files add to the name of nodes.conf. */
-export const LOG_ENDINGS = ['.log', '.log2'] as const;
+export const LOG_SUFFIXES = ['.log', '.log2'] as const;
 
 const LINE_END = 0x0a;
 /** The maximum length of a record's header line. */
@@ -55,7 +55,7 @@ function readRecords(bytes: Uint8Array): RecordedState[] {
  * Returns the states in the logs, oldest first. Returns null if nodes.conf is neither one of them nor a torn mix of
  * them, which means that it was edited by hand.
  */
-export function statesBehind(file: Uint8Array, logs: readonly (Uint8Array | null)[]): RecordedState[] | null {
+export function statesInLogs(file: Uint8Array, logs: readonly (Uint8Array | null)[]): RecordedState[] | null {
   const states = logs.flatMap((log) => (log === null ? [] : readRecords(log)));
   states.sort((a, b) => a.number - b.number);
   const texts = states.map(({ text }) => text);

@@ -11,7 +11,7 @@
 import { viewOf } from '../../base/bytes.js';
 import type { ChangeSink } from '../../commands/propagation-targets.js';
 import { randomId } from '../../gossip/cluster-state.js';
-import type { Replicated } from '../../gossip/turn.js';
+import type { Replicated } from '../../gossip/step.js';
 import { Backlog } from '../../replication/backlog.js';
 import { History } from '../../replication/history.js';
 import { WaitList } from '../../replication/wait.js';

@@ -6,7 +6,7 @@
  * The node is read, not asked: no request is sent and no turn begins, so the run is the same without the question. That
  * is why a node that stands still has an answer, too: the one that it would give.
  */
-import type { ExplainSubject, Told } from '../../gossip/operator/explain.js';
+import type { ExplainSubject, ExplainValue } from '../../gossip/operator/explain.js';
 import type { Membership } from '../../node/cluster/membership.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Answer, Fact, Question } from './terms.js';
@@ -32,12 +32,12 @@ function subjectOf({ cluster }: Membership, question: Question, nameOf: NameOf):
   return other === undefined ? null : { kind: 'node', id: other.id };
 }
 
-function factsOf(told: ReadonlyMap<string, Told>, nameOf: NameOf): Fact[] {
+function factsOf(told: ReadonlyMap<string, ExplainValue>, nameOf: NameOf): Fact[] {
   return [...told].map(([name, value]) => ({ name, value: plain(value, nameOf) }));
 }
 
 /** A map within a map is a list of one. */
-function plain(told: Told, nameOf: NameOf): Fact['value'] {
+function plain(told: ExplainValue, nameOf: NameOf): Fact['value'] {
   if (told === null || typeof told === 'number') return told;
   if (typeof told === 'string') return readable(told, nameOf);
   if (told instanceof Map) return [factsOf(told, nameOf)];

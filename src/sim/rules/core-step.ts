@@ -6,7 +6,7 @@
 import type { ClusterState } from '../../gossip/cluster-state.js';
 import type { Health, Node, NodeId, Role } from '../../gossip/node-table.js';
 import type { Packet } from '../../gossip/bus/packet-codec.js';
-import type { Effect, Event } from '../../gossip/turn.js';
+import type { Effect, Event } from '../../gossip/step.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Watcher, Simulation } from '../simulation/simulation.js';
@@ -145,5 +145,5 @@ export function isPromotion({ effects }: CoreStep): boolean {
 
 export function describeEvent(event: Event): string {
   if (event.kind === 'Received') return `${event.packet.type} of ${event.packet.sender.senderId}`;
-  return event.kind === 'Order' ? `CLUSTER ${event.order.name}` : event.kind;
+  return event.kind === 'AdminCommand' ? `CLUSTER ${event.command.name}` : event.kind;
 }

@@ -6,7 +6,7 @@
  *   an outdated primary serves ──▶ what it takes is lost already, and only in the window of rule 22
  *   at the end            ──▶ everything acknowledged and not excused is there, and nothing else ever was
  */
-import type { Effect, Event } from '../../gossip/turn.js';
+import type { Effect, Event } from '../../gossip/step.js';
 import type { Node } from '../../node/node.js';
 import { isIn, type Key, type Ledger, MORTAL_MS, whyInvented, type Write } from '../clients/ledger.js';
 import { writeBehind } from '../clients/talk.js';
@@ -79,8 +79,8 @@ export class DataWatch implements Watcher {
   stepped(machine: Machine, event: Event, effects: readonly Effect[]): void {
     const facts = machine.node?.membership?.cluster.facts;
     if (facts === undefined) return;
-    if (event.kind === 'Order' && event.order.name === 'FAILOVER' && event.order.how !== 'takeover')
-      this.ordered.set(machine, event.order.how === 'agreed' ? 'plain' : 'forced');
+    if (event.kind === 'AdminCommand' && event.command.name === 'FAILOVER' && event.command.how !== 'takeover')
+      this.ordered.set(machine, event.command.how === 'agreed' ? 'plain' : 'forced');
     const isTaken = effects.some((effect) => effect.kind === 'Resync' && effect.verdict.may);
     if (isTaken) this.noteCopy(machine, facts.me.primaryId);
     this.noteEpoch(machine, facts.me.configEpoch, event, effects);
@@ -128,7 +128,7 @@ export class DataWatch implements Watcher {
     const before = this.epochs.get(machine);
     const isPromoted = effects.some((effect) => effect.kind === 'RoleChanged' && effect.role === 'primary');
     if (before?.epoch === epoch) return;
-    this.epochs.set(machine, { epoch, byVotes: isPromoted && event.kind !== 'Order' });
+    this.epochs.set(machine, { epoch, byVotes: isPromoted && event.kind !== 'AdminCommand' });
   }
 
   /** Excuses writes that are lost when a primary yields to a claim without votes: that is the price of such claims. */
@@ -145,7 +145,7 @@ export class DataWatch implements Watcher {
   }
 
   private causeOf(machine: Machine, event: Event): Rise {
-    if (event.kind === 'Order') return 'takeover';
+    if (event.kind === 'AdminCommand') return 'takeover';
     return this.agreed.get(machine) === true ? (this.ordered.get(machine) ?? 'forced') : 'elected';
   }
 

@@ -7,7 +7,7 @@ import { type CoreStep, isHeartbeat, packetOf, type Sighting } from './core-step
 import type { NodeId } from '../../gossip/node-table.js';
 
 const isHardReset = ({ event }: CoreStep): boolean =>
-  event.kind === 'Order' && event.order.name === 'RESET' && event.order.hard;
+  event.kind === 'AdminCommand' && event.command.name === 'RESET' && event.command.hard;
 
 /** 1. The cluster's clock never goes back at a node. */
 export function currentEpochGrows(step: CoreStep): string | null {

@@ -7,7 +7,7 @@
  *
  * A process that stood still could not sync, and a slow disk gives it that much more time: then everysec may lose more.
  */
-import type { Event } from '../../gossip/turn.js';
+import type { Event } from '../../gossip/step.js';
 import { isIn, type Ledger, type Write } from '../clients/ledger.js';
 import type { Life } from '../simulation/life.js';
 import type { Machine } from '../simulation/machine.js';

@@ -79,8 +79,8 @@ export class ForgottenStayAway {
   readonly check = (step: CoreStep): string | null => {
     const { event, machine, sim, before, after } = step;
     const { now } = sim.clock;
-    if (event.kind === 'Order' && event.order.name === 'FORGET' && isGone(step, event.order.nodeId))
-      this.bans.set(`${machine.name} ${machine.lives} ${event.order.nodeId}`, now + BAN_MS);
+    if (event.kind === 'AdminCommand' && event.command.name === 'FORGET' && isGone(step, event.command.nodeId))
+      this.bans.set(`${machine.name} ${machine.lives} ${event.command.nodeId}`, now + BAN_MS);
     if (this.bans.size === 0 || after.table.size <= before.nodes.size) return null;
     const isBack = ({ id }: { id: NodeId }): boolean =>
       !before.nodes.has(id) && (this.bans.get(`${machine.name} ${machine.lives} ${id}`) ?? 0) > now;

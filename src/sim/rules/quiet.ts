@@ -5,7 +5,7 @@
  *   replicas are in step, with equal data · a name is kept for life, and only true names are kept
  */
 import type { Cluster } from '../../gossip/cluster.js';
-import { unfitness } from '../../gossip/failover/election.js';
+import { ineligibility } from '../../gossip/failover/election.js';
 import { candidacy } from '../../gossip/failover/candidate.js';
 import type { Node } from '../../node/node.js';
 import type { Ledger } from '../clients/ledger.js';
@@ -101,7 +101,7 @@ function primaryOf(sim: Simulation, node: Node): Machine | null {
 function keepsOldData(sim: Simulation, { membership }: Node): boolean {
   const facts = membership?.cluster.facts;
   if (facts?.rescue == null) return false;
-  const why = unfitness(candidacy(facts, sim.clock.now))?.why;
+  const why = ineligibility(candidacy(facts, sim.clock.now))?.why;
   return why === 'data-too-old' || why === 'replication-halted';
 }
 

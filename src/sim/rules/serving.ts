@@ -4,7 +4,7 @@
  *   last heard of a majority ──1.5 × node timeout + 0.2 s──▶ no write any more      (heard itself, or by gossip)
  *                              └ a pause is no excuse: after it a node must not go on as if nothing had been (23)
  */
-import type { Event } from '../../gossip/turn.js';
+import type { Event } from '../../gossip/step.js';
 import type { NodeId } from '../../gossip/node-table.js';
 import type { Packet } from '../../gossip/bus/packet-codec.js';
 import { FLAG } from '../../gossip/bus/packet-layout.js';
@@ -47,14 +47,14 @@ export class Serving implements Watcher {
   stepped(machine: Machine, event: Event): void {
     const { now } = this.sim.clock;
     if (event.kind === 'Received') this.hear(machine, event.packet);
-    if (event.kind === 'Order' && event.order.name === 'SETSLOT') this.lastMoved.set(event.order.slot, now);
+    if (event.kind === 'AdminCommand' && event.command.name === 'SETSLOT') this.lastMoved.set(event.command.slot, now);
     const facts = machine.node?.membership?.cluster.facts;
     if (facts === undefined) return;
     const epoch = facts.me.role === 'primary' ? facts.me.configEpoch : null;
     const before = this.claims.get(facts.me.id);
     if (before?.epoch === epoch) return;
     const hasCollided = before?.byOrder === true && before.epoch !== null; // a higher epoch, and still no vote
-    this.claims.set(facts.me.id, { epoch, sinceMs: now, byOrder: event.kind === 'Order' || hasCollided });
+    this.claims.set(facts.me.id, { epoch, sinceMs: now, byOrder: event.kind === 'AdminCommand' || hasCollided });
   }
 
   served(machine: Machine, _node: Node, end: End, changes: number): void {

@@ -3,13 +3,13 @@
  *
  *   nobody claims it (any longer) · a newer claim · an operator's order · my own promotion · its owner is gone
  */
-import type { Effect, Event } from '../../gossip/turn.js';
+import type { Effect, Event } from '../../gossip/step.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Watcher, Simulation } from '../simulation/simulation.js';
 import { type CoreStep, isPromotion, packetOf, type SlotChange } from './core-step.js';
 
 export function slotsMoveForAReason(step: CoreStep): string | null {
-  if (step.event.kind === 'Order') return null;
+  if (step.event.kind === 'AdminCommand') return null;
   for (const change of step.changes) {
     const wrong = reasonAgainst(step, change);
     if (wrong !== null) return `slot ${change.slot}: ${change.from ?? 'nobody'} → ${change.to ?? 'nobody'}, ${wrong}`;

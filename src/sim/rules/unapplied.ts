@@ -2,7 +2,7 @@
  * Rule 41: a replica stops at a write that it cannot apply. Its offset, which it acknowledges, passes that write
  * only by a full sync. Until then it wins no election.
  */
-import type { Effect } from '../../gossip/turn.js';
+import type { Effect } from '../../gossip/step.js';
 import type { Node } from '../../node/node.js';
 import type { History } from '../../replication/history.js';
 import type { Machine } from '../simulation/machine.js';
@@ -40,7 +40,7 @@ export class NoWriteIsSkipped implements Watcher {
   stepped(machine: Machine, event: { readonly kind: string }, effects: readonly Effect[]): void {
     if (this.writes.length === 0) return;
     const isPromoted = effects.some((effect) => effect.kind === 'RoleChanged' && effect.role === 'primary');
-    const isByOperator = event.kind === 'Order' || this.forced.has(machine);
+    const isByOperator = event.kind === 'AdminCommand' || this.forced.has(machine);
     if (isPromoted && this.incomplete.delete(machine) && !isByOperator)
       this.sim.violate(RULE, `${machine.name} is elected without a write that it could not apply`);
     if (machine.node?.membership?.cluster.facts.manualFailover?.agreed) this.forced.add(machine);

@@ -7,7 +7,7 @@ import type { NodeId, SavedCluster } from '../../gossip/node-table.js';
 import { decodePacket, type PacketOf } from '../../gossip/bus/packet-codec.js';
 import { MESSAGE_FLAG, MESSAGES } from '../../gossip/bus/packet-layout.js';
 import { slotsIn } from '../../slots/slot-set.js';
-import { LOG_ENDINGS, statesBehind } from '../../node/cluster/state-record.js';
+import { LOG_SUFFIXES, statesInLogs } from '../../node/cluster/state-record.js';
 import type { Machine } from '../simulation/machine.js';
 import { isPacket, typeOf } from '../simulation/story.js';
 import type { Watcher, Simulation } from '../simulation/simulation.js';
@@ -82,9 +82,9 @@ export class KeptBeforeSaid implements Watcher {
 /** nodes.conf and its log as they would be found after the worst power failure. */
 function savedOf({ disk }: Machine): SavedCluster | null {
   const inPlace = disk.durable(CONF) ?? new Uint8Array(0);
-  const states = statesBehind(
+  const states = statesInLogs(
     inPlace,
-    LOG_ENDINGS.map((ending) => disk.durable(CONF + ending)),
+    LOG_SUFFIXES.map((ending) => disk.durable(CONF + ending)),
   );
   const read = parseNodesConf(states?.at(-1)?.text ?? inPlace);
   return read.ok ? read.saved : null;
@@ -130,7 +130,7 @@ export class Elections {
     const packet = packetOf(step);
     if (packet?.type === 'FAILOVER_AUTH_ACK')
       this.votersOf(step.machine, packet.sender.currentEpoch).add(packet.sender.senderId);
-    if (!isPromotion(step) || step.event.kind === 'Order') return null;
+    if (!isPromotion(step) || step.event.kind === 'AdminCommand') return null;
     const { before, machine, after } = step;
     const epoch = after.me.configEpoch;
     const voters = this.votersOf(machine, epoch).size;

@@ -2,7 +2,7 @@
  * A cluster as an operator makes it, with the commands that redis-cli gives: slots, epochs, MEET, REPLICATE.
  * And what it means that nodes agree: all serve, and tell the same of roles, slots and epochs.
  */
-import { pictureOf as pictureOfCluster } from '../../gossip/text/picture.js';
+import { configFingerprint as pictureOfCluster } from '../../gossip/text/fingerprint.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
 import type { Machine } from './machine.js';
 import type { Simulation } from './simulation.js';

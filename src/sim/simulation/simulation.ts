@@ -7,7 +7,7 @@
  */
 import type { LogLevel, WasmModule } from '../../base/host.js';
 import { Random } from '../random.js';
-import type { Effect, Event } from '../../gossip/turn.js';
+import type { Effect, Event } from '../../gossip/step.js';
 import type { Node } from '../../node/node.js';
 import { Clock } from './clock.js';
 import type { End } from './end.js';
@@ -116,7 +116,7 @@ export class Simulation {
     const { membership } = node;
     if (membership !== null) {
       this.story.call(membership.cluster.myId, `‹${machine.name}›`);
-      membership.witness = (event, effects) => {
+      membership.onStep = (event, effects) => {
         for (const watcher of this.watchers) watcher.stepped?.(machine, event, effects);
       };
     }

@@ -1,12 +1,12 @@
 /** A primary comes back without its data: the truth table of the refused sync, then the rescue. */
 
 import { expect, test } from 'vitest';
-import { judgeResync, type ResyncFacts } from '../../../src/gossip/failover/rescue.js';
+import { judgeResync, type ResyncInput } from '../../../src/gossip/failover/rescue.js';
 import { agree, follow, FEW_SEEDS, SIX, sixNodes, storyOf } from '../stage/scenes.js';
 
 const P = { id: 'p', slotCount: 5461, failed: false };
 const FAILED = { ...P, failed: true };
-const EMPTY: ResyncFacts = {
+const EMPTY: ResyncInput = {
   history: 'unknown',
   keysOffered: 0,
   keysHeld: 100,
@@ -20,11 +20,11 @@ const EMPTY: ResyncFacts = {
   noFailover: false,
 };
 /** It replaced us, or our primary, and we were never in step with it. */
-const HEIR: ResyncFacts = { ...EMPTY, syncedWith: null, data: 'of-shard' };
-const but = (change: Partial<ResyncFacts>): ResyncFacts => ({ ...EMPTY, ...change });
+const HEIR: ResyncInput = { ...EMPTY, syncedWith: null, data: 'of-shard' };
+const but = (change: Partial<ResyncInput>): ResyncInput => ({ ...EMPTY, ...change });
 
 // biome-ignore format: a table
-test.each<[string, ResyncFacts, string]>([
+test.each<[string, ResyncInput, string]>([
   // what is special                              facts                                         verdict
   ['an empty primary',                            EMPTY,                                        'primary-is-empty'],
   ['I am no replica',                             but({ primary: null }),                       'not-a-replica'],

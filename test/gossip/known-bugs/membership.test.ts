@@ -75,7 +75,7 @@ test('18: a wall clock that is set back by an hour changes nothing (redis #6416)
   const node = new Cluster(defaultOptions(7001, 2000), loneNode(7001), () => 0.5, clocks());
   node.step({ kind: 'Start' }, clocks());
   const slots = Array.from({ length: 16_384 }, (_, i) => i);
-  node.step({ kind: 'Order', order: { name: 'ADDSLOTS', slots } }, clocks());
+  node.step({ kind: 'AdminCommand', command: { name: 'ADDSLOTS', slots } }, clocks());
   const pass = (ms: number) => {
     for (let i = 0; i < ms; i += 100) {
       nowMs += 100;

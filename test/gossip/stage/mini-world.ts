@@ -13,10 +13,10 @@
 import { Cluster } from '../../../src/gossip/cluster.js';
 import type { ClusterOptions } from '../../../src/gossip/cluster-state.js';
 import type { LinkId, Millis, SavedCluster } from '../../../src/gossip/node-table.js';
-import type { Order, OrderAnswer } from '../../../src/gossip/operator/order.js';
+import type { AdminCommand, AdminReply } from '../../../src/gossip/operator/admin-command.js';
 import type { ClusterView } from '../../../src/gossip/operator/views.js';
 import { encodePacket, type Packet } from '../../../src/gossip/bus/packet-codec.js';
-import type { Clocks, Effect, Event } from '../../../src/gossip/turn.js';
+import type { Clocks, Effect, Event } from '../../../src/gossip/step.js';
 import { Agenda, seededRandom } from './agenda.js';
 import { Copy } from './copy.js';
 import { defaultOptions, loneNode } from './lone-node.js';
@@ -149,11 +149,11 @@ export class World implements Stage {
   }
 
   // ── what a test does ──────────────────────────────────────────────────────
-  order(port: number, order: Order): OrderAnswer {
-    const effects = this.give(this.machine(port), { kind: 'Order', order });
-    const answers = effects.filter((effect) => effect.kind === 'Answer');
-    if (answers.length !== 1) throw new Error(`${order.name} was answered ${answers.length} times`);
-    return answers[0]!.answer;
+  order(port: number, command: AdminCommand): AdminReply {
+    const effects = this.give(this.machine(port), { kind: 'AdminCommand', command });
+    const answers = effects.filter((effect) => effect.kind === 'Reply');
+    if (answers.length !== 1) throw new Error(`${command.name} was answered ${answers.length} times`);
+    return answers[0]!.reply;
   }
 
   meet(port: number, other: number): void {
@@ -297,7 +297,7 @@ export class World implements Stage {
       case 'PrimaryVerified':
       case 'StateChanged':
       case 'Published':
-      case 'Answer':
+      case 'Reply':
         return;
     }
   }

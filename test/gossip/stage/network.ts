@@ -5,7 +5,7 @@
 
 import type { LinkId, Millis } from '../../../src/gossip/node-table.js';
 import { decodePacket } from '../../../src/gossip/bus/packet-codec.js';
-import type { Effect, Event } from '../../../src/gossip/turn.js';
+import type { Effect, Event } from '../../../src/gossip/step.js';
 import { type Machine, newPipe, type Pipe } from './machine.js';
 
 const RETRANSMIT_MS = 200;

@@ -1,7 +1,7 @@
 /** Scenes that stories and seed runs begin with, and what "they agree" means. */
 
 import { expect } from 'vitest';
-import type { OrderAnswer } from '../../../src/gossip/operator/order.js';
+import type { AdminReply } from '../../../src/gossip/operator/admin-command.js';
 import { tries } from '../../support/tries.js';
 import { idOf } from './lone-node.js';
 import { World, type WorldOptions } from './mini-world.js';
@@ -72,7 +72,7 @@ export function meetInAChain(sim: World, ports: number[]): void {
   for (let i = 1; i < ports.length; i++) sim.meet(ports[i - 1]!, ports[i]!);
 }
 
-export function accept(answer: OrderAnswer): void {
+export function accept(answer: AdminReply): void {
   expect(answer.ok ? 'accepted' : answer.refusal.why).toBe('accepted');
 }
 

@@ -58,7 +58,7 @@ function tooLong(stated: number, limit: number): BrokenStream {
 }
 
 describe('a stream is given up', () => {
-  const limits = PACKET_LIMIT.stranger;
+  const limits = PACKET_LIMIT.unknown;
   const M = limits.message;
 
   // biome-ignore format: a table
@@ -93,7 +93,7 @@ describe('a stream is given up', () => {
 });
 
 test('who proved to be a member may send larger packets', () => {
-  const large = Buffer.alloc(PACKET_LIMIT.stranger.gossip + 1);
+  const large = Buffer.alloc(PACKET_LIMIT.unknown.gossip + 1);
   prefix('RCmb', large.length, PING).copy(large);
   const splitter = new PacketSplitter();
   splitter.trust();

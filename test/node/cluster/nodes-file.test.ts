@@ -64,8 +64,8 @@ interface Kept {
 /** Saves of all kinds with growing epochs, until the process dies or all are done. */
 function work(host: DiskHost, file: NodesFile, random: Random, kept: Kept): void {
   const epochs = new Map<number, number>();
-  file.onKept = () => {
-    for (const [state, epoch] of epochs) if (state <= file.keptUpTo) kept.durable = Math.max(kept.durable, epoch);
+  file.onSynced = () => {
+    for (const [state, epoch] of epochs) if (state <= file.syncedUpTo) kept.durable = Math.max(kept.durable, epoch);
   };
   for (let epoch = 1; epoch <= 12; epoch++) {
     const state = stateOf(epoch, random.below(2) * random.below(400));
@@ -208,7 +208,7 @@ describe('a sync that fails once', () => {
     const state = file.saveDurably(stateOf(1));
     host.pass(100);
     expect(failures).toEqual([]);
-    expect(file.keptUpTo).toBeGreaterThanOrEqual(state);
+    expect(file.syncedUpTo).toBeGreaterThanOrEqual(state);
   });
 
   test('nodes.conf: it is written anew', () => {

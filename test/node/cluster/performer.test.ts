@@ -3,7 +3,7 @@
  */
 import { expect, test } from 'vitest';
 import { type ByteLink, FileError, type AppendFile } from '../../../src/base/host.js';
-import type { Care, Effect } from '../../../src/gossip/turn.js';
+import type { Durability, Effect } from '../../../src/gossip/step.js';
 import { NodesFile } from '../../../src/node/cluster/nodes-file.js';
 import { type ClusterHooks, type Links, EffectRunner } from '../../../src/node/cluster/effect-runner.js';
 import { loneNode } from '../../gossip/stage/lone-node.js';
@@ -58,7 +58,7 @@ function performer({ path = 'nodes.conf', fails = 'nothing' } = {}) {
     offsetWanted: told('offset wanted'),
     stepDone: () => {},
     published: told('published'),
-    unkept: (isUnkept) => diary.push(isUnkept ? 'writers wait' : 'writers go on'),
+    promotionPending: (isUnkept) => diary.push(isUnkept ? 'writers wait' : 'writers go on'),
     saveFailed: (reason) => diary.push(`failed: ${reason}`),
   };
   const link = { write: () => void diary.push('sent') } as unknown as ByteLink;
@@ -70,7 +70,7 @@ function performer({ path = 'nodes.conf', fails = 'nothing' } = {}) {
   return { one, host, diary, tick: () => one.tick(PATIENCE_MS) };
 }
 
-const save = (care: Care): Effect => ({ kind: 'Save', reasons: [], care, state: loneNode(7001) });
+const save = (durability: Durability): Effect => ({ kind: 'Save', reasons: [], durability, state: loneNode(7001) });
 
 const SEND: Effect = { kind: 'Send', links: [1], packet: heartbeatOf(7001, 'PING') };
 const ADDED = ['add to nodes.conf.log'];
@@ -79,20 +79,20 @@ const PLACED = ['overwrite nodes.conf', 'synced nodes.conf', 'empty nodes.conf.l
 
 test('what is sent behind a durable save waits until it is on disk; others do not wait', () => {
   const { one, host, diary } = performer();
-  one.perform([save('durable'), SEND, { kind: 'KeysOutdated' }]);
-  one.perform([SEND]);
+  one.run([save('durable'), SEND, { kind: 'KeysOutdated' }]);
+  one.run([SEND]);
   expect(diary).toEqual([...ADDED, 'keys outdated']);
   host.pass(2 * SYNC_MS);
   expect(diary.slice(2)).toEqual([...SYNCED, 'sent', 'sent', 'overwrite nodes.conf']);
-  one.perform([SEND]);
+  one.run([SEND]);
   expect(diary.at(-1)).toBe('sent');
 });
 
 test('many saves share a sync: those that come while one runs have the next', () => {
   const { one, host, diary } = performer();
-  one.perform([save('durable'), SEND]);
+  one.run([save('durable'), SEND]);
   host.pass(SYNC_MS);
-  for (let i = 0; i < 5; i++) one.perform([save('durable'), SEND]);
+  for (let i = 0; i < 5; i++) one.run([save('durable'), SEND]);
   host.pass(10 * SYNC_MS);
   const syncs = diary.filter((line) => line === 'synced nodes.conf.log').length;
   expect([syncs, diary.filter((line) => line === 'sent').length]).toEqual([2, 6]);
@@ -101,8 +101,8 @@ test('many saves share a sync: those that come while one runs have the next', ()
 
 test('what is to be written is in the log at once, and in nodes.conf soon after the tick', () => {
   const { one, host, diary, tick } = performer();
-  one.perform([save('written'), SEND]);
-  one.perform([save('written')]);
+  one.run([save('written'), SEND]);
+  one.run([save('written')]);
   expect(diary).toEqual([...ADDED, 'sent', ...ADDED]);
   tick();
   host.pass(100);
@@ -112,7 +112,7 @@ test('what is to be written is in the log at once, and in nodes.conf soon after 
 
 test('any other save waits for the tick, and is written once', () => {
   const { one, host, diary, tick } = performer();
-  for (let i = 0; i < 5; i++) one.perform([save('soon')]);
+  for (let i = 0; i < 5; i++) one.run([save('soon')]);
   expect(diary).toEqual([]);
   tick();
   host.pass(100);
@@ -121,10 +121,10 @@ test('any other save waits for the tick, and is written once', () => {
 
 test('a slow disk rests between two writes into nodes.conf, not before the log, nor at the end', () => {
   const { one, host, diary, tick } = performer();
-  one.perform([save('durable')]);
+  one.run([save('durable')]);
   host.pass(3 * SYNC_MS); // in place since this moment, and it took 5 ms: the next in 100
   diary.length = 0;
-  one.perform([save('durable')]);
+  one.run([save('durable')]);
   host.pass(99);
   tick();
   expect(diary).toEqual([...ADDED, 'synced nodes.conf.log']);
@@ -132,7 +132,7 @@ test('a slow disk rests between two writes into nodes.conf, not before the log, 
   tick();
   host.pass(SYNC_MS);
   expect(diary.slice(2)).toEqual(PLACED);
-  one.perform([save('soon')]);
+  one.run([save('soon')]);
   one.finish();
   expect(diary.slice(5)).toEqual([
     ...ADDED,
@@ -145,7 +145,7 @@ test('a slow disk rests between two writes into nodes.conf, not before the log, 
 
 test('who has just become a primary takes no writes before that is on disk', () => {
   const { one, host, diary } = performer();
-  one.perform([save('durable'), { kind: 'RoleChanged', role: 'primary' }, SEND]);
+  one.run([save('durable'), { kind: 'RoleChanged', role: 'primary' }, SEND]);
   expect(diary.slice(1)).toEqual(['role changed', 'writers wait']);
   host.pass(2 * SYNC_MS);
   expect(diary.slice(5, 7)).toEqual(['sent', 'writers go on']);
@@ -154,7 +154,7 @@ test('who has just become a primary takes no writes before that is on disk', () 
 test('a node that its disk keeps silent for too long stops until the disk has answered', () => {
   const { one, host, diary, tick } = performer();
   Object.assign(host, { after: () => ({ cancel: () => {} }) }); // nothing comes to its end
-  one.perform([save('durable'), SEND]);
+  one.run([save('durable'), SEND]);
   host.nowMs += PATIENCE_MS;
   tick();
   expect(diary).toEqual(ADDED);
@@ -169,16 +169,16 @@ test.each([
   ['/nodes.conf', '/'],
 ])('the folder of %s is synced', (path, folder) => {
   const { one, host, diary } = performer({ path });
-  one.perform([save('durable')]);
+  one.run([save('durable')]);
   host.pass(100);
   expect(diary).toContain(`synced folder ${folder}`);
 });
 
 test('a full disk without room for the log, and for nodes.conf, is told, and ends there', () => {
   const { one, diary } = performer({ fails: 'add' });
-  one.perform([save('durable')]);
+  one.run([save('durable')]);
   expect(diary).toEqual([...ADDED, 'overwrite nodes.conf', 'wait for nodes.conf']); // its place was long enough
   const { one: other, diary: lines } = performer({ fails: '' });
-  other.perform([save('durable')]);
+  other.run([save('durable')]);
   expect(lines.at(-1)).toBe('failed: No space left on device');
 });

@@ -5,39 +5,43 @@
  */
 
 import { type ClusterState, randomId } from '../cluster-state.js';
-import { bumpEpochAlone } from '../epochs.js';
-import { pursueElection, replacePrimary } from '../failover/candidate.js';
+import { bumpEpochWithoutConsensus } from '../epochs.js';
+import { advanceElection, replacePrimary } from '../failover/candidate.js';
 import { beginManualFailover, endManualFailover } from '../failover/manual-failover.js';
 import { forgetNode, startHandshake } from '../members/handshake.js';
 import { becomeReplicaOf } from '../members/roles.js';
-import type { Turn } from '../turn.js';
-import { normalIp } from './ip-address.js';
-import { ACCEPTED, type Order, type OrderAnswer, refuse } from './order.js';
+import type { StepContext } from '../step.js';
+import { normalizeIp } from './ip-address.js';
+import { ACCEPTED, type AdminCommand, type AdminReply, refuse } from './admin-command.js';
 
-type OrderNamed<N extends Order['name']> = Extract<Order, { name: N }>;
+type CommandNamed<N extends AdminCommand['name']> = Extract<AdminCommand, { name: N }>;
 
 /** Gossip cannot add a forgotten node for this long, which gives the operator time to send FORGET to all nodes. */
 const FORGOTTEN_FOR_MS = 60_000;
 
-export function meet(state: ClusterState, { ip, port, busPort, given }: OrderNamed<'MEET'>, turn: Turn): OrderAnswer {
-  const normal = normalIp(ip);
+export function meet(
+  state: ClusterState,
+  { ip, port, busPort, given }: CommandNamed<'MEET'>,
+  ctx: StepContext,
+): AdminReply {
+  const normal = normalizeIp(ip);
   if (normal === null || !isPort(port) || !isPort(busPort)) return refuse({ why: 'bad-address', ...given });
-  startHandshake(state, { ip: normal, port, busPort, plainPort: 0 }, turn);
+  startHandshake(state, { ip: normal, port, busPort, plainPort: 0 }, ctx);
   return ACCEPTED;
 }
 
-export function forget(state: ClusterState, nodeId: string, turn: Turn): OrderAnswer {
+export function forget(state: ClusterState, nodeId: string, ctx: StepContext): AdminReply {
   const node = state.table.get(nodeId);
   if (!node) return refuse({ why: 'node-unknown', nodeId });
   if (node === state.me) return refuse({ why: 'forget-myself' });
   if (state.me.role === 'replica' && state.me.primaryId === nodeId) return refuse({ why: 'forget-my-primary' });
-  state.forgotten.set(nodeId, turn.now + FORGOTTEN_FOR_MS);
-  forgetNode(state, node, turn);
-  turn.save('a node was forgotten');
+  state.forgotten.set(nodeId, ctx.now + FORGOTTEN_FOR_MS);
+  forgetNode(state, node, ctx);
+  ctx.save('a node was forgotten');
   return ACCEPTED;
 }
 
-export function replicate(state: ClusterState, nodeId: string, holdsKeys: boolean, turn: Turn): OrderAnswer {
+export function replicate(state: ClusterState, nodeId: string, holdsKeys: boolean, ctx: StepContext): AdminReply {
   const { me } = state;
   const primary = state.table.get(nodeId);
   if (!primary) return refuse({ why: 'node-unknown', nodeId });
@@ -45,40 +49,40 @@ export function replicate(state: ClusterState, nodeId: string, holdsKeys: boolea
   if (primary.role === 'replica') return refuse({ why: 'replicate-a-replica' });
   const occupied = state.slotCount(me) > 0 || (me.role === 'primary' && holdsKeys);
   if (occupied) return refuse({ why: 'replicate-with-data' });
-  becomeReplicaOf(state, primary, 'none', turn);
+  becomeReplicaOf(state, primary, 'none', ctx);
   return ACCEPTED;
 }
 
 /**
  * CLUSTER SET-CONFIG-EPOCH lets a new cluster start without epoch collisions. The node must not know any other node.
  */
-export function setConfigEpoch(state: ClusterState, epoch: number, turn: Turn): OrderAnswer {
+export function setConfigEpoch(state: ClusterState, epoch: number, ctx: StepContext): AdminReply {
   if (epoch < 0) return refuse({ why: 'epoch-negative', epoch });
   if (state.table.size > 1) return refuse({ why: 'epoch-among-others' });
   if (state.me.configEpoch !== 0) return refuse({ why: 'epoch-already-set' });
   state.me.configEpoch = epoch;
   state.currentEpoch = Math.max(state.currentEpoch, epoch);
   state.healthIsStale = true;
-  turn.log('warning', `configEpoch set to ${epoch} via CLUSTER SET-CONFIG-EPOCH`);
-  turn.saveDurably('my config epoch was set');
+  ctx.log('warning', `configEpoch set to ${epoch} via CLUSTER SET-CONFIG-EPOCH`);
+  ctx.saveDurably('my config epoch was set');
   return ACCEPTED;
 }
 
-export function bumpEpoch(state: ClusterState, turn: Turn): OrderAnswer {
-  const bumped = bumpEpochAlone(state, turn);
+export function bumpEpoch(state: ClusterState, ctx: StepContext): AdminReply {
+  const bumped = bumpEpochWithoutConsensus(state, ctx);
   return { ok: true, text: `${bumped ? 'BUMPED' : 'STILL'} ${state.me.configEpoch}` };
 }
 
 /** CLUSTER RESET forgets all nodes and slots. HARD also generates a new node ID and sets the epochs to 0. */
-export function reset(state: ClusterState, hard: boolean, holdsKeys: boolean, turn: Turn): OrderAnswer {
+export function reset(state: ClusterState, hard: boolean, holdsKeys: boolean, ctx: StepContext): AdminReply {
   const { me } = state;
   if (me.role === 'primary' && holdsKeys) return refuse({ why: 'reset-with-keys' });
-  endManualFailover(state, turn);
+  endManualFailover(state, ctx);
   if (me.role === 'replica') {
     state.table.setPrimaryOf(me, null);
     state.following = null;
-    turn.emit({ kind: 'RoleChanged', role: 'primary' });
-    turn.emit({ kind: 'KeysOutdated' });
+    ctx.emit({ kind: 'RoleChanged', role: 'primary' });
+    ctx.emit({ kind: 'KeysOutdated' });
   }
   state.election = null;
   state.rescue = null;
@@ -87,26 +91,26 @@ export function reset(state: ClusterState, hard: boolean, holdsKeys: boolean, tu
   state.inheritance = 'unproven';
   state.emptiedEpoch = 0;
   state.moves.closeAll();
-  state.takeSlots(me);
-  for (const node of state.table.others()) forgetNode(state, node, turn);
-  if (hard) becomeNobody(state, turn);
+  state.unassignSlots(me);
+  for (const node of state.table.others()) forgetNode(state, node, ctx);
+  if (hard) resetIdentity(state, ctx);
   state.healthIsStale = true;
-  turn.saveAndConfirm('this node was reset');
+  ctx.saveAndConfirm('this node was reset');
   return ACCEPTED;
 }
 
-function becomeNobody(state: ClusterState, turn: Turn): void {
+function resetIdentity(state: ClusterState, ctx: StepContext): void {
   state.currentEpoch = 0;
   state.lastVoteEpoch = 0;
   state.me.configEpoch = 0;
-  turn.log('warning', 'configEpoch set to 0 via CLUSTER RESET HARD');
+  ctx.log('warning', 'configEpoch set to 0 via CLUSTER RESET HARD');
   const id = randomId(state.random);
   state.slots.rename(state.me.id, id);
   state.table.rename(state.me, id);
-  turn.log('notice', `Node hard reset, now I'm ${id}`);
+  ctx.log('notice', `Node hard reset, now I'm ${id}`);
 }
 
-export function failover(state: ClusterState, how: OrderNamed<'FAILOVER'>['how'], turn: Turn): OrderAnswer {
+export function failover(state: ClusterState, how: CommandNamed<'FAILOVER'>['how'], ctx: StepContext): AdminReply {
   const { me } = state;
   if (me.role === 'primary') return refuse({ why: 'failover-on-primary' });
   const primary = state.table.primaryOf(me);
@@ -114,13 +118,13 @@ export function failover(state: ClusterState, how: OrderNamed<'FAILOVER'>['how']
   const unreachable = primary.health === 'failed' || primary.link === null;
   if (how === 'agreed' && unreachable) return refuse({ why: 'failover-primary-down' });
   if (how === 'takeover') {
-    turn.log('warning', 'Taking over the master (user request).');
-    bumpEpochAlone(state, turn);
-    replacePrimary(state, turn);
+    ctx.log('warning', 'Taking over the master (user request).');
+    bumpEpochWithoutConsensus(state, ctx);
+    replacePrimary(state, ctx);
     return ACCEPTED;
   }
-  beginManualFailover(state, how, primary, turn);
-  pursueElection(state, turn);
+  beginManualFailover(state, how, primary, ctx);
+  advanceElection(state, ctx);
   return ACCEPTED;
 }
 

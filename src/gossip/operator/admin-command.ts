@@ -8,13 +8,13 @@
 
 import type { NodeId } from '../node-table.js';
 
-export type Order =
+export type AdminCommand =
   | { name: 'MEET'; ip: string; port: number; busPort: number; given: { ip: string; port: string } }
   | { name: 'FORGET'; nodeId: string }
   | { name: 'ADDSLOTS'; slots: readonly number[] } // also ADDSLOTSRANGE, expanded in argument order
   | { name: 'DELSLOTS'; slots: readonly number[] }
   | { name: 'FLUSHSLOTS'; holdsKeys: boolean }
-  | { name: 'SETSLOT'; slot: number; move: SlotOrder }
+  | { name: 'SETSLOT'; slot: number; move: SetSlotAction }
   | { name: 'BUMPEPOCH' }
   | { name: 'SET-CONFIG-EPOCH'; epoch: number }
   | { name: 'REPLICATE'; nodeId: string; holdsKeys: boolean }
@@ -22,15 +22,15 @@ export type Order =
   | { name: 'SAVECONFIG' }
   | { name: 'FAILOVER'; how: 'agreed' | 'forced' | 'takeover' };
 
-export type SlotOrder =
+export type SetSlotAction =
   | { to: 'migrating'; nodeId: string }
   | { to: 'importing'; nodeId: string }
   | { to: 'stable' }
   | { to: 'node'; nodeId: string; keysInSlot: number };
 
-export type OrderAnswer = { ok: true; text: string } | { ok: false; refusal: OrderRefusal };
+export type AdminReply = { ok: true; text: string } | { ok: false; refusal: AdminRefusal };
 
-export type OrderRefusal =
+export type AdminRefusal =
   | { why: 'bad-address'; ip: string; port: string }
   | { why: 'node-unknown'; nodeId: string }
   | { why: 'node-not-heard-of'; nodeId: string } // the same error, as MIGRATING and IMPORTING word it
@@ -56,14 +56,14 @@ export type OrderRefusal =
   | { why: 'failover-primary-unknown' }
   | { why: 'failover-primary-down' };
 
-export const ACCEPTED: OrderAnswer = { ok: true, text: 'OK' };
+export const ACCEPTED: AdminReply = { ok: true, text: 'OK' };
 
-export function refuse(refusal: OrderRefusal): OrderAnswer {
+export function refuse(refusal: AdminRefusal): AdminReply {
   return { ok: false, refusal };
 }
 
 /** Returns Redis' error text, without the "ERR " prefix. */
-export function describeOrderRefusal(refusal: OrderRefusal): string {
+export function describeAdminRefusal(refusal: AdminRefusal): string {
   switch (refusal.why) {
     case 'bad-address':
       return `Invalid node address specified: ${refusal.ip}:${refusal.port}`;
@@ -86,13 +86,13 @@ export function describeOrderRefusal(refusal: OrderRefusal): string {
     case 'epoch-negative':
       return `Invalid config epoch specified: ${refusal.epoch}`;
     default:
-      return FIXED_WORDS[refusal.why];
+      return FIXED_MESSAGES[refusal.why];
   }
 }
 
-type FixedRefusal = Exclude<OrderRefusal, { slot: number } | { nodeId: string } | { ip: string } | { epoch: number }>;
+type FixedRefusal = Exclude<AdminRefusal, { slot: number } | { nodeId: string } | { ip: string } | { epoch: number }>;
 
-const FIXED_WORDS: Record<FixedRefusal['why'], string> = {
+const FIXED_MESSAGES: Record<FixedRefusal['why'], string> = {
   'target-not-primary': 'Target node is not a master',
   'forget-myself': "I tried hard but I can't forget myself...",
   'forget-my-primary': "Can't forget my master!",

@@ -4,7 +4,7 @@
  */
 import type { Cluster } from '../cluster.js';
 
-export function pictureOf({ facts, health }: Cluster): string | null {
+export function configFingerprint({ facts, health }: Cluster): string | null {
   if (health.state !== 'ok') return null;
   const { table, slots } = facts;
   const lines = table.all().map((node) => {

@@ -18,7 +18,7 @@ import type { ReplicationHalt } from './failover/election.js';
 import type { ClusterOptions } from './cluster-state.js';
 import type { ResyncOffer, ResyncVerdict } from './failover/rescue.js';
 import type { LinkId, Millis, NodeId, SavedCluster } from './node-table.js';
-import type { Order, OrderAnswer } from './operator/order.js';
+import type { AdminCommand, AdminReply } from './operator/admin-command.js';
 import type { Malformed, Packet } from './bus/packet-codec.js';
 
 /** Timeouts use the monotonic `nowMs`. Timestamps in packets and files use `wallMs`. */
@@ -36,7 +36,7 @@ export type Event =
   | { kind: 'LinkCongested'; link: LinkId; queuedBytes: number } // over cluster-link-sendbuf-limit
   | { kind: 'Received'; link: LinkId; packet: Packet; byteCount: number }
   | { kind: 'ReceivedMalformed'; link: LinkId; malformed: Malformed }
-  | { kind: 'Order'; order: Order }
+  | { kind: 'AdminCommand'; command: AdminCommand }
   | { kind: 'Configured'; options: ClusterOptions } // CONFIG SET
   | Replicated
   | { kind: 'ResyncOffered'; offer: ResyncOffer } // before a full sync; yields one Resync effect
@@ -71,12 +71,12 @@ export interface Replicated {
  * `durable`: synced before any later packet is sent. For votes, epochs and claims, on which other nodes rely.
  * `confirmed`: also synced before the admin command's reply, as Redis does for new epochs.
  */
-export type Care = 'soon' | 'written' | 'durable' | 'confirmed';
+export type Durability = 'soon' | 'written' | 'durable' | 'confirmed';
 
 export type LogLevel = 'debug' | 'verbose' | 'notice' | 'warning';
 
 export type Effect =
-  | { kind: 'Save'; reasons: readonly string[]; care: Care; state: SavedCluster }
+  | { kind: 'Save'; reasons: readonly string[]; durability: Durability; state: SavedCluster }
   | { kind: 'Connect'; link: LinkId; nodeId: NodeId; ip: string; busPort: number }
   | { kind: 'CloseLink'; link: LinkId } // no LinkDown follows: the core has already dropped the link
   | { kind: 'Send'; links: readonly LinkId[]; packet: Packet } // encoded once for all links
@@ -91,7 +91,7 @@ export type Effect =
   | { kind: 'Resync'; verdict: ResyncVerdict } // exactly one per ResyncOffered
   | { kind: 'StateChanged'; state: 'ok' | 'fail' }
   | { kind: 'Published'; channel: Uint8Array; message: Uint8Array; sharded: boolean } // deliver to local subscribers
-  | { kind: 'Answer'; answer: OrderAnswer } // exactly one per AdminCommand
+  | { kind: 'Reply'; reply: AdminReply } // exactly one per AdminCommand
   | { kind: 'Log'; level: LogLevel; text: string };
 
 /**
@@ -99,10 +99,10 @@ export type Effect =
  *
  * The text of every log line, at any level, enters the checksum of a lab link. Rewording one changes that checksum.
  */
-export class Turn {
-  private readonly gathered: Effect[] = [];
+export class StepContext {
+  private readonly collected: Effect[] = [];
   private readonly saveReasons: string[] = [];
-  private care: Care = 'soon';
+  private durability: Durability = 'soon';
 
   constructor(private readonly clocks: Clocks) {}
 
@@ -111,25 +111,25 @@ export class Turn {
   }
 
   /** Converts a monotonic time to the wall time used in packets, files and replies. NEVER becomes 0. */
-  wallOf(at: Millis): Millis {
+  toWallTime(at: Millis): Millis {
     return at === Number.NEGATIVE_INFINITY ? 0 : Math.round(this.clocks.wallMs - (this.now - at));
   }
 
   /** Converts a wall time from another node to our monotonic clock. */
-  momentOf(wallMs: Millis): Millis {
+  toMonotonic(wallMs: Millis): Millis {
     return this.now - (this.clocks.wallMs - wallMs);
   }
 
   log(level: LogLevel, text: string): void {
-    this.gathered.push({ kind: 'Log', level, text });
+    this.collected.push({ kind: 'Log', level, text });
   }
 
   send(links: readonly LinkId[], packet: Packet): void {
-    if (links.length > 0) this.gathered.push({ kind: 'Send', links, packet });
+    if (links.length > 0) this.collected.push({ kind: 'Send', links, packet });
   }
 
   emit(effect: Exclude<Effect, { kind: 'Save' | 'Send' | 'Log' }>): void {
-    this.gathered.push(effect);
+    this.collected.push(effect);
   }
 
   /** Requests a save of nodes.conf. All requests of a step are merged into one Save effect. */
@@ -139,29 +139,32 @@ export class Turn {
 
   /** Requests a save that is synced to disk before any further packet is sent. */
   saveDurably(reason: string): void {
-    if (this.care !== 'confirmed') this.care = 'durable';
+    if (this.durability !== 'confirmed') this.durability = 'durable';
     this.save(reason);
   }
 
   /** Requests a durable save that also delays the reply to the admin command. */
   saveAndConfirm(reason: string): void {
-    this.care = 'confirmed';
+    this.durability = 'confirmed';
     this.save(reason);
   }
 
   /** Requests a save that survives a crash of this process. */
   saveWritten(reason: string): void {
-    this.beWritten();
+    this.requireWritten();
     this.save(reason);
   }
 
   /** Makes any save of this step survive a crash of this process, as the reply to an admin command promises. */
-  beWritten(): void {
-    if (this.care === 'soon') this.care = 'written';
+  requireWritten(): void {
+    if (this.durability === 'soon') this.durability = 'written';
   }
 
   effects(snapshot: () => SavedCluster): Effect[] {
-    if (this.saveReasons.length === 0) return this.gathered;
-    return [{ kind: 'Save', reasons: this.saveReasons, care: this.care, state: snapshot() }, ...this.gathered];
+    if (this.saveReasons.length === 0) return this.collected;
+    return [
+      { kind: 'Save', reasons: this.saveReasons, durability: this.durability, state: snapshot() },
+      ...this.collected,
+    ];
   }
 }

@@ -10,14 +10,14 @@
  */
 
 import type { ClusterState } from '../cluster-state.js';
-import { bumpEpochAlone } from '../epochs.js';
-import { tell } from '../heartbeat.js';
+import { bumpEpochWithoutConsensus } from '../epochs.js';
+import { sendPongs } from '../heartbeat.js';
 import { becomeReplicaOf } from '../members/roles.js';
 import type { Node, NodeId } from '../node-table.js';
-import type { Turn } from '../turn.js';
-import { ACCEPTED, type OrderAnswer, type OrderRefusal, refuse, type SlotOrder } from './order.js';
+import type { StepContext } from '../step.js';
+import { ACCEPTED, type AdminReply, type AdminRefusal, refuse, type SetSlotAction } from './admin-command.js';
 
-export function addSlots(state: ClusterState, slots: readonly number[], turn: Turn): OrderAnswer {
+export function addSlots(state: ClusterState, slots: readonly number[], ctx: StepContext): AdminReply {
   const refusal = firstRefusal(slots, (slot) => {
     const owner = state.ownerOf(slot);
     return owner && { why: 'slot-busy', slot, ownerId: owner.id };
@@ -25,13 +25,13 @@ export function addSlots(state: ClusterState, slots: readonly number[], turn: Tu
   if (refusal) return refuse(refusal);
   for (const slot of slots) {
     state.moves.import(slot, null); // we own the slot now
-    state.giveSlot(slot, state.me);
+    state.assignSlot(slot, state.me);
   }
-  turn.saveDurably('slots were added');
+  ctx.saveDurably('slots were added');
   return done(state);
 }
 
-export function deleteSlots(state: ClusterState, slots: readonly number[], turn: Turn): OrderAnswer {
+export function deleteSlots(state: ClusterState, slots: readonly number[], ctx: StepContext): AdminReply {
   const refusal = firstRefusal(slots, (slot) => (state.ownerOf(slot) ? null : { why: 'slot-unassigned', slot }));
   if (refusal) return refuse(refusal);
   for (const slot of slots) {
@@ -39,12 +39,12 @@ export function deleteSlots(state: ClusterState, slots: readonly number[], turn:
     state.slots.assign(slot, null);
     state.abandoned.delete(slot);
   }
-  turn.save('slots were deleted');
+  ctx.save('slots were deleted');
   return done(state);
 }
 
 /** Validates all slots first. One slot that cannot be changed or is listed twice fails the whole command. */
-function firstRefusal(slots: readonly number[], judge: (slot: number) => OrderRefusal | null): OrderRefusal | null {
+function firstRefusal(slots: readonly number[], judge: (slot: number) => AdminRefusal | null): AdminRefusal | null {
   const seen = new Set<number>();
   for (const slot of slots) {
     const refusal = judge(slot);
@@ -55,28 +55,28 @@ function firstRefusal(slots: readonly number[], judge: (slot: number) => OrderRe
   return null;
 }
 
-export function flushSlots(state: ClusterState, holdsKeys: boolean, turn: Turn): OrderAnswer {
+export function flushSlots(state: ClusterState, holdsKeys: boolean, ctx: StepContext): AdminReply {
   if (holdsKeys) return refuse({ why: 'flush-with-keys' });
-  state.takeSlots(state.me);
-  turn.save('slots were flushed');
+  state.unassignSlots(state.me);
+  ctx.save('slots were flushed');
   return done(state);
 }
 
-export function setSlot(state: ClusterState, slot: number, move: SlotOrder, turn: Turn): OrderAnswer {
+export function setSlot(state: ClusterState, slot: number, move: SetSlotAction, ctx: StepContext): AdminReply {
   if (state.me.role === 'replica') return refuse({ why: 'setslot-on-replica' });
-  const before = standingOf(state, slot);
-  const answer = moveSlot(state, slot, move, turn);
-  if (!answer.ok || standingOf(state, slot) === before) return answer; // unchanged: most nodes already know from gossip
-  turn.save('a slot was set');
+  const before = slotState(state, slot);
+  const reply = moveSlot(state, slot, move, ctx);
+  if (!reply.ok || slotState(state, slot) === before) return reply; // unchanged: most nodes already know from gossip
+  ctx.save('a slot was set');
   return done(state);
 }
 
 /** A slot's owner and migration state as one string, to detect a change. */
-function standingOf({ slots, moves, abandoned }: ClusterState, slot: number): string {
+function slotState({ slots, moves, abandoned }: ClusterState, slot: number): string {
   return `${slots.ownerOf(slot)} ${moves.migratingTo(slot)} ${moves.importingFrom(slot)} ${abandoned.has(slot)}`;
 }
 
-function moveSlot(state: ClusterState, slot: number, move: SlotOrder, turn: Turn): OrderAnswer {
+function moveSlot(state: ClusterState, slot: number, move: SetSlotAction, ctx: StepContext): AdminReply {
   const mine = state.slots.ownerOf(slot) === state.me.id;
   if (move.to === 'stable') {
     state.moves.close(slot);
@@ -89,34 +89,34 @@ function moveSlot(state: ClusterState, slot: number, move: SlotOrder, turn: Turn
   if (node.role === 'replica') return refuse({ why: 'target-not-primary' });
   if (move.to === 'migrating') state.moves.migrate(slot, node.id);
   else if (move.to === 'importing') state.moves.import(slot, node.id);
-  else return assignTo(state, slot, node, move.keysInSlot, turn);
+  else return assignTo(state, slot, node, move.keysInSlot, ctx);
   return ACCEPTED;
 }
 
-function assignTo(state: ClusterState, slot: number, node: Node, keysInSlot: number, turn: Turn): OrderAnswer {
+function assignTo(state: ClusterState, slot: number, node: Node, keysInSlot: number, ctx: StepContext): AdminReply {
   const { me } = state;
   const wasMine = state.slots.ownerOf(slot) === me.id;
   if (wasMine && node !== me && keysInSlot > 0) return refuse({ why: 'slot-holds-keys', slot });
   if (keysInSlot === 0) state.moves.migrate(slot, null);
-  state.giveSlot(slot, node);
+  state.assignSlot(slot, node);
   if (wasMine && node !== me && state.slotCount(me) === 0 && state.options.allowReplicaMigration) {
-    turn.log('warning', `Configuration change detected. Reconfiguring myself as a replica of ${node.id}`);
-    becomeReplicaOf(state, node, 'none', turn);
+    ctx.log('warning', `Configuration change detected. Reconfiguring myself as a replica of ${node.id}`);
+    becomeReplicaOf(state, node, 'none', ctx);
   }
-  if (node === me && !wasMine) turn.saveDurably('a slot was assigned to me');
+  if (node === me && !wasMine) ctx.saveDurably('a slot was assigned to me');
   const sourceId = state.moves.importingFrom(slot);
-  if (node === me && sourceId !== null) finishImport(state, slot, sourceId, turn);
+  if (node === me && sourceId !== null) finishImport(state, slot, sourceId, ctx);
   return ACCEPTED;
 }
 
-function finishImport(state: ClusterState, slot: number, sourceId: NodeId, turn: Turn): void {
-  state.imported.set(slot, { sourceId, at: turn.now });
-  if (bumpEpochAlone(state, turn)) turn.log('warning', `configEpoch updated after importing slot ${slot}`);
+function finishImport(state: ClusterState, slot: number, sourceId: NodeId, ctx: StepContext): void {
+  state.imported.set(slot, { sourceId, at: ctx.now });
+  if (bumpEpochWithoutConsensus(state, ctx)) ctx.log('warning', `configEpoch updated after importing slot ${slot}`);
   state.moves.import(slot, null);
-  tell(state, state.table.members(), turn);
+  sendPongs(state, state.table.members(), ctx);
 }
 
-function done(state: ClusterState): OrderAnswer {
+function done(state: ClusterState): AdminReply {
   state.healthIsStale = true;
   return ACCEPTED;
 }
