@@ -17,7 +17,7 @@ import { GOSSIP_ENTRY_SIZE, HEADER_SIZE, MESSAGES, PREFIX_SIZE, SIGNATURE } from
 import { readText } from './record.js';
 
 /** Whether the peer has been identified as a known node. This decides the size limit of its packets. */
-export type PeerKind = 'stranger' | 'member';
+export type PeerKind = 'unknown' | 'member';
 
 /**
  * The size limit for a known node's heartbeat: one gossip entry per slot, since a cluster cannot have more primaries

@@ -34,8 +34,8 @@ export function clustersStayApart({ sim, machine, before, after }: CoreStep): st
 }
 
 /**
- * 17. A node is failed if a majority suspects it, a known node's FAIL names it, or it has lost its address and is silent;
- * never oneself.
+ * 17. A node is failed if a majority suspects it, a known node's FAIL names it, or it has lost its address and is
+ * silent; never oneself.
  */
 export function failNeedsAQuorum(step: CoreStep): string | null {
   const { before, after, event, nodeTimeoutMs, machine } = step;

@@ -126,7 +126,7 @@ inBrowser('the page', (lab) => {
     const page = await open('steps=0:kill:7001,0:kill:7002/atMs=6000');
     await press(page, '4');
     await page.getByLabel('Why?').selectOption('cluster');
-    await page.getByText('my primary is not marked FAIL by a majority').waitFor();
+    await page.getByText('the primary is not marked FAIL').waitFor();
     await button(page, 'Rule: in minority').click();
     expect(await page.getByRole('dialog').locator('mark').first().innerText()).toContain("'in-minority'");
     expect(await page.getByRole('link').getAttribute('href')).toMatch(/cluster-spec\/?#[a-z-]+$/);

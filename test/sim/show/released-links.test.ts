@@ -6,8 +6,8 @@
  */
 import { expect, test } from 'vitest';
 import { LESSONS } from '../../../src/sim/lessons/table.js';
-import { readLink } from '../../../src/sim/show/link.js';
-import { Show } from '../../../src/sim/show/show.js';
+import { readLink } from '../../../src/sim/playback/link.js';
+import { Show } from '../../../src/sim/playback/show.js';
 
 // biome-ignore format: a table
 const RELEASED = [

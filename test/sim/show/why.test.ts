@@ -75,7 +75,7 @@ test('a dead primary: why it is thought dead, and names inside of sentences', ()
   });
   expect(ask({ about: 'cluster', node: '7002' })).toMatchObject({
     reason: 'slot-owner-failed',
-    words: 'the slots of 7001 are not served: it has failed',
+    words: 'the slots of 7001 are not served because it is marked FAIL',
     ailing: [{ node: '7001', health: 'failed' }],
   });
   expect(ask({ about: 'cluster', node: '7001' })).toBeNull();
@@ -87,7 +87,7 @@ test('votes, and the new owner of a slot', () => {
   stage.serves('7004', 8000);
   stage.pass(100);
   expect(ask({ about: 'cluster', node: '7002' })).toMatchObject({ votes: [{ candidate: '7004', verdict: 'granted' }] });
-  expect(ask({ about: 'slot', node: '7002', slot: 0 })).toMatchObject({ owner: '7004', words: '7004 serves it' });
+  expect(ask({ about: 'slot', node: '7002', slot: 0 })).toMatchObject({ owner: '7004', words: '7004 serves the slot' });
 });
 
 test('times are whole milliseconds', () => {
