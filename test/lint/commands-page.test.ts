@@ -33,14 +33,13 @@ function commandSection(group: string): string {
 }
 
 function directiveCells([name, kind, initial, range, flags, , description]: DirectiveRow): string[] {
-  const sentence = `${description.charAt(0).toUpperCase()}${description.slice(1)}`.replace(/\.?$/, '.');
   const notes = [
     kind === 'one of' || kind === 'some of' ? `Values: ${range?.map((value) => code(String(value))).join(', ')}.` : '',
     ...ALIASES.filter(([, target]) => target === name).map(([alias]) => `Alias: ${code(alias)}.`),
     hasFlag(flags, 'extension') ? `An ${EXTENSION}.` : '',
   ];
   const configSet = hasFlag(flags, 'start') ? 'no' : hasFlag(flags, 'protected') ? 'protected' : 'yes';
-  return [code(name), code(initial), configSet, [sentence, ...notes].filter(Boolean).join(' ')];
+  return [code(name), code(initial), configSet, [description, ...notes].filter(Boolean).join(' ')];
 }
 
 function renderPage(): string {
