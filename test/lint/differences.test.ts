@@ -1,6 +1,4 @@
-/**
- * What docs/DIFFERENCES.md says and no other test shows: one row there, one test here.
- */
+/** Tests for the rows of docs/DIFFERENCES.md that no other test covers. */
 import { describe, expect, test } from 'vitest';
 import { Cluster } from '../../src/gossip/cluster.js';
 import type { Effect } from '../../src/gossip/step.js';
@@ -13,14 +11,14 @@ import { LoneNode } from '../support/lone-node.js';
 describe('configuration', () => {
   const newConfig = (): Config => new Config(pagesWorld(() => null));
 
-  test('CONFIG GET names directives in the order of our table', () => {
+  test('CONFIG GET lists directives in the order of the directive table', () => {
     const names = newConfig()
       .show(['*'])
       .map(([name]) => name);
     expect(names.slice(0, 4)).toEqual(['port', 'bind', 'unixsocket', 'unixsocketperm']);
   });
 
-  test('percentiles are decimal', () => {
+  test('latency-tracking-info-percentiles rejects hexadecimal numbers', () => {
     const change = newConfig().change(['latency-tracking-info-percentiles', '0x10'], {
       isLocal: true,
       isLoading: false,
@@ -28,19 +26,19 @@ describe('configuration', () => {
     expect(change).toMatchObject({ ok: false, error: expect.stringContaining('Invalid latency-tracking-info-') });
   });
 
-  test('a line ends at its first NUL byte', () => {
+  test('a line of redis.conf ends at its first NUL byte', () => {
     const file = Buffer.from('timeout 33\0 x\nmaxclients 77\n');
     const line = parseCommandLine(
       ['/r.conf'],
       pagesWorld(() => file),
     );
-    if (!line.ok || !line.run) throw new Error('it does not start');
+    if (!line.ok || !line.run) throw new Error('The configuration was rejected.');
     expect([line.config.timeout, line.config.maxclients]).toEqual([33, 77]);
   });
 });
 
-describe('figures', () => {
-  test('the time of a batch of quick commands is shared evenly among them', () => {
+describe('statistics and expiry', () => {
+  test('commandstats divides the time of pipelined fast commands evenly', () => {
     const server = new LoneNode();
     const client = server.connect();
     client.say('SET k v');
@@ -53,13 +51,13 @@ describe('figures', () => {
     expect(client.say('INFO commandstats')).toContain('cmdstat_get:calls=3,usec=30,usec_per_call=10.00,');
   });
 
-  test('INFO names no allocator, compiler or build but ours', () => {
+  test('INFO reports fixed values for the allocator, compiler and build ID', () => {
     const info = new LoneNode().connect().say('INFO everything');
     for (const field of ['mem_allocator:libc', 'gcc_version:0.0.0', 'redis_build_id:0', 'multiplexing_api:libuv'])
       expect(info).toContain(`\r\n${field}\r\n`);
   });
 
-  test('dead keys that nobody asks for go within a second', () => {
+  test('active expiry deletes 5,000 expired keys within a second', () => {
     const server = new LoneNode();
     const client = server.connect();
     for (let i = 0; i < 5000; i++) client.say(`SET ${i} v PX 50`);
@@ -68,14 +66,14 @@ describe('figures', () => {
     expect(client.say('DBSIZE')).toBe(':0\r\n');
   });
 
-  test('a copied small integer is one of those that are kept once for all', () => {
+  test('OBJECT REFCOUNT reports a copied small integer as shared', () => {
     const client = new LoneNode().connect();
     client.say('SET a 5');
     client.say('COPY a b');
     expect(client.say('OBJECT REFCOUNT b')).toBe(':2147483647\r\n');
   });
 
-  test.each(['hz 500', 'activerehashing no', 'dynamic-hz no'])('%s is kept', (setting) => {
+  test.each(['hz 500', 'activerehashing no', 'dynamic-hz no'])('CONFIG SET %s is accepted', (setting) => {
     const client = new LoneNode().connect();
     const [name, value = ''] = setting.split(' ');
     expect(client.say(`CONFIG SET ${setting}`)).toBe('+OK\r\n');
@@ -87,21 +85,21 @@ describe('connections', () => {
   test.each([
     [63, `$${63 * 1024 - 5}\r\n`],
     [66, '-ERR Protocol error: too big inline request\r\n'],
-  ])('an inline request that comes in one piece of %d KiB', (kib, expected) => {
+  ])('the 64 KiB limit applies to an inline request of %d KiB that arrives in one read', (kib, expected) => {
     const client = new LoneNode().connect();
     client.send(Buffer.from(`ECHO ${'x'.repeat(kib * 1024 - 5)}\r\n`));
     expect(client.take()).toMatch(new RegExp(`^${expected.replace('$', '\\$')}`));
   });
 
-  test('who mutes replies hears of its SUBSCRIBE behind those to the same read', () => {
+  test('under CLIENT REPLY SKIP, the SUBSCRIBE confirmation follows the other replies of the same read', () => {
     const client = new LoneNode().connect();
     client.send(Buffer.from('CLIENT REPLY SKIP\r\nSUBSCRIBE a\r\nPING\r\n'));
-    const heard = client.take();
-    expect(heard.indexOf('pong')).toBeGreaterThan(0);
-    expect(heard.indexOf('subscribe')).toBeGreaterThan(heard.indexOf('pong'));
+    const output = client.take();
+    expect(output.indexOf('pong')).toBeGreaterThan(0);
+    expect(output.indexOf('subscribe')).toBeGreaterThan(output.indexOf('pong'));
   });
 
-  test('a pause that ends beyond 64 bits holds', () => {
+  test('CLIENT PAUSE with an end time beyond 64 bits lasts until CLIENT UNPAUSE', () => {
     const server = new LoneNode();
     const client = server.connect();
     expect(client.say('CLIENT PAUSE 9223372036854775807 WRITE')).toBe('+OK\r\n');
@@ -111,11 +109,11 @@ describe('connections', () => {
   });
 });
 
-describe('the cluster', () => {
+describe('failure detection', () => {
   const NODE_TIMEOUT_MS = 1000;
 
-  /** Two primaries; ours has sent a PING at 100 ms that is not answered. `wallMs` is what the machine's clock says. */
-  function waiting() {
+  /** Creates a cluster of two primaries in which the local node sent a PING at 100 ms and has no reply yet. */
+  function withUnansweredPing() {
     const saved = loneNode(7001);
     const other = { ...loneNode(7002).nodes[0]!, myself: false, address: { ...address(7002), ip: '10.0.0.2' } };
     const nodes = [
@@ -128,7 +126,7 @@ describe('the cluster', () => {
       cluster.step({ kind }, { nowMs, wallMs });
     step('Start', 0, 0);
     const [connect] = step('Tick', 100, 100).filter((effect) => effect.kind === 'Connect');
-    if (connect === undefined) throw new Error('no link is opened');
+    if (connect === undefined) throw new Error('The cluster did not open a link.');
     cluster.step({ kind: 'LinkUp', link: connect.link }, { nowMs: 100, wallMs: 100 });
     const health = () => cluster.node(idOf(7002))?.health;
     return { step, health };
@@ -136,20 +134,20 @@ describe('the cluster', () => {
 
   const address = (port: number) => loneNode(port).nodes[0]!.address;
 
-  test('a wall clock that jumps an hour makes nobody fail', () => {
-    const { step, health } = waiting();
+  test('a wall clock that jumps an hour ahead does not flag a node as PFAIL', () => {
+    const { step, health } = withUnansweredPing();
     step('Tick', 200, 3_600_200);
     expect(health()).toBe('ok');
   });
 
-  test('…and one that stands still keeps nobody alive', () => {
-    const { step, health } = waiting();
+  test('a silent node is flagged PFAIL even if the wall clock has stopped', () => {
+    const { step, health } = withUnansweredPing();
     for (let now = 200; now <= 3000; now += 100) step('Tick', now, 100);
     expect(health()).toBe('suspected');
   });
 });
 
-describe('not there yet', () => {
+describe('DEBUG', () => {
   test('DEBUG REPLYBUFFER accepts only RESIZING', () => {
     const client = new LoneNode('enable-debug-command yes').connect();
     expect(client.say('DEBUG REPLYBUFFER RESIZING 0')).toBe('+OK\r\n');

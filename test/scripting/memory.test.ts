@@ -72,9 +72,11 @@ describe('when Lua runs out of memory', () => {
       end
       resume(('x'):rep(7000):byte(1, -1))`;
     client.run('FUNCTION', 'LOAD', `#!lua name=other\nredis.register_function('f', function() ${script} end)`);
+    expect(client.say('FCALL count 0')).toBe(':1\r\n');
     expect(client.run(command, command === 'EVAL' ? script : 'f', '0')).toBe('-ERR not enough memory\r\n');
     expect(client.run('EVAL', 'return 1', '0')).toBe(':1\r\n');
-    expect(client.say('FCALL count 0')).toBe(':1\r\n');
+    // A function that breaks its interpreter resets the local variables of all libraries.
+    expect(client.say('FCALL count 0')).toBe(command === 'EVAL' ? ':2\r\n' : ':1\r\n');
   });
 
   test('a script that is too large to compile is refused', () => {
