@@ -21,10 +21,22 @@ export const ALERT = {
 } as const;
 
 /** Checks that return `string | null` return an error message, or null if the command may run. */
-export interface CommandChecks<S extends Session> {
-  alert: number;
+export interface ConnectionChecks<S> {
   /** Checks the ACL rules for a session whose user is restricted. */
   checkAcl(request: Request, session: S): string | null;
+  /** Rejects DEBUG and MODULE as configured, and commands that only the primary may send. */
+  checkProtected(name: string, session: S): string | null;
+  /** Whether this many more bytes fit on the JavaScript heap. */
+  hasHeap(bytes: number): boolean;
+  /** Closes a connection that sent `POST` or `Host:` as a command, which suggests a cross-protocol attack. */
+  rejectHttp(session: S): void;
+  monotonicMs(): number;
+  readonly latencyTracking: boolean;
+}
+
+/** The additional hooks of a server with a keyspace. */
+export interface CommandChecks<S extends Session> extends ConnectionChecks<S> {
+  alert: number;
   /** In cluster mode, returns the error that redirects the client to another node, if any. */
   redirect(request: Request, id: number, session: S): string | null;
   /**
@@ -32,8 +44,6 @@ export interface CommandChecks<S extends Session> {
    * applies to commands from the primary.
    */
   ensureMemory(bytes: number, session: S): boolean;
-  /** Whether this many more bytes fit on the JavaScript heap. */
-  hasHeap(bytes: number): boolean;
   /** Whether the request has any of these flags, including those of its script or of the commands that EXEC runs. */
   wouldRun(flags: number, request: Request, session: S): boolean;
   /** Stops the node because it has no memory for a command from its primary. */
@@ -42,8 +52,6 @@ export interface CommandChecks<S extends Session> {
   postpone(request: Request, session: S): boolean;
   /** Rejects commands that cannot run on a replica, or on a primary with too few replicas. */
   checkRole(request: Request, id: number, session: S): string | null;
-  /** Rejects DEBUG and MODULE as configured, and commands that only the primary may send. */
-  checkProtected(name: string, session: S): string | null;
   /**
    * Reports a command's duration to the slow log and latency monitor. Skipped for fast commands unless `timeEach` is
    * set.
@@ -62,10 +70,6 @@ export interface CommandChecks<S extends Session> {
    * pending invalidations and serves the clients blocked on ready keys.
    */
   afterRequest(id: number, session: S): void;
-  /** Closes a connection that sent `POST` or `Host:` as a command, which suggests a cross-protocol attack. */
-  rejectHttp(session: S): void;
-  monotonicMs(): number;
   /** Updates the cached time after a slow command. The time used for expiry stays frozen during EXEC. */
   updateTime(nowMs: number, inExec: boolean): void;
-  readonly latencyTracking: boolean;
 }

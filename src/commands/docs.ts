@@ -11,7 +11,7 @@ import { type Argument, parseSyntax } from './docs-syntax.js';
 import { categoryNames, flagNames, type KeySpec, keyFlagNames } from './row.js';
 import type { Command, CommandTable } from './table.js';
 
-export function writeInfo(reply: ReplyWriter, table: CommandTable, command: Command): void {
+export function writeInfo(reply: ReplyWriter, table: CommandTable<unknown>, command: Command): void {
   const { range, subcommands } = command;
   const [, , , extras] = table.docOf(command);
   reply.arrayHeader(10);
@@ -91,7 +91,7 @@ function writeSpecHead(reply: ReplyWriter, part: string, type: string, fields: n
   reply.mapHeader(fields);
 }
 
-export function writeDocs(reply: ReplyWriter, table: CommandTable, command: Command): void {
+export function writeDocs(reply: ReplyWriter, table: CommandTable<unknown>, command: Command): void {
   const [, complexity, syntax, extras] = table.docOf(command);
   const { subcommands } = command;
   const mark = reply.mark();

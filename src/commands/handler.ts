@@ -20,7 +20,7 @@ import type { ReplyWriter } from '../resp/writer.js';
 import type { AclApi } from './acl/api.js';
 import type { ClusterApi } from './cluster/api.js';
 import type { AuthApi } from './connection/auth-api.js';
-import type { ClientsApi } from './connection/client-api.js';
+import type { ClientControlApi, ClientsApi } from './connection/client-api.js';
 import type { TrackingApi, TrackingState } from './connection/tracking-api.js';
 import type { MigrationApi } from './migration/api.js';
 import type { PubSubApi } from './pubsub/api.js';
@@ -33,39 +33,33 @@ import type { Wait } from './blocking.js';
 
 export type Handler = (request: Request, reply: ReplyWriter, db: Database, session: Session) => void;
 
-/** The state of a client connection that commands can read and change. */
-export interface Session {
+/** A handler that needs no keyspace, so any server can run it. It is also a valid `Handler`. */
+export type ConnectionHandler<S = ConnectionSession> = (
+  request: Request,
+  reply: ReplyWriter,
+  db: unknown,
+  session: S,
+) => void;
+
+/** The client state that the connection, ACL and Pub/Sub commands use. */
+export interface ConnectionSession {
+  readonly node: ConnectionApi;
   readonly id: number;
-  readonly node: NodeApi;
   /** The name from CLIENT SETNAME as a byte string, or '' if there is none. */
   name: string;
-  /** The index of the selected database. */
-  database: number;
   /** The protocol version: 2 or 3. */
   resp: number;
   /** True if the client has authenticated or does not need to. */
   readonly authenticated: boolean;
   /** True if the client is authenticated as an unrestricted user, so ACL checks can be skipped. */
   readonly isUnrestricted: boolean;
-  /** Whether the user may run this request with read access to every key, not only the keys it names. */
-  mayReadAllKeys(request: Request): boolean;
-  /** Set by READONLY: a replica may serve reads for its primary's slots. */
-  readOnly: boolean;
-  /** Set by ASKING, for the next command only. */
-  asking: boolean;
   /** Set by CLIENT NO-EVICT. */
   noEvict: boolean;
-  /** Set by CLIENT NO-TOUCH: the client's reads do not update the LRU/LFU data of keys. */
-  noTouch: boolean;
   /** The client library from CLIENT SETINFO as a byte string, or '' if not set. */
   libraryName: string;
   libraryVersion: string;
-  /** The CLIENT TRACKING state, or null while tracking is off. */
-  readonly tracking: TrackingState | null;
   /** The CLIENT REPLY mode. CLIENT REPLY SKIP sets `skip-next`, which becomes `skip` for the next command. */
   replies: 'on' | 'off' | 'skip-next' | 'skip';
-  /** Set by MONITOR. */
-  monitor: boolean;
   /** True while the client has a subscription. RESP2 then allows only a few commands. */
   readonly isSubscribed: boolean;
   /** True if the client is a replica of this node. It receives the replication stream and no replies. */
@@ -74,12 +68,8 @@ export interface Session {
   readonly fromPrimary: boolean;
   /** True while EXEC runs the queued commands. Only MIGRATE may block then, and each command writes one reply. */
   readonly inExec: boolean;
-  /** True for the internal client through which scripts call commands. */
-  readonly isScript: boolean;
   /** True while the client is blocked on its current request. */
   readonly waiting: boolean;
-  /** The transaction between MULTI and EXEC. */
-  transaction: Transaction | null;
   /**
    * The command ID of the client's last request, even if it was rejected or postponed; negative for an unknown command.
    * Commands run by EXEC do not count.
@@ -87,6 +77,45 @@ export interface Session {
   lastCommand: number;
   /** Closes the connection after the current reply is sent. */
   closeAfterReply(): void;
+  /** Implements RESET: restores the state of a new connection, except for the ID and the protocol limits. */
+  reset(): void;
+}
+
+/** The services that the connection, ACL and Pub/Sub commands use. Every server provides them. */
+export interface ConnectionApi {
+  /** The `mode` field of the HELLO reply. */
+  readonly mode: string;
+  readonly table: CommandTable<unknown>;
+  readonly isReplica: boolean;
+  /** Used by AUTH and HELLO. */
+  readonly access: AuthApi;
+  readonly acl: AclApi;
+  readonly clientsApi: ClientsApi;
+  readonly pubsub: PubSubApi;
+  log(level: LogLevel, text: string): void;
+}
+
+/** The state of a client connection that commands can read and change. */
+export interface Session extends ConnectionSession {
+  readonly node: NodeApi;
+  /** The index of the selected database. */
+  database: number;
+  /** Whether the user may run this request with read access to every key, not only the keys it names. */
+  mayReadAllKeys(request: Request): boolean;
+  /** Set by READONLY: a replica may serve reads for its primary's slots. */
+  readOnly: boolean;
+  /** Set by ASKING, for the next command only. */
+  asking: boolean;
+  /** Set by CLIENT NO-TOUCH: the client's reads do not update the LRU/LFU data of keys. */
+  noTouch: boolean;
+  /** The CLIENT TRACKING state, or null while tracking is off. */
+  readonly tracking: TrackingState | null;
+  /** Set by MONITOR. */
+  monitor: boolean;
+  /** True for the internal client through which scripts call commands. */
+  readonly isScript: boolean;
+  /** The transaction between MULTI and EXEC. */
+  transaction: Transaction | null;
   /** Blocks the client on this request. Later requests wait until it has its reply. Not allowed in EXEC. */
   block(request: Request, wait: Wait): void;
   beginTransaction(): void;
@@ -103,8 +132,6 @@ export interface Session {
   watchesTouched(): boolean;
   /** Clears ASKING after a command ran or was rejected, unless the command was ASKING or a MULTI is open. */
   commandDone(id: number): void;
-  /** Implements RESET: restores the state of a new connection, except for the ID and the protocol limits. */
-  reset(): void;
 }
 
 /** The commands that MULTI queues. */
@@ -120,20 +147,14 @@ export interface Transaction {
 }
 
 /** The node's services for command handlers, with one member per command group. */
-export interface NodeApi {
+export interface NodeApi extends ConnectionApi {
   readonly engine: Engine;
-  readonly table: CommandTable;
   readonly isCluster: boolean;
   /** Null unless cluster mode is enabled. */
   readonly clusterApi: ClusterApi | null;
-  readonly isReplica: boolean;
-  /** Used by AUTH and HELLO. */
-  readonly access: AuthApi;
-  readonly acl: AclApi;
+  readonly clientControl: ClientControlApi;
   readonly configApi: ConfigApi;
-  readonly clientsApi: ClientsApi;
   readonly tracking: TrackingApi;
-  readonly pubsub: PubSubApi;
   /** Used by REPLICAOF, PSYNC and WAIT. */
   readonly replicationApi: ReplicationApi;
   /** Used by DUMP, RESTORE and MIGRATE. */
@@ -143,5 +164,4 @@ export interface NodeApi {
   readonly migration: MigrationApi;
   /** Used by INFO, DEBUG, SAVE and the other server commands. */
   readonly server: ServerApi;
-  log(level: LogLevel, text: string): void;
 }

@@ -22,13 +22,13 @@
  */
 import type { Handler } from './handler.js';
 
-export type Row = readonly [
+export type Row<H = Handler> = readonly [
   name: string,
   arity: number,
   flags: string,
   keys: string,
   since: string,
-  run: Handler | null,
+  run: H | null,
   summary: string,
 ];
 

@@ -11,7 +11,6 @@
  *
  * HOT: `find` and the typed arrays. bench: all
  */
-import { FIRST_DECLARED, KEYED } from '../keyspace/read-ahead.js';
 import type { Request } from '../resp/request.js';
 import type { DocRow } from './docs-syntax.js';
 import type { Handler } from './handler.js';
@@ -29,10 +28,10 @@ const NO_CONTAINER = -1;
 /** The container ID of a renamed command. No lookup uses it, so the old name no longer matches. */
 const RENAMED = -2;
 
-export interface CommandGroup {
+export interface CommandGroup<H = Handler> {
   /** The name of the group in COMMAND DOCS. */
   readonly name: string;
-  readonly rows: readonly Row[];
+  readonly rows: readonly Row<H>[];
   readonly docs: () => readonly DocRow[];
 }
 
@@ -43,7 +42,7 @@ export interface KeyRange {
   readonly step: number;
 }
 
-export interface Command {
+export interface Command<H = unknown> {
   readonly id: number;
   /** The full name, such as `get` or `config|get`. */
   readonly name: string;
@@ -58,17 +57,17 @@ export interface Command {
   readonly memberArg: number;
   readonly since: string;
   readonly summary: string;
-  readonly run: Handler;
+  readonly run: H;
   readonly container: Command | null;
-  readonly subcommands: Command[];
+  readonly subcommands: Command<H>[];
 }
 
-export class CommandTable {
-  readonly commands: readonly Command[];
+export class CommandTable<H = Handler> {
+  readonly commands: readonly Command<H>[];
   /** All commands except subcommands. */
   readonly topLevel: readonly Command[];
   /** The handlers by command ID. Fault injection can replace an entry temporarily. */
-  readonly handlers: Handler[];
+  readonly handlers: H[];
 
   /** Command properties by ID, for the checks before a command runs. */
   readonly arity: Int16Array;
@@ -77,8 +76,6 @@ export class CommandTable {
   readonly lastKey: Int8Array;
   readonly keyStep: Uint8Array;
   readonly memberArg: Uint8Array;
-  /** A KEYED value that tells the prefetcher which key to load. */
-  readonly keyed: Uint8Array;
 
   private readonly buckets = new Int16Array(BUCKETS).fill(UNKNOWN_COMMAND);
   private readonly names: Uint8Array;
@@ -90,8 +87,8 @@ export class CommandTable {
   private newNames: Map<string, number> | null = null;
 
   /** Skips rows without a handler, unless they contain a subcommand that has one. */
-  constructor(private readonly groups: readonly CommandGroup[]) {
-    const commands = commandsOf(groups);
+  constructor(private readonly groups: readonly CommandGroup<H>[]) {
+    const commands = commandsOf(groups) as readonly Command<H>[];
     const count = commands.length;
     if (count * 3 > BUCKETS) throw new Error('too many commands for the command table');
     this.commands = commands;
@@ -103,7 +100,6 @@ export class CommandTable {
     this.lastKey = new Int8Array(count);
     this.keyStep = new Uint8Array(count);
     this.memberArg = new Uint8Array(count);
-    this.keyed = new Uint8Array(count);
     this.names = new Uint8Array(count * NAME_MAX);
     this.nameLengths = new Uint8Array(count);
     this.containers = new Int16Array(count);
@@ -119,7 +115,6 @@ export class CommandTable {
     this.lastKey[id] = range.last;
     this.keyStep[id] = range.step;
     this.memberArg[id] = command.memberArg;
-    this.keyed[id] = keyedOf(command);
     this.containers[id] = command.container === null ? NO_CONTAINER : command.container.id;
     this.isContainer[id] = command.subcommands.length > 0 ? 1 : 0;
     this.registerName(command);
@@ -172,7 +167,7 @@ export class CommandTable {
   }
 
   /** Looks up a full name such as `get`, `config` or `config|get`. Returns null if it is unknown. */
-  byName(name: Uint8Array): Command | null {
+  byName(name: Uint8Array): Command<H> | null {
     const bar = name.indexOf(124);
     const end = bar < 0 ? name.length : bar;
     let id = this.lookUp(NO_CONTAINER, name, 0, end);
@@ -225,11 +220,6 @@ export class CommandTable {
   }
 }
 
-function keyedOf({ range, flags, keySpecs }: Command): number {
-  if (range.first === 1) return (flags & FLAG.DENYOOM) !== 0 ? KEYED.create : KEYED.read;
-  return keySpecs[0]?.find === 'keynum' && keySpecs[0].at + 1 === FIRST_DECLARED ? KEYED.declared : KEYED.no;
-}
-
 function lowerCase(buf: Uint8Array, at: number, length: number): string {
   return Buffer.from(buf.subarray(at, at + length))
     .toString('latin1')
@@ -244,10 +234,10 @@ function hashName(container: number, buf: Uint8Array, at: number, length: number
 }
 
 /** Caches the parsed rows. Commands are immutable, so all nodes in a process share them. */
-const PARSED = new WeakMap<readonly CommandGroup[], readonly Command[]>();
+const PARSED = new WeakMap<readonly CommandGroup<unknown>[], readonly Command[]>();
 
 /** Parses all rows into commands, without building a lookup table. */
-export function commandsOf(groups: readonly CommandGroup[]): readonly Command[] {
+export function commandsOf(groups: readonly CommandGroup<unknown>[]): readonly Command[] {
   const known = PARSED.get(groups);
   if (known !== undefined) return known;
   const reader = new RowReader();
@@ -259,13 +249,13 @@ export function commandsOf(groups: readonly CommandGroup[]): readonly Command[] 
 class RowReader {
   readonly commands: Command[] = [];
   /** The most recent top-level row, and its command once that has been created. */
-  private container: Row | null = null;
+  private container: Row<unknown> | null = null;
   private made: Command | null = null;
   // Many rows have identical columns, so each distinct column is parsed once.
   private readonly flags = new Map<string, Flags>();
   private readonly keys = new Map<string, KeyInfo>();
 
-  read(row: Row, group: string): void {
+  read(row: Row<unknown>, group: string): void {
     const name = row[0];
     const bar = name.indexOf('|');
     if (bar < 0) {
@@ -280,7 +270,7 @@ class RowReader {
     this.made.subcommands.push(this.add(row, group, this.made));
   }
 
-  private add(row: Row, group: string, container: Command | null): Command {
+  private add(row: Row<unknown>, group: string, container: Command | null): Command {
     const { flags, categories } = this.flagsOf(row[2]);
     const { keySpecs, range, movable, memberArg } = this.keysOf(row[3]);
     const command: Command = {

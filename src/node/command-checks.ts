@@ -7,8 +7,8 @@ import { ALERT, type CommandChecks } from '../commands/command-checks.js';
 import { FLAG } from '../commands/row.js';
 import type { Request } from '../resp/request.js';
 import { SCRIPT_FLAG } from '../scripting/shebang.js';
-import type { Client } from './connections/client.js';
-import { isLocal } from './connections/clients.js';
+import type { Client } from './client.js';
+import { ClientChecks } from './connections/client-checks.js';
 import type { Node } from './node.js';
 import { refusal } from './replication/refusals.js';
 
@@ -23,9 +23,9 @@ interface Pause {
   readonly until: number;
 }
 
-export class NodeCommandChecks implements CommandChecks<Client> {
+export class NodeCommandChecks extends ClientChecks<Client> implements CommandChecks<Client> {
+  declare protected readonly node: Node;
   alert = 0;
-  latencyTracking = true;
   /** Which commands wait, and until when (monotonic ms). Each cause ends its own pause. */
   private readonly pauses = new Map<PauseCause, Pause>();
   private readonly waiting: Client[] = [];
@@ -34,25 +34,12 @@ export class NodeCommandChecks implements CommandChecks<Client> {
   /** True if no room could be made for the last request. Its scripts go by that: nothing is evicted amid an EXEC. */
   wasFull = false;
 
-  constructor(private readonly node: Node) {}
-
   set(bit: keyof typeof ALERT, on: boolean): void {
     this.alert = on ? this.alert | ALERT[bit] : this.alert & ~ALERT[bit];
   }
 
-  monotonicMs(): number {
-    return this.node.host.monotonicMs();
-  }
-
   updateTime(nowMs: number, inExec: boolean): void {
     this.node.noteTime(nowMs, inExec);
-  }
-
-  checkAcl(request: Request, client: Client): string | null {
-    const flags = this.node.table.flags[request.command] ?? 0;
-    if (!client.authenticated && (flags & FLAG.NO_AUTH) === 0) return 'NOAUTH Authentication required.';
-    if (client.transaction !== null && (flags & FLAG.NO_MULTI) !== 0) return null; // which is refused to everybody
-    return this.node.access.refusalOf(request, client);
   }
 
   redirect(request: Request, id: number, client: Client): string | null {
@@ -71,8 +58,8 @@ export class NodeCommandChecks implements CommandChecks<Client> {
     return memory.hasRoomFor(bytes) || client.fromPrimary;
   }
 
-  hasHeap(bytes: number): boolean {
-    const hasRoom = this.node.host.process.heap?.canAllocate(bytes) ?? true;
+  override hasHeap(bytes: number): boolean {
+    const hasRoom = super.hasHeap(bytes);
     if (hasRoom) this.set('heap', false);
     return hasRoom;
   }
@@ -108,10 +95,6 @@ export class NodeCommandChecks implements CommandChecks<Client> {
     if ((this.alert & ALERT.ready) !== 0) this.node.blocking.serveReady();
   }
 
-  rejectHttp(client: Client): void {
-    this.node.clientLimits.httpSpoken(client);
-  }
-
   /** The refusal that follows from the node's role; EXEC is judged by all commands that it would run. */
   checkRole(request: Request, id: number, client: Client): string | null {
     const queued = this.node.table.commands[id]?.name === 'exec' ? (client.transaction?.queued ?? []) : [];
@@ -140,18 +123,6 @@ export class NodeCommandChecks implements CommandChecks<Client> {
     const takesMemory = writes !== 0 && (declared & SCRIPT_FLAG['allow-oom']) === 0 ? FLAG.DENYOOM : 0;
     const isForStale = (declared & SCRIPT_FLAG['allow-stale']) !== 0 ? FLAG.STALE : 0;
     return (flags & ~(FLAG.WRITE | FLAG.MAY_REPLICATE | FLAG.STALE)) | writes | takesMemory | isForStale;
-  }
-
-  checkProtected(name: string, client: Client): string | null {
-    const top = name.split('|', 1)[0] ?? name;
-    const option = top === 'debug' ? 'enable-debug-command' : 'enable-module-command';
-    const { enableDebugCommand, enableModuleCommand } = this.node.config;
-    const allowed = top === 'debug' ? enableDebugCommand : enableModuleCommand;
-    if (allowed === 'yes' || (allowed === 'local' && isLocal(client))) return null;
-    return (
-      `ERR ${top.toUpperCase()} command not allowed. If the ${option} option is set to "local", you can run it from a ` +
-      'local connection, otherwise you need to set this option in the configuration file, and then restart the server.'
-    );
   }
 
   // ── CLIENT PAUSE ──────────────────────────────────────────────────────────

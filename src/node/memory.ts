@@ -11,15 +11,13 @@ import type { Engine } from '../keyspace/engine.js';
 import { DIRECTORY_BYTES } from '../keyspace/database.js';
 import { Eviction } from '../keyspace/maintenance/eviction.js';
 import { Expiry } from '../keyspace/maintenance/expiry.js';
-import type { Client } from './connections/client.js';
+import type { Client } from './client.js';
 import type { Clients } from './connections/clients.js';
 import type { Config } from './config/config.js';
 import { ExpiryCycle } from './time/expiry-cycle.js';
 
 /** Memory that a server without keys and clients counts: tables of commands and directives, the shared buffers. */
 const BASE_BYTES = 1024 * 1024;
-/** Memory of a connection, beside its buffers. */
-const CLIENT_BYTES = 2048;
 /** Clients that can be looked at in the time that a millisecond of serving can spare. */
 const CLIENTS_A_MS = 200;
 /** Lazy freeing may take this long in one turn of the loop. */
@@ -84,7 +82,7 @@ export class Memory {
     private readonly engine: Engine,
     private readonly host: Host,
     private readonly config: Config,
-    private readonly clients: Clients,
+    private readonly clients: Clients<Client>,
   ) {
     this.eviction = new Eviction(engine);
     this.expiry = new Expiry(engine);
@@ -153,12 +151,8 @@ export class Memory {
 
   clientBytes(): number {
     let sum = 0;
-    for (const client of this.clients.all.values()) sum += this.bytesOf(client);
+    for (const client of this.clients.all.values()) sum += client.memoryBytes;
     return sum;
-  }
-
-  bytesOf(client: Client): number {
-    return CLIENT_BYTES + client.heldBytes;
   }
 
   /**
@@ -170,7 +164,7 @@ export class Memory {
     if (now - this.lookedAtClientsAt > this.clients.size / CLIENTS_A_MS || now < this.lookedAtClientsAt) {
       this.lookedAtClientsAt = now;
       this.heldByLinks = this.heldBy.busLinks();
-      for (const client of this.clients.all.values()) this.heldByLinks += this.bytesOf(client) - client.pushedBytes;
+      for (const client of this.clients.all.values()) this.heldByLinks += client.memoryBytes - client.pushedBytes;
     }
     return this.heldByLinks;
   }

@@ -8,39 +8,28 @@
  *
  * A node is an object without globals: six of them run in one process as well as in six.
  */
-import type { Host, LogLevel } from '../base/host.js';
-import { Dispatcher } from '../commands/dispatch.js';
+import type { Host } from '../base/host.js';
 import { GROUPS } from '../commands/groups.js';
-import { CommandTable } from '../commands/table.js';
 import { Engine } from '../keyspace/engine.js';
 import { Dumps } from '../persistence/dump.js';
 import type { Request } from '../resp/request.js';
-import { ReplyWriter } from '../resp/writer.js';
-import { Access } from './acl/access.js';
-import { UserList } from './acl/user-list.js';
 import { Administration } from './admin/administration.js';
 import { Blocking } from './blocking/blocking.js';
-import type { Client, ClientOwner, Connection } from './connections/client.js';
-import { ClientEviction } from './connections/client-eviction.js';
-import { ClientList } from './connections/client-list.js';
-import { Clients, isLocal } from './connections/clients.js';
+import { Client, type ClientOwner } from './client.js';
+import type { Connection } from './connections/base-client.js';
+import { isLocal } from './connections/clients.js';
 import type { Config } from './config/config.js';
 import { watchClusterConfig, NodeCluster } from './cluster/api.js';
 import { NodeConfig } from './config/api.js';
 import { NodeCommandChecks, type PauseCause } from './command-checks.js';
 import { Diagnosis } from './diagnosis/diagnosis.js';
-import { ClientLimits } from './connections/client-limits.js';
-import { RequestHandler } from './connections/request-handler.js';
 import { KeyEvents } from './key-events/key-events.js';
 import { Membership } from './cluster/membership.js';
 import { NO_MACHINE, NO_SUPERVISOR } from './machine.js';
 import { Memory } from './memory.js';
 import { Migration } from './migration/migration.js';
-import { ReplyQueue } from './connections/reply-queue.js';
 import type { ClusterHooks } from './cluster/effect-runner.js';
 import { Redirector } from './cluster/redirector.js';
-import { PubSub } from './pubsub/pubsub.js';
-import { NodeSurroundings } from './pubsub/surroundings.js';
 import { StartLoading } from './persistence/loading.js';
 import { Storage } from './persistence/storage.js';
 import { NodeReplication } from './replication/api.js';
@@ -49,28 +38,29 @@ import { Tracking } from './tracking/tracking.js';
 import { Scripting } from './scripting/scripting.js';
 import { WriteGuard } from './replication/refusals.js';
 import { WallClock } from './time/wall-clock.js';
+import type { ClientControlApi } from '../commands/connection/client-api.js';
+import type { Handler } from '../commands/handler.js';
+import { KeyspaceDispatcher } from '../commands/keyspace-dispatcher.js';
+import type { HeapLog } from './connections/client-eviction.js';
+import { CRON_MS, RespServer } from './connections/resp-server.js';
+import type { Reach } from './pubsub/pubsub.js';
+import type { ShardView } from './pubsub/shard-slots.js';
+import { serveReplica } from './replication/peer-errors.js';
 
-const CRON_MS = 100;
-const TICKS_A_SECOND = 1000 / CRON_MS;
-
-export class Node implements ClientOwner, ClusterHooks {
+export class Node extends RespServer<Client, Handler> implements ClientOwner, ClusterHooks {
   readonly engine: Engine;
   readonly dumps: Dumps;
-  readonly table = new CommandTable(GROUPS);
-  readonly out = new ReplyWriter();
-  readonly replyQueue: ReplyQueue;
-  readonly requestHandler: RequestHandler;
-  readonly dispatcher: Dispatcher<Client>;
-  readonly access: Access;
-  readonly acl: UserList;
-  readonly clients: Clients;
+  readonly dispatcher: KeyspaceDispatcher<Client>;
   readonly checks: NodeCommandChecks;
   readonly configApi: NodeConfig;
+  readonly clientControl: ClientControlApi = {
+    pause: (kind, ms) => this.pause('command', kind, this.host.monotonicMs() + ms),
+    unpause: () => this.unpause('command'),
+    unblock: (id, withError, by) => this.blocking.unblock(id, withError, by),
+  };
   readonly askingId: number;
   readonly clock: WallClock;
-  private ticks = 0;
   readonly memory: Memory;
-  readonly clientEviction: ClientEviction;
   readonly storage: Storage;
   readonly writeGuard: WriteGuard;
   /** Read by commands alone. */
@@ -78,8 +68,6 @@ export class Node implements ClientOwner, ClusterHooks {
   machine = NO_MACHINE;
   supervisor = NO_SUPERVISOR;
   readonly diagnosis: Diagnosis;
-  readonly clientsApi: ClientList;
-  readonly clientLimits = new ClientLimits(this);
   membership: Membership | null = null;
   clusterApi: NodeCluster | null = null;
   redirector: Redirector | null = null;
@@ -93,14 +81,11 @@ export class Node implements ClientOwner, ClusterHooks {
   readonly migration = new Migration(this);
   readonly tracking: Tracking;
   readonly scripting: Scripting;
-  readonly pubsub = new PubSub(new NodeSurroundings(this));
   readonly keyEvents: KeyEvents;
   readonly blocking = new Blocking(this);
 
-  constructor(
-    readonly host: Host,
-    readonly config: Config,
-  ) {
+  constructor(host: Host, config: Config) {
+    super(host, config, GROUPS);
     this.clock = new WallClock(host);
     const random = (): number => (host.random() * 0x1_0000_0000) | 0;
     this.engine = new Engine({
@@ -110,20 +95,7 @@ export class Node implements ClientOwner, ClusterHooks {
     });
     this.dumps = new Dumps(this.engine, config);
     this.keyEvents = new KeyEvents(this.engine, this.pubsub, () => this.blocking.keyReady());
-    this.access = new Access(this);
-    this.acl = new UserList(this);
-    this.clients = new Clients(this, config);
     this.memory = new Memory(this.engine, host, config, this.clients);
-    this.clientEviction = new ClientEviction(this.clients, config, {
-      bytesOf: (client) => this.memory.bytesOf(client),
-      describe: (client) => this.clientsApi.describe(client, null),
-      drop: (client) => this.drop(client),
-      heap: host.process.heap,
-      logs: () => [this.diagnosis.slowlog, this.access.denials],
-      onHeapShort: () => this.checks.set('heap', true),
-      endOfIteration: (run) => host.endOfIteration(run),
-      log: (level, text) => this.log(level, text),
-    });
     this.checks = new NodeCommandChecks(this);
     this.askingId = this.table.byName(Buffer.from('asking'))?.id ?? -1;
     this.configApi = new NodeConfig(config, {
@@ -134,16 +106,7 @@ export class Node implements ClientOwner, ClusterHooks {
       isLoading: () => this.replication.loading !== null,
       resetStatistics: () => this.server.resetStatistics(),
     });
-    this.replyQueue = new ReplyQueue(this.out, host);
-    this.dispatcher = new Dispatcher(this.table, this.out, this, this.checks, this.engine.ahead);
-    this.requestHandler = new RequestHandler(
-      this.out,
-      this.replyQueue,
-      this.dispatcher,
-      config,
-      this.clientLimits,
-      (client) => this.close(client),
-    );
+    this.dispatcher = new KeyspaceDispatcher(this.table, this.out, this.checks, this.engine);
     this.tracking = new Tracking(this);
     this.replication = new Replication(this);
     this.replicationApi = new NodeReplication(this, this.replication);
@@ -152,7 +115,6 @@ export class Node implements ClientOwner, ClusterHooks {
     this.writeGuard = new WriteGuard(this);
     this.server = new Administration(this);
     this.diagnosis = new Diagnosis(this);
-    this.clientsApi = new ClientList(this);
     this.memory.heldBy.busLinks = () => this.membership?.linkBytes ?? 0;
     this.memory.expiryCycle.mustRest = () => this.migration.isAmidExec || this.loading.facts !== null;
     this.memory.onWatch = (isOn) => this.checks.set('memory', isOn);
@@ -167,30 +129,22 @@ export class Node implements ClientOwner, ClusterHooks {
 
   private applyConfig(): void {
     this.memory.applyConfig();
-    this.clientEviction.applyConfig();
-    this.checks.latencyTracking = this.config.latencyTracking;
     this.keyEvents.applyConfig(this.config.notifyKeyspaceEvents);
     this.followExpiry();
-    this.clients.followAccess();
-  }
-
-  log(level: LogLevel, text: string): void {
-    this.host.log.log(level, text);
   }
 
   /** Starts the node: loads the data from disk, then begins the regular tasks, and serves clients. */
-  start(ready: () => void = () => {}): void {
+  override start(ready: () => void = () => {}): void {
     this.replication.applyConfiguredRole();
     this.loading.begin(ready);
-    this.tick();
-    this.host.every(CRON_MS, () => this.tick());
+    super.start();
   }
 
-  private tick(): void {
+  protected override tick(): void {
     if (this.server.debug.cronPaused) return;
     const now = this.host.monotonicMs();
     this.noteTime(now);
-    if (++this.ticks % TICKS_A_SECOND === 0) this.clientLimits.makeRounds(now);
+    this.checkClientTimeouts(now);
     for (const cause of this.checks.pausesRanOut()) this.unpause(cause);
     if (this.migration.isAmidExec) return this.membership?.tick();
     if (this.loading.facts !== null) return this.server.shutdown.tick();
@@ -218,64 +172,54 @@ export class Node implements ClientOwner, ClusterHooks {
 
   // ── clients ───────────────────────────────────────────────────────────────
 
-  /** Accepts a connection; null if it was refused. */
-  accept(link: Connection): Client | null {
-    const client = this.clients.accept(link, this.host.monotonicMs());
-    if (client !== null) this.clientLimits.welcomed(client);
-    return client;
+  createClient(id: number, link: Connection, nowMs: number): Client {
+    return new Client(id, this, link, nowMs);
   }
 
-  /** `length` bytes of this client stand at the start of `intake.shared`. */
-  received(client: Client, length: number): void {
-    this.turnOf(client);
-    if (client.feed !== null) client.feed.ackedAt = client.usedAt; // even by an empty line, from one that loads
-    try {
-      this.clientEviction.relieveIfDue();
-      this.requestHandler.received(client, length);
-      this.clientEviction.noteRead(client, length);
-    } catch (error) {
-      this.survive(client, error);
-    }
+  protected override serveRead(client: Client, length: number): void {
+    // A replica that is loading sends empty lines, which also count as a sign that it is alive.
+    if (client.feed !== null) client.feed.ackedAt = client.usedAt;
+    super.serveRead(client, length);
   }
 
-  /** Begins the turn of a client: time is read, and the next replies are in its protocol. */
-  turnOf(client: Client): void {
-    const now = this.host.monotonicMs();
+  override execute(request: Request, client: Client): void {
+    if (client.feed === null) this.dispatcher.execute(request, client);
+    else serveReplica(this, client, request);
+  }
+
+  override servesLong(isLong: boolean): void {
+    this.memory.noteLong(isLong);
+  }
+
+  override hasServed(client: Client): void {
+    client.hasSeen = this.replication.history.offset;
+  }
+
+  protected override beforeCommands(client: Client, now: number): void {
     this.noteTime(now, client.inExec);
     this.membership?.wakeIfLate(now);
-    this.dispatcher.begin(now);
-    client.usedAt = now;
     if (client.noTouch === this.engine.touchesKeys) this.engine.setTouchKeys(!client.noTouch);
-    this.out.resp = client.resp;
   }
 
-  /** Survives a mistake of ours outside of any command by ending that connection alone. Within a command it is thrown
-   *  on: nobody knows what is half done. */
-  private survive(client: Client, error: unknown): void {
-    if (this.dispatcher.inCommand) throw error;
-    this.log('warning', `Closing client id=${client.id} after an unexpected error: ${String(error)}`);
-    client.link.close();
+  protected override heapLogs(): readonly HeapLog[] {
+    return [this.diagnosis.slowlog, ...super.heapLogs()];
   }
 
-  /** Called when the client will send nothing more: open requests are answered, then its connection ends. */
-  ended(client: Client): void {
-    this.clientLimits.left(client);
-    this.close(client);
+  protected override onHeapShort(): void {
+    this.checks.set('heap', true);
   }
 
-  gone(client: Client): void {
+  /** While a client's script runs, the output buffer holds the replies that Lua is about to read. */
+  protected override ownsOutput(client: Client): boolean {
+    return super.ownsOutput(client) && this.scripting.caller !== client;
+  }
+
+  override gone(client: Client): void {
     this.checks.forget(client);
     this.blocking.forget(client);
     this.replication.forget(client);
     this.diagnosis.monitors.forget(client);
-    this.clientEviction.forget(client);
-    this.clients.forget(client);
-  }
-
-  /** Ends a connection at once; what waits to be sent is dropped. */
-  drop(client: Client): void {
-    this.gone(client);
-    client.link.close();
+    super.gone(client);
   }
 
   pause(cause: PauseCause, kind: 'all' | 'writes', untilMs: number): void {
@@ -300,25 +244,11 @@ export class Node implements ClientOwner, ClusterHooks {
     this.memory.isUnlimited = isPaused || (isReplica && this.config.replicaIgnoreMaxmemory);
   }
 
-  /** Answers a client that waited for this, which then goes on. */
-  answerWaiting(client: Client, write: (reply: ReplyWriter) => void): void {
-    if (client.gone) return;
-    this.replyQueue.sendAll();
-    this.turnOf(client);
-    if (client.pushed !== null) this.replyQueue.pushFirst(client);
-    write(this.out);
-    this.requestHandler.resume(client);
-  }
-
-  backlogGrew(client: Client, bytes: number): void {
-    if (this.clientLimits.mayHold(client, bytes)) this.clientEviction.update(client);
-  }
-
   get watchedKeys(): ClientOwner['watchedKeys'] {
     return this.keyEvents.watchedKeys;
   }
 
-  get peerConnections(): number {
+  override get peerConnections(): number {
     return this.membership?.linkCount ?? 0;
   }
 
@@ -326,11 +256,15 @@ export class Node implements ClientOwner, ClusterHooks {
     this.keyEvents.watch(client, request, i);
   }
 
-  get isCluster(): boolean {
+  get mode(): string {
+    return this.isCluster ? 'cluster' : 'standalone';
+  }
+
+  override get isCluster(): boolean {
     return this.config.clusterEnabled;
   }
 
-  get isReplica(): boolean {
+  override get isReplica(): boolean {
     return this.replication.isReplica || this.membership?.cluster.role === 'replica';
   }
 
@@ -390,6 +324,21 @@ export class Node implements ClientOwner, ClusterHooks {
     else this.pubsub.broadcast(topic, message);
   }
 
+  /**
+   * In cluster mode, a message reaches other nodes over the cluster bus. Otherwise it reaches replicas through the
+   * replication stream. Using both would deliver it twice on a cluster replica.
+   */
+  override spread(channel: Buffer, message: Buffer, reach: Reach): void {
+    if (this.isCluster) this.membership?.publish(channel, message, reach === 'shard');
+    else this.engine.changes?.force('replicas');
+  }
+
+  override get shard(): ShardView | null {
+    const cluster = this.membership?.cluster;
+    if (cluster === undefined) return null;
+    return { ownerOf: (slot) => cluster.slots.ownerOf(slot), shardPrimaryId: cluster.shardPrimaryId };
+  }
+
   stepDone(): void {
     this.pubsub.reviewShard();
   }
@@ -402,13 +351,5 @@ export class Node implements ClientOwner, ClusterHooks {
   saveFailed(reason: string): void {
     this.log('warning', `Fatal: can't update cluster config file: ${reason}`);
     this.fatal('the cluster configuration file cannot be written');
-  }
-
-  /** Sends what is written, then ends the connection. Who has all of it is gone at once, however long the end takes. */
-  close(client: Client): void {
-    client.closing = true;
-    this.replyQueue.sendAll();
-    client.link.end();
-    if (client.link.queuedBytes() === 0) this.gone(client);
   }
 }

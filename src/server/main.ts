@@ -7,7 +7,7 @@ import { rmSync } from 'node:fs';
 import type { Server } from 'node:net';
 import { decodeText, displayText } from '../base/text.js';
 import type { LogLevel } from '../base/host.js';
-import { isCommandName } from '../node/acl/command-names.js';
+import { isCommandName } from '../node/config/command-names.js';
 import { Node } from '../node/node.js';
 import { sayHello, showLogo, TITLE } from './banner.js';
 import { reportCrashes } from './crash.js';

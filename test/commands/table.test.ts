@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { GROUPS } from '../../src/commands/groups.js';
 import type { Handler } from '../../src/commands/handler.js';
+import { keyedOf } from '../../src/commands/keyspace-dispatcher.js';
 import { categoryNames, flagNames, parseFlags, parseKeys, type Row } from '../../src/commands/row.js';
 import { CommandTable, UNKNOWN_COMMAND, UNKNOWN_SUBCOMMAND } from '../../src/commands/table.js';
 import { Request } from '../../src/resp/request.js';
@@ -198,13 +199,13 @@ describe('command rows', () => {
   });
 
   test.each(['eval', 'evalsha', 'fcall_ro'])('%s prefetches its first declared key', (name) => {
-    expect(ALL.keyed[commandNamed(name).id]).toBe(3);
+    expect(keyedOf(commandNamed(name))).toBe(3);
   });
 
   test('the prefetch columns match the key specs', () => {
     const columns = ['get', 'memory|usage', 'mset', 'lmpop', 'ping', 'hset', 'zadd', 'smove'].map((name) => {
       const { id } = commandNamed(name);
-      return [name, ALL.keyed[id], ALL.firstKey[id], ALL.lastKey[id], ALL.keyStep[id], ALL.memberArg[id]];
+      return [name, keyedOf(ALL.commands[id]!), ALL.firstKey[id], ALL.lastKey[id], ALL.keyStep[id], ALL.memberArg[id]];
     });
     expect(columns).toEqual([
       ['get', 1, 1, 1, 1, 0],

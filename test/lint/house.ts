@@ -46,6 +46,12 @@ export const WINDOWS: readonly { readonly from: string; readonly sees: RegExp }[
   { from: 'src/lab/page/', sees: /^src\/(lab\/|sim\/lessons\/|sim\/playback\/(terms|link)\.js$)/ },
 ];
 
+/** The client connection layer, which must load without a node or a keyspace. */
+export const CONNECTION_LAYER = {
+  files: /^src\/(node\/(connections|acl|pubsub)\/|node\/config\/config\.ts|commands\/connection-groups|server\/net\/)/,
+  mustNotLoad: /^src\/(keyspace\/|node\/node$)/,
+};
+
 /** Each package has one door into the house, so that it can be exchanged in one file. */
 export const DOORS: ReadonlyMap<string, string> = new Map([
   ['redis-parser', 'src/resp/reply-reader.ts'],
@@ -83,7 +89,7 @@ export interface Exemption {
 const ROWS = 'a row is one line';
 
 export const EXEMPT: readonly Exemption[] = [
-  { rule: 'shortLines', path: /^src\/commands\/[a-z-]+\/(rows|docs)\.ts$/, reason: ROWS },
+  { rule: 'shortLines', path: /^src\/commands\/[a-z-]+\/(rows|command-rows|docs)\.ts$/, reason: ROWS },
   {
     rule: 'shortFunctions',
     path: /^src\/commands\/[a-z-]+\/docs\.ts$/,

@@ -5,7 +5,16 @@
  * find it (`style.test.ts`, "finds").
  */
 import { posix } from 'node:path';
-import { DOORS, IMPURE_CALLS, IMPURE_GLOBALS, LAYERS, LIMITS, PURE_BUILTINS, WINDOWS } from './house.js';
+import {
+  CONNECTION_LAYER,
+  DOORS,
+  IMPURE_CALLS,
+  IMPURE_GLOBALS,
+  LAYERS,
+  LIMITS,
+  PURE_BUILTINS,
+  WINDOWS,
+} from './house.js';
 import { importsOf, lineOf, type SourceFile, type SyntaxNode } from './source.js';
 
 export interface Finding {
@@ -77,6 +86,22 @@ export const noCycles: Rule = (files) => {
     for (const next of targets.get(path) ?? []) visit(next, [...way, path]);
   };
   for (const path of targets.keys()) visit(path, []);
+  return found;
+};
+
+/** Follows run-time imports transitively. Type-only imports are allowed. */
+export const connectionLayerLoadsNoKeyspace: Rule = (files) => {
+  const targets = new Map(files.map((file) => [withoutEnding(file.path), runTimeTargets(file)]));
+  const found: Finding[] = [];
+  const seen = new Set<string>();
+  const visit = (path: string, chain: readonly string[]): void => {
+    if (seen.has(path)) return;
+    seen.add(path);
+    if (CONNECTION_LAYER.mustNotLoad.test(path))
+      found.push({ path: `${chain[0]}.ts`, line: 1, what: `loads ${[...chain.slice(1), path].join(' > ')}` });
+    else for (const next of targets.get(path) ?? []) visit(next, [...chain, path]);
+  };
+  for (const { path } of files) if (CONNECTION_LAYER.files.test(path)) visit(withoutEnding(path), []);
   return found;
 };
 

@@ -39,6 +39,15 @@ describe('finds', () => {
     ['something left open',      rules.nothingLeftOpen,  'src/base/a.ts',     `// ${'TO' + 'DO'}: later`],
   ])('%s', (_, rule, path, text) => expect(rule([readSource(path, text)])).toHaveLength(1));
 
+  test.each([
+    ["import { Node } from '../node/node.js';", 1],
+    ["import { Engine } from '../keyspace/engine.js';", 1],
+    ["import type { Engine } from '../keyspace/engine.js';", 0],
+  ])('the connection layer indirectly depending on %s', (text, count) => {
+    const layer = readSource('src/node/connections/a.ts', "import { b } from '../../commands/b.js';");
+    expect(rules.connectionLayerLoadsNoKeyspace([layer, readSource('src/commands/b.ts', text)])).toHaveLength(count);
+  });
+
   test('a cycle', () => {
     const a = readSource('src/base/a.ts', "import { b } from './b.js';\nexport const a = b;");
     const b = readSource('src/base/b.ts', "import { a } from './a.js';\nexport const b = a;");

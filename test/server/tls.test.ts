@@ -12,7 +12,7 @@ import { isPortInUse } from '../../src/embed/server.js';
 import { startServer } from '../../src/embed/start.js';
 import { choosePorts, portIsFree, startAnywhere, takenOf } from '../../src/tools/ports.js';
 import { certify, type Identity, makeAuthority } from '../../src/tools/tls/certificates.js';
-import type { Connection } from '../../src/node/connections/client.js';
+import type { Connection } from '../../src/node/connections/base-client.js';
 import { Arrivals } from '../../src/server/net/arrivals.js';
 import { KeepAlive } from '../../src/server/net/keep-alive.js';
 import type { Reception } from '../../src/server/net/connection.js';

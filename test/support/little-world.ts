@@ -10,7 +10,7 @@
  * file, no clock.
  */
 import type { ByteLink, LinkEvents, StreamAddress } from '../../src/base/host.js';
-import type { Connection } from '../../src/node/connections/client.js';
+import type { Connection } from '../../src/node/connections/base-client.js';
 import { busPortOf } from '../../src/node/config/announced.js';
 import type { Node } from '../../src/node/node.js';
 import { seeded } from '../golden/chance.mjs';

@@ -9,7 +9,9 @@
  */
 import type { ByteLink, Files, Host, LinkEvents, LogLevel, StreamAddress, Timer } from '../../src/base/host.js';
 import { MemoryFiles } from '../../src/embed/in-process/memory-files.js';
-import type { Client, Connection } from '../../src/node/connections/client.js';
+import type { Client } from '../../src/node/client.js';
+import type { BaseClient, Connection } from '../../src/node/connections/base-client.js';
+import type { RespServer } from '../../src/node/connections/resp-server.js';
 import { parseCommandLine } from '../../src/node/config/command-line.js';
 import { pagesWorld } from '../../src/node/config/env.js';
 import { Node } from '../../src/node/node.js';
@@ -110,26 +112,20 @@ export class TestHost implements Host {
   }
 }
 
-/** What a connection needs of its node. */
-export interface Served {
-  readonly node: Node;
-  readonly host: TestHost;
-}
-
 /** One client's end of a connection. */
-export class TestConnection implements Connection {
+export class TestConnection<C extends BaseClient = Client> implements Connection {
   readonly local = '127.0.0.1:6379';
   readonly kind = 'tcp';
   readonly descriptor: number;
   open = true;
-  client: Client | null = null;
+  client: C | null = null;
   /** Reads nothing: what is written waits. */
   isDeaf = false;
   private waiting: Buffer[] = [];
   private heard: Buffer[] = [];
 
   constructor(
-    private readonly server: Served,
+    private readonly server: { readonly node: RespServer<C, unknown>; readonly host: TestHost },
     readonly remote: string,
     number: number,
   ) {

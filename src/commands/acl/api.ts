@@ -4,7 +4,7 @@
  * Names, rules and keys are byte strings. Failures are returned as error messages without the error code.
  */
 import type { Request } from '../../resp/request.js';
-import type { Session } from '../handler.js';
+import type { ConnectionSession } from '../handler.js';
 
 /** The permissions of one selector, formatted as ACL rules. */
 export interface SelectorInfo {
@@ -46,13 +46,13 @@ export interface AclApi {
   all(): readonly UserInfo[];
   find(name: string): UserInfo | null;
   /** Returns the session's user, or null for an internal client that has none. */
-  userOf(session: Session): UserInfo | null;
+  userOf(session: ConnectionSession): UserInfo | null;
   /** Creates or modifies a user. Applies all rules or none. */
   set(name: string, rules: readonly string[]): string | null;
   /** Deletes users and closes their connections. Returns the number of users deleted. */
-  remove(names: readonly string[], session: Session): number;
+  remove(names: readonly string[], session: ConnectionSession): number;
   /** Replaces all users with those in the ACL file. Changes nothing on error. */
-  load(session: Session): string | null;
+  load(session: ConnectionSession): string | null;
   save(): string | null;
   /** Checks the command that starts at argument `from`. Returns null if it is allowed; `at` is the denied argument. */
   checkPermissions(
@@ -64,4 +64,6 @@ export interface AclApi {
   denials(): readonly Denial[];
   resetLog(): void;
   wallMs(): number;
+  /** Returns a random number in [0, 1) for ACL GENPASS. */
+  random(): number;
 }

@@ -1,11 +1,12 @@
 /** The command table rows for ACL commands. See row.ts for the columns. */
 /* literal table */
+import type { ConnectionHandler } from '../handler.js';
 import type { Row } from '../row.js';
 import { aclCat, aclGenPass, aclHelp, aclLoad, aclLog, aclSave } from './tools.js';
 import { aclDelUser, aclDryRun, aclGetUser, aclList, aclSetUser, aclUsers, aclWhoAmI } from './users.js';
 
 // biome-ignore format: a table
-export const ACL_ROWS: readonly Row[] = [
+export const ACL_ROWS: readonly Row<ConnectionHandler>[] = [
   // name         arity flags and categories             keys since    handler      summary
   ['acl',         -2,   '',                              '', '6.0.0',  null,        'Groups the subcommands that manage users and permissions.'],
   ['acl|cat',     -2,   'noscript loading stale',        '', '6.0.0',  aclCat,      'Lists the ACL categories, or the commands in one category.'],

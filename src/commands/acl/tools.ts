@@ -5,10 +5,10 @@
  */
 import { quoted, wrongSubcommand } from '../../base/errors.js';
 import { readInteger } from '../arguments.js';
-import type { Handler } from '../handler.js';
+import type { ConnectionHandler } from '../handler.js';
 import { CATEGORIES } from '../row.js';
 
-export const aclCat: Handler = (request, reply, _db, session) => {
+export const aclCat: ConnectionHandler = (request, reply, _db, session) => {
   if (request.argc > 3) return reply.error(wrongSubcommand('ACL', request.text(1)));
   if (request.argc === 2) {
     reply.arrayHeader(CATEGORIES.size);
@@ -27,7 +27,7 @@ const MAX_BITS = 4096;
 const HEX_BITS = 4;
 
 /** ACL GENPASS [bits]. */
-export const aclGenPass: Handler = (request, reply, _db, session) => {
+export const aclGenPass: ConnectionHandler = (request, reply, _db, session) => {
   if (request.argc > 3) return reply.error(wrongSubcommand('ACL', request.text(1)));
   const bits = request.argc === 3 ? readInteger(request, 2, reply) : PASSWORD_BITS;
   if (Number.isNaN(bits)) return;
@@ -36,18 +36,18 @@ export const aclGenPass: Handler = (request, reply, _db, session) => {
       'ERR ACL GENPASS argument must be the number of bits for the output password, a positive number up to ' +
         `${MAX_BITS}`,
     );
-  const { random } = session.node.engine;
-  const digits = Array.from({ length: Math.ceil(bits / HEX_BITS) }, () => Math.floor(random() * 16).toString(16));
+  const { acl } = session.node;
+  const digits = Array.from({ length: Math.ceil(bits / HEX_BITS) }, () => Math.floor(acl.random() * 16).toString(16));
   reply.bulkText(digits.join(''));
 };
 
-export const aclLoad: Handler = (_request, reply, _db, session) => {
+export const aclLoad: ConnectionHandler = (_request, reply, _db, session) => {
   const error = session.node.acl.load(session);
   if (error === null) reply.ok();
   else reply.error(`ERR ${error}`);
 };
 
-export const aclSave: Handler = (_request, reply, _db, session) => {
+export const aclSave: ConnectionHandler = (_request, reply, _db, session) => {
   const error = session.node.acl.save();
   if (error === null) reply.ok();
   else reply.error(`ERR ${error}`);
@@ -56,7 +56,7 @@ export const aclSave: Handler = (_request, reply, _db, session) => {
 const DEFAULT_COUNT = 10;
 
 /** ACL LOG [count | RESET]. */
-export const aclLog: Handler = (request, reply, _db, session) => {
+export const aclLog: ConnectionHandler = (request, reply, _db, session) => {
   const { acl } = session.node;
   if (request.argc > 3) return reply.error(wrongSubcommand('ACL', request.text(1)));
   if (request.argc === 3 && request.is(2, 'reset')) {
@@ -112,6 +112,6 @@ const HELP = [
   '    Prints this help.',
 ];
 
-export const aclHelp: Handler = (_request, reply) => {
+export const aclHelp: ConnectionHandler = (_request, reply) => {
   reply.lines(HELP);
 };

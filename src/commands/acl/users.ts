@@ -3,23 +3,23 @@ import { quoted } from '../../base/errors.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { textsFrom } from '../arguments.js';
-import type { Handler } from '../handler.js';
+import type { ConnectionHandler } from '../handler.js';
 import type { DeniedResource, SelectorInfo } from './api.js';
 
-export const aclSetUser: Handler = (request, reply, _db, session) => {
+export const aclSetUser: ConnectionHandler = (request, reply, _db, session) => {
   const error = session.node.acl.set(request.text(2), textsFrom(request, 3));
   if (error === null) reply.ok();
   else reply.error(`ERR ${error}`);
 };
 
 /** ACL DELUSER name …. Deletes nothing if `default` is one of the names. */
-export const aclDelUser: Handler = (request, reply, _db, session) => {
+export const aclDelUser: ConnectionHandler = (request, reply, _db, session) => {
   const names = textsFrom(request, 2);
   if (names.includes('default')) reply.error("ERR The 'default' user cannot be removed");
   else reply.integer(session.node.acl.remove(names, session));
 };
 
-export const aclGetUser: Handler = (request, reply, _db, session) => {
+export const aclGetUser: ConnectionHandler = (request, reply, _db, session) => {
   const user = session.node.acl.find(request.text(2));
   if (user === null) return reply.nil();
   reply.mapHeader(6);
@@ -47,28 +47,28 @@ function writeTexts(texts: readonly string[], reply: ReplyWriter): void {
   for (const text of texts) reply.bulkText(text);
 }
 
-export const aclList: Handler = (_request, reply, _db, session) => {
+export const aclList: ConnectionHandler = (_request, reply, _db, session) => {
   writeTexts(
     session.node.acl.all().map((user) => `user ${user.name} ${user.describe()}`),
     reply,
   );
 };
 
-export const aclUsers: Handler = (_request, reply, _db, session) => {
+export const aclUsers: ConnectionHandler = (_request, reply, _db, session) => {
   writeTexts(
     session.node.acl.all().map(({ name }) => name),
     reply,
   );
 };
 
-export const aclWhoAmI: Handler = (_request, reply, _db, session) => {
+export const aclWhoAmI: ConnectionHandler = (_request, reply, _db, session) => {
   const user = session.node.acl.userOf(session);
   if (user === null) reply.nil();
   else reply.bulkText(user.name);
 };
 
 /** ACL DRYRUN user command [argument …]. */
-export const aclDryRun: Handler = (request, reply, _db, session) => {
+export const aclDryRun: ConnectionHandler = (request, reply, _db, session) => {
   const { acl, table } = session.node;
   const user = acl.find(request.text(2));
   if (user === null) return reply.error(`ERR User '${quoted(request.text(2))}' not found`);

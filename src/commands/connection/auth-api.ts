@@ -1,6 +1,6 @@
 /** The node interface for AUTH and HELLO. */
 import type { Request } from '../../resp/request.js';
-import type { Session } from '../handler.js';
+import type { ConnectionSession } from '../handler.js';
 
 export interface AuthApi {
   /** Whether the default user has a password. If not, AUTH with only a password is an error. */
@@ -9,5 +9,5 @@ export interface AuthApi {
    * Authenticates the session as `user` if the password matches. Both are byte strings. The comparison takes the same
    * time for every wrong password.
    */
-  authenticate(session: Session, request: Request, user: string, password: string): boolean;
+  authenticate(session: ConnectionSession, request: Request, user: string, password: string): boolean;
 }

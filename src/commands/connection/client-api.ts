@@ -2,7 +2,7 @@
  * The node interface for the CLIENT commands. Handlers select clients with a filter and the node iterates over them.
  */
 import type { Request } from '../../resp/request.js';
-import type { Session } from '../handler.js';
+import type { ConnectionSession } from '../handler.js';
 
 /** The client types of CLIENT LIST TYPE and CLIENT KILL TYPE. A monitor counts as normal. */
 export type ClientKind = 'normal' | 'replica' | 'pubsub' | 'master';
@@ -20,13 +20,17 @@ export const ANY_CLIENT: ClientFilter = { id: null, kind: null, address: null, l
 
 export interface ClientsApi {
   /** Returns the CLIENT LIST line of the calling client, including its current request. */
-  lineOf(session: Session, request: Request): string;
+  lineOf(session: ConnectionSession, request: Request): string;
   /** Returns a newline-terminated line for each matching client, oldest connection first. */
-  lines(filter: ClientFilter, session: Session, request: Request): Iterable<string>;
+  lines(filter: ClientFilter, session: ConnectionSession, request: Request): Iterable<string>;
   /** Closes the matching clients except `session`, and returns how many it closed. */
-  closeOthers(filter: ClientFilter, session: Session): number;
-  matches(filter: ClientFilter, session: Session): boolean;
+  closeOthers(filter: ClientFilter, session: ConnectionSession): number;
+  matches(filter: ClientFilter, session: ConnectionSession): boolean;
   hasUser(name: string): boolean;
+}
+
+/** CLIENT PAUSE, UNPAUSE and UNBLOCK. */
+export interface ClientControlApi {
   /** Postpones all commands, or only those that may write, for `ms` milliseconds. */
   pause(kind: 'all' | 'writes', ms: number): void;
   unpause(): void;

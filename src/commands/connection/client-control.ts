@@ -5,7 +5,7 @@
  */
 import { ERRORS, wrongSubcommand } from '../../base/errors.js';
 import { integerAt, readInteger } from '../arguments.js';
-import type { Handler } from '../handler.js';
+import type { ConnectionHandler, Handler } from '../handler.js';
 
 /** CLIENT PAUSE ms [WRITE | ALL]. */
 export const clientPause: Handler = (request, reply, _db, session) => {
@@ -15,12 +15,12 @@ export const clientPause: Handler = (request, reply, _db, session) => {
   const ms = integerAt(request, 2);
   if (Number.isNaN(ms)) return reply.error(ERRORS.TIMEOUT_NOT_INTEGER);
   if (ms < 0) return reply.error(ERRORS.TIMEOUT_NEGATIVE);
-  session.node.clientsApi.pause(onlyWrites ? 'writes' : 'all', ms);
+  session.node.clientControl.pause(onlyWrites ? 'writes' : 'all', ms);
   reply.ok();
 };
 
 export const clientUnpause: Handler = (_request, reply, _db, session) => {
-  session.node.clientsApi.unpause();
+  session.node.clientControl.unpause();
   reply.ok();
 };
 
@@ -31,11 +31,11 @@ export const clientUnblock: Handler = (request, reply, _db, session) => {
   if (request.argc === 4 && !withError && !request.is(3, 'timeout')) return reply.error(ERRORS.UNBLOCK_REASON);
   const id = readInteger(request, 2, reply);
   if (Number.isNaN(id)) return;
-  reply.integer(session.node.clientsApi.unblock(id, withError, request) ? 1 : 0);
+  reply.integer(session.node.clientControl.unblock(id, withError, request) ? 1 : 0);
 };
 
 /** CLIENT REPLY ON | OFF | SKIP. Inside EXEC, ON does not cancel an earlier SKIP. */
-export const clientReply: Handler = (request, reply, _db, session) => {
+export const clientReply: ConnectionHandler = (request, reply, _db, session) => {
   if (request.is(2, 'on')) {
     if (session.replies !== 'skip-next') session.replies = 'on';
     reply.ok();
@@ -44,7 +44,7 @@ export const clientReply: Handler = (request, reply, _db, session) => {
   else if (session.replies !== 'off') session.replies = 'skip-next';
 };
 
-export const clientNoEvict: Handler = (request, reply, _db, session) => {
+export const clientNoEvict: ConnectionHandler = (request, reply, _db, session) => {
   const on = request.is(2, 'on');
   if (!on && !request.is(2, 'off')) return reply.error(ERRORS.SYNTAX);
   session.noEvict = on;
@@ -110,6 +110,6 @@ const HELP = [
   '    Prints this help.',
 ];
 
-export const clientHelp: Handler = (_request, reply) => {
+export const clientHelp: ConnectionHandler = (_request, reply) => {
   reply.lines(HELP);
 };

@@ -10,7 +10,7 @@ import { ERRORS, noSuchUser, unknownClientType } from '../../base/errors.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { integerAt } from '../arguments.js';
-import type { Handler, Session } from '../handler.js';
+import type { ConnectionHandler, ConnectionSession } from '../handler.js';
 import { ANY_CLIENT, type ClientFilter } from './client-api.js';
 import { kindAt } from './client-list.js';
 
@@ -18,7 +18,7 @@ interface KillOptions extends ClientFilter {
   skipMe: boolean;
 }
 
-export const clientKill: Handler = (request, reply, _db, session) => {
+export const clientKill: ConnectionHandler = (request, reply, _db, session) => {
   if (request.argc === 3) {
     const killed = kill({ ...ANY_CLIENT, address: request.text(2), skipMe: false }, session);
     return killed === 0 ? reply.error(ERRORS.NO_SUCH_CLIENT) : reply.ok();
@@ -28,7 +28,7 @@ export const clientKill: Handler = (request, reply, _db, session) => {
 };
 
 /** Closes the matching clients and returns their number. */
-function kill(options: KillOptions, session: Session): number {
+function kill(options: KillOptions, session: ConnectionSession): number {
   const { clientsApi: connections } = session.node;
   const others = connections.closeOthers(options, session);
   if (options.skipMe || !connections.matches(options, session)) return others;
@@ -37,7 +37,7 @@ function kill(options: KillOptions, session: Session): number {
 }
 
 /** Replies with an error and returns null if an option is invalid. */
-function readOptions(request: Request, reply: ReplyWriter, session: Session): KillOptions | null {
+function readOptions(request: Request, reply: ReplyWriter, session: ConnectionSession): KillOptions | null {
   const options: KillOptions = { ...ANY_CLIENT, skipMe: true };
   for (let i = 2; i < request.argc; i += 2) {
     const error = i + 1 < request.argc ? readOption(request, i, options, session) : ERRORS.SYNTAX;
@@ -49,7 +49,7 @@ function readOptions(request: Request, reply: ReplyWriter, session: Session): Ki
 }
 
 /** Parses the option at index i and its value. Returns an error message or null. */
-function readOption(request: Request, i: number, options: KillOptions, session: Session): string | null {
+function readOption(request: Request, i: number, options: KillOptions, session: ConnectionSession): string | null {
   const value = request.text(i + 1);
   if (request.is(i, 'id')) {
     const id = integerAt(request, i + 1);

@@ -2,25 +2,25 @@
 import { invalidClientAttribute, ERRORS, unknownClientAttribute, unknownClientType } from '../../base/errors.js';
 import type { Request } from '../../resp/request.js';
 import { integerAt } from '../arguments.js';
-import type { Handler } from '../handler.js';
+import type { ConnectionHandler } from '../handler.js';
 import { ANY_CLIENT, type ClientFilter, type ClientKind } from './client-api.js';
 import { isPrintable, setName } from './handshake.js';
 
-export const clientId: Handler = (_request, reply, _db, session) => {
+export const clientId: ConnectionHandler = (_request, reply, _db, session) => {
   reply.integer(session.id);
 };
 
-export const clientGetName: Handler = (_request, reply, _db, session) => {
+export const clientGetName: ConnectionHandler = (_request, reply, _db, session) => {
   if (session.name === '') reply.nil();
   else reply.bulkText(session.name);
 };
 
-export const clientSetName: Handler = (request, reply, _db, session) => {
+export const clientSetName: ConnectionHandler = (request, reply, _db, session) => {
   if (setName(request, 2, reply, session)) reply.ok();
 };
 
 /** CLIENT SETINFO LIB-NAME | LIB-VER value. */
-export const clientSetInfo: Handler = (request, reply, _db, session) => {
+export const clientSetInfo: ConnectionHandler = (request, reply, _db, session) => {
   const isName = request.is(2, 'lib-name');
   if (!isName && !request.is(2, 'lib-ver')) return reply.error(unknownClientAttribute(request.text(2)));
   if (!isPrintable(request, 3)) return reply.error(invalidClientAttribute(request.text(2)));
@@ -29,12 +29,12 @@ export const clientSetInfo: Handler = (request, reply, _db, session) => {
   reply.ok();
 };
 
-export const clientInfo: Handler = (request, reply, _db, session) => {
+export const clientInfo: ConnectionHandler = (request, reply, _db, session) => {
   reply.verbatim(`${session.node.clientsApi.lineOf(session, request)}\n`);
 };
 
 /** CLIENT LIST [TYPE type | ID id …]. The lines are not joined: with long client names they may not fit on the heap. */
-export const clientList: Handler = (request, reply, _db, session) => {
+export const clientList: ConnectionHandler = (request, reply, _db, session) => {
   const filters = readListFilters(request);
   if (typeof filters === 'string') return reply.error(filters);
   const mark = reply.mark();

@@ -4,9 +4,9 @@ import { REDIS_VERSION } from '../../base/version.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { integerAt, readInt32 } from '../arguments.js';
-import type { Handler, Session } from '../handler.js';
+import type { ConnectionHandler, ConnectionSession, Handler } from '../handler.js';
 
-export const auth: Handler = (request, reply, _db, session) => {
+export const auth: ConnectionHandler = (request, reply, _db, session) => {
   if (request.argc > 3) return reply.error(ERRORS.SYNTAX);
   if (request.argc === 2 && !session.node.access.hasPassword) return reply.error(ERRORS.AUTH_WITHOUT_PASSWORD);
   const user = request.argc === 3 ? request.text(1) : 'default';
@@ -14,7 +14,7 @@ export const auth: Handler = (request, reply, _db, session) => {
   else reply.error(ERRORS.WRONG_PASSWORD);
 };
 
-export const hello: Handler = (request, reply, _db, session) => {
+export const hello: ConnectionHandler = (request, reply, _db, session) => {
   let version = 0;
   if (request.argc >= 2) {
     version = integerAt(request, 1);
@@ -27,7 +27,7 @@ export const hello: Handler = (request, reply, _db, session) => {
   writeHello(reply, session);
 };
 
-function applyHelloOptions(request: Request, reply: ReplyWriter, session: Session): boolean {
+function applyHelloOptions(request: Request, reply: ReplyWriter, session: ConnectionSession): boolean {
   for (let i = 2; i < request.argc; i++) {
     const left = request.argc - 1 - i;
     if (request.is(i, 'auth') && left >= 2) {
@@ -47,7 +47,7 @@ function applyHelloOptions(request: Request, reply: ReplyWriter, session: Sessio
   return true;
 }
 
-function writeHello(reply: ReplyWriter, session: Session): void {
+function writeHello(reply: ReplyWriter, session: ConnectionSession): void {
   const { node } = session;
   reply.mapHeader(7);
   reply.bulkText('server');
@@ -59,7 +59,7 @@ function writeHello(reply: ReplyWriter, session: Session): void {
   reply.bulkText('id');
   reply.integer(session.id);
   reply.bulkText('mode');
-  reply.bulkText(node.isCluster ? 'cluster' : 'standalone');
+  reply.bulkText(node.mode);
   reply.bulkText('role');
   reply.bulkText(node.isReplica ? 'replica' : 'master');
   reply.bulkText('modules');
@@ -67,7 +67,7 @@ function writeHello(reply: ReplyWriter, session: Session): void {
 }
 
 /** Replies with an error and returns false if the name would break the CLIENT LIST format. */
-export function setName(request: Request, i: number, reply: ReplyWriter, session: Session): boolean {
+export function setName(request: Request, i: number, reply: ReplyWriter, session: ConnectionSession): boolean {
   if (isPrintable(request, i)) session.name = request.text(i);
   else {
     reply.error(ERRORS.CLIENT_NAME);
@@ -93,12 +93,12 @@ export const select: Handler = (request, reply, _db, session) => {
   reply.ok();
 };
 
-export const quit: Handler = (_request, reply, _db, session) => {
+export const quit: ConnectionHandler = (_request, reply, _db, session) => {
   reply.ok();
   session.closeAfterReply();
 };
 
-export const reset: Handler = (_request, reply, _db, session) => {
+export const reset: ConnectionHandler = (_request, reply, _db, session) => {
   if (session.isReplica || session.fromPrimary) return reply.error('ERR can only reset normal client connections');
   session.reset();
   reply.resp = session.resp;

@@ -2,9 +2,9 @@
 import { wrongArity } from '../../base/errors.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
-import type { Handler } from '../handler.js';
+import type { ConnectionHandler } from '../handler.js';
 
-export const ping: Handler = (request, reply, _db, session) => {
+export const ping: ConnectionHandler = (request, reply, _db, session) => {
   if (request.argc > 2) reply.error(wrongArity('ping'));
   else if (session.isSubscribed && session.resp === 2) pongAsMessage(request, reply);
   else if (request.argc === 1) reply.simple('PONG');
@@ -19,6 +19,6 @@ function pongAsMessage(request: Request, reply: ReplyWriter): void {
   else reply.bulk(request.buf, request.view, request.off[1], request.len[1]);
 }
 
-export const echo: Handler = (request, reply) => {
+export const echo: ConnectionHandler = (request, reply) => {
   reply.bulk(request.buf, request.view, request.off[1], request.len[1]);
 };

@@ -8,17 +8,17 @@
  * A topic is a channel, pattern or shard channel, stored as a latin1 byte string.
  */
 import type { Request } from '../../resp/request.js';
-import type { Session } from '../handler.js';
+import type { ConnectionSession } from '../handler.js';
 
 export type TopicKind = 'channel' | 'pattern' | 'shard';
 
 export interface PubSubApi {
   /** Subscribes the client and sends a confirmation, even under CLIENT REPLY OFF. */
-  subscribe(kind: TopicKind, topic: string, session: Session): void;
+  subscribe(kind: TopicKind, topic: string, session: ConnectionSession): void;
   /** Unsubscribes the client and sends a confirmation, even if it was not subscribed. */
-  unsubscribe(kind: TopicKind, topic: string, session: Session): void;
+  unsubscribe(kind: TopicKind, topic: string, session: ConnectionSession): void;
   /** Removes all subscriptions of a kind. Sends one confirmation for each, or a single one if there were none. */
-  unsubscribeAll(kind: TopicKind, session: Session): void;
+  unsubscribeAll(kind: TopicKind, session: ConnectionSession): void;
   /** Publishes argument 2 to the channel in argument 1 on all nodes. Returns the number of local receivers. */
   publish(request: Request): number;
   /** Like `publish`, for a shard channel. The message stays within the shard. */

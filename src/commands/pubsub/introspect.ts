@@ -7,25 +7,26 @@ import { Glob } from '../../base/glob.js';
 import { wrongSubcommand } from '../../base/errors.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
-import type { Handler, Session } from '../handler.js';
+import type { ConnectionHandler, ConnectionSession } from '../handler.js';
 import type { TopicKind } from './api.js';
 
-export const pubsubChannels: Handler = (request, reply, _db, session) => listTopics('channel', request, reply, session);
+export const pubsubChannels: ConnectionHandler = (request, reply, _db, session) =>
+  listTopics('channel', request, reply, session);
 
-export const pubsubShardChannels: Handler = (request, reply, _db, session) =>
+export const pubsubShardChannels: ConnectionHandler = (request, reply, _db, session) =>
   listTopics('shard', request, reply, session);
 
-export const pubsubNumSub: Handler = (request, reply, _db, session) =>
+export const pubsubNumSub: ConnectionHandler = (request, reply, _db, session) =>
   countSubscribers('channel', request, reply, session);
 
-export const pubsubShardNumSub: Handler = (request, reply, _db, session) =>
+export const pubsubShardNumSub: ConnectionHandler = (request, reply, _db, session) =>
   countSubscribers('shard', request, reply, session);
 
-export const pubsubNumPat: Handler = (_request, reply, _db, session) => {
+export const pubsubNumPat: ConnectionHandler = (_request, reply, _db, session) => {
   reply.integer(session.node.pubsub.topicCount('pattern'));
 };
 
-function listTopics(kind: TopicKind, request: Request, reply: ReplyWriter, session: Session): void {
+function listTopics(kind: TopicKind, request: Request, reply: ReplyWriter, session: ConnectionSession): void {
   if (request.argc > 3) return reply.error(wrongSubcommand('PUBSUB', request.text(1)));
   const glob = request.argc === 3 ? new Glob(request.bytes(2)) : null;
   const mark = reply.mark();
@@ -38,7 +39,7 @@ function listTopics(kind: TopicKind, request: Request, reply: ReplyWriter, sessi
   reply.arrayAt(mark, count);
 }
 
-function countSubscribers(kind: TopicKind, request: Request, reply: ReplyWriter, session: Session): void {
+function countSubscribers(kind: TopicKind, request: Request, reply: ReplyWriter, session: ConnectionSession): void {
   reply.arrayHeader((request.argc - 2) * 2);
   for (let i = 2; i < request.argc; i++) {
     reply.bulk(request.buf, request.view, request.off[i], request.len[i]);
@@ -63,6 +64,6 @@ const HELP = [
   '    Prints this help.',
 ];
 
-export const pubsubHelp: Handler = (_request, reply) => {
+export const pubsubHelp: ConnectionHandler = (_request, reply) => {
   reply.lines(HELP);
 };

@@ -4,6 +4,7 @@
  * Shard channels are not keys, but they hash to slots in the same way.
  */
 /* literal table */
+import type { ConnectionHandler } from '../handler.js';
 import type { Row } from '../row.js';
 import {
   pubsubChannels,
@@ -17,7 +18,7 @@ import { publish, spublish } from './publish.js';
 import { psubscribe, punsubscribe, ssubscribe, subscribe, sunsubscribe, unsubscribe } from './subscribe.js';
 
 // biome-ignore format: a table
-export const PUBSUB_ROWS: readonly Row[] = [
+export const PUBSUB_ROWS: readonly Row<ConnectionHandler>[] = [
   // name                  arity flags and categories                      keys              since    handler              summary
   ['psubscribe',           -2,   'pubsub noscript loading stale',           '',               '2.0.0', psubscribe,          'Subscribes to all channels that match glob patterns.'],
   ['publish',              3,    'pubsub loading stale fast may_replicate', '',               '2.0.0', publish,             "Sends a message to a channel's subscribers."],

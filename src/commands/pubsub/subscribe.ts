@@ -9,31 +9,36 @@
  */
 import { ERRORS } from '../../base/errors.js';
 import type { Request } from '../../resp/request.js';
-import type { Handler, Session } from '../handler.js';
+import type { ConnectionHandler, ConnectionSession } from '../handler.js';
 import type { TopicKind } from './api.js';
 
-function subscribeAll(kind: TopicKind, request: Request, session: Session): void {
+function subscribeAll(kind: TopicKind, request: Request, session: ConnectionSession): void {
   for (let i = 1; i < request.argc; i++) session.node.pubsub.subscribe(kind, request.text(i), session);
 }
 
-function unsubscribeFrom(kind: TopicKind, request: Request, session: Session): void {
+function unsubscribeFrom(kind: TopicKind, request: Request, session: ConnectionSession): void {
   const { pubsub } = session.node;
   if (request.argc === 1) return pubsub.unsubscribeAll(kind, session);
   for (let i = 1; i < request.argc; i++) pubsub.unsubscribe(kind, request.text(i), session);
 }
 
-export const subscribe: Handler = (request, _reply, _db, session) => subscribeAll('channel', request, session);
+export const subscribe: ConnectionHandler = (request, _reply, _db, session) =>
+  subscribeAll('channel', request, session);
 
-export const psubscribe: Handler = (request, _reply, _db, session) => subscribeAll('pattern', request, session);
+export const psubscribe: ConnectionHandler = (request, _reply, _db, session) =>
+  subscribeAll('pattern', request, session);
 
 /** Redis rejects SSUBSCRIBE in a transaction, but allows SUBSCRIBE and PSUBSCRIBE for backward compatibility. */
-export const ssubscribe: Handler = (request, reply, _db, session) => {
+export const ssubscribe: ConnectionHandler = (request, reply, _db, session) => {
   if (session.inExec) return reply.error(ERRORS.SSUBSCRIBE_IN_EXEC);
   subscribeAll('shard', request, session);
 };
 
-export const unsubscribe: Handler = (request, _reply, _db, session) => unsubscribeFrom('channel', request, session);
+export const unsubscribe: ConnectionHandler = (request, _reply, _db, session) =>
+  unsubscribeFrom('channel', request, session);
 
-export const punsubscribe: Handler = (request, _reply, _db, session) => unsubscribeFrom('pattern', request, session);
+export const punsubscribe: ConnectionHandler = (request, _reply, _db, session) =>
+  unsubscribeFrom('pattern', request, session);
 
-export const sunsubscribe: Handler = (request, _reply, _db, session) => unsubscribeFrom('shard', request, session);
+export const sunsubscribe: ConnectionHandler = (request, _reply, _db, session) =>
+  unsubscribeFrom('shard', request, session);

@@ -5,23 +5,22 @@
  */
 import { ERRORS } from '../../base/errors.js';
 import { Glob } from '../../base/glob.js';
-import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { writeDocs, writeInfo, writeKeyFlags } from '../docs.js';
-import type { Session } from '../handler.js';
+import type { ConnectionSession } from '../handler.js';
 import { findBySpecs, hasKeys, KeyPositions } from '../keys.js';
 import { CATEGORIES, FLAG } from '../row.js';
 import type { Command, CommandTable } from '../table.js';
 
 /** COMMAND, and COMMAND INFO without names. */
-export function commandAll(_request: Request, reply: ReplyWriter, _db: Database, session: Session): void {
+export function commandAll(_request: Request, reply: ReplyWriter, _db: unknown, session: ConnectionSession): void {
   const { table } = session.node;
   reply.arrayHeader(table.topLevel.length);
   for (const command of table.topLevel) writeInfo(reply, table, command);
 }
 
-export function commandInfo(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
+export function commandInfo(request: Request, reply: ReplyWriter, db: unknown, session: ConnectionSession): void {
   if (request.argc === 2) return commandAll(request, reply, db, session);
   const { table } = session.node;
   reply.arrayHeader(request.argc - 2);
@@ -32,7 +31,7 @@ export function commandInfo(request: Request, reply: ReplyWriter, db: Database, 
   }
 }
 
-export function commandDocs(request: Request, reply: ReplyWriter, _db: Database, session: Session): void {
+export function commandDocs(request: Request, reply: ReplyWriter, _db: unknown, session: ConnectionSession): void {
   const { table } = session.node;
   const commands = request.argc === 2 ? table.topLevel : named(request, table);
   reply.mapHeader(commands.length);
@@ -43,7 +42,7 @@ export function commandDocs(request: Request, reply: ReplyWriter, _db: Database,
 }
 
 /** Returns the commands named by arguments 2 and later, skipping unknown names. */
-function named(request: Request, table: CommandTable): Command[] {
+function named(request: Request, table: CommandTable<unknown>): Command[] {
   const commands: Command[] = [];
   for (let i = 2; i < request.argc; i++) {
     const command = table.byName(request.bytes(i));
@@ -52,13 +51,13 @@ function named(request: Request, table: CommandTable): Command[] {
   return commands;
 }
 
-export function commandCount(_request: Request, reply: ReplyWriter, _db: Database, session: Session): void {
+export function commandCount(_request: Request, reply: ReplyWriter, _db: unknown, session: ConnectionSession): void {
   reply.integer(session.node.table.topLevel.length);
 }
 
 type Filter = (command: Command) => boolean;
 
-export function commandList(request: Request, reply: ReplyWriter, _db: Database, session: Session): void {
+export function commandList(request: Request, reply: ReplyWriter, _db: unknown, session: ConnectionSession): void {
   const filter = filterOf(request);
   if (filter === null) return reply.error(ERRORS.SYNTAX);
   const found = session.node.table.commands.filter(filter);
@@ -86,14 +85,19 @@ function byPattern(pattern: Buffer): Filter {
   return (command) => glob.matches(Buffer.from(command.name, 'latin1'));
 }
 
-export function commandGetKeys(request: Request, reply: ReplyWriter, _db: Database, session: Session): void {
+export function commandGetKeys(request: Request, reply: ReplyWriter, _db: unknown, session: ConnectionSession): void {
   const keys = keysOf(request, reply, session.node.table);
   if (keys === null) return;
   reply.arrayHeader(keys.count);
   for (let i = 0; i < keys.count; i++) writeArgument(reply, request, keys.at[i]);
 }
 
-export function commandGetKeysAndFlags(request: Request, reply: ReplyWriter, _db: Database, session: Session): void {
+export function commandGetKeysAndFlags(
+  request: Request,
+  reply: ReplyWriter,
+  _db: unknown,
+  session: ConnectionSession,
+): void {
   const keys = keysOf(request, reply, session.node.table);
   if (keys === null) return;
   reply.arrayHeader(keys.count);
@@ -112,7 +116,7 @@ function writeArgument(reply: ReplyWriter, request: Request, i: number): void {
 const COMMAND_START = 2;
 
 /** Returns the keys of the inspected command, or null after an error reply. */
-function keysOf(request: Request, reply: ReplyWriter, table: CommandTable): KeyPositions | null {
+function keysOf(request: Request, reply: ReplyWriter, table: CommandTable<unknown>): KeyPositions | null {
   const id = table.findAt(request, COMMAND_START);
   if (id < 0) return refuse(reply, 'ERR Invalid command specified');
   const command = table.commands[id];

@@ -1,16 +1,7 @@
 /** The command table rows for server commands. See row.ts for the columns. */
 /* literal table */
 import type { Row } from '../row.js';
-import {
-  commandAll,
-  commandCount,
-  commandDocs,
-  commandGetKeys,
-  commandGetKeysAndFlags,
-  commandHelp,
-  commandInfo,
-  commandList,
-} from './command.js';
+import { COMMAND_ROWS } from './command-rows.js';
 import { configGet, configHelp, configResetStat, configRewrite, configSet } from './config.js';
 import { dbSize, flushAll, flushDb, swapDb } from './databases.js';
 import { debug } from './debug/debug.js';
@@ -39,14 +30,7 @@ export const SERVER_ROWS: readonly Row[] = [
   // name                     arity flags and categories                                keys     since     handler                 summary
   ['bgrewriteaof',            1,    'admin noscript no_async_loading',                  '',      '1.0.0',  backgroundRewrite,      'Starts a background rewrite of the AOF from the current data.'],
   ['bgsave',                  -1,   'admin noscript no_async_loading',                  '',      '1.0.0',  backgroundSave,         'Saves an RDB snapshot in the background.'],
-  ['command',                 -1,   'loading stale @connection',                        '',      '2.8.13', commandAll,             'Returns the arity, flags and key positions of all commands.'],
-  ['command|count',           2,    'loading stale @connection',                        '',      '2.8.13', commandCount,           'Counts the commands.'],
-  ['command|docs',            -2,   'loading stale @connection',                        '',      '7.0.0',  commandDocs,            'Returns the documentation of the given commands, or of all commands.'],
-  ['command|getkeys',         -4,   'loading stale @connection',                        '',      '2.8.13', commandGetKeys,         'Returns the key arguments of a complete command.'],
-  ['command|getkeysandflags', -4,   'loading stale @connection',                        '',      '7.0.0',  commandGetKeysAndFlags, 'Returns the key arguments of a complete command with their access flags.'],
-  ['command|help',            2,    'loading stale @connection',                        '',      '5.0.0',  commandHelp,            'Lists the COMMAND subcommands.'],
-  ['command|info',            -2,   'loading stale @connection',                        '',      '2.8.13', commandInfo,            'Returns the arity, flags and key positions of the given commands.'],
-  ['command|list',            -2,   'loading stale @connection',                        '',      '7.0.0',  commandList,            'Lists command names, with an optional filter.'],
+  ...COMMAND_ROWS,
   ['config',                  -2,   '',                                                 '',      '2.0.0',  null,                   'Groups the subcommands that read and change the configuration at runtime.'],
   ['config|get',              -3,   'admin noscript loading stale',                     '',      '2.0.0',  configGet,              'Returns the directives that match names or glob patterns.'],
   ['config|help',             2,    'loading stale',                                    '',      '5.0.0',  configHelp,             'Lists the CONFIG subcommands.'],

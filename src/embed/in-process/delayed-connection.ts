@@ -4,7 +4,7 @@
  *   reply ▸ reply ▸ ┃ delayed reply ▸ reply ▸ …     everything after a barrier is sent when its delay ends
  */
 import type { Host } from '../../base/host.js';
-import type { Connection } from '../../node/connections/client.js';
+import type { Connection } from '../../node/connections/base-client.js';
 
 export class DelayedConnection implements Connection {
   /** Queued writes and barriers, in order. A barrier returns false and stays queued until its delay ends. */

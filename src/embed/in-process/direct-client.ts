@@ -1,7 +1,8 @@
 /**
  * The client behind `Server.command`. It calls the node directly, so it needs no port and partitions do not affect it.
  */
-import type { Client, Connection } from '../../node/connections/client.js';
+import type { Client } from '../../node/client.js';
+import type { Connection } from '../../node/connections/base-client.js';
 import type { Node } from '../../node/node.js';
 import { encodeRequest, type Reply as RawReply, ReplyError, ReplyReader } from '../../resp/reply-reader.js';
 import { TestError } from '../error.js';

@@ -5,7 +5,8 @@
  * undisturbed commands cost nothing extra.
  */
 import type { Handler, Session } from '../../commands/handler.js';
-import type { Client, Connection } from '../../node/connections/client.js';
+import type { Client } from '../../node/client.js';
+import type { Connection } from '../../node/connections/base-client.js';
 import { Node } from '../../node/node.js';
 import { DelayedConnection } from './delayed-connection.js';
 import { TestError } from '../error.js';

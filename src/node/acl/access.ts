@@ -7,20 +7,21 @@
  * A queued command is asked about twice, by MULTI and by EXEC: rights may have changed in between. So are those of a
  * script, and of a client that waited.
  */
-import type { LogLevel } from '../../base/host.js';
+import type { Host, LogLevel } from '../../base/host.js';
 import { CommandCatalog } from '../../acl/command-book.js';
 import { type Case, caseOf } from '../../acl/selector.js';
 import type { Origin } from '../../acl/user.js';
 import type { Users } from '../../acl/users.js';
 import type { Denial, DeniedResource } from '../../commands/acl/api.js';
 import type { AuthApi } from '../../commands/connection/auth-api.js';
-import type { Session } from '../../commands/handler.js';
+import type { ConnectionSession } from '../../commands/handler.js';
 import { KeyPositions } from '../../commands/keys.js';
 import type { Request } from '../../resp/request.js';
-import type { Client } from '../connections/client.js';
-import type { Node } from '../node.js';
+import type { BaseClient } from '../connections/base-client.js';
 import { Denials } from './denials.js';
-import { openUsers } from './start.js';
+import { type AclConfig, openUsers } from './start.js';
+import type { CommandTable } from '../../commands/table.js';
+import type { Config } from '../config/config.js';
 
 const NOT_IN_EXEC: Readonly<Record<DeniedResource, string>> = {
   command: 'no permission to execute the command or subcommand',
@@ -34,6 +35,14 @@ const NOT_IN_SCRIPT: Readonly<Record<DeniedResource, string>> = {
   channel: "can't publish to the channel mentioned in the command",
 };
 
+export interface AccessOwner {
+  readonly host: Pick<Host, 'files' | 'wallMs'>;
+  readonly config: AclConfig & Pick<Config, 'aclPubsubDefault' | 'acllogMaxLen' | 'onChange'>;
+  readonly table: CommandTable<unknown>;
+  readonly clientsApi: { describe(client: BaseClient, request: Request): string };
+  log(level: LogLevel, text: string): void;
+}
+
 export class Access implements AuthApi {
   readonly users: Users;
   readonly denials: Denials;
@@ -43,7 +52,7 @@ export class Access implements AuthApi {
   readonly notes: readonly (readonly [level: LogLevel, text: string])[];
   private readonly keys = new KeyPositions();
 
-  constructor(private readonly node: Node) {
+  constructor(private readonly node: AccessOwner) {
     const { config, host, table } = node;
     this.origin = {
       book: new CommandCatalog(
@@ -73,9 +82,9 @@ export class Access implements AuthApi {
     return this.users.default.mustLogIn;
   }
 
-  authenticate(session: Session, request: Request, name: string, password: string): boolean {
+  authenticate(session: ConnectionSession, request: Request, name: string, password: string): boolean {
     const user = this.users.find(name);
-    const client = session as Client;
+    const client = session as BaseClient;
     if (user?.admits(password) === true) {
       client.become(user, true);
       return true;
@@ -87,7 +96,7 @@ export class Access implements AuthApi {
   // ── rights ────────────────────────────────────────────────────────────────
 
   /** The error for a request that the user of this client may not make. */
-  refusalOf(request: Request, client: Client): string | null {
+  refusalOf(request: Request, client: BaseClient): string | null {
     const lack = this.lackOf(request, client, contextOf(client));
     if (lack === null) return null;
     if (lack !== 'command')
@@ -96,30 +105,28 @@ export class Access implements AuthApi {
     return `NOPERM this user has no permissions to run the '${name}' command`;
   }
 
-  /** Runs a command that was allowed when MULTI queued it, if it still is. */
-  runQueued(request: Request, client: Client): void {
-    const { dispatcher, out } = this.node;
-    const lack = client.isUnrestricted ? null : this.lackOf(request, client, 'multi');
-    if (lack === null) return dispatcher.call(request, client);
-    const refusal =
+  /** Checks a queued command again in EXEC. Returns an error message, or null if the command may run. */
+  checkQueued(request: Request, client: BaseClient): string | null {
+    const lack = this.lackOf(request, client, 'multi');
+    if (lack === null) return null;
+    return (
       'NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. ' +
-      `This command is no longer allowed for the following reason: ${NOT_IN_EXEC[lack]}`;
-    dispatcher.countBlockedError(refusal);
-    if (client.replies !== 'off') out.raw(`-${refusal}\r\n`);
+      `This command is no longer allowed for the following reason: ${NOT_IN_EXEC[lack]}`
+    );
   }
 
   /** The error for a command of a script, which has the rights of its caller. */
-  refusalInScript(request: Request, caller: Client): string | null {
+  refusalInScript(request: Request, caller: BaseClient): string | null {
     const lack = this.lackOf(request, caller, 'lua');
     return lack === null ? null : `ERR The user executing the script ${NOT_IN_SCRIPT[lack]}`;
   }
 
   /** Whether a client may make a request that nobody is about to run. */
-  mayRun(request: Request, id: number, { user }: Client): boolean {
+  mayRun(request: Request, id: number, { user }: BaseClient): boolean {
     return user === null || user.judge(this.caseOf(request, id, 0)) === null;
   }
 
-  readsAllKeys(request: Request, { user }: Client): boolean {
+  readsAllKeys(request: Request, { user }: BaseClient): boolean {
     return user === null || user.readsAllKeysBy(this.caseOf(request, request.command, 0));
   }
 
@@ -127,7 +134,7 @@ export class Access implements AuthApi {
     return caseOf(this.node.table.commands[id]!, request, from, this.keys);
   }
 
-  private lackOf(request: Request, client: Client, context: Denial['context']): DeniedResource | null {
+  private lackOf(request: Request, client: BaseClient, context: Denial['context']): DeniedResource | null {
     const { user } = client;
     if (user === null) return null;
     const asked = this.caseOf(request, request.command, 0);
@@ -138,12 +145,12 @@ export class Access implements AuthApi {
     return reason;
   }
 
-  private note(client: Client, request: Request, what: Omit<Denial, 'at' | 'client' | 'count'>): void {
+  private note(client: BaseClient, request: Request, what: Omit<Denial, 'at' | 'client' | 'count'>): void {
     const { host, clientsApi } = this.node;
     this.denials.note({ ...what, at: host.wallMs(), client: clientsApi.describe(client, request) });
   }
 }
 
-function contextOf(client: Client): Denial['context'] {
+function contextOf(client: BaseClient): Denial['context'] {
   return client.transaction !== null || client.inExec ? 'multi' : 'toplevel';
 }

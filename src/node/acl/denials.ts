@@ -21,7 +21,7 @@ export class Denials {
   readonly name = 'ACL log';
   private entries: Denial[] = [];
 
-  constructor(private readonly config: Config) {}
+  constructor(private readonly config: Pick<Config, 'acllogMaxLen'>) {}
 
   get all(): readonly Denial[] {
     return this.entries;

@@ -7,16 +7,13 @@
  *   user alice on >… ─────────▶ alice
  */
 import { readAclFile } from '../../acl/acl-file.js';
-import { CommandCatalog } from '../../acl/command-book.js';
-import { hasBlank, RULE_ERRORS } from '../../acl/rule-error.js';
 import { joinSelectors, type Origin, User } from '../../acl/user.js';
 import { DEFAULT, Users } from '../../acl/users.js';
 import { type Files, type LogLevel, messageOf } from '../../base/host.js';
-import { GROUPS } from '../../commands/groups.js';
-import { commandsOf } from '../../commands/table.js';
 import type { Config } from '../config/config.js';
 import { linesOf } from '../config/file/text.js';
-import { cText } from '../config/setting.js';
+
+export type AclConfig = Pick<Config, 'users' | 'aclfile' | 'requirepass'>;
 
 type Line = readonly [level: LogLevel, text: string];
 
@@ -29,35 +26,7 @@ export interface Opening {
 
 // ── user lines ──────────────────────────────────────────────────────────────
 
-/** Says nothing: the node will take the same rules, and has a log. */
-const SILENT = (): void => {};
-
-/** Checks the `user` lines of a configuration while it is read, when there is no node yet. */
-export class Declarations {
-  private origin: Origin | null = null;
-
-  constructor(private readonly config: Config) {}
-
-  /** Finds the error in a line, in Redis' words and with the word that Redis names. */
-  wrongIn(args: readonly string[]): string | null {
-    const words = ['user', ...args];
-    const wrong = (at: number, why: string): string => `Error in user declaration '${cText(words[at]!)}': ${why}`;
-    if (this.config.users.some(([name]) => name === args[0])) return wrong(1, RULE_ERRORS.twice);
-    if (hasBlank(args[0]!)) return wrong(1, 'Spaces not allowed in ACL usernames');
-    const { rules, open } = joinSelectors(args.slice(1));
-    if (open >= 0) return wrong(open, RULE_ERRORS.unknown);
-    this.origin ??= { book: new CommandCatalog(() => commandsOf(GROUPS), SILENT), opensChannels: false };
-    const user = new User(args[0]!, this.origin);
-    for (const [i, rule] of rules.entries()) {
-      const error = user.apply(rule, this.origin);
-      if (error === RULE_ERRORS.unknown) return `Error in user declaration '${cText(rule)}': ${error}`; // no module has it
-      if (error !== null) return wrong(i, error);
-    }
-    return null;
-  }
-}
-
-function fromLines(config: Config, origin: Origin): Opening {
+function fromLines(config: AclConfig, origin: Origin): Opening {
   const users: User[] = [];
   const notes: Line[] = [];
   for (const [name, ...words] of config.users) {
@@ -79,7 +48,7 @@ const NO_ON = "(there is no 'on' modifier in the user description). Make sure th
 
 // ── both ────────────────────────────────────────────────────────────────────
 
-export function openUsers(config: Config, files: Pick<Files, 'read'>, origin: Origin): Opening {
+export function openUsers(config: AclConfig, files: Pick<Files, 'read'>, origin: Origin): Opening {
   if (config.aclfile === '') return fromLines(config, origin);
   if (config.users.length > 0) return refused(origin, USERS_TWICE);
   const users = readUsers(config, files, origin);
@@ -97,7 +66,7 @@ function refused(origin: Origin, ...refusal: string[]): Opening {
 }
 
 /** The users of the ACL file, or all that is wrong with it. */
-export function readUsers({ aclfile }: Config, files: Pick<Files, 'read'>, origin: Origin): Users | string {
+export function readUsers({ aclfile }: AclConfig, files: Pick<Files, 'read'>, origin: Origin): Users | string {
   const wrong = (why: string): string => `Error loading ACLs, opening file '${aclfile}': ${why}`;
   try {
     const bytes = files.read(aclfile);
@@ -112,7 +81,7 @@ export function readUsers({ aclfile }: Config, files: Pick<Files, 'read'>, origi
  * void, and CONFIG REWRITE appends such a line to every file: an operator who writes a password into that file later
  * would have a server that is open to all.
  */
-export function heedRequirePass({ requirepass }: Config, users: Users): string | null {
+export function heedRequirePass({ requirepass }: AclConfig, users: Users): string | null {
   if (requirepass === '' || users.default.hasPassword(requirepass)) return null;
   if (!users.default.noPassword)
     return "WARNING: requirepass does not count: the passwords of 'default' are those that its own line gives it.";
@@ -120,7 +89,7 @@ export function heedRequirePass({ requirepass }: Config, users: Users): string |
   return "WARNING: requirepass counts, though the user 'default' is said to need no password.";
 }
 
-function settled(config: Config, users: Users, notes: Line[]): Opening {
+function settled(config: AclConfig, users: Users, notes: Line[]): Opening {
   const isSaid = config.aclfile !== '' || config.users.some(([name]) => name === DEFAULT);
   const note = heedRequirePass(config, users);
   if (note !== null && isSaid) notes.push(['warning', note]);

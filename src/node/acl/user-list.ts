@@ -7,13 +7,15 @@
  */
 import { hasBlank } from '../../acl/rule-error.js';
 import type { User } from '../../acl/user.js';
-import { replaceFile } from '../../base/host.js';
+import { type Host, type LogLevel, replaceFile } from '../../base/host.js';
 import type { AclApi, Denial, DeniedResource, UserInfo } from '../../commands/acl/api.js';
-import type { Session } from '../../commands/handler.js';
+import type { ConnectionSession } from '../../commands/handler.js';
 import type { Request } from '../../resp/request.js';
-import type { Client } from '../connections/client.js';
-import type { Node } from '../node.js';
-import { heedRequirePass, readUsers } from './start.js';
+import type { BaseClient } from '../connections/base-client.js';
+import { type AclConfig, heedRequirePass, readUsers } from './start.js';
+import type { CommandTable } from '../../commands/table.js';
+import type { PubSub } from '../pubsub/pubsub.js';
+import type { Access } from './access.js';
 
 const NO_FILE =
   'This Redis instance is not configured to use an ACL file. You may want to specify users via the ACL SETUSER ' +
@@ -21,8 +23,19 @@ const NO_FILE =
   'users in the Redis configuration.';
 const NOT_SAVED = 'There was an error trying to save the ACLs. Please check the server logs for more information';
 
+export interface UserListOwner {
+  readonly host: Pick<Host, 'files' | 'process' | 'random' | 'wallMs'>;
+  readonly config: AclConfig;
+  readonly table: CommandTable<unknown>;
+  readonly access: Access;
+  readonly clients: { readonly all: ReadonlyMap<number, BaseClient>; followAccess(): void };
+  readonly pubsub: Pick<PubSub, 'heardBy'>;
+  drop(client: BaseClient): void;
+  log(level: LogLevel, text: string): void;
+}
+
 export class UserList implements AclApi {
-  constructor(private readonly node: Node) {}
+  constructor(private readonly node: UserListOwner) {}
 
   all(): readonly User[] {
     return this.node.access.users.all();
@@ -32,8 +45,8 @@ export class UserList implements AclApi {
     return this.node.access.users.find(name);
   }
 
-  userOf(session: Session): User | null {
-    return (session as Client).user;
+  userOf(session: ConnectionSession): User | null {
+    return (session as BaseClient).user;
   }
 
   set(name: string, rules: readonly string[]): string | null {
@@ -58,13 +71,13 @@ export class UserList implements AclApi {
     }
   }
 
-  remove(names: readonly string[], session: Session): number {
+  remove(names: readonly string[], session: ConnectionSession): number {
     const gone = names.map((name) => this.node.access.users.remove(name)).filter((user) => user !== null);
     this.endConnectionsOf(gone, session);
     return gone.length;
   }
 
-  private endConnectionsOf(users: readonly User[], session: Session): void {
+  private endConnectionsOf(users: readonly User[], session: ConnectionSession): void {
     for (const client of [...this.node.clients.all.values()]) {
       if (client.user === null || !users.includes(client.user)) continue;
       client.become(this.node.access.users.default, false);
@@ -73,7 +86,7 @@ export class UserList implements AclApi {
     }
   }
 
-  load(session: Session): string | null {
+  load(session: ConnectionSession): string | null {
     const { access, config, host, clients } = this.node;
     if (config.aclfile === '') return NO_FILE;
     const read = readUsers(config, host.files, access.origin);
@@ -109,6 +122,10 @@ export class UserList implements AclApi {
 
   resetLog(): void {
     this.node.access.denials.clear();
+  }
+
+  random(): number {
+    return this.node.host.random();
   }
 
   wallMs(): number {

@@ -11,7 +11,7 @@ import type { ReplicaInfo, PrimaryLinkState, Role } from '../../commands/server/
 import type { LatencyApi } from '../../commands/server/latency.js';
 import type { SlowLogApi } from '../../commands/server/slowlog.js';
 import type { FollowState } from '../../replication/replica.js';
-import type { Client } from '../connections/client.js';
+import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 import type { Libraries } from '../../persistence/functions/libraries.js';
 import type { Aof } from '../persistence/aof/aof.js';

@@ -6,7 +6,7 @@
  */
 import type { PrimaryLinkState } from '../../commands/server/time-role.js';
 import { type ReplicaState, lagSeconds } from '../../replication/primary.js';
-import type { Client } from '../connections/client.js';
+import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 import type { Field } from './info.js';
 

@@ -11,7 +11,7 @@ import { ERRORS } from '../../base/errors.js';
 import type { Session } from '../../commands/handler.js';
 import type { ShutdownApi, ShutdownOptions } from '../../commands/server/shutdown.js';
 import { lagSeconds } from '../../replication/primary.js';
-import type { Client } from '../connections/client.js';
+import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 import { stateOf } from './info-replication.js';
 

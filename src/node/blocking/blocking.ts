@@ -24,7 +24,7 @@ import type { KeyWait, Wait } from '../../commands/blocking.js';
 import { TYPE_STREAM } from '../../keyspace/entry.js';
 import type { Request } from '../../resp/request.js';
 import { BASE_SIZE, ReplyWriter } from '../../resp/writer.js';
-import type { Client } from '../connections/client.js';
+import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 import { afterSilence } from '../time/silence.js';
 import { type AwaitedKey, NO_TYPE } from './awaited-keys.js';

@@ -9,7 +9,7 @@ import type { AdminCommand, AdminReply } from '../../gossip/operator/admin-comma
 import type { ClusterView } from '../../gossip/operator/views.js';
 import type { EndpointType } from '../../slots/endpoint.js';
 import type { SlotMap } from '../../slots/slot-map.js';
-import { type Client, transportOf } from '../connections/client.js';
+import { type Client, transportOf } from '../client.js';
 import type { Config } from '../config/config.js';
 import type { Membership } from './membership.js';
 

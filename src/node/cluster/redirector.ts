@@ -24,7 +24,7 @@ import {
   type KeyedRequest,
   type SlotView,
 } from '../../slots/redirect.js';
-import { type Client, transportOf } from '../connections/client.js';
+import { type Client, transportOf } from '../client.js';
 import type { Config } from '../config/config.js';
 
 export class Redirector implements SlotView<NodeId> {

@@ -12,7 +12,7 @@
  */
 import { byteString, decodeText } from '../../base/text.js';
 import { trim } from '../../base/quoting.js';
-import { Declarations } from '../acl/start.js';
+import { Declarations } from './user-lines.js';
 import type { Config } from './config.js';
 import { hintFor, isVariable } from './file/hints.js';
 import { asMeant, beforeValue, isUtf8, type LookAlike, lookAlikes } from './file/look-alikes.js';

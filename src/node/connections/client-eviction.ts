@@ -13,7 +13,7 @@
  * compete with them, and are cleared if they are among the largest.
  */
 import type { Heap, LogLevel } from '../../base/host.js';
-import type { Client } from './client.js';
+import type { BaseClient } from './base-client.js';
 import type { Clients } from './clients.js';
 import type { Config } from '../config/config.js';
 
@@ -37,11 +37,10 @@ export interface HeapLog {
 }
 
 /** The node, as far as the eviction of clients needs it. */
-export interface EvictionSurroundings {
-  bytesOf(client: Client): number;
+export interface EvictionSurroundings<C> {
   /** A client's line in CLIENT LIST. */
-  describe(client: Client): string;
-  drop(client: Client): void;
+  describe(client: C): string;
+  drop(client: C): void;
   readonly heap: Heap | undefined;
   logs(): readonly HeapLog[];
   onHeapShort(): void;
@@ -49,22 +48,22 @@ export interface EvictionSurroundings {
   log(level: LogLevel, text: string): void;
 }
 
-export class ClientEviction {
+export class ClientEviction<C extends BaseClient> {
   /** INFO evicted_clients. */
   evicted = 0;
   /** Bytes that all clients may hold; 0: no limit. */
   private limit = 0;
   private total = 0;
-  private readonly counted = new Map<Client, number>();
+  private readonly counted = new Map<C, number>();
   private looking = false;
   private readSinceLook = 0;
   /** True once the log has said that no more clients can be closed; false again when all fit. */
   private complained = false;
 
   constructor(
-    private readonly clients: Clients,
-    private readonly config: Config,
-    private readonly around: EvictionSurroundings,
+    private readonly clients: Clients<C>,
+    private readonly config: Pick<Config, 'maxmemory' | 'maxmemoryClients'>,
+    private readonly around: EvictionSurroundings<C>,
   ) {}
 
   /** CONFIG RESETSTAT. */
@@ -81,14 +80,14 @@ export class ClientEviction {
   }
 
   /** Called when a client may hold more than before, or less. */
-  update(client: Client): void {
+  update(client: C): void {
     if (this.limit === 0) return;
     this.count(client);
     if (this.total >= this.limit) this.lookSoon();
   }
 
   /** Notes that a client's read of `bytes` is served: it may hold more, and have left something on the heap. */
-  noteRead(client: Client, bytes: number): void {
+  noteRead(client: C, bytes: number): void {
     if (!client.gone) this.update(client);
     this.readSinceLook += bytes;
     const { heap } = this.around;
@@ -120,13 +119,13 @@ export class ClientEviction {
     log.clear();
   }
 
-  private count(client: Client): void {
-    const bytes = this.around.bytesOf(client);
+  private count(client: C): void {
+    const bytes = client.memoryBytes;
     this.total += bytes - (this.counted.get(client) ?? 0);
     this.counted.set(client, bytes);
   }
 
-  forget(client: Client): void {
+  forget(client: C): void {
     this.total -= this.counted.get(client) ?? 0;
     this.counted.delete(client);
   }
@@ -158,7 +157,7 @@ export class ClientEviction {
   }
 
   /** Closes clients until the rest fits, but never the one that is being served. */
-  relieve(served: Client | null): void {
+  relieve(served: C | null): void {
     if (this.limit === 0 || this.total < this.limit) return;
     this.countAll();
     if (this.total < this.limit) return;
@@ -172,7 +171,7 @@ export class ClientEviction {
     this.around.log('warning', 'Over client maxmemory after evicting all evictable clients');
   }
 
-  private evict(client: Client): void {
+  private evict(client: C): void {
     this.around.log('notice', `Evicting client: ${this.around.describe(client)}`);
     this.evicted++;
     this.around.drop(client);

@@ -8,11 +8,13 @@
  */
 import { quote } from '../../base/quoting.js';
 import type { RequestParser } from '../../resp/reader.js';
-import type { Request } from '../../resp/request.js';
-import type { Client } from './client.js';
-import type { ClientLimits as Rules } from './request-handler.js';
-import type { Node } from '../node.js';
-import { serveReplica } from '../replication/peer-errors.js';
+import type { BaseClient } from './base-client.js';
+import type { Host, LogLevel } from '../../base/host.js';
+import type { CommandStats } from '../../commands/statistics/command-stats.js';
+import type { ReplyWriter } from '../../resp/writer.js';
+import type { Config } from '../config/config.js';
+import type { ClientList } from './client-list.js';
+import type { Clients } from './clients.js';
 
 /** Bytes that are logged of a broken request, from each of its ends. */
 const SAMPLE = 64;
@@ -35,12 +37,23 @@ const LOGGED_AS: ReadonlyMap<string, string> = new Map([
   ['unauthenticated bulk length', 'unauth bulk length'],
 ]);
 
-export class ClientLimits implements Rules {
+export interface ClientLimitsOwner<C extends BaseClient> {
+  readonly host: Pick<Host, 'monotonicMs' | 'process'>;
+  readonly config: Pick<Config, 'loglevel'>;
+  readonly out: ReplyWriter;
+  readonly dispatcher: { readonly stats: CommandStats };
+  readonly clients: Clients<C>;
+  readonly clientsApi: Pick<ClientList, 'describe'>;
+  drop(client: C): void;
+  log(level: LogLevel, text: string): void;
+}
+
+export class ClientLimits<C extends BaseClient> {
   private attackLoggedAt = Number.NEGATIVE_INFINITY;
 
-  constructor(private readonly node: Node) {}
+  constructor(private readonly node: ClientLimitsOwner<C>) {}
 
-  protocolError(client: Client, parser: RequestParser): void {
+  protocolError(client: C, parser: RequestParser): void {
     const { node } = this;
     const text = `ERR Protocol error: ${parser.error}`;
     if (client.replies === 'on') node.out.error(text);
@@ -54,7 +67,7 @@ export class ClientLimits implements Rules {
     node.log('verbose', `Protocol error (${reason}) from client: ${this.lineOf(client)}. ${sample}`);
   }
 
-  queryBufferExceeded(client: Client, parser: RequestParser): void {
+  queryBufferExceeded(client: C, parser: RequestParser): void {
     const bytes = quote(parser.unparsed(SAMPLE));
     const line = `Closing client that reached max query buffer length: ${this.lineOf(client)}`;
     this.node.log('warning', `${line} (qbuf initial bytes: ${bytes})`);
@@ -71,7 +84,7 @@ export class ClientLimits implements Rules {
     return this.node.host.process.canAllocate?.(bytes) ?? true;
   }
 
-  noMemory(client: Client, what: string): void {
+  noMemory(client: C, what: string): void {
     if (client.gone) return;
     this.node.log('warning', `Closing client: there is no memory for ${what}: ${this.lineOf(client)}`);
     this.node.drop(client);
@@ -81,7 +94,7 @@ export class ClientLimits implements Rules {
    * Tells whether a client may have this many bytes to be sent. If they are too many, its connection is closed, and the
    * answer is false.
    */
-  mayHold(client: Client, bytes: number): boolean {
+  mayHold(client: C, bytes: number): boolean {
     if (client.gone) return false;
     if (bytes > MUCH && this.isMachineFull) {
       this.noMemory(client, 'its replies');
@@ -94,23 +107,11 @@ export class ClientLimits implements Rules {
     return false;
   }
 
-  servesLong(isLong: boolean): void {
-    this.node.memory.noteLong(isLong);
-  }
-
-  serveReplica(client: Client, request: Request): void {
-    serveReplica(this.node, client, request);
-  }
-
-  hasServed(client: Client): void {
-    client.hasSeen = this.node.replication.history.offset;
-  }
-
   /**
    * Ends a client that sends HTTP: a browser may have been tricked into it. Nothing is answered, not even earlier
    * requests.
    */
-  httpSpoken(client: Client): void {
+  httpSpoken(client: C): void {
     const now = this.node.host.monotonicMs();
     if (now - this.attackLoggedAt > ATTACK_LOGGED_EVERY_MS) {
       this.attackLoggedAt = now;
@@ -119,14 +120,14 @@ export class ClientLimits implements Rules {
     this.node.drop(client);
   }
 
-  welcomed(client: Client): void {
+  welcomed(client: C): void {
     if (!this.isVerbose) return;
     const { link } = client;
     const text = link.kind === 'unix' ? `connection to ${link.remote.slice(0, -2)}` : link.remote.replace(/[[\]]/g, '');
     this.node.log('verbose', `Accepted ${text}`);
   }
 
-  left(client: Client): void {
+  left(client: C): void {
     if (this.isVerbose && !client.gone) this.node.log('verbose', `Client closed connection ${this.lineOf(client)}`);
   }
 
@@ -144,7 +145,7 @@ export class ClientLimits implements Rules {
     }
   }
 
-  private lineOf(client: Client): string {
+  private lineOf(client: C): string {
     return this.node.clientsApi.describe(client, null);
   }
 

@@ -5,38 +5,49 @@
  * answers from buffers that all share. `qbuf` and `argv-mem` of the client that asks include that request itself.
  */
 import type { ClientFilter, ClientKind, ClientsApi } from '../../commands/connection/client-api.js';
-import type { Session } from '../../commands/handler.js';
+import type { ConnectionSession } from '../../commands/handler.js';
 import type { Request } from '../../resp/request.js';
-import type { Client } from './client.js';
-import type { Node } from '../node.js';
+import type { BaseClient } from './base-client.js';
+import type { Host } from '../../base/host.js';
+import type { CommandTable } from '../../commands/table.js';
+import type { Access } from '../acl/access.js';
+import type { PubSub } from '../pubsub/pubsub.js';
 
 /** The user of our primary, as Redis calls it. */
 const NO_USER = '(superuser)';
-/** CLIENT PAUSE is one cause of a pause, a manual failover another: each ends its own. */
-const CAUSE = 'command';
+
+export interface ClientListOwner {
+  readonly host: Pick<Host, 'monotonicMs'>;
+  readonly table: CommandTable<unknown>;
+  readonly clients: { readonly all: ReadonlyMap<number, BaseClient> };
+  readonly requestHandler: { readonly presentBytes: number };
+  readonly access: Pick<Access, 'users'>;
+  readonly pubsub: Pick<PubSub, 'countOf'>;
+  drop(client: BaseClient): void;
+}
 
 export class ClientList implements ClientsApi {
-  constructor(private readonly node: Node) {}
+  constructor(private readonly node: ClientListOwner) {}
 
-  lineOf(session: Session, request: Request): string {
-    return this.describe(session as Client, request);
+  lineOf(session: ConnectionSession, request: Request): string {
+    return this.describe(session as BaseClient, request);
   }
 
-  *lines(filter: ClientFilter, session: Session, request: Request): Iterable<string> {
+  *lines(filter: ClientFilter, session: ConnectionSession, request: Request): Iterable<string> {
     for (const client of this.node.clients.all.values())
       if (this.matches(filter, client)) yield `${this.describe(client, client === session ? request : null)}\n`;
   }
 
-  matches(filter: ClientFilter, session: Session): boolean {
-    const { id, link } = session as Client;
+  matches(filter: ClientFilter, session: ConnectionSession): boolean {
+    const { id, link } = session as BaseClient;
     if (filter.id !== null && filter.id !== id) return false;
     if (filter.address !== null && filter.address !== link.remote) return false;
     if (filter.localAddress !== null && filter.localAddress !== link.local) return false;
-    if (filter.kind !== null && filter.kind !== kindOf(session as Client)) return false;
-    return filter.user === null || filter.user === (session as Client).user?.name;
+    if (filter.kind !== null && filter.kind !== kindOf(session as BaseClient)) return false;
+    return filter.user === null || filter.user === (session as BaseClient).user?.name;
   }
 
-  closeOthers(filter: ClientFilter, session: Session): number {
+  closeOthers(filter: ClientFilter, session: ConnectionSession): number {
     let count = 0;
     for (const client of [...this.node.clients.all.values()]) {
       if (client === session || !this.matches(filter, client)) continue;
@@ -50,20 +61,8 @@ export class ClientList implements ClientsApi {
     return this.node.access.users.find(name) !== null;
   }
 
-  pause(kind: 'all' | 'writes', ms: number): void {
-    this.node.pause(CAUSE, kind, this.node.host.monotonicMs() + ms);
-  }
-
-  unpause(): void {
-    this.node.unpause(CAUSE);
-  }
-
-  unblock(id: number, withError: boolean, by: Request): boolean {
-    return this.node.blocking.unblock(id, withError, by);
-  }
-
   /** The line of one client, with the request that it is just making, if any. */
-  describe(client: Client, request: Request | null): string {
+  describe(client: BaseClient, request: Request | null): string {
     const { node } = this;
     const now = node.host.monotonicMs();
     const { link } = client;
@@ -94,7 +93,7 @@ export class ClientList implements ClientsApi {
       ['obl', 0],
       ['oll', waitingBytes > 0 ? 1 : 0],
       ['omem', waitingBytes],
-      ['tot-mem', node.memory.bytesOf(client) + argumentBytes],
+      ['tot-mem', client.memoryBytes + argumentBytes],
       ['events', waitingBytes > 0 ? 'rw' : 'r'],
       ['cmd', node.table.commands[client.lastCommand]?.name ?? 'NULL'],
       ['user', client.user?.name ?? NO_USER],
@@ -108,13 +107,13 @@ export class ClientList implements ClientsApi {
 }
 
 /** A monitor counts as a normal client. */
-function kindOf(client: Client): ClientKind {
+function kindOf(client: BaseClient): ClientKind {
   if (client.fromPrimary) return 'master';
   if (client.isReplica) return 'replica';
   return client.isSubscribed ? 'pubsub' : 'normal';
 }
 
-function flagsOf(client: Client): string {
+function flagsOf(client: BaseClient): string {
   const flags =
     (client.monitor ? 'O' : client.isReplica ? 'S' : '') +
     (client.fromPrimary ? 'M' : '') +

@@ -6,7 +6,7 @@
  * Output limits are looked at when the system does not take a reply in full, and once a second for the soft ones.
  */
 import type { ClientClass } from '../config/fields.js';
-import { Client, type ClientOwner, type Connection } from './client.js';
+import type { BaseClient, Connection } from './base-client.js';
 import type { Config } from '../config/config.js';
 
 const TOO_MANY = '-ERR max number of clients reached\r\n';
@@ -32,16 +32,29 @@ export const UNLIMITED_BYTES = 16 * 1024;
 const BLOCK_BYTES = 20_456;
 const BLOCK_COST = 20_504;
 
-export class Clients {
-  readonly all = new Map<number, Client>();
+export type ClientsConfig = Pick<
+  Config,
+  'maxclients' | 'protectedMode' | 'timeout' | 'clientOutputBufferLimit' | 'replBacklogSize'
+>;
+
+export interface ClientsOwner<C> {
+  readonly access: { readonly hasPassword: boolean };
+  readonly isCluster: boolean;
+  /** The number of cluster bus connections, which count towards `maxclients`. */
+  readonly peerConnections: number;
+  createClient(id: number, link: Connection, nowMs: number): C;
+}
+
+export class Clients<C extends BaseClient> {
+  readonly all = new Map<number, C>();
   /** INFO total_connections_received, rejected_connections, and clients that passed an output limit. */
   received = 0;
   rejected = 0;
   private nextId = 1;
 
   constructor(
-    private readonly owner: ClientOwner,
-    private readonly config: Config,
+    private readonly owner: ClientsOwner<C>,
+    private readonly config: ClientsConfig,
   ) {}
 
   /** CONFIG RESETSTAT. */
@@ -54,11 +67,11 @@ export class Clients {
   }
 
   /** Accepts a new connection; null if it was refused. */
-  accept(link: Connection, nowMs: number): Client | null {
+  accept(link: Connection, nowMs: number): C | null {
     if (this.isFull(0)) return this.turnAway(link, this.owner.isCluster ? TOO_MANY_IN_CLUSTER : TOO_MANY);
     if (this.isStranger(link)) return this.turnAway(link, DENIED);
     this.received++;
-    const client = new Client(this.nextId++, this.owner, link, nowMs);
+    const client = this.owner.createClient(this.nextId++, link, nowMs);
     client.arrive();
     this.all.set(client.id, client);
     return client;
@@ -76,8 +89,8 @@ export class Clients {
   }
 
   /** A link that we opened ourselves, to our primary: it is listed among the clients, without any checks. */
-  adopt(link: Connection, nowMs: number): Client {
-    const client = new Client(this.nextId++, this.owner, link, nowMs);
+  adopt(link: Connection, nowMs: number): C {
+    const client = this.owner.createClient(this.nextId++, link, nowMs);
     this.all.set(client.id, client);
     return client;
   }
@@ -100,14 +113,8 @@ export class Clients {
   }
 
   /** Removes a client whose connection has ended. */
-  forget(client: Client): void {
-    client.gone = true;
-    client.parser = null;
-    client.pushed = null;
-    client.pushedBytes = 0;
-    this.owner.pubsub.forget(client);
-    this.owner.tracking.forget(client);
-    client.discardTransaction();
+  forget(client: C): void {
+    client.release();
     this.all.delete(client.id);
   }
 
@@ -119,7 +126,7 @@ export class Clients {
    * True if the unsent bytes exceed the client's output buffer limit, at once or for too long. Clients that have not
    * logged in may have none (CVE-2025-21605).
    */
-  exceedsLimit(client: Client, waiting: number, nowMs: number): boolean {
+  exceedsLimit(client: C, waiting: number, nowMs: number): boolean {
     const bytes = Math.ceil(Math.max(0, waiting - UNLIMITED_BYTES) / BLOCK_BYTES) * BLOCK_COST;
     if (bytes > 0 && !client.authenticated) return true;
     const { hard, soft, softSeconds } = this.limitsOf(client.class);
@@ -141,7 +148,7 @@ export class Clients {
    * Clients that have been silent for longer than `timeout`. One that waits, watches, listens or still reads is not
    * idle.
    */
-  *idle(nowMs: number): Generator<Client> {
+  *idle(nowMs: number): Generator<C> {
     const { timeout } = this.config;
     if (timeout === 0) return;
     for (const client of this.all.values()) {
@@ -154,7 +161,7 @@ export class Clients {
 }
 
 /** True if the client is on this machine. */
-export function isLocal(client: Client): boolean {
+export function isLocal(client: BaseClient): boolean {
   return client.link.kind === 'unix' || isLoopback(client.link.remote);
 }
 

@@ -11,9 +11,10 @@ import { PROTOCOL_ERROR, type RequestLimits, RequestParser } from '../../resp/re
 import type { Request } from '../../resp/request.js';
 import { BufferPool } from '../../resp/spares.js';
 import type { ReplyWriter } from '../../resp/writer.js';
-import type { Client } from './client.js';
+import type { BaseClient } from './base-client.js';
 import { UNLIMITED_BYTES } from './clients.js';
 import type { ReplyQueue } from './reply-queue.js';
+import type { ClientLimits } from './client-limits.js';
 
 const READ_BUFFER = 64 * 1024;
 /** Size from which on a request may take more memory than is always available (keyspace/arena.ts). */
@@ -26,24 +27,17 @@ export interface InputLimits extends RequestLimits {
   readonly clientOutputBufferLimit: { readonly normal: { readonly hard: number } };
 }
 
-/** The part of the node that deals with clients which break the rules. */
-export interface ClientLimits {
-  protocolError(client: Client, parser: RequestParser): void;
-  queryBufferExceeded(client: Client, parser: RequestParser): void;
-  mayHold(client: Client, bytes: number): boolean;
-  /** Tells that requests from here on are longer than what always finds room, or that this is over. */
+export interface RequestOwner<C extends BaseClient> {
+  readonly dispatcher: Dispatcher<C>;
+  execute(request: Request, client: C): void;
+  /** Called before and after serving a request that may need more memory than the keyspace reserves. */
   servesLong(isLong: boolean): void;
-  /** Whether there is memory for a long buffer. */
-  mayTake(bytes: number): boolean;
-  /** Ends a client: there is no memory for what it has sent, or would be sent. */
-  noMemory(client: Client, what: string): void;
-  /** Runs a command of a client that is, or will be, a replica. */
-  serveReplica(client: Client, request: Request): void;
-  /** Tells that one or more commands of the client have run. */
-  hasServed(client: Client): void;
+  /** Called after a read in which at least one command ran. */
+  hasServed(client: C): void;
+  close(client: C): void;
 }
 
-export class RequestHandler {
+export class RequestHandler<C extends BaseClient> {
   /** The buffer for every read: the host fills it from its start, then calls `received`. */
   readonly shared: Buffer = Buffer.allocUnsafeSlow(READ_BUFFER);
   /** INFO total_net_input_bytes. */
@@ -53,7 +47,7 @@ export class RequestHandler {
   /** Size of the read that is being served, with what was left of the one before. */
   presentBytes = 0;
   /** The client whose requests are being served. */
-  served: Client | null = null;
+  served: C | null = null;
   /** Number of commands that had run before this read. */
   private ranBefore = 0;
   /** Buffers for requests that come in several reads, and for the stream of replication. */
@@ -63,10 +57,9 @@ export class RequestHandler {
   constructor(
     private readonly out: ReplyWriter,
     private readonly replyQueue: ReplyQueue,
-    private readonly dispatcher: Dispatcher<Client>,
     private readonly limits: InputLimits,
-    private readonly clientLimits: ClientLimits,
-    private readonly close: (client: Client) => void,
+    private readonly clientLimits: ClientLimits<C>,
+    private readonly owner: RequestOwner<C>,
   ) {
     this.parser = new RequestParser(this.shared, limits, this.spares);
     out.maySpill = (bytes) => this.served === null || clientLimits.mayHold(this.served, bytes);
@@ -80,7 +73,7 @@ export class RequestHandler {
   }
 
   /** `length` bytes for this client stand at the start of `shared`; `now` is the wall clock in ms. */
-  received(client: Client, length: number): void {
+  received(client: C, length: number): void {
     if (client.closing || client.gone) return;
     this.receivedBytes += length;
     this.reads++;
@@ -107,19 +100,19 @@ export class RequestHandler {
    * Lets a client go on: an answer that was written for it is sent, and the requests that it sent while it waited are
    * served.
    */
-  resume(client: Client): void {
+  resume(client: C): void {
     client.waiting = client.postponed = false;
     if (client.parser !== null && !client.closing) this.runAll(client, client.parser);
     else this.replyQueue.flush(client);
   }
 
-  private runAll(client: Client, parser: RequestParser): void {
+  private runAll(client: C, parser: RequestParser): void {
     this.served = client;
-    this.ranBefore = this.dispatcher.processed;
+    this.ranBefore = this.owner.dispatcher.processed;
     if (client.pushed !== null) this.replyQueue.pushFirst(client);
     const status = parser.pendingBytes < LONG_FROM ? this.serve(client, parser) : this.serveLong(client, parser);
     this.served = null;
-    if (this.hasRunSome) this.clientLimits.hasServed(client);
+    if (this.hasRunSome) this.owner.hasServed(client);
     if (client.gone) return this.abandon(parser);
     if (status === PROTOCOL_ERROR) {
       this.clientLimits.protocolError(client, parser);
@@ -133,21 +126,21 @@ export class RequestHandler {
     } else this.checkLimit(client, parser);
     if (client.gone) return this.abandon(parser);
     this.replyQueue.flush(client);
-    if (client.closing && !client.gone && !client.waiting) this.close(client); // an EXEC that stands still ends first
+    if (client.closing && !client.gone && !client.waiting) this.owner.close(client); // a suspended EXEC ends first
   }
 
-  private serveLong(client: Client, parser: RequestParser): number {
-    this.clientLimits.servesLong(true);
+  private serveLong(client: C, parser: RequestParser): number {
+    this.owner.servesLong(true);
     try {
       return this.serve(client, parser);
     } finally {
-      this.clientLimits.servesLong(false);
+      this.owner.servesLong(false);
     }
   }
 
   /** True if commands have run since the current read began; the one that is running does not count. */
   get hasRunSome(): boolean {
-    return this.dispatcher.processed !== this.ranBefore;
+    return this.owner.dispatcher.processed !== this.ranBefore;
   }
 
   private abandon(parser: RequestParser): void {
@@ -161,20 +154,21 @@ export class RequestHandler {
     this.out.isTooMuch = false;
   }
 
-  private forget(client: Client, parser: RequestParser): void {
+  private forget(client: C, parser: RequestParser): void {
     client.closing = true;
     client.parser = null;
     parser.reset();
   }
 
-  private checkLimit(client: Client, parser: RequestParser): void {
+  private checkLimit(client: C, parser: RequestParser): void {
     if (parser.unparsedBytes > this.limits.clientQueryBufferLimit)
       this.clientLimits.queryBufferExceeded(client, parser);
   }
 
   /** Runs all complete requests; returns the parser's status, or that it was stopped. */
-  private serve(client: Client, parser: RequestParser): number {
-    const { dispatcher, out } = this;
+  private serve(client: C, parser: RequestParser): number {
+    const { owner, out } = this;
+    const { dispatcher } = owner;
     const isLimited = !client.authenticated || this.limits.clientOutputBufferLimit.normal.hard > 0;
     const lookAt = isLimited ? UNLIMITED_BYTES : FLUSH_AT;
     for (;;) {
@@ -182,8 +176,7 @@ export class RequestHandler {
       const n = parser.batch();
       dispatcher.prepare(parser.reqs, n, client);
       for (let k = 0; k < n; k++) {
-        if (client.feed === null) dispatcher.execute(parser.reqs[k]!, client);
-        else this.clientLimits.serveReplica(client, parser.reqs[k]!);
+        owner.execute(parser.reqs[k]!, client);
         if (out.pos + out.spilledBytes > lookAt && !client.gone) this.easeOutput(client);
         if (client.waiting || client.closing || client.gone) {
           parser.takeBack(client.postponed ? k : k + 1);
@@ -198,7 +191,7 @@ export class RequestHandler {
   }
 
   /** Long replies leave before the read is finished, except where a limit holds: all of them count then. */
-  private easeOutput(client: Client): void {
+  private easeOutput(client: C): void {
     const { out } = this;
     if (client.authenticated && this.limits.clientOutputBufferLimit.normal.hard === 0) this.replyQueue.sendNow(client);
     else if (out.mark() > UNLIMITED_BYTES) this.clientLimits.mayHold(client, out.mark());

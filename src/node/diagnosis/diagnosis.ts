@@ -12,7 +12,7 @@ import type { Stopwatch } from '../../keyspace/engine.js';
 import type { Histogram } from '../../commands/statistics/histogram.js';
 import type { Command } from '../../commands/table.js';
 import type { Request } from '../../resp/request.js';
-import type { Client } from '../connections/client.js';
+import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 import { diagnose } from './latency-doctor.js';
 import { drawLatency } from './latency-graph.js';

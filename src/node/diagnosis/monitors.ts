@@ -16,7 +16,7 @@ import { FLAG } from '../../commands/row.js';
 import type { Command } from '../../commands/table.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
-import type { Client } from '../connections/client.js';
+import type { Client } from '../client.js';
 import type { ReplyQueue } from '../connections/reply-queue.js';
 import { hiddenArguments, type IsSecret, REDACTED } from './redaction.js';
 

@@ -12,7 +12,7 @@ import { FLAG } from '../../commands/row.js';
 import type { SlowEntry, SlowLogApi } from '../../commands/server/slowlog.js';
 import type { Command } from '../../commands/table.js';
 import type { Request } from '../../resp/request.js';
-import type { Client } from '../connections/client.js';
+import type { Client } from '../client.js';
 import { hiddenArguments, type IsSecret, REDACTED } from './redaction.js';
 
 const MAX_ARGUMENTS = 32;

@@ -12,9 +12,9 @@
 import type { Engine } from '../../keyspace/engine.js';
 import { EVENT, type KeyObserver, NON_MODIFYING_EVENTS } from '../../keyspace/events.js';
 import { LONGEST_TEXT, type Request } from '../../resp/request.js';
-import type { Client } from '../connections/client.js';
+import type { Client } from '../client.js';
 import { AwaitedKeys } from '../blocking/awaited-keys.js';
-import { Notifications, type Publisher } from '../pubsub/notifications.js';
+import { Notifications, type Publisher } from './notifications.js';
 import { OwnMortals } from './own-mortals.js';
 import { WatchedKeys } from './watched-keys.js';
 

@@ -15,7 +15,7 @@
 import type { OpenUnit } from '../../commands/propagation.js';
 import { ALERT } from '../../commands/command-checks.js';
 import type { Request } from '../../resp/request.js';
-import type { Client } from '../connections/client.js';
+import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 
 export class HeldExec {

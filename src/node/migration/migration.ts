@@ -28,7 +28,7 @@ import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import type { Request } from '../../resp/request.js';
-import type { Client } from '../connections/client.js';
+import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 import { afterSilence } from '../time/silence.js';
 import { HeldExec } from './held-exec.js';

@@ -8,10 +8,10 @@
  * client that was told of the end of a subscription gets no more of its messages.
  */
 import { Glob } from '../../base/glob.js';
-import type { Session } from '../../commands/handler.js';
+import type { ConnectionSession } from '../../commands/handler.js';
 import type { PubSubApi, TopicKind } from '../../commands/pubsub/api.js';
 import type { Request } from '../../resp/request.js';
-import type { Client } from '../connections/client.js';
+import type { BaseClient } from '../connections/base-client.js';
 import { Book } from './book.js';
 import { confirmation, Frame } from './frames.js';
 import { ShardSlots, type ShardView } from './shard-slots.js';
@@ -19,7 +19,7 @@ import { ShardSlots, type ShardView } from './shard-slots.js';
 /** The node, as far as pub/sub needs it. */
 export interface Surroundings {
   /** Puts a message behind all that was written for this client, even by the command that is running. */
-  deliver(client: Client, message: Buffer): void;
+  deliver(client: BaseClient, message: Buffer): void;
   /** Hands a message to the other nodes. */
   spread(channel: Buffer, message: Buffer, reach: Reach): void;
   /** The slots, null outside of a cluster. */
@@ -42,7 +42,7 @@ const UNSUBSCRIBED: Readonly<Record<TopicKind, string>> = {
 const KINDS: readonly TopicKind[] = ['channel', 'pattern', 'shard'];
 
 export class PubSub implements PubSubApi {
-  private readonly books: Readonly<Record<TopicKind, Book<Client>>> = {
+  private readonly books: Readonly<Record<TopicKind, Book<BaseClient>>> = {
     channel: new Book(),
     pattern: new Book(),
     shard: new Book(),
@@ -55,8 +55,8 @@ export class PubSub implements PubSubApi {
 
   // ── subscriptions ─────────────────────────────────────────────────────────
 
-  subscribe(kind: TopicKind, topic: string, session: Session): void {
-    const client = session as Client;
+  subscribe(kind: TopicKind, topic: string, session: ConnectionSession): void {
+    const client = session as BaseClient;
     const isNew = this.books[kind].subscribers(topic).size === 0;
     this.books[kind].add(client, topic);
     client.isSubscribed = true;
@@ -64,25 +64,25 @@ export class PubSub implements PubSubApi {
     this.confirm(SUBSCRIBED[kind], kind, topic, client);
   }
 
-  unsubscribe(kind: TopicKind, topic: string, session: Session): void {
-    const client = session as Client;
+  unsubscribe(kind: TopicKind, topic: string, session: ConnectionSession): void {
+    const client = session as BaseClient;
     this.remove(kind, topic, client);
     this.confirm(UNSUBSCRIBED[kind], kind, topic, client);
   }
 
-  unsubscribeAll(kind: TopicKind, session: Session): void {
-    const topics = this.books[kind].topicsOf(session as Client);
+  unsubscribeAll(kind: TopicKind, session: ConnectionSession): void {
+    const topics = this.books[kind].topicsOf(session as BaseClient);
     for (const topic of topics) this.unsubscribe(kind, topic, session);
-    if (topics.length === 0) this.confirm(UNSUBSCRIBED[kind], kind, null, session as Client);
+    if (topics.length === 0) this.confirm(UNSUBSCRIBED[kind], kind, null, session as BaseClient);
   }
 
   /** Ends all subscriptions of a client without telling it: after RESET, or when its connection is gone. */
-  forget(client: Client): void {
+  forget(client: BaseClient): void {
     if (!client.isSubscribed) return;
     for (const kind of KINDS) for (const topic of this.books[kind].topicsOf(client)) this.remove(kind, topic, client);
   }
 
-  private remove(kind: TopicKind, topic: string, client: Client): void {
+  private remove(kind: TopicKind, topic: string, client: BaseClient): void {
     const book = this.books[kind];
     if (!book.remove(client, topic)) return;
     client.isSubscribed = KINDS.some((each) => this.books[each].countOf(client) > 0);
@@ -101,7 +101,7 @@ export class PubSub implements PubSubApi {
   }
 
   /** Confirms a subscription or its end. Channels and patterns are counted together, shard channels apart. */
-  private confirm(word: string, kind: TopicKind, topic: string | null, client: Client): void {
+  private confirm(word: string, kind: TopicKind, topic: string | null, client: BaseClient): void {
     const { channel, pattern, shard } = this.books;
     const count = kind === 'shard' ? shard.countOf(client) : channel.countOf(client) + pattern.countOf(client);
     this.around.deliver(client, confirmation(word, topic, count, client.resp));
@@ -146,7 +146,7 @@ export class PubSub implements PubSubApi {
     return this.tell(this.books.shard.subscribers(channel), ['smessage', channel, message]);
   }
 
-  private tell(clients: ReadonlySet<Client>, parts: readonly (string | Uint8Array)[]): number {
+  private tell(clients: ReadonlySet<BaseClient>, parts: readonly (string | Uint8Array)[]): number {
     if (clients.size === 0) return 0;
     const frame = new Frame(...parts);
     let heard = 0;
@@ -176,17 +176,17 @@ export class PubSub implements PubSubApi {
     return this.books[kind].subscribers(topic).size;
   }
 
-  heardBy(client: Client): { readonly kind: TopicKind; readonly topic: string }[] {
+  heardBy(client: BaseClient): { readonly kind: TopicKind; readonly topic: string }[] {
     return KINDS.flatMap((kind) => this.books[kind].topicsOf(client).map((topic) => ({ kind, topic })));
   }
 
   /** Number of topics of a kind that a client listens to. */
-  countOf(kind: TopicKind, client: Client): number {
+  countOf(kind: TopicKind, client: BaseClient): number {
     return client.isSubscribed ? this.books[kind].countOf(client) : 0;
   }
 
   /** Memory of a client's subscriptions. */
-  bytesOf(client: Client): number {
+  bytesOf(client: BaseClient): number {
     if (!client.isSubscribed) return 0;
     const { channel, pattern, shard } = this.books;
     return channel.bytesOf(client) + pattern.bytesOf(client) + shard.bytesOf(client);

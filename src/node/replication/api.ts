@@ -3,7 +3,7 @@ import type { FailoverOptions, ReplicationApi } from '../../commands/replication
 import type { Session } from '../../commands/handler.js';
 import type { ReplicaState } from '../../replication/primary.js';
 import type { PsyncRequest } from '../../replication/psync.js';
-import type { Client } from '../connections/client.js';
+import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 import type { Replication } from './replication.js';
 

@@ -7,7 +7,7 @@
  */
 import { ERRORS } from '../../base/errors.js';
 import type { FailoverOptions } from '../../commands/replication/api.js';
-import type { Client } from '../connections/client.js';
+import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 
 export type FailoverState = 'no-failover' | 'waiting-for-sync' | 'failover-in-progress';

@@ -5,7 +5,7 @@
  *                           └─ sent to all replicas ─▶ renamed to dbfilename if persistence is enabled
  */
 import { FileError, messageOf } from '../../base/host.js';
-import type { Client } from '../connections/client.js';
+import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 import { type Aux, discard, writerFor } from '../persistence/rdb-file.js';
 import { type FileEnd, SnapshotFile } from '../persistence/snapshot-file.js';

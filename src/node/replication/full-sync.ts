@@ -5,7 +5,7 @@
  *   file-sync.ts     disk-based: saves the RDB, then sends it to each replica at its own speed
  */
 import type { Timer } from '../../base/host.js';
-import type { Client } from '../connections/client.js';
+import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 
 /** A socket with more queued bytes than this counts as full and is checked again after RETRY_MS. */

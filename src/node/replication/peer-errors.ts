@@ -5,7 +5,7 @@
  * propagation-error-behavior, a replica can be configured to panic instead of continuing.
  */
 import type { Request } from '../../resp/request.js';
-import type { Client } from '../connections/client.js';
+import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 
 const MAX_LOGGED_LENGTH = 4096;

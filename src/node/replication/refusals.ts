@@ -12,7 +12,7 @@
  */
 import { aofWriteError, ERRORS } from '../../base/errors.js';
 import { FLAG } from '../../commands/row.js';
-import type { Client } from '../connections/client.js';
+import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 
 /** The flags that a command has and lacks. For EXEC, each is the union over the queued commands. */

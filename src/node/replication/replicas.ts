@@ -7,7 +7,7 @@
  * A replica is a client that has sent PSYNC or SYNC, and has a `ReplicaState`.
  */
 import { countAcks, countGood, type ReplicaState, checkTimeout, lowestSendOffset } from '../../replication/primary.js';
-import type { Client } from '../connections/client.js';
+import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 
 /** Maximum bytes queued in a socket. More only wastes memory; with less, a fast link runs dry within a millisecond. */

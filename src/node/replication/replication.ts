@@ -15,7 +15,7 @@ import type { Replicated } from '../../gossip/step.js';
 import { Backlog } from '../../replication/backlog.js';
 import { History } from '../../replication/history.js';
 import { WaitList } from '../../replication/wait.js';
-import type { Client } from '../connections/client.js';
+import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 import { Failover } from './failover.js';
 import { Replicas } from './replicas.js';

@@ -10,7 +10,7 @@ import { randomId } from '../../gossip/cluster-state.js';
 import type { RdbWriter } from '../../persistence/rdb-writer.js';
 import { Snapshot } from '../../persistence/snapshot.js';
 import type { RdbFilter } from '../../replication/primary.js';
-import type { Client } from '../connections/client.js';
+import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 import { Pace } from '../persistence/pace.js';
 import { type Aux, writeLibraries, writerFor } from '../persistence/rdb-file.js';

@@ -7,7 +7,7 @@
 import type { PsyncRequest } from '../../replication/psync.js';
 import { describePsync, decidePsync } from '../../replication/psync.js';
 import { ReplicaState, decideFullSync } from '../../replication/primary.js';
-import type { Client } from '../connections/client.js';
+import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 import { syncAux } from '../persistence/rdb-file.js';
 import { FileSync } from './file-sync.js';

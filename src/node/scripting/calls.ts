@@ -9,7 +9,7 @@ import { ERRORS } from '../../base/errors.js';
 import { FLAG } from '../../commands/row.js';
 import type { Request } from '../../resp/request.js';
 import type { Answer } from '../../scripting/redis-library.js';
-import { Client, NOWHERE } from '../connections/client.js';
+import { Client, NOWHERE } from '../client.js';
 import type { Node } from '../node.js';
 
 /** Permissions of the running script, and what it has done so far. */

@@ -22,9 +22,8 @@ import { cString } from '../../scripting/to-reply.js';
 import { Chance } from '../../scripting/chance.js';
 import { digestOf, NOT_COMPILED, type Program, type Script, ScriptCache } from '../../scripting/script-cache.js';
 import { readShebang, SCRIPT_FLAG, UNDECLARED } from '../../scripting/shebang.js';
-import type { Client } from '../connections/client.js';
+import type { Client } from '../client.js';
 import type { Node } from '../node.js';
-import { writeQueuedPushes } from '../pubsub/surroundings.js';
 import { pushArguments, ScriptArguments } from './arguments.js';
 import { Calls, type Permit } from './calls.js';
 import { causeOfBreak, type Engine, isWorthReplacing, makeEngine } from './engine.js';
@@ -290,7 +289,7 @@ export class Scripting implements ScriptingApi {
 
   private end(running: Running): void {
     this.running = null;
-    writeQueuedPushes(this.node, running.client);
+    this.node.writeQueuedPushes(running.client);
     this.node.dispatcher.propagation.setTargets(TARGET.ALL);
     if (running.isBusy) this.node.writeGuard.update();
   }
@@ -307,7 +306,7 @@ export class Scripting implements ScriptingApi {
     if (!running.isBusy && limit > 0 && ranMs >= limit) this.becomeBusy(running, ranMs);
     client.waiting = true;
     if (client.inExec)
-      writeQueuedPushes(node, client); // they must not overtake the EXEC's earlier messages
+      node.writeQueuedPushes(client); // they must not overtake the EXEC's earlier messages
     else client.stopped = { next: 0, answered: Buffer.alloc(0) };
     node.pause('migrate', 'all', Number.POSITIVE_INFINITY);
     node.migration.goOnSoon();

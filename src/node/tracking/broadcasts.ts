@@ -7,7 +7,7 @@
  */
 import { sameBytes } from '../../base/bytes.js';
 import { ChangedKeys } from '../../keyspace/tracking/changed-keys.js';
-import type { Client } from '../connections/client.js';
+import type { Client } from '../client.js';
 
 interface Prefix {
   readonly bytes: Buffer;

@@ -18,10 +18,9 @@ import { findKeys, KeyPositions } from '../../commands/keys.js';
 import { CATEGORY, FLAG } from '../../commands/row.js';
 import { TrackingTable } from '../../keyspace/tracking/tracking-table.js';
 import type { Request } from '../../resp/request.js';
-import type { Client } from '../connections/client.js';
+import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 import { arrayOf } from '../pubsub/frames.js';
-import { NodeSurroundings } from '../pubsub/surroundings.js';
 import { Broadcasts } from './broadcasts.js';
 import { allKeys, brokenRedirect, invalidation } from './messages.js';
 
@@ -48,7 +47,6 @@ export class Tracking implements TrackingApi {
   private readonly clients = new Set<Client>();
   /** Clients that track or have tracked: the table may have them. */
   private readonly readers = new Set<Client>();
-  private readonly around: NodeSurroundings;
   private readonly places = new KeyPositions();
   private later: Later[] = [];
   /** The client that is just being answered after a wait; null while one is served in its turn. */
@@ -57,7 +55,6 @@ export class Tracking implements TrackingApi {
 
   constructor(private readonly node: Node) {
     const { engine, host, memory } = node;
-    this.around = new NodeSurroundings(node);
     this.readKeys = new TrackingTable(engine.random);
     this.broadcasts = new Broadcasts(engine.random, {
       tell: (client, keys) => this.tell(client, arrayOf(keys)),
@@ -236,14 +233,14 @@ export class Tracking implements TrackingApi {
   private tell(client: Client, what: Buffer): void {
     const { tracking } = client;
     if (tracking === null || tracking.redirect === 0) {
-      if (client.resp === 3) this.around.deliver(client, invalidation(what, 3));
+      if (client.resp === 3) this.node.deliver(client, invalidation(what, 3));
       return;
     }
     const other = this.node.clients.all.get(tracking.redirect);
     if (other === undefined) {
       client.tracking = { ...tracking, isRedirectBroken: true };
-      if (client.resp === 3) this.around.deliver(client, brokenRedirect(tracking.redirect));
-    } else if (other.resp === 3 || other.isSubscribed) this.around.deliver(other, invalidation(what, other.resp));
+      if (client.resp === 3) this.node.deliver(client, brokenRedirect(tracking.redirect));
+    } else if (other.resp === 3 || other.isSubscribed) this.node.deliver(other, invalidation(what, other.resp));
   }
 
   // ── the limit ─────────────────────────────────────────────────────────────

@@ -6,7 +6,7 @@
  *
  * Addresses are asked of the system only when they are needed.
  */
-import type { Connection } from '../../node/connections/client.js';
+import type { Connection } from '../../node/connections/base-client.js';
 import type { Arrivals } from './arrivals.js';
 import type { Guest, KeepAlive } from './keep-alive.js';
 

@@ -8,7 +8,9 @@ import type { Server, Socket } from 'node:net';
 import type { LogLevel } from '../../base/host.js';
 import type { Membership } from '../../node/cluster/membership.js';
 import { busPortOf } from '../../node/config/announced.js';
-import type { Node } from '../../node/node.js';
+import type { Config } from '../../node/config/config.js';
+import type { BaseClient } from '../../node/connections/base-client.js';
+import type { RespServer } from '../../node/connections/resp-server.js';
 import { Arrivals } from './arrivals.js';
 import { acceptBare } from './bare-sockets.js';
 import { busEntrance, createBusServer } from './bus-links.js';
@@ -36,7 +38,7 @@ export interface Porter {
 }
 
 /** Opens the doors for clients. False: that is not possible, and the log says why. */
-export async function openClientPorts(node: Node, porter: Porter): Promise<boolean> {
+export async function openClientPorts(node: RespServer<BaseClient, unknown>, porter: Porter): Promise<boolean> {
   const { config } = node;
   const note = (text: string): void => porter.note(text);
   const reception = {
@@ -97,7 +99,7 @@ function made(door: Server, porter: Porter): Server {
 
 /** The part of a node that peers come to. */
 export interface BusHost {
-  readonly config: Node['config'];
+  readonly config: Config;
   readonly membership: Pick<Membership, 'accept'> | null;
 }
 

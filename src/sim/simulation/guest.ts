@@ -4,7 +4,8 @@
  * Bytes go the same way as from a socket: into the buffer that all reads share, then `received`. `console` is a guest
  * without a network, for orders that come from the machine itself.
  */
-import type { Client, Connection } from '../../node/connections/client.js';
+import type { Client } from '../../node/client.js';
+import type { Connection } from '../../node/connections/base-client.js';
 import type { Node } from '../../node/node.js';
 import { encodeRequest } from '../../resp/reply-reader.js';
 import type { End } from './end.js';

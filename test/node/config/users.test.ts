@@ -3,7 +3,7 @@
  * redis-server 7.0.15 with the same file, but where a test says otherwise.
  */
 import { describe, expect, test } from 'vitest';
-import { isCommandName } from '../../../src/node/acl/command-names.js';
+import { isCommandName } from '../../../src/node/config/command-names.js';
 import { parseCommandLine } from '../../../src/node/config/command-line.js';
 import { pagesWorld } from '../../../src/node/config/env.js';
 import { Node } from '../../../src/node/node.js';

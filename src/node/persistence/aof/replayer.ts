@@ -6,7 +6,7 @@
  * critical and the load continues, as in Redis: files that an operator has edited contain such commands.
  */
 import type { Request } from '../../../resp/request.js';
-import { Client, NOWHERE } from '../../connections/client.js';
+import { Client, NOWHERE } from '../../client.js';
 import type { Node } from '../../node.js';
 import { ApplyGuard } from '../../replication/apply-guard.js';
 

@@ -1,0 +1,35 @@
+/** Validates `user` directives while the configuration is read, before a node and its command table exist. */
+import { CommandCatalog } from '../../acl/command-book.js';
+import { hasBlank, RULE_ERRORS } from '../../acl/rule-error.js';
+import { joinSelectors, type Origin, User } from '../../acl/user.js';
+import { GROUPS } from '../../commands/groups.js';
+import { commandsOf } from '../../commands/table.js';
+import type { Config } from './config.js';
+import { cText } from './setting.js';
+
+/** Warnings are dropped here. The node applies the same rules again and logs them. */
+const SILENT = (): void => {};
+
+export class Declarations {
+  private origin: Origin | null = null;
+
+  constructor(private readonly config: Config) {}
+
+  /** Returns Redis' error message for an invalid line, or null. */
+  wrongIn(args: readonly string[]): string | null {
+    const words = ['user', ...args];
+    const wrong = (at: number, why: string): string => `Error in user declaration '${cText(words[at]!)}': ${why}`;
+    if (this.config.users.some(([name]) => name === args[0])) return wrong(1, RULE_ERRORS.twice);
+    if (hasBlank(args[0]!)) return wrong(1, 'Spaces not allowed in ACL usernames');
+    const { rules, open } = joinSelectors(args.slice(1));
+    if (open >= 0) return wrong(open, RULE_ERRORS.unknown);
+    this.origin ??= { book: new CommandCatalog(() => commandsOf(GROUPS), SILENT), opensChannels: false };
+    const user = new User(args[0]!, this.origin);
+    for (const [i, rule] of rules.entries()) {
+      const error = user.apply(rule, this.origin);
+      if (error === RULE_ERRORS.unknown) return `Error in user declaration '${cText(rule)}': ${error}`; // no module can add the command
+      if (error !== null) return wrong(i, error);
+    }
+    return null;
+  }
+}

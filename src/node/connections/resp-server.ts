@@ -1,0 +1,247 @@
+/**
+ * The client connection layer: a RESP server without a keyspace. `Node` extends it, and so can any other server.
+ *
+ *   accept ─▶ Clients             received ─▶ RequestHandler ─▶ Dispatcher ─▶ handler ─▶ ReplyQueue
+ *             ClientLimits                                      Access (ACL)  PubSub
+ *             ClientEviction                                                  ClientList
+ *
+ * A subclass provides its command groups, a dispatcher and its type of client. It may override the hooks at the end of
+ * the class. Each component sees the server through a small interface that the component declares.
+ *
+ * HOT: `received` and `execute`. bench: all
+ */
+import type { Host, LogLevel } from '../../base/host.js';
+import type { Dispatcher } from '../../commands/dispatch.js';
+import type { ConnectionHandler } from '../../commands/handler.js';
+import { type CommandGroup, CommandTable } from '../../commands/table.js';
+import type { Request } from '../../resp/request.js';
+import { ReplyWriter } from '../../resp/writer.js';
+import { Access } from '../acl/access.js';
+import { UserList } from '../acl/user-list.js';
+import type { Config } from '../config/config.js';
+import { PubSub, type Reach } from '../pubsub/pubsub.js';
+import type { ShardView } from '../pubsub/shard-slots.js';
+import type { BaseClient, BaseClientOwner, Connection } from './base-client.js';
+import { ClientEviction, type HeapLog } from './client-eviction.js';
+import { ClientLimits } from './client-limits.js';
+import { ClientList } from './client-list.js';
+import { Clients, UNLIMITED_BYTES } from './clients.js';
+import { ReplyQueue } from './reply-queue.js';
+import { RequestHandler } from './request-handler.js';
+
+/** The interval of `tick`, which corresponds to Redis' serverCron. */
+export const CRON_MS = 100;
+const TICKS_PER_SECOND = 1000 / CRON_MS;
+
+export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>> implements BaseClientOwner {
+  abstract readonly dispatcher: Dispatcher<C>;
+  abstract readonly mode: string;
+  readonly table: CommandTable<H>;
+  readonly out = new ReplyWriter();
+  readonly replyQueue: ReplyQueue;
+  readonly requestHandler: RequestHandler<C>;
+  readonly clients: Clients<C>;
+  readonly clientLimits: ClientLimits<C> = new ClientLimits<C>(this);
+  readonly clientEviction: ClientEviction<C>;
+  readonly clientsApi: ClientList = new ClientList(this);
+  readonly access: Access;
+  readonly acl: UserList = new UserList(this);
+  readonly pubsub: PubSub = new PubSub(this);
+  private ticks = 0;
+
+  constructor(
+    readonly host: Host,
+    readonly config: Config,
+    groups: readonly CommandGroup<H>[],
+  ) {
+    this.table = new CommandTable(groups);
+    this.access = new Access(this);
+    this.clients = new Clients(this, config);
+    this.replyQueue = new ReplyQueue(this.out, host);
+    this.requestHandler = new RequestHandler(this.out, this.replyQueue, config, this.clientLimits, this);
+    this.clientEviction = new ClientEviction(this.clients, config, {
+      describe: (client) => this.clientsApi.describe(client, null),
+      drop: (client) => this.drop(client),
+      heap: host.process.heap,
+      logs: () => this.heapLogs(),
+      onHeapShort: () => this.onHeapShort(),
+      endOfIteration: (run) => host.endOfIteration(run),
+      log: (level, text) => this.log(level, text),
+    });
+    this.clientEviction.applyConfig();
+    config.onChange(() => {
+      this.clientEviction.applyConfig();
+      this.clients.followAccess();
+    });
+  }
+
+  abstract createClient(id: number, link: Connection, nowMs: number): C;
+
+  log(level: LogLevel, text: string): void {
+    this.host.log.log(level, text);
+  }
+
+  /** Starts the periodic tasks. */
+  start(): void {
+    this.tick();
+    this.host.every(CRON_MS, () => this.tick());
+  }
+
+  protected tick(): void {
+    this.checkClientTimeouts(this.host.monotonicMs());
+    this.clientEviction.tick();
+  }
+
+  /** Enforces the idle timeout and the soft output buffer limits. Call it on every tick; it acts once per second. */
+  protected checkClientTimeouts(nowMs: number): void {
+    if (++this.ticks % TICKS_PER_SECOND === 0) this.clientLimits.makeRounds(nowMs);
+  }
+
+  // ── connections ───────────────────────────────────────────────────────────
+
+  /** Accepts a connection. Returns null if it was rejected. */
+  accept(link: Connection): C | null {
+    const client = this.clients.accept(link, this.host.monotonicMs());
+    if (client !== null) this.clientLimits.welcomed(client);
+    return client;
+  }
+
+  /** Handles `length` bytes that were read from the client into the start of `requestHandler.shared`. */
+  received(client: C, length: number): void {
+    this.turnOf(client);
+    this.serveRead(client, length);
+  }
+
+  /** Prepares to run a client's commands: reads the clock and sets the reply writer to the client's protocol. */
+  turnOf(client: C): void {
+    const now = this.host.monotonicMs();
+    this.beforeCommands(client, now);
+    this.dispatcher.begin(now);
+    client.usedAt = now;
+    this.out.resp = client.resp;
+  }
+
+  /**
+   * An unexpected exception outside a command closes only this connection. Inside a command it is rethrown, because the
+   * command may be half applied.
+   */
+  protected serveRead(client: C, length: number): void {
+    try {
+      this.clientEviction.relieveIfDue();
+      this.requestHandler.received(client, length);
+      this.clientEviction.noteRead(client, length);
+    } catch (error) {
+      if (this.dispatcher.inCommand) throw error;
+      this.log('warning', `Closing client id=${client.id} after an unexpected error: ${String(error)}`);
+      client.link.close();
+    }
+  }
+
+  /** Called when the client has closed its side. Pending replies are still sent. */
+  ended(client: C): void {
+    this.clientLimits.left(client);
+    this.close(client);
+  }
+
+  /** Sends the pending replies, then closes the connection. The client is removed as soon as no output is queued. */
+  close(client: C): void {
+    client.closing = true;
+    this.replyQueue.sendAll();
+    client.link.end();
+    if (client.link.queuedBytes() === 0) this.gone(client);
+  }
+
+  /** Closes a connection immediately and discards its pending output. */
+  drop(client: C): void {
+    this.gone(client);
+    client.link.close();
+  }
+
+  /** Removes a client whose connection has closed. May be called more than once. */
+  gone(client: C): void {
+    this.clientEviction.forget(client);
+    this.clients.forget(client);
+  }
+
+  // ── output ────────────────────────────────────────────────────────────────
+
+  /** Sends the reply that a client was waiting for, then runs the requests that it sent in the meantime. */
+  answerWaiting(client: C, write: (reply: ReplyWriter) => void): void {
+    if (client.gone) return;
+    this.replyQueue.sendAll();
+    this.turnOf(client);
+    if (client.pushed !== null) this.replyQueue.pushFirst(client);
+    write(this.out);
+    this.requestHandler.resume(client);
+  }
+
+  /**
+   * Sends a push message. The client being served gets it between its own replies, even inside an EXEC reply, as in
+   * Redis 7.0. Other clients get it at the end of the event-loop iteration, after their replies. The output buffer
+   * limit is checked immediately.
+   */
+  deliver(client: C, message: Buffer): void {
+    if (client.closing || client.gone) return;
+    if (this.ownsOutput(client) && client.pushed === null && getsReplies(client)) return this.out.rawBytes(message);
+    this.replyQueue.push(client, message);
+    if (client.pushedBytes > UNLIMITED_BYTES && !this.clientLimits.mayHold(client, client.waitingBytes)) return;
+    this.clientEviction.update(client);
+  }
+
+  /** Moves the queued push messages of the client being served into its replies. */
+  writeQueuedPushes(client: C): void {
+    if (client.pushed !== null && getsReplies(client)) this.replyQueue.pushFirst(client);
+  }
+
+  backlogGrew(client: C, bytes: number): void {
+    if (this.clientLimits.mayHold(client, bytes)) this.clientEviction.update(client);
+  }
+
+  // ── hooks ─────────────────────────────────────────────────────────────────
+
+  get isCluster(): boolean {
+    return false;
+  }
+
+  get isReplica(): boolean {
+    return false;
+  }
+
+  get peerConnections(): number {
+    return 0;
+  }
+
+  get shard(): ShardView | null {
+    return null;
+  }
+
+  execute(request: Request, client: C): void {
+    this.dispatcher.execute(request, client);
+  }
+
+  servesLong(_isLong: boolean): void {}
+
+  hasServed(_client: C): void {}
+
+  spread(_channel: Buffer, _message: Buffer, _reach: Reach): void {}
+
+  /** Called with the monotonic time before a client's commands run. */
+  protected beforeCommands(_client: C, _nowMs: number): void {}
+
+  /** Whether bytes appended to the reply writer now go to this client. */
+  protected ownsOutput(client: C): boolean {
+    return this.requestHandler.served === client;
+  }
+
+  /** The logs that may be cleared when the JavaScript heap is nearly full. */
+  protected heapLogs(): readonly HeapLog[] {
+    return [this.access.denials];
+  }
+
+  protected onHeapShort(): void {}
+}
+
+/** False if CLIENT REPLY discards the output of the current command. Push messages must not be discarded with it. */
+function getsReplies({ replies }: BaseClient): boolean {
+  return replies === 'on' || replies === 'skip-next';
+}
