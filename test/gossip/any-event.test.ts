@@ -1,4 +1,4 @@
-/** Whatever comes in, in whatever order: the core neither throws nor contradicts itself. */
+/** Property test: no sequence of events makes the cluster core throw or break its invariants. */
 
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -27,7 +27,7 @@ const OPTIONS: ClusterOptions = {
   migrationBarrier: 1,
 };
 
-/** Few names, so that they meet: `me` stands for whatever our id is at the moment. */
+/** A small set of names, so that events often concern the same node. `me` maps to our current ID. */
 const NAMES = ['me', 'a', 'b', 'c', 'd', 'e'];
 const name = fc.constantFrom(...NAMES);
 const someSlots = fc.array(fc.integer({ min: 0, max: 40 }), { maxLength: 12 });
@@ -52,7 +52,7 @@ type PacketPlan = typeof packetPlan extends fc.Arbitrary<infer T> ? T : never;
 const orderPlan = fc.record({
   which: fc.oneof(
     { weight: 30, arbitrary: fc.constantFrom(0, 2, 3, 4, 5, 6, 7, 8, 9, 11) },
-    { weight: 1, arbitrary: fc.constantFrom(1, 10) }, // seldom: there is little to see in a node that is alone
+    { weight: 1, arbitrary: fc.constantFrom(1, 10) }, // rare: FORGET and RESET leave little to test
   ),
   who: name,
   slots: someSlots,
@@ -81,7 +81,7 @@ const plan = fc.oneof(
 
 const idOf = (who: string): string => (who === 'me' ? '0'.repeat(40) : who.repeat(40));
 
-/** `me`, `a` and `b` have slots, the others copy one each; or `me` and `c` have changed places. */
+/** `me`, `a` and `b` are primaries with one replica each. With `asReplica`, `me` and `c` swap roles. */
 function sixKnown(asReplica: boolean): SavedCluster {
   const followers: Record<string, string> = { d: 'a', e: 'b', ...(asReplica ? { me: 'c' } : { c: 'me' }) };
   const shares: Record<string, SlotRange> = {
@@ -114,7 +114,7 @@ function sixKnown(asReplica: boolean): SavedCluster {
 
 type Plan = typeof plan extends fc.Arbitrary<infer T> ? T : never;
 
-/** Turns plans into events that a host could give: links exist before they speak. */
+/** Turns generated plans into events that a host could send: a link exists before a packet arrives on it. */
 class Tormentor {
   readonly cluster: Cluster;
   readonly effects: Effect[] = [];
@@ -264,7 +264,7 @@ function torment(asReplica: boolean, plans: readonly Plan[]): void {
   }
 }
 
-/** What must hold after every step. */
+/** Checks the invariants that hold after every step. */
 function checkSelf(t: Tormentor, highest: number, effects: Effect[]): number {
   const view = t.cluster.describeCluster(t.clocks);
   const me = view.nodes.find((node) => node.myself)!;
@@ -283,7 +283,7 @@ function checkSelf(t: Tormentor, highest: number, effects: Effect[]): number {
   return view.currentEpoch;
 }
 
-test('any hundred events', () => {
+test('the core keeps its invariants for any sequence of up to 100 events', () => {
   fc.assert(fc.property(fc.boolean(), fc.array(plan, { minLength: 20, maxLength: 100 }), torment), {
     numRuns: tries(60),
   });

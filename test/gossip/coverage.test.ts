@@ -1,4 +1,4 @@
-/** Truth table of `cluster_state`: one fair case, and what each single change does to it; then a partition. */
+/** Truth table for `cluster_state`, followed by partition scenarios. */
 
 import { expect, test } from 'vitest';
 import { type HealthInput, describeNotServing, judgeHealth } from '../../src/gossip/members/coverage.js';
@@ -23,21 +23,21 @@ const LAX = { requireFullCoverage: false } as const;
 
 // biome-ignore format: a table
 test.each<[string, HealthInput, string]>([
-  // what is special                         circumstances                                      verdict
-  ['nothing',                                FAIR,                                              'ok'],
-  ['a slot without owner',                   but({ unassignedSlots: 1 }),                       'slots-unassigned'],
-  ['the same, but full coverage is waived',  but({ unassignedSlots: 1, ...LAX }),               'ok'],
-  ['an owner has failed',                    but({ failedOwner: 'a' }),                         'slot-owner-failed'],
-  ['the same, but full coverage is waived',  but({ failedOwner: 'a', ...LAX }),                 'ok'],
-  ['two of three reachable',                 but({ reachableVoters: 2 }),                       'ok'],
-  ['one of three reachable',                 but({ reachableVoters: 1 }),                       'in-minority'],
-  ['two of four: half is no majority',       but({ reachableVoters: 2, voters: 4 }),            'in-minority'],
-  ['minority, full coverage waived',         but({ reachableVoters: 1, ...LAX }),               'in-minority'],
-  ['nobody has a slot',                      but({ reachableVoters: 0, voters: 0 }),            'no-voters'],
+  // case                                    input                                              verdict
+  ['a healthy cluster',                      FAIR,                                              'ok'],
+  ['an unassigned slot',                     but({ unassignedSlots: 1 }),                       'slots-unassigned'],
+  ['an unassigned slot, coverage optional',  but({ unassignedSlots: 1, ...LAX }),               'ok'],
+  ['a slot owner is FAIL',                   but({ failedOwner: 'a' }),                         'slot-owner-failed'],
+  ['an owner is FAIL, coverage optional',    but({ failedOwner: 'a', ...LAX }),                 'ok'],
+  ['two of three voters reachable',          but({ reachableVoters: 2 }),                       'ok'],
+  ['one of three voters reachable',          but({ reachableVoters: 1 }),                       'in-minority'],
+  ['two of four voters reachable',           but({ reachableVoters: 2, voters: 4 }),            'in-minority'],
+  ['a minority, coverage optional',          but({ reachableVoters: 1, ...LAX }),               'in-minority'],
+  ['no node has a slot',                     but({ reachableVoters: 0, voters: 0 }),            'no-voters'],
   ['1,999 ms after the start',               but({ sinceStartMs: 1999 }),                       'just-started'],
   ['2,000 ms after the start',               but({ sinceStartMs: 2000 }),                       'ok'],
   ['just started, but a replica',            but({ sinceStartMs: 0, ...REPLICA }),              'ok'],
-  ['just started, and ok already',           but({ sinceStartMs: 0, before: 'ok' }),            'ok'],
+  ['just started, and already ok',           but({ sinceStartMs: 0, before: 'ok' }),            'ok'],
   ['minority left 4,999 ms ago',             but({ sinceMinorityMs: 4999 }),                    'minority-just-left'],
   ['minority left 5,000 ms ago',             but({ sinceMinorityMs: 5000 }),                    'ok'],
   ['node timeout 1 s, left 999 ms ago',      but({ sinceMinorityMs: 999, nodeTimeoutMs: 1000 }), 'minority-just-left'],
@@ -50,25 +50,25 @@ test.each<[string, HealthInput, string]>([
   expect(health.state === 'ok' ? 'ok' : health.why).toBe(expected);
 });
 
-test('a reason tells its numbers', () => {
+test('describeNotServing includes the reachable count and the quorum', () => {
   const health = judgeHealth(but({ reachableVoters: 1 }));
   expect(health.state === 'fail' && describeNotServing(health)).toBe(
     'this node reaches 1 of the primaries with slots, and the quorum is 2',
   );
 });
 
-test('story 6: a minority stops, and returns after a while', async () => {
+test('trace 6: a minority partition stops serving and resumes after it heals', async () => {
   const sim = threePrimaries(7);
   sim.divide([7003], [7001, 7002]);
   sim.run(6000);
-  sim.ask('why do you not serve?', 7003, 7001);
+  sim.ask('why is the cluster down?', 7003, 7001);
   sim.heal();
   sim.run(8000);
-  await expect(storyOf(sim)).toMatchFileSnapshot('../stories/06-a-minority-stops.txt');
+  await expect(storyOf(sim)).toMatchFileSnapshot('./traces/06-a-minority-stops.txt');
 });
 
 test.each(SEEDS)(
-  'seed %i: the minority stops in 1.5 node timeouts and 200 ms, and waits before it serves again',
+  'seed %i: a minority stops within 1.5 node timeouts + 200 ms, and delays serving after it rejoins',
   (seed) => {
     const sim = threePrimaries(seed);
     sim.divide([7003], [7001, 7002]);
@@ -84,7 +84,7 @@ test.each(SEEDS)(
   },
 );
 
-test('without full coverage the majority goes on serving', () => {
+test('with cluster-require-full-coverage no, the majority keeps serving after a primary fails', () => {
   const sim = threePrimaries(5);
   for (const port of PRIMARIES) {
     sim.configure(port, { requireFullCoverage: false });

@@ -1,4 +1,4 @@
-/** Truth table of the candidate: a replica whose primary failed, and what each single change does to it. */
+/** Truth table for `judgeCandidacy`. Each row varies a replica whose primary has just failed. */
 
 import { expect, test } from 'vitest';
 import {
@@ -57,67 +57,67 @@ const SHORT = { nodeTimeoutMs: 100 };
 
 // biome-ignore format: a table
 test.each<[string, Candidacy, string]>([
-  // what is special                         candidacy                                            what is next
-  ['nothing',                                FRESH,                                             'schedule'],
-  ['I am a primary',                         but({ role: 'primary' }),                          'not-a-replica'],
-  ['my primary is unknown',                  but({ primary: null }),                            'primary-unknown'],
-  ['my primary is up',                       but(UP),                                           'primary-is-up'],
-  ['my primary is only suspected',           but(primary('suspected', 1)),                      'primary-is-up'],
-  ['my primary has no slots',                but(primary('failed', 0)),                         'primary-has-no-slots'],
-  ['failover is switched off',               but({ noFailover: true }),                         'failover-switched-off'],
+  // case                                    candidacy                                          next step
+  ['the primary has just failed',            FRESH,                                             'schedule'],
+  ['this node is a primary',                 but({ role: 'primary' }),                          'not-a-replica'],
+  ['the primary is unknown',                 but({ primary: null }),                            'primary-unknown'],
+  ['the primary is up',                      but(UP),                                           'primary-is-up'],
+  ['the primary is only PFAIL',              but(primary('suspected', 1)),                      'primary-is-up'],
+  ['the primary has no slots',               but(primary('failed', 0)),                         'primary-has-no-slots'],
+  ['automatic failover is disabled',         but({ noFailover: true }),                         'failover-switched-off'],
   ['data too old',                           but({ dataAgeMs: 60_001 }),                        'data-too-old'],
-  ['data just not too old',                  but({ dataAgeMs: 60_000 }),                        'schedule'],
-  ['in the delay',                           but(since(-1)),                                    'waiting-for-delay'],
-  ['delay over',                             but(since(0)),                                     'ask'],
-  ['a fellow replica has more data',         but({ ...since(-1), rank: 1 }),                    'yield'],
-  ['the same, but we have asked already',    but({ ...since(100, 8), rank: 1 }),                'waiting-for-votes'],
-  ['asked, one vote of two',                 but(since(100, 8, ['a'])),                         'waiting-for-votes'],
-  ['asked, two votes of two',                but(since(100, 8, ['a', 'b'])),                    'promote'],
+  ['data age exactly at the limit',          but({ dataAgeMs: 60_000 }),                        'schedule'],
+  ['the election delay is running',          but(since(-1)),                                    'waiting-for-delay'],
+  ['the election delay has elapsed',         but(since(0)),                                     'ask'],
+  ['a sibling replica has more data',        but({ ...since(-1), rank: 1 }),                    'yield'],
+  ['the rank worsens after the request',     but({ ...since(100, 8), rank: 1 }),                'waiting-for-votes'],
+  ['one of two required votes',              but(since(100, 8, ['a'])),                         'waiting-for-votes'],
+  ['two of two required votes',              but(since(100, 8, ['a', 'b'])),                    'promote'],
   ['votes came too late',                    but(since(10_001, 8, ['a', 'b'])),                 'election-expired'],
-  ['asked too long ago: again',              but(since(20_001, 8, ['a'])),                      'schedule'],
+  ['the retry delay has elapsed',            but(since(20_001, 8, ['a'])),                      'schedule'],
   ['short node timeout, 2 s after the delay', but({ ...since(2000, 8, ['a', 'b']), ...SHORT }),     'promote'],
-  ['short node timeout, 2.001 s after it',   but({ ...since(2001, 8, ['a', 'b']), ...SHORT }),      'election-expired'],
+  ['short node timeout, 2.001 s after',      but({ ...since(2001, 8, ['a', 'b']), ...SHORT }),      'election-expired'],
   // a write that could not be applied
-  ['halted',                                 but({ halt: HALT }),                               'replication-halted'],
-  ['halted, and age does not matter',        but({ halt: HALT, ...ANY_AGE }),                   'replication-halted'],
+  ['replication halted',                     but({ halt: HALT }),                               'replication-halted'],
+  ['halted, with no data age limit',         but({ halt: HALT, ...ANY_AGE }),                   'replication-halted'],
   ['halted, and the failover is forced',     but({ halt: HALT, manual: 'agreed' }),             'schedule'],
-  // data that is not in step
+  // data that is not synced
   ['never synced',                           but({ data: 'none' }),                             'never-synced'],
-  ['never synced, but age does not matter',  but({ data: 'none', ...ANY_AGE }),                 'schedule'],
-  ['data of the primary before',             but({ data: 'of-shard' }),                         'schedule'],
-  ['the same, and a fellow tells of data',   but({ data: 'of-shard', betterSibling: fellow(0) }), 'fellow-has-data'],
-  ['a fellow tells of data, at any age',     but({ ...ANY_AGE, data: 'none', betterSibling: fellow(1) }), FELLOW],
-  ['the fellow had its time',                but({ data: 'of-shard', betterSibling: fellow(20_000) }), 'schedule'],
-  // many primaries failed
-  ['two are before us, for a second',        but({ ...since(0), ahead: 2 }),                    'others-go-first'],
-  ['the second is over',                     but({ ...since(1000), ahead: 2 }),                 'ask'],
-  ['the same, but another asked just now',   but({ ...JUST_NOW, ahead: 2 }),                    'others-go-first'],
-  ['the last one before us was replaced',    but({ ...since(10), ahead: 0 }),                   'ask'],
-  ['another epoch began',                    but({ ...since(100, 8, ['a']), currentEpoch: 9 }), 'election-overtaken'],
-  ['another began, but we have the votes',   but({ ...since(100, 8, ['a', 'b']), currentEpoch: 9 }), 'promote'],
-  ['overtaken: again after the timeout',     but({ ...since(10_001, 8, ['a']), currentEpoch: 9 }), 'schedule'],
-  ['our claim was outdated',                 but({ ...since(100, 8), ...primary('failed', 1, 4) }), 'ask-again'],
-  // the primary lives, and is empty
-  ['rescue',                                 but({ ...UP, rescue: true }),                      'schedule'],
-  ['rescue, but switched off',               but({ ...UP, rescue: true, noFailover: true }),    'failover-switched-off'],
-  // by order of an operator
-  ['agreed, and the primary is up',          but({ ...UP, manual: 'agreed' }),                  'schedule'],
-  ['wanted, but not agreed yet',             but({ ...UP, manual: 'wanted' }),                  'primary-is-up'],
-  ['agreed, although switched off',          but({ manual: 'agreed', noFailover: true }),       'schedule'],
-  ['agreed, although data is old',           but({ manual: 'agreed', dataAgeMs: 60_001 }),      'schedule'],
-  ['agreed, although never synced',          but({ manual: 'agreed', data: 'none' }),           'schedule'],
-  ['agreed: nobody goes first',              but({ ...since(0), manual: 'agreed', ahead: 9 }),  'ask'],
-  ['agreed: no yielding',                    but({ ...since(0), manual: 'agreed', rank: 1 }),   'ask'],
+  ['never synced, with no data age limit',   but({ data: 'none', ...ANY_AGE }),                 'schedule'],
+  ['data from the previous primary',         but({ data: 'of-shard' }),                         'schedule'],
+  ['old data, and a synced sibling',         but({ data: 'of-shard', betterSibling: fellow(0) }), 'fellow-has-data'],
+  ['a synced sibling, no data age limit',    but({ ...ANY_AGE, data: 'none', betterSibling: fellow(1) }), FELLOW],
+  ['the synced sibling timed out',           but({ data: 'of-shard', betterSibling: fellow(20_000) }), 'schedule'],
+  // several primaries failed
+  ['two failed primaries are ahead',         but({ ...since(0), ahead: 2 }),                    'others-go-first'],
+  ['two ahead, no progress for a second',    but({ ...since(1000), ahead: 2 }),                 'ask'],
+  ['two ahead, with recent progress',        but({ ...JUST_NOW, ahead: 2 }),                    'others-go-first'],
+  ['no failed primary is ahead any more',    but({ ...since(10), ahead: 0 }),                   'ask'],
+  ['the current epoch moved on',             but({ ...since(100, 8, ['a']), currentEpoch: 9 }), 'election-overtaken'],
+  ['a newer epoch, but a quorum of votes',   but({ ...since(100, 8, ['a', 'b']), currentEpoch: 9 }), 'promote'],
+  ['a newer epoch, after the timeout',       but({ ...since(10_001, 8, ['a']), currentEpoch: 9 }), 'schedule'],
+  ['the claimed config epoch was outdated',  but({ ...since(100, 8), ...primary('failed', 1, 4) }), 'ask-again'],
+  // the primary is up but empty
+  ['rescue of an empty primary',             but({ ...UP, rescue: true }),                      'schedule'],
+  ['rescue, with failover disabled',         but({ ...UP, rescue: true, noFailover: true }),    'failover-switched-off'],
+  // manual failover
+  ['manual, and the primary is up',          but({ ...UP, manual: 'agreed' }),                  'schedule'],
+  ['manual, but not caught up yet',          but({ ...UP, manual: 'wanted' }),                  'primary-is-up'],
+  ['manual, with failover disabled',         but({ manual: 'agreed', noFailover: true }),       'schedule'],
+  ['manual, with data that is too old',      but({ manual: 'agreed', dataAgeMs: 60_001 }),      'schedule'],
+  ['manual, and never synced',               but({ manual: 'agreed', data: 'none' }),           'schedule'],
+  ['manual, with failed primaries ahead',    but({ ...since(0), manual: 'agreed', ahead: 9 }),  'ask'],
+  ['manual, with a worse rank',              but({ ...since(0), manual: 'agreed', rank: 1 }),   'ask'],
 ])('%s', (_, candidacy, expected) => {
   const judgement = judgeCandidacy(candidacy, NOW);
   expect(judgement.next === 'wait' ? judgement.because.why : judgement.next).toBe(expected);
 });
 
-test('yielding costs a second for each rank fallen', () => {
+test('a worse replica rank adds one second of delay per rank', () => {
   expect(judgeCandidacy(but({ ...since(-1), rank: 2 }), NOW)).toEqual({ next: 'yield', rank: 2, delayMs: 2000 });
 });
 
-test('what Redis logs of a candidacy that does not get on', () => {
+test('cantFailoverMessage returns the text that Redis logs, or null', () => {
   expect(cantFailoverMessage({ why: 'election-expired', votes: 1, quorum: 2, retryInMs: 10 })).toBe(
     'Failover attempt expired.',
   );

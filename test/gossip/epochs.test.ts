@@ -1,4 +1,4 @@
-/** Epochs: who moves on when two primaries have the same one, and what an operator may make. */
+/** Config epoch collisions, CLUSTER BUMPEPOCH and CLUSTER SET-CONFIG-EPOCH. */
 
 import { expect, test } from 'vitest';
 import { mustBumpEpoch } from '../../src/gossip/epochs.js';
@@ -11,14 +11,14 @@ const claimant = (id: string, configEpoch: number, role: Role = 'primary') => ({
 
 // biome-ignore format: a table
 test.each([
-  // me                            the other                     I move on
+  // this node                     the other node                must bump
   [claimant('a', 3),               claimant('b', 3),             true],
-  [claimant('b', 3),               claimant('a', 3),             false], // the greater id never moves
+  [claimant('b', 3),               claimant('a', 3),             false], // the greater ID keeps its epoch
   [claimant('a', 3),               claimant('b', 4),             false],
-  [claimant('a', 0),               claimant('b', 0),             true],  // as all new nodes do
-  [claimant('a', 3, 'replica'),    claimant('b', 3),             false], // it only repeats its primary's epoch
+  [claimant('a', 0),               claimant('b', 0),             true],  // every new node starts at 0
+  [claimant('a', 3, 'replica'),    claimant('b', 3),             false], // a replica only repeats its primary's epoch
   [claimant('a', 3),               claimant('b', 3, 'replica'),  false],
-])('%o meets %o: %s', (me, other, moves) => {
+])('mustBumpEpoch(%o, %o) is %s', (me, other, moves) => {
   expect(mustBumpEpoch(me, other)).toBe(moves);
 });
 
@@ -30,7 +30,7 @@ function threeInEpochZero(seed: number): World {
   return sim;
 }
 
-test('story 3: three primaries start in epoch 0, and end in three epochs', async () => {
+test('trace 3: three primaries that start in config epoch 0 end up with distinct epochs', async () => {
   const sim = threeInEpochZero(7);
   sim.onStep = (port, effects) => {
     for (const effect of effects) {
@@ -39,10 +39,10 @@ test('story 3: three primaries start in epoch 0, and end in three epochs', async
   };
   sim.run(4000);
   expect(agree(sim, PRIMARIES)).toBe(true);
-  await expect(storyOf(sim)).toMatchFileSnapshot('../stories/03-epoch-collision.txt');
+  await expect(storyOf(sim)).toMatchFileSnapshot('./traces/03-epoch-collision.txt');
 });
 
-test.each(SEEDS)('seed %i: collisions end, and nobody moves any more', (seed) => {
+test.each(SEEDS)('seed %i: config epochs are distinct and stable once collisions are resolved', (seed) => {
   const sim = threeInEpochZero(seed);
   expect(sim.runUntil(() => agree(sim, PRIMARIES), 10_000)).toBe(true);
   const epochs = () => PRIMARIES.map((port) => sim.view(port).myEpoch);
@@ -52,7 +52,7 @@ test.each(SEEDS)('seed %i: collisions end, and nobody moves any more', (seed) =>
   expect(epochs()).toEqual(settled);
 });
 
-test('an operator bumps an epoch once: the newest claim stays as it is', () => {
+test('CLUSTER BUMPEPOCH replies STILL if the node already has the highest epoch', () => {
   const sim = threeInEpochZero(1);
   sim.run(5000);
   const older = PRIMARIES.find((port) => sim.view(port).myEpoch < sim.view(port).currentEpoch)!;
@@ -65,7 +65,7 @@ test('an operator bumps an epoch once: the newest claim stays as it is', () => {
   expect(sim.view(older).currentEpoch).toBe(epoch);
 });
 
-test('an epoch is set by hand only in a node that is alone and has none', () => {
+test('CLUSTER SET-CONFIG-EPOCH requires config epoch 0 and no other known node', () => {
   const sim = new World(1, { nodeTimeoutMs: NODE_TIMEOUT });
   for (const port of PRIMARIES) sim.addNode(port);
   const set = (port: number, epoch: number) => sim.order(port, { name: 'SET-CONFIG-EPOCH', epoch });
@@ -78,7 +78,7 @@ test('an epoch is set by hand only in a node that is alone and has none', () => 
   expect(set(7002, 6)).toEqual({ ok: false, refusal: { why: 'epoch-among-others' } });
 });
 
-test('an epoch that was heard of survives a restart', () => {
+test('epochs learned from other nodes survive a restart', () => {
   const sim = threeInEpochZero(2);
   sim.run(5000);
   const before = sim.view(7002).currentEpoch;

@@ -1,4 +1,4 @@
-/** CLUSTER EXPLAIN: the verdicts that decide, told with their reasons. */
+/** The replies of CLUSTER EXPLAIN. */
 
 import { expect, test } from 'vitest';
 import type { ExplainSubject, ExplainValue } from '../../src/gossip/operator/explain.js';
@@ -6,7 +6,7 @@ import { idOf } from './stage/lone-node.js';
 import type { World } from './stage/mini-world.js';
 import { accept, follow, healthOf, sixNodes, threePrimaries } from './stage/scenes.js';
 
-/** Maps as objects: they are easier to compare. */
+/** Converts Maps to objects, which are easier to compare. */
 function plain(told: ExplainValue): unknown {
   if (told instanceof Map) return Object.fromEntries([...told].map(([name, value]) => [name, plain(value)]));
   return Array.isArray(told) ? told.map(plain) : told;
@@ -16,7 +16,7 @@ const ask = (sim: World, port: number, subject: ExplainSubject = { kind: 'cluste
   plain(sim.cluster(port).explainSubject(subject, sim.clocks()));
 const node = (port: number): ExplainSubject => ({ kind: 'node', id: idOf(port) });
 
-/** 7001 fails; 7004 and 7005 are its replicas, 7004 with more data; nobody else can vote but 7002 and 7003. */
+/** 7001 is marked FAIL. Its replicas are 7004 and 7005, and 7004 has more data. The other voters are 7002 and 7003. */
 function failing(seed: number): World {
   const sim = sixNodes(seed);
   follow(sim, 7005, 7001);
@@ -32,7 +32,7 @@ function failing(seed: number): World {
   return sim;
 }
 
-test('a cluster that is well', () => {
+test('a healthy cluster is reported as served, with no ailing nodes', () => {
   expect(ask(threePrimaries(1), 7001)).toMatchObject({
     node: idOf(7001),
     role: 'primary',
@@ -45,7 +45,7 @@ test('a cluster that is well', () => {
   });
 });
 
-test('why it is down, and who ails', () => {
+test('a cluster that is down is reported with the reason and the failed node', () => {
   const told = ask(failing(2), 7002);
   expect(told).toMatchObject({
     state: 'fail',
@@ -57,7 +57,7 @@ test('why it is down, and who ails', () => {
   );
 });
 
-test('why a replica is no primary yet: its delay, and its rank', () => {
+test('a waiting replica reports its election delay and its replica rank', () => {
   const sim = failing(2);
   sim.run(200);
   expect(ask(sim, 7004)).toMatchObject({
@@ -68,7 +68,7 @@ test('why a replica is no primary yet: its delay, and its rank', () => {
   });
 });
 
-test('who has voted, who is silent, and why', () => {
+test('a candidate lists the granted votes, and the silent voters with a reason', () => {
   const sim = failing(3);
   sim.kill(7002);
   sim.runUntil(() => healthOf(sim, 7004, 7002) === 'suspected', 8000);
@@ -95,13 +95,13 @@ test('who has voted, who is silent, and why', () => {
   });
 });
 
-test('a vote that was refused, with the reason', () => {
+test('a voter reports a refused vote with the reason', () => {
   const sim = sixNodes(4);
   follow(sim, 7005, 7001);
   sim.run(2000);
   sim.divide([7004], [7001, 7002]);
   accept(sim.order(7004, { name: 'FAILOVER', how: 'forced' }));
-  sim.run(500); // 7003 alone has heard it
+  sim.run(500); // only 7003 receives the request
   accept(sim.order(7005, { name: 'FAILOVER', how: 'forced' }));
   sim.run(100);
   const [first, second] = (ask(sim, 7003) as { votes: unknown[] }).votes;
@@ -110,7 +110,7 @@ test('a vote that was refused, with the reason', () => {
   expect(ask(sim, 7003, node(7005))).toMatchObject({ vote: { verdict: 'refused', reason: 'voted-recently' } });
 });
 
-test('a node: why it is suspected, who agrees, and what holds its replicas up', () => {
+test('a node is reported with its PFAIL or FAIL state and the eligibility of its replicas', () => {
   const sim = failing(5);
   sim.configure(7004, { noFailover: true });
   sim.run(100);
@@ -132,7 +132,7 @@ test('a node: why it is suspected, who agrees, and what holds its replicas up', 
   });
 });
 
-test('a report that is too old is not told, and not forgotten by the question', () => {
+test('an expired failure report is neither listed nor deleted', () => {
   const sim = threePrimaries(7);
   const told = sim.cluster(7001).node(idOf(7003))!.failReports;
   told.set(idOf(7002), Number.NEGATIVE_INFINITY);
@@ -140,7 +140,7 @@ test('a report that is too old is not told, and not forgotten by the question', 
   expect(told.size).toBe(1);
 });
 
-test('a slot: who serves it, and if nobody, why', () => {
+test('a slot is reported with its owner, or with the reason why it is not served', () => {
   const sim = threePrimaries(6);
   const slot = (n: number): ExplainSubject => ({ kind: 'slot', slot: n });
   expect(ask(sim, 7001, slot(0))).toMatchObject({ slot: 0, owner: idOf(7001), reason: 'served', 'config-epoch': 1 });
@@ -155,6 +155,6 @@ test('a slot: who serves it, and if nobody, why', () => {
   });
 });
 
-test('a node nobody knows', () => {
+test('an unknown node ID returns null', () => {
   expect(ask(threePrimaries(7), 7001, { kind: 'node', id: 'f'.repeat(40) })).toBeNull();
 });

@@ -1,4 +1,4 @@
-/** A primary is lost and replaced; what must never happen on the way is looked at after every step. */
+/** Automatic and manual failovers. */
 
 import { expect, test } from 'vitest';
 import type { Effect } from '../../src/gossip/step.js';
@@ -31,7 +31,9 @@ function twoCandidates(seed: number): World {
   return sim;
 }
 
-/** Invariants of every step: votes and candidacies are durable before they are visible, and no clock runs back. */
+/**
+ * Checks after every step that votes and vote requests are saved before they are sent, and that epochs never decrease.
+ */
 function watch(sim: World): void {
   const epochs = new Map<number, number>();
   sim.onStep = (port, effects) => {
@@ -49,20 +51,20 @@ function watch(sim: World): void {
   };
 }
 
-test('story 5: a primary fails, the fresher of its replicas is elected, the old primary follows it', async () => {
+test('trace 5: the replica with more data replaces a failed primary, which rejoins as its replica', async () => {
   const sim = twoCandidates(7);
   sim.plug(7001, false);
   sim.runUntil(() => healthOf(sim, 7004, 7001) === 'failed', 6000);
   sim.run(300);
-  sim.ask('why are you not promoted?', 7004, 7005);
+  sim.ask('why is the replica not promoted?', 7004, 7005);
   sim.run(2500);
-  sim.ask('how did you vote?', 7003, 7006);
+  sim.ask('how did each node vote?', 7003, 7006);
   sim.plug(7001, true);
   sim.run(6000);
-  await expect(storyOf(sim)).toMatchFileSnapshot('../stories/05-failover.txt');
+  await expect(storyOf(sim)).toMatchFileSnapshot('./traces/05-failover.txt');
 });
 
-test.each(SEEDS)('seed %i: one winner, and the lost primary follows it', (seed) => {
+test.each(SEEDS)('seed %i: exactly one replica wins, and the old primary becomes its replica', (seed) => {
   const sim = twoCandidates(seed);
   watch(sim);
   sim.plug(7001, false);
@@ -79,23 +81,20 @@ function elected(sim: World): boolean {
   return sim.cluster(7004).role === 'primary' || sim.cluster(7005).role === 'primary';
 }
 
-test.each(SEEDS)(
-  'seed %i: links that keep breaking: never two winners in one epoch, and they agree in the end',
-  (seed) => {
-    const sim = twoCandidates(seed);
-    watch(sim);
-    sim.linkBreakRate = 0.15;
-    sim.plug(7001, false);
-    sim.run(20_000);
-    sim.linkBreakRate = 0;
-    sim.plug(7001, true);
-    expect(sim.runUntil(() => agree(sim, SIX), 40_000)).toBe(true);
-    const epochs = [...storyOf(sim).matchAll(/primary in epoch (\d+)/g)].map((match) => match[1]);
-    expect(epochs).toEqual([...new Set(epochs)]);
-  },
-);
+test.each(SEEDS)('seed %i: with unreliable links, no epoch has two winners and the cluster converges', (seed) => {
+  const sim = twoCandidates(seed);
+  watch(sim);
+  sim.linkBreakRate = 0.15;
+  sim.plug(7001, false);
+  sim.run(20_000);
+  sim.linkBreakRate = 0;
+  sim.plug(7001, true);
+  expect(sim.runUntil(() => agree(sim, SIX), 40_000)).toBe(true);
+  const epochs = [...storyOf(sim).matchAll(/primary in epoch (\d+)/g)].map((match) => match[1]);
+  expect(epochs).toEqual([...new Set(epochs)]);
+});
 
-test.each(SEEDS)('seed %i: a killed primary comes back after its replacement, and follows', (seed) => {
+test.each(SEEDS)('seed %i: a killed primary that restarts after the failover becomes a replica', (seed) => {
   const sim = twoCandidates(seed);
   watch(sim);
   sim.kill(7001);
@@ -104,7 +103,7 @@ test.each(SEEDS)('seed %i: a killed primary comes back after its replacement, an
   expect(sim.runUntil(() => agree(sim, SIX) && sim.cluster(7001).role === 'replica', 15_000)).toBe(true);
 });
 
-test('a vote is saved before it is sent, and a second one is not given', () => {
+test('each voter votes once, and saves its vote before sending it', () => {
   const sim = twoCandidates(7);
   const voting: Effect[][] = [];
   sim.onStep = (_, effects) => {
@@ -121,7 +120,7 @@ test('a vote is saved before it is sent, and a second one is not given', () => {
   }
 });
 
-test('a winner has no vote left in its epoch', () => {
+test('the winner records the epoch of its election as its last vote epoch', () => {
   const sim = sixNodes(5);
   sim.kill(7001);
   expect(sim.runUntil(() => sim.cluster(7004).role === 'primary', 10_000)).toBe(true);
@@ -130,7 +129,7 @@ test('a winner has no vote left in its epoch', () => {
   expect(sim.saved(7004)?.lastVoteEpoch).toBe(me.configEpoch);
 });
 
-test('without a majority nobody is elected', () => {
+test('no replica is promoted without a majority of primaries', () => {
   const sim = twoCandidates(3);
   sim.kill(7001);
   sim.kill(7002);
@@ -139,7 +138,7 @@ test('without a majority nobody is elected', () => {
   expect(isOk(sim, 7003)).toBe(false);
 });
 
-test('a replica that is told to stay one does not ask', () => {
+test('a replica with cluster-replica-no-failover is not promoted', () => {
   const sim = sixNodes(4);
   sim.configure(7004, { noFailover: true });
   sim.kill(7001);
@@ -148,9 +147,9 @@ test('a replica that is told to stay one does not ask', () => {
   expect(sim.cluster(7004).explain(sim.clocks()).join()).toContain('cluster-replica-no-failover is set');
 });
 
-test('data that is too old is not promoted', () => {
+test('a replica whose data is too old is not promoted', () => {
   const sim = sixNodes(4);
-  sim.divide([7001], [7004]); // replication alone could not be cut off
+  sim.divide([7001], [7004]); // cuts replication, and the bus link with it
   sim.run(40_000);
   sim.kill(7001);
   sim.run(20_000);
@@ -158,21 +157,21 @@ test('data that is too old is not promoted', () => {
   expect(storyOf(sim)).toContain('Currently unable to failover: Disconnected from master for longer than allowed.');
 });
 
-test('story 9: a failover by order loses nothing, and needs no failure', async () => {
+test('trace 9: a manual failover of a healthy primary loses no writes', async () => {
   const sim = twoCandidates(7);
-  expect(sim.writeKey(7001, 'last')).toBe(true); // on its way when the order comes
+  expect(sim.writeKey(7001, 'last')).toBe(true); // not yet replicated when the failover starts
   accept(sim.order(7004, { name: 'FAILOVER', how: 'agreed' }));
   sim.run(3000);
   expect(agree(sim, SIX)).toBe(true);
   expect(picture(sim, 7006)).toContain('7004 primary - 7 ok 0-5460');
   expect(sim.copy(7004).writes.join('')).toBe('abcdefghijlast');
   expect(sim.copy(7001).writes.join('')).toBe('abcdefghijlast');
-  await expect(storyOf(sim)).toMatchFileSnapshot('../stories/09-failover-by-order.txt');
+  await expect(storyOf(sim)).toMatchFileSnapshot('./traces/09-manual-failover.txt');
 });
 
-test('a replica that does not catch up gives up after five seconds, and the writers go on', () => {
+test('a manual failover times out after five seconds if the replica lags, and writes resume', () => {
   const sim = twoCandidates(8);
-  expect(sim.copy(7005).offset).toBe(98); // it lags behind
+  expect(sim.copy(7005).offset).toBe(98); // the replica lags
   accept(sim.order(7005, { name: 'FAILOVER', how: 'agreed' }));
   sim.run(5500);
   expect(sim.cluster(7005).role).toBe('replica');
@@ -180,12 +179,13 @@ test('a replica that does not catch up gives up after five seconds, and the writ
   expect(storyOf(sim)).toContain('7001  RESUME writes');
 });
 
-test('who has become a replica this moment is heard: by its primary, and by those who vote', () => {
+test('a node that has just been demoted can start a manual failover immediately', () => {
   const sim = sixNodes(9);
   accept(sim.order(7004, { name: 'FAILOVER', how: 'agreed' }));
   const follows = () => sim.cluster(7001).role === 'replica';
   expect(sim.runUntil(follows, 3000)).toBe(true);
-  expect(sim.view(7004).nodes.find(({ id }) => id === idOf(7001))?.role).toBe('primary'); // it has not heard yet
+  // 7004 has not seen the demotion yet
+  expect(sim.view(7004).nodes.find(({ id }) => id === idOf(7001))?.role).toBe('primary');
   accept(sim.order(7001, { name: 'FAILOVER', how: 'agreed' }));
   sim.run(3000);
   expect(storyOf(sim)).toContain('7004  Manual failover requested by replica ‹7001›.');
@@ -196,7 +196,7 @@ test('who has become a replica this moment is heard: by its primary, and by thos
 test.each([
   ['forced', 'Forced failover user request accepted.'],
   ['takeover', 'Taking over the master (user request).'],
-] as const)('a %s failover works while the primary is gone', (how, words) => {
+] as const)('a %s failover succeeds while the primary is down', (how, words) => {
   const sim = sixNodes(9);
   sim.kill(7001);
   accept(sim.order(7004, { name: 'FAILOVER', how }));
@@ -206,11 +206,11 @@ test.each([
   expect(picture(sim, 7003)).toContain(`${idOf(7004).slice(0, 4)} primary - 7 ok 0-5460`);
 });
 
-test('a failover by order is not held up by an attempt of before', () => {
+test('a manual failover is not delayed by an earlier failed attempt', () => {
   const sim = sixNodes(9);
   sim.divide([7004], [7002, 7003]);
   accept(sim.order(7004, { name: 'FAILOVER', how: 'forced' }));
-  sim.run(3500); // nobody can vote
+  sim.run(3500); // no voter is reachable
   sim.heal();
   sim.run(3000);
   expect(sim.cluster(7004).role).toBe('replica');
@@ -219,7 +219,7 @@ test('a failover by order is not held up by an attempt of before', () => {
   expect(sim.cluster(7004).role).toBe('primary');
 });
 
-test('who may be ordered to fail over', () => {
+test('CLUSTER FAILOVER is refused on a primary, and on a replica whose primary is down', () => {
   const sim = sixNodes(9);
   const order = (port: number) => sim.order(port, { name: 'FAILOVER', how: 'agreed' });
   expect(order(7001)).toEqual({ ok: false, refusal: { why: 'failover-on-primary' } });

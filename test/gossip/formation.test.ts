@@ -1,4 +1,4 @@
-/** How strangers become a cluster: by MEET, by gossip, and under every order of events the seeds bring. */
+/** Cluster creation through MEET and gossip, with event orders that vary by seed. */
 
 import { expect, test } from 'vitest';
 import { World } from './stage/mini-world.js';
@@ -19,7 +19,7 @@ import {
   storyOf,
 } from './stage/scenes.js';
 
-test('story 1: two nodes meet, and a third comes to know both', async () => {
+test('trace 1: two nodes meet, and a third joins them', async () => {
   const sim = new World(7, { nodeTimeoutMs: NODE_TIMEOUT });
   sim.showHeartbeats = true;
   for (const port of PRIMARIES) sim.addNode(port);
@@ -27,10 +27,10 @@ test('story 1: two nodes meet, and a third comes to know both', async () => {
   sim.run(500);
   sim.meet(7002, 7003);
   sim.run(900);
-  await expect(storyOf(sim)).toMatchFileSnapshot('../stories/01-meet-and-handshake.txt');
+  await expect(storyOf(sim)).toMatchFileSnapshot('./traces/01-meet-and-handshake.txt');
 });
 
-test.each(SEEDS)('seed %i: six nodes met in a chain agree on slots, roles and epochs', (seed) => {
+test.each(SEEDS)('seed %i: six nodes that meet in a chain agree on slots, roles and epochs', (seed) => {
   const sim = sixNodes(seed);
   expect(picture(sim, 7006)).toBe(
     [
@@ -44,7 +44,7 @@ test.each(SEEDS)('seed %i: six nodes met in a chain agree on slots, roles and ep
   );
 });
 
-test.each(SEEDS)('seed %i: nodes that all start in epoch 0 end up in different ones', (seed) => {
+test.each(SEEDS)('seed %i: nodes that all start in config epoch 0 end up with distinct epochs', (seed) => {
   const sim = new World(seed, { nodeTimeoutMs: NODE_TIMEOUT });
   for (const port of SIX) sim.addNode(port);
   giveShares(sim);
@@ -55,7 +55,7 @@ test.each(SEEDS)('seed %i: nodes that all start in epoch 0 end up in different o
   expect(agree(sim, SIX)).toBe(true);
 });
 
-test.each(SEEDS)('seed %i: nodes without a past that all meet each other serve within half a second', (seed) => {
+test.each(SEEDS)('seed %i: new nodes that all meet each other serve within 500 ms', (seed) => {
   const sim = new World(seed, { nodeTimeoutMs: 15_000 });
   for (const port of SIX) sim.addNewNode(port);
   giveShares(sim);
@@ -64,7 +64,7 @@ test.each(SEEDS)('seed %i: nodes without a past that all meet each other serve w
   expect(sim.runUntil(() => agree(sim, SIX), 500)).toBe(true);
 });
 
-test('a replica is taken in only when it has nothing of its own', () => {
+test('CLUSTER REPLICATE is refused on a node that has slots', () => {
   const sim = new World(1, { nodeTimeoutMs: NODE_TIMEOUT });
   for (const port of SIX) sim.addNode(port);
   giveShares(sim);
@@ -76,10 +76,10 @@ test('a replica is taken in only when it has nothing of its own', () => {
     refusal: { why: 'replicate-with-data' },
   });
   accept(sim.order(7004, { name: 'REPLICATE', nodeId, holdsKeys: false }));
-  follow(sim, 7004, 7001); // a replica may change its mind
+  follow(sim, 7004, 7001); // a replica can switch to another primary
 });
 
-test('a handshake with nobody is given up after the node timeout', () => {
+test('a handshake with an unreachable node is dropped after the node timeout', () => {
   const sim = new World(3, { nodeTimeoutMs: NODE_TIMEOUT });
   sim.addNode(7001);
   sim.addNode(7002);
@@ -91,7 +91,7 @@ test('a handshake with nobody is given up after the node timeout', () => {
   expect(sim.view(7001).nodes).toHaveLength(1);
 });
 
-test('a node that meets itself stays alone, and learns its address', () => {
+test('a node that meets itself learns its address and adds no node', () => {
   const sim = new World(4, { nodeTimeoutMs: NODE_TIMEOUT });
   sim.addNode(7001);
   sim.meet(7001, 7001);
@@ -99,7 +99,7 @@ test('a node that meets itself stays alone, and learns its address', () => {
   expect(sim.view(7001).nodes).toMatchObject([{ address: { ip: '127.0.0.1', port: 7001 } }]);
 });
 
-test('the same seed tells the same story', () => {
+test('the same seed produces the same trace', () => {
   const tell = (): string => {
     const sim = new World(5, { nodeTimeoutMs: NODE_TIMEOUT });
     sim.showHeartbeats = true;

@@ -1,4 +1,4 @@
-/** What a node believes, and whom: packets of strangers, of ourselves, of the past. */
+/** How the core handles packets from unknown nodes, from itself, and from the past. */
 
 import { expect, test } from 'vitest';
 import type { Cluster } from '../../src/gossip/cluster.js';
@@ -14,7 +14,7 @@ import { headerOf } from './stage/words.js';
 const STRANGER = 'f'.repeat(40);
 const EMPTY = { kind: 'empty' } as const;
 
-/** A header as its sender would write it in the cluster of `sixNodes`. */
+/** The header that the node at `port` sends in the `sixNodes` cluster. */
 function header(port: number, changes: Partial<Sender> = {}): Sender {
   return headerOf(port, { currentEpoch: 6, configEpoch: port - 7000, slots: slots(port), ...changes });
 }
@@ -44,7 +44,7 @@ function about(nodeId: string, changes: Partial<GossipEntry> = {}): GossipEntry 
 
 let links = -1000;
 
-/** Given to 7001 on a link that somebody opened just now. */
+/** Delivers packets to 7001 on a new inbound link. */
 function give(sim: World, ...packets: Packet[]): Effect[] {
   const link = --links;
   sim.tell(7001, { kind: 'LinkAccepted', link, remoteIp: '127.0.0.1', localIp: '127.0.0.1' });
@@ -82,27 +82,27 @@ const homeless = about(STRANGER, { flags: FLAG.primary | FLAG.noAddress });
 
 // biome-ignore format: a table
 test.each<[string, Packet]>([
-  // who says what to whom it is nobody
-  ['a PING of a stranger that claims all slots', ping(stranger(CLAIM_ALL))],
-  ['a PING of a stranger that suspects',         ping(stranger(), SUSPECT_TWO)],
-  ['a FAIL of a stranger',                       fail(stranger(), idOf(7002))],
-  ['an UPDATE of a stranger',                    update(stranger(), idOf(7002), 99, slots(7001))],
-  ['a vote request of a stranger',               bare('FAILOVER_AUTH_REQUEST', stranger({ currentEpoch: 99 }))],
-  // ourselves, as an echo or a forgery
-  ['a PING of ourselves with other slots',       ping(header(7001, CLAIM_ALL))],
-  ['a PING of ourselves as a replica',           ping(header(7001, { primaryId: idOf(7002), flags: FLAG.replica }))],
-  ['a FAIL about ourselves',                     fail(header(7002), idOf(7001))],
-  ['an UPDATE about ourselves',                  update(header(7002), idOf(7001), 99, emptyBitmap())],
-  // members that tell nothing new
+  // from unknown nodes
+  ['a claim to all slots by an unknown node', ping(stranger(CLAIM_ALL))],
+  ['a failure report from an unknown node',      ping(stranger(), SUSPECT_TWO)],
+  ['a FAIL from an unknown node',                fail(stranger(), idOf(7002))],
+  ['an UPDATE from an unknown node',             update(stranger(), idOf(7002), 99, slots(7001))],
+  ['a vote request from an unknown node',        bare('FAILOVER_AUTH_REQUEST', stranger({ currentEpoch: 99 }))],
+  // from or about this node: an echo or a forgery
+  ['a PING with our ID and other slots',         ping(header(7001, CLAIM_ALL))],
+  ['a PING with our ID as a replica',            ping(header(7001, { primaryId: idOf(7002), flags: FLAG.replica }))],
+  ['a FAIL about this node',                     fail(header(7002), idOf(7001))],
+  ['an UPDATE about this node',                  update(header(7002), idOf(7001), 99, emptyBitmap())],
+  // from known nodes, with nothing that applies
   ['an UPDATE that is not newer',                update(header(7003), idOf(7002), 2, slots(7001))],
-  ['an UPDATE about nobody',                     update(header(7003), STRANGER, 99, slots(7001))],
+  ['an UPDATE about an unknown node',            update(header(7003), STRANGER, 99, slots(7001))],
   ['a claim that is not newer',                  ping(header(7002, { slots: slots(7001), configEpoch: 1 }))],
   ['a claim by a replica',                       ping(replica(7004, { slots: slots(7002), configEpoch: 9 }))],
   ['gossip that names another role',             ping(header(7002), [demoted])],
-  ['a suspicion of a replica',                   ping(replica(7006), SUSPECT_TWO)],
-  ['gossip of a node without address',           ping(header(7002), [homeless])],
-  ['a vote nobody asked for',                    bare('FAILOVER_AUTH_ACK', header(7002))],
-  ['MFSTART of another shard',                   bare('MFSTART', replica(7005))],
+  ['a failure report from a replica',            ping(replica(7006), SUSPECT_TWO)],
+  ['gossip about a noaddr node',                 ping(header(7002), [homeless])],
+  ['an unrequested vote',                        bare('FAILOVER_AUTH_ACK', header(7002))],
+  ['MFSTART from another shard',                 bare('MFSTART', replica(7005))],
 ])('%s changes nothing', (_, packet) => {
   const sim = sixNodes(1);
   const before = whatMatters(sim.cluster(7001), sim);
@@ -110,7 +110,7 @@ test.each<[string, Packet]>([
   expect(whatMatters(sim.cluster(7001), sim)).toBe(before);
 });
 
-test('gossip of a member brings a node in; a stranger needs a MEET', () => {
+test('gossip from a known node adds a node, and an unknown sender needs a MEET', () => {
   const sim = sixNodes(1);
   give(sim, ping(header(7002), [about(STRANGER)]));
   expect(sim.cluster(7001).node(STRANGER)).toMatchObject({ role: 'primary', address: { port: 7050 } });
@@ -121,13 +121,13 @@ test('gossip of a member brings a node in; a stranger needs a MEET', () => {
   expect(effects.filter((effect) => effect.kind === 'Send').map(({ packet }) => packet.type)).toEqual(['PONG', 'PONG']);
 });
 
-test('a PING is answered, whoever it comes from, by the link it came by', () => {
+test('a PING from an unknown node gets a PONG on the same link', () => {
   const sim = sixNodes(1);
   const [sent] = give(sim, ping(header(7050, { senderId: STRANGER }))).filter((effect) => effect.kind === 'Send');
   expect(sent).toMatchObject({ links: [links], packet: { type: 'PONG', sender: { senderId: idOf(7001) } } });
 });
 
-test('a FAIL of a stranger is mentioned', () => {
+test('a FAIL message from an unknown node is logged and ignored', () => {
   const sim = sixNodes(1);
   const sender = header(7050, { senderId: STRANGER });
   const effects = give(sim, { type: 'FAIL', sender, body: { kind: 'fail', nodeId: idOf(7002) } });
@@ -135,9 +135,9 @@ test('a FAIL of a stranger is mentioned', () => {
   expect(effects).toEqual([{ kind: 'Log', level: 'notice', text }]);
 });
 
-test('a heartbeat that was overtaken on the other link proves life, and nothing else', () => {
+test('a stale heartbeat does not change roles or slots', () => {
   const sim = sixNodes(1);
-  // 7004 was elected in epoch 7 and said so; then its last word as a replica arrives.
+  // 7004 announces its promotion in epoch 7. Its last heartbeat as a replica arrives afterwards.
   give(sim, ping(header(7004, { currentEpoch: 7, configEpoch: 7, slots: slots(7001) })));
   const after = picture(sim, 7001);
   expect(after).toContain('7004 primary - 7 ok 0-5460');
@@ -145,7 +145,7 @@ test('a heartbeat that was overtaken on the other link proves life, and nothing 
   expect(picture(sim, 7001)).toBe(after);
 });
 
-test('an epoch that is heard of is adopted, from members alone', () => {
+test('a higher current epoch is adopted from known nodes only', () => {
   const sim = sixNodes(1);
   give(sim, ping(header(7050, { senderId: STRANGER, currentEpoch: 50 })));
   expect(sim.view(7001).currentEpoch).toBe(6);
@@ -153,15 +153,15 @@ test('an epoch that is heard of is adopted, from members alone', () => {
   expect(sim.view(7001).currentEpoch).toBe(50);
 });
 
-test('two primaries that report a third within two node timeouts are needed; a withdrawn report does not count', () => {
+test('a PFAIL node is marked FAIL once reports reach the quorum, and a report can be withdrawn', () => {
   const sim = sixNodes(1);
   const down = [about(idOf(7003), { flags: FLAG.primary | FLAG.suspected, port: 7003, busPort: 17003 })];
   const well = [about(idOf(7003), { port: 7003, busPort: 17003 })];
   const reports = () => sim.cluster(7001).failureReportCount(idOf(7003), sim.clocks());
-  sim.plug(7001, false); // 7003 is silent, as seen from 7001
+  sim.plug(7001, false); // 7003 becomes unreachable for 7001
   sim.runUntil(() => sim.view(7001).nodes.some(({ id, health }) => id === idOf(7003) && health === 'suspected'), 5000);
   give(sim, ping(header(7002), down), ping(header(7002), down));
-  expect(sim.cluster(7001).node(idOf(7003))?.health).toBe('failed'); // our opinion and one report: two of three
+  expect(sim.cluster(7001).node(idOf(7003))?.health).toBe('failed'); // our own PFAIL plus one report
 
   const other = sixNodes(1);
   give(other, ping(header(7002), down));
@@ -171,13 +171,13 @@ test('two primaries that report a third within two node timeouts are needed; a w
   expect(reports()).toBe(1);
 });
 
-test('a packet on a link that is closed is not heard', () => {
+test('a packet on a closed link is ignored', () => {
   const sim = sixNodes(1);
   const packet = ping(header(7002, { currentEpoch: 50 }));
   expect(sim.tell(7001, { kind: 'Received', link: -12345, packet, byteCount: 2256 })).toEqual([]);
 });
 
-test('a primary that asks for votes is denied, in words', () => {
+test('granted and denied votes are logged with Redis messages', () => {
   const sim = sixNodes(1);
   const asks = (sender: Sender) => bare('FAILOVER_AUTH_REQUEST', sender);
   const texts = (...packets: Packet[]) =>
@@ -195,7 +195,7 @@ test('a primary that asks for votes is denied, in words', () => {
   ]);
 });
 
-test('a link with too much to send is closed, counted, and opened again', () => {
+test('a link over the send buffer limit is closed, counted and reopened', () => {
   const sim = sixNodes(1);
   const [link] = sim.cluster(7001).describeLinks(sim.clocks());
   const effects = sim.tell(7001, { kind: 'LinkCongested', link: link!.link, queuedBytes: 5_000_000 });
@@ -210,7 +210,7 @@ test('a link with too much to send is closed, counted, and opened again', () => 
   expect(sim.cluster(7001).describeLinks(sim.clocks())).toHaveLength(10);
 });
 
-test('published messages go to all, sharded ones to the shard', () => {
+test('PUBLISH reaches all nodes, and SPUBLISH only the shard', () => {
   const sim = sixNodes(1);
   const [channel, message] = [new Uint8Array([99]), new Uint8Array([109])];
   const heard: string[] = [];
@@ -241,7 +241,7 @@ test('a sharded message reaches a replica whose primary has not yet seen it chan
   expect(received.sort()).toEqual([7004, 7007]);
 });
 
-test('packets are counted by type, in the names of CLUSTER INFO', () => {
+test('packets are counted by type, with the names that CLUSTER INFO uses', () => {
   const sim = sixNodes(1);
   const { sent, received } = sim.view(7001);
   expect(sent.map(({ name }) => name)).toEqual(['ping', 'pong', 'meet']);

@@ -1,7 +1,4 @@
-/**
- * What real nodes sent, given to the core: it stands in for one of the five nodes the golden packets come from, and
- * does what the others would expect of that node.
- */
+/** Feeds packets captured from a real five-node cluster to the core, which takes the place of one of those nodes. */
 
 import { expect, test } from 'vitest';
 import { Cluster } from '../../src/gossip/cluster.js';
@@ -65,7 +62,7 @@ function savedAt(me: Port, failed: Port[]): SavedCluster {
   return { nodes, currentEpoch: 6, lastVoteEpoch: 0, migrating: [], importing: [] };
 }
 
-/** A node that gets packets on a link of somebody else's, one after the other. */
+/** A node that receives golden packets, each on a new inbound link. */
 class StandIn {
   readonly cluster: Cluster;
   private links = 0;
@@ -85,7 +82,7 @@ class StandIn {
     });
   }
 
-  /** Links to all others come up. */
+  /** Brings up the outbound links to all other nodes. */
   connect(): this {
     const effects = this.cluster.step({ kind: 'Tick' }, this.clocks);
     for (const { link } of effects.filter((effect) => effect.kind === 'Connect')) {
@@ -115,7 +112,7 @@ function logged(effects: Effect[]): string[] {
   return effects.flatMap((effect) => (effect.kind === 'Log' ? effect.text : []));
 }
 
-test('a MEET is let in under a provisional name, and answered', () => {
+test('a MEET starts a handshake with a temporary ID and gets a PONG', () => {
   const node = new StandIn(null, 23402);
   expect(sent(node.hear('meet')).map(({ type }) => type)).toEqual(['PONG']);
   const [me, guest] = node.cluster.describeCluster({ nowMs: 0, wallMs: 0 }).nodes;
@@ -124,19 +121,19 @@ test('a MEET is let in under a provisional name, and answered', () => {
   expect(guest?.id).not.toBe(ID[23400]);
 });
 
-test('a host name is learnt', () => {
+test('a hostname extension sets the hostname of the sender', () => {
   const node = standIn(23400);
   node.hear('ping-with-hostname');
   expect(node.node(ID[23402])?.hostname).not.toBe('');
 });
 
-test('a replica tells of its primary', () => {
+test('a PING from a replica announces its primary', () => {
   const node = standIn(23402);
   node.hear('ping-from-replica');
   expect(node.node(ID[23404])).toMatchObject({ role: 'replica', primaryId: ID[23401], configEpoch: 4 });
 });
 
-test('a suspicion is a report, and FAIL is believed', () => {
+test('a PFAIL gossip entry adds a failure report, and a FAIL message marks the node', () => {
   const node = standIn(23402);
   node.hear('ping-with-suspect');
   expect(node.reportsAbout(ID[23401])).toBe(1);
@@ -144,7 +141,7 @@ test('a suspicion is a report, and FAIL is believed', () => {
   expect(node.node(ID[23401])?.health).toBe('failed');
 });
 
-test('a replica of a failed primary gets our vote, once', () => {
+test('a replica of a failed primary gets one vote per epoch', () => {
   const node = standIn(23402, [23401]);
   const effects = node.hear('auth-request');
   expect(effects[0]).toMatchObject({ kind: 'Save', durability: 'durable', state: { lastVoteEpoch: 8 } });
@@ -154,26 +151,26 @@ test('a replica of a failed primary gets our vote, once', () => {
   expect(sent(node.hear('auth-request'))).toEqual([]);
 });
 
-test('a replica of a healthy primary gets it only if the failover was ordered', () => {
+test('a replica of a healthy primary gets a vote only in a manual failover', () => {
   expect(sent(standIn(23402).hear('auth-request'))).toEqual([]);
   expect(sent(standIn(23402).hear('auth-request-forced')).map(({ type }) => type)).toEqual(['FAILOVER_AUTH_ACK']);
 });
 
-test('UPDATE gives the slots of the failed primary to its heir', () => {
+test('UPDATE moves the slots of the failed primary to the promoted replica', () => {
   const node = standIn(23402, [23401]);
   node.hear('update');
   expect(node.node(ID[23404])).toMatchObject({ role: 'primary', configEpoch: 8, slots: [{ from: 5461, to: 10922 }] });
   expect(node.node(ID[23401])?.slots).toEqual([]);
 });
 
-test('the primary pauses its writers when its replica asks, and says so once its offset is final', () => {
+test('MFSTART pauses writes, and nothing is sent until the offset is final', () => {
   const node = standIn(23400);
   const effects = node.hear('mfstart');
   expect(effects.map(({ kind }) => kind)).toContain('WritesPaused');
   expect(sent(effects)).toEqual([]);
 });
 
-test('the replica of a paused primary waits until it has caught up', () => {
+test('the replica of a paused primary requests votes once it has caught up', () => {
   const node = standIn(23403);
   const clocks = { nowMs: 100_000, wallMs: 1_700_000_000_000 };
   node.cluster.step({ kind: 'AdminCommand', command: { name: 'FAILOVER', how: 'agreed' } }, clocks);
@@ -183,7 +180,7 @@ test('the replica of a paused primary waits until it has caught up', () => {
   expect(sent(caughtUp).map(({ type }) => type)).toContain('FAILOVER_AUTH_REQUEST');
 });
 
-test('messages of the publish kind come through, those of modules are not ours', () => {
+test('PUBLISH and PUBLISHSHARD messages are delivered, and MODULE messages are ignored', () => {
   const node = standIn(23402);
   const published = node.hear('publish', 'publishshard', 'module').filter((effect) => effect.kind === 'Published');
   expect(published.map(({ channel, sharded }) => [Buffer.from(channel).toString(), sharded])).toEqual([
@@ -192,10 +189,11 @@ test('messages of the publish kind come through, those of modules are not ours',
   ]);
 });
 
-test('a vote counts once, in the election it was given in', () => {
+test('a repeated FAILOVER_AUTH_ACK counts as one vote', () => {
   const node = standIn(23403);
   const clocks = { nowMs: 100_000, wallMs: 1_700_000_000_000 };
-  node.cluster.step({ kind: 'AdminCommand', command: { name: 'FAILOVER', how: 'forced' } }, clocks); // asks in epoch 7
+  // requests votes in epoch 7
+  node.cluster.step({ kind: 'AdminCommand', command: { name: 'FAILOVER', how: 'forced' } }, clocks);
   expect(node.hear('auth-ack', 'auth-ack').map(({ kind }) => kind)).not.toContain('RoleChanged');
   expect(node.cluster.explain(clocks)).toContain('Not promoted: this replica has 1 of the 2 votes that it needs.');
 });

@@ -1,4 +1,4 @@
-/** Who belongs to the cluster, and where: forgetting, moving, names, starting over. */
+/** Membership changes: FORGET, address changes, hostnames, RESET and restarts. */
 
 import { expect, test } from 'vitest';
 import { idOf } from './stage/lone-node.js';
@@ -15,7 +15,7 @@ import {
   threePrimaries,
 } from './stage/scenes.js';
 
-test('story 7: a forgotten node stays away for a minute, and comes back where somebody remembers it', async () => {
+test('trace 7: a node that only some nodes forget is added again after a minute', async () => {
   const sim = sixNodes(7);
   const nodeId = idOf(7006);
   for (const port of [7001, 7002]) accept(sim.order(port, { name: 'FORGET', nodeId }));
@@ -24,10 +24,10 @@ test('story 7: a forgotten node stays away for a minute, and comes back where so
   expect([7001, 7002, 7003].map((port) => knows(sim, port, 6))).toEqual([false, false, true]);
   sim.run(6000);
   expect(SIX.every((port) => knows(sim, port, 6))).toBe(true);
-  await expect(storyOf(sim)).toMatchFileSnapshot('../stories/07-a-forgotten-node.txt');
+  await expect(storyOf(sim)).toMatchFileSnapshot('./traces/07-a-forgotten-node.txt');
 });
 
-test.each(SEEDS)('seed %i: a node that all forget within a minute is gone for good', (seed) => {
+test.each(SEEDS)('seed %i: a node that all nodes forget within a minute is removed permanently', (seed) => {
   const sim = sixNodes(seed);
   const rest = SIX.filter((port) => port !== 7006);
   sim.kill(7006);
@@ -40,7 +40,7 @@ test.each(SEEDS)('seed %i: a node that all forget within a minute is gone for go
   expect(agree(sim, rest)).toBe(true);
 });
 
-test('what cannot be forgotten', () => {
+test('CLUSTER FORGET refuses the node itself, its primary and an unknown node', () => {
   const sim = sixNodes(1);
   const forget = (port: number, nodeId: string) => {
     const answer = sim.order(port, { name: 'FORGET', nodeId });
@@ -51,19 +51,19 @@ test('what cannot be forgotten', () => {
   expect(forget(7004, idOf(9999))).toBe('node-unknown');
 });
 
-test('story 8: a node comes back under another port, and is found again', async () => {
+test('trace 8: a node restarts on another port and rejoins', async () => {
   const sim = threePrimaries(7);
   sim.kill(7003);
   sim.run(1000);
   sim.restart(7003, { port: 7103, busPort: 17103 });
   sim.run(4000);
-  await expect(storyOf(sim)).toMatchFileSnapshot('../stories/08-another-address.txt');
+  await expect(storyOf(sim)).toMatchFileSnapshot('./traces/08-another-address.txt');
 });
 
-test.each(SEEDS)('seed %i: a node under another port is found by all, and serves', (seed) => {
+test.each(SEEDS)('seed %i: all nodes learn the new port of a restarted node', (seed) => {
   const sim = threePrimaries(seed);
   sim.kill(7003);
-  sim.run(1000 + seed * 100); // some have not noticed, some have suspected, some have failed it
+  sim.run(1000 + seed * 100); // the downtime varies by seed: before PFAIL, during it, or after FAIL
   sim.restart(7003, { port: 7103, busPort: 17103 });
   expect(sim.runUntil(() => agree(sim, [7001, 7002, 7103]), 15_000)).toBe(true);
   for (const port of [7001, 7002]) {
@@ -80,17 +80,17 @@ test('replication follows its primary to the new address', () => {
   expect(storyOf(sim)).toContain('7004  ROLE replica of 7101');
 });
 
-test('a node whose address another one took is without an address until it is heard', () => {
+test('a node is flagged noaddr when another node takes its address', () => {
   const sim = threePrimaries(4);
   sim.kill(7003);
-  sim.addNode(7009, { port: 7003, busPort: 17003 }); // a stranger at the old place
+  sim.addNode(7009, { port: 7003, busPort: 17003 }); // an unknown node at the old address
   sim.run(1500);
   const lost = sim.view(7001).nodes.find((node) => node.id === idOf(7003));
   expect(lost).toMatchObject({ noAddress: true, address: { ip: '', port: 0, busPort: 0 } });
-  expect(sim.view(7001).nodes).toHaveLength(3); // the stranger did not become a member by being there
+  expect(sim.view(7001).nodes).toHaveLength(3); // the unknown node was not added
 });
 
-test('host names travel by heartbeats, and are taken back', () => {
+test('heartbeats propagate a hostname and its removal', () => {
   const sim = threePrimaries(5);
   const nameAt = (observer: number) => sim.view(observer).nodes.find((node) => node.id === idOf(7002))?.hostname;
   sim.configure(7002, { hostname: 'two.example.org' });
@@ -101,14 +101,14 @@ test('host names travel by heartbeats, and are taken back', () => {
   expect([nameAt(7001), nameAt(7003)]).toEqual(['', '']);
 });
 
-test('an announced address is what the others use', () => {
+test('other nodes use the announced IP address', () => {
   const sim = threePrimaries(5);
   sim.configure(7002, { announceIp: '10.9.8.7' });
   sim.run(3000);
   expect(sim.view(7001).nodes.find((node) => node.id === idOf(7002))?.address.ip).toBe('10.9.8.7');
 });
 
-test('a soft reset forgets all, a hard one is a new node', () => {
+test('CLUSTER RESET forgets all nodes, and HARD also resets the node ID and the epochs', () => {
   const sim = sixNodes(6);
   accept(sim.order(7004, { name: 'RESET', hard: false, holdsKeys: true }));
   expect(sim.view(7004)).toMatchObject({ myId: idOf(7004), nodes: [{ role: 'primary', slots: [] }] });
@@ -124,7 +124,7 @@ test('a soft reset forgets all, a hard one is a new node', () => {
   expect(refused).toEqual({ ok: false, refusal: { why: 'reset-with-keys' } });
 });
 
-test('a restart knows the cluster again', () => {
+test('a restarted primary and replica rejoin with their saved roles', () => {
   const sim = sixNodes(8);
   sim.kill(7001);
   sim.kill(7005);
@@ -136,7 +136,7 @@ test('a restart knows the cluster again', () => {
   expect(sim.cluster(7005).role).toBe('replica');
 });
 
-test('only names that were heard are saved: a node in handshake is not', () => {
+test('a node in handshake is not saved to nodes.conf', () => {
   const sim = threePrimaries(9);
   sim.meet(7001, 7001);
   accept(sim.order(7001, { name: 'SAVECONFIG' }));

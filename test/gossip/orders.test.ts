@@ -1,4 +1,4 @@
-/** What an operator may not ask, and the words for it. */
+/** Admin commands: validation, error texts and durability. */
 
 import { expect, test } from 'vitest';
 import { normalizeIp } from '../../src/gossip/operator/ip-address.js';
@@ -43,34 +43,34 @@ const to: Record<'migrating' | 'importing', (nodeId: string) => SetSlotAction> &
 
 // biome-ignore format: a table
 test.each<[string, number, AdminCommand, string]>([
-  // what                                  at    order                                              answer
-  ['meet somebody',                        7001, meet('10.0.0.9', 7009),                            'OK'],
-  ['meet a name',                          7001, meet('example.org', 7009),                         'bad-address'],
-  ['meet port 0',                          7001, meet('10.0.0.9', 0, 10000),                        'bad-address'],
-  ['meet a port whose bus is too high',    7001, meet('10.0.0.9', 60000),                           'bad-address'],
-  ['add a slot of my own',                 7001, { name: 'ADDSLOTS', slots: [3] },                  'slot-busy'],
-  ['add a slot of another',                7001, { name: 'ADDSLOTS', slots: [6000] },               'slot-busy'],
-  ['delete a slot twice',                  7001, { name: 'DELSLOTS', slots: [3, 3] },               'slot-repeated'],
-  ['flush with keys',                      7001, { name: 'FLUSHSLOTS', holdsKeys: true },           'flush-with-keys'],
-  ['set a slot at a replica',              7004, setSlot(3, to.stable), 'setslot-on-replica'],
-  ['migrate what is not mine',             7001, setSlot(6000, to.migrating(two)),                  'not-slot-owner'],
-  ['migrate to nobody',                    7001, setSlot(3, to.migrating(STRANGER)), 'node-not-heard-of'],
-  ['migrate to a replica',                 7001, setSlot(3, to.migrating(four)), 'target-not-primary'],
-  ['import what is mine',                  7001, setSlot(3, to.importing(two)), 'already-slot-owner'],
-  ['import from nobody',                   7001, setSlot(6000, to.importing(STRANGER)), 'node-not-heard-of'],
-  ['give to nobody',                       7001, setSlot(3, to.node(STRANGER)),                     'node-unknown'],
-  ['give to a replica',                    7001, setSlot(3, to.node(four)), 'target-not-primary'],
-  ['give a slot with keys',                7001, setSlot(3, to.node(two, 1)),                       'slot-holds-keys'],
-  ["take another one's slot, keys here",   7001, setSlot(6000, to.node(one, 1)),                    'OK'],
-  ['copy nobody',                          7004, replicate(STRANGER),                               'node-unknown'],
-  ['copy myself',                          7004, replicate(four),                                   'replicate-myself'],
-  ['copy a replica',                       7005, replicate(four), 'replicate-a-replica'],
-  ['copy, with slots',                     7001, replicate(two), 'replicate-with-data'],
-  ['copy another, as a replica with keys', 7004, replicate(two, true),                              'OK'],
-  ['an epoch among others',                7001, { name: 'SET-CONFIG-EPOCH', epoch: 9 }, 'epoch-among-others'],
-  ['reset with keys',                      7001, { name: 'RESET', hard: false, holdsKeys: true },   'reset-with-keys'],
-  ['forget myself',                        7001, { name: 'FORGET', nodeId: one },                   'forget-myself'],
-  ['fail over at a primary',               7001, { name: 'FAILOVER', how: 'forced' }, 'failover-on-primary'],
+  // case                                  at    command                                            reply
+  ['MEET with an IP address',              7001, meet('10.0.0.9', 7009),                            'OK'],
+  ['MEET with a hostname',                 7001, meet('example.org', 7009),                         'bad-address'],
+  ['MEET with port 0',                     7001, meet('10.0.0.9', 0, 10000),                        'bad-address'],
+  ['MEET with a bus port above 65535',     7001, meet('10.0.0.9', 60000),                           'bad-address'],
+  ['ADDSLOTS of an own slot',              7001, { name: 'ADDSLOTS', slots: [3] },                  'slot-busy'],
+  ["ADDSLOTS of another node's slot",      7001, { name: 'ADDSLOTS', slots: [6000] },               'slot-busy'],
+  ['DELSLOTS with a repeated slot',        7001, { name: 'DELSLOTS', slots: [3, 3] },               'slot-repeated'],
+  ['FLUSHSLOTS with keys',                 7001, { name: 'FLUSHSLOTS', holdsKeys: true },           'flush-with-keys'],
+  ['SETSLOT on a replica',                 7004, setSlot(3, to.stable), 'setslot-on-replica'],
+  ["MIGRATING another node's slot",        7001, setSlot(6000, to.migrating(two)),                  'not-slot-owner'],
+  ['MIGRATING to an unknown node',         7001, setSlot(3, to.migrating(STRANGER)), 'node-not-heard-of'],
+  ['MIGRATING to a replica',               7001, setSlot(3, to.migrating(four)), 'target-not-primary'],
+  ['IMPORTING an own slot',                7001, setSlot(3, to.importing(two)), 'already-slot-owner'],
+  ['IMPORTING from an unknown node',       7001, setSlot(6000, to.importing(STRANGER)), 'node-not-heard-of'],
+  ['SETSLOT NODE to an unknown node',      7001, setSlot(3, to.node(STRANGER)),                     'node-unknown'],
+  ['SETSLOT NODE to a replica',            7001, setSlot(3, to.node(four)), 'target-not-primary'],
+  ['SETSLOT NODE away, with keys',         7001, setSlot(3, to.node(two, 1)),                       'slot-holds-keys'],
+  ['SETSLOT NODE to self, with keys',      7001, setSlot(6000, to.node(one, 1)),                    'OK'],
+  ['REPLICATE an unknown node',            7004, replicate(STRANGER),                               'node-unknown'],
+  ['REPLICATE itself',                     7004, replicate(four),                                   'replicate-myself'],
+  ['REPLICATE a replica',                  7005, replicate(four), 'replicate-a-replica'],
+  ['REPLICATE while owning slots',         7001, replicate(two), 'replicate-with-data'],
+  ['REPLICATE on a replica with keys', 7004, replicate(two, true),                              'OK'],
+  ['SET-CONFIG-EPOCH in a cluster',        7001, { name: 'SET-CONFIG-EPOCH', epoch: 9 }, 'epoch-among-others'],
+  ['RESET with keys',                      7001, { name: 'RESET', hard: false, holdsKeys: true },   'reset-with-keys'],
+  ['FORGET itself',                        7001, { name: 'FORGET', nodeId: one },                   'forget-myself'],
+  ['FAILOVER on a primary',                7001, { name: 'FAILOVER', how: 'forced' }, 'failover-on-primary'],
 ])('%s', (_, port, order, expected) => {
   const answer = sixNodes(1).order(port, order);
   expect(answer.ok ? answer.text : answer.refusal.why).toBe(expected);
@@ -90,7 +90,7 @@ test.each<[AdminRefusal, string]>([
   [{ why: 'flush-with-keys' },                        'DB must be empty to perform CLUSTER FLUSHSLOTS.'],
   [{ why: 'forget-myself' },                          "I tried hard but I can't forget myself..."],
   [{ why: 'failover-primary-down' },                  'Master is down or failed, please use CLUSTER FAILOVER FORCE'],
-])('%o is refused in the words of Redis', (refusal, words) => {
+])('%o has the error text of Redis', (refusal, words) => {
   expect(describeAdminRefusal(refusal)).toBe(words);
 });
 
@@ -99,7 +99,7 @@ function answerTo(sim: World, port: number, order: AdminCommand): string {
   return answer.ok ? answer.text : describeAdminRefusal(answer.refusal);
 }
 
-test('an order about several slots is carried out as a whole or not at all', () => {
+test('a command with several slots changes all of them or none', () => {
   const sim = sixNodes(1);
   expect(answerTo(sim, 7001, { name: 'DELSLOTS', slots: [0, 1, 2] })).toBe('OK');
   expect(answerTo(sim, 7001, { name: 'ADDSLOTS', slots: [0, 1, 6000] })).toBe('Slot 6000 is already busy');
@@ -108,7 +108,7 @@ test('an order about several slots is carried out as a whole or not at all', () 
   expect(sim.cluster(7001).slots.countOf(one)).toBe(5458);
 });
 
-test('every order is answered once, and a change is saved before the answer', () => {
+test('a command gets one reply, after its change is saved', () => {
   const sim = sixNodes(1);
   const effects = sim.tell(7001, { kind: 'AdminCommand', command: { name: 'DELSLOTS', slots: [5] } });
   expect(effects.map((effect) => effect.kind)).toEqual(['Save', 'Reply', 'Log', 'StateChanged']);
@@ -117,23 +117,23 @@ test('every order is answered once, and a change is saved before the answer', ()
 
 // biome-ignore format: a table
 test.each<[string, AdminCommand, Durability]>([
-  ['slots of nobody become ours',       { name: 'ADDSLOTS', slots: [5] },                                 'durable'],
-  ['a slot of another one becomes ours', setSlot(6000, to.node(one)),            'durable'],
+  ['unassigned slots are added',        { name: 'ADDSLOTS', slots: [5] },                                 'durable'],
+  ["another node's slot is taken", setSlot(6000, to.node(one)),            'durable'],
   ['a slot is given away',              setSlot(0, to.node(two)),               'written'],
-  ['a slot will come',                  setSlot(6000, to.importing(two)),       'written'],
-  ['a slot will go',                    setSlot(0, to.migrating(two)),          'written'],
+  ['a slot is set to importing',        setSlot(6000, to.importing(two)),       'written'],
+  ['a slot is set to migrating',        setSlot(0, to.migrating(two)),          'written'],
   ['a node is forgotten',               { name: 'FORGET', nodeId: idOf(7006) },                           'written'],
-  ['a new epoch is made',               { name: 'BUMPEPOCH' },                                            'confirmed'],
-  ['all is saved',                      { name: 'SAVECONFIG' },                                           'confirmed'],
-  ['all is begun anew',                 { name: 'RESET', hard: false, holdsKeys: false },                 'confirmed'],
-])('a claim is on disk before anybody hears of it, an epoch before it is answered, all else in the file: %s', (_, command, care) => {
+  ['the epoch is bumped',               { name: 'BUMPEPOCH' },                                            'confirmed'],
+  ['SAVECONFIG runs',                   { name: 'SAVECONFIG' },                                           'confirmed'],
+  ['the node is reset',                 { name: 'RESET', hard: false, holdsKeys: false },                 'confirmed'],
+])('the save has the required durability when %s', (_, command, care) => {
   const sim = sixNodes(1);
   answerTo(sim, 7001, { name: 'DELSLOTS', slots: [5] });
   const saves = sim.tell(7001, { kind: 'AdminCommand', command }).filter(({ kind }) => kind === 'Save');
   expect(saves).toMatchObject([{ durability: care }]);
 });
 
-test('giving away the last slot makes a replica of a primary', () => {
+test('a primary that gives away its last slot becomes a replica of the new owner', () => {
   const sim = sixNodes(1);
   answerTo(sim, 7001, { name: 'DELSLOTS', slots: slotsFrom(1, 5460) });
   answerTo(sim, 7001, setSlot(0, { to: 'node', nodeId: two, keysInSlot: 0 }));
@@ -141,7 +141,7 @@ test('giving away the last slot makes a replica of a primary', () => {
   expect(sim.cluster(7001).shardPrimaryId).toBe(two);
 });
 
-test('stable ends a move, and a move knows both ends', () => {
+test('SETSLOT records the peer of a migration, and STABLE clears it', () => {
   const sim = sixNodes(1);
   answerTo(sim, 7001, setSlot(3, { to: 'migrating', nodeId: two }));
   answerTo(sim, 7001, setSlot(6000, { to: 'importing', nodeId: two }));
@@ -180,6 +180,6 @@ test.each([
   [':1',                          null],
   ['12345::',                     null],
   ['g::',                         null],
-])('the address %s is %s', (text, expected) => {
+])('normalizeIp(%s) is %s', (text, expected) => {
   expect(normalizeIp(text)).toBe(expected);
 });

@@ -1,4 +1,4 @@
-/** Who serves a slot that two nodes claim: the truth table, then the ways in which a newer claim gets around. */
+/** Slot claims: the truth table for `judgeClaim`, followed by how a newer claim propagates. */
 
 import { expect, test } from 'vitest';
 import type { Effect } from '../../src/gossip/step.js';
@@ -15,22 +15,22 @@ const FACTS: SlotInfo = {
 
 // biome-ignore format: a table
 test.each<[string, number, Partial<SlotInfo>, string]>([
-  // what is special                       epoch  facts                                        verdict
-  ['nobody owned it',                          1, { owner: null },                             'wins'],
-  ['the winner of a later election',           4, {},                                          'wins'],
-  ['a tie: two would swap slots for ever',     3, {},                                          'loses'],
-  ['it slept through its own replacement',     2, {},                                          'loses'],
-  ['the owner gave it up',                     1, { abandoned: true },                         'wins'],
-  ['it owns the slot already',                 1, { owner: { id: 'claimant', configEpoch: 1 } }, 'confirmed'],
-  ['we are taking it over by hand',            9, { importing: true },                         'operator-decides'],
-  ['the same, and its owner was replaced',     9, { importing: true, owner: null },            'wins'],
-  ['the same, and its owner has other slots',  1, { importing: true, abandoned: true },        'wins'],
-  ['we have just taken it over from that one', 9, { justImported: true },                      'loses'],
+  // case                                  epoch  slot                                         verdict
+  ['the slot is unassigned',                   1, { owner: null },                             'wins'],
+  ['a higher config epoch',                    4, {},                                          'wins'],
+  ['an equal config epoch',                    3, {},                                          'loses'],
+  ['a lower config epoch',                     2, {},                                          'loses'],
+  ['the owner no longer claims it',            1, { abandoned: true },                         'wins'],
+  ['the claimant already owns it',             1, { owner: { id: 'claimant', configEpoch: 1 } }, 'confirmed'],
+  ['the slot is importing',                    9, { importing: true },                         'operator-decides'],
+  ['importing, and unassigned',                9, { importing: true, owner: null },            'wins'],
+  ['importing, and no longer claimed',         1, { importing: true, abandoned: true },        'wins'],
+  ['just imported from the claimant', 9, { justImported: true },                      'loses'],
 ])('%s', (_, epoch, facts, verdict) => {
   expect(judgeClaim('claimant', epoch, { ...FACTS, ...facts })).toBe(verdict);
 });
 
-/** 7001 gives slot 0 to 7002 by hand, while 7003 is cut off from 7002. */
+/** Migrates slot 0 from 7001 to 7002 while 7003 cannot reach 7002. */
 function moveSlotZero(seed: number) {
   const sim = threePrimaries(seed);
   sim.divide([7002], [7003]);
@@ -43,7 +43,7 @@ function moveSlotZero(seed: number) {
   return sim;
 }
 
-test('story 4: a slot changes its owner, and UPDATE tells the one who cannot hear it', async () => {
+test('trace 4: UPDATE informs a partitioned node of the new owner of a slot', async () => {
   const sim = threePrimaries(7);
   sim.divide([7002], [7003]);
   const target = idOf(7002);
@@ -52,16 +52,16 @@ test('story 4: a slot changes its owner, and UPDATE tells the one who cannot hea
   sim.run(300);
   accept(sim.order(7002, { name: 'SETSLOT', slot: 0, move: { to: 'node', nodeId: target, keysInSlot: 5 } }));
   sim.run(1500);
-  // 7003 still thinks that 7001 has the slot, and so far nobody may say otherwise: 7001 does. Now 7003 claims it.
+  // 7003 cannot reach the new owner and still assigns the slot to 7001. Now 7003 claims the slot itself.
   accept(sim.order(7003, { name: 'SETSLOT', slot: 0, move: { to: 'node', nodeId: idOf(7003), keysInSlot: 0 } }));
   sim.run(3000);
   sim.heal();
   sim.run(6000);
   expect(agree(sim, PRIMARIES)).toBe(true);
-  await expect(storyOf(sim)).toMatchFileSnapshot('../stories/04-slots-change-owner-by-update.txt');
+  await expect(storyOf(sim)).toMatchFileSnapshot('./traces/04-slots-change-owner-by-update.txt');
 });
 
-test.each(SEEDS)('seed %i: a slot moved by hand has its new owner everywhere', (seed) => {
+test.each(SEEDS)('seed %i: all nodes learn the new owner of a migrated slot', (seed) => {
   const sim = moveSlotZero(seed);
   sim.run(3000);
   sim.heal();
@@ -70,7 +70,7 @@ test.each(SEEDS)('seed %i: a slot moved by hand has its new owner everywhere', (
   expect(picture(sim, 7003)).toContain('7002 primary - 4 ok 0-0 5461-10922');
 });
 
-test('a primary that loses slots to a newer claim, and keeps others, drops their keys', () => {
+test('a primary that loses some of its slots to a newer claim deletes their keys', () => {
   const sim = threePrimaries(9);
   const lost: Effect[] = [];
   sim.onStep = (port, effects) => {
@@ -93,7 +93,7 @@ test('a primary that loses its last slot becomes a replica of the winner', () =>
   expect(sim.cluster(7003).role).toBe('replica');
 });
 
-test('…unless it may not migrate, and the winner is more than the heir of its shard', () => {
+test('with replica migration disabled, a primary that loses its last slot to another shard stays a primary', () => {
   const sim = threePrimaries(9);
   sim.configure(7003, { allowReplicaMigration: false });
   accept(sim.order(7003, { name: 'DELSLOTS', slots: range(10924, 16383) }));
@@ -107,14 +107,14 @@ function range(from: number, to: number): number[] {
   return Array.from({ length: to - from + 1 }, (_, i) => from + i);
 }
 
-test('what others do among themselves waits for the next tick, what is taken from us does not', () => {
+test('losing a slot is written immediately, and a change between other nodes on the next tick', () => {
   const sim = threePrimaries(11);
   const take = (slot: number, from: number): void => {
     accept(sim.order(7002, { name: 'SETSLOT', slot, move: { to: 'importing', nodeId: idOf(from) } }));
     accept(sim.order(7002, { name: 'SETSLOT', slot, move: { to: 'node', nodeId: idOf(7002), keysInSlot: 0 } }));
     sim.run(2000);
   };
-  take(5, 7001); // has the greatest epoch now: the next claims of 7002 bring no new one
+  take(5, 7001); // 7002 now has the highest epoch and needs no further bump
   const saves: string[] = [];
   sim.onStep = (port, effects) => {
     for (const effect of effects)

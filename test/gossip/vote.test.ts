@@ -1,10 +1,10 @@
-/** Truth table of the voter: one fair request, and what one change to it does. */
+/** Truth table for `decideVote`. */
 
 import { expect, test } from 'vitest';
 import { NEVER } from '../../src/gossip/node-table.js';
 import { type Ballot, decideVote, describeRefusal, type VoteRefusal } from '../../src/gossip/failover/vote.js';
 
-/** Granted as it stands. Each row below spoils it in one way. */
+/** A request that is granted. Each row below varies it. */
 const FAIR: Ballot = {
   voter: { role: 'primary', slotCount: 5461, currentEpoch: 7, lastVoteEpoch: 6 },
   candidate: { id: 'c'.repeat(40), role: 'replica' },
@@ -21,14 +21,14 @@ const candidate = (role: Ballot['candidate']['role']) => ({ candidate: { ...FAIR
 
 // biome-ignore format: a table
 test.each<[string, Ballot, string]>([
-  // what is special                   ballot                                              verdict
-  ['nothing',                          FAIR,                                               'granted'],
+  // case                              ballot                                              verdict
+  ['a valid request',                  FAIR,                                               'granted'],
   ['voter is a replica',               but(voter({ role: 'replica' })),                    'voter-has-no-vote'],
   ['voter serves no slots',            but(voter({ slotCount: 0 })),                       'voter-has-no-vote'],
   ['request from a past epoch',        but(request({ currentEpoch: 6 })),                  'request-is-old'],
   ['second request in one epoch',      but(voter({ lastVoteEpoch: 7 })),                   'already-voted'],
-  ['a vote saved by a later self',     but(voter({ lastVoteEpoch: 8 })),                   'already-voted'],
-  ['candidate calls itself primary',   but(candidate('primary')),                          'candidate-is-primary'],
+  ['last vote in a later epoch',       but(voter({ lastVoteEpoch: 8 })),                   'already-voted'],
+  ['candidate is a primary',           but(candidate('primary')),                          'candidate-is-primary'],
   ['candidate of an unknown primary',  but({ primary: null }),                             'primary-unknown'],
   ['candidate of unknown role',        but({ ...candidate('unknown'), primary: null }),    'primary-unknown'],
   ['primary is up',                    but(primary(false, 60_000)),                        'primary-is-up'],
@@ -37,7 +37,7 @@ test.each<[string, Ballot, string]>([
   ['voted for a sibling 10 s ago',     but(primary(true, 10_000)),                         'granted'],
   ['never voted for a sibling',        but(primary(true, -NEVER)),                         'granted'],
   ['a slot has a newer owner',         but({ newerOwner: { slot: 42, configEpoch: 5 } }),  'slot-claim-is-old'],
-  // precedence: the reason that is given when several hold
+  // precedence when several reasons apply
   ['already voted, and primary up',    but({ ...voter({ lastVoteEpoch: 7 }), ...primary(false, 0) }), 'already-voted'],
   ['primary up, and voted recently',   but(primary(false, 0)),                             'primary-is-up'],
 ])('%s', (_, ballot, expected) => {
@@ -54,6 +54,6 @@ test.each<[VoteRefusal, string]>([
   [{ why: 'primary-is-up' },                                                  'its master is up'],
   [{ why: 'voted-recently', waitMs: 312 },        "can't vote about this master before 312 milliseconds"],
   [{ why: 'slot-claim-is-old', slot: 42, ownerEpoch: 5, requestEpoch: 3 },    'slot 42 epoch (5) > reqEpoch (3)'],
-])('%o is logged in the words of Redis', (refusal, words) => {
+])('%o has the log text of Redis', (refusal, words) => {
   expect(describeRefusal(refusal)).toBe(words);
 });

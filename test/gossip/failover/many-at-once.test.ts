@@ -1,15 +1,15 @@
-/** Half of all primaries die in the same moment: their replicas go one after the other, and nobody waits for long. */
+/** Almost half of the primaries fail at once. Their replicas hold their elections in sequence, without long waits. */
 
 import { expect, test } from 'vitest';
 import { bigCluster } from '../stage/big-cluster.js';
 import { FEW_SEEDS, isOk, storyOf } from '../stage/scenes.js';
 
-/** `SHARDS=128 npx vitest run test/gossip/failover/many-at-once` for the size of the known report. */
+/** Run `SHARDS=128 npx vitest run test/gossip/failover/many-at-once` for the size in the original bug report. */
 const SHARDS = Number(process.env.SHARDS ?? 10);
 const NODE_TIMEOUT = 5000;
 
 test.each(FEW_SEEDS)(
-  'seed %i: all shards are served again, each after one election',
+  'seed %i: every shard recovers, with at most one extra election in total',
   (seed) => {
     const { sim, primaries, replicas } = bigCluster(seed, SHARDS, NODE_TIMEOUT);
     expect(sim.runUntil(() => [...primaries, ...replicas].every((port) => isOk(sim, port)), 20_000)).toBe(true);

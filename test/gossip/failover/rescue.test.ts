@@ -1,4 +1,4 @@
-/** A primary comes back without its data: the truth table of the refused sync, then the rescue. */
+/** A primary restarts without its data: the truth table for `judgeResync`, followed by simulated clusters. */
 
 import { expect, test } from 'vitest';
 import { judgeResync, type ResyncInput } from '../../../src/gossip/failover/rescue.js';
@@ -19,76 +19,79 @@ const EMPTY: ResyncInput = {
   dataEpoch: 3,
   noFailover: false,
 };
-/** It replaced us, or our primary, and we were never in step with it. */
+/** The primary replaced us or our previous primary, and we have never synced with it. */
 const HEIR: ResyncInput = { ...EMPTY, syncedWith: null, data: 'of-shard' };
 const but = (change: Partial<ResyncInput>): ResyncInput => ({ ...EMPTY, ...change });
 
 // biome-ignore format: a table
 test.each<[string, ResyncInput, string]>([
-  // what is special                              facts                                         verdict
+  // case                                         input                                         verdict
   ['an empty primary',                            EMPTY,                                        'primary-is-empty'],
-  ['I am no replica',                             but({ primary: null }),                       'not-a-replica'],
-  ['its history is ours: it was flushed',         but({ history: 'shared' }),                   'history-shared'],
-  ['it has one key: it loaded a file',            but({ keysOffered: 1 }),                      'keys-offered'],
-  ['we have no key either',                       but({ keysHeld: 0 }),                         'nothing-to-lose'],
-  ['it was elected meanwhile',                    but({ syncedWith: 'q' }),                     'another-primary'],
-  ['an operator told us to follow it',            but({ syncedWith: null }),                    'another-primary'],
-  ['an empty heir of ours',                       HEIR,                                         'primary-is-empty'],
-  ['an heir, it goes on from where we were',      { ...HEIR, offsetOffered: 5000 },             'another-primary'],
-  ['an heir whose clients deleted everything',    { ...HEIR, emptiedEpoch: 4 },                 'rightly-empty'],
-  ['an heir that was empty before we led',        { ...HEIR, emptiedEpoch: 2 },                 'primary-is-empty'],
-  ['a primary whose newer keys may be ours',      but({ emptiedEpoch: 4 }),                     'primary-is-empty'],
-  ['an heir with an older file',                  { ...HEIR, keysOffered: 1 },                  'keys-offered'],
-  ['an heir that failed, with an older file',     { ...HEIR, primary: FAILED, keysOffered: 1 }, 'another-primary'],
-  ['an empty heir that failed',                   { ...HEIR, primary: FAILED },                 'primary-has-failed'],
+  ['this node is not a replica',                  but({ primary: null }),                       'not-a-replica'],
+  ['a shared history, as after FLUSHALL',         but({ history: 'shared' }),                   'history-shared'],
+  ['the primary loaded one key',                  but({ keysOffered: 1 }),                      'keys-offered'],
+  ['the replica is empty too',                    but({ keysHeld: 0 }),                         'nothing-to-lose'],
+  ['a newly elected primary',                     but({ syncedWith: 'q' }),                     'another-primary'],
+  ['a primary set by CLUSTER REPLICATE',          but({ syncedWith: null }),                    'another-primary'],
+  ['an empty successor',                          HEIR,                                         'primary-is-empty'],
+  ['an empty successor at our offset',            { ...HEIR, offsetOffered: 5000 },             'another-primary'],
+  ['a successor emptied by its clients',          { ...HEIR, emptiedEpoch: 4 },                 'rightly-empty'],
+  ['a successor emptied before our epoch',        { ...HEIR, emptiedEpoch: 2 },                 'primary-is-empty'],
+  ['our own primary, emptied earlier',            but({ emptiedEpoch: 4 }),                     'primary-is-empty'],
+  ['a successor with an older file',              { ...HEIR, keysOffered: 1 },                  'keys-offered'],
+  ['a FAIL successor with an older file',         { ...HEIR, primary: FAILED, keysOffered: 1 }, 'another-primary'],
+  ['an empty FAIL successor',                     { ...HEIR, primary: FAILED },                 'primary-has-failed'],
   ['a primary of another shard',                  { ...HEIR, data: 'none' },                    'another-primary'],
-  ['it serves no slot: it was reset',             but({ primary: { ...P, slotCount: 0 } }),     'primary-has-no-slots'],
-  ['we may not be elected',                       but({ noFailover: true }),                    'failover-switched-off'],
-  ['it failed, and has an older file',            but({ primary: FAILED, keysOffered: 1 }),     'primary-has-failed'],
-  ['it failed, but its history goes on',          but({ primary: FAILED, history: 'shared' }),  'history-shared'],
-  ['it failed, and we have nothing',              but({ primary: FAILED, keysOffered: 1, keysHeld: 0 }), 'nothing-to-lose'],
-  ['it failed, and we may not be elected',        but({ primary: FAILED, keysOffered: 1, noFailover: true }), 'failover-switched-off'],
+  ['a primary without slots',                     but({ primary: { ...P, slotCount: 0 } }),     'primary-has-no-slots'],
+  ['automatic failover is disabled',              but({ noFailover: true }),                    'failover-switched-off'],
+  ['a FAIL primary with an older file',           but({ primary: FAILED, keysOffered: 1 }),     'primary-has-failed'],
+  ['a FAIL primary with a shared history',        but({ primary: FAILED, history: 'shared' }),  'history-shared'],
+  ['a FAIL primary, an empty replica',            but({ primary: FAILED, keysOffered: 1, keysHeld: 0 }), 'nothing-to-lose'],
+  ['a FAIL primary, no failover',                 but({ primary: FAILED, keysOffered: 1, noFailover: true }), 'failover-switched-off'],
 ])('%s', (_, facts, expected) => {
   const verdict = judgeResync(facts);
   expect(verdict.may ? verdict.because : verdict.why).toBe(expected);
 });
 
-test.each(FEW_SEEDS)('seed %i: an empty restarted primary does not wipe its replica', (seed) => {
+test.each(FEW_SEEDS)('seed %i: a primary that restarts empty does not wipe its replica', (seed) => {
   const sim = sixNodes(seed);
   for (const key of 'abc') expect(sim.writeKey(7001, key)).toBe(true);
   sim.run(1000);
   sim.kill(7001);
-  sim.run(200); // long before anybody suspects it
+  sim.run(200); // well before any node flags it PFAIL
   sim.restart(7001);
   expect(sim.runUntil(() => sim.cluster(7004).role === 'primary' && agree(sim, SIX), 15_000)).toBe(true);
   sim.run(500);
   expect(sim.copy(7004).writes.join('')).toBe('abc');
-  expect(sim.copy(7001).writes.join('')).toBe('abc'); // it has them back
+  expect(sim.copy(7001).writes.join('')).toBe('abc'); // the old primary has the data again
   expect(storyOf(sim)).not.toContain('Marking node');
 });
 
-test.each(FEW_SEEDS)('seed %i: an empty heir does not wipe the primary it replaced', (seed) => {
-  const sim = sixNodes(seed);
-  for (const key of 'abc') expect(sim.writeKey(7001, key)).toBe(true);
-  sim.run(1000);
-  sim.divide(
-    [7001],
-    SIX.filter((port) => port !== 7001),
-  );
-  expect(sim.runUntil(() => sim.cluster(7004).role === 'primary', 15_000)).toBe(true);
-  expect(sim.writeKey(7004, 'd')).toBe(true); // nobody else has it
-  sim.run(1000);
-  sim.kill(7004);
-  sim.run(200);
-  sim.heal();
-  expect(sim.runUntil(() => sim.cluster(7001).role === 'replica', 1000)).toBe(true);
-  sim.restart(7004);
-  expect(sim.runUntil(() => sim.cluster(7001).role === 'primary' && agree(sim, SIX), 15_000)).toBe(true);
-  sim.run(500);
-  for (const port of [7001, 7004]) expect(sim.copy(port).writes.join('')).toBe('abc');
-});
+test.each(FEW_SEEDS)(
+  'seed %i: a promoted replica that restarts empty does not wipe the primary it replaced',
+  (seed) => {
+    const sim = sixNodes(seed);
+    for (const key of 'abc') expect(sim.writeKey(7001, key)).toBe(true);
+    sim.run(1000);
+    sim.divide(
+      [7001],
+      SIX.filter((port) => port !== 7001),
+    );
+    expect(sim.runUntil(() => sim.cluster(7004).role === 'primary', 15_000)).toBe(true);
+    expect(sim.writeKey(7004, 'd')).toBe(true); // not replicated
+    sim.run(1000);
+    sim.kill(7004);
+    sim.run(200);
+    sim.heal();
+    expect(sim.runUntil(() => sim.cluster(7001).role === 'replica', 1000)).toBe(true);
+    sim.restart(7004);
+    expect(sim.runUntil(() => sim.cluster(7001).role === 'primary' && agree(sim, SIX), 15_000)).toBe(true);
+    sim.run(500);
+    for (const port of [7001, 7004]) expect(sim.copy(port).writes.join('')).toBe('abc');
+  },
+);
 
-test.each(FEW_SEEDS)('seed %i: what was deleted at the heir does not come back with the old primary', (seed) => {
+test.each(FEW_SEEDS)('seed %i: keys deleted on the promoted replica do not come back with the old primary', (seed) => {
   const sim = sixNodes(seed);
   for (const key of 'abc') expect(sim.writeKey(7001, key)).toBe(true);
   sim.run(1000);
@@ -111,7 +114,7 @@ test.each(FEW_SEEDS)('seed %i: what was deleted at the heir does not come back w
   for (const port of [7001, 7004]) expect(sim.copy(port).writes).toEqual([]);
 });
 
-test('story 13: a primary comes back without its data', async () => {
+test('trace 13: a primary restarts without its data', async () => {
   const sim = sixNodes(2);
   for (const key of 'abc') sim.writeKey(7001, key);
   sim.run(1000);
@@ -120,13 +123,13 @@ test('story 13: a primary comes back without its data', async () => {
   sim.run(200);
   sim.restart(7001);
   sim.run(700);
-  sim.ask('what now?', 7004);
+  sim.ask('what does the replica do?', 7004);
   sim.run(2500);
-  sim.note(7001, `has now: ${sim.copy(7001).writes.join(' ')}`);
-  await expect(storyOf(sim)).toMatchFileSnapshot('../../stories/13-an-empty-primary.txt');
+  sim.note(7001, `now has: ${sim.copy(7001).writes.join(' ')}`);
+  await expect(storyOf(sim)).toMatchFileSnapshot('../traces/13-an-empty-primary.txt');
 });
 
-test('of two replicas the one with more data is elected, and the other one follows it', () => {
+test('the replica with more data wins the rescue, and its sibling syncs from it', () => {
   const sim = sixNodes(5);
   follow(sim, 7005, 7001);
   sim.writeKey(7001, 'a');
@@ -142,7 +145,7 @@ test('of two replicas the one with more data is elected, and the other one follo
   for (const port of [7001, 7004, 7005]) expect(sim.copy(port).writes.join('')).toBe('ab');
 });
 
-test('an operator who wants the emptiness says REPLICATE once more', () => {
+test('repeating CLUSTER REPLICATE makes a replica accept an empty primary', () => {
   const sim = sixNodes(6);
   sim.writeKey(7001, 'a');
   sim.run(1000);
@@ -154,11 +157,11 @@ test('an operator who wants the emptiness says REPLICATE once more', () => {
   expect(sim.copy(7004).writes).toEqual([]);
 });
 
-test('a FLUSHALL that a replica missed is not a loss', () => {
+test('FLUSHALL on the primary does not trigger a rescue', () => {
   const sim = sixNodes(7);
   sim.writeKey(7001, 'a');
   sim.run(1000);
-  sim.copy(7001).writes.length = 0; // the same history goes on
+  sim.copy(7001).writes.length = 0; // the replication history continues
   sim.run(3000);
   expect(sim.cluster(7004).role).toBe('replica');
   expect(sim.copy(7004).writes).toEqual([]);

@@ -1,4 +1,4 @@
-/** A primary that is restarted has forgotten that it paused its writers for a failover by hand. */
+/** A primary that restarts during a manual failover is no longer paused. */
 import { expect, test } from 'vitest';
 import { accept, sixNodes } from '../stage/scenes.js';
 
@@ -14,10 +14,10 @@ const NEW_STREAM = {
 test.each([
   ['agreed', false],
   ['forced', true],
-] as const)('a failover that was %s goes on when the primary offers a new stream: %s', (how, goesOn) => {
+] as const)('when the primary offers a new replication stream, the %s failover continues: %s', (how, goesOn) => {
   const sim = sixNodes(1);
   const { facts } = sim.cluster(7004);
-  sim.divide([7004], [7002, 7003]); // votes are lacking so far
+  sim.divide([7004], [7002, 7003]); // keeps the election open
   accept(sim.order(7004, { name: 'FAILOVER', how }));
   expect(sim.runUntil(() => facts.manualFailover?.agreed === true, 1000)).toBe(true);
   sim.tell(7004, { kind: 'ResyncOffered', offer: NEW_STREAM });

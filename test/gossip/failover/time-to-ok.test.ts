@@ -1,4 +1,4 @@
-/** Where the time between a death and the heir goes, in virtual time: what is not waited for, step by step. */
+/** Bounds each phase of a failover in virtual time. */
 
 import { expect, test } from 'vitest';
 import { idOf } from '../stage/lone-node.js';
@@ -6,20 +6,20 @@ import type { World } from '../stage/mini-world.js';
 import { healthOf, isOk, NODE_TIMEOUT, SEEDS, SIX, sixNodes } from '../stage/scenes.js';
 
 const TICK = 100;
-/** A packet of the mini world needs so long at most, in all its pieces. */
+/** The maximum time that the simulated network needs to deliver a packet. */
 const ON_THE_WAY = 50;
 const LIVING = SIX.filter((port) => port !== 7002);
 
 interface Times {
-  suspectedAt: number; // by the later of the two primaries that live
-  failedAt: number; // for the first that marks it
+  suspectedAt: number; // when the second surviving primary flags PFAIL
+  failedAt: number; // when the first node marks FAIL
   scheduledAt: number;
   delayMs: number;
   askedAt: number;
-  okAt: number; // for the last
+  okAt: number; // when the last node serves again
 }
 
-/** 7002 dies; times count from then. */
+/** Kills 7002 and returns times relative to that. */
 function lose7002(seed: number): Times {
   const sim = sixNodes(seed);
   for (const port of [7001, 7002, 7003]) sim.writeKey(port, 'k');
@@ -49,21 +49,21 @@ function isServed(sim: World): boolean {
   return LIVING.every((port) => isOk(sim, port) && sim.cluster(port).slots.ownerOf(8000) === idOf(7005));
 }
 
-test.each(SEEDS)('seed %i: nobody waits for a heartbeat that comes by chance', (seed) => {
+test.each(SEEDS)('seed %i: no phase of a failover waits for a periodic heartbeat', (seed) => {
   const { suspectedAt, failedAt, scheduledAt, delayMs, askedAt, okAt } = lose7002(seed);
-  expect(suspectedAt, 'a refused connection, found on a tick, starts the clock').toBeLessThanOrEqual(
+  expect(suspectedAt, 'a refused connection starts the ping timer').toBeLessThanOrEqual(
     NODE_TIMEOUT + 2 * TICK + ON_THE_WAY,
   );
-  expect(failedAt - suspectedAt, 'suspicions are told at once').toBeLessThanOrEqual(ON_THE_WAY);
+  expect(failedAt - suspectedAt, 'PFAIL is sent immediately').toBeLessThanOrEqual(ON_THE_WAY);
   expect(scheduledAt - failedAt, 'FAIL schedules the election').toBeLessThanOrEqual(ON_THE_WAY);
-  expect(askedAt - scheduledAt - delayMs, 'it starts with the next tick').toBeLessThanOrEqual(TICK);
-  expect(okAt - askedAt, 'votes, promotion, news').toBeLessThanOrEqual(3 * ON_THE_WAY);
+  expect(askedAt - scheduledAt - delayMs, 'the election starts on the next tick').toBeLessThanOrEqual(TICK);
+  expect(okAt - askedAt, 'votes, promotion and broadcast').toBeLessThanOrEqual(3 * ON_THE_WAY);
 });
 
-test.each(SEEDS)('seed %i: a failover by order needs no tick where the data is complete', (seed) => {
+test.each(SEEDS)('seed %i: a manual failover completes within one tick interval', (seed) => {
   const sim = sixNodes(seed);
   sim.run(3000);
-  sim.writeKey(7001, 'k'); // on its way when the order comes
+  sim.writeKey(7001, 'k'); // not yet replicated when the failover starts
   const begun = sim.now;
   sim.order(7004, { name: 'FAILOVER', how: 'agreed' });
   while (sim.cluster(7004).role !== 'primary' && sim.now < begun + 5000) sim.run(1);

@@ -1,10 +1,10 @@
-/** What a replica's data is worth in an election: never synced, of another shard, of the primary before. */
+/** Elections with replicas that never synced, or whose data is from another shard or an earlier primary. */
 
 import { expect, test } from 'vitest';
 import type { World } from '../stage/mini-world.js';
 import { accept, follow, healthOf, FEW_SEEDS, sixNodes, storyOf } from '../stage/scenes.js';
 
-/** 7005 was told to follow 7001, and cannot get its data: it still has the much longer history of 7002. */
+/** 7005 now replicates 7001 but cannot sync, so it still has the data and the higher offset of 7002. */
 function withForeignData(seed: number): World {
   const sim = sixNodes(seed);
   for (const key of 'abc') sim.writeKey(7001, key);
@@ -16,15 +16,18 @@ function withForeignData(seed: number): World {
   return sim;
 }
 
-test.each(FEW_SEEDS)('seed %i: who holds another history does not beat who has the data', (seed) => {
-  const sim = withForeignData(seed);
-  expect(sim.copy(7005).offset).toBeGreaterThan(sim.copy(7004).offset);
-  sim.kill(7001);
-  expect(sim.runUntil(() => sim.cluster(7004).role === 'primary', 10_000)).toBe(true);
-  expect(sim.copy(7004).writes.join('')).toBe('abc');
-});
+test.each(FEW_SEEDS)(
+  'seed %i: a replica with a higher offset from another shard loses to the synced replica',
+  (seed) => {
+    const sim = withForeignData(seed);
+    expect(sim.copy(7005).offset).toBeGreaterThan(sim.copy(7004).offset);
+    sim.kill(7001);
+    expect(sim.runUntil(() => sim.cluster(7004).role === 'primary', 10_000)).toBe(true);
+    expect(sim.copy(7004).writes.join('')).toBe('abc');
+  },
+);
 
-test('who was never in step is not elected, even alone', () => {
+test('a replica that never synced is not promoted, even if it is the only one', () => {
   const sim = withForeignData(1);
   sim.kill(7004);
   sim.kill(7001);
@@ -35,17 +38,17 @@ test('who was never in step is not elected, even alone', () => {
   expect(storyOf(sim)).toContain('Currently unable to failover: Disconnected from master for longer than allowed.');
 });
 
-test('a validity factor of 0 lets anybody stand, behind those with data', () => {
+test('with a validity factor of 0, an unsynced replica is promoted, but only after synced ones', () => {
   const sim = withForeignData(2);
   sim.configure(7005, { replicaValidityFactor: 0 });
   sim.kill(7001);
   expect(sim.runUntil(() => sim.cluster(7004).role === 'primary', 10_000)).toBe(true);
-  sim.kill(7004); // 7005 is alone now
+  sim.kill(7004); // 7005 is the only node left in the shard
   sim.copy(7005).held = true;
   expect(sim.runUntil(() => sim.cluster(7005).role === 'primary', 20_000)).toBe(true);
 });
 
-test('a replica whose new primary fails before the first sync still has the data of the shard', () => {
+test('a replica is promoted with the shard data if its new primary fails before the first sync', () => {
   const sim = sixNodes(3);
   follow(sim, 7005, 7001);
   for (const key of 'abc') sim.writeKey(7001, key);
@@ -65,7 +68,7 @@ test('a replica whose new primary fails before the first sync still has the data
   expect(sim.copy(other).writes.join('')).toBe('abc');
 });
 
-test('a failover by order waits until the data is in step', () => {
+test('a manual failover waits until the replica has synced', () => {
   const sim = withForeignData(4);
   accept(sim.order(7005, { name: 'FAILOVER', how: 'agreed' }));
   sim.run(3000);

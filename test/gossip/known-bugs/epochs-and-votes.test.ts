@@ -1,4 +1,4 @@
-/** Known bugs about epochs and votes, each replayed: the number is that of the list of reports. */
+/** Regression tests for upstream bugs in epochs and votes. The leading numbers identify the bugs. */
 
 import { expect, test } from 'vitest';
 import { idOf } from '../stage/lone-node.js';
@@ -6,7 +6,7 @@ import type { World } from '../stage/mini-world.js';
 import { accept, agree, follow, healthOf, NODE_TIMEOUT, FEW_SEEDS, SIX, sixNodes, storyOf } from '../stage/scenes.js';
 
 test.each(FEW_SEEDS)(
-  '5, seed %i: after CLUSTER FAILOVER all have one view of all epochs, replicas too (redis #4335)',
+  '5, seed %i: all nodes agree on all config epochs after CLUSTER FAILOVER (redis #4335)',
   (seed) => {
     const sim = sixNodes(seed);
     accept(sim.order(7004, { name: 'FAILOVER', how: 'agreed' }));
@@ -24,7 +24,7 @@ test.each(FEW_SEEDS)(
 );
 
 test.each(FEW_SEEDS)(
-  '6, seed %i: two primaries die at once, and both are replaced soon (redis #5857, valkey #1018)',
+  '6, seed %i: two primaries that fail at once are both replaced quickly (redis #5857, valkey #1018)',
   (seed) => {
     const sim = fivePrimaries(seed);
     sim.kill(7001);
@@ -38,7 +38,7 @@ test.each(FEW_SEEDS)(
   },
 );
 
-/** A candidate that has missed its primary's last change of epoch: nobody votes for its old claim. */
+/** The replica missed its primary's latest config epoch, so voters refuse its outdated claim. */
 function withStaleReplica(seed: number): World {
   const sim = sixNodes(seed);
   sim.writeKey(7001, 'a');
@@ -59,7 +59,7 @@ function withStaleReplica(seed: number): World {
 }
 
 test.each(FEW_SEEDS)(
-  '7, seed %i: a replica with an outdated claim is told, and wins in the same epoch (redis #9548)',
+  '7, seed %i: a replica with an outdated config epoch still wins its election (redis #9548)',
   (seed) => {
     const sim = withStaleReplica(seed);
     expect(sim.runUntil(() => sim.cluster(7004).role === 'primary', NODE_TIMEOUT * 2 + 4000)).toBe(true);
@@ -75,7 +75,7 @@ test('8: votes of one failover do not count for the next (redis #8753)', () => {
   accept(sim.order(7001, { name: 'FAILOVER', how: 'agreed' }));
   sim.run(3000);
   expect(sim.cluster(7001).role).toBe('primary');
-  // Now 7004, whose three votes of before would be enough, without anybody to vote.
+  // 7004 tries again with no reachable voter. Its votes from the first failover would be enough.
   sim.run(NODE_TIMEOUT * 2);
   sim.divide([7004], [7002, 7003]);
   accept(sim.order(7004, { name: 'FAILOVER', how: 'forced' }));

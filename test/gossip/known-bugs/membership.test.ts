@@ -1,4 +1,4 @@
-/** Known bugs about who is in the cluster, and about clocks: the number is that of the list of reports. */
+/** Regression tests for upstream bugs in membership and clocks. The leading numbers identify the bugs. */
 
 import { expect, test } from 'vitest';
 import { Cluster } from '../../../src/gossip/cluster.js';
@@ -17,7 +17,7 @@ const namesAt = (sim: World, port: number) =>
     .sort();
 
 test.each(FEW_SEEDS)(
-  '14, seed %i: a node of another cluster at a known address merges nothing (redis #6174, #2472)',
+  '14, seed %i: a foreign node at a known address does not merge two clusters (redis #6174, #2472)',
   (seed) => {
     const sim = threePrimaries(seed);
     for (const port of [7101, 7102]) sim.addNode(port);
@@ -25,7 +25,7 @@ test.each(FEW_SEEDS)(
     sim.run(2000);
     sim.kill(7003);
     sim.kill(7102);
-    sim.restart(7102, { port: 7003, busPort: 17003 }); // the address of 7003, where 7001 and 7002 look for it
+    sim.restart(7102, { port: 7003, busPort: 17003 }); // takes the address of 7003
     sim.run(15_000);
     for (const port of [7001, 7002]) expect(namesAt(sim, port)).toEqual(['7001', '7002', '7003']);
     for (const port of [7101, 7003]) expect(namesAt(sim, port)).toEqual(['7101', '7102']);
@@ -33,12 +33,12 @@ test.each(FEW_SEEDS)(
 );
 
 test.each(FEW_SEEDS)(
-  '15, seed %i: a forgotten node stays away for a minute, and for good if all forgot it (redis #3948)',
+  '15, seed %i: a forgotten node is banned for a minute, and stays out if all nodes forget it (redis #3948)',
   (seed) => {
     const sim = sixNodes(seed);
     sim.kill(7006);
     accept(sim.order(7001, { name: 'FORGET', nodeId: idOf(7006) }));
-    sim.run(59_000); // the others gossip of it all the while
+    sim.run(59_000); // the other nodes keep gossiping about it
     expect(namesAt(sim, 7001)).not.toContain('7006');
     const others = SIX.filter((port) => port !== 7006);
     for (const port of others) sim.order(port, { name: 'FORGET', nodeId: idOf(7006) });
@@ -47,7 +47,7 @@ test.each(FEW_SEEDS)(
   },
 );
 
-test('15: a node that lives and was forgotten by one alone is back after a minute (as in 7.0.15)', () => {
+test('15: a live node that only one node forgot is added again after a minute (as in 7.0.15)', () => {
   const sim = threePrimaries(1);
   accept(sim.order(7001, { name: 'FORGET', nodeId: idOf(7003) }));
   sim.run(50_000);
@@ -56,19 +56,19 @@ test('15: a node that lives and was forgotten by one alone is back after a minut
   expect(namesAt(sim, 7001)).toContain('7003');
 });
 
-test('16: a node that is forgotten twice, and met in between (redis #12701)', () => {
+test('16: a node can be forgotten, met and forgotten again (redis #12701)', () => {
   const sim = threePrimaries(2);
   const forget = () => sim.order(7001, { name: 'FORGET', nodeId: idOf(7003) });
   accept(forget());
   expect(forget()).toEqual({ ok: false, refusal: { why: 'node-unknown', nodeId: idOf(7003) } });
   sim.meet(7001, 7003);
-  expect(sim.runUntil(() => knows(sim, 7001, 3), 3000)).toBe(true); // an operator's MEET comes before the ban
+  expect(sim.runUntil(() => knows(sim, 7001, 3), 3000)).toBe(true); // CLUSTER MEET overrides the ban
   accept(forget());
   sim.run(1000);
   expect(namesAt(sim, 7001)).toEqual(['7001', '7002']);
 });
 
-test('18: a wall clock that is set back by an hour changes nothing (redis #6416)', () => {
+test('18: a wall clock jump of an hour does not change the cluster state (redis #6416)', () => {
   let nowMs = 10_000;
   let wallMs = 1_700_000_000_000;
   const clocks = () => ({ nowMs, wallMs });
@@ -94,7 +94,7 @@ test('18: a wall clock that is set back by an hour changes nothing (redis #6416)
 });
 
 test.each(FEW_SEEDS)(
-  '25, seed %i: a MEET whose links keep breaking is carried out in the end (valkey #461)',
+  '25, seed %i: a MEET over unreliable links leaves no one-sided membership (valkey #461)',
   (seed) => {
     const sim = threePrimaries(seed);
     sim.addNode(7009);
@@ -105,23 +105,23 @@ test.each(FEW_SEEDS)(
     }
     sim.linkBreakRate = 0;
     if (knows(sim, 7001, 4) || knows(sim, 7009, 4)) {
-      // Whoever knows the other one is known by it: nobody is half a member for long.
+      // If either side completed the handshake, all nodes soon know each other.
       expect(sim.runUntil(() => [...PRIMARIES, 7009].every((port) => knows(sim, port, 4)), 15_000)).toBe(true);
     }
   },
 );
 
-test.each(FEW_SEEDS)('25, seed %i: a node that answers, and does not know us, is met again', (seed) => {
+test.each(FEW_SEEDS)('25, seed %i: MEET is repeated to a node that replies but does not know us', (seed) => {
   const sim = sixNodes(seed);
   sim.addNode(7009);
   sim.meet(7001, 7009);
   expect(sim.runUntil(() => knows(sim, 7001, 7), 3000)).toBe(true);
-  accept(sim.order(7009, { name: 'RESET', hard: false, holdsKeys: false })); // it gave up its side, soon after
+  accept(sim.order(7009, { name: 'RESET', hard: false, holdsKeys: false })); // as if its handshake had timed out
   expect(sim.runUntil(() => knows(sim, 7009, 7), 15_000)).toBe(true);
   expect(storyOf(sim)).toContain('7001  Sending MEET packet to node ‹7009› because there is no inbound link for it');
 });
 
-test('26: an extension that names its own sender as forgotten is carried past (valkey #4675)', () => {
+test('26: a forgotten-node extension that names its own sender is ignored (valkey #4675)', () => {
   const sim = threePrimaries(4);
   const forgottenNode = {
     kind: 'unknown',

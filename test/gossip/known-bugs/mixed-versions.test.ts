@@ -1,10 +1,11 @@
 /**
- * Known bug 17: clusters mixed with 7.2 (redis #12604, #12832). Its heartbeats have extensions that 7.0 does not know:
+ * Known bug 17: clusters that mix Redis 7.0 and 7.2 (redis #12604, #12832). Heartbeats from 7.2 have extensions that
+ * 7.0 does not know:
  *
- *   0 host name   1 human name, with its NUL   2 a forgotten node: 40 digits, 8 bytes of seconds   3 shard: 40 digits
+ *   0 hostname   1 human-readable name   2 forgotten node: 40-digit ID, 8-byte TTL   3 shard ID: 40 digits
  *
- * The last one is always there. The heartbeats are those of a real 7.0.15, with such extensions behind them, byte by
- * byte. A whole cluster of both is scenario `redis-12604` of the simulator.
+ * The shard ID is always present. These tests append such extensions to heartbeats captured from Redis 7.0.15. The
+ * simulator scenario `redis-12604` runs a complete mixed cluster.
  */
 import { expect, test } from 'vitest';
 import { decodePacket, encodePacket, type Packet } from '../../../src/gossip/bus/packet-codec.js';
@@ -25,7 +26,7 @@ const EXTENSION_COUNT_AT = 2214;
 const MESSAGE_FLAGS_AT = 2253;
 const EXTENSIONS = 4;
 
-/** What 7.0.15 sent, as 7.2 would have sent it. */
+/** Appends Redis 7.2 extensions to a packet captured from 7.0.15. */
 function asLater(golden: string, extensions: readonly string[]): Buffer {
   const tails = extensions.map((hex) => Buffer.from(hex.replaceAll(' ', ''), 'hex'));
   const bytes = Buffer.concat([goldenBytes(golden), ...tails]);
@@ -42,14 +43,14 @@ const HOST_NAME = typesOf(decoded(goldenBytes('ping-with-hostname')))?.[0];
 
 // biome-ignore format: a table
 test.each<[string, string, string[], unknown[]]>([
-  // a heartbeat of                golden packet         what follows                       what is understood
-  ['a node that knows nobody',     'ping',               [SHARD_ID],                        [3]],
+  // sender                        golden packet         appended extensions                decoded extensions
+  ['a new node',                   'ping',               [SHARD_ID],                        [3]],
   ['a replica',                    'ping-from-replica',  [SHARD_ID],                        [3]],
-  ['a node with a host name',      'ping-with-hostname', [SHARD_ID],                        [HOST_NAME, 3]],
+  ['a node with a hostname',       'ping-with-hostname', [SHARD_ID],                        [HOST_NAME, 3]],
   ['a node with both names',       'ping-with-hostname', [HUMAN_NAME, SHARD_ID],            [HOST_NAME, 1, 3]],
-  ['one that was told to forget',  'ping-with-suspect',  [FORGOTTEN, SHARD_ID],             [2, 3]],
-  ['one that is met',              'meet',               [HUMAN_NAME, FORGOTTEN, SHARD_ID], [1, 2, 3]],
-])('17: %s of 7.2 is read, and carried to the bit', (_, golden, extensions, understood) => {
+  ['a node that ran FORGET',       'ping-with-suspect',  [FORGOTTEN, SHARD_ID],             [2, 3]],
+  ['a node that sends MEET',       'meet',               [HUMAN_NAME, FORGOTTEN, SHARD_ID], [1, 2, 3]],
+])('17: a Redis 7.2 heartbeat from %s round-trips byte for byte', (_, golden, extensions, understood) => {
   const bytes = asLater(golden, extensions);
   const packet = decoded(bytes);
   expect(typesOf(packet)).toEqual(understood);
@@ -65,11 +66,11 @@ test.each<[string, string, string[], unknown[]]>([
 test.each([
   ['one digit short', `0000002f 0003 0000 ${hexOf(SHARD.slice(1))}`, 'extension-length'],
   ['longer than the packet', `00000038 0003 0000 ${hexOf(SHARD)}`, 'extension-outside'],
-])('17: a shard id that is %s is no heartbeat', (_, extension, why) => {
+])('17: a shard ID extension that is %s is rejected', (_, extension, why) => {
   expect(decodePacket(asLater('ping', [extension]))).toMatchObject({ ok: false, malformed: { why } });
 });
 
-test('17: who hears of a shard answers as 7.0 does, and keeps replicas with their primaries', () => {
+test('17: a shard ID extension changes no roles and is not echoed', () => {
   const sim = sixNodes(6);
   const before = JSON.stringify(SIX.map((port) => sim.view(port).nodes.map(({ id, primaryId }) => [id, primaryId])));
   const replica = { flags: FLAG.replica, primaryId: idOf(7001), currentEpoch: 6, configEpoch: 1 };

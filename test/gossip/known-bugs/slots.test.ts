@@ -1,4 +1,4 @@
-/** Known bugs about who owns a slot, each replayed: the number is that of the list of reports. */
+/** Regression tests for upstream bugs in slot ownership. The leading numbers identify the bugs. */
 
 import { expect, test } from 'vitest';
 import { idOf } from '../stage/lone-node.js';
@@ -27,11 +27,11 @@ const assign = (sim: World, at: number, slot: number, to: number) =>
   accept(sim.order(at, { name: 'SETSLOT', slot, move: { to: 'node', nodeId: idOf(to), keysInSlot: 0 } }));
 
 test.each(FEW_SEEDS)(
-  '1, seed %i: two primaries that claim one slot in one epoch do not keep it both (redis #1799)',
+  '1, seed %i: a slot claimed by two primaries in the same epoch ends up with one owner (redis #1799)',
   (seed) => {
     const sim = threePrimaries(seed);
     sim.divide([7001], [7002, 7003]);
-    // Each side bumps its epoch alone and takes the slot: the same epoch, twice.
+    // Each side takes the slot and bumps its config epoch to the same value.
     for (const port of [7001, 7002]) {
       accept(sim.order(port, { name: 'DELSLOTS', slots: [12_000] }));
       accept(sim.order(port, { name: 'ADDSLOTS', slots: [12_000] }));
@@ -46,19 +46,22 @@ test.each(FEW_SEEDS)(
   },
 );
 
-test.each(FEW_SEEDS)('2, seed %i: a move that was closed at one end only converges (redis #3776, #6339)', (seed) => {
-  const sim = sixNodes(seed);
-  startMove(sim, 7, 7001, 7002);
-  assign(sim, 7002, 7, 7002); // the operator's tool died here: 7001 never heard its SETSLOT NODE
-  expect(sim.runUntil(() => agree(sim, SIX), 10_000)).toBe(true);
-  for (const port of SIX) expect(ownerAt(sim, port, 7)).toBe(idOf(7002));
-});
+test.each(FEW_SEEDS)(
+  '2, seed %i: a slot migration finished on the target only converges (redis #3776, #6339)',
+  (seed) => {
+    const sim = sixNodes(seed);
+    startMove(sim, 7, 7001, 7002);
+    assign(sim, 7002, 7, 7002); // 7001 never gets its SETSLOT NODE
+    expect(sim.runUntil(() => agree(sim, SIX), 10_000)).toBe(true);
+    for (const port of SIX) expect(ownerAt(sim, port, 7)).toBe(idOf(7002));
+  },
+);
 
-test.each(FEW_SEEDS)('2, seed %i: a primary that dies amid SETSLOT leaves one owner behind (redis #6339)', (seed) => {
+test.each(FEW_SEEDS)('2, seed %i: a slot has one owner after the target dies during SETSLOT (redis #6339)', (seed) => {
   const sim = sixNodes(seed);
   startMove(sim, 7, 7001, 7002);
   assign(sim, 7002, 7, 7002);
-  sim.kill(7002); // at once: only its own disk knows for sure
+  sim.kill(7002); // before other nodes are sure to know of the change
   expect(sim.runUntil(() => sim.cluster(7005).role === 'primary', 12_000)).toBe(true);
   sim.restart(7002);
   expect(sim.runUntil(() => agree(sim, SIX), 20_000)).toBe(true);
@@ -66,24 +69,24 @@ test.each(FEW_SEEDS)('2, seed %i: a primary that dies amid SETSLOT leaves one ow
 });
 
 test.each(FEW_SEEDS)(
-  '2, seed %i: the target of a half-moved slot serves while the replaced source stays dead',
+  '2, seed %i: the target of an open migration keeps serving after the source fails over',
   (seed) => {
     const sim = sixNodes(seed);
     startMove(sim, 7, 7001, 7002);
     sim.kill(7001);
     expect(sim.runUntil(() => sim.cluster(7004).role === 'primary', 12_000)).toBe(true);
     expect(sim.runUntil(() => isOk(sim, 7002), 2000)).toBe(true);
-    expect(ownerAt(sim, 7002, 7)).toBe(idOf(7001)); // only an operator decides
+    expect(ownerAt(sim, 7002, 7)).toBe(idOf(7001)); // only CLUSTER SETSLOT changes this
     const told = sim.cluster(7002).explainSubject({ kind: 'slot', slot: 7 }, sim.clocks());
     expect(told instanceof Map && told.get('reason')).toBe('owner-replaced');
     sim.run(2 * NODE_TIMEOUT);
     expect(isOk(sim, 7002)).toBe(true);
-    sim.kill(7004); // the heir: now nobody serves slot 7, nor the others of its shard
+    sim.kill(7004); // the promoted replica: now no node serves slot 7
     expect(sim.runUntil(() => !isOk(sim, 7002), 3 * NODE_TIMEOUT)).toBe(true);
   },
 );
 
-test.each(FEW_SEEDS)('2, seed %i: nor does it stop when the source comes back, as a replica', (seed) => {
+test.each(FEW_SEEDS)('2, seed %i: the target keeps serving when the source rejoins as a replica', (seed) => {
   const sim = sixNodes(seed);
   startMove(sim, 7, 7001, 7002);
   sim.kill(7001);
@@ -94,11 +97,11 @@ test.each(FEW_SEEDS)('2, seed %i: nor does it stop when the source comes back, a
   };
   sim.restart(7001);
   expect(sim.runUntil(() => agree(sim, SIX), 10_000)).toBe(true);
-  expect(ownerAt(sim, 7002, 7)).toBe(idOf(7004)); // the old owner gave it up, and the import is still open
+  expect(ownerAt(sim, 7002, 7)).toBe(idOf(7004)); // the old owner released it; the import is still open
   expect(said).toEqual([]);
 });
 
-test('2: once the import is given up, the slot is with the heir', () => {
+test('2: after SETSLOT STABLE, the slot belongs to the promoted replica', () => {
   const sim = sixNodes(3);
   startMove(sim, 7, 7001, 7002);
   sim.kill(7001);
@@ -110,7 +113,7 @@ test('2: once the import is given up, the slot is with the heir', () => {
 });
 
 test.each(FEW_SEEDS)(
-  '3, seed %i: a slot that was moved does not go back with a failover of its old owner (redis #12344)',
+  '3, seed %i: a migrated slot stays with the target when the source fails over (redis #12344)',
   (seed) => {
     const sim = sixNodes(seed);
     startMove(sim, 7, 7001, 7002);
@@ -124,21 +127,24 @@ test.each(FEW_SEEDS)(
   },
 );
 
-test.each(FEW_SEEDS)('3, seed %i: nor by a third node that hears later words of the old owner first', (seed) => {
-  const sim = sixNodes(seed);
-  sim.divide([7002], [7003]);
-  startMove(sim, 7, 7001, 7002);
-  assign(sim, 7002, 7, 7002);
-  assign(sim, 7001, 7, 7002);
-  sim.run(500);
-  accept(sim.order(7001, { name: 'BUMPEPOCH' })); // its epoch is above that of the move now
-  sim.run(700);
-  sim.heal();
-  expect(sim.runUntil(() => agree(sim, SIX), 20_000)).toBe(true);
-  for (const port of SIX) expect(ownerAt(sim, port, 7)).toBe(idOf(7002));
-});
+test.each(FEW_SEEDS)(
+  '3, seed %i: a migrated slot stays with the target when a third node first sees a newer source epoch',
+  (seed) => {
+    const sim = sixNodes(seed);
+    sim.divide([7002], [7003]);
+    startMove(sim, 7, 7001, 7002);
+    assign(sim, 7002, 7, 7002);
+    assign(sim, 7001, 7, 7002);
+    sim.run(500);
+    accept(sim.order(7001, { name: 'BUMPEPOCH' })); // now higher than the target's config epoch
+    sim.run(700);
+    sim.heal();
+    expect(sim.runUntil(() => agree(sim, SIX), 20_000)).toBe(true);
+    for (const port of SIX) expect(ownerAt(sim, port, 7)).toBe(idOf(7002));
+  },
+);
 
-test('3: nor when a node joins that knows the old owner only (redis #12344)', () => {
+test('3: a node that joins right after a migration sees the new owner (redis #12344)', () => {
   const sim = threePrimaries(5);
   startMove(sim, 7, 7001, 7002);
   assign(sim, 7002, 7, 7002);
@@ -150,7 +156,7 @@ test('3: nor when a node joins that knows the old owner only (redis #12344)', ()
 });
 
 test.each([true, false])(
-  '4: a primary that gives its last slot away, migration allowed: %s (redis #3083)',
+  '4: a primary that loses its last slot becomes a replica if migration is allowed: %s (redis #3083)',
   (allowed) => {
     const sim = sixNodes(3);
     for (const port of SIX) sim.configure(port, { allowReplicaMigration: allowed });
@@ -160,13 +166,13 @@ test.each([true, false])(
     startMove(sim, 5460, 7001, 7002);
     assign(sim, 7002, 5460, 7002);
     sim.run(3000);
-    // As configured, and as 7.0.15 does it: only who may migrate follows the new owner.
+    // As in Redis 7.0.15, a node follows the new owner only if replica migration is allowed.
     expect(sim.cluster(7001).role).toBe(allowed ? 'replica' : 'primary');
     expect(sim.cluster(7004).shardPrimaryId).toBe(idOf(allowed ? 7002 : 7001));
   },
 );
 
-test('27: forgetting the node that imports a slot leaves the slot where it is (garnet #494)', () => {
+test('27: forgetting the target of a migration leaves the slot with the source (garnet #494)', () => {
   const sim = sixNodes(4);
   startMove(sim, 7, 7001, 7002);
   follow(sim, 7005, 7001);
@@ -177,16 +183,16 @@ test('27: forgetting the node that imports a slot leaves the slot where it is (g
   expect(sim.cluster(7001).slots.isMine(7)).toBe(true);
 });
 
-test('27: and so does forgetting the node it comes from', () => {
+test('27: forgetting the source of a migration ends the import and unassigns the slot', () => {
   const sim = threePrimaries(4);
   startMove(sim, 7, 7001, 7002);
   accept(sim.order(7002, { name: 'FORGET', nodeId: idOf(7001) }));
   expect(sim.cluster(7002).moves.importingFrom(7)).toBeNull();
-  expect(ownerAt(sim, 7002, 7)).toBeNull(); // its owner is gone, nobody else took it
+  expect(ownerAt(sim, 7002, 7)).toBeNull(); // the owner is gone and no node claimed it
   expect(isOk(sim, 7002)).toBe(false);
 });
 
-/** 7002 has just been given slot 7, and then hears 7001 claim it, in an epoch that it knew nothing of. */
+/** 7002 has just imported slot 7, and then receives a claim for it from 7001 with a higher config epoch. */
 function lateClaim(): World {
   const sim = threePrimaries(1);
   accept(sim.order(7002, { name: 'BUMPEPOCH' }));
@@ -199,7 +205,7 @@ function lateClaim(): World {
   return sim;
 }
 
-test('a late claim of the source does not take back a slot that has just been imported', () => {
+test('a late claim from the source does not take back a slot that was just imported', () => {
   const sim = lateClaim();
   expect(ownerAt(sim, 7002, 7)).toBe(idOf(7002));
   assign(sim, 7001, 7, 7002);
@@ -207,7 +213,7 @@ test('a late claim of the source does not take back a slot that has just been im
   for (const port of PRIMARIES) expect(ownerAt(sim, port, 7)).toBe(idOf(7002));
 });
 
-test('a source that is never told of the end of the move keeps the slot by its higher epoch', () => {
+test('a source that never gets SETSLOT NODE keeps the slot through its higher config epoch', () => {
   const sim = lateClaim();
   sim.run(3 * NODE_TIMEOUT);
   for (const port of PRIMARIES) expect(ownerAt(sim, port, 7)).toBe(idOf(7001));

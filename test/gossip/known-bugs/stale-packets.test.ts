@@ -1,4 +1,7 @@
-/** Known bugs about packets that come late, and about who follows whom: the number is that of the list of reports. */
+/**
+ * Regression tests for upstream bugs with delayed packets and replication cycles. The leading numbers identify the
+ * bugs.
+ */
 
 import { expect, test } from 'vitest';
 import type { Packet, Sender } from '../../../src/gossip/bus/packet-codec.js';
@@ -19,32 +22,29 @@ import {
   twoReplicas,
 } from '../stage/scenes.js';
 
-/** What 7001 said before it was replaced, in the epoch of then. */
+/** A heartbeat that 7001 sent before it was replaced. */
 function oldWords(type: 'PING' | 'PONG', changes: Partial<Sender> = {}): Packet {
   return heartbeatOf(7001, type, { currentEpoch: 6, configEpoch: 1, slots: bitmapOf(slotsFrom(0, 5460)), ...changes });
 }
 
-test.each(FEW_SEEDS)(
-  '9, seed %i: words of before a failover, heard after it, take nothing back (valkey #2811)',
-  (seed) => {
-    const sim = sixNodes(seed);
-    accept(sim.order(7004, { name: 'FAILOVER', how: 'agreed' }));
-    sim.run(4000);
-    expect(agree(sim, SIX)).toBe(true);
-    sim.story.length = 0;
-    for (const at of SIX.filter((port) => port !== 7001)) {
-      for (const type of ['PING', 'PONG'] as const) hear(sim, at, oldWords(type));
-      expect(sim.cluster(at).node(idOf(7001))?.role).toBe('replica');
-      expect(sim.cluster(at).slots.ownerOf(0)).toBe(idOf(7004));
-    }
-    sim.run(3000);
-    expect(agree(sim, SIX)).toBe(true);
-    expect(storyOf(sim)).not.toMatch(/Reconfiguring|sub-replica|ROLE/);
-  },
-);
+test.each(FEW_SEEDS)('9, seed %i: heartbeats from before a failover do not undo it (valkey #2811)', (seed) => {
+  const sim = sixNodes(seed);
+  accept(sim.order(7004, { name: 'FAILOVER', how: 'agreed' }));
+  sim.run(4000);
+  expect(agree(sim, SIX)).toBe(true);
+  sim.story.length = 0;
+  for (const at of SIX.filter((port) => port !== 7001)) {
+    for (const type of ['PING', 'PONG'] as const) hear(sim, at, oldWords(type));
+    expect(sim.cluster(at).node(idOf(7001))?.role).toBe('replica');
+    expect(sim.cluster(at).slots.ownerOf(0)).toBe(idOf(7004));
+  }
+  sim.run(3000);
+  expect(agree(sim, SIX)).toBe(true);
+  expect(storyOf(sim)).not.toMatch(/Reconfiguring|sub-replica|ROLE/);
+});
 
 test.each(FEW_SEEDS)(
-  '9, seed %i: what a winner said while it asked for votes, heard after its win, leaves no slot without an owner',
+  '9, seed %i: a delayed heartbeat that the winner sent as a candidate does not unassign its slots',
   (seed) => {
     const sim = sixNodes(seed);
     accept(sim.order(7004, { name: 'FAILOVER', how: 'agreed' }));
@@ -55,26 +55,23 @@ test.each(FEW_SEEDS)(
     for (const type of ['PING', 'PONG'] as const) hear(sim, 7002, heartbeatOf(7004, type, asking));
     expect(hasWon()).toBe(true);
     expect(sim.cluster(7002).slots.ownerOf(0)).toBe(idOf(7004));
-    sim.run(NODE_TIMEOUT); // then it is no echo
+    sim.run(NODE_TIMEOUT); // after this, the packet no longer counts as stale
     hear(sim, 7002, heartbeatOf(7004, 'PONG', asking));
     expect(hasWon()).toBe(false);
   },
 );
 
-test.each(FEW_SEEDS)(
-  '9, seed %i: links that break amid failovers leave no replica of a replica (valkey #3084)',
-  (seed) => {
-    const sim = twoReplicas(seed);
-    sim.linkBreakRate = 0.1;
-    for (const port of [7004, 7005, 7001]) {
-      sim.order(port, { name: 'FAILOVER', how: 'forced' });
-      sim.run(6000);
-    }
-    sim.linkBreakRate = 0;
-    expect(sim.runUntil(() => agree(sim, SIX), 20_000)).toBe(true);
-    expectForest(sim);
-  },
-);
+test.each(FEW_SEEDS)('9, seed %i: links that break during failovers leave no sub-replica (valkey #3084)', (seed) => {
+  const sim = twoReplicas(seed);
+  sim.linkBreakRate = 0.1;
+  for (const port of [7004, 7005, 7001]) {
+    sim.order(port, { name: 'FAILOVER', how: 'forced' });
+    sim.run(6000);
+  }
+  sim.linkBreakRate = 0;
+  expect(sim.runUntil(() => agree(sim, SIX), 20_000)).toBe(true);
+  expectForest(sim);
+});
 
 function expectForest(sim: World): void {
   for (const port of SIX) {
@@ -86,7 +83,7 @@ function expectForest(sim: World): void {
 }
 
 test.each(FEW_SEEDS)(
-  '10, seed %i: two TAKEOVERs at once, each in its own half, end without a circle (redis #11263)',
+  '10, seed %i: two TAKEOVERs in separate partitions leave no replication cycle (redis #11263)',
   (seed) => {
     const sim = twoReplicas(seed);
     const half = [7004, 7002];
@@ -103,9 +100,9 @@ test.each(FEW_SEEDS)(
   },
 );
 
-test('10: a primary that says it follows its own replica stops nobody (valkey #609)', () => {
+test('10: the cluster converges after a primary announces that it replicates its own replica (valkey #609)', () => {
   const sim = sixNodes(5);
-  // 7004 follows 7001, which follows 7004.
+  // 7004 replicates 7001, which claims to replicate 7004.
   hear(sim, 7004, oldWords('PING', { primaryId: idOf(7004), flags: FLAG.replica, slots: bitmapOf([]) }));
   sim.run(100);
   expect(sim.cluster(7004).role).toBe('replica');

@@ -1,4 +1,4 @@
-/** Keys that were read from files, in slots that nodes.conf gives to others. */
+/** Keys loaded from disk in slots that nodes.conf does not assign to this node. */
 
 import { expect, test } from 'vitest';
 import { reconcile } from '../../../src/gossip/members/loaded-slots.js';
@@ -17,15 +17,15 @@ const RECORD = {
 
 // biome-ignore format: a table
 test.each([
-  ['ours',                         1, { take: [],  import: [] }],
-  ["another's",                    2, { take: [],  import: [{ slot: 2, from: 'other' }] }],
-  ["nobody's",                     3, { take: [3], import: [] }],
-  ["another's, imported already",  4, { take: [],  import: [] }],
-])('a key in a slot that is %s', (_, slot, adoption) => {
+  ['owned by this node',           1, { take: [],  import: [] }],
+  ['owned by another node',        2, { take: [],  import: [{ slot: 2, from: 'other' }] }],
+  ['unassigned',                   3, { take: [3], import: [] }],
+  ['already importing',            4, { take: [],  import: [] }],
+])('reconcile handles a key in a slot that is %s', (_, slot, adoption) => {
   expect(reconcile([slot], 'me', RECORD)).toEqual(adoption);
 });
 
-test('a primary adopts them, and says so in the words of Redis', () => {
+test('a primary takes or imports the slots of its loaded keys, and logs the Redis messages', () => {
   const sim = threePrimaries(1);
   sim.order(7001, { name: 'DELSLOTS', slots: [100] });
   const effects = sim.tell(7001, { kind: 'Loaded', populatedSlots: [5, 100, 16000] });
@@ -38,7 +38,7 @@ test('a primary adopts them, and says so in the words of Redis', () => {
   );
 });
 
-test('a replica does not', () => {
+test('a replica ignores the slots of its loaded keys', () => {
   const sim = sixNodes(1);
   expect(sim.tell(7004, { kind: 'Loaded', populatedSlots: [16000] })).toEqual([]);
 });

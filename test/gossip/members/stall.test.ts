@@ -1,4 +1,4 @@
-/** A node that stood still takes no write before it knows that nobody took its place. */
+/** After a stall, a primary accepts no writes until it knows that it was not replaced. */
 
 import { expect, test } from 'vitest';
 import { idOf } from '../stage/lone-node.js';
@@ -17,7 +17,7 @@ import {
 } from '../stage/scenes.js';
 import { hear, heartbeatOf } from '../stage/words.js';
 
-/** Whether 7001 would have taken a write at any moment of its first seconds back. */
+/** Tries a write on 7001 every millisecond, and returns the times at which one was accepted. */
 function writesAfter(sim: ReturnType<typeof sixNodes>, ms: number): number[] {
   const moments: number[] = [];
   for (let at = 0; at < ms; at++) {
@@ -27,7 +27,7 @@ function writesAfter(sim: ReturnType<typeof sixNodes>, ms: number): number[] {
   return moments;
 }
 
-test.each(FEW_SEEDS)('seed %i: stopped until it was replaced: not one write is taken after it goes on', (seed) => {
+test.each(FEW_SEEDS)('seed %i: a primary that was replaced while stopped accepts no write after it resumes', (seed) => {
   const sim = sixNodes(seed);
   sim.writeKey(7001, 'a');
   sim.run(1000);
@@ -42,19 +42,22 @@ test.each(FEW_SEEDS)('seed %i: stopped until it was replaced: not one write is t
   expect(sim.cluster(7001).role).toBe('replica');
 });
 
-test.each(FEW_SEEDS)('seed %i: stopped for most of the node timeout: writes go on after one round trip', (seed) => {
-  const sim = sixNodes(seed);
-  sim.stop(7001);
-  sim.run(NODE_TIMEOUT * 0.75);
-  sim.goOn(7001);
-  const moments = writesAfter(sim, 400);
-  expect(moments[0]).toBeGreaterThanOrEqual(1);
-  expect(moments[0]).toBeLessThan(200);
-  sim.run(3000);
-  expect(storyOf(sim)).not.toContain('Marking node');
-});
+test.each(FEW_SEEDS)(
+  'seed %i: a primary stopped for most of the node timeout accepts writes after one round trip',
+  (seed) => {
+    const sim = sixNodes(seed);
+    sim.stop(7001);
+    sim.run(NODE_TIMEOUT * 0.75);
+    sim.goOn(7001);
+    const moments = writesAfter(sim, 400);
+    expect(moments[0]).toBeGreaterThanOrEqual(1);
+    expect(moments[0]).toBeLessThan(200);
+    sim.run(3000);
+    expect(storyOf(sim)).not.toContain('Marking node');
+  },
+);
 
-test('a stall shorter than half of the node timeout costs nothing', () => {
+test('a stall shorter than half the node timeout keeps the cluster state ok', () => {
   const sim = threePrimaries(1);
   sim.stop(7001);
   sim.run(NODE_TIMEOUT / 2 - 200);
@@ -62,16 +65,19 @@ test('a stall shorter than half of the node timeout costs nothing', () => {
   expect(sim.cluster(7001).health.state).toBe('ok');
 });
 
-test.each([1, 50, 100])('a node timeout of %i ms: the time between two ticks is no stall', (nodeTimeoutMs) => {
-  const sim = threePrimaries(3);
-  for (const port of [7001, 7002, 7003]) sim.configure(port, { nodeTimeoutMs });
-  for (let ms = 0; ms < 2000; ms++) {
-    sim.run(1);
-    expect(sim.cluster(7001).health).not.toMatchObject({ why: 'stalled' });
-  }
-});
+test.each([1, 50, 100])(
+  'with a node timeout of %i ms, the interval between two ticks is not a stall',
+  (nodeTimeoutMs) => {
+    const sim = threePrimaries(3);
+    for (const port of [7001, 7002, 7003]) sim.configure(port, { nodeTimeoutMs });
+    for (let ms = 0; ms < 2000; ms++) {
+      sim.run(1);
+      expect(sim.cluster(7001).health).not.toMatchObject({ why: 'stalled' });
+    }
+  },
+);
 
-test('a node timeout of 500 ms: four ticks that are missing are a stall', () => {
+test('with a node timeout of 500 ms, four missed ticks are a stall', () => {
   const sim = threePrimaries(3);
   for (const port of [7001, 7002, 7003]) sim.configure(port, { nodeTimeoutMs: 500 });
   sim.stop(7001);
@@ -82,7 +88,7 @@ test('a node timeout of 500 ms: four ticks that are missing are a stall', () => 
   expect(sim.cluster(7001).health).toMatchObject({ why: 'stalled', heard: 1, quorum: 2 });
 });
 
-test('the reason is told, with its numbers', () => {
+test('the explanation of a stall includes its duration and the replies so far', () => {
   const sim = threePrimaries(2);
   sim.stop(7001);
   sim.divide([7001], [7002, 7003]);
@@ -97,19 +103,19 @@ test('the reason is told, with its numbers', () => {
   expect(sim.runUntil(() => isOk(sim, 7001), 3000)).toBe(true);
 });
 
-/** 7001 is stopped in the moment in which it waits for an answer. */
+/** Stops 7001 while it is waiting for a PONG. */
 function stoppedAmidPing(seed: number): World {
   const sim = threePrimaries(seed);
   const waits = () => [7002, 7003].some((port) => (sim.cluster(7001).node(idOf(port))?.unanswered ?? 0) > 0);
   for (let i = 0; i < 5000 && !waits(); i++) sim.run(1);
   expect(waits()).toBe(true);
   sim.stop(7001);
-  sim.run(100); // the answer comes into its buffers
+  sim.run(100); // the PONG reaches its socket buffer
   sim.divide([7001], [7002, 7003]);
   return sim;
 }
 
-test.each(FEW_SEEDS)('seed %i: answers of before the stall prove nothing', (seed) => {
+test.each(FEW_SEEDS)('seed %i: a PONG sent before the stall ended does not count', (seed) => {
   const sim = stoppedAmidPing(seed);
   sim.run(1500);
   sim.goOn(7001);
@@ -118,7 +124,7 @@ test.each(FEW_SEEDS)('seed %i: answers of before the stall prove nothing', (seed
   expect(isOk(sim, 7001)).toBe(false);
 });
 
-test.each(FEW_SEEDS)('seed %i: its stall is not the silence of the others', (seed) => {
+test.each(FEW_SEEDS)('seed %i: a node does not flag other nodes PFAIL because of its own stall', (seed) => {
   const sim = stoppedAmidPing(seed);
   sim.run(NODE_TIMEOUT * 2);
   sim.goOn(7001, () => {
@@ -128,9 +134,9 @@ test.each(FEW_SEEDS)('seed %i: its stall is not the silence of the others', (see
 });
 
 test.each([
-  ['our epoch: nobody was elected', 3, { state: 'ok' }],
-  ['a later epoch: somebody may have been', 4, { state: 'fail', why: 'minority-just-left' }],
-])('a majority tells %s', (_, currentEpoch, health) => {
+  ['our epoch, so the node serves', 3, { state: 'ok' }],
+  ['a higher epoch, so the node waits', 4, { state: 'fail', why: 'minority-just-left' }],
+])('after a stall, a majority replies with %s', (_, currentEpoch, health) => {
   const sim = threePrimaries(5);
   sim.stop(7001);
   sim.divide([7001], [7002, 7003]);
@@ -145,18 +151,18 @@ test.each([
   expect(sim.cluster(7001).health).toMatchObject(health);
 });
 
-test('story 12: a stalled primary', async () => {
+test('trace 12: a stalled primary', async () => {
   const sim = sixNodes(7);
   sim.writeKey(7001, 'a');
   sim.run(800);
   sim.story.length = 0;
   const clientWrites = (key: string) =>
-    sim.note(7001, `a client writes ${key}: ${sim.writeKey(7001, key) ? 'taken' : 'refused'}`);
+    sim.note(7001, `a client writes ${key}: ${sim.writeKey(7001, key) ? 'accepted' : 'refused'}`);
   sim.stop(7001);
-  sim.run(1500); // nobody has noticed
+  sim.run(1500); // too short for PFAIL
   sim.goOn(7001);
   clientWrites('b');
-  sim.ask('why not?', 7001);
+  sim.ask('why was the write refused?', 7001);
   sim.run(100);
   clientWrites('c');
   sim.run(1900);
@@ -164,10 +170,10 @@ test('story 12: a stalled primary', async () => {
   sim.run(6500); // long enough to be replaced
   sim.goOn(7001, () => clientWrites('d'));
   sim.run(1000);
-  await expect(storyOf(sim)).toMatchFileSnapshot('../../stories/12-a-stalled-primary.txt');
+  await expect(storyOf(sim)).toMatchFileSnapshot('../traces/12-a-stalled-primary.txt');
 });
 
-test('alone, a primary is its own majority', () => {
+test('the only primary serves immediately after a stall', () => {
   const sim = threePrimaries(4);
   accept(sim.order(7002, { name: 'RESET', hard: false, holdsKeys: false }));
   accept(sim.order(7003, { name: 'RESET', hard: false, holdsKeys: false }));

@@ -1,4 +1,4 @@
-/** Time and chance of a simulated world: what is due when, and numbers that repeat with their seed. */
+/** The event queue and the seeded random generator of the simulation. */
 
 import type { Millis } from '../../../src/gossip/node-table.js';
 
@@ -8,7 +8,7 @@ interface Due {
   readonly run: () => void;
 }
 
-/** A heap, the earliest entry first; ties are broken by order of creation. */
+/** A min-heap by due time. Ties are broken by insertion order. */
 export class Agenda {
   private readonly heap: Due[] = [];
   private created = 0;
@@ -24,7 +24,7 @@ export class Agenda {
     }
   }
 
-  /** The next entry that is due by then, or null. */
+  /** Removes and returns the next entry that is due by `end`, or null. */
   takeUntil(end: Millis): Due | null {
     const first = this.heap[0];
     if (!first || first.at > end) return null;
@@ -53,9 +53,9 @@ function isEarlier(a: Due, b: Due): boolean {
   return a.at < b.at || (a.at === b.at && a.order < b.order);
 }
 
-/** xorshift32: small, fast, good enough for a network, and the same on every machine. */
+/** xorshift32: small, fast, and identical on every machine. */
 export function seededRandom(seed: number): () => number {
-  let state = Math.imul(seed + 1, 0x9e3779b1) | 1; // neighbouring seeds start far apart; never zero
+  let state = Math.imul(seed + 1, 0x9e3779b1) | 1; // spreads adjacent seeds apart; never zero
   return () => {
     state ^= state << 13;
     state ^= state >>> 17;

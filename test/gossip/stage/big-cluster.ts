@@ -1,4 +1,4 @@
-/** Many primaries with one replica each, as if they had been together for long: nobody has to meet anybody. */
+/** Builds a large cluster from saved configurations, so that no handshakes are needed. */
 
 import type { NodeId, SavedCluster, SavedNode } from '../../../src/gossip/node-table.js';
 import { SLOT_COUNT } from '../../../src/slots/slot-set.js';
@@ -14,7 +14,7 @@ export interface BigCluster {
   replicas: number[];
 }
 
-/** `shards` primaries 2000…, with the replicas 4000… in another order than that of ids. */
+/** Creates `shards` primaries on ports from 2000, each with one replica on a port from 4000. */
 export function bigCluster(seed: number, shards: number, nodeTimeoutMs: number): BigCluster {
   const sim = new World(seed, { nodeTimeoutMs });
   const primaries = Array.from({ length: shards }, (_, i) => FIRST_PRIMARY + i);

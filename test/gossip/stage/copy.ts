@@ -1,28 +1,28 @@
 /**
- * The data of a machine, as far as the cluster core can tell: a list of writes, and whose history it is.
+ * A model of a node's data and replication: a list of writes and a replication history.
  *
  *   primary   writes  a b c d e     history 7001.1, offset 70
- *   replica   writes  a b c         the same history, offset 42: it goes on from there
- *   elected   writes  a b c f       history 7004.2, which is that of 7001.1 up to offset 42
+ *   replica   writes  a b c         the same history, offset 42: a partial resync continues from there
+ *   promoted  writes  a b c f       history 7004.2, which equals 7001.1 up to offset 42
  *
- * A copy is pulled ten times a second, before the tick, if the two reach each other. What is not of one history is
- * copied as a whole, if the core allows it.
+ * A replica pulls before each tick if it can reach its primary. Data with an unrelated history needs a full sync, which
+ * the core may refuse.
  */
 
 import type { Millis } from '../../../src/gossip/node-table.js';
 import { NEVER } from '../../../src/gossip/node-table.js';
 import type { ResyncOffer } from '../../../src/gossip/failover/rescue.js';
 
-/** As long as the ping of a primary to its replicas. */
+/** The size of the PING that a primary sends to its replicas. */
 const BYTES_PER_WRITE = 14;
 
 export class Copy {
   writes: string[] = [];
-  /** Whom we copy. */
+  /** The port of our primary. */
   source: number | null = null;
   synced = false;
   heardAt: Millis = NEVER;
-  /** Replication stands still: what the primary writes is not applied. */
+  /** Pauses replication: the primary's writes are not applied. */
   held = false;
   writesPaused = false;
   private histories = 1;
@@ -57,7 +57,7 @@ export class Copy {
     this.earlier = null;
   }
 
-  /** `may` is asked before our data is given up. */
+  /** Calls `may` before a full sync replaces our data. */
   pull(from: Copy, now: Millis, may: (offer: Omit<ResyncOffer, 'emptiedEpoch'>) => boolean): void {
     this.heardAt = now;
     if (this.held) return;

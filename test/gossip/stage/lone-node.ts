@@ -1,9 +1,9 @@
-/** What a node of the mini world begins with: its id shows its port, and it knows nobody. */
+/** The initial options and saved state of a simulated node that knows no other node. */
 
 import type { ClusterOptions } from '../../../src/gossip/cluster-state.js';
 import type { Millis, NodeId, SavedCluster, SavedNode } from '../../../src/gossip/node-table.js';
 
-/** Ids that show their port: a story full of random hex cannot be read aloud. */
+/** Builds a node ID from a port, which keeps traces readable. */
 export function idOf(port: number): NodeId {
   return String(port).repeat(10);
 }

@@ -1,4 +1,4 @@
-/** A machine of the mini world: a core, its disk, its data, and where its links lead. */
+/** A simulated machine: a cluster core with its disk, its data and its links. */
 
 import type { Cluster } from '../../../src/gossip/cluster.js';
 import type { ClusterOptions } from '../../../src/gossip/cluster-state.js';
@@ -9,9 +9,9 @@ import type { Copy } from './copy.js';
 /** One direction of a TCP connection. */
 export interface Pipe {
   to: Machine;
-  link: LinkId; // as the receiver names it
+  link: LinkId; // the receiver's ID for the link
   splitter: PacketSplitter;
-  freeAt: Millis; // nothing overtakes on one link
+  freeAt: Millis; // keeps the chunks of one link in order
   open: boolean;
   other: Pipe;
 }
@@ -24,10 +24,10 @@ export interface Machine {
   copy: Copy;
   up: boolean;
   plugged: boolean;
-  stopped: boolean; // SIGSTOP: the kernel takes what comes, the process sees it later
+  stopped: boolean; // SIGSTOP: incoming events wait until the process resumes
   tickedAt: Millis;
-  waiting: (() => void)[]; // what came meanwhile
-  pipes: Map<LinkId, Pipe>; // where a link of this machine leads to
+  waiting: (() => void)[]; // events that arrived while stopped
+  pipes: Map<LinkId, Pipe>; // the outgoing direction of each link
   accepted: number;
 }
 
@@ -36,7 +36,7 @@ export function newPipe(to: Machine, link: LinkId): Pipe {
   return Object.assign(pipe, { other: pipe as Pipe });
 }
 
-/** Ids that show their port, in brackets. */
+/** Shortens node IDs to their port in angle brackets. */
 export function readable(text: string): string {
   return text.replace(/\b(\d{4})\1{9}\b/g, '‹$1›');
 }

@@ -1,13 +1,13 @@
 /**
- * A world for the cluster core: virtual time, a seeded network, a story.
+ * A small simulation of cluster cores, with virtual time, a seeded network and a trace.
  *
- *   told events ─▶ ┌─────────┐  step   ┌─────────┐
- *   deliveries  ─▶ │ agenda  │ ──────▶ │ Cluster │ ──effects──▶ story, disk,
- *   ticks       ─▶ │ by time │         │  7001…  │              new deliveries
+ *   test events ─▶ ┌─────────┐  step   ┌─────────┐
+ *   deliveries  ─▶ │ event   │ ──────▶ │ Cluster │ ──effects──▶ trace, disk,
+ *   ticks       ─▶ │ queue   │         │  7001…  │              new deliveries
  *                  └─────────┘         └─────────┘
  *
- * Every packet travels as bytes through codec and splitter (network.ts): the wire is part of what is tried. Same seed,
- * same story, to the last letter: all chance comes from one generator, ties in time are broken by order of creation.
+ * Every packet is encoded, split into chunks and decoded (network.ts), so the wire format is tested too. The same seed
+ * gives the same trace: all randomness comes from one generator, and simultaneous events run in insertion order.
  */
 
 import { Cluster } from '../../../src/gossip/cluster.js';
@@ -24,12 +24,12 @@ import { type Machine, readable } from './machine.js';
 import { Network, type Stage } from './network.js';
 
 const TICK_MS = 100;
-const HEARTBEATS = new Set(['PING', 'PONG', 'MEET']); // they would drown the story
+const HEARTBEATS = new Set(['PING', 'PONG', 'MEET']); // too frequent for the trace
 const WALL_AT_START = 1_700_000_000_000;
 
 export interface WorldOptions {
   nodeTimeoutMs: Millis;
-  /** Heartbeats on the wire may be lost with their link: the share of chunks that break it. */
+  /** The probability that delivering a chunk breaks its link. */
   linkBreakRate?: number;
 }
 
@@ -37,7 +37,7 @@ export class World implements Stage {
   readonly story: string[] = [];
   linkBreakRate: number;
   showHeartbeats = false;
-  /** Sees every step of every machine. */
+  /** Called after every step of every machine. */
   onStep: (port: number, effects: Effect[]) => void = () => {};
   readonly machines = new Map<number, Machine>();
   private readonly agenda = new Agenda();
@@ -55,7 +55,7 @@ export class World implements Stage {
   }
 
   // ── machines ──────────────────────────────────────────────────────────────
-  /** A node that has been there before, alone: its id shows its port. `changes` configure it differently. */
+  /** Adds a restarted node that knows no other node and whose ID shows its port. `changes` override the options. */
   addNode(port: number, changes: Partial<ClusterOptions> = {}): void {
     this.boot(port, { ...defaultOptions(port, this.options.nodeTimeoutMs), ...changes }, loneNode(port));
   }
@@ -64,7 +64,7 @@ export class World implements Stage {
     this.boot(port, defaultOptions(port, this.options.nodeTimeoutMs), null);
   }
 
-  /** A node that remembers a whole cluster. */
+  /** Adds a node that starts from a saved configuration. */
   addSaved(port: number, disk: SavedCluster): void {
     this.boot(port, defaultOptions(port, this.options.nodeTimeoutMs), disk);
   }
@@ -98,7 +98,7 @@ export class World implements Stage {
     this.give(machine, { kind: 'Tick' });
   }
 
-  /** The process dies: its peers' kernels tell them. */
+  /** Kills the process. Its peers see their connections close. */
   kill(port: number): void {
     const machine = this.machine(port);
     this.write(port, 'is killed');
@@ -106,49 +106,49 @@ export class World implements Stage {
     for (const pipe of [...machine.pipes.values()]) this.network.hangUp(pipe, 'connection closed');
   }
 
-  /** It comes back with what it saved of the cluster, and no data; under another configuration if one is given. */
+  /** Restarts a node with its saved cluster state and no data. `changes` override the options. */
   restart(port: number, changes: Partial<ClusterOptions> = {}): void {
     const { disk, options } = this.machine(port);
-    this.write(port, 'is started again');
+    this.write(port, 'is restarted');
     this.machines.delete(port);
     const changed = { ...options, ...changes };
     this.boot(changed.port, changed, disk);
   }
 
-  /** SIGSTOP. */
+  /** Simulates SIGSTOP. */
   stop(port: number): void {
     this.machine(port).stopped = true;
     this.write(port, 'is stopped');
   }
 
-  /** SIGCONT. Whatever comes first finds it: a tick, what came meanwhile, or a client. */
+  /** Simulates SIGCONT. The first event may be a tick, a client, or something that arrived in the meantime. */
   goOn(port: number, client: () => void = () => {}): void {
     const machine = this.machine(port);
-    this.write(port, 'goes on');
+    this.write(port, 'is resumed');
     machine.stopped = false;
     if (this.random() < 0.5) this.tick(machine);
     client();
     for (const run of machine.waiting.splice(0)) run();
   }
 
-  /** A pulled cable: nothing arrives, nothing breaks. */
+  /** Unplugs or plugs in the network cable. While it is unplugged, nothing arrives but no connection closes. */
   plug(port: number, plugged: boolean): void {
     this.machine(port).plugged = plugged;
-    this.write(port, plugged ? 'the cable is plugged in again' : 'the cable is pulled');
+    this.write(port, plugged ? 'is reconnected to the network' : 'is disconnected from the network');
   }
 
-  /** Cuts the network into two, or heals it. */
+  /** Partitions the network between two groups of nodes. */
   divide(here: number[], there: number[]): void {
     for (const a of here) for (const b of there) this.network.cut.add(`${a}-${b}`).add(`${b}-${a}`);
-    this.story.push(`${this.stamp()}        the network is cut: ${here.join(' ')} | ${there.join(' ')}`);
+    this.story.push(`${this.stamp()}        network partition: ${here.join(' ')} | ${there.join(' ')}`);
   }
 
   heal(): void {
     this.network.cut.clear();
-    this.story.push(`${this.stamp()}        the network is whole again`);
+    this.story.push(`${this.stamp()}        the partition heals`);
   }
 
-  // ── what a test does ──────────────────────────────────────────────────────
+  // ── test actions ──────────────────────────────────────────────────────────
   order(port: number, command: AdminCommand): AdminReply {
     const effects = this.give(this.machine(port), { kind: 'AdminCommand', command });
     const answers = effects.filter((effect) => effect.kind === 'Reply');
@@ -166,7 +166,7 @@ export class World implements Stage {
     return this.give(this.machine(port), event);
   }
 
-  /** A client writes; false where it is refused. */
+  /** Simulates a client write. Returns false if the node would refuse it. */
   writeKey(port: number, key: string): boolean {
     const machine = this.machine(port);
     const { cluster, copy, up, stopped } = machine;
@@ -181,7 +181,7 @@ export class World implements Stage {
     return this.machine(port).copy;
   }
 
-  /** CONFIG SET. */
+  /** Simulates CONFIG SET. */
   configure(port: number, changes: Partial<ClusterOptions>): void {
     const machine = this.machine(port);
     machine.options = { ...machine.options, ...changes };
@@ -217,7 +217,7 @@ export class World implements Stage {
     this.runTo(this.now + ms);
   }
 
-  /** True as soon as the condition holds, which is looked at ten times a second. */
+  /** Runs until the condition holds, checking it every 100 ms. Returns false if the limit is reached first. */
   runUntil(condition: () => boolean, limitMs: Millis): boolean {
     const end = this.now + limitMs;
     for (let look = this.now; look < end; look += TICK_MS) {
@@ -236,7 +236,7 @@ export class World implements Stage {
   }
 
   // ── data ──────────────────────────────────────────────────────────────────
-  /** Replication does its work, and tells the core of it. */
+  /** Runs one replication step and reports the result to the core. */
   private feed(machine: Machine): void {
     const { copy, cluster } = machine;
     const isReplica = cluster.role === 'replica';
@@ -310,7 +310,7 @@ export class World implements Stage {
     for (const pipe of pipes) this.network.transmit(machine, pipe, encodePacket(packet));
   }
 
-  // ── time and words ────────────────────────────────────────────────────────
+  // ── scheduling and tracing ────────────────────────────────────────────────
   later(ms: Millis, run: () => void): void {
     this.at(this.now + ms, run);
   }
@@ -325,7 +325,7 @@ export class World implements Stage {
     return machine;
   }
 
-  /** A line of the test's own, at the place where a node's would stand. */
+  /** Adds a line from the test to the trace, attributed to a node. */
   note(port: number, text: string): void {
     this.write(port, text);
   }

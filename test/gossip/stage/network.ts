@@ -1,6 +1,6 @@
 /**
- * The network of the mini world: each packet travels as bytes, cut into chunks of any size. A link keeps its order, two
- * links of one pair do not keep theirs.
+ * The simulated network. Packets travel as bytes in chunks of random size. Each link preserves order, but the two links
+ * between a pair of nodes are independent.
  */
 
 import type { LinkId, Millis } from '../../../src/gossip/node-table.js';
@@ -10,7 +10,7 @@ import { type Machine, newPipe, type Pipe } from './machine.js';
 
 const RETRANSMIT_MS = 200;
 
-/** What the network needs of the world. */
+/** What the network needs from the simulation. */
 export interface Stage {
   readonly machines: ReadonlyMap<number, Machine>;
   readonly now: Millis;
@@ -46,7 +46,7 @@ export class Network {
     this.stage.later(1 + this.stage.random() * 4, attempt);
   }
 
-  /** In chunks of any size, each after the one before. */
+  /** Sends bytes in order, in chunks of random size. */
   transmit(from: Machine, pipe: Pipe, bytes: Uint8Array): void {
     for (let start = 0; start < bytes.length; ) {
       const size = 1 + Math.floor(this.stage.random() * bytes.length);
@@ -70,7 +70,7 @@ export class Network {
     this.arrive(pipe.to, () => this.read(pipe, chunk));
   }
 
-  /** The kernel has it; the process sees it now, or when it goes on. */
+  /** Runs a delivery now, or when a stopped process resumes. */
   private arrive(machine: Machine, run: () => void): void {
     if (machine.stopped) machine.waiting.push(run);
     else run();
@@ -80,8 +80,8 @@ export class Network {
     if (!pipe.open || !pipe.to.up) return;
     for (const bytes of pipe.splitter.push(chunk)) {
       const decoded = decodePacket(bytes);
-      if (!decoded.ok) throw new Error(`the simulated wire broke a packet: ${decoded.malformed.why}`);
-      if (!pipe.open) return; // closed by what was in the packet before
+      if (!decoded.ok) throw new Error(`the simulated network corrupted a packet: ${decoded.malformed.why}`);
+      if (!pipe.open) return; // the previous packet closed the link
       const { packet } = decoded;
       this.stage.give(pipe.to, { kind: 'Received', link: pipe.link, packet, byteCount: bytes.length });
     }
@@ -91,7 +91,7 @@ export class Network {
     return !a.plugged || !b.plugged || this.cut.has(`${a.port}-${b.port}`);
   }
 
-  /** `pipe` leads to whoever hears of the end. */
+  /** Closes a connection. The machine at the end of `pipe` gets a LinkDown event. */
   hangUp(pipe: Pipe, reason: string): void {
     if (!pipe.open) return;
     pipe.open = false;

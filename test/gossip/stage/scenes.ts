@@ -1,4 +1,4 @@
-/** Scenes that stories and seed runs begin with, and what "they agree" means. */
+/** Cluster fixtures and convergence checks for the gossip tests. */
 
 import { expect } from 'vitest';
 import type { AdminReply } from '../../../src/gossip/operator/admin-command.js';
@@ -7,14 +7,14 @@ import { idOf } from './lone-node.js';
 import { World, type WorldOptions } from './mini-world.js';
 
 export const PRIMARIES = [7001, 7002, 7003];
-export const REPLICAS = [7004, 7005, 7006]; // each of the primary three below it
+export const REPLICAS = [7004, 7005, 7006]; // each replicates the node at its port minus 3
 export const SIX = [...PRIMARIES, ...REPLICAS];
 export const NODE_TIMEOUT = 2000;
 
-/** A few with every check; `SEEDS=1000 npx vitest run test/gossip` for an evening. */
+/** A few seeds by default. Run `SEEDS=1000 npx vitest run test/gossip` for a long test. */
 export const SEEDS = Array.from({ length: Number(process.env.SEEDS ?? tries(6)) }, (_, seed) => seed);
 
-/** A sixth of them, for scenes that each take long. */
+/** A sixth of the seeds, for slow scenarios. */
 export const FEW_SEEDS = SEEDS.slice(0, Math.ceil(SEEDS.length / 6));
 
 const SHARES = [
@@ -27,7 +27,7 @@ export function slotsFrom(from: number, to: number): number[] {
   return Array.from({ length: to - from + 1 }, (_, i) => from + i);
 }
 
-/** Three primaries, each with one replica, as redis-cli makes them. */
+/** Three primaries with one replica each, as `redis-cli --cluster create` sets them up. */
 export function sixNodes(seed: number, options: Partial<WorldOptions> = {}): World {
   const sim = new World(seed, { nodeTimeoutMs: NODE_TIMEOUT, ...options });
   for (const port of SIX) sim.addNode(port);
@@ -36,18 +36,18 @@ export function sixNodes(seed: number, options: Partial<WorldOptions> = {}): Wor
   meetInAChain(sim, SIX);
   expect(
     sim.runUntil(() => SIX.every((port) => knows(sim, port, 6)), 5000),
-    'all know all',
+    'every node knows all six',
   ).toBe(true);
   for (const port of REPLICAS) follow(sim, port, port - 3);
   expect(
     sim.runUntil(() => agree(sim, SIX), 10_000),
-    'all agree',
+    'the nodes agree',
   ).toBe(true);
   sim.story.length = 0;
   return sim;
 }
 
-/** 7001 has two replicas: 7004, and 7005, which leaves 7002 for it. */
+/** 7001 has two replicas: 7004, and 7005, which is moved from 7002. */
 export function twoReplicas(seed: number): World {
   const sim = sixNodes(seed);
   follow(sim, 7005, 7001);
@@ -59,7 +59,7 @@ export function giveShares(sim: World): void {
   for (const { port, from, to } of SHARES) accept(sim.order(port, { name: 'ADDSLOTS', slots: slotsFrom(from, to) }));
 }
 
-/** As redis-cli does: so that nobody collides. */
+/** Assigns distinct config epochs to avoid collisions, as redis-cli does. */
 export function numberEpochs(sim: World, ports: number[]): void {
   for (const [i, port] of ports.entries()) accept(sim.order(port, { name: 'SET-CONFIG-EPOCH', epoch: i + 1 }));
 }
@@ -76,12 +76,12 @@ export function accept(answer: AdminReply): void {
   expect(answer.ok ? 'accepted' : answer.refusal.why).toBe('accepted');
 }
 
-/** Knows so many nodes by their true names. */
+/** Whether the node knows exactly `count` nodes that are not in handshake. */
 export function knows(sim: World, port: number, count: number): boolean {
   return sim.view(port).nodes.filter((node) => !node.inHandshake).length === count;
 }
 
-/** All are well, and all tell the same of slots, roles and epochs. */
+/** Whether all nodes are in state `ok` and have the same view of slots, roles and epochs. */
 export function agree(sim: World, ports: number[]): boolean {
   if (!ports.every((port) => isOk(sim, port))) return false;
   const pictures = ports.map((port) => picture(sim, port));
@@ -92,7 +92,7 @@ export function isOk(sim: World, port: number): boolean {
   return sim.cluster(port).health.state === 'ok';
 }
 
-/** One node's view of all, without what is its own business. */
+/** One node's view of the cluster, without node-local fields. */
 export function picture(sim: World, port: number): string {
   const lines = sim.view(port).nodes.map(({ id, role, primaryId, configEpoch, slots, health }) => {
     const ranges = slots.map(({ from, to }) => `${from}-${to}`).join(' ');
@@ -109,7 +109,7 @@ export function storyOf(sim: World): string {
   return `${sim.story.join('\n')}\n`;
 }
 
-/** Three primaries and nobody to replace them. */
+/** Three primaries without replicas. */
 export function threePrimaries(seed: number, options: Partial<WorldOptions> = {}): World {
   const sim = new World(seed, { nodeTimeoutMs: NODE_TIMEOUT, ...options });
   for (const port of PRIMARIES) sim.addNode(port);
@@ -118,7 +118,7 @@ export function threePrimaries(seed: number, options: Partial<WorldOptions> = {}
   meetInAChain(sim, PRIMARIES);
   expect(
     sim.runUntil(() => agree(sim, PRIMARIES), 10_000),
-    'all agree',
+    'the nodes agree',
   ).toBe(true);
   sim.story.length = 0;
   return sim;

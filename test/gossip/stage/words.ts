@@ -1,4 +1,4 @@
-/** Words put into the mouth of a node: heartbeats that it did not send, or sent long ago. */
+/** Builds and injects forged or delayed heartbeats. */
 
 import type { Packet, Sender } from '../../../src/gossip/bus/packet-codec.js';
 import { FLAG } from '../../../src/gossip/bus/packet-layout.js';
@@ -30,7 +30,10 @@ export function heartbeatOf(port: number, type: 'PING' | 'PONG', changes: Partia
   return { type, sender: headerOf(port, changes), body: { kind: 'gossip', entries: [], extensions: [] } };
 }
 
-/** It arrives where such a packet would: an answer on the hearer's own link, anything else on the speaker's. */
+/**
+ * Delivers a packet on the link that it would use: a PONG on the receiver's outbound link, any other on its inbound
+ * one.
+ */
 export function hear(sim: World, at: number, packet: Packet): void {
   const wanted = packet.type === 'PONG' ? 'to' : 'from';
   const links = sim.cluster(at).describeLinks(sim.clocks());

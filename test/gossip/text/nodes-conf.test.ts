@@ -1,4 +1,4 @@
-/** What Redis wrote is read, and written back to the byte; what nobody can have written is refused with its line. */
+/** nodes.conf files from Redis round-trip byte for byte, and invalid files are rejected with a line number. */
 
 import { readdirSync, readFileSync } from 'node:fs';
 import fc from 'fast-check';
@@ -19,12 +19,12 @@ function saved(text: string): SavedCluster {
   return read.saved;
 }
 
-describe('files of redis-server 7.0.15', () => {
-  test.each(GOLDEN)('%s comes back to the byte', (file) => {
+describe('files written by redis-server 7.0.15', () => {
+  test.each(GOLDEN)('%s round-trips byte for byte', (file) => {
     expect(formatNodesConf(saved(golden(file)))).toBe(golden(file));
   });
 
-  test('what they say', () => {
+  test('epochs, slots, migrations, flags and hostnames are parsed', () => {
     const migrating = saved(golden('migrating.conf'));
     expect([migrating.currentEpoch, migrating.lastVoteEpoch]).toEqual([6, 0]);
     expect(migrating.migrating.map(({ slot }) => slot)).toEqual([7, 9]);
@@ -64,20 +64,20 @@ describe('forms that Redis reads but does not write', () => {
 
   // biome-ignore format: a table
   test.each<[string, string, string]>([
-    ['empty lines of a longer text',        lines(ME, '', '', VARS, '', ''),       lines(ME, VARS)],
-    ['vars first',                          lines(VARS, ME),                       lines(ME, VARS)],
-    ['no vars: the epochs of the nodes',    lines(ME, OTHER),                      lines(ME, OTHER, RAISED)],
+    ['empty lines',                         lines(ME, '', '', VARS, '', ''),       lines(ME, VARS)],
+    ['a vars line that comes first',        lines(VARS, ME),                       lines(ME, VARS)],
+    ['a file without a vars line',          lines(ME, OTHER),                      lines(ME, OTHER, RAISED)],
     ['a current epoch that is too low',     lines(ME, OTHER, LOWER),               lines(ME, OTHER, RAISED)],
     ['no bus port, as in Redis 3',          lines(me('@17000', ''), VARS),         lines(ME, VARS)],
-    ['capitals',                            lines(CAPITALS, VARS.toUpperCase()),   lines(ME, VARS)],
-    ['more blanks',                         `${ME.replaceAll(' ', '  ')} \n${VARS}\r\n`, lines(ME, VARS)],
+    ['uppercase names',                     lines(CAPITALS, VARS.toUpperCase()),   lines(ME, VARS)],
+    ['extra spaces',                        `${ME.replaceAll(' ', '  ')} \n${VARS}\r\n`, lines(ME, VARS)],
     ['one slot as a range',                 lines(me('0-5460', '7-7'), VARS),      lines(me('0-5460', '7'), VARS)],
-    ['a made-up id, in handshake',          lines(ME, MADE_UP, VARS),              lines(ME, VARS)],
-    ['no address yet',                      lines(NOWHERE, VARS),                  lines(NOWHERE, VARS)],
+    ['a node in handshake',                 lines(ME, MADE_UP, VARS),              lines(ME, VARS)],
+    ['a node without an address',           lines(NOWHERE, VARS),                  lines(NOWHERE, VARS)],
     ['fields of Redis 7.2 and later',       lines(me('@17000', LATER), VARS),      lines(me('@17000', LATER), VARS)],
-    ['IPv6',                                lines(me('127.0.0.1', '::1'), VARS),   lines(me('127.0.0.1', '::1'), VARS)],
+    ['an IPv6 address',                     lines(me('127.0.0.1', '::1'), VARS),   lines(me('127.0.0.1', '::1'), VARS)],
     ['a primary without a line of its own', lines(FOLLOWING, VARS),                lines(FOLLOWING, NO_LINE, VARS)],
-  ])('%s', (_, text, back) => expect(formatNodesConf(saved(text))).toBe(back));
+  ])('accepts and normalizes %s', (_, text, back) => expect(formatNodesConf(saved(text))).toBe(back));
 
   test('an unknown variable is skipped with a warning', () => {
     const read = parseNodesConf(bytes(`${ME}\n${VARS} future 7\n`));
@@ -125,12 +125,12 @@ test.each<[string, number, string]>([
   [`${ME}\nvars currentEpoch\n`,                     2, 'the variable currentEpoch needs a numeric value'],
   [`${ME}\nvars currentEpoch x lastVoteEpoch 1\n`,   2, 'the variable currentEpoch needs a numeric value'],
   [`${ME}\n"${VARS}\n`,                              2, 'unbalanced quotes'],
-])('%j: line %i, %s', (text, line, words) => {
+])('rejects %j at line %i: %s', (text, line, words) => {
   const read = parseNodesConf(bytes(text));
   expect(read.ok ? 'read' : [read.line, describeConfFault(read.fault)]).toEqual([line, words]);
 });
 
-// ── any cluster ─────────────────────────────────────────────────────────────
+// ── property tests ──────────────────────────────────────────────────────────
 const port = fc.integer({ min: 0, max: 65535 });
 const moment = fc.oneof(fc.constant(0), fc.integer({ min: 1, max: 2 ** 45 }));
 const anyNode = fc.record({
@@ -153,7 +153,7 @@ const anyNode = fc.record({
 });
 const anySlots = fc.uniqueArray(fc.nat(200), { maxLength: 60 });
 
-/** Node 0 is me; each slot goes to the node its number falls on; replicas follow the node before them. */
+/** Node 0 is myself. Slots are assigned by slot number modulo node count, and a replica follows the previous node. */
 const anyCluster: fc.Arbitrary<SavedCluster> = fc
   .tuple(
     fc.uniqueArray(anyNode, { minLength: 1, maxLength: 6, selector: (node) => node.id }),
@@ -174,7 +174,7 @@ const anyCluster: fc.Arbitrary<SavedCluster> = fc
     return { nodes, currentEpoch, lastVoteEpoch: 3, ...emptied, migrating: moves(leaving), importing };
   });
 
-test('what is written is read as what was meant', () => {
+test('any saved cluster round-trips through format and parse', () => {
   fc.assert(
     fc.property(anyCluster, (cluster) => {
       expect(saved(formatNodesConf(cluster))).toEqual(cluster);
@@ -183,7 +183,7 @@ test('what is written is read as what was meant', () => {
   );
 });
 
-test('no text makes the reader throw, and what it accepts it can write', () => {
+test('the parser never throws on corrupted files, and whatever it accepts round-trips', () => {
   const letters = fc.constantFrom(...' \n-[]<>,:@"\\0179afx', 'vars ', 'master', A);
   const damage = fc.tuple(fc.nat(600), fc.nat(12), fc.string({ unit: letters, maxLength: 6 }));
   fc.assert(

@@ -1,4 +1,4 @@
-/** The packets of real nodes that the tests of the bus read, see test/golden/bus/README.md. */
+/** Loads the bus packets captured from real nodes. See test/golden/bus/README.md. */
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { decodePacket, describeMalformed, type Packet } from '../../../src/gossip/bus/packet-codec.js';

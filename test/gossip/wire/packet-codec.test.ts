@@ -1,4 +1,4 @@
-/** The bytes are the contract: what real nodes sent is read, and written again to the bit. */
+/** The packet codec. Packets captured from real nodes must round-trip byte for byte. */
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
@@ -19,8 +19,8 @@ const { FLAG, HEADER_SIZE, MESSAGE_FLAG } = layout;
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 const bytesOf = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, 'latin1'));
 
-describe('the tables', () => {
-  test('every field lies where the C compiler puts it', () => {
+describe('layout tables', () => {
+  test('every field has the offset and size that the C compiler gives it', () => {
     const structs = [
       ['clusterMsg', layout.HEADER],
       ['clusterMsgDataGossip', layout.GOSSIP_ENTRY],
@@ -30,7 +30,7 @@ describe('the tables', () => {
       ['clusterMsgDataUpdate', layout.UPDATE_BODY],
       ['clusterMsgModule', layout.MODULE_HEAD],
     ] as const;
-    // one field of C is two of ours: its first byte, and the two that are reserved
+    // `mflags` is one field in C and two here: the first byte, and two reserved ones
     const merged = (name: string, offset: number, size: number): string =>
       name === 'mflags' ? '2253 3' : `${offset} ${size}`;
     const lines = structs.flatMap(([struct, rows]) =>
@@ -39,23 +39,23 @@ describe('the tables', () => {
     expect([...new Set(lines)]).toEqual(readGolden('offsets-7.0.15.txt').trim().split('\n'));
   });
 
-  test('sizes', () => {
+  test('the header and body sizes match Redis', () => {
     expect([layout.HEADER_SIZE, layout.GOSSIP_ENTRY_SIZE, layout.EXTENSION_HEAD_SIZE]).toEqual([2256, 104, 8]);
     expect([layout.UPDATE_BODY_SIZE, layout.PUBLISH_HEAD_SIZE, layout.MODULE_HEAD_SIZE]).toEqual([2096, 8, 13]);
   });
 });
 
 describe('golden packets', () => {
-  test('every message is among them', () => {
+  test('cover every message type', () => {
     const types = new Set(GOLDEN.map((name) => goldenPacket(name).type));
     expect([...types].sort()).toEqual(layout.MESSAGES.map(([name]) => name as string).sort());
   });
 
-  test.each(GOLDEN)('%s survives decode and encode to the bit', (name) => {
+  test.each(GOLDEN)('%s round-trips byte for byte', (name) => {
     expect(hex(encodePacket(goldenPacket(name)))).toBe(hex(goldenBytes(name)));
   });
 
-  test('a node that knows nobody', () => {
+  test('a MEET from a new node has no gossip entries', () => {
     const { type, sender, body } = goldenPacket('meet');
     expect(type).toBe('MEET');
     expect(sender).toMatchObject({ port: 23400, busPort: 23420, plainPort: 0, primaryId: '', ip: '' });
@@ -63,13 +63,13 @@ describe('golden packets', () => {
     expect(body).toEqual({ kind: 'gossip', entries: [], extensions: [] });
   });
 
-  test('a host name is an extension', () => {
+  test('a hostname is decoded from its extension', () => {
     const { body, sender } = goldenPacket('ping-with-hostname');
     expect(body).toMatchObject({ extensions: [{ kind: 'hostname', hostname: 'node-2.example.org' }] });
     expect(sender.messageFlags).toBe(MESSAGE_FLAG.extensions);
   });
 
-  test('a replica names its primary; a paused primary says so; a suspect is gossiped about', () => {
+  test('the primary ID, the paused flag and PFAIL entries are decoded', () => {
     const replica = goldenPacket('ping-from-replica');
     expect(replica.sender).toMatchObject({ flags: FLAG.replica | FLAG.myself, port: 23404 });
     expect(replica.sender.primaryId).toHaveLength(40);
@@ -82,7 +82,7 @@ describe('golden packets', () => {
     expect(suspects.map(({ ip, port }) => `${ip}:${port}`)).toEqual(['127.0.0.1:23401']);
   });
 
-  test('the rest of the bodies', () => {
+  test('the bodies of the other message types are decoded', () => {
     const publish = { kind: 'publish', channel: bytesOf('news'), message: bytesOf('hello, bus') };
     expect(goldenPacket('publish').body).toEqual(publish);
     expect(goldenPacket('publishshard').body).toMatchObject({ channel: bytesOf('shard-a'), message: bytesOf('x') });
@@ -93,7 +93,7 @@ describe('golden packets', () => {
     expect(goldenPacket('module').body).toMatchObject({ kind: 'module', messageType: 1, payload: bytesOf('Hey') });
   });
 
-  test('a decoded packet keeps nothing of the bytes it came from', () => {
+  test('a decoded packet shares no memory with its input', () => {
     const bytes = Buffer.from(goldenBytes('publish'));
     const packet = decoded(bytes);
     bytes.fill(0xff);
@@ -101,7 +101,7 @@ describe('golden packets', () => {
   });
 });
 
-/** Why a packet is refused, as its facts in a row. */
+/** The fields of the decoding error as one string, or 'read' if the packet is valid. */
 function refusal(bytes: Uint8Array): string {
   const result = decodePacket(bytes);
   return result.ok ? 'read' : Object.values(result.malformed).join(' ');
@@ -109,30 +109,30 @@ function refusal(bytes: Uint8Array): string {
 
 // biome-ignore format: a table
 test.each<[string, string, (packet: Uint8Array) => Uint8Array, string]>([
-  ['less than a header',     'fail',    (p) => p.slice(0, 100),              'too-short 100'],
-  ['another protocol',       'fail',    (p) => p.fill(0x58, 0, 1),           'wrong-signature'],
+  ['a truncated header',     'fail',    (p) => p.slice(0, 100),              'too-short 100'],
+  ['a wrong signature',      'fail',    (p) => p.fill(0x58, 0, 1),           'wrong-signature'],
   ['another version',        'fail',    (p) => p.fill(9, 9, 10),             'wrong-version 9'],
-  ['a type of the future',   'fail',    (p) => p.fill(77, 13, 14),           'unknown-type 77'],
-  ['a cut packet',           'fail',    (p) => p.slice(0, -1),               'wrong-length FAIL 2296 2295'],
-  ['a body too long',        'fail',    (p) => longer(p, 1),                 'wrong-length FAIL 2297 2296'],
+  ['an unknown type',        'fail',    (p) => p.fill(77, 13, 14),           'unknown-type 77'],
+  ['a truncated packet',     'fail',    (p) => p.slice(0, -1),               'wrong-length FAIL 2296 2295'],
+  ['an oversized body',      'fail',    (p) => longer(p, 1),                 'wrong-length FAIL 2297 2296'],
   ['a vote with a body', 'auth-ack', (p) => longer(p, 8), 'wrong-length FAILOVER_AUTH_ACK 2264 2256'],
-  ['an absurd epoch',        'fail',    (p) => p.fill(255, 16, 24),          'number-too-large FAIL currentEpoch'],
+  ['a huge epoch',           'fail',    (p) => p.fill(255, 16, 24),          'number-too-large FAIL currentEpoch'],
   ['epoch 2^53',             'fail',    (p) => p.fill(0, 24, 32).fill(32, 25, 26), 'number-too-large FAIL configEpoch'],
-  ['an absurd offset',       'fail',    (p) => p.fill(255, 32, 40),          'number-too-large FAIL replOffset'],
-  ['an absurd UPDATE epoch', 'update',  (p) => p.fill(255, 2256, 2264),      'number-too-large UPDATE configEpoch'],
-  ['a name with a line end', 'fail',    (p) => p.fill(10, 50, 51),           'bad-text FAIL senderId'],
-  ['half a name',            'fail',    (p) => p.fill(0, 60, 80),            'bad-text FAIL senderId'],
-  ['an address of blanks',   'fail',    (p) => p.fill(32, 2168, 2170),       'bad-text FAIL ip'],
-  ['a nameless FAIL',        'fail',    (p) => p.fill(0, 2256),              'bad-text FAIL nodeId'],
-  ['gossip of 65,535',       'ping-with-suspect', (p) => p.fill(255, 14, 16), 'entries-outside PING 2672 65535'],
-  ['gossip without a name',  'ping-with-suspect', (p) => p.fill(0, 2256, 2296), 'bad-text PING nodeId'],
-  ['entries unannounced',  'ping-with-suspect', (p) => p.fill(2, 15, 16),  'wrong-length PING 2672 2464'],
+  ['a huge offset',          'fail',    (p) => p.fill(255, 32, 40),          'number-too-large FAIL replOffset'],
+  ['a huge UPDATE epoch', 'update',  (p) => p.fill(255, 2256, 2264),      'number-too-large UPDATE configEpoch'],
+  ['an ID with a newline', 'fail',    (p) => p.fill(10, 50, 51),           'bad-text FAIL senderId'],
+  ['a truncated ID',         'fail',    (p) => p.fill(0, 60, 80),            'bad-text FAIL senderId'],
+  ['an address of spaces',   'fail',    (p) => p.fill(32, 2168, 2170),       'bad-text FAIL ip'],
+  ['a FAIL without an ID',   'fail',    (p) => p.fill(0, 2256),              'bad-text FAIL nodeId'],
+  ['gossip count 65,535',    'ping-with-suspect', (p) => p.fill(255, 14, 16), 'entries-outside PING 2672 65535'],
+  ['an entry without ID',    'ping-with-suspect', (p) => p.fill(0, 2256, 2296), 'bad-text PING nodeId'],
+  ['a low gossip count',   'ping-with-suspect', (p) => p.fill(2, 15, 16),  'wrong-length PING 2672 2464'],
   ['a channel of 4 GB',      'publish', (p) => p.fill(255, 2256, 2260),      'wrong-length PUBLISH 2278 4294969569'],
   ['lengths that wrap',      'publish', (p) => wrapped(p),                   'wrong-length PUBLISH 2278 4294969574'],
-  ['PUBLISH without a head', 'publish', (p) => stating(p.slice(0, 2260)),    'wrong-length PUBLISH 2260 2264'],
-  ['MODULE without a head',  'module',  (p) => stating(p.slice(0, 2260)),    'wrong-length MODULE 2260 2269'],
-  ['a payload too short',    'module',  (p) => stating(p.slice(0, -1)),      'wrong-length MODULE 2271 2272'],
-])('%s is refused with a reason', (_, name, damage, malformed) => {
+  ['a short PUBLISH body', 'publish', (p) => stating(p.slice(0, 2260)),    'wrong-length PUBLISH 2260 2264'],
+  ['a short MODULE body',    'module',  (p) => stating(p.slice(0, 2260)),    'wrong-length MODULE 2260 2269'],
+  ['a truncated payload',    'module',  (p) => stating(p.slice(0, -1)),      'wrong-length MODULE 2271 2272'],
+])('%s is rejected with a reason', (_, name, damage, malformed) => {
   expect(refusal(damage(goldenBytes(name)))).toBe(malformed);
 });
 
@@ -147,7 +147,7 @@ function longer(packet: Uint8Array, by: number): Uint8Array {
   return stating(grown);
 }
 
-/** The two lengths sum up to the right one plus 2^32: in 32-bit numbers nobody would notice. */
+/** Makes the two lengths add up to the correct total plus 2^32, which 32-bit arithmetic would accept. */
 function wrapped(packet: Uint8Array): Uint8Array {
   const view = new DataView(packet.buffer);
   view.setUint32(2256, 2 ** 32 - 100);
@@ -156,7 +156,7 @@ function wrapped(packet: Uint8Array): Uint8Array {
 }
 
 describe('extensions', () => {
-  /** A PING with these extensions, as bytes. */
+  /** Encodes a MEET with these extension bytes. */
   const ping = (extensions: Uint8Array, count: number): Uint8Array => {
     const packet = new Uint8Array(HEADER_SIZE + extensions.length);
     packet.set(goldenBytes('meet'));
@@ -175,34 +175,34 @@ describe('extensions', () => {
 
   // biome-ignore format: a table
   test.each<[string, Uint8Array, number, string]>([
-    ['none under the flag',         new Uint8Array(0),                         0, 'read'],
-    ['a name',                      extension(16, 0, 'alpha\0\0\0'),           1, 'read'],
-    ['one of the future',           extension(16, 3, '\xff234567\xfe'),        1, 'read'],
-    ['an empty one of the future',  extension(8, 9, ''),                       1, 'read'],
-    ['announced, not there',        new Uint8Array(0),                         1, 'extension-outside MEET 2256'],
-    ['there, not announced',        extension(16, 0, 'alpha\0\0\0'),           0, 'wrong-length MEET 2272 2256'],
-    ['one, announced as 255',       extension(16, 0, 'alpha\0\0\0'),         255, 'extension-outside MEET 2272'],
-    ['length 0: would never end',   extension(0, 0, 'alpha\0\0\0'),          255, 'extension-length MEET 0'],
+    ['the flag with no extension',  new Uint8Array(0),                         0, 'read'],
+    ['a hostname',                  extension(16, 0, 'alpha\0\0\0'),           1, 'read'],
+    ['an unknown type',             extension(16, 3, '\xff234567\xfe'),        1, 'read'],
+    ['an empty unknown type',       extension(8, 9, ''),                       1, 'read'],
+    ['counted but missing',         new Uint8Array(0),                         1, 'extension-outside MEET 2256'],
+    ['present but not counted',     extension(16, 0, 'alpha\0\0\0'),           0, 'wrong-length MEET 2272 2256'],
+    ['one, with a count of 255',    extension(16, 0, 'alpha\0\0\0'),         255, 'extension-outside MEET 2272'],
+    ['length 0',                    extension(0, 0, 'alpha\0\0\0'),          255, 'extension-length MEET 0'],
     ['length not a multiple of 8',  extension(15, 0, 'alpha\0\0'),             1, 'extension-length MEET 15'],
     ['length beyond the packet',    extension(24, 0, 'alpha\0\0\0'),           1, 'extension-outside MEET 2272'],
     ['length 2^32 - 8',             extension(2 ** 32 - 8, 0, 'alpha\0\0\0'),  1, 'extension-outside MEET 2272'],
     ['length 2^16: 0 in 16 bits',   extension(65536, 0, 'alpha\0\0\0'),        1, 'extension-outside MEET 2272'],
-    ['a name without its end',      extension(16, 0, 'alphabet'),              1, 'extension-unterminated MEET 0'],
-    ['a name without anything',     extension(8, 0, ''),                       1, 'extension-unterminated MEET 0'],
-    ['a name with a line end',      extension(16, 0, 'al\npha\0\0'),           1, 'bad-text MEET hostname'],
+    ['a hostname without a NUL',    extension(16, 0, 'alphabet'),              1, 'extension-unterminated MEET 0'],
+    ['a zero-length hostname',      extension(8, 0, ''),                       1, 'extension-unterminated MEET 0'],
+    ['a hostname with a newline',   extension(16, 0, 'al\npha\0\0'),           1, 'bad-text MEET hostname'],
   ])('%s', (_, extensions, count, expected) => {
     const packet = ping(extensions, count);
     expect(refusal(packet)).toBe(expected);
     if (expected === 'read') expect(hex(encodePacket(decoded(packet)))).toBe(hex(packet));
   });
 
-  test('without the flag the count is not looked at, as in Redis', () => {
+  test('the extension count is ignored without its flag, as in Redis', () => {
     const packet = goldenBytes('meet').fill(7, 2214, 2216);
     expect(decodePacket(packet)).toMatchObject({ ok: true, packet: { body: { extensions: [] } } });
   });
 });
 
-test('the words of Redis for what it refuses, too', () => {
+test('errors that Redis also detects have its log messages', () => {
   const described = (damage: (packet: Uint8Array) => Uint8Array): string => {
     const result = decodePacket(damage(goldenBytes('ping-with-suspect')));
     return result.ok ? 'read' : describeMalformed(result.malformed);
@@ -216,7 +216,7 @@ test('the words of Redis for what it refuses, too', () => {
   expect(described((p) => p.fill(77, 13, 14))).toBe('Received unknown packet type: 77');
 });
 
-// ── any packet of ours ──────────────────────────────────────────────────────
+// ── property tests ──────────────────────────────────────────────────────────
 const u16 = fc.integer({ min: 0, max: 0xffff });
 const u32 = fc.integer({ min: 0, max: 0xffffffff });
 const epoch = fc.oneof(fc.integer({ min: 0, max: 100 }), fc.maxSafeNat());
@@ -270,7 +270,7 @@ const anyPacket = fc.constantFrom(...layout.MESSAGES).chain(([type, kind]) => {
   return fc.record({ type: fc.constant(type), sender, body: bodies[kind] }) as fc.Arbitrary<Packet>;
 });
 
-test('what we send is read as what we meant, and its reserved bytes are zero', () => {
+test('any packet round-trips through encode and decode, with zeros in its reserved bytes', () => {
   fc.assert(
     fc.property(anyPacket, (packet) => {
       const bytes = encodePacket(packet);
@@ -287,14 +287,14 @@ test('what we send is read as what we meant, and its reserved bytes are zero', (
   );
 });
 
-test('our own mistakes throw before a byte leaves', () => {
+test('encodePacket throws if a field has the wrong size', () => {
   const packet = goldenPacket('fail');
   expect(() => encodePacket({ ...packet, sender: { ...packet.sender, senderId: 'x'.repeat(41) } })).toThrow('longer');
   expect(() => encodePacket({ ...packet, sender: { ...packet.sender, slots: new Uint8Array(7) } })).toThrow('2048');
 });
 
-describe('no bytes make the decoder throw', () => {
-  test('golden packets with some bytes changed, cut or grown', () => {
+describe('the decoder never throws', () => {
+  test('on golden packets that are corrupted, truncated or extended', () => {
     const damage = fc.array(fc.tuple(fc.nat(6000), fc.integer({ min: 0, max: 255 })), { maxLength: 8 });
     fc.assert(
       fc.property(fc.constantFrom(...GOLDEN), damage, fc.integer({ min: -300, max: 300 }), fc.boolean(), readsDamaged),
@@ -302,12 +302,12 @@ describe('no bytes make the decoder throw', () => {
     );
   });
 
-  /** Whatever is accepted must be written back as it was, apart from bytes that mean nothing. */
+  /** An accepted packet must decode to the same value after it is encoded again. */
   function readsDamaged(name: string, damage: [number, number][], growth: number, honest: boolean): void {
     const original = goldenBytes(name);
     const packet = new Uint8Array(Math.max(0, original.length + growth));
     packet.set(original.subarray(0, packet.length));
-    // Half of the changes go to where the lengths, counts and kinds are.
+    // Half of the changes target the length, count and type fields.
     for (const [at, byte] of damage) packet[at % 2 ? at % packet.length : INTERESTING[at % INTERESTING.length]!] = byte;
     if (honest && packet.length >= 8) stating(packet);
     const result = decodePacket(packet);
@@ -319,7 +319,7 @@ describe('no bytes make the decoder throw', () => {
     8, 9, 12, 13, 14, 15, 16, 24, 32, 2214, 2215, 2253, 2256, 2257, 2258, 2259, 2260, 2263, 2264, 2268,
   ];
 
-  test('random bytes behind a good header', () => {
+  test('on random bytes after a valid header', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 0, max: 12 }),
@@ -341,7 +341,7 @@ describe('no bytes make the decoder throw', () => {
   });
 });
 
-test('a header that is remembered stands for none that differs in any byte', () => {
+test('the header cache is not used for a header that differs in any byte', () => {
   const last = new LastHeader();
   const bytes = goldenBytes('publish');
   const shown = (value: unknown) => JSON.stringify(value, (_, part) => (part instanceof Uint8Array ? hex(part) : part));

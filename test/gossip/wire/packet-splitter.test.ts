@@ -1,4 +1,4 @@
-/** A stream gives the same packets however it is cut, and a lost one is given up. */
+/** The splitter yields the same packets for any chunking, and stops at an invalid stream. */
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
@@ -11,7 +11,7 @@ const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 const PACKETS = GOLDEN.map((name) => hex(goldenBytes(name)));
 const STREAM = new Uint8Array(Buffer.concat(GOLDEN.map(goldenBytes)));
 
-/** Each chunk lies in memory that is overwritten afterwards, as that of a socket is. */
+/** Overwrites each chunk after pushing it, as a socket reuses its buffer. */
 function split(splitter: PacketSplitter, stream: Uint8Array, cuts: readonly number[]): string[] {
   const found: string[] = [];
   let from = 0;
@@ -24,14 +24,14 @@ function split(splitter: PacketSplitter, stream: Uint8Array, cuts: readonly numb
   return found;
 }
 
-test.each([1, 7, 8, 1000, 2256, 100_000])('chunks of %i bytes', (size) => {
+test.each([1, 7, 8, 1000, 2256, 100_000])('chunks of %i bytes yield the original packets', (size) => {
   const cuts = Array.from({ length: Math.ceil(STREAM.length / size) - 1 }, (_, i) => (i + 1) * size);
   const splitter = new PacketSplitter();
   expect(split(splitter, STREAM, cuts)).toEqual(PACKETS);
   expect([splitter.broken, splitter.heldBytes]).toEqual([null, 0]);
 });
 
-test('any cuts', () => {
+test('random chunk boundaries yield the original packets', () => {
   fc.assert(
     fc.property(fc.array(fc.nat(STREAM.length), { maxLength: 30 }), (cuts) => {
       const sorted = [...cuts].sort((a, b) => a - b);
@@ -44,7 +44,7 @@ test('any cuts', () => {
 const PING = 0;
 const PUBLISH = 4;
 
-/** How a packet begins: signature, length, and with a type also that. */
+/** The start of a packet: its signature, its length and optionally its type. */
 function prefix(signature: string, length: number, type?: number): Buffer {
   const bytes = Buffer.alloc(type === undefined ? 8 : 14);
   bytes.write(signature, 'latin1');
@@ -57,24 +57,24 @@ function tooLong(stated: number, limit: number): BrokenStream {
   return { why: 'length-above-limit', stated, limit };
 }
 
-describe('a stream is given up', () => {
+describe('stream validation', () => {
   const limits = PACKET_LIMIT.unknown;
   const M = limits.message;
 
   // biome-ignore format: a table
   test.each<[string, Uint8Array, BrokenStream | null]>([
-    ['that lost its place',     STREAM.slice(1),                 { why: 'wrong-signature' }],
-    ['of another protocol',     Buffer.from('GET / HTTP/1.1'),   { why: 'wrong-signature' }],
-    ['shorter than a header',   prefix('RCmb', 2255),            { why: 'length-below-header', stated: 2255 }],
-    ['of length 0',             prefix('RCmb', 0),               { why: 'length-below-header', stated: 0 }],
-    ['of 4 GB',                 prefix('RCmb', 2 ** 32 - 1),     tooLong(2 ** 32 - 1, limits.message)],
-    ['a heartbeat too long',    prefix('RCmb', limits.gossip + 1, PING), tooLong(limits.gossip + 1, limits.gossip)],
-    ['of no known type',        prefix('RCmb', limits.gossip + 1, 99),   tooLong(limits.gossip + 1, limits.gossip)],
-    ['a message too long',      prefix('RCmb', M + 1, PUBLISH), tooLong(M + 1, M)],
-    ['at the limit: not yet',   prefix('RCmb', limits.gossip, PING),     null],
-    ['the same of a message',   prefix('RCmb', limits.message, PUBLISH), null],
-    ['type not there: not yet', prefix('RCmb', limits.message),  null],
-    ['7 bytes: too early',      prefix('XXXX', 0).slice(0, 7),   null],
+    ['a misaligned stream',     STREAM.slice(1),                 { why: 'wrong-signature' }],
+    ['another protocol',        Buffer.from('GET / HTTP/1.1'),   { why: 'wrong-signature' }],
+    ['a length below 2,256',    prefix('RCmb', 2255),            { why: 'length-below-header', stated: 2255 }],
+    ['a length of 0',           prefix('RCmb', 0),               { why: 'length-below-header', stated: 0 }],
+    ['a length of 4 GB',        prefix('RCmb', 2 ** 32 - 1),     tooLong(2 ** 32 - 1, limits.message)],
+    ['an oversized heartbeat',  prefix('RCmb', limits.gossip + 1, PING), tooLong(limits.gossip + 1, limits.gossip)],
+    ['a large unknown type',    prefix('RCmb', limits.gossip + 1, 99),   tooLong(limits.gossip + 1, limits.gossip)],
+    ['an oversized message',    prefix('RCmb', M + 1, PUBLISH), tooLong(M + 1, M)],
+    ['a heartbeat at its limit', prefix('RCmb', limits.gossip, PING),     null],
+    ['a message at its limit',  prefix('RCmb', limits.message, PUBLISH), null],
+    ['a length without a type', prefix('RCmb', limits.message),  null],
+    ['only 7 bytes',            prefix('XXXX', 0).slice(0, 7),   null],
   ])('%s', (_, stream, broken) => {
     for (const cuts of [[], [1], [4], [1, 2, 3, 4, 5, 6, 7]]) {
       const splitter = new PacketSplitter();
@@ -84,7 +84,7 @@ describe('a stream is given up', () => {
     }
   });
 
-  test('after packets that were good: they are handed out', () => {
+  test('valid packets before the invalid bytes are still returned', () => {
     const splitter = new PacketSplitter();
     expect(split(splitter, Buffer.concat([STREAM, Buffer.from('garbage!')]), [5000])).toEqual(PACKETS);
     expect(splitter.broken).toEqual({ why: 'wrong-signature' });
@@ -92,7 +92,7 @@ describe('a stream is given up', () => {
   });
 });
 
-test('who proved to be a member may send larger packets', () => {
+test('a known node may send larger packets, but heartbeats stay limited', () => {
   const large = Buffer.alloc(PACKET_LIMIT.unknown.gossip + 1);
   prefix('RCmb', large.length, PING).copy(large);
   const splitter = new PacketSplitter();
@@ -106,7 +106,7 @@ test('who proved to be a member may send larger packets', () => {
   expect(gossiping.broken?.why).toBe('length-above-limit');
 });
 
-test('memory follows what came, not what was announced', () => {
+test('the buffer grows with the bytes received, not with the length field', () => {
   const splitter = new PacketSplitter();
   splitter.trust();
   splitter.push(prefix('RCmb', 1_000_000_000, PUBLISH));

@@ -1,4 +1,4 @@
-/** Addresses that change and are reused, with whole nodes in virtual time. 7004 is the replica of 7001. */
+/** Address changes and reuse, with complete nodes in virtual time. 7004 is the replica of 7001. */
 import { expect, test } from 'vitest';
 import { Stage } from '../../../src/sim/scenarios/stage.js';
 

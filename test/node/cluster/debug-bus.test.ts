@@ -1,6 +1,5 @@
 /**
- * DEBUG DROP-CLUSTER-PACKET-FILTER and CLUSTERLINK KILL, between two nodes.
- * The texts are those of 7.0.15.
+ * DEBUG DROP-CLUSTER-PACKET-FILTER and DEBUG CLUSTERLINK KILL on two nodes. The expected texts are from Redis 7.0.15.
  */
 import { expect, test } from 'vitest';
 import { LittleWorld } from '../../support/little-world.js';
@@ -14,12 +13,12 @@ function two(): LittleWorld {
   return sim;
 }
 
-/** When the node was last answered, as CLUSTER NODES tells it. */
+/** Extracts the last PONG time of node 7001 from CLUSTER NODES. */
 function lastPong(text: string): number {
   return Number(/7001@17001 \S+ - \d+ (\d+)/.exec(text)?.[1]);
 }
 
-test('pings of a dropped type go unanswered, until the filter is off', () => {
+test('DROP-CLUSTER-PACKET-FILTER drops PINGs until it is set to -1', () => {
   const sim = two();
   const [a, b] = [sim.node(0), sim.node(1)];
   expect(b.run('DEBUG', 'DROP-CLUSTER-PACKET-FILTER', PING_PACKET)).toBe('+OK\r\n');
@@ -34,7 +33,7 @@ test('pings of a dropped type go unanswered, until the filter is off', () => {
   expect(b.run('DEBUG', 'DROP-CLUSTER-PACKET-FILTER', 'x')).toBe('-ERR value is not an integer or out of range\r\n');
 });
 
-test('links that are killed are made anew', () => {
+test('links closed by CLUSTERLINK KILL are reopened', () => {
   const sim = two();
   const [a, b] = [sim.node(0), sim.node(1)];
   const created = () => [...a.text('CLUSTER', 'LINKS').matchAll(/create-time\r\n:(\d+)/g)].map((match) => match[1]);
@@ -47,7 +46,7 @@ test('links that are killed are made anew', () => {
   expect(after.filter((time) => before.includes(time))).toEqual([]);
 });
 
-test('what cannot be killed', () => {
+test('CLUSTERLINK KILL rejects an unknown node and an unknown direction', () => {
   const a = two().node(0);
   const id = a.text('CLUSTER', 'MYID');
   expect(a.run('DEBUG', 'CLUSTERLINK', 'KILL', 'all', 'nobody')).toBe('-ERR Unknown node nobody\r\n');

@@ -1,4 +1,4 @@
-/** Whole nodes with their data: what a failover, a stall and an empty primary mean to clients. */
+/** What clients see during a failover, a stall and the restart of an empty primary, with complete nodes. */
 
 import { expect, test } from 'vitest';
 import { libraryOf } from '../../persistence/functions/samples.js';
@@ -27,7 +27,7 @@ function fourNodes(...conf: string[]): LittleWorld {
 
 const set = (sim: LittleWorld, i: number, key: string) => sim.node(i).run('SET', `{3}${key}`, 'v'); // slot 1584
 
-test('CLUSTER FAILOVER: every write that was acknowledged is there, and the old primary has it, too', () => {
+test('CLUSTER FAILOVER keeps every acknowledged write on both nodes', () => {
   const sim = fourNodes();
   for (let i = 0; i < 20; i++) expect(set(sim, 0, `a${i}`)).toBe('+OK\r\n');
   expect(sim.node(3).run('CLUSTER', 'FAILOVER')).toBe('+OK\r\n');
@@ -45,7 +45,7 @@ test('CLUSTER FAILOVER: every write that was acknowledged is there, and the old 
   expect(set(sim, 0, 'c')).toMatch(/^-MOVED 1584 127.0.0.1:7003/);
 });
 
-test('a client that comes first after a stall is told that the cluster is down, and served a moment later', () => {
+test('the first client after a stall gets CLUSTERDOWN, and is served shortly afterwards', () => {
   const sim = fourNodes();
   expect(set(sim, 0, 'a')).toBe('+OK\r\n');
   sim.node(0).host.nowMs += 700; // more than half of the node timeout
@@ -56,7 +56,7 @@ test('a client that comes first after a stall is told that the cluster is down, 
   expect(set(sim, 0, 'b')).toBe('+OK\r\n');
 });
 
-test('CLUSTER EXPLAIN is a map, in RESP2 a flat one', () => {
+test('CLUSTER EXPLAIN replies with a map in RESP3 and a flat array in RESP2', () => {
   const sim = fourNodes();
   const me = sim.node(0).text('CLUSTER', 'MYID');
   const head = `$4\r\nnode\r\n$40\r\n${me}\r\n$4\r\nrole\r\n$7\r\nprimary\r\n$5\r\nstate\r\n$2\r\nok\r\n`;
@@ -69,16 +69,19 @@ test('CLUSTER EXPLAIN is a map, in RESP2 a flat one', () => {
   expect(sim.node(0).run('CLUSTER', 'EXPLAIN').startsWith(`%10\r\n${head}`)).toBe(true);
 });
 
-test.each([10, 200_000])('a primary that lost its keys gives none, though it has a library of %d bytes', (bytes) => {
-  const sim = fourNodes('rdbcompression no');
-  const [primary, replica] = [sim.node(0), sim.node(3)];
-  expect(set(sim, 0, 'a')).toBe('+OK\r\n');
-  sim.pass(100);
-  primary.node.engine.flushAll();
-  primary.node.storage.libraries.load(libraryOf('a', 'x'.repeat(bytes)), 'append');
-  primary.node.replication.beginNewHistory();
-  sim.pass(100);
-  expect(primary.log.join('\n')).toContain('Synchronization with replica');
-  expect(replica.node.storage.libraries.size).toBe(0);
-  expect(replica.node.engine.size).toBe(1);
-});
+test.each([10, 200_000])(
+  'a replica refuses a full sync without keys, even if it has a function library of %d bytes',
+  (bytes) => {
+    const sim = fourNodes('rdbcompression no');
+    const [primary, replica] = [sim.node(0), sim.node(3)];
+    expect(set(sim, 0, 'a')).toBe('+OK\r\n');
+    sim.pass(100);
+    primary.node.engine.flushAll();
+    primary.node.storage.libraries.load(libraryOf('a', 'x'.repeat(bytes)), 'append');
+    primary.node.replication.beginNewHistory();
+    sim.pass(100);
+    expect(primary.log.join('\n')).toContain('Synchronization with replica');
+    expect(replica.node.storage.libraries.size).toBe(0);
+    expect(replica.node.engine.size).toBe(1);
+  },
+);

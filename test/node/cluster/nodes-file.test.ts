@@ -1,4 +1,4 @@
-/** Wherever a crash comes, a node starts with what it had said, or with what came after. */
+/** After a crash at any point, a node starts with the last state that it announced, or a newer one. */
 
 import { describe, expect, test } from 'vitest';
 import { FileError } from '../../../src/base/host.js';
@@ -12,7 +12,7 @@ import { LoneNode, TestHost } from '../../support/lone-node.js';
 
 class Crash extends Error {}
 
-/** A machine whose process dies at its n-th step of I/O. */
+/** A host whose process crashes at the n-th I/O operation. */
 class DiskHost extends TestHost {
   override readonly files: DiskFiles;
 
@@ -38,7 +38,7 @@ class DiskHost extends TestHost {
 
 const emptyDisk = (seed = 1): Disk => new Disk(new Random(seed, 2));
 
-/** `width` makes the text longer than a sector. */
+/** `width` adds slot ranges, to make the text longer than a sector. */
 function stateOf(epoch: number, width = 0): SavedCluster {
   const saved = { ...loneNode(7001), currentEpoch: epoch, lastVoteEpoch: epoch };
   for (const node of saved.nodes) {
@@ -48,7 +48,7 @@ function stateOf(epoch: number, width = 0): SavedCluster {
   return saved;
 }
 
-/** The epoch that the next start finds. */
+/** The current epoch that a restart reads from the disk. */
 function epochOn(disk: Disk): number {
   const read = new NodesFile(new DiskHost(disk), 'nodes.conf').read();
   if (read === null) return 0;
@@ -57,11 +57,11 @@ function epochOn(disk: Disk): number {
 }
 
 interface Kept {
-  durable: number; // others have heard of it
-  written: number; // is in a file
+  durable: number; // the highest epoch reported as synced
+  written: number; // the highest epoch written to a file
 }
 
-/** Saves of all kinds with growing epochs, until the process dies or all are done. */
+/** Runs a random mix of saves with increasing epochs, until the process crashes or all are done. */
 function work(host: DiskHost, file: NodesFile, random: Random, kept: Kept): void {
   const epochs = new Map<number, number>();
   file.onSynced = () => {
@@ -83,7 +83,7 @@ function work(host: DiskHost, file: NodesFile, random: Random, kept: Kept): void
 }
 
 test.each(Array.from({ length: 60 }, (_, step) => step))(
-  'a crash at step %i: what was written outlives the process, what is durable the power',
+  'a crash at I/O step %i keeps written states, and a power failure keeps durable ones',
   (step) => {
     for (let seed = 0; seed < 20; seed++) {
       const random = new Random(seed, 1);
@@ -101,15 +101,15 @@ test.each(Array.from({ length: 60 }, (_, step) => step))(
       if (losesPower) disk.losePower();
       const found = epochOn(disk);
       expect(found).toBeGreaterThanOrEqual(losesPower ? kept.durable : kept.written);
-      expect(epochOn(disk), 'and the next start finds the same').toBe(found);
+      expect(epochOn(disk), 'a second restart finds the same state').toBe(found);
       if (!losesPower) continue;
       disk.losePower();
-      expect(epochOn(disk), 'also when the power fails once more').toBe(found);
+      expect(epochOn(disk), 'the state survives another power failure').toBe(found);
     }
   },
 );
 
-test('a crash at any step of a start leaves what was there', () => {
+test('a crash at any step of recovery loses no state', () => {
   for (let step = 0; step < 20; step++) {
     const disk = emptyDisk(step);
     const host = new DiskHost(disk);
@@ -128,7 +128,7 @@ test('a crash at any step of a start leaves what was there', () => {
   }
 });
 
-test('a clean end leaves nodes.conf alone, in the form that Redis reads', () => {
+test('a clean shutdown leaves only nodes.conf, with the latest state', () => {
   const disk = emptyDisk();
   const host = new DiskHost(disk);
   const file = new NodesFile(host, 'nodes.conf');
@@ -142,7 +142,7 @@ test('a clean end leaves nodes.conf alone, in the form that Redis reads', () => 
   expect(Buffer.from(host.files.read('nodes.conf') ?? []).toString()).toBe(formatNodesConf(stateOf(3)));
 });
 
-test('a full disk takes what is no longer than before, and goes on when it has room', () => {
+test('on a full disk, only a state that fits in place is saved, until space is free again', () => {
   const disk = emptyDisk();
   const host = new DiskHost(disk);
   const file = new NodesFile(host, 'nodes.conf');
@@ -158,7 +158,7 @@ test('a full disk takes what is no longer than before, and goes on when it has r
   expect(epochOn(disk)).toBe(4);
 });
 
-test('a log that grows for long without a pause is begun anew in another file', () => {
+test('the log switches files to stay bounded under continuous saves', () => {
   const disk = emptyDisk();
   const host = new DiskHost(disk);
   const file = new NodesFile(host, 'nodes.conf');
@@ -175,8 +175,8 @@ test('a log that grows for long without a pause is begun anew in another file', 
   expect(epochOn(disk)).toBe(200);
 });
 
-describe('a sync that fails once', () => {
-  /** A disk that tells an error of writing back once. */
+describe('fsync failures', () => {
+  /** Fails the first `times` background fsyncs of files whose name starts with `path`. */
   function failing(path: string, times: number) {
     const host = new DiskHost(emptyDisk());
     const { files } = host;
@@ -203,7 +203,7 @@ describe('a sync that fails once', () => {
     return { host, file, failures };
   }
 
-  test('the log: the whole state goes into the other file before anybody relies on it', () => {
+  test('one failure on the log is recovered through the other log file', () => {
     const { host, file, failures } = failing('nodes.conf.log', 1);
     const state = file.saveDurably(stateOf(1));
     host.pass(100);
@@ -211,14 +211,14 @@ describe('a sync that fails once', () => {
     expect(file.syncedUpTo).toBeGreaterThanOrEqual(state);
   });
 
-  test('nodes.conf: it is written anew', () => {
+  test('one failure on nodes.conf is recovered by rewriting it', () => {
     const { host, file, failures } = failing('nodes.conf', 0);
     file.saveDurably(stateOf(1));
     host.pass(100);
     expect(failures).toEqual([]);
   });
 
-  test.each(['nodes.conf.log', 'nodes.conf'])('and again: the node ends, as with Redis (%s)', (path) => {
+  test.each(['nodes.conf.log', 'nodes.conf'])('repeated failures on %s stop the node, as in Redis', (path) => {
     const { host, file, failures } = failing(path, 5);
     file.saveDurably(stateOf(1));
     for (let i = 0; i < 20; i++) {
@@ -229,14 +229,14 @@ describe('a sync that fails once', () => {
   });
 });
 
-// ── what lies beside the file ───────────────────────────────────────────────
+// ── recovery from the log and from nodes.conf.new ───────────────────────────
 const text = (state: SavedCluster): Uint8Array => Buffer.from(formatNodesConf(state));
 const renamed = (state: SavedCluster): SavedCluster => ({
   ...state,
   nodes: state.nodes.map((node) => ({ ...node, id: 'f'.repeat(40) })),
 });
 
-/** A node was killed with state 7 in its log, and state 5 in place. */
+/** A node that was killed with epoch 7 in its log and epoch 5 in nodes.conf. */
 function killed(): DiskHost {
   const host = new DiskHost(emptyDisk());
   const file = new NodesFile(host, 'nodes.conf');
@@ -247,7 +247,7 @@ function killed(): DiskHost {
   return host;
 }
 
-test('a nodes.conf that was changed by hand counts, and its log does not', () => {
+test('a hand-edited nodes.conf is used and its log is discarded', () => {
   const host = killed();
   expect(parseNodesConf(host.files.read('nodes.conf') ?? new Uint8Array(0))).toMatchObject({
     saved: { currentEpoch: 5 },
@@ -262,7 +262,7 @@ test('a nodes.conf that was changed by hand counts, and its log does not', () =>
   expect(host.files.read('nodes.conf.log')).toBeNull();
 });
 
-test.each([3, 40, 200])('a log whose last %i bytes are missing has the state before', (missing) => {
+test.each([3, 40, 200])('a log that lost its last %i bytes yields the previous state', (missing) => {
   const host = killed();
   const log = host.files.read('nodes.conf.log') ?? new Uint8Array(0);
   host.files.write('nodes.conf.log', log.slice(0, -missing));
@@ -271,14 +271,14 @@ test.each([3, 40, 200])('a log whose last %i bytes are missing has the state bef
 
 // biome-ignore format: a table
 test.each<[string, Uint8Array, number]>([
-  ['whole and newer',         text(stateOf(9)),                    9],
-  ['of before',               text(stateOf(4)),                    5],
-  ['of another node',         text(renamed(stateOf(9))),           5],
-  ['cut off',                 text(stateOf(9)).slice(0, -3),       5],
-  ['without its last line',   withoutLastLine(text(stateOf(9))),   5],
-  ['with a hole',             text(stateOf(9)).fill(0, 60, 70),    5],
+  ['complete and newer',      text(stateOf(9)),                    9],
+  ['older',                   text(stateOf(4)),                    5],
+  ['from another node',       text(renamed(stateOf(9))),           5],
+  ['truncated',               text(stateOf(9)).slice(0, -3),       5],
+  ['missing its last line',   withoutLastLine(text(stateOf(9))),   5],
+  ['partly zeroed',           text(stateOf(9)).fill(0, 60, 70),    5],
   ['empty',                   new Uint8Array(0),                   5],
-])('the nodes.conf.new of an earlier release is %s', (_, beside, epoch) => {
+])('recovery picks the right state if nodes.conf.new from an earlier release is %s', (_, beside, epoch) => {
   const host = new DiskHost(emptyDisk());
   host.files.write('nodes.conf', text(stateOf(5)));
   host.files.write('nodes.conf.new', beside);
@@ -288,7 +288,7 @@ test.each<[string, Uint8Array, number]>([
   expect(epochOnHost(host)).toBe(epoch);
 });
 
-test('a nodes.conf that is younger than its nodes.conf.new was changed by hand, and counts', () => {
+test('a nodes.conf modified after nodes.conf.new takes precedence', () => {
   const host = new DiskHost(emptyDisk());
   host.files.write('nodes.conf', text(stateOf(5)));
   host.files.write('nodes.conf.new', text(stateOf(9)));
@@ -305,7 +305,7 @@ function withoutLastLine(bytes: Uint8Array): Uint8Array {
   return bytes.slice(0, bytes.lastIndexOf(0x0a, bytes.length - 2) + 1);
 }
 
-test('without a file there is no cluster, whatever stands beside it', () => {
+test('a missing, empty or corrupt nodes.conf is not replaced from the log or nodes.conf.new', () => {
   const host = killed();
   host.files.remove('nodes.conf');
   expect(new NodesFile(host, 'nodes.conf').read()).toBeNull();
@@ -316,7 +316,7 @@ test('without a file there is no cluster, whatever stands beside it', () => {
   expect(new NodesFile(host, 'nodes.conf').read()).toMatchObject({ ok: false, line: 1 });
 });
 
-test.each(['read', 'overwrite'])('a disk that fails at the %s of a start is told, as redis-server does', (step) => {
+test.each(['read', 'overwrite'])('an I/O error in %s at startup is reported with the message of Redis', (step) => {
   const server = new LoneNode('cluster-enabled yes', 'save ""');
   const { files, pages } = server.host;
   pages.set('nodes.conf', text(stateOf(1)));
@@ -328,7 +328,7 @@ test.each(['read', 'overwrite'])('a disk that fails at the %s of a start is told
   expect(server.node.join()).toEqual(['Loading the cluster node config from nodes.conf: Input/output error']);
 });
 
-test('a nodes.conf that cannot be read leaves the log, which is right again with the file of before', () => {
+test('a corrupt nodes.conf keeps its log, which applies again once the file is restored', () => {
   const host = killed();
   const before = host.files.read('nodes.conf') ?? new Uint8Array(0);
   host.files.write('nodes.conf', Buffer.from('nonsense\n'));
@@ -337,7 +337,7 @@ test('a nodes.conf that cannot be read leaves the log, which is right again with
   expect(epochOnHost(host)).toBe(7);
 });
 
-test('where the second file of the log cannot be opened, nothing is written to the closed first', () => {
+test('the first log file stays in use if the second cannot be opened', () => {
   const host = new DiskHost(emptyDisk());
   const file = new NodesFile(host, 'nodes.conf');
   file.read();

@@ -1,6 +1,4 @@
-/**
- * What others rely on is on disk before they hear of it, and nobody else waits for the disk.
- */
+/** EffectRunner sends packets only after the durable saves before them are on disk. Other effects do not wait. */
 import { expect, test } from 'vitest';
 import { type ByteLink, FileError, type AppendFile } from '../../../src/base/host.js';
 import type { Durability, Effect } from '../../../src/gossip/step.js';
@@ -13,7 +11,9 @@ import { TestHost } from '../../support/lone-node.js';
 const SYNC_MS = 5;
 const PATIENCE_MS = 1000;
 
-/** What is done to files and links, in order; syncs beside the commands take time, and what `fails` names throws. */
+/**
+ * Records file and link operations in order. Background fsyncs take SYNC_MS. Operations that start with `fails` fail.
+ */
 function performer({ path = 'nodes.conf', fails = 'nothing' } = {}) {
   const host = new TestHost();
   Object.assign(host, { endOfIteration: (run: () => void) => void host.after(0, run) });
@@ -77,7 +77,7 @@ const ADDED = ['add to nodes.conf.log'];
 const SYNCED = ['synced nodes.conf.log', 'synced folder .'];
 const PLACED = ['overwrite nodes.conf', 'synced nodes.conf', 'empty nodes.conf.log'];
 
-test('what is sent behind a durable save waits until it is on disk; others do not wait', () => {
+test('packets after a durable save wait for the fsync, and other effects do not', () => {
   const { one, host, diary } = performer();
   one.run([save('durable'), SEND, { kind: 'KeysOutdated' }]);
   one.run([SEND]);
@@ -88,7 +88,7 @@ test('what is sent behind a durable save waits until it is on disk; others do no
   expect(diary.at(-1)).toBe('sent');
 });
 
-test('many saves share a sync: those that come while one runs have the next', () => {
+test('saves made while an fsync is running share the next one', () => {
   const { one, host, diary } = performer();
   one.run([save('durable'), SEND]);
   host.pass(SYNC_MS);
@@ -99,7 +99,7 @@ test('many saves share a sync: those that come while one runs have the next', ()
   expect(diary.indexOf('sent')).toBeLessThan(diary.lastIndexOf('synced nodes.conf.log'));
 });
 
-test('what is to be written is in the log at once, and in nodes.conf soon after the tick', () => {
+test('a `written` save reaches the log immediately, and nodes.conf after the next tick', () => {
   const { one, host, diary, tick } = performer();
   one.run([save('written'), SEND]);
   one.run([save('written')]);
@@ -110,7 +110,7 @@ test('what is to be written is in the log at once, and in nodes.conf soon after 
   expect(diary.slice(3)).toEqual([...SYNCED, ...PLACED]);
 });
 
-test('any other save waits for the tick, and is written once', () => {
+test('`soon` saves are merged into one write on the next tick', () => {
   const { one, host, diary, tick } = performer();
   for (let i = 0; i < 5; i++) one.run([save('soon')]);
   expect(diary).toEqual([]);
@@ -119,10 +119,10 @@ test('any other save waits for the tick, and is written once', () => {
   expect(diary).toEqual([...ADDED, ...SYNCED, ...PLACED]);
 });
 
-test('a slow disk rests between two writes into nodes.conf, not before the log, nor at the end', () => {
+test('the pause between checkpoints delays neither the log nor shutdown', () => {
   const { one, host, diary, tick } = performer();
   one.run([save('durable')]);
-  host.pass(3 * SYNC_MS); // in place since this moment, and it took 5 ms: the next in 100
+  host.pass(3 * SYNC_MS); // the checkpoint took 5 ms, so the next is due in 100 ms
   diary.length = 0;
   one.run([save('durable')]);
   host.pass(99);
@@ -143,7 +143,7 @@ test('a slow disk rests between two writes into nodes.conf, not before the log, 
   ]);
 });
 
-test('who has just become a primary takes no writes before that is on disk', () => {
+test('a promoted replica pauses writes until the promotion is on disk', () => {
   const { one, host, diary } = performer();
   one.run([save('durable'), { kind: 'RoleChanged', role: 'primary' }, SEND]);
   expect(diary.slice(1)).toEqual(['role changed', 'writers wait']);
@@ -151,9 +151,9 @@ test('who has just become a primary takes no writes before that is on disk', () 
   expect(diary.slice(5, 7)).toEqual(['sent', 'writers go on']);
 });
 
-test('a node that its disk keeps silent for too long stops until the disk has answered', () => {
+test('a node blocks on the fsync once a packet has been held for too long', () => {
   const { one, host, diary, tick } = performer();
-  Object.assign(host, { after: () => ({ cancel: () => {} }) }); // nothing comes to its end
+  Object.assign(host, { after: () => ({ cancel: () => {} }) }); // background fsyncs never complete
   one.run([save('durable'), SEND]);
   host.nowMs += PATIENCE_MS;
   tick();
@@ -167,17 +167,17 @@ test.each([
   ['nodes.conf', '.'],
   ['/data/7000/nodes.conf', '/data/7000'],
   ['/nodes.conf', '/'],
-])('the folder of %s is synced', (path, folder) => {
+])('the parent directory of %s is synced', (path, folder) => {
   const { one, host, diary } = performer({ path });
   one.run([save('durable')]);
   host.pass(100);
   expect(diary).toContain(`synced folder ${folder}`);
 });
 
-test('a full disk without room for the log, and for nodes.conf, is told, and ends there', () => {
+test('if the log cannot be written, nodes.conf is; if that fails too, the save fails', () => {
   const { one, diary } = performer({ fails: 'add' });
   one.run([save('durable')]);
-  expect(diary).toEqual([...ADDED, 'overwrite nodes.conf', 'wait for nodes.conf']); // its place was long enough
+  expect(diary).toEqual([...ADDED, 'overwrite nodes.conf', 'wait for nodes.conf']); // the state fit in place
   const { one: other, diary: lines } = performer({ fails: '' });
   other.run([save('durable')]);
   expect(lines.at(-1)).toBe('failed: No space left on device');
