@@ -49,7 +49,7 @@ const packetPlan = fc.record({
 });
 type PacketPlan = typeof packetPlan extends fc.Arbitrary<infer T> ? T : never;
 
-const orderPlan = fc.record({
+const commandPlan = fc.record({
   which: fc.oneof(
     { weight: 30, arbitrary: fc.constantFrom(0, 2, 3, 4, 5, 6, 7, 8, 9, 11) },
     { weight: 1, arbitrary: fc.constantFrom(1, 10) }, // rare: FORGET and RESET leave little to test
@@ -59,12 +59,12 @@ const orderPlan = fc.record({
   flag: fc.boolean(),
   epoch,
 });
-type OrderPlan = typeof orderPlan extends fc.Arbitrary<infer T> ? T : never;
+type CommandPlan = typeof commandPlan extends fc.Arbitrary<infer T> ? T : never;
 
 const plan = fc.oneof(
   { weight: 6, arbitrary: fc.record({ kind: fc.constant('packet' as const), packet: packetPlan, link: fc.nat(30) }) },
   { weight: 3, arbitrary: fc.record({ kind: fc.constant('time' as const), ms: fc.nat(3000) }) },
-  { weight: 2, arbitrary: fc.record({ kind: fc.constant('order' as const), order: orderPlan }) },
+  { weight: 2, arbitrary: fc.record({ kind: fc.constant('order' as const), order: commandPlan }) },
   { weight: 2, arbitrary: fc.record({ kind: fc.constant('link' as const), link: fc.nat(30), up: fc.boolean() }) },
   { weight: 2, arbitrary: fc.record({ kind: fc.constant('data' as const), offset: fc.nat(100) }) },
   {
@@ -115,25 +115,25 @@ function sixKnown(asReplica: boolean): SavedCluster {
 type Plan = typeof plan extends fc.Arbitrary<infer T> ? T : never;
 
 /** Turns generated plans into events that a host could send: a link exists before a packet arrives on it. */
-class Tormentor {
+class EventDriver {
   readonly cluster: Cluster;
   readonly effects: Effect[] = [];
   private readonly links: LinkId[] = [-1];
   private nowMs = 1000;
-  private chance = 1;
+  private rngState = 1;
 
   constructor(asReplica: boolean) {
-    const random = (): number => (this.chance = (this.chance * 16807) % 2147483647) / 2147483647;
+    const random = (): number => (this.rngState = (this.rngState * 16807) % 2147483647) / 2147483647;
     this.cluster = new Cluster(OPTIONS, sixKnown(asReplica), random, this.clocks);
-    this.give({ kind: 'Start' });
-    this.give({ kind: 'LinkAccepted', link: -1, remoteIp: '127.0.0.1', localIp: '127.0.0.1' });
+    this.step({ kind: 'Start' });
+    this.step({ kind: 'LinkAccepted', link: -1, remoteIp: '127.0.0.1', localIp: '127.0.0.1' });
   }
 
   get clocks() {
     return { nowMs: this.nowMs, wallMs: 1_700_000_000_000 + this.nowMs };
   }
 
-  give(event: Event): void {
+  step(event: Event): void {
     const effects = this.cluster.step(event, this.clocks);
     for (const effect of effects) if (effect.kind === 'Connect') this.links.push(effect.link);
     this.effects.push(...effects);
@@ -141,7 +141,7 @@ class Tormentor {
 
   wait(ms: number): void {
     this.nowMs += ms;
-    this.give({ kind: 'Tick' });
+    this.step({ kind: 'Tick' });
   }
 
   link(i: number): LinkId {
@@ -151,7 +151,7 @@ class Tormentor {
   accept(): void {
     const link = -1 - this.links.length;
     this.links.push(link);
-    this.give({ kind: 'LinkAccepted', link, remoteIp: '127.0.0.1', localIp: '127.0.0.1' });
+    this.step({ kind: 'LinkAccepted', link, remoteIp: '127.0.0.1', localIp: '127.0.0.1' });
   }
 
   id(who: string): string {
@@ -206,7 +206,7 @@ class Tormentor {
     }
   }
 
-  order({ which, who, slots, flag, epoch: number }: OrderPlan): AdminCommand {
+  order({ which, who, slots, flag, epoch: number }: CommandPlan): AdminCommand {
     const nodeId = this.id(who);
     const slot = slots[0] ?? 0;
     const orders: AdminCommand[] = [
@@ -227,36 +227,36 @@ class Tormentor {
   }
 }
 
-function torment(asReplica: boolean, plans: readonly Plan[]): void {
-  const t = new Tormentor(asReplica);
+function runPlans(asReplica: boolean, plans: readonly Plan[]): void {
+  const t = new EventDriver(asReplica);
   let highest = 0;
   for (const step of plans) {
     const before = t.effects.length;
     if (step.kind === 'packet')
-      t.give({ kind: 'Received', link: t.link(step.link), packet: t.packet(step.packet), byteCount: 0 });
+      t.step({ kind: 'Received', link: t.link(step.link), packet: t.packet(step.packet), byteCount: 0 });
     if (step.kind === 'time') t.wait(step.ms);
-    if (step.kind === 'order') t.give({ kind: 'AdminCommand', command: t.order(step.order) });
+    if (step.kind === 'order') t.step({ kind: 'AdminCommand', command: t.order(step.order) });
     if (step.kind === 'data')
-      t.give({
+      t.step({
         kind: 'Replicated',
         offset: step.offset,
         ageMs: 0,
         synced: step.offset % 3 > 0,
         keysHeld: step.offset % 2,
       });
-    if (step.kind === 'loaded') t.give({ kind: 'Loaded', populatedSlots: step.populatedSlots });
+    if (step.kind === 'loaded') t.step({ kind: 'Loaded', populatedSlots: step.populatedSlots });
     if (step.kind === 'offer') {
       const [keysOffered, keysHeld] = step.keys;
       const [offsetOffered, offsetHeld] = step.offsets;
       const history = step.shared ? 'shared' : 'unknown';
-      t.give({
+      t.step({
         kind: 'ResyncOffered',
         offer: { history, keysOffered, keysHeld, offsetOffered, offsetHeld, emptiedEpoch: offsetHeld % 9 },
       });
     }
     if (step.kind === 'link') {
-      if (step.up) t.give({ kind: 'LinkUp', link: t.link(step.link) });
-      else t.give({ kind: 'LinkDown', link: t.link(step.link), reason: 'gone' });
+      if (step.up) t.step({ kind: 'LinkUp', link: t.link(step.link) });
+      else t.step({ kind: 'LinkDown', link: t.link(step.link), reason: 'gone' });
       t.accept();
     }
     const wasReset = step.kind === 'order' && step.order.which === 10 && step.order.flag;
@@ -265,7 +265,7 @@ function torment(asReplica: boolean, plans: readonly Plan[]): void {
 }
 
 /** Checks the invariants that hold after every step. */
-function checkSelf(t: Tormentor, highest: number, effects: Effect[]): number {
+function checkSelf(t: EventDriver, highest: number, effects: Effect[]): number {
   const view = t.cluster.describeCluster(t.clocks);
   const me = view.nodes.find((node) => node.myself)!;
   expect(view.currentEpoch).toBeGreaterThanOrEqual(highest);
@@ -284,7 +284,7 @@ function checkSelf(t: Tormentor, highest: number, effects: Effect[]): number {
 }
 
 test('the core keeps its invariants for any sequence of up to 100 events', () => {
-  fc.assert(fc.property(fc.boolean(), fc.array(plan, { minLength: 20, maxLength: 100 }), torment), {
+  fc.assert(fc.property(fc.boolean(), fc.array(plan, { minLength: 20, maxLength: 100 }), runPlans), {
     numRuns: tries(60),
   });
 });

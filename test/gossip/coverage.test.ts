@@ -2,9 +2,9 @@
 
 import { expect, test } from 'vitest';
 import { type HealthInput, describeNotServing, judgeHealth } from '../../src/gossip/members/coverage.js';
-import { agree, isOk, NODE_TIMEOUT, PRIMARIES, SEEDS, storyOf, threePrimaries } from './stage/scenes.js';
+import { agree, isOk, NODE_TIMEOUT, PRIMARIES, SEEDS, traceOf, threePrimaries } from './stage/fixtures.js';
 
-const FAIR: HealthInput = {
+const BASE: HealthInput = {
   role: 'primary',
   before: 'fail',
   sinceStartMs: 60_000,
@@ -17,14 +17,14 @@ const FAIR: HealthInput = {
   nodeTimeoutMs: 15_000,
   stall: null,
 };
-const but = (change: Partial<HealthInput>): HealthInput => ({ ...FAIR, ...change });
+const but = (change: Partial<HealthInput>): HealthInput => ({ ...BASE, ...change });
 const REPLICA = { role: 'replica' } as const;
 const LAX = { requireFullCoverage: false } as const;
 
 // biome-ignore format: a table
 test.each<[string, HealthInput, string]>([
   // case                                    input                                              verdict
-  ['a healthy cluster',                      FAIR,                                              'ok'],
+  ['a healthy cluster',                      BASE,                                              'ok'],
   ['an unassigned slot',                     but({ unassignedSlots: 1 }),                       'slots-unassigned'],
   ['an unassigned slot, coverage optional',  but({ unassignedSlots: 1, ...LAX }),               'ok'],
   ['a slot owner is FAIL',                   but({ failedOwner: 'a' }),                         'slot-owner-failed'],
@@ -45,8 +45,8 @@ test.each<[string, HealthInput, string]>([
   ['node timeout 1 ms, left 499 ms ago',     but({ sinceMinorityMs: 499, nodeTimeoutMs: 1 }),   'minority-just-left'],
   ['node timeout 1 ms, left 500 ms ago',     but({ sinceMinorityMs: 500, nodeTimeoutMs: 1 }),   'ok'],
   ['minority just left, but a replica',      but({ sinceMinorityMs: 0, ...REPLICA }),           'ok'],
-])('%s', (_, circumstances, expected) => {
-  const health = judgeHealth(circumstances);
+])('%s', (_, input, expected) => {
+  const health = judgeHealth(input);
   expect(health.state === 'ok' ? 'ok' : health.why).toBe(expected);
 });
 
@@ -59,19 +59,19 @@ test('describeNotServing includes the reachable count and the quorum', () => {
 
 test('trace 6: a minority partition stops serving and resumes after it heals', async () => {
   const sim = threePrimaries(7);
-  sim.divide([7003], [7001, 7002]);
+  sim.partition([7003], [7001, 7002]);
   sim.run(6000);
-  sim.ask('why is the cluster down?', 7003, 7001);
+  sim.explain('why is the cluster down?', 7003, 7001);
   sim.heal();
   sim.run(8000);
-  await expect(storyOf(sim)).toMatchFileSnapshot('./traces/06-a-minority-stops.txt');
+  await expect(traceOf(sim)).toMatchFileSnapshot('./traces/06-a-minority-stops.txt');
 });
 
 test.each(SEEDS)(
   'seed %i: a minority stops within 1.5 node timeouts + 200 ms, and delays serving after it rejoins',
   (seed) => {
     const sim = threePrimaries(seed);
-    sim.divide([7003], [7001, 7002]);
+    sim.partition([7003], [7001, 7002]);
     expect(sim.runUntil(() => !isOk(sim, 7003), NODE_TIMEOUT * 1.5 + 200)).toBe(true);
     sim.run(3000);
     sim.heal();

@@ -4,8 +4,8 @@ import { expect, test } from 'vitest';
 import { mustBumpEpoch } from '../../src/gossip/epochs.js';
 import type { Role } from '../../src/gossip/node-table.js';
 import { idOf } from './stage/lone-node.js';
-import { World } from './stage/mini-world.js';
-import { accept, agree, giveShares, meetInAChain, NODE_TIMEOUT, PRIMARIES, SEEDS, storyOf } from './stage/scenes.js';
+import { GossipSim } from './stage/gossip-sim.js';
+import { accept, agree, assignSlots, meetInAChain, NODE_TIMEOUT, PRIMARIES, SEEDS, traceOf } from './stage/fixtures.js';
 
 const claimant = (id: string, configEpoch: number, role: Role = 'primary') => ({ id, configEpoch, role });
 
@@ -22,10 +22,10 @@ test.each([
   expect(mustBumpEpoch(me, other)).toBe(moves);
 });
 
-function threeInEpochZero(seed: number): World {
-  const sim = new World(seed, { nodeTimeoutMs: NODE_TIMEOUT });
+function threeInEpochZero(seed: number): GossipSim {
+  const sim = new GossipSim(seed, { nodeTimeoutMs: NODE_TIMEOUT });
   for (const port of PRIMARIES) sim.addNode(port);
-  giveShares(sim);
+  assignSlots(sim);
   meetInAChain(sim, PRIMARIES);
   return sim;
 }
@@ -39,7 +39,7 @@ test('trace 3: three primaries that start in config epoch 0 end up with distinct
   };
   sim.run(4000);
   expect(agree(sim, PRIMARIES)).toBe(true);
-  await expect(storyOf(sim)).toMatchFileSnapshot('./traces/03-epoch-collision.txt');
+  await expect(traceOf(sim)).toMatchFileSnapshot('./traces/03-epoch-collision.txt');
 });
 
 test.each(SEEDS)('seed %i: config epochs are distinct and stable once collisions are resolved', (seed) => {
@@ -56,7 +56,7 @@ test('CLUSTER BUMPEPOCH replies STILL if the node already has the highest epoch'
   const sim = threeInEpochZero(1);
   sim.run(5000);
   const older = PRIMARIES.find((port) => sim.view(port).myEpoch < sim.view(port).currentEpoch)!;
-  const [first, second] = [1, 2].map(() => sim.order(older, { name: 'BUMPEPOCH' }));
+  const [first, second] = [1, 2].map(() => sim.admin(older, { name: 'BUMPEPOCH' }));
   const epoch = sim.view(older).myEpoch;
   expect([first, second]).toEqual([
     { ok: true, text: `BUMPED ${epoch}` },
@@ -66,9 +66,9 @@ test('CLUSTER BUMPEPOCH replies STILL if the node already has the highest epoch'
 });
 
 test('CLUSTER SET-CONFIG-EPOCH requires config epoch 0 and no other known node', () => {
-  const sim = new World(1, { nodeTimeoutMs: NODE_TIMEOUT });
+  const sim = new GossipSim(1, { nodeTimeoutMs: NODE_TIMEOUT });
   for (const port of PRIMARIES) sim.addNode(port);
-  const set = (port: number, epoch: number) => sim.order(port, { name: 'SET-CONFIG-EPOCH', epoch });
+  const set = (port: number, epoch: number) => sim.admin(port, { name: 'SET-CONFIG-EPOCH', epoch });
   expect(set(7001, -1)).toEqual({ ok: false, refusal: { why: 'epoch-negative', epoch: -1 } });
   accept(set(7001, 5));
   expect(sim.view(7001)).toMatchObject({ myEpoch: 5, currentEpoch: 5 });

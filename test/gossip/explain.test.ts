@@ -3,26 +3,26 @@
 import { expect, test } from 'vitest';
 import type { ExplainSubject, ExplainValue } from '../../src/gossip/operator/explain.js';
 import { idOf } from './stage/lone-node.js';
-import type { World } from './stage/mini-world.js';
-import { accept, follow, healthOf, sixNodes, threePrimaries } from './stage/scenes.js';
+import type { GossipSim } from './stage/gossip-sim.js';
+import { accept, follow, healthOf, sixNodes, threePrimaries } from './stage/fixtures.js';
 
 /** Converts Maps to objects, which are easier to compare. */
-function plain(told: ExplainValue): unknown {
-  if (told instanceof Map) return Object.fromEntries([...told].map(([name, value]) => [name, plain(value)]));
-  return Array.isArray(told) ? told.map(plain) : told;
+function plain(reply: ExplainValue): unknown {
+  if (reply instanceof Map) return Object.fromEntries([...reply].map(([name, value]) => [name, plain(value)]));
+  return Array.isArray(reply) ? reply.map(plain) : reply;
 }
 
-const ask = (sim: World, port: number, subject: ExplainSubject = { kind: 'cluster' }): unknown =>
+const ask = (sim: GossipSim, port: number, subject: ExplainSubject = { kind: 'cluster' }): unknown =>
   plain(sim.cluster(port).explainSubject(subject, sim.clocks()));
 const node = (port: number): ExplainSubject => ({ kind: 'node', id: idOf(port) });
 
 /** 7001 is marked FAIL. Its replicas are 7004 and 7005, and 7004 has more data. The other voters are 7002 and 7003. */
-function failing(seed: number): World {
+function failing(seed: number): GossipSim {
   const sim = sixNodes(seed);
   follow(sim, 7005, 7001);
   for (const key of 'abc') sim.writeKey(7001, key);
   sim.run(2000);
-  sim.copy(7005).held = true;
+  sim.data(7005).held = true;
   sim.writeKey(7001, 'd');
   sim.run(1000);
   sim.kill(7001);
@@ -46,13 +46,13 @@ test('a healthy cluster is reported as served, with no ailing nodes', () => {
 });
 
 test('a cluster that is down is reported with the reason and the failed node', () => {
-  const told = ask(failing(2), 7002);
-  expect(told).toMatchObject({
+  const reply = ask(failing(2), 7002);
+  expect(reply).toMatchObject({
     state: 'fail',
     reason: 'slot-owner-failed',
     ailing: [{ node: idOf(7001), health: 'failed' }],
   });
-  expect(JSON.stringify(told)).toMatch(
+  expect(JSON.stringify(reply)).toMatch(
     /FAIL for \d+ ms: (reported by a quorum of primaries|announced by 7\d{39}); silent for \d+ ms/,
   );
 });
@@ -99,10 +99,10 @@ test('a voter reports a refused vote with the reason', () => {
   const sim = sixNodes(4);
   follow(sim, 7005, 7001);
   sim.run(2000);
-  sim.divide([7004], [7001, 7002]);
-  accept(sim.order(7004, { name: 'FAILOVER', how: 'forced' }));
+  sim.partition([7004], [7001, 7002]);
+  accept(sim.admin(7004, { name: 'FAILOVER', how: 'forced' }));
   sim.run(500); // only 7003 receives the request
-  accept(sim.order(7005, { name: 'FAILOVER', how: 'forced' }));
+  accept(sim.admin(7005, { name: 'FAILOVER', how: 'forced' }));
   sim.run(100);
   const [first, second] = (ask(sim, 7003) as { votes: unknown[] }).votes;
   expect(first).toMatchObject({ candidate: idOf(7004), verdict: 'granted' });
@@ -134,10 +134,10 @@ test('a node is reported with its PFAIL or FAIL state and the eligibility of its
 
 test('an expired failure report is neither listed nor deleted', () => {
   const sim = threePrimaries(7);
-  const told = sim.cluster(7001).node(idOf(7003))!.failReports;
-  told.set(idOf(7002), Number.NEGATIVE_INFINITY);
+  const reply = sim.cluster(7001).node(idOf(7003))!.failReports;
+  reply.set(idOf(7002), Number.NEGATIVE_INFINITY);
   expect(ask(sim, 7001, node(7003))).toMatchObject({ reports: [] });
-  expect(told.size).toBe(1);
+  expect(reply.size).toBe(1);
 });
 
 test('a slot is reported with its owner, or with the reason why it is not served', () => {
@@ -145,9 +145,9 @@ test('a slot is reported with its owner, or with the reason why it is not served
   const slot = (n: number): ExplainSubject => ({ kind: 'slot', slot: n });
   expect(ask(sim, 7001, slot(0))).toMatchObject({ slot: 0, owner: idOf(7001), reason: 'served', 'config-epoch': 1 });
   expect(ask(sim, 7001, slot(16_000))).toMatchObject({ owner: idOf(7003), reason: 'moved' });
-  accept(sim.order(7001, { name: 'SETSLOT', slot: 1, move: { to: 'migrating', nodeId: idOf(7002) } }));
+  accept(sim.admin(7001, { name: 'SETSLOT', slot: 1, move: { to: 'migrating', nodeId: idOf(7002) } }));
   expect(ask(sim, 7001, slot(1))).toMatchObject({ reason: 'migrating', 'migrating-to': idOf(7002) });
-  accept(sim.order(7001, { name: 'DELSLOTS', slots: [2] }));
+  accept(sim.admin(7001, { name: 'DELSLOTS', slots: [2] }));
   expect(ask(sim, 7001, slot(2))).toMatchObject({ owner: null, reason: 'slot-unbound', 'config-epoch': null });
   expect(ask(sim, 7001, slot(0))).toMatchObject({
     reason: 'cluster-down',

@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import type { Effect } from '../../src/gossip/step.js';
 import { idOf } from './stage/lone-node.js';
-import type { World } from './stage/mini-world.js';
+import type { GossipSim } from './stage/gossip-sim.js';
 import {
   accept,
   agree,
@@ -11,30 +11,30 @@ import {
   healthOf,
   isOk,
   NODE_TIMEOUT,
-  picture,
+  viewOf,
   SEEDS,
   SIX,
   sixNodes,
-  storyOf,
-} from './stage/scenes.js';
+  traceOf,
+} from './stage/fixtures.js';
 
 /** 7001 has two replicas: 7004, and 7005 with less data. */
-function twoCandidates(seed: number): World {
+function twoCandidates(seed: number): GossipSim {
   const sim = sixNodes(seed);
   follow(sim, 7005, 7001);
   for (const key of 'abcdefg') expect(sim.writeKey(7001, key)).toBe(true);
-  expect(sim.runUntil(() => agree(sim, SIX) && sim.copy(7005).writes.length === 7, 5000)).toBe(true);
-  sim.copy(7005).held = true;
+  expect(sim.runUntil(() => agree(sim, SIX) && sim.data(7005).writes.length === 7, 5000)).toBe(true);
+  sim.data(7005).held = true;
   for (const key of 'hij') expect(sim.writeKey(7001, key)).toBe(true);
   sim.run(1000);
-  sim.story.length = 0;
+  sim.trace.length = 0;
   return sim;
 }
 
 /**
  * Checks after every step that votes and vote requests are saved before they are sent, and that epochs never decrease.
  */
-function watch(sim: World): void {
+function watch(sim: GossipSim): void {
   const epochs = new Map<number, number>();
   sim.onStep = (port, effects) => {
     const sends = effects.filter((effect) => effect.kind === 'Send');
@@ -56,12 +56,12 @@ test('trace 5: the replica with more data replaces a failed primary, which rejoi
   sim.plug(7001, false);
   sim.runUntil(() => healthOf(sim, 7004, 7001) === 'failed', 6000);
   sim.run(300);
-  sim.ask('why is the replica not promoted?', 7004, 7005);
+  sim.explain('why is the replica not promoted?', 7004, 7005);
   sim.run(2500);
-  sim.ask('how did each node vote?', 7003, 7006);
+  sim.explain('how did each node vote?', 7003, 7006);
   sim.plug(7001, true);
   sim.run(6000);
-  await expect(storyOf(sim)).toMatchFileSnapshot('./traces/05-failover.txt');
+  await expect(traceOf(sim)).toMatchFileSnapshot('./traces/05-failover.txt');
 });
 
 test.each(SEEDS)('seed %i: exactly one replica wins, and the old primary becomes its replica', (seed) => {
@@ -72,12 +72,12 @@ test.each(SEEDS)('seed %i: exactly one replica wins, and the old primary becomes
   expect(sim.runUntil(() => rest.every((port) => isOk(sim, port)) && elected(sim), 12_000)).toBe(true);
   sim.plug(7001, true);
   expect(sim.runUntil(() => agree(sim, SIX), 10_000)).toBe(true);
-  expect(storyOf(sim).match(/Failover election won/g)).toHaveLength(1);
-  expect(picture(sim, 7006)).toContain('7004 primary - 7 ok 0-5460');
-  expect(picture(sim, 7006)).toContain('7001 replica 7004 7 ok');
+  expect(traceOf(sim).match(/Failover election won/g)).toHaveLength(1);
+  expect(viewOf(sim, 7006)).toContain('7004 primary - 7 ok 0-5460');
+  expect(viewOf(sim, 7006)).toContain('7001 replica 7004 7 ok');
 });
 
-function elected(sim: World): boolean {
+function elected(sim: GossipSim): boolean {
   return sim.cluster(7004).role === 'primary' || sim.cluster(7005).role === 'primary';
 }
 
@@ -90,7 +90,7 @@ test.each(SEEDS)('seed %i: with unreliable links, no epoch has two winners and t
   sim.linkBreakRate = 0;
   sim.plug(7001, true);
   expect(sim.runUntil(() => agree(sim, SIX), 40_000)).toBe(true);
-  const epochs = [...storyOf(sim).matchAll(/primary in epoch (\d+)/g)].map((match) => match[1]);
+  const epochs = [...traceOf(sim).matchAll(/primary in epoch (\d+)/g)].map((match) => match[1]);
   expect(epochs).toEqual([...new Set(epochs)]);
 });
 
@@ -149,46 +149,46 @@ test('a replica with cluster-replica-no-failover is not promoted', () => {
 
 test('a replica whose data is too old is not promoted', () => {
   const sim = sixNodes(4);
-  sim.divide([7001], [7004]); // cuts replication, and the bus link with it
+  sim.partition([7001], [7004]); // cuts replication, and the bus link with it
   sim.run(40_000);
   sim.kill(7001);
   sim.run(20_000);
   expect(sim.cluster(7004).role).toBe('replica');
-  expect(storyOf(sim)).toContain('Currently unable to failover: Disconnected from master for longer than allowed.');
+  expect(traceOf(sim)).toContain('Currently unable to failover: Disconnected from master for longer than allowed.');
 });
 
 test('trace 9: a manual failover of a healthy primary loses no writes', async () => {
   const sim = twoCandidates(7);
   expect(sim.writeKey(7001, 'last')).toBe(true); // not yet replicated when the failover starts
-  accept(sim.order(7004, { name: 'FAILOVER', how: 'agreed' }));
+  accept(sim.admin(7004, { name: 'FAILOVER', how: 'agreed' }));
   sim.run(3000);
   expect(agree(sim, SIX)).toBe(true);
-  expect(picture(sim, 7006)).toContain('7004 primary - 7 ok 0-5460');
-  expect(sim.copy(7004).writes.join('')).toBe('abcdefghijlast');
-  expect(sim.copy(7001).writes.join('')).toBe('abcdefghijlast');
-  await expect(storyOf(sim)).toMatchFileSnapshot('./traces/09-manual-failover.txt');
+  expect(viewOf(sim, 7006)).toContain('7004 primary - 7 ok 0-5460');
+  expect(sim.data(7004).writes.join('')).toBe('abcdefghijlast');
+  expect(sim.data(7001).writes.join('')).toBe('abcdefghijlast');
+  await expect(traceOf(sim)).toMatchFileSnapshot('./traces/09-manual-failover.txt');
 });
 
 test('a manual failover times out after five seconds if the replica lags, and writes resume', () => {
   const sim = twoCandidates(8);
-  expect(sim.copy(7005).offset).toBe(98); // the replica lags
-  accept(sim.order(7005, { name: 'FAILOVER', how: 'agreed' }));
+  expect(sim.data(7005).offset).toBe(98); // the replica lags
+  accept(sim.admin(7005, { name: 'FAILOVER', how: 'agreed' }));
   sim.run(5500);
   expect(sim.cluster(7005).role).toBe('replica');
-  expect(storyOf(sim).match(/Manual failover timed out/g)).toHaveLength(2);
-  expect(storyOf(sim)).toContain('7001  RESUME writes');
+  expect(traceOf(sim).match(/Manual failover timed out/g)).toHaveLength(2);
+  expect(traceOf(sim)).toContain('7001  RESUME writes');
 });
 
 test('a node that has just been demoted can start a manual failover immediately', () => {
   const sim = sixNodes(9);
-  accept(sim.order(7004, { name: 'FAILOVER', how: 'agreed' }));
+  accept(sim.admin(7004, { name: 'FAILOVER', how: 'agreed' }));
   const follows = () => sim.cluster(7001).role === 'replica';
   expect(sim.runUntil(follows, 3000)).toBe(true);
   // 7004 has not seen the demotion yet
   expect(sim.view(7004).nodes.find(({ id }) => id === idOf(7001))?.role).toBe('primary');
-  accept(sim.order(7001, { name: 'FAILOVER', how: 'agreed' }));
+  accept(sim.admin(7001, { name: 'FAILOVER', how: 'agreed' }));
   sim.run(3000);
-  expect(storyOf(sim)).toContain('7004  Manual failover requested by replica ‹7001›.');
+  expect(traceOf(sim)).toContain('7004  Manual failover requested by replica ‹7001›.');
   expect(sim.cluster(7001).role).toBe('primary');
   expect(agree(sim, SIX)).toBe(true);
 });
@@ -199,29 +199,29 @@ test.each([
 ] as const)('a %s failover succeeds while the primary is down', (how, words) => {
   const sim = sixNodes(9);
   sim.kill(7001);
-  accept(sim.order(7004, { name: 'FAILOVER', how }));
+  accept(sim.admin(7004, { name: 'FAILOVER', how }));
   sim.run(3000);
   expect(sim.cluster(7004).role).toBe('primary');
-  expect(storyOf(sim)).toContain(words);
-  expect(picture(sim, 7003)).toContain(`${idOf(7004).slice(0, 4)} primary - 7 ok 0-5460`);
+  expect(traceOf(sim)).toContain(words);
+  expect(viewOf(sim, 7003)).toContain(`${idOf(7004).slice(0, 4)} primary - 7 ok 0-5460`);
 });
 
 test('a manual failover is not delayed by an earlier failed attempt', () => {
   const sim = sixNodes(9);
-  sim.divide([7004], [7002, 7003]);
-  accept(sim.order(7004, { name: 'FAILOVER', how: 'forced' }));
+  sim.partition([7004], [7002, 7003]);
+  accept(sim.admin(7004, { name: 'FAILOVER', how: 'forced' }));
   sim.run(3500); // no voter is reachable
   sim.heal();
   sim.run(3000);
   expect(sim.cluster(7004).role).toBe('replica');
-  accept(sim.order(7004, { name: 'FAILOVER', how: 'forced' }));
+  accept(sim.admin(7004, { name: 'FAILOVER', how: 'forced' }));
   sim.run(500);
   expect(sim.cluster(7004).role).toBe('primary');
 });
 
 test('CLUSTER FAILOVER is refused on a primary, and on a replica whose primary is down', () => {
   const sim = sixNodes(9);
-  const order = (port: number) => sim.order(port, { name: 'FAILOVER', how: 'agreed' });
+  const order = (port: number) => sim.admin(port, { name: 'FAILOVER', how: 'agreed' });
   expect(order(7001)).toEqual({ ok: false, refusal: { why: 'failover-on-primary' } });
   sim.kill(7001);
   sim.run(300);

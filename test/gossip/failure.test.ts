@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { silenceOf } from '../../src/gossip/members/failure.js';
 import { NEVER } from '../../src/gossip/node-table.js';
 import { idOf } from './stage/lone-node.js';
-import { agree, healthOf, isOk, NODE_TIMEOUT, PRIMARIES, SEEDS, storyOf, threePrimaries } from './stage/scenes.js';
+import { agree, healthOf, isOk, NODE_TIMEOUT, PRIMARIES, SEEDS, traceOf, threePrimaries } from './stage/fixtures.js';
 
 test.each([
   // ping sent at, last packet at, silence at time 10,000
@@ -21,10 +21,10 @@ test('trace 2: a node fails and recovers', async () => {
   const sim = threePrimaries(7);
   sim.kill(7003);
   sim.run(5000);
-  sim.ask('why is the cluster down?', 7001, 7002);
+  sim.explain('why is the cluster down?', 7001, 7002);
   sim.restart(7003);
   sim.run(8000);
-  await expect(storyOf(sim)).toMatchFileSnapshot('./traces/02-a-node-fails.txt');
+  await expect(traceOf(sim)).toMatchFileSnapshot('./traces/02-a-node-fails.txt');
 });
 
 test.each(SEEDS)(
@@ -32,19 +32,19 @@ test.each(SEEDS)(
   (seed) => {
     const sim = threePrimaries(seed);
     const others = [7001, 7002];
-    const said = new Set<string>();
-    sim.onStep = (port) => others.includes(port) && said.add(healthOf(sim, port, 7003));
+    const seen = new Set<string>();
+    sim.onStep = (port) => others.includes(port) && seen.add(healthOf(sim, port, 7003));
     sim.kill(7003);
     expect(sim.runUntil(() => others.every((port) => healthOf(sim, port, 7003) === 'failed'), 4000)).toBe(true);
-    expect([...said]).toEqual(['ok', 'suspected', 'failed']);
-    expect(storyOf(sim)).toContain('Marking node ‹7003› as failing (quorum reached).');
+    expect([...seen]).toEqual(['ok', 'suspected', 'failed']);
+    expect(traceOf(sim)).toContain('Marking node ‹7003› as failing (quorum reached).');
     expect(others.some((port) => isOk(sim, port))).toBe(false);
 
     sim.restart(7003);
     expect(sim.runUntil(() => agree(sim, PRIMARIES), 10_000)).toBe(true);
     const cleared =
       'Clear FAIL state for node ‹7003›: is reachable again and nobody is serving its slots after some time.';
-    expect(storyOf(sim)).toContain(cleared);
+    expect(traceOf(sim)).toContain(cleared);
   },
 );
 
@@ -63,13 +63,13 @@ test.each(SEEDS)('seed %i: an outage shorter than the node timeout does not caus
   sim.run(NODE_TIMEOUT * 0.9);
   sim.plug(7003, true);
   sim.run(4000);
-  expect(storyOf(sim)).not.toContain('as failing');
+  expect(traceOf(sim)).not.toContain('as failing');
   expect(agree(sim, PRIMARIES)).toBe(true);
 });
 
 test('one PFAIL report out of three primaries does not cause FAIL', () => {
   const sim = threePrimaries(2);
-  sim.divide([7001], [7003]); // 7002 reaches both
+  sim.partition([7001], [7003]); // 7002 reaches both
   sim.run(10_000);
   expect(healthOf(sim, 7001, 7003)).toBe('suspected');
   expect(sim.cluster(7001).failureReportCount(idOf(7003), sim.clocks())).toBe(0);
@@ -81,5 +81,5 @@ test('links that break repeatedly do not cause FAIL', () => {
   const sim = threePrimaries(3, { linkBreakRate: 0 });
   sim.linkBreakRate = 0.03;
   sim.run(60_000);
-  expect(storyOf(sim)).not.toContain('as failing');
+  expect(traceOf(sim)).not.toContain('as failing');
 });

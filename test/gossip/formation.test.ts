@@ -1,38 +1,38 @@
 /** Cluster creation through MEET and gossip, with event orders that vary by seed. */
 
 import { expect, test } from 'vitest';
-import { World } from './stage/mini-world.js';
+import { GossipSim } from './stage/gossip-sim.js';
 import {
   accept,
   agree,
   follow,
-  giveShares,
+  assignSlots,
   knows,
   meetInAChain,
   NODE_TIMEOUT,
   numberEpochs,
   PRIMARIES,
-  picture,
+  viewOf,
   SEEDS,
   SIX,
   sixNodes,
-  storyOf,
-} from './stage/scenes.js';
+  traceOf,
+} from './stage/fixtures.js';
 
 test('trace 1: two nodes meet, and a third joins them', async () => {
-  const sim = new World(7, { nodeTimeoutMs: NODE_TIMEOUT });
+  const sim = new GossipSim(7, { nodeTimeoutMs: NODE_TIMEOUT });
   sim.showHeartbeats = true;
   for (const port of PRIMARIES) sim.addNode(port);
   sim.meet(7001, 7002);
   sim.run(500);
   sim.meet(7002, 7003);
   sim.run(900);
-  await expect(storyOf(sim)).toMatchFileSnapshot('./traces/01-meet-and-handshake.txt');
+  await expect(traceOf(sim)).toMatchFileSnapshot('./traces/01-meet-and-handshake.txt');
 });
 
 test.each(SEEDS)('seed %i: six nodes that meet in a chain agree on slots, roles and epochs', (seed) => {
   const sim = sixNodes(seed);
-  expect(picture(sim, 7006)).toBe(
+  expect(viewOf(sim, 7006)).toBe(
     [
       '7001 primary - 1 ok 0-5460',
       '7002 primary - 2 ok 5461-10922',
@@ -45,9 +45,9 @@ test.each(SEEDS)('seed %i: six nodes that meet in a chain agree on slots, roles 
 });
 
 test.each(SEEDS)('seed %i: nodes that all start in config epoch 0 end up with distinct epochs', (seed) => {
-  const sim = new World(seed, { nodeTimeoutMs: NODE_TIMEOUT });
+  const sim = new GossipSim(seed, { nodeTimeoutMs: NODE_TIMEOUT });
   for (const port of SIX) sim.addNode(port);
-  giveShares(sim);
+  assignSlots(sim);
   meetInAChain(sim, SIX);
   sim.run(8000);
   const epochs = sim.view(7004).nodes.map((node) => node.configEpoch);
@@ -56,31 +56,31 @@ test.each(SEEDS)('seed %i: nodes that all start in config epoch 0 end up with di
 });
 
 test.each(SEEDS)('seed %i: new nodes that all meet each other serve within 500 ms', (seed) => {
-  const sim = new World(seed, { nodeTimeoutMs: 15_000 });
+  const sim = new GossipSim(seed, { nodeTimeoutMs: 15_000 });
   for (const port of SIX) sim.addNewNode(port);
-  giveShares(sim);
+  assignSlots(sim);
   numberEpochs(sim, SIX);
   for (const one of SIX) for (const other of SIX) if (one < other) sim.meet(one, other);
   expect(sim.runUntil(() => agree(sim, SIX), 500)).toBe(true);
 });
 
 test('CLUSTER REPLICATE is refused on a node that has slots', () => {
-  const sim = new World(1, { nodeTimeoutMs: NODE_TIMEOUT });
+  const sim = new GossipSim(1, { nodeTimeoutMs: NODE_TIMEOUT });
   for (const port of SIX) sim.addNode(port);
-  giveShares(sim);
+  assignSlots(sim);
   meetInAChain(sim, SIX);
   sim.runUntil(() => knows(sim, 7001, 6), 5000);
   const nodeId = sim.view(7002).myId;
-  expect(sim.order(7001, { name: 'REPLICATE', nodeId, holdsKeys: false })).toEqual({
+  expect(sim.admin(7001, { name: 'REPLICATE', nodeId, holdsKeys: false })).toEqual({
     ok: false,
     refusal: { why: 'replicate-with-data' },
   });
-  accept(sim.order(7004, { name: 'REPLICATE', nodeId, holdsKeys: false }));
+  accept(sim.admin(7004, { name: 'REPLICATE', nodeId, holdsKeys: false }));
   follow(sim, 7004, 7001); // a replica can switch to another primary
 });
 
 test('a handshake with an unreachable node is dropped after the node timeout', () => {
-  const sim = new World(3, { nodeTimeoutMs: NODE_TIMEOUT });
+  const sim = new GossipSim(3, { nodeTimeoutMs: NODE_TIMEOUT });
   sim.addNode(7001);
   sim.addNode(7002);
   sim.kill(7002);
@@ -92,7 +92,7 @@ test('a handshake with an unreachable node is dropped after the node timeout', (
 });
 
 test('a node that meets itself learns its address and adds no node', () => {
-  const sim = new World(4, { nodeTimeoutMs: NODE_TIMEOUT });
+  const sim = new GossipSim(4, { nodeTimeoutMs: NODE_TIMEOUT });
   sim.addNode(7001);
   sim.meet(7001, 7001);
   sim.run(1000);
@@ -101,12 +101,12 @@ test('a node that meets itself learns its address and adds no node', () => {
 
 test('the same seed produces the same trace', () => {
   const tell = (): string => {
-    const sim = new World(5, { nodeTimeoutMs: NODE_TIMEOUT });
+    const sim = new GossipSim(5, { nodeTimeoutMs: NODE_TIMEOUT });
     sim.showHeartbeats = true;
     for (const port of PRIMARIES) sim.addNode(port);
     meetInAChain(sim, PRIMARIES);
     sim.run(3000);
-    return storyOf(sim);
+    return traceOf(sim);
   };
   expect(tell()).toBe(tell());
 });

@@ -6,7 +6,7 @@ import type { ClusterOptions } from '../../src/gossip/cluster-state.js';
 import type { NodeId, SavedCluster, SavedNode } from '../../src/gossip/node-table.js';
 import type { Packet } from '../../src/gossip/bus/packet-codec.js';
 import type { Clocks, Effect } from '../../src/gossip/step.js';
-import { goldenPacket } from './wire/golden-packets.js';
+import { goldenPacket } from './bus/golden-packets.js';
 
 const ID = {
   23400: goldenPacket('meet').sender.senderId,
@@ -66,14 +66,19 @@ function savedAt(me: Port, failed: Port[]): SavedCluster {
 class StandIn {
   readonly cluster: Cluster;
   private links = 0;
-  private chance = 0;
+  private rngState = 0;
   private readonly clocks: Clocks = { nowMs: 100_000, wallMs: 1_700_000_000_000 };
 
   constructor(saved: SavedCluster | null, me: Port) {
-    this.cluster = new Cluster(optionsOf(me), saved, () => (this.chance = (this.chance + 0.381966) % 1), this.clocks);
+    this.cluster = new Cluster(
+      optionsOf(me),
+      saved,
+      () => (this.rngState = (this.rngState + 0.381966) % 1),
+      this.clocks,
+    );
   }
 
-  hear(...names: string[]): Effect[] {
+  receive(...names: string[]): Effect[] {
     return names.flatMap((name) => {
       const link = --this.links;
       this.cluster.step({ kind: 'LinkAccepted', link, remoteIp: '127.0.0.1', localIp: '127.0.0.1' }, this.clocks);
@@ -114,7 +119,7 @@ function logged(effects: Effect[]): string[] {
 
 test('a MEET starts a handshake with a temporary ID and gets a PONG', () => {
   const node = new StandIn(null, 23402);
-  expect(sent(node.hear('meet')).map(({ type }) => type)).toEqual(['PONG']);
+  expect(sent(node.receive('meet')).map(({ type }) => type)).toEqual(['PONG']);
   const [me, guest] = node.cluster.describeCluster({ nowMs: 0, wallMs: 0 }).nodes;
   expect(me?.address.ip).toBe('127.0.0.1');
   expect(guest).toMatchObject({ inHandshake: true, address: { ip: '127.0.0.1', port: 23400, busPort: 23420 } });
@@ -123,49 +128,49 @@ test('a MEET starts a handshake with a temporary ID and gets a PONG', () => {
 
 test('a hostname extension sets the hostname of the sender', () => {
   const node = standIn(23400);
-  node.hear('ping-with-hostname');
+  node.receive('ping-with-hostname');
   expect(node.node(ID[23402])?.hostname).not.toBe('');
 });
 
 test('a PING from a replica announces its primary', () => {
   const node = standIn(23402);
-  node.hear('ping-from-replica');
+  node.receive('ping-from-replica');
   expect(node.node(ID[23404])).toMatchObject({ role: 'replica', primaryId: ID[23401], configEpoch: 4 });
 });
 
 test('a PFAIL gossip entry adds a failure report, and a FAIL message marks the node', () => {
   const node = standIn(23402);
-  node.hear('ping-with-suspect');
+  node.receive('ping-with-suspect');
   expect(node.reportsAbout(ID[23401])).toBe(1);
-  expect(logged(node.hear('fail'))).toContain(`FAIL message received from ${ID[23400]} about ${ID[23401]}`);
+  expect(logged(node.receive('fail'))).toContain(`FAIL message received from ${ID[23400]} about ${ID[23401]}`);
   expect(node.node(ID[23401])?.health).toBe('failed');
 });
 
 test('a replica of a failed primary gets one vote per epoch', () => {
   const node = standIn(23402, [23401]);
-  const effects = node.hear('auth-request');
+  const effects = node.receive('auth-request');
   expect(effects[0]).toMatchObject({ kind: 'Save', durability: 'durable', state: { lastVoteEpoch: 8 } });
   expect(sent(effects)).toMatchObject([
     { type: 'FAILOVER_AUTH_ACK', sender: { senderId: ID[23402], currentEpoch: 8 } },
   ]);
-  expect(sent(node.hear('auth-request'))).toEqual([]);
+  expect(sent(node.receive('auth-request'))).toEqual([]);
 });
 
 test('a replica of a healthy primary gets a vote only in a manual failover', () => {
-  expect(sent(standIn(23402).hear('auth-request'))).toEqual([]);
-  expect(sent(standIn(23402).hear('auth-request-forced')).map(({ type }) => type)).toEqual(['FAILOVER_AUTH_ACK']);
+  expect(sent(standIn(23402).receive('auth-request'))).toEqual([]);
+  expect(sent(standIn(23402).receive('auth-request-forced')).map(({ type }) => type)).toEqual(['FAILOVER_AUTH_ACK']);
 });
 
 test('UPDATE moves the slots of the failed primary to the promoted replica', () => {
   const node = standIn(23402, [23401]);
-  node.hear('update');
+  node.receive('update');
   expect(node.node(ID[23404])).toMatchObject({ role: 'primary', configEpoch: 8, slots: [{ from: 5461, to: 10922 }] });
   expect(node.node(ID[23401])?.slots).toEqual([]);
 });
 
 test('MFSTART pauses writes, and nothing is sent until the offset is final', () => {
   const node = standIn(23400);
-  const effects = node.hear('mfstart');
+  const effects = node.receive('mfstart');
   expect(effects.map(({ kind }) => kind)).toContain('WritesPaused');
   expect(sent(effects)).toEqual([]);
 });
@@ -174,7 +179,7 @@ test('the replica of a paused primary requests votes once it has caught up', () 
   const node = standIn(23403);
   const clocks = { nowMs: 100_000, wallMs: 1_700_000_000_000 };
   node.cluster.step({ kind: 'AdminCommand', command: { name: 'FAILOVER', how: 'agreed' } }, clocks);
-  const heard = logged(node.hear('ping-while-paused'));
+  const heard = logged(node.receive('ping-while-paused'));
   expect(heard).toContain('Received replication offset for paused master manual failover: 14');
   const caughtUp = node.cluster.step({ kind: 'Replicated', offset: 14, ageMs: 0, synced: true, keysHeld: 1 }, clocks);
   expect(sent(caughtUp).map(({ type }) => type)).toContain('FAILOVER_AUTH_REQUEST');
@@ -182,7 +187,7 @@ test('the replica of a paused primary requests votes once it has caught up', () 
 
 test('PUBLISH and PUBLISHSHARD messages are delivered, and MODULE messages are ignored', () => {
   const node = standIn(23402);
-  const published = node.hear('publish', 'publishshard', 'module').filter((effect) => effect.kind === 'Published');
+  const published = node.receive('publish', 'publishshard', 'module').filter((effect) => effect.kind === 'Published');
   expect(published.map(({ channel, sharded }) => [Buffer.from(channel).toString(), sharded])).toEqual([
     ['news', false],
     ['shard-a', true],
@@ -194,6 +199,6 @@ test('a repeated FAILOVER_AUTH_ACK counts as one vote', () => {
   const clocks = { nowMs: 100_000, wallMs: 1_700_000_000_000 };
   // requests votes in epoch 7
   node.cluster.step({ kind: 'AdminCommand', command: { name: 'FAILOVER', how: 'forced' } }, clocks);
-  expect(node.hear('auth-ack', 'auth-ack').map(({ kind }) => kind)).not.toContain('RoleChanged');
+  expect(node.receive('auth-ack', 'auth-ack').map(({ kind }) => kind)).not.toContain('RoleChanged');
   expect(node.cluster.explain(clocks)).toContain('Not promoted: this replica has 1 of the 2 votes that it needs.');
 });

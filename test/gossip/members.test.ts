@@ -11,20 +11,20 @@ import {
   SEEDS,
   SIX,
   sixNodes,
-  storyOf,
+  traceOf,
   threePrimaries,
-} from './stage/scenes.js';
+} from './stage/fixtures.js';
 
 test('trace 7: a node that only some nodes forget is added again after a minute', async () => {
   const sim = sixNodes(7);
   const nodeId = idOf(7006);
-  for (const port of [7001, 7002]) accept(sim.order(port, { name: 'FORGET', nodeId }));
+  for (const port of [7001, 7002]) accept(sim.admin(port, { name: 'FORGET', nodeId }));
   sim.note(7001, 'and 7002 forget ‹7006›, the others do not');
   sim.run(59_000);
   expect([7001, 7002, 7003].map((port) => knows(sim, port, 6))).toEqual([false, false, true]);
   sim.run(6000);
   expect(SIX.every((port) => knows(sim, port, 6))).toBe(true);
-  await expect(storyOf(sim)).toMatchFileSnapshot('./traces/07-a-forgotten-node.txt');
+  await expect(traceOf(sim)).toMatchFileSnapshot('./traces/07-a-forgotten-node.txt');
 });
 
 test.each(SEEDS)('seed %i: a node that all nodes forget within a minute is removed permanently', (seed) => {
@@ -33,7 +33,7 @@ test.each(SEEDS)('seed %i: a node that all nodes forget within a minute is remov
   sim.kill(7006);
   for (const port of rest) {
     sim.run(1000);
-    accept(sim.order(port, { name: 'FORGET', nodeId: idOf(7006) }));
+    accept(sim.admin(port, { name: 'FORGET', nodeId: idOf(7006) }));
   }
   sim.run(90_000);
   expect(rest.every((port) => knows(sim, port, 5))).toBe(true);
@@ -43,7 +43,7 @@ test.each(SEEDS)('seed %i: a node that all nodes forget within a minute is remov
 test('CLUSTER FORGET refuses the node itself, its primary and an unknown node', () => {
   const sim = sixNodes(1);
   const forget = (port: number, nodeId: string) => {
-    const answer = sim.order(port, { name: 'FORGET', nodeId });
+    const answer = sim.admin(port, { name: 'FORGET', nodeId });
     return answer.ok ? 'forgotten' : answer.refusal.why;
   };
   expect(forget(7001, idOf(7001))).toBe('forget-myself');
@@ -57,7 +57,7 @@ test('trace 8: a node restarts on another port and rejoins', async () => {
   sim.run(1000);
   sim.restart(7003, { port: 7103, busPort: 17103 });
   sim.run(4000);
-  await expect(storyOf(sim)).toMatchFileSnapshot('./traces/08-another-address.txt');
+  await expect(traceOf(sim)).toMatchFileSnapshot('./traces/08-another-address.txt');
 });
 
 test.each(SEEDS)('seed %i: all nodes learn the new port of a restarted node', (seed) => {
@@ -77,7 +77,7 @@ test('replication follows its primary to the new address', () => {
   sim.kill(7001);
   sim.restart(7001, { port: 7101, busPort: 17101 });
   sim.run(3000);
-  expect(storyOf(sim)).toContain('7004  ROLE replica of 7101');
+  expect(traceOf(sim)).toContain('7004  ROLE replica of 7101');
 });
 
 test('a node is flagged noaddr when another node takes its address', () => {
@@ -110,17 +110,17 @@ test('other nodes use the announced IP address', () => {
 
 test('CLUSTER RESET forgets all nodes, and HARD also resets the node ID and the epochs', () => {
   const sim = sixNodes(6);
-  accept(sim.order(7004, { name: 'RESET', hard: false, holdsKeys: true }));
+  accept(sim.admin(7004, { name: 'RESET', hard: false, holdsKeys: true }));
   expect(sim.view(7004)).toMatchObject({ myId: idOf(7004), nodes: [{ role: 'primary', slots: [] }] });
-  expect(storyOf(sim)).toContain('7004  ROLE primary');
+  expect(traceOf(sim)).toContain('7004  ROLE primary');
 
-  accept(sim.order(7005, { name: 'RESET', hard: true, holdsKeys: true }));
+  accept(sim.admin(7005, { name: 'RESET', hard: true, holdsKeys: true }));
   const reborn = sim.view(7005);
   expect(reborn).toMatchObject({ currentEpoch: 0, lastVoteEpoch: 0, nodes: [{ role: 'primary', configEpoch: 0 }] });
   expect(reborn.myId).not.toBe(idOf(7005));
-  expect(storyOf(sim)).toContain(`Node hard reset, now I'm ${reborn.myId}`);
+  expect(traceOf(sim)).toContain(`Node hard reset, now I'm ${reborn.myId}`);
 
-  const refused = sim.order(7001, { name: 'RESET', hard: true, holdsKeys: true });
+  const refused = sim.admin(7001, { name: 'RESET', hard: true, holdsKeys: true });
   expect(refused).toEqual({ ok: false, refusal: { why: 'reset-with-keys' } });
 });
 
@@ -139,7 +139,7 @@ test('a restarted primary and replica rejoin with their saved roles', () => {
 test('a node in handshake is not saved to nodes.conf', () => {
   const sim = threePrimaries(9);
   sim.meet(7001, 7001);
-  accept(sim.order(7001, { name: 'SAVECONFIG' }));
+  accept(sim.admin(7001, { name: 'SAVECONFIG' }));
   expect(
     sim
       .saved(7001)

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import type { Effect } from '../../src/gossip/step.js';
 import { judgeClaim, type SlotInfo } from '../../src/gossip/slot-claims.js';
 import { idOf } from './stage/lone-node.js';
-import { accept, agree, isOk, PRIMARIES, picture, SEEDS, storyOf, threePrimaries } from './stage/scenes.js';
+import { accept, agree, isOk, PRIMARIES, viewOf, SEEDS, traceOf, threePrimaries } from './stage/fixtures.js';
 
 const FACTS: SlotInfo = {
   owner: { id: 'owner', configEpoch: 3 },
@@ -33,9 +33,9 @@ test.each<[string, number, Partial<SlotInfo>, string]>([
 /** Migrates slot 0 from 7001 to 7002 while 7003 cannot reach 7002. */
 function moveSlotZero(seed: number) {
   const sim = threePrimaries(seed);
-  sim.divide([7002], [7003]);
+  sim.partition([7002], [7003]);
   const [source, target] = [idOf(7001), idOf(7002)];
-  const set = (port: number, move: Parameters<typeof sim.order>[1]) => accept(sim.order(port, move));
+  const set = (port: number, move: Parameters<typeof sim.admin>[1]) => accept(sim.admin(port, move));
   set(7002, { name: 'SETSLOT', slot: 0, move: { to: 'importing', nodeId: source } });
   set(7001, { name: 'SETSLOT', slot: 0, move: { to: 'migrating', nodeId: target } });
   set(7002, { name: 'SETSLOT', slot: 0, move: { to: 'node', nodeId: target, keysInSlot: 5 } });
@@ -45,20 +45,20 @@ function moveSlotZero(seed: number) {
 
 test('trace 4: UPDATE informs a partitioned node of the new owner of a slot', async () => {
   const sim = threePrimaries(7);
-  sim.divide([7002], [7003]);
+  sim.partition([7002], [7003]);
   const target = idOf(7002);
-  accept(sim.order(7002, { name: 'SETSLOT', slot: 0, move: { to: 'importing', nodeId: idOf(7001) } }));
-  accept(sim.order(7001, { name: 'SETSLOT', slot: 0, move: { to: 'migrating', nodeId: target } }));
+  accept(sim.admin(7002, { name: 'SETSLOT', slot: 0, move: { to: 'importing', nodeId: idOf(7001) } }));
+  accept(sim.admin(7001, { name: 'SETSLOT', slot: 0, move: { to: 'migrating', nodeId: target } }));
   sim.run(300);
-  accept(sim.order(7002, { name: 'SETSLOT', slot: 0, move: { to: 'node', nodeId: target, keysInSlot: 5 } }));
+  accept(sim.admin(7002, { name: 'SETSLOT', slot: 0, move: { to: 'node', nodeId: target, keysInSlot: 5 } }));
   sim.run(1500);
   // 7003 cannot reach the new owner and still assigns the slot to 7001. Now 7003 claims the slot itself.
-  accept(sim.order(7003, { name: 'SETSLOT', slot: 0, move: { to: 'node', nodeId: idOf(7003), keysInSlot: 0 } }));
+  accept(sim.admin(7003, { name: 'SETSLOT', slot: 0, move: { to: 'node', nodeId: idOf(7003), keysInSlot: 0 } }));
   sim.run(3000);
   sim.heal();
   sim.run(6000);
   expect(agree(sim, PRIMARIES)).toBe(true);
-  await expect(storyOf(sim)).toMatchFileSnapshot('./traces/04-slots-change-owner-by-update.txt');
+  await expect(traceOf(sim)).toMatchFileSnapshot('./traces/04-slots-change-owner-by-update.txt');
 });
 
 test.each(SEEDS)('seed %i: all nodes learn the new owner of a migrated slot', (seed) => {
@@ -66,8 +66,8 @@ test.each(SEEDS)('seed %i: all nodes learn the new owner of a migrated slot', (s
   sim.run(3000);
   sim.heal();
   expect(sim.runUntil(() => agree(sim, PRIMARIES), 10_000)).toBe(true);
-  expect(picture(sim, 7003)).toContain('7001 primary - 1 ok 1-5460');
-  expect(picture(sim, 7003)).toContain('7002 primary - 4 ok 0-0 5461-10922');
+  expect(viewOf(sim, 7003)).toContain('7001 primary - 1 ok 1-5460');
+  expect(viewOf(sim, 7003)).toContain('7002 primary - 4 ok 0-0 5461-10922');
 });
 
 test('a primary that loses some of its slots to a newer claim deletes their keys', () => {
@@ -76,8 +76,8 @@ test('a primary that loses some of its slots to a newer claim deletes their keys
   sim.onStep = (port, effects) => {
     if (port === 7001) lost.push(...effects.filter((effect) => effect.kind === 'SlotsLost'));
   };
-  accept(sim.order(7002, { name: 'SETSLOT', slot: 5, move: { to: 'importing', nodeId: idOf(7001) } }));
-  accept(sim.order(7002, { name: 'SETSLOT', slot: 5, move: { to: 'node', nodeId: idOf(7002), keysInSlot: 0 } }));
+  accept(sim.admin(7002, { name: 'SETSLOT', slot: 5, move: { to: 'importing', nodeId: idOf(7001) } }));
+  accept(sim.admin(7002, { name: 'SETSLOT', slot: 5, move: { to: 'node', nodeId: idOf(7002), keysInSlot: 0 } }));
   sim.run(2000);
   expect(lost).toEqual([{ kind: 'SlotsLost', slots: [5] }]);
   expect(isOk(sim, 7001)).toBe(true);
@@ -85,20 +85,20 @@ test('a primary that loses some of its slots to a newer claim deletes their keys
 
 test('a primary that loses its last slot becomes a replica of the winner', () => {
   const sim = threePrimaries(9);
-  accept(sim.order(7003, { name: 'DELSLOTS', slots: range(10924, 16383) }));
-  accept(sim.order(7002, { name: 'SETSLOT', slot: 10923, move: { to: 'importing', nodeId: idOf(7003) } }));
-  accept(sim.order(7002, { name: 'SETSLOT', slot: 10923, move: { to: 'node', nodeId: idOf(7002), keysInSlot: 0 } }));
+  accept(sim.admin(7003, { name: 'DELSLOTS', slots: range(10924, 16383) }));
+  accept(sim.admin(7002, { name: 'SETSLOT', slot: 10923, move: { to: 'importing', nodeId: idOf(7003) } }));
+  accept(sim.admin(7002, { name: 'SETSLOT', slot: 10923, move: { to: 'node', nodeId: idOf(7002), keysInSlot: 0 } }));
   sim.run(2000);
-  expect(storyOf(sim)).toContain('Configuration change detected. Reconfiguring myself as a replica of ‹7002›');
+  expect(traceOf(sim)).toContain('Configuration change detected. Reconfiguring myself as a replica of ‹7002›');
   expect(sim.cluster(7003).role).toBe('replica');
 });
 
 test('with replica migration disabled, a primary that loses its last slot to another shard stays a primary', () => {
   const sim = threePrimaries(9);
   sim.configure(7003, { allowReplicaMigration: false });
-  accept(sim.order(7003, { name: 'DELSLOTS', slots: range(10924, 16383) }));
-  accept(sim.order(7002, { name: 'SETSLOT', slot: 10923, move: { to: 'importing', nodeId: idOf(7003) } }));
-  accept(sim.order(7002, { name: 'SETSLOT', slot: 10923, move: { to: 'node', nodeId: idOf(7002), keysInSlot: 0 } }));
+  accept(sim.admin(7003, { name: 'DELSLOTS', slots: range(10924, 16383) }));
+  accept(sim.admin(7002, { name: 'SETSLOT', slot: 10923, move: { to: 'importing', nodeId: idOf(7003) } }));
+  accept(sim.admin(7002, { name: 'SETSLOT', slot: 10923, move: { to: 'node', nodeId: idOf(7002), keysInSlot: 0 } }));
   sim.run(2000);
   expect(sim.cluster(7003).role).toBe('primary');
 });
@@ -110,8 +110,8 @@ function range(from: number, to: number): number[] {
 test('losing a slot is written immediately, and a change between other nodes on the next tick', () => {
   const sim = threePrimaries(11);
   const take = (slot: number, from: number): void => {
-    accept(sim.order(7002, { name: 'SETSLOT', slot, move: { to: 'importing', nodeId: idOf(from) } }));
-    accept(sim.order(7002, { name: 'SETSLOT', slot, move: { to: 'node', nodeId: idOf(7002), keysInSlot: 0 } }));
+    accept(sim.admin(7002, { name: 'SETSLOT', slot, move: { to: 'importing', nodeId: idOf(from) } }));
+    accept(sim.admin(7002, { name: 'SETSLOT', slot, move: { to: 'node', nodeId: idOf(7002), keysInSlot: 0 } }));
     sim.run(2000);
   };
   take(5, 7001); // 7002 now has the highest epoch and needs no further bump

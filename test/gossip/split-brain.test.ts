@@ -1,14 +1,14 @@
 /** Split brain: a partition leaves a primary for the same slots on each side. */
 
 import { expect, test } from 'vitest';
-import type { World } from './stage/mini-world.js';
-import { agree, FEW_SEEDS, isOk, NODE_TIMEOUT, SIX, sixNodes, storyOf } from './stage/scenes.js';
+import type { GossipSim } from './stage/gossip-sim.js';
+import { agree, FEW_SEEDS, isOk, NODE_TIMEOUT, SIX, sixNodes, traceOf } from './stage/fixtures.js';
 
 const MINORITY = [7001, 7005];
 const MAJORITY = SIX.filter((port) => !MINORITY.includes(port));
 
 /** Writes to both nodes of 7001's shard every 20 ms, and returns the times at which each accepted. */
-function writesWhileCut(sim: World, ms: number): { old: number[]; heir: number[] } {
+function writesWhileCut(sim: GossipSim, ms: number): { old: number[]; promoted: number[] } {
   const taken = { old: [] as number[], heir: [] as number[] };
   for (let at = 0; at < ms; at += 20) {
     if (sim.writeKey(7001, `old${at}`)) taken.old.push(at);
@@ -22,18 +22,20 @@ test.each(FEW_SEEDS)(
   'seed %i: the minority primary stops accepting writes before the promoted replica starts',
   (seed) => {
     const sim = sixNodes(seed);
-    sim.divide(MINORITY, MAJORITY);
-    const { old, heir } = writesWhileCut(sim, 10_000);
+    sim.partition(MINORITY, MAJORITY);
+    const { old, promoted } = writesWhileCut(sim, 10_000);
     expect(old.at(-1)).toBeLessThanOrEqual(NODE_TIMEOUT * 1.5 + 200); // the last contact was before the partition
-    expect(heir[0]).toBeGreaterThan(old.at(-1)!);
+    expect(promoted[0]).toBeGreaterThan(old.at(-1)!);
     sim.heal();
     const after = writesWhileCut(sim, 4000);
     expect(after.old).toEqual([]);
     expect(sim.runUntil(() => agree(sim, SIX), 10_000)).toBe(true);
     sim.run(500);
     // Only the writes that the minority accepted during the partition are lost.
-    expect(sim.copy(7001).writes).toEqual(sim.copy(7004).writes);
-    expect(sim.copy(7004).writes.filter((key) => key.startsWith('heir'))).toHaveLength(heir.length + after.heir.length);
+    expect(sim.data(7001).writes).toEqual(sim.data(7004).writes);
+    expect(sim.data(7004).writes.filter((key) => key.startsWith('heir'))).toHaveLength(
+      promoted.length + after.promoted.length,
+    );
   },
 );
 
@@ -43,12 +45,12 @@ test('trace 10: a split brain and its resolution', async () => {
     sim.note(port, `a client writes ${key}: ${sim.writeKey(port, key) ? 'accepted' : 'refused'}`);
   write(7001, 'a');
   sim.run(500);
-  sim.divide(MINORITY, MAJORITY);
+  sim.partition(MINORITY, MAJORITY);
   sim.run(1000);
   write(7001, 'b, which will be lost');
   sim.runUntil(() => !isOk(sim, 7001), 5000);
   write(7001, 'c');
-  sim.ask('why was the write refused?', 7001);
+  sim.explain('why was the write refused?', 7001);
   sim.runUntil(() => sim.cluster(7004).role === 'primary', 8000);
   write(7004, 'd');
   sim.run(1000);
@@ -57,7 +59,7 @@ test('trace 10: a split brain and its resolution', async () => {
   write(7001, 'e');
   sim.runUntil(() => agree(sim, SIX), 8000);
   sim.run(300);
-  sim.note(7001, `now has: ${sim.copy(7001).writes.join(', ')}`);
-  expect(sim.copy(7001).writes).toEqual(['a', 'd']);
-  await expect(storyOf(sim)).toMatchFileSnapshot('./traces/10-split-brain.txt');
+  sim.note(7001, `now has: ${sim.data(7001).writes.join(', ')}`);
+  expect(sim.data(7001).writes).toEqual(['a', 'd']);
+  await expect(traceOf(sim)).toMatchFileSnapshot('./traces/10-split-brain.txt');
 });

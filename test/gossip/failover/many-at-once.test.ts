@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { bigCluster } from '../stage/big-cluster.js';
-import { FEW_SEEDS, isOk, storyOf } from '../stage/scenes.js';
+import { FEW_SEEDS, isOk, traceOf } from '../stage/fixtures.js';
 
 /** Run `SHARDS=128 npx vitest run test/gossip/failover/many-at-once` for the size in the original bug report. */
 const SHARDS = Number(process.env.SHARDS ?? 10);
@@ -17,14 +17,14 @@ test.each(FEW_SEEDS)(
     const living = [...primaries.filter((port) => !dying.includes(port)), ...replicas];
     for (const port of primaries) sim.writeKey(port, 'k');
     sim.run(1500);
-    sim.story.length = 0;
+    sim.trace.length = 0;
     const before = sim.clocks().nowMs;
     for (const port of dying) sim.kill(port);
-    const wins = () => storyOf(sim).match(/Failover election won/g)?.length ?? 0;
+    const wins = () => traceOf(sim).match(/Failover election won/g)?.length ?? 0;
     const isServed = () => wins() >= dying.length && living.every((port) => isOk(sim, port));
     expect(sim.runUntil(isServed, 120_000), `${wins()} of ${dying.length} won`).toBe(true);
     const tookMs = sim.clocks().nowMs - before;
-    const elections = storyOf(sim).match(/Starting a failover election/g)?.length ?? 0;
+    const elections = traceOf(sim).match(/Starting a failover election/g)?.length ?? 0;
     expect(wins()).toBe(dying.length);
     if (process.env.SHARDS) console.log({ seed, tookMs, elections, dying: dying.length });
     expect(elections).toBeLessThanOrEqual(dying.length + 1);

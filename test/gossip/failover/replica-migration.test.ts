@@ -7,10 +7,10 @@ import {
   type Migration,
 } from '../../../src/gossip/failover/replica-migration.js';
 import { idOf } from '../stage/lone-node.js';
-import type { World } from '../stage/mini-world.js';
-import { follow, healthOf, FEW_SEEDS, sixNodes, storyOf } from '../stage/scenes.js';
+import type { GossipSim } from '../stage/gossip-sim.js';
+import { follow, healthOf, FEW_SEEDS, sixNodes, traceOf } from '../stage/fixtures.js';
 
-const FAIR: Migration = {
+const BASE: Migration = {
   myId: 'c',
   isReplica: true,
   isAllowed: true,
@@ -23,12 +23,12 @@ const FAIR: Migration = {
   nodeTimeoutMs: 1000,
   orphan: { id: 'p', forMs: 5001 },
 };
-const but = (change: Partial<Migration>): Migration => ({ ...FAIR, ...change });
+const but = (change: Partial<Migration>): Migration => ({ ...BASE, ...change });
 
 // biome-ignore format: a table
 test.each<[string, Migration, string]>([
   // case                                  input                                        verdict
-  ['a spare replica and an orphan',        FAIR,                                        'go'],
+  ['a spare replica and an orphan',        BASE,                                        'go'],
   ['this node is a primary',               but({ isReplica: false }),                   'not-a-replica'],
   ['no primary is orphaned',               but({ orphan: null }),                       'nobody-is-orphaned'],
   ['migration is disabled',                but({ isAllowed: false }),                   'switched-off'],
@@ -46,12 +46,12 @@ test.each<[string, Migration, string]>([
   if (!verdict.go) expect(describeNotMigrating(verdict.because)).not.toBe('');
 });
 
-function primaryOf(sim: World, observer: number, port: number): string | null | undefined {
+function primaryOf(sim: GossipSim, observer: number, port: number): string | null | undefined {
   return sim.view(observer).nodes.find((node) => node.id === idOf(port))?.primaryId;
 }
 
 /** 7001 has replicas 7004 and 7007, 7003 has 7006, and 7002 is orphaned. The nodes in `staying` may not migrate. */
-function withOrphan(seed: number, staying: readonly number[] = []): World {
+function withOrphan(seed: number, staying: readonly number[] = []): GossipSim {
   const sim = sixNodes(seed);
   for (const key of 'abc') sim.writeKey(7001, key);
   for (const key of 'xy') sim.writeKey(7002, key);
@@ -72,9 +72,9 @@ test.each(FEW_SEEDS)(
     const sim = withOrphan(seed);
     expect(sim.runUntil(() => primaryOf(sim, 7004, 7004) === idOf(7002), 9000)).toBe(true);
     sim.run(2000);
-    expect(storyOf(sim)).toContain('7004  Migrating to orphaned master ‹7002›');
-    expect(storyOf(sim)).not.toContain('7007  Migrating');
-    expect(sim.copy(7004).writes.join('')).toBe('xy');
+    expect(traceOf(sim)).toContain('7004  Migrating to orphaned master ‹7002›');
+    expect(traceOf(sim)).not.toContain('7007  Migrating');
+    expect(sim.data(7004).writes.join('')).toBe('xy');
     for (const port of [7001, 7002, 7003, 7006, 7007]) expect(primaryOf(sim, port, 7004)).toBe(idOf(7002));
   },
 );
@@ -86,19 +86,19 @@ test('trace 11: a replica migrates to an orphaned primary', async () => {
   follow(sim, 7005, 7002);
   follow(sim, 7006, 7001); // 7003 loses its replica on purpose, so it is not orphaned
   sim.run(3000);
-  sim.story.length = 0;
+  sim.trace.length = 0;
   sim.kill(7005);
   sim.runUntil(() => healthOf(sim, 7004, 7005) === 'failed', 6000);
-  sim.ask('which replica migrates?', 7004, 7006);
+  sim.explain('which replica migrates?', 7004, 7006);
   sim.run(7000);
-  await expect(storyOf(sim)).toMatchFileSnapshot('../traces/11-replica-migration.txt');
-  expect(storyOf(sim)).toContain('7004  Migrating to orphaned master ‹7002›');
+  await expect(traceOf(sim)).toMatchFileSnapshot('../traces/11-replica-migration.txt');
+  expect(traceOf(sim)).toContain('7004  Migrating to orphaned master ‹7002›');
 });
 
 test('no replica migrates with cluster-allow-replica-migration no', () => {
   const sim = withOrphan(1, [7004, 7006, 7007]);
   sim.run(10_000);
-  expect(storyOf(sim)).not.toContain('Migrating');
+  expect(traceOf(sim)).not.toContain('Migrating');
 });
 
 test('a failed replica with the smallest ID does not block migration', () => {
@@ -108,11 +108,11 @@ test('a failed replica with the smallest ID does not block migration', () => {
   sim.run(2000);
   follow(sim, 7008, 7001);
   sim.kill(7004);
-  expect(sim.runUntil(() => storyOf(sim).includes('7007  Migrating to orphaned master ‹7002›'), 15_000)).toBe(true);
+  expect(sim.runUntil(() => traceOf(sim).includes('7007  Migrating to orphaned master ‹7002›'), 15_000)).toBe(true);
 });
 
 test('the next replica migrates if the one with the smallest ID stays', () => {
   const sim = withOrphan(3, [7004]);
-  expect(sim.runUntil(() => storyOf(sim).includes('7007  Migrating to orphaned master ‹7002›'), 15_000)).toBe(true);
-  expect(storyOf(sim)).not.toContain('7004  Migrating');
+  expect(sim.runUntil(() => traceOf(sim).includes('7007  Migrating to orphaned master ‹7002›'), 15_000)).toBe(true);
+  expect(traceOf(sim)).not.toContain('7004  Migrating');
 });

@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { judgeResync, type ResyncInput } from '../../../src/gossip/failover/rescue.js';
-import { agree, follow, FEW_SEEDS, SIX, sixNodes, storyOf } from '../stage/scenes.js';
+import { agree, follow, FEW_SEEDS, SIX, sixNodes, traceOf } from '../stage/fixtures.js';
 
 const P = { id: 'p', slotCount: 5461, failed: false };
 const FAILED = { ...P, failed: true };
@@ -20,7 +20,7 @@ const EMPTY: ResyncInput = {
   noFailover: false,
 };
 /** The primary replaced us or our previous primary, and we have never synced with it. */
-const HEIR: ResyncInput = { ...EMPTY, syncedWith: null, data: 'of-shard' };
+const SUCCESSOR: ResyncInput = { ...EMPTY, syncedWith: null, data: 'of-shard' };
 const but = (change: Partial<ResyncInput>): ResyncInput => ({ ...EMPTY, ...change });
 
 // biome-ignore format: a table
@@ -33,15 +33,15 @@ test.each<[string, ResyncInput, string]>([
   ['the replica is empty too',                    but({ keysHeld: 0 }),                         'nothing-to-lose'],
   ['a newly elected primary',                     but({ syncedWith: 'q' }),                     'another-primary'],
   ['a primary set by CLUSTER REPLICATE',          but({ syncedWith: null }),                    'another-primary'],
-  ['an empty successor',                          HEIR,                                         'primary-is-empty'],
-  ['an empty successor at our offset',            { ...HEIR, offsetOffered: 5000 },             'another-primary'],
-  ['a successor emptied by its clients',          { ...HEIR, emptiedEpoch: 4 },                 'rightly-empty'],
-  ['a successor emptied before our epoch',        { ...HEIR, emptiedEpoch: 2 },                 'primary-is-empty'],
+  ['an empty successor',                          SUCCESSOR,                                         'primary-is-empty'],
+  ['an empty successor at our offset',            { ...SUCCESSOR, offsetOffered: 5000 },             'another-primary'],
+  ['a successor emptied by its clients',          { ...SUCCESSOR, emptiedEpoch: 4 },                 'rightly-empty'],
+  ['a successor emptied before our epoch',        { ...SUCCESSOR, emptiedEpoch: 2 },                 'primary-is-empty'],
   ['our own primary, emptied earlier',            but({ emptiedEpoch: 4 }),                     'primary-is-empty'],
-  ['a successor with an older file',              { ...HEIR, keysOffered: 1 },                  'keys-offered'],
-  ['a FAIL successor with an older file',         { ...HEIR, primary: FAILED, keysOffered: 1 }, 'another-primary'],
-  ['an empty FAIL successor',                     { ...HEIR, primary: FAILED },                 'primary-has-failed'],
-  ['a primary of another shard',                  { ...HEIR, data: 'none' },                    'another-primary'],
+  ['a successor with an older file',              { ...SUCCESSOR, keysOffered: 1 },                  'keys-offered'],
+  ['a FAIL successor with an older file',         { ...SUCCESSOR, primary: FAILED, keysOffered: 1 }, 'another-primary'],
+  ['an empty FAIL successor',                     { ...SUCCESSOR, primary: FAILED },                 'primary-has-failed'],
+  ['a primary of another shard',                  { ...SUCCESSOR, data: 'none' },                    'another-primary'],
   ['a primary without slots',                     but({ primary: { ...P, slotCount: 0 } }),     'primary-has-no-slots'],
   ['automatic failover is disabled',              but({ noFailover: true }),                    'failover-switched-off'],
   ['a FAIL primary with an older file',           but({ primary: FAILED, keysOffered: 1 }),     'primary-has-failed'],
@@ -62,9 +62,9 @@ test.each(FEW_SEEDS)('seed %i: a primary that restarts empty does not wipe its r
   sim.restart(7001);
   expect(sim.runUntil(() => sim.cluster(7004).role === 'primary' && agree(sim, SIX), 15_000)).toBe(true);
   sim.run(500);
-  expect(sim.copy(7004).writes.join('')).toBe('abc');
-  expect(sim.copy(7001).writes.join('')).toBe('abc'); // the old primary has the data again
-  expect(storyOf(sim)).not.toContain('Marking node');
+  expect(sim.data(7004).writes.join('')).toBe('abc');
+  expect(sim.data(7001).writes.join('')).toBe('abc'); // the old primary has the data again
+  expect(traceOf(sim)).not.toContain('Marking node');
 });
 
 test.each(FEW_SEEDS)(
@@ -73,7 +73,7 @@ test.each(FEW_SEEDS)(
     const sim = sixNodes(seed);
     for (const key of 'abc') expect(sim.writeKey(7001, key)).toBe(true);
     sim.run(1000);
-    sim.divide(
+    sim.partition(
       [7001],
       SIX.filter((port) => port !== 7001),
     );
@@ -87,7 +87,7 @@ test.each(FEW_SEEDS)(
     sim.restart(7004);
     expect(sim.runUntil(() => sim.cluster(7001).role === 'primary' && agree(sim, SIX), 15_000)).toBe(true);
     sim.run(500);
-    for (const port of [7001, 7004]) expect(sim.copy(port).writes.join('')).toBe('abc');
+    for (const port of [7001, 7004]) expect(sim.data(port).writes.join('')).toBe('abc');
   },
 );
 
@@ -95,13 +95,13 @@ test.each(FEW_SEEDS)('seed %i: keys deleted on the promoted replica do not come 
   const sim = sixNodes(seed);
   for (const key of 'abc') expect(sim.writeKey(7001, key)).toBe(true);
   sim.run(1000);
-  sim.divide(
+  sim.partition(
     [7001],
     SIX.filter((port) => port !== 7001),
   );
   expect(sim.runUntil(() => sim.cluster(7004).role === 'primary', 15_000)).toBe(true);
   sim.run(1000);
-  sim.copy(7004).writes.length = 0; // DEL
+  sim.data(7004).writes.length = 0; // DEL
   sim.run(1000);
   sim.kill(7004);
   sim.run(200);
@@ -111,22 +111,22 @@ test.each(FEW_SEEDS)('seed %i: keys deleted on the promoted replica do not come 
   expect(sim.runUntil(() => agree(sim, SIX), 15_000)).toBe(true);
   sim.run(3000);
   expect(sim.cluster(7004).role).toBe('primary');
-  for (const port of [7001, 7004]) expect(sim.copy(port).writes).toEqual([]);
+  for (const port of [7001, 7004]) expect(sim.data(port).writes).toEqual([]);
 });
 
 test('trace 13: a primary restarts without its data', async () => {
   const sim = sixNodes(2);
   for (const key of 'abc') sim.writeKey(7001, key);
   sim.run(1000);
-  sim.story.length = 0;
+  sim.trace.length = 0;
   sim.kill(7001);
   sim.run(200);
   sim.restart(7001);
   sim.run(700);
-  sim.ask('what does the replica do?', 7004);
+  sim.explain('what does the replica do?', 7004);
   sim.run(2500);
-  sim.note(7001, `now has: ${sim.copy(7001).writes.join(' ')}`);
-  await expect(storyOf(sim)).toMatchFileSnapshot('../traces/13-an-empty-primary.txt');
+  sim.note(7001, `now has: ${sim.data(7001).writes.join(' ')}`);
+  await expect(traceOf(sim)).toMatchFileSnapshot('../traces/13-an-empty-primary.txt');
 });
 
 test('the replica with more data wins the rescue, and its sibling syncs from it', () => {
@@ -134,15 +134,15 @@ test('the replica with more data wins the rescue, and its sibling syncs from it'
   follow(sim, 7005, 7001);
   sim.writeKey(7001, 'a');
   sim.run(2000);
-  sim.copy(7005).held = true;
+  sim.data(7005).held = true;
   sim.writeKey(7001, 'b');
   sim.run(1500);
   sim.kill(7001);
   sim.restart(7001);
-  sim.copy(7005).held = false;
+  sim.data(7005).held = false;
   expect(sim.runUntil(() => sim.cluster(7004).role === 'primary' && agree(sim, SIX), 15_000)).toBe(true);
   sim.run(1000);
-  for (const port of [7001, 7004, 7005]) expect(sim.copy(port).writes.join('')).toBe('ab');
+  for (const port of [7001, 7004, 7005]) expect(sim.data(port).writes.join('')).toBe('ab');
 });
 
 test('repeating CLUSTER REPLICATE makes a replica accept an empty primary', () => {
@@ -154,15 +154,15 @@ test('repeating CLUSTER REPLICATE makes a replica accept an empty primary', () =
   follow(sim, 7004, 7001);
   sim.run(5000);
   expect(sim.cluster(7004).role).toBe('replica');
-  expect(sim.copy(7004).writes).toEqual([]);
+  expect(sim.data(7004).writes).toEqual([]);
 });
 
 test('FLUSHALL on the primary does not trigger a rescue', () => {
   const sim = sixNodes(7);
   sim.writeKey(7001, 'a');
   sim.run(1000);
-  sim.copy(7001).writes.length = 0; // the replication history continues
+  sim.data(7001).writes.length = 0; // the replication history continues
   sim.run(3000);
   expect(sim.cluster(7004).role).toBe('replica');
-  expect(sim.copy(7004).writes).toEqual([]);
+  expect(sim.data(7004).writes).toEqual([]);
 });

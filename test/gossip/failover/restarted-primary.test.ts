@@ -1,6 +1,6 @@
 /** A primary that restarts during a manual failover is no longer paused. */
 import { expect, test } from 'vitest';
-import { accept, sixNodes } from '../stage/scenes.js';
+import { accept, sixNodes } from '../stage/fixtures.js';
 
 const NEW_STREAM = {
   history: 'unknown',
@@ -17,9 +17,9 @@ test.each([
 ] as const)('when the primary offers a new replication stream, the %s failover continues: %s', (how, goesOn) => {
   const sim = sixNodes(1);
   const { facts } = sim.cluster(7004);
-  sim.divide([7004], [7002, 7003]); // keeps the election open
-  accept(sim.order(7004, { name: 'FAILOVER', how }));
+  sim.partition([7004], [7002, 7003]); // keeps the election open
+  accept(sim.admin(7004, { name: 'FAILOVER', how }));
   expect(sim.runUntil(() => facts.manualFailover?.agreed === true, 1000)).toBe(true);
-  sim.tell(7004, { kind: 'ResyncOffered', offer: NEW_STREAM });
+  sim.inject(7004, { kind: 'ResyncOffered', offer: NEW_STREAM });
   expect(facts.manualFailover !== null).toBe(goesOn);
 });

@@ -2,12 +2,12 @@
 
 import { expect, test } from 'vitest';
 import { idOf } from '../stage/lone-node.js';
-import type { World } from '../stage/mini-world.js';
-import { healthOf, isOk, NODE_TIMEOUT, SEEDS, SIX, sixNodes } from '../stage/scenes.js';
+import type { GossipSim } from '../stage/gossip-sim.js';
+import { healthOf, isOk, NODE_TIMEOUT, SEEDS, SIX, sixNodes } from '../stage/fixtures.js';
 
 const TICK = 100;
 /** The maximum time that the simulated network needs to deliver a packet. */
-const ON_THE_WAY = 50;
+const MAX_DELIVERY_MS = 50;
 const LIVING = SIX.filter((port) => port !== 7002);
 
 interface Times {
@@ -45,19 +45,19 @@ function lose7002(seed: number): Times {
   return times;
 }
 
-function isServed(sim: World): boolean {
+function isServed(sim: GossipSim): boolean {
   return LIVING.every((port) => isOk(sim, port) && sim.cluster(port).slots.ownerOf(8000) === idOf(7005));
 }
 
 test.each(SEEDS)('seed %i: no phase of a failover waits for a periodic heartbeat', (seed) => {
   const { suspectedAt, failedAt, scheduledAt, delayMs, askedAt, okAt } = lose7002(seed);
   expect(suspectedAt, 'a refused connection starts the ping timer').toBeLessThanOrEqual(
-    NODE_TIMEOUT + 2 * TICK + ON_THE_WAY,
+    NODE_TIMEOUT + 2 * TICK + MAX_DELIVERY_MS,
   );
-  expect(failedAt - suspectedAt, 'PFAIL is sent immediately').toBeLessThanOrEqual(ON_THE_WAY);
-  expect(scheduledAt - failedAt, 'FAIL schedules the election').toBeLessThanOrEqual(ON_THE_WAY);
+  expect(failedAt - suspectedAt, 'PFAIL is sent immediately').toBeLessThanOrEqual(MAX_DELIVERY_MS);
+  expect(scheduledAt - failedAt, 'FAIL schedules the election').toBeLessThanOrEqual(MAX_DELIVERY_MS);
   expect(askedAt - scheduledAt - delayMs, 'the election starts on the next tick').toBeLessThanOrEqual(TICK);
-  expect(okAt - askedAt, 'votes, promotion and broadcast').toBeLessThanOrEqual(3 * ON_THE_WAY);
+  expect(okAt - askedAt, 'votes, promotion and broadcast').toBeLessThanOrEqual(3 * MAX_DELIVERY_MS);
 });
 
 test.each(SEEDS)('seed %i: a manual failover completes within one tick interval', (seed) => {
@@ -65,7 +65,7 @@ test.each(SEEDS)('seed %i: a manual failover completes within one tick interval'
   sim.run(3000);
   sim.writeKey(7001, 'k'); // not yet replicated when the failover starts
   const begun = sim.now;
-  sim.order(7004, { name: 'FAILOVER', how: 'agreed' });
+  sim.admin(7004, { name: 'FAILOVER', how: 'agreed' });
   while (sim.cluster(7004).role !== 'primary' && sim.now < begun + 5000) sim.run(1);
-  expect(sim.now - begun).toBeLessThanOrEqual(4 * ON_THE_WAY - TICK);
+  expect(sim.now - begun).toBeLessThanOrEqual(4 * MAX_DELIVERY_MS - TICK);
 });

@@ -2,14 +2,14 @@
 
 import { expect, test } from 'vitest';
 import { idOf } from '../stage/lone-node.js';
-import type { World } from '../stage/mini-world.js';
-import { accept, agree, follow, healthOf, NODE_TIMEOUT, FEW_SEEDS, SIX, sixNodes, storyOf } from '../stage/scenes.js';
+import type { GossipSim } from '../stage/gossip-sim.js';
+import { accept, agree, follow, healthOf, NODE_TIMEOUT, FEW_SEEDS, SIX, sixNodes, traceOf } from '../stage/fixtures.js';
 
 test.each(FEW_SEEDS)(
   '5, seed %i: all nodes agree on all config epochs after CLUSTER FAILOVER (redis #4335)',
   (seed) => {
     const sim = sixNodes(seed);
-    accept(sim.order(7004, { name: 'FAILOVER', how: 'agreed' }));
+    accept(sim.admin(7004, { name: 'FAILOVER', how: 'agreed' }));
     expect(sim.runUntil(() => sim.cluster(7004).role === 'primary', 3000)).toBe(true);
     sim.run(4000);
     expect(agree(sim, SIX)).toBe(true);
@@ -31,7 +31,7 @@ test.each(FEW_SEEDS)(
     sim.kill(7002);
     const both = () => sim.cluster(7004).role === 'primary' && sim.cluster(7005).role === 'primary';
     expect(sim.runUntil(both, NODE_TIMEOUT * 1.5 + 4000)).toBe(true);
-    const epochs = [...storyOf(sim).matchAll(/Starting a failover election for epoch (\d+)/g)].map(
+    const epochs = [...traceOf(sim).matchAll(/Starting a failover election for epoch (\d+)/g)].map(
       ([, epoch]) => epoch,
     );
     expect(new Set(epochs).size).toBe(epochs.length);
@@ -39,17 +39,17 @@ test.each(FEW_SEEDS)(
 );
 
 /** The replica missed its primary's latest config epoch, so voters refuse its outdated claim. */
-function withStaleReplica(seed: number): World {
+function withStaleReplica(seed: number): GossipSim {
   const sim = sixNodes(seed);
   sim.writeKey(7001, 'a');
   sim.run(1500);
-  sim.divide(
+  sim.partition(
     [7004],
     SIX.filter((port) => port !== 7004),
   );
   for (let i = 0; i < 3; i++) {
-    accept(sim.order(7002, { name: 'BUMPEPOCH' }));
-    accept(sim.order(7001, { name: 'BUMPEPOCH' }));
+    accept(sim.admin(7002, { name: 'BUMPEPOCH' }));
+    accept(sim.admin(7001, { name: 'BUMPEPOCH' }));
     sim.run(300);
   }
   sim.kill(7001);
@@ -69,22 +69,22 @@ test.each(FEW_SEEDS)(
 
 test('8: votes of one failover do not count for the next (redis #8753)', () => {
   const sim = sixNodes(1);
-  accept(sim.order(7004, { name: 'FAILOVER', how: 'agreed' }));
+  accept(sim.admin(7004, { name: 'FAILOVER', how: 'agreed' }));
   sim.run(3000);
   expect(sim.cluster(7004).role).toBe('primary');
-  accept(sim.order(7001, { name: 'FAILOVER', how: 'agreed' }));
+  accept(sim.admin(7001, { name: 'FAILOVER', how: 'agreed' }));
   sim.run(3000);
   expect(sim.cluster(7001).role).toBe('primary');
   // 7004 tries again with no reachable voter. Its votes from the first failover would be enough.
   sim.run(NODE_TIMEOUT * 2);
-  sim.divide([7004], [7002, 7003]);
-  accept(sim.order(7004, { name: 'FAILOVER', how: 'forced' }));
+  sim.partition([7004], [7002, 7003]);
+  accept(sim.admin(7004, { name: 'FAILOVER', how: 'forced' }));
   sim.run(2000);
   expect(sim.cluster(7004).role).toBe('replica');
   expect(sim.cluster(7004).explain(sim.clocks()).join()).toMatch(/has [01] of the 2 votes/);
 });
 
-function fivePrimaries(seed: number): World {
+function fivePrimaries(seed: number): GossipSim {
   const sim = sixNodes(seed);
   for (const port of [7008, 7009]) sim.addNode(port);
   sim.meet(7008, 7003);
@@ -95,12 +95,12 @@ function fivePrimaries(seed: number): World {
     [10_924, 7009],
   ] as const) {
     for (const at of [port, 7003]) {
-      accept(sim.order(at, { name: 'SETSLOT', slot, move: { to: 'node', nodeId: idOf(port), keysInSlot: 0 } }));
+      accept(sim.admin(at, { name: 'SETSLOT', slot, move: { to: 'node', nodeId: idOf(port), keysInSlot: 0 } }));
     }
-    accept(sim.order(port, { name: 'BUMPEPOCH' }));
+    accept(sim.admin(port, { name: 'BUMPEPOCH' }));
   }
   follow(sim, 7006, 7003);
   expect(sim.runUntil(() => agree(sim, [...SIX, 7008, 7009]), 10_000)).toBe(true);
-  sim.story.length = 0;
+  sim.trace.length = 0;
   return sim;
 }

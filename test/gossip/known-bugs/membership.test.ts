@@ -6,10 +6,20 @@ import { decodePacket, encodePacket, type Packet } from '../../../src/gossip/bus
 import { FLAG } from '../../../src/gossip/bus/packet-layout.js';
 import { emptyBitmap } from '../../../src/slots/slot-set.js';
 import { defaultOptions, idOf, loneNode } from '../stage/lone-node.js';
-import type { World } from '../stage/mini-world.js';
-import { accept, agree, FEW_SEEDS, knows, PRIMARIES, sixNodes, SIX, storyOf, threePrimaries } from '../stage/scenes.js';
+import type { GossipSim } from '../stage/gossip-sim.js';
+import {
+  accept,
+  agree,
+  FEW_SEEDS,
+  knows,
+  PRIMARIES,
+  sixNodes,
+  SIX,
+  traceOf,
+  threePrimaries,
+} from '../stage/fixtures.js';
 
-const namesAt = (sim: World, port: number) =>
+const namesAt = (sim: GossipSim, port: number) =>
   sim
     .view(port)
     .nodes.filter((node) => !node.inHandshake)
@@ -37,11 +47,11 @@ test.each(FEW_SEEDS)(
   (seed) => {
     const sim = sixNodes(seed);
     sim.kill(7006);
-    accept(sim.order(7001, { name: 'FORGET', nodeId: idOf(7006) }));
+    accept(sim.admin(7001, { name: 'FORGET', nodeId: idOf(7006) }));
     sim.run(59_000); // the other nodes keep gossiping about it
     expect(namesAt(sim, 7001)).not.toContain('7006');
     const others = SIX.filter((port) => port !== 7006);
-    for (const port of others) sim.order(port, { name: 'FORGET', nodeId: idOf(7006) });
+    for (const port of others) sim.admin(port, { name: 'FORGET', nodeId: idOf(7006) });
     sim.run(90_000);
     for (const port of others) expect(namesAt(sim, port)).not.toContain('7006');
   },
@@ -49,7 +59,7 @@ test.each(FEW_SEEDS)(
 
 test('15: a live node that only one node forgot is added again after a minute (as in 7.0.15)', () => {
   const sim = threePrimaries(1);
-  accept(sim.order(7001, { name: 'FORGET', nodeId: idOf(7003) }));
+  accept(sim.admin(7001, { name: 'FORGET', nodeId: idOf(7003) }));
   sim.run(50_000);
   expect(namesAt(sim, 7001)).not.toContain('7003');
   sim.run(20_000);
@@ -58,7 +68,7 @@ test('15: a live node that only one node forgot is added again after a minute (a
 
 test('16: a node can be forgotten, met and forgotten again (redis #12701)', () => {
   const sim = threePrimaries(2);
-  const forget = () => sim.order(7001, { name: 'FORGET', nodeId: idOf(7003) });
+  const forget = () => sim.admin(7001, { name: 'FORGET', nodeId: idOf(7003) });
   accept(forget());
   expect(forget()).toEqual({ ok: false, refusal: { why: 'node-unknown', nodeId: idOf(7003) } });
   sim.meet(7001, 7003);
@@ -116,9 +126,9 @@ test.each(FEW_SEEDS)('25, seed %i: MEET is repeated to a node that replies but d
   sim.addNode(7009);
   sim.meet(7001, 7009);
   expect(sim.runUntil(() => knows(sim, 7001, 7), 3000)).toBe(true);
-  accept(sim.order(7009, { name: 'RESET', hard: false, holdsKeys: false })); // as if its handshake had timed out
+  accept(sim.admin(7009, { name: 'RESET', hard: false, holdsKeys: false })); // as if its handshake had timed out
   expect(sim.runUntil(() => knows(sim, 7009, 7), 15_000)).toBe(true);
-  expect(storyOf(sim)).toContain('7001  Sending MEET packet to node ‹7009› because there is no inbound link for it');
+  expect(traceOf(sim)).toContain('7001  Sending MEET packet to node ‹7009› because there is no inbound link for it');
 });
 
 test('26: a forgotten-node extension that names its own sender is ignored (valkey #4675)', () => {
@@ -155,8 +165,8 @@ test('26: a forgotten-node extension that names its own sender is ignored (valke
     .find(({ nodeId, direction }) => {
       return nodeId === idOf(7002) && direction === 'from';
     });
-  sim.tell(7001, { kind: 'Received', link: link!.link, packet: decoded.packet, byteCount: 2400 });
-  expect(storyOf(sim)).toContain('Received unknown extension type 2');
+  sim.inject(7001, { kind: 'Received', link: link!.link, packet: decoded.packet, byteCount: 2400 });
+  expect(traceOf(sim)).toContain('Received unknown extension type 2');
   expect(namesAt(sim, 7001)).toEqual(['7001', '7002', '7003']);
   expect(sim.runUntil(() => agree(sim, PRIMARIES), 5000)).toBe(true);
 });

@@ -11,9 +11,9 @@ import { expect, test } from 'vitest';
 import { decodePacket, encodePacket, type Packet } from '../../../src/gossip/bus/packet-codec.js';
 import { FLAG } from '../../../src/gossip/bus/packet-layout.js';
 import { idOf } from '../stage/lone-node.js';
-import { agree, follow, SIX, sixNodes, storyOf } from '../stage/scenes.js';
-import { hear, heartbeatOf } from '../stage/words.js';
-import { decoded, goldenBytes } from '../wire/golden-packets.js';
+import { agree, follow, SIX, sixNodes, traceOf } from '../stage/fixtures.js';
+import { deliver, heartbeatOf } from '../stage/packets.js';
+import { decoded, goldenBytes } from '../bus/golden-packets.js';
 
 const SHARD = 'f5de5cc8bc87f66210d34f1017149ebd89e03ad7';
 const hexOf = (text: string): string => Buffer.from(text).toString('hex');
@@ -81,8 +81,8 @@ test('17: a shard ID extension changes no roles and is not echoed', () => {
     const pongs = effects.flatMap((effect) => (effect.kind === 'Send' ? effect.packet : []));
     for (const pong of pongs) expect([port, typesOf(pong) ?? []]).toEqual([port, []]);
   };
-  for (const at of SIX.filter((port) => port !== 7004)) hear(sim, at, decoded(encodePacket(ping)));
-  expect(storyOf(sim)).toContain('7001  Received unknown extension type 3');
+  for (const at of SIX.filter((port) => port !== 7004)) deliver(sim, at, decoded(encodePacket(ping)));
+  expect(traceOf(sim)).toContain('7001  Received unknown extension type 3');
   sim.run(3000);
   expect(JSON.stringify(SIX.map((port) => sim.view(port).nodes.map(({ id, primaryId }) => [id, primaryId])))).toBe(
     before,

@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { idOf } from '../stage/lone-node.js';
-import type { World } from '../stage/mini-world.js';
+import type { GossipSim } from '../stage/gossip-sim.js';
 import {
   accept,
   agree,
@@ -14,28 +14,28 @@ import {
   SIX,
   sixNodes,
   threePrimaries,
-} from '../stage/scenes.js';
+} from '../stage/fixtures.js';
 
-const ownerAt = (sim: World, observer: number, slot: number) => sim.cluster(observer).slots.ownerOf(slot);
+const ownerAt = (sim: GossipSim, observer: number, slot: number) => sim.cluster(observer).slots.ownerOf(slot);
 
-function startMove(sim: World, slot: number, from: number, to: number): void {
-  accept(sim.order(to, { name: 'SETSLOT', slot, move: { to: 'importing', nodeId: idOf(from) } }));
-  accept(sim.order(from, { name: 'SETSLOT', slot, move: { to: 'migrating', nodeId: idOf(to) } }));
+function startMove(sim: GossipSim, slot: number, from: number, to: number): void {
+  accept(sim.admin(to, { name: 'SETSLOT', slot, move: { to: 'importing', nodeId: idOf(from) } }));
+  accept(sim.admin(from, { name: 'SETSLOT', slot, move: { to: 'migrating', nodeId: idOf(to) } }));
 }
 
-const assign = (sim: World, at: number, slot: number, to: number) =>
-  accept(sim.order(at, { name: 'SETSLOT', slot, move: { to: 'node', nodeId: idOf(to), keysInSlot: 0 } }));
+const assign = (sim: GossipSim, at: number, slot: number, to: number) =>
+  accept(sim.admin(at, { name: 'SETSLOT', slot, move: { to: 'node', nodeId: idOf(to), keysInSlot: 0 } }));
 
 test.each(FEW_SEEDS)(
   '1, seed %i: a slot claimed by two primaries in the same epoch ends up with one owner (redis #1799)',
   (seed) => {
     const sim = threePrimaries(seed);
-    sim.divide([7001], [7002, 7003]);
+    sim.partition([7001], [7002, 7003]);
     // Each side takes the slot and bumps its config epoch to the same value.
     for (const port of [7001, 7002]) {
-      accept(sim.order(port, { name: 'DELSLOTS', slots: [12_000] }));
-      accept(sim.order(port, { name: 'ADDSLOTS', slots: [12_000] }));
-      accept(sim.order(port, { name: 'BUMPEPOCH' }));
+      accept(sim.admin(port, { name: 'DELSLOTS', slots: [12_000] }));
+      accept(sim.admin(port, { name: 'ADDSLOTS', slots: [12_000] }));
+      accept(sim.admin(port, { name: 'BUMPEPOCH' }));
     }
     const epochOf = (port: number) => sim.view(port).myEpoch;
     expect(epochOf(7001)).toBe(epochOf(7002));
@@ -77,8 +77,8 @@ test.each(FEW_SEEDS)(
     expect(sim.runUntil(() => sim.cluster(7004).role === 'primary', 12_000)).toBe(true);
     expect(sim.runUntil(() => isOk(sim, 7002), 2000)).toBe(true);
     expect(ownerAt(sim, 7002, 7)).toBe(idOf(7001)); // only CLUSTER SETSLOT changes this
-    const told = sim.cluster(7002).explainSubject({ kind: 'slot', slot: 7 }, sim.clocks());
-    expect(told instanceof Map && told.get('reason')).toBe('owner-replaced');
+    const reply = sim.cluster(7002).explainSubject({ kind: 'slot', slot: 7 }, sim.clocks());
+    expect(reply instanceof Map && reply.get('reason')).toBe('owner-replaced');
     sim.run(2 * NODE_TIMEOUT);
     expect(isOk(sim, 7002)).toBe(true);
     sim.kill(7004); // the promoted replica: now no node serves slot 7
@@ -91,14 +91,14 @@ test.each(FEW_SEEDS)('2, seed %i: the target keeps serving when the source rejoi
   startMove(sim, 7, 7001, 7002);
   sim.kill(7001);
   expect(sim.runUntil(() => sim.cluster(7004).role === 'primary' && isOk(sim, 7002), 15_000)).toBe(true);
-  const said: string[] = [];
+  const seen: string[] = [];
   sim.onStep = (port, effects) => {
-    if (port === 7002) for (const effect of effects) if (effect.kind === 'StateChanged') said.push(effect.state);
+    if (port === 7002) for (const effect of effects) if (effect.kind === 'StateChanged') seen.push(effect.state);
   };
   sim.restart(7001);
   expect(sim.runUntil(() => agree(sim, SIX), 10_000)).toBe(true);
   expect(ownerAt(sim, 7002, 7)).toBe(idOf(7004)); // the old owner released it; the import is still open
-  expect(said).toEqual([]);
+  expect(seen).toEqual([]);
 });
 
 test('2: after SETSLOT STABLE, the slot belongs to the promoted replica', () => {
@@ -106,7 +106,7 @@ test('2: after SETSLOT STABLE, the slot belongs to the promoted replica', () => 
   startMove(sim, 7, 7001, 7002);
   sim.kill(7001);
   expect(sim.runUntil(() => sim.cluster(7004).role === 'primary' && isOk(sim, 7002), 15_000)).toBe(true);
-  accept(sim.order(7002, { name: 'SETSLOT', slot: 7, move: { to: 'stable' } }));
+  accept(sim.admin(7002, { name: 'SETSLOT', slot: 7, move: { to: 'stable' } }));
   expect(isOk(sim, 7002)).toBe(true);
   expect(sim.runUntil(() => ownerAt(sim, 7002, 7) === idOf(7004), 2 * NODE_TIMEOUT)).toBe(true);
   expect(isOk(sim, 7002)).toBe(true);
@@ -131,12 +131,12 @@ test.each(FEW_SEEDS)(
   '3, seed %i: a migrated slot stays with the target when a third node first sees a newer source epoch',
   (seed) => {
     const sim = sixNodes(seed);
-    sim.divide([7002], [7003]);
+    sim.partition([7002], [7003]);
     startMove(sim, 7, 7001, 7002);
     assign(sim, 7002, 7, 7002);
     assign(sim, 7001, 7, 7002);
     sim.run(500);
-    accept(sim.order(7001, { name: 'BUMPEPOCH' })); // now higher than the target's config epoch
+    accept(sim.admin(7001, { name: 'BUMPEPOCH' })); // now higher than the target's config epoch
     sim.run(700);
     sim.heal();
     expect(sim.runUntil(() => agree(sim, SIX), 20_000)).toBe(true);
@@ -160,7 +160,7 @@ test.each([true, false])(
   (allowed) => {
     const sim = sixNodes(3);
     for (const port of SIX) sim.configure(port, { allowReplicaMigration: allowed });
-    accept(sim.order(7001, { name: 'DELSLOTS', slots: Array.from({ length: 5460 }, (_, i) => i) }));
+    accept(sim.admin(7001, { name: 'DELSLOTS', slots: Array.from({ length: 5460 }, (_, i) => i) }));
     for (const port of SIX) sim.configure(port, { requireFullCoverage: false });
     sim.run(2000);
     startMove(sim, 5460, 7001, 7002);
@@ -177,7 +177,7 @@ test('27: forgetting the target of a migration leaves the slot with the source (
   startMove(sim, 7, 7001, 7002);
   follow(sim, 7005, 7001);
   sim.run(1500);
-  accept(sim.order(7001, { name: 'FORGET', nodeId: idOf(7002) }));
+  accept(sim.admin(7001, { name: 'FORGET', nodeId: idOf(7002) }));
   expect(ownerAt(sim, 7001, 7)).toBe(idOf(7001));
   expect(sim.cluster(7001).moves.migratingTo(7)).toBeNull();
   expect(sim.cluster(7001).slots.isMine(7)).toBe(true);
@@ -186,18 +186,18 @@ test('27: forgetting the target of a migration leaves the slot with the source (
 test('27: forgetting the source of a migration ends the import and unassigns the slot', () => {
   const sim = threePrimaries(4);
   startMove(sim, 7, 7001, 7002);
-  accept(sim.order(7002, { name: 'FORGET', nodeId: idOf(7001) }));
+  accept(sim.admin(7002, { name: 'FORGET', nodeId: idOf(7001) }));
   expect(sim.cluster(7002).moves.importingFrom(7)).toBeNull();
   expect(ownerAt(sim, 7002, 7)).toBeNull(); // the owner is gone and no node claimed it
   expect(isOk(sim, 7002)).toBe(false);
 });
 
 /** 7002 has just imported slot 7, and then receives a claim for it from 7001 with a higher config epoch. */
-function lateClaim(): World {
+function lateClaim(): GossipSim {
   const sim = threePrimaries(1);
-  accept(sim.order(7002, { name: 'BUMPEPOCH' }));
+  accept(sim.admin(7002, { name: 'BUMPEPOCH' }));
   sim.run(NODE_TIMEOUT);
-  accept(sim.order(7001, { name: 'BUMPEPOCH' }));
+  accept(sim.admin(7001, { name: 'BUMPEPOCH' }));
   startMove(sim, 7, 7001, 7002);
   assign(sim, 7002, 7, 7002);
   sim.run(0.9 * NODE_TIMEOUT);

@@ -8,8 +8,8 @@ import type { Packet, Sender } from '../../../src/gossip/bus/packet-codec.js';
 import { FLAG } from '../../../src/gossip/bus/packet-layout.js';
 import { bitmapOf } from '../../../src/slots/slot-set.js';
 import { idOf } from '../stage/lone-node.js';
-import type { World } from '../stage/mini-world.js';
-import { hear, heartbeatOf } from '../stage/words.js';
+import type { GossipSim } from '../stage/gossip-sim.js';
+import { deliver, heartbeatOf } from '../stage/packets.js';
 import {
   accept,
   agree,
@@ -18,45 +18,45 @@ import {
   SIX,
   sixNodes,
   slotsFrom,
-  storyOf,
+  traceOf,
   twoReplicas,
-} from '../stage/scenes.js';
+} from '../stage/fixtures.js';
 
 /** A heartbeat that 7001 sent before it was replaced. */
-function oldWords(type: 'PING' | 'PONG', changes: Partial<Sender> = {}): Packet {
+function oldHeartbeat(type: 'PING' | 'PONG', changes: Partial<Sender> = {}): Packet {
   return heartbeatOf(7001, type, { currentEpoch: 6, configEpoch: 1, slots: bitmapOf(slotsFrom(0, 5460)), ...changes });
 }
 
 test.each(FEW_SEEDS)('9, seed %i: heartbeats from before a failover do not undo it (valkey #2811)', (seed) => {
   const sim = sixNodes(seed);
-  accept(sim.order(7004, { name: 'FAILOVER', how: 'agreed' }));
+  accept(sim.admin(7004, { name: 'FAILOVER', how: 'agreed' }));
   sim.run(4000);
   expect(agree(sim, SIX)).toBe(true);
-  sim.story.length = 0;
+  sim.trace.length = 0;
   for (const at of SIX.filter((port) => port !== 7001)) {
-    for (const type of ['PING', 'PONG'] as const) hear(sim, at, oldWords(type));
+    for (const type of ['PING', 'PONG'] as const) deliver(sim, at, oldHeartbeat(type));
     expect(sim.cluster(at).node(idOf(7001))?.role).toBe('replica');
     expect(sim.cluster(at).slots.ownerOf(0)).toBe(idOf(7004));
   }
   sim.run(3000);
   expect(agree(sim, SIX)).toBe(true);
-  expect(storyOf(sim)).not.toMatch(/Reconfiguring|sub-replica|ROLE/);
+  expect(traceOf(sim)).not.toMatch(/Reconfiguring|sub-replica|ROLE/);
 });
 
 test.each(FEW_SEEDS)(
   '9, seed %i: a delayed heartbeat that the winner sent as a candidate does not unassign its slots',
   (seed) => {
     const sim = sixNodes(seed);
-    accept(sim.order(7004, { name: 'FAILOVER', how: 'agreed' }));
+    accept(sim.admin(7004, { name: 'FAILOVER', how: 'agreed' }));
     const hasWon = () => sim.cluster(7002).node(idOf(7004))?.role === 'primary';
     expect(sim.runUntil(hasWon, 4000)).toBe(true);
     const claim = { configEpoch: 1, slots: bitmapOf(slotsFrom(0, 5460)) };
     const asking = { ...claim, currentEpoch: 7, flags: FLAG.replica, primaryId: idOf(7001) };
-    for (const type of ['PING', 'PONG'] as const) hear(sim, 7002, heartbeatOf(7004, type, asking));
+    for (const type of ['PING', 'PONG'] as const) deliver(sim, 7002, heartbeatOf(7004, type, asking));
     expect(hasWon()).toBe(true);
     expect(sim.cluster(7002).slots.ownerOf(0)).toBe(idOf(7004));
     sim.run(NODE_TIMEOUT); // after this, the packet no longer counts as stale
-    hear(sim, 7002, heartbeatOf(7004, 'PONG', asking));
+    deliver(sim, 7002, heartbeatOf(7004, 'PONG', asking));
     expect(hasWon()).toBe(false);
   },
 );
@@ -65,7 +65,7 @@ test.each(FEW_SEEDS)('9, seed %i: links that break during failovers leave no sub
   const sim = twoReplicas(seed);
   sim.linkBreakRate = 0.1;
   for (const port of [7004, 7005, 7001]) {
-    sim.order(port, { name: 'FAILOVER', how: 'forced' });
+    sim.admin(port, { name: 'FAILOVER', how: 'forced' });
     sim.run(6000);
   }
   sim.linkBreakRate = 0;
@@ -73,7 +73,7 @@ test.each(FEW_SEEDS)('9, seed %i: links that break during failovers leave no sub
   expectForest(sim);
 });
 
-function expectForest(sim: World): void {
+function expectForest(sim: GossipSim): void {
   for (const port of SIX) {
     const { nodes } = sim.view(port);
     for (const { primaryId } of nodes) {
@@ -87,12 +87,12 @@ test.each(FEW_SEEDS)(
   (seed) => {
     const sim = twoReplicas(seed);
     const half = [7004, 7002];
-    sim.divide(
+    sim.partition(
       half,
       SIX.filter((port) => !half.includes(port)),
     );
-    accept(sim.order(7004, { name: 'FAILOVER', how: 'takeover' }));
-    accept(sim.order(7005, { name: 'FAILOVER', how: 'takeover' }));
+    accept(sim.admin(7004, { name: 'FAILOVER', how: 'takeover' }));
+    accept(sim.admin(7005, { name: 'FAILOVER', how: 'takeover' }));
     sim.run(500);
     sim.heal();
     expect(sim.runUntil(() => agree(sim, SIX), 20_000)).toBe(true);
@@ -103,7 +103,7 @@ test.each(FEW_SEEDS)(
 test('10: the cluster converges after a primary announces that it replicates its own replica (valkey #609)', () => {
   const sim = sixNodes(5);
   // 7004 replicates 7001, which claims to replicate 7004.
-  hear(sim, 7004, oldWords('PING', { primaryId: idOf(7004), flags: FLAG.replica, slots: bitmapOf([]) }));
+  deliver(sim, 7004, oldHeartbeat('PING', { primaryId: idOf(7004), flags: FLAG.replica, slots: bitmapOf([]) }));
   sim.run(100);
   expect(sim.cluster(7004).role).toBe('replica');
   expect(sim.runUntil(() => agree(sim, SIX), 20_000)).toBe(true);

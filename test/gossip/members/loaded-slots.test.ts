@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import { reconcile } from '../../../src/gossip/members/loaded-slots.js';
 import { idOf } from '../stage/lone-node.js';
-import { sixNodes, storyOf, threePrimaries } from '../stage/scenes.js';
+import { sixNodes, traceOf, threePrimaries } from '../stage/fixtures.js';
 
 const OWNERS = new Map([
   [1, 'me'],
@@ -27,18 +27,18 @@ test.each([
 
 test('a primary takes or imports the slots of its loaded keys, and logs the Redis messages', () => {
   const sim = threePrimaries(1);
-  sim.order(7001, { name: 'DELSLOTS', slots: [100] });
-  const effects = sim.tell(7001, { kind: 'Loaded', populatedSlots: [5, 100, 16000] });
+  sim.admin(7001, { name: 'DELSLOTS', slots: [100] });
+  const effects = sim.inject(7001, { kind: 'Loaded', populatedSlots: [5, 100, 16000] });
   expect(effects[0]).toMatchObject({ kind: 'Save', durability: 'durable' });
   expect(sim.cluster(7001).slots.ownerOf(100)).toBe(idOf(7001));
   expect(sim.cluster(7001).moves.importingFrom(16000)).toBe(idOf(7003));
-  expect(storyOf(sim)).toContain('I have keys for unassigned slot 100. Taking responsibility for it.');
-  expect(storyOf(sim)).toContain(
+  expect(traceOf(sim)).toContain('I have keys for unassigned slot 100. Taking responsibility for it.');
+  expect(traceOf(sim)).toContain(
     'I have keys for slot 16000, but the slot is assigned to another node. Setting it to importing state.',
   );
 });
 
 test('a replica ignores the slots of its loaded keys', () => {
   const sim = sixNodes(1);
-  expect(sim.tell(7004, { kind: 'Loaded', populatedSlots: [16000] })).toEqual([]);
+  expect(sim.inject(7004, { kind: 'Loaded', populatedSlots: [16000] })).toEqual([]);
 });

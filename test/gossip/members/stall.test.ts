@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { idOf } from '../stage/lone-node.js';
-import type { World } from '../stage/mini-world.js';
+import type { GossipSim } from '../stage/gossip-sim.js';
 import {
   accept,
   agree,
@@ -12,19 +12,19 @@ import {
   NODE_TIMEOUT,
   SIX,
   sixNodes,
-  storyOf,
+  traceOf,
   threePrimaries,
-} from '../stage/scenes.js';
-import { hear, heartbeatOf } from '../stage/words.js';
+} from '../stage/fixtures.js';
+import { deliver, heartbeatOf } from '../stage/packets.js';
 
 /** Tries a write on 7001 every millisecond, and returns the times at which one was accepted. */
 function writesAfter(sim: ReturnType<typeof sixNodes>, ms: number): number[] {
-  const moments: number[] = [];
+  const times: number[] = [];
   for (let at = 0; at < ms; at++) {
-    if (sim.writeKey(7001, `late${at}`)) moments.push(at);
+    if (sim.writeKey(7001, `late${at}`)) times.push(at);
     sim.run(1);
   }
-  return moments;
+  return times;
 }
 
 test.each(FEW_SEEDS)('seed %i: a primary that was replaced while stopped accepts no write after it resumes', (seed) => {
@@ -35,7 +35,7 @@ test.each(FEW_SEEDS)('seed %i: a primary that was replaced while stopped accepts
   expect(sim.runUntil(() => sim.cluster(7004).role === 'primary', 12_000)).toBe(true);
   sim.run(seed * 300);
   let first = true;
-  sim.goOn(7001, () => (first = sim.writeKey(7001, 'first')));
+  sim.resume(7001, () => (first = sim.writeKey(7001, 'first')));
   expect(first).toBe(false);
   expect(writesAfter(sim, 3000)).toEqual([]);
   expect(sim.runUntil(() => agree(sim, SIX), 10_000)).toBe(true);
@@ -48,12 +48,12 @@ test.each(FEW_SEEDS)(
     const sim = sixNodes(seed);
     sim.stop(7001);
     sim.run(NODE_TIMEOUT * 0.75);
-    sim.goOn(7001);
-    const moments = writesAfter(sim, 400);
-    expect(moments[0]).toBeGreaterThanOrEqual(1);
-    expect(moments[0]).toBeLessThan(200);
+    sim.resume(7001);
+    const times = writesAfter(sim, 400);
+    expect(times[0]).toBeGreaterThanOrEqual(1);
+    expect(times[0]).toBeLessThan(200);
     sim.run(3000);
-    expect(storyOf(sim)).not.toContain('Marking node');
+    expect(traceOf(sim)).not.toContain('Marking node');
   },
 );
 
@@ -61,7 +61,7 @@ test('a stall shorter than half the node timeout keeps the cluster state ok', ()
   const sim = threePrimaries(1);
   sim.stop(7001);
   sim.run(NODE_TIMEOUT / 2 - 200);
-  sim.goOn(7001);
+  sim.resume(7001);
   expect(sim.cluster(7001).health.state).toBe('ok');
 });
 
@@ -81,9 +81,9 @@ test('with a node timeout of 500 ms, four missed ticks are a stall', () => {
   const sim = threePrimaries(3);
   for (const port of [7001, 7002, 7003]) sim.configure(port, { nodeTimeoutMs: 500 });
   sim.stop(7001);
-  sim.divide([7001], [7002, 7003]);
+  sim.partition([7001], [7002, 7003]);
   sim.run(400);
-  sim.goOn(7001);
+  sim.resume(7001);
   sim.run(50);
   expect(sim.cluster(7001).health).toMatchObject({ why: 'stalled', heard: 1, quorum: 2 });
 });
@@ -91,9 +91,9 @@ test('with a node timeout of 500 ms, four missed ticks are a stall', () => {
 test('the explanation of a stall includes its duration and the replies so far', () => {
   const sim = threePrimaries(2);
   sim.stop(7001);
-  sim.divide([7001], [7002, 7003]);
+  sim.partition([7001], [7002, 7003]);
   sim.run(1500);
-  sim.goOn(7001);
+  sim.resume(7001);
   sim.run(150);
   expect(sim.cluster(7001).health).toMatchObject({ state: 'fail', why: 'stalled', heard: 1, quorum: 2 });
   expect(sim.cluster(7001).explain(sim.clocks())[0]).toMatch(
@@ -104,30 +104,30 @@ test('the explanation of a stall includes its duration and the replies so far', 
 });
 
 /** Stops 7001 while it is waiting for a PONG. */
-function stoppedAmidPing(seed: number): World {
+function stoppedDuringPing(seed: number): GossipSim {
   const sim = threePrimaries(seed);
   const waits = () => [7002, 7003].some((port) => (sim.cluster(7001).node(idOf(port))?.unanswered ?? 0) > 0);
   for (let i = 0; i < 5000 && !waits(); i++) sim.run(1);
   expect(waits()).toBe(true);
   sim.stop(7001);
   sim.run(100); // the PONG reaches its socket buffer
-  sim.divide([7001], [7002, 7003]);
+  sim.partition([7001], [7002, 7003]);
   return sim;
 }
 
 test.each(FEW_SEEDS)('seed %i: a PONG sent before the stall ended does not count', (seed) => {
-  const sim = stoppedAmidPing(seed);
+  const sim = stoppedDuringPing(seed);
   sim.run(1500);
-  sim.goOn(7001);
+  sim.resume(7001);
   expect(sim.cluster(7001).health).toMatchObject({ why: 'stalled', heard: 1 });
   sim.run(500);
   expect(isOk(sim, 7001)).toBe(false);
 });
 
 test.each(FEW_SEEDS)('seed %i: a node does not flag other nodes PFAIL because of its own stall', (seed) => {
-  const sim = stoppedAmidPing(seed);
+  const sim = stoppedDuringPing(seed);
   sim.run(NODE_TIMEOUT * 2);
-  sim.goOn(7001, () => {
+  sim.resume(7001, () => {
     sim.writeKey(7001, 'a');
     for (const port of [7002, 7003]) expect(healthOf(sim, 7001, port)).toBe('ok');
   });
@@ -139,14 +139,14 @@ test.each([
 ])('after a stall, a majority replies with %s', (_, currentEpoch, health) => {
   const sim = threePrimaries(5);
   sim.stop(7001);
-  sim.divide([7001], [7002, 7003]);
+  sim.partition([7001], [7002, 7003]);
   sim.run(1500);
-  sim.goOn(7001);
+  sim.resume(7001);
   const before = sim.cluster(7001).node(idOf(7002))!;
   const answers = heartbeatOf(7002, 'PONG', { currentEpoch, configEpoch: before.configEpoch });
   for (let owed = before.unanswered; owed > 0; owed--) {
     expect(sim.cluster(7001).health).toMatchObject({ why: 'stalled', heard: 1, quorum: 2 });
-    hear(sim, 7001, answers);
+    deliver(sim, 7001, answers);
   }
   expect(sim.cluster(7001).health).toMatchObject(health);
 });
@@ -155,36 +155,36 @@ test('trace 12: a stalled primary', async () => {
   const sim = sixNodes(7);
   sim.writeKey(7001, 'a');
   sim.run(800);
-  sim.story.length = 0;
+  sim.trace.length = 0;
   const clientWrites = (key: string) =>
     sim.note(7001, `a client writes ${key}: ${sim.writeKey(7001, key) ? 'accepted' : 'refused'}`);
   sim.stop(7001);
   sim.run(1500); // too short for PFAIL
-  sim.goOn(7001);
+  sim.resume(7001);
   clientWrites('b');
-  sim.ask('why was the write refused?', 7001);
+  sim.explain('why was the write refused?', 7001);
   sim.run(100);
   clientWrites('c');
   sim.run(1900);
   sim.stop(7001);
   sim.run(6500); // long enough to be replaced
-  sim.goOn(7001, () => clientWrites('d'));
+  sim.resume(7001, () => clientWrites('d'));
   sim.run(1000);
-  await expect(storyOf(sim)).toMatchFileSnapshot('../traces/12-a-stalled-primary.txt');
+  await expect(traceOf(sim)).toMatchFileSnapshot('../traces/12-a-stalled-primary.txt');
 });
 
 test('the only primary serves immediately after a stall', () => {
   const sim = threePrimaries(4);
-  accept(sim.order(7002, { name: 'RESET', hard: false, holdsKeys: false }));
-  accept(sim.order(7003, { name: 'RESET', hard: false, holdsKeys: false }));
+  accept(sim.admin(7002, { name: 'RESET', hard: false, holdsKeys: false }));
+  accept(sim.admin(7003, { name: 'RESET', hard: false, holdsKeys: false }));
   for (const port of [7002, 7003]) {
     const id = sim.view(7001).nodes.find((node) => node.address.port === port)?.id ?? '';
-    accept(sim.order(7001, { name: 'FORGET', nodeId: id }));
+    accept(sim.admin(7001, { name: 'FORGET', nodeId: id }));
   }
   sim.configure(7001, { requireFullCoverage: false });
   expect(sim.runUntil(() => isOk(sim, 7001), 8000)).toBe(true);
   sim.stop(7001);
   sim.run(5000);
-  sim.goOn(7001);
+  sim.resume(7001);
   expect(isOk(sim, 7001)).toBe(true);
 });

@@ -3,28 +3,28 @@
 import type { NodeId, SavedCluster, SavedNode } from '../../../src/gossip/node-table.js';
 import { SLOT_COUNT } from '../../../src/slots/slot-set.js';
 import { idOf } from './lone-node.js';
-import { World } from './mini-world.js';
+import { GossipSim } from './gossip-sim.js';
 
 const FIRST_PRIMARY = 2000;
 const FIRST_REPLICA = 4000;
 
 export interface BigCluster {
-  sim: World;
+  sim: GossipSim;
   primaries: number[];
   replicas: number[];
 }
 
 /** Creates `shards` primaries on ports from 2000, each with one replica on a port from 4000. */
 export function bigCluster(seed: number, shards: number, nodeTimeoutMs: number): BigCluster {
-  const sim = new World(seed, { nodeTimeoutMs });
+  const sim = new GossipSim(seed, { nodeTimeoutMs });
   const primaries = Array.from({ length: shards }, (_, i) => FIRST_PRIMARY + i);
   const replicas = primaries.map((_, i) => FIRST_REPLICA + i);
   const all = [...primaries, ...replicas];
-  for (const me of all) sim.addSaved(me, rememberedBy(me, primaries, replicas));
+  for (const me of all) sim.addSaved(me, savedClusterOf(me, primaries, replicas));
   return { sim, primaries, replicas };
 }
 
-function rememberedBy(me: number, primaries: number[], replicas: number[]): SavedCluster {
+function savedClusterOf(me: number, primaries: number[], replicas: number[]): SavedCluster {
   const share = SLOT_COUNT / primaries.length;
   const slotsOf = (i: number) => [{ from: Math.floor(i * share), to: Math.floor((i + 1) * share) - 1 }];
   const nodes = [

@@ -4,7 +4,7 @@ import type { Cluster } from '../../../src/gossip/cluster.js';
 import type { ClusterOptions } from '../../../src/gossip/cluster-state.js';
 import type { LinkId, Millis, SavedCluster } from '../../../src/gossip/node-table.js';
 import { PacketSplitter } from '../../../src/gossip/bus/packet-splitter.js';
-import type { Copy } from './copy.js';
+import type { DataModel } from './data-model.js';
 
 /** One direction of a TCP connection. */
 export interface Pipe {
@@ -21,7 +21,7 @@ export interface Machine {
   cluster: Cluster;
   options: ClusterOptions;
   disk: SavedCluster | null;
-  copy: Copy;
+  data: DataModel;
   up: boolean;
   plugged: boolean;
   stopped: boolean; // SIGSTOP: incoming events wait until the process resumes

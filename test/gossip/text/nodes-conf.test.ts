@@ -8,9 +8,9 @@ import { describeConfFault, formatNodesConf, parseNodesConf } from '../../../src
 import { rangesIn, bitmapOf } from '../../../src/slots/slot-set.js';
 import { tries } from '../../support/tries.js';
 
-const FOLDER = new URL('../../golden/nodes-conf/', import.meta.url);
-const GOLDEN = readdirSync(FOLDER).filter((file) => file.endsWith('.conf'));
-const golden = (file: string): string => readFileSync(new URL(file, FOLDER), 'latin1');
+const DIR = new URL('../../golden/nodes-conf/', import.meta.url);
+const GOLDEN = readdirSync(DIR).filter((file) => file.endsWith('.conf'));
+const golden = (file: string): string => readFileSync(new URL(file, DIR), 'latin1');
 const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, 'latin1'));
 
 function saved(text: string): SavedCluster {
@@ -132,7 +132,7 @@ test.each<[string, number, string]>([
 
 // ── property tests ──────────────────────────────────────────────────────────
 const port = fc.integer({ min: 0, max: 65535 });
-const moment = fc.oneof(fc.constant(0), fc.integer({ min: 1, max: 2 ** 45 }));
+const timestamp = fc.oneof(fc.constant(0), fc.integer({ min: 1, max: 2 ** 45 }));
 const anyNode = fc.record({
   id: fc.uint8Array({ minLength: 20, maxLength: 20 }).map((id) => Buffer.from(id).toString('hex')),
   address: fc.record({
@@ -146,8 +146,8 @@ const anyNode = fc.record({
   health: fc.constantFrom('ok' as const, 'suspected' as const, 'failed' as const),
   noAddress: fc.boolean(),
   noFailover: fc.boolean(),
-  pingSentMs: moment,
-  pongReceivedMs: moment,
+  pingSentMs: timestamp,
+  pongReceivedMs: timestamp,
   configEpoch: fc.oneof(fc.integer({ min: 0, max: 50 }), fc.maxSafeNat()),
   connected: fc.boolean(),
 });
@@ -185,9 +185,9 @@ test('any saved cluster round-trips through format and parse', () => {
 
 test('the parser never throws on corrupted files, and whatever it accepts round-trips', () => {
   const letters = fc.constantFrom(...' \n-[]<>,:@"\\0179afx', 'vars ', 'master', A);
-  const damage = fc.tuple(fc.nat(600), fc.nat(12), fc.string({ unit: letters, maxLength: 6 }));
+  const corruption = fc.tuple(fc.nat(600), fc.nat(12), fc.string({ unit: letters, maxLength: 6 }));
   fc.assert(
-    fc.property(fc.constantFrom(...GOLDEN), fc.array(damage, { maxLength: 4 }), (file, changes) => {
+    fc.property(fc.constantFrom(...GOLDEN), fc.array(corruption, { maxLength: 4 }), (file, changes) => {
       let text = golden(file);
       for (const [at, cut, insert] of changes) text = text.slice(0, at) + insert + text.slice(at + cut);
       const read = parseNodesConf(bytes(text));

@@ -56,26 +56,26 @@ function epochOn(disk: Disk): number {
   return read.saved.currentEpoch;
 }
 
-interface Kept {
+interface SavedEpochs {
   durable: number; // the highest epoch reported as synced
   written: number; // the highest epoch written to a file
 }
 
 /** Runs a random mix of saves with increasing epochs, until the process crashes or all are done. */
-function work(host: DiskHost, file: NodesFile, random: Random, kept: Kept): void {
+function work(host: DiskHost, file: NodesFile, random: Random, saved: SavedEpochs): void {
   const epochs = new Map<number, number>();
   file.onSynced = () => {
-    for (const [state, epoch] of epochs) if (state <= file.syncedUpTo) kept.durable = Math.max(kept.durable, epoch);
+    for (const [state, epoch] of epochs) if (state <= file.syncedUpTo) saved.durable = Math.max(saved.durable, epoch);
   };
   for (let epoch = 1; epoch <= 12; epoch++) {
     const state = stateOf(epoch, random.below(2) * random.below(400));
     const choice = epoch === 1 ? 0 : random.below(5);
     if (choice === 0) {
       epochs.set(file.saveDurably(state), epoch);
-      kept.written = epoch;
+      saved.written = epoch;
     } else if (choice === 1) {
       file.write(state);
-      kept.written = epoch;
+      saved.written = epoch;
     } else if (choice === 2) file.writeSoon(state);
     else if (choice === 3) file.tick();
     else host.pass(100);
@@ -88,19 +88,19 @@ test.each(Array.from({ length: 60 }, (_, step) => step))(
     for (let seed = 0; seed < 20; seed++) {
       const random = new Random(seed, 1);
       const disk = emptyDisk(seed);
-      const kept: Kept = { durable: 0, written: 0 };
+      const saved: SavedEpochs = { durable: 0, written: 0 };
       const host = new DiskHost(disk, step);
       try {
         const file = new NodesFile(host, 'nodes.conf');
         file.read();
-        work(host, file, random, kept);
+        work(host, file, random, saved);
       } catch (error) {
         if (!(error instanceof Crash)) throw error;
       }
       const losesPower = random.chance(0.5);
       if (losesPower) disk.losePower();
       const found = epochOn(disk);
-      expect(found).toBeGreaterThanOrEqual(losesPower ? kept.durable : kept.written);
+      expect(found).toBeGreaterThanOrEqual(losesPower ? saved.durable : saved.written);
       expect(epochOn(disk), 'a second restart finds the same state').toBe(found);
       if (!losesPower) continue;
       disk.losePower();
@@ -278,10 +278,10 @@ test.each<[string, Uint8Array, number]>([
   ['missing its last line',   withoutLastLine(text(stateOf(9))),   5],
   ['partly zeroed',           text(stateOf(9)).fill(0, 60, 70),    5],
   ['empty',                   new Uint8Array(0),                   5],
-])('recovery picks the right state if nodes.conf.new from an earlier release is %s', (_, beside, epoch) => {
+])('recovery picks the right state if nodes.conf.new from an earlier release is %s', (_, tempText, epoch) => {
   const host = new DiskHost(emptyDisk());
   host.files.write('nodes.conf', text(stateOf(5)));
-  host.files.write('nodes.conf.new', beside);
+  host.files.write('nodes.conf.new', tempText);
   const read = new NodesFile(host, 'nodes.conf').read();
   expect(read?.ok && read.saved.currentEpoch).toBe(epoch);
   expect(host.files.read('nodes.conf.new')).toBeNull();

@@ -4,7 +4,7 @@ import type { Packet, Sender } from '../../../src/gossip/bus/packet-codec.js';
 import { FLAG } from '../../../src/gossip/bus/packet-layout.js';
 import { emptyBitmap } from '../../../src/slots/slot-set.js';
 import { idOf } from './lone-node.js';
-import type { World } from './mini-world.js';
+import type { GossipSim } from './gossip-sim.js';
 
 /** The header of a primary without slots. */
 export function headerOf(port: number, changes: Partial<Sender> = {}): Sender {
@@ -34,9 +34,9 @@ export function heartbeatOf(port: number, type: 'PING' | 'PONG', changes: Partia
  * Delivers a packet on the link that it would use: a PONG on the receiver's outbound link, any other on its inbound
  * one.
  */
-export function hear(sim: World, at: number, packet: Packet): void {
+export function deliver(sim: GossipSim, at: number, packet: Packet): void {
   const wanted = packet.type === 'PONG' ? 'to' : 'from';
   const links = sim.cluster(at).describeLinks(sim.clocks());
   const found = links.find(({ nodeId, direction }) => nodeId === packet.sender.senderId && direction === wanted);
-  sim.tell(at, { kind: 'Received', link: found!.link, packet, byteCount: 2256 });
+  sim.inject(at, { kind: 'Received', link: found!.link, packet, byteCount: 2256 });
 }

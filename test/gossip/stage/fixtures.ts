@@ -4,7 +4,7 @@ import { expect } from 'vitest';
 import type { AdminReply } from '../../../src/gossip/operator/admin-command.js';
 import { tries } from '../../support/tries.js';
 import { idOf } from './lone-node.js';
-import { World, type WorldOptions } from './mini-world.js';
+import { GossipSim, type GossipSimOptions } from './gossip-sim.js';
 
 export const PRIMARIES = [7001, 7002, 7003];
 export const REPLICAS = [7004, 7005, 7006]; // each replicates the node at its port minus 3
@@ -28,10 +28,10 @@ export function slotsFrom(from: number, to: number): number[] {
 }
 
 /** Three primaries with one replica each, as `redis-cli --cluster create` sets them up. */
-export function sixNodes(seed: number, options: Partial<WorldOptions> = {}): World {
-  const sim = new World(seed, { nodeTimeoutMs: NODE_TIMEOUT, ...options });
+export function sixNodes(seed: number, options: Partial<GossipSimOptions> = {}): GossipSim {
+  const sim = new GossipSim(seed, { nodeTimeoutMs: NODE_TIMEOUT, ...options });
   for (const port of SIX) sim.addNode(port);
-  giveShares(sim);
+  assignSlots(sim);
   numberEpochs(sim, SIX);
   meetInAChain(sim, SIX);
   expect(
@@ -43,57 +43,57 @@ export function sixNodes(seed: number, options: Partial<WorldOptions> = {}): Wor
     sim.runUntil(() => agree(sim, SIX), 10_000),
     'the nodes agree',
   ).toBe(true);
-  sim.story.length = 0;
+  sim.trace.length = 0;
   return sim;
 }
 
 /** 7001 has two replicas: 7004, and 7005, which is moved from 7002. */
-export function twoReplicas(seed: number): World {
+export function twoReplicas(seed: number): GossipSim {
   const sim = sixNodes(seed);
   follow(sim, 7005, 7001);
   sim.run(1000);
   return sim;
 }
 
-export function giveShares(sim: World): void {
-  for (const { port, from, to } of SHARES) accept(sim.order(port, { name: 'ADDSLOTS', slots: slotsFrom(from, to) }));
+export function assignSlots(sim: GossipSim): void {
+  for (const { port, from, to } of SHARES) accept(sim.admin(port, { name: 'ADDSLOTS', slots: slotsFrom(from, to) }));
 }
 
 /** Assigns distinct config epochs to avoid collisions, as redis-cli does. */
-export function numberEpochs(sim: World, ports: number[]): void {
-  for (const [i, port] of ports.entries()) accept(sim.order(port, { name: 'SET-CONFIG-EPOCH', epoch: i + 1 }));
+export function numberEpochs(sim: GossipSim, ports: number[]): void {
+  for (const [i, port] of ports.entries()) accept(sim.admin(port, { name: 'SET-CONFIG-EPOCH', epoch: i + 1 }));
 }
 
-export function follow(sim: World, port: number, primary: number): void {
-  accept(sim.order(port, { name: 'REPLICATE', nodeId: idOf(primary), holdsKeys: false }));
+export function follow(sim: GossipSim, port: number, primary: number): void {
+  accept(sim.admin(port, { name: 'REPLICATE', nodeId: idOf(primary), holdsKeys: false }));
 }
 
-export function meetInAChain(sim: World, ports: number[]): void {
+export function meetInAChain(sim: GossipSim, ports: number[]): void {
   for (let i = 1; i < ports.length; i++) sim.meet(ports[i - 1]!, ports[i]!);
 }
 
-export function accept(answer: AdminReply): void {
-  expect(answer.ok ? 'accepted' : answer.refusal.why).toBe('accepted');
+export function accept(reply: AdminReply): void {
+  expect(reply.ok ? 'accepted' : reply.refusal.why).toBe('accepted');
 }
 
 /** Whether the node knows exactly `count` nodes that are not in handshake. */
-export function knows(sim: World, port: number, count: number): boolean {
+export function knows(sim: GossipSim, port: number, count: number): boolean {
   return sim.view(port).nodes.filter((node) => !node.inHandshake).length === count;
 }
 
 /** Whether all nodes are in state `ok` and have the same view of slots, roles and epochs. */
-export function agree(sim: World, ports: number[]): boolean {
+export function agree(sim: GossipSim, ports: number[]): boolean {
   if (!ports.every((port) => isOk(sim, port))) return false;
-  const pictures = ports.map((port) => picture(sim, port));
+  const pictures = ports.map((port) => viewOf(sim, port));
   return pictures.every((text) => text === pictures[0]);
 }
 
-export function isOk(sim: World, port: number): boolean {
+export function isOk(sim: GossipSim, port: number): boolean {
   return sim.cluster(port).health.state === 'ok';
 }
 
 /** One node's view of the cluster, without node-local fields. */
-export function picture(sim: World, port: number): string {
+export function viewOf(sim: GossipSim, port: number): string {
   const lines = sim.view(port).nodes.map(({ id, role, primaryId, configEpoch, slots, health }) => {
     const ranges = slots.map(({ from, to }) => `${from}-${to}`).join(' ');
     return `${id.slice(0, 4)} ${role} ${primaryId?.slice(0, 4) ?? '-'} ${configEpoch} ${health} ${ranges}`.trim();
@@ -101,25 +101,25 @@ export function picture(sim: World, port: number): string {
   return lines.sort().join('\n');
 }
 
-export function healthOf(sim: World, observer: number, about: number): string {
+export function healthOf(sim: GossipSim, observer: number, about: number): string {
   return sim.view(observer).nodes.find((node) => node.id === idOf(about))?.health ?? 'unknown';
 }
 
-export function storyOf(sim: World): string {
-  return `${sim.story.join('\n')}\n`;
+export function traceOf(sim: GossipSim): string {
+  return `${sim.trace.join('\n')}\n`;
 }
 
 /** Three primaries without replicas. */
-export function threePrimaries(seed: number, options: Partial<WorldOptions> = {}): World {
-  const sim = new World(seed, { nodeTimeoutMs: NODE_TIMEOUT, ...options });
+export function threePrimaries(seed: number, options: Partial<GossipSimOptions> = {}): GossipSim {
+  const sim = new GossipSim(seed, { nodeTimeoutMs: NODE_TIMEOUT, ...options });
   for (const port of PRIMARIES) sim.addNode(port);
-  giveShares(sim);
+  assignSlots(sim);
   numberEpochs(sim, PRIMARIES);
   meetInAChain(sim, PRIMARIES);
   expect(
     sim.runUntil(() => agree(sim, PRIMARIES), 10_000),
     'the nodes agree',
   ).toBe(true);
-  sim.story.length = 0;
+  sim.trace.length = 0;
   return sim;
 }

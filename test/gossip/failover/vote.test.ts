@@ -1,11 +1,11 @@
 /** Truth table for `decideVote`. */
 
 import { expect, test } from 'vitest';
-import { NEVER } from '../../src/gossip/node-table.js';
-import { type Ballot, decideVote, describeRefusal, type VoteRefusal } from '../../src/gossip/failover/vote.js';
+import { NEVER } from '../../../src/gossip/node-table.js';
+import { type Ballot, decideVote, describeRefusal, type VoteRefusal } from '../../../src/gossip/failover/vote.js';
 
 /** A request that is granted. Each row below varies it. */
-const FAIR: Ballot = {
+const BASE: Ballot = {
   voter: { role: 'primary', slotCount: 5461, currentEpoch: 7, lastVoteEpoch: 6 },
   candidate: { id: 'c'.repeat(40), role: 'replica' },
   primary: { failed: true, votedAgoMs: 60_000 },
@@ -13,16 +13,16 @@ const FAIR: Ballot = {
   newerOwner: null,
   nodeTimeoutMs: 5000,
 };
-const but = (change: Partial<Ballot>): Ballot => ({ ...FAIR, ...change });
-const voter = (change: Partial<Ballot['voter']>) => ({ voter: { ...FAIR.voter, ...change } });
-const request = (change: Partial<Ballot['request']>) => ({ request: { ...FAIR.request, ...change } });
+const but = (change: Partial<Ballot>): Ballot => ({ ...BASE, ...change });
+const voter = (change: Partial<Ballot['voter']>) => ({ voter: { ...BASE.voter, ...change } });
+const request = (change: Partial<Ballot['request']>) => ({ request: { ...BASE.request, ...change } });
 const primary = (failed: boolean, votedAgoMs: number) => ({ primary: { failed, votedAgoMs } });
-const candidate = (role: Ballot['candidate']['role']) => ({ candidate: { ...FAIR.candidate, role } });
+const candidate = (role: Ballot['candidate']['role']) => ({ candidate: { ...BASE.candidate, role } });
 
 // biome-ignore format: a table
 test.each<[string, Ballot, string]>([
   // case                              ballot                                              verdict
-  ['a valid request',                  FAIR,                                               'granted'],
+  ['a valid request',                  BASE,                                               'granted'],
   ['voter is a replica',               but(voter({ role: 'replica' })),                    'voter-has-no-vote'],
   ['voter serves no slots',            but(voter({ slotCount: 0 })),                       'voter-has-no-vote'],
   ['request from a past epoch',        but(request({ currentEpoch: 6 })),                  'request-is-old'],

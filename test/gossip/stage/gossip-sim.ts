@@ -17,30 +17,30 @@ import type { AdminCommand, AdminReply } from '../../../src/gossip/operator/admi
 import type { ClusterView } from '../../../src/gossip/operator/views.js';
 import { encodePacket, type Packet } from '../../../src/gossip/bus/packet-codec.js';
 import type { Clocks, Effect, Event } from '../../../src/gossip/step.js';
-import { Agenda, seededRandom } from './agenda.js';
-import { Copy } from './copy.js';
+import { EventQueue, seededRandom } from './event-queue.js';
+import { DataModel } from './data-model.js';
 import { defaultOptions, loneNode } from './lone-node.js';
 import { type Machine, readable } from './machine.js';
-import { Network, type Stage } from './network.js';
+import { Network, type NetworkHost } from './network.js';
 
 const TICK_MS = 100;
 const HEARTBEATS = new Set(['PING', 'PONG', 'MEET']); // too frequent for the trace
 const WALL_AT_START = 1_700_000_000_000;
 
-export interface WorldOptions {
+export interface GossipSimOptions {
   nodeTimeoutMs: Millis;
   /** The probability that delivering a chunk breaks its link. */
   linkBreakRate?: number;
 }
 
-export class World implements Stage {
-  readonly story: string[] = [];
+export class GossipSim implements NetworkHost {
+  readonly trace: string[] = [];
   linkBreakRate: number;
   showHeartbeats = false;
   /** Called after every step of every machine. */
   onStep: (port: number, effects: Effect[]) => void = () => {};
   readonly machines = new Map<number, Machine>();
-  private readonly agenda = new Agenda();
+  private readonly queue = new EventQueue();
   private readonly network = new Network(this);
   readonly random: () => number;
   now: Millis = 0;
@@ -48,7 +48,7 @@ export class World implements Stage {
 
   constructor(
     seed: number,
-    private readonly options: WorldOptions,
+    private readonly options: GossipSimOptions,
   ) {
     this.random = seededRandom(seed);
     this.linkBreakRate = options.linkBreakRate ?? 0;
@@ -71,7 +71,7 @@ export class World implements Stage {
 
   private boot(port: number, options: ClusterOptions, disk: SavedCluster | null): void {
     const cluster = new Cluster(options, disk, this.random, this.clocks());
-    const copy = new Copy(port, ++this.boots);
+    const data = new DataModel(port, ++this.boots);
     const state = {
       up: true,
       plugged: true,
@@ -81,9 +81,9 @@ export class World implements Stage {
       pipes: new Map(),
       accepted: 0,
     };
-    const machine: Machine = { port, cluster, options, disk, copy, ...state };
+    const machine: Machine = { port, cluster, options, disk, data, ...state };
     this.machines.set(port, machine);
-    this.give(machine, { kind: 'Start' });
+    this.step(machine, { kind: 'Start' });
     const tick = (): void => {
       if (!machine.up) return;
       if (!machine.stopped) this.tick(machine);
@@ -94,8 +94,8 @@ export class World implements Stage {
 
   private tick(machine: Machine): void {
     machine.tickedAt = this.now;
-    this.feed(machine);
-    this.give(machine, { kind: 'Tick' });
+    this.replicate(machine);
+    this.step(machine, { kind: 'Tick' });
   }
 
   /** Kills the process. Its peers see their connections close. */
@@ -103,7 +103,7 @@ export class World implements Stage {
     const machine = this.machine(port);
     this.write(port, 'is killed');
     machine.up = false;
-    for (const pipe of [...machine.pipes.values()]) this.network.hangUp(pipe, 'connection closed');
+    for (const pipe of [...machine.pipes.values()]) this.network.disconnect(pipe, 'connection closed');
   }
 
   /** Restarts a node with its saved cluster state and no data. `changes` override the options. */
@@ -122,7 +122,7 @@ export class World implements Stage {
   }
 
   /** Simulates SIGCONT. The first event may be a tick, a client, or something that arrived in the meantime. */
-  goOn(port: number, client: () => void = () => {}): void {
+  resume(port: number, client: () => void = () => {}): void {
     const machine = this.machine(port);
     this.write(port, 'is resumed');
     machine.stopped = false;
@@ -138,54 +138,54 @@ export class World implements Stage {
   }
 
   /** Partitions the network between two groups of nodes. */
-  divide(here: number[], there: number[]): void {
+  partition(here: number[], there: number[]): void {
     for (const a of here) for (const b of there) this.network.cut.add(`${a}-${b}`).add(`${b}-${a}`);
-    this.story.push(`${this.stamp()}        network partition: ${here.join(' ')} | ${there.join(' ')}`);
+    this.trace.push(`${this.stamp()}        network partition: ${here.join(' ')} | ${there.join(' ')}`);
   }
 
   heal(): void {
     this.network.cut.clear();
-    this.story.push(`${this.stamp()}        the partition heals`);
+    this.trace.push(`${this.stamp()}        the partition heals`);
   }
 
   // ── test actions ──────────────────────────────────────────────────────────
-  order(port: number, command: AdminCommand): AdminReply {
-    const effects = this.give(this.machine(port), { kind: 'AdminCommand', command });
-    const answers = effects.filter((effect) => effect.kind === 'Reply');
-    if (answers.length !== 1) throw new Error(`${command.name} was answered ${answers.length} times`);
-    return answers[0]!.reply;
+  admin(port: number, command: AdminCommand): AdminReply {
+    const effects = this.step(this.machine(port), { kind: 'AdminCommand', command });
+    const replies = effects.filter((effect) => effect.kind === 'Reply');
+    if (replies.length !== 1) throw new Error(`${command.name} was answered ${replies.length} times`);
+    return replies[0]!.reply;
   }
 
   meet(port: number, other: number): void {
     const { busPort } = this.machine(other).options;
     const given = { ip: '127.0.0.1', port: String(other) };
-    this.order(port, { name: 'MEET', ip: '127.0.0.1', port: other, busPort, given });
+    this.admin(port, { name: 'MEET', ip: '127.0.0.1', port: other, busPort, given });
   }
 
-  tell(port: number, event: Event): Effect[] {
-    return this.give(this.machine(port), event);
+  inject(port: number, event: Event): Effect[] {
+    return this.step(this.machine(port), event);
   }
 
   /** Simulates a client write. Returns false if the node would refuse it. */
   writeKey(port: number, key: string): boolean {
     const machine = this.machine(port);
-    const { cluster, copy, up, stopped } = machine;
+    const { cluster, data, up, stopped } = machine;
     if (up && !stopped && this.now - machine.tickedAt > machine.options.nodeTimeoutMs / 2) this.tick(machine);
     const mayWrite =
-      up && !stopped && cluster.role === 'primary' && cluster.health.state === 'ok' && !copy.writesPaused;
-    if (mayWrite) copy.writes.push(key);
+      up && !stopped && cluster.role === 'primary' && cluster.health.state === 'ok' && !data.writesPaused;
+    if (mayWrite) data.writes.push(key);
     return mayWrite;
   }
 
-  copy(port: number): Copy {
-    return this.machine(port).copy;
+  data(port: number): DataModel {
+    return this.machine(port).data;
   }
 
   /** Simulates CONFIG SET. */
   configure(port: number, changes: Partial<ClusterOptions>): void {
     const machine = this.machine(port);
     machine.options = { ...machine.options, ...changes };
-    this.give(machine, { kind: 'Configured', options: machine.options });
+    this.step(machine, { kind: 'Configured', options: machine.options });
   }
 
   view(port: number): ClusterView {
@@ -204,13 +204,13 @@ export class World implements Stage {
     return { nowMs: this.now, wallMs: WALL_AT_START + this.now };
   }
 
-  ask(question: string, ...ports: number[]): void {
-    this.story.push('', `         ${question}`);
+  explain(question: string, ...ports: number[]): void {
+    this.trace.push('', `         ${question}`);
     for (const port of ports) {
       const lines = this.cluster(port).explain(this.clocks());
-      this.story.push(...lines.map((line) => `         ${port}: ${readable(line)}`));
+      this.trace.push(...lines.map((line) => `         ${port}: ${readable(line)}`));
     }
-    this.story.push('');
+    this.trace.push('');
   }
 
   run(ms: Millis): void {
@@ -220,15 +220,15 @@ export class World implements Stage {
   /** Runs until the condition holds, checking it every 100 ms. Returns false if the limit is reached first. */
   runUntil(condition: () => boolean, limitMs: Millis): boolean {
     const end = this.now + limitMs;
-    for (let look = this.now; look < end; look += TICK_MS) {
+    for (let checkAt = this.now; checkAt < end; checkAt += TICK_MS) {
       if (condition()) return true;
-      this.runTo(Math.min(look + TICK_MS, end));
+      this.runTo(Math.min(checkAt + TICK_MS, end));
     }
     return condition();
   }
 
   private runTo(end: Millis): void {
-    for (let due = this.agenda.takeUntil(end); due !== null; due = this.agenda.takeUntil(end)) {
+    for (let due = this.queue.takeUntil(end); due !== null; due = this.queue.takeUntil(end)) {
       this.now = due.at;
       due.run();
     }
@@ -237,31 +237,31 @@ export class World implements Stage {
 
   // ── data ──────────────────────────────────────────────────────────────────
   /** Runs one replication step and reports the result to the core. */
-  private feed(machine: Machine): void {
-    const { copy, cluster } = machine;
+  private replicate(machine: Machine): void {
+    const { data, cluster } = machine;
     const isReplica = cluster.role === 'replica';
-    const source = isReplica && copy.source !== null ? this.machines.get(copy.source) : undefined;
+    const source = isReplica && data.source !== null ? this.machines.get(data.source) : undefined;
     if (source?.up && !source.stopped && !this.network.isCut(machine, source) && source.cluster.role === 'primary') {
       const { emptiedEpoch } = source.cluster.facts;
-      copy.pull(source.copy, this.now, (offer) => {
-        const effects = this.give(machine, { kind: 'ResyncOffered', offer: { ...offer, emptiedEpoch } });
+      data.pull(source.data, this.now, (offer) => {
+        const effects = this.step(machine, { kind: 'ResyncOffered', offer: { ...offer, emptiedEpoch } });
         return effects.some((effect) => effect.kind === 'Resync' && effect.verdict.may);
       });
     }
-    const { offset } = copy;
-    const facts = isReplica ? { ageMs: this.now - copy.heardAt, synced: copy.synced } : { ageMs: 0, synced: true };
-    this.give(machine, { kind: 'Replicated', offset, ...facts, keysHeld: copy.writes.length });
+    const { offset } = data;
+    const facts = isReplica ? { ageMs: this.now - data.heardAt, synced: data.synced } : { ageMs: 0, synced: true };
+    this.step(machine, { kind: 'Replicated', offset, ...facts, keysHeld: data.writes.length });
   }
 
   // ── effects ───────────────────────────────────────────────────────────────
-  give(machine: Machine, event: Event): Effect[] {
+  step(machine: Machine, event: Event): Effect[] {
     const effects = machine.cluster.step(event, this.clocks());
     this.onStep(machine.port, effects);
-    for (const effect of effects) this.perform(machine, effect);
+    for (const effect of effects) this.runEffect(machine, effect);
     return effects;
   }
 
-  private perform(machine: Machine, effect: Effect): void {
+  private runEffect(machine: Machine, effect: Effect): void {
     const { port } = machine;
     switch (effect.kind) {
       case 'Log':
@@ -271,19 +271,19 @@ export class World implements Stage {
         machine.disk = effect.state;
         return this.write(port, `SAVE (${effect.reasons.join(', ')})`);
       case 'RoleChanged':
-        if (effect.role === 'replica') machine.copy.follow(effect.primary.port);
-        else machine.copy.lead();
+        if (effect.role === 'replica') machine.data.follow(effect.primary.port);
+        else machine.data.promote();
         return this.write(port, effect.role === 'primary' ? 'ROLE primary' : `ROLE replica of ${effect.primary.port}`);
       case 'SlotsLost':
         return this.write(port, `DELETE the keys of ${effect.slots.length} slots`);
       case 'WritesPaused':
-        machine.copy.writesPaused = true;
+        machine.data.writesPaused = true;
         this.write(port, 'PAUSE writes');
-        return this.later(0, () => this.feed(machine));
+        return this.later(0, () => this.replicate(machine));
       case 'OffsetWanted':
-        return this.later(0, () => this.feed(machine));
+        return this.later(0, () => this.replicate(machine));
       case 'WritesResumed':
-        machine.copy.writesPaused = false;
+        machine.data.writesPaused = false;
         return this.write(port, 'RESUME writes');
       case 'Connect':
         return this.network.connect(machine, effect.link, effect.busPort);
@@ -292,7 +292,7 @@ export class World implements Stage {
       case 'Send':
         return this.send(machine, effect.links, effect.packet);
       case 'KeysOutdated':
-        return machine.copy.clear();
+        return machine.data.clear();
       case 'Resync':
       case 'PrimaryVerified':
       case 'StateChanged':
@@ -316,7 +316,7 @@ export class World implements Stage {
   }
 
   at(at: Millis, run: () => void): void {
-    this.agenda.add(at, run);
+    this.queue.add(at, run);
   }
 
   private machine(port: number): Machine {
@@ -331,7 +331,7 @@ export class World implements Stage {
   }
 
   private write(port: number, text: string): void {
-    this.story.push(`${this.stamp()}  ${port}  ${readable(text)}`);
+    this.trace.push(`${this.stamp()}  ${port}  ${readable(text)}`);
   }
 
   private stamp(): string {

@@ -6,8 +6,8 @@ import {
   cantFailoverMessage,
   type Election,
   judgeCandidacy,
-} from '../../src/gossip/failover/election.js';
-import type { Health } from '../../src/gossip/node-table.js';
+} from '../../../src/gossip/failover/election.js';
+import type { Health } from '../../../src/gossip/node-table.js';
 
 const NOW = 100_000;
 const FRESH: Candidacy = {
@@ -47,9 +47,9 @@ function since(agoMs: number, epoch: number | null = null, voters: string[] = []
 const primary = (health: Health, slotCount: number, configEpoch = 3) => ({
   primary: { health, slotCount, configEpoch },
 });
-const fellow = (failedForMs: number) => ({ id: 'f', offset: 42, failedForMs });
+const sibling = (failedForMs: number) => ({ id: 'f', offset: 42, failedForMs });
 const JUST_NOW = { election: { ...since(1000).election, progressAt: NOW } };
-const FELLOW = 'fellow-has-data';
+const SIBLING = 'fellow-has-data';
 const HALT = { command: 'hsetex', error: 'ERR unknown command', offset: 7 };
 const ANY_AGE = { dataAgeMs: 1e9, dataAgeLimitMs: Number.POSITIVE_INFINITY };
 const UP = primary('ok', 5461);
@@ -85,9 +85,9 @@ test.each<[string, Candidacy, string]>([
   ['never synced',                           but({ data: 'none' }),                             'never-synced'],
   ['never synced, with no data age limit',   but({ data: 'none', ...ANY_AGE }),                 'schedule'],
   ['data from the previous primary',         but({ data: 'of-shard' }),                         'schedule'],
-  ['old data, and a synced sibling',         but({ data: 'of-shard', betterSibling: fellow(0) }), 'fellow-has-data'],
-  ['a synced sibling, no data age limit',    but({ ...ANY_AGE, data: 'none', betterSibling: fellow(1) }), FELLOW],
-  ['the synced sibling timed out',           but({ data: 'of-shard', betterSibling: fellow(20_000) }), 'schedule'],
+  ['old data, and a synced sibling',         but({ data: 'of-shard', betterSibling: sibling(0) }), 'fellow-has-data'],
+  ['a synced sibling, no data age limit',    but({ ...ANY_AGE, data: 'none', betterSibling: sibling(1) }), SIBLING],
+  ['the synced sibling timed out',           but({ data: 'of-shard', betterSibling: sibling(20_000) }), 'schedule'],
   // several primaries failed
   ['two failed primaries are ahead',         but({ ...since(0), ahead: 2 }),                    'others-go-first'],
   ['two ahead, no progress for a second',    but({ ...since(1000), ahead: 2 }),                 'ask'],

@@ -129,14 +129,14 @@ test.each<[string, string, (packet: Uint8Array) => Uint8Array, string]>([
   ['a low gossip count',   'ping-with-suspect', (p) => p.fill(2, 15, 16),  'wrong-length PING 2672 2464'],
   ['a channel of 4 GB',      'publish', (p) => p.fill(255, 2256, 2260),      'wrong-length PUBLISH 2278 4294969569'],
   ['lengths that wrap',      'publish', (p) => wrapped(p),                   'wrong-length PUBLISH 2278 4294969574'],
-  ['a short PUBLISH body', 'publish', (p) => stating(p.slice(0, 2260)),    'wrong-length PUBLISH 2260 2264'],
-  ['a short MODULE body',    'module',  (p) => stating(p.slice(0, 2260)),    'wrong-length MODULE 2260 2269'],
-  ['a truncated payload',    'module',  (p) => stating(p.slice(0, -1)),      'wrong-length MODULE 2271 2272'],
-])('%s is rejected with a reason', (_, name, damage, malformed) => {
-  expect(refusal(damage(goldenBytes(name)))).toBe(malformed);
+  ['a short PUBLISH body', 'publish', (p) => withTrueLength(p.slice(0, 2260)),    'wrong-length PUBLISH 2260 2264'],
+  ['a short MODULE body',    'module',  (p) => withTrueLength(p.slice(0, 2260)),    'wrong-length MODULE 2260 2269'],
+  ['a truncated payload',    'module',  (p) => withTrueLength(p.slice(0, -1)),      'wrong-length MODULE 2271 2272'],
+])('%s is rejected with a reason', (_, name, corruption, malformed) => {
+  expect(refusal(corruption(goldenBytes(name)))).toBe(malformed);
 });
 
-function stating(packet: Uint8Array): Uint8Array {
+function withTrueLength(packet: Uint8Array): Uint8Array {
   new DataView(packet.buffer).setUint32(4, packet.length);
   return packet;
 }
@@ -144,7 +144,7 @@ function stating(packet: Uint8Array): Uint8Array {
 function longer(packet: Uint8Array, by: number): Uint8Array {
   const grown = new Uint8Array(packet.length + by);
   grown.set(packet);
-  return stating(grown);
+  return withTrueLength(grown);
 }
 
 /** Makes the two lengths add up to the correct total plus 2^32, which 32-bit arithmetic would accept. */
@@ -163,7 +163,7 @@ describe('extensions', () => {
     packet.set(extensions, HEADER_SIZE);
     packet[2215] = count;
     packet[2253] = MESSAGE_FLAG.extensions;
-    return stating(packet);
+    return withTrueLength(packet);
   };
   const extension = (length: number, type: number, content: string): Uint8Array => {
     const bytes = new Uint8Array(8 + content.length);
@@ -203,8 +203,8 @@ describe('extensions', () => {
 });
 
 test('errors that Redis also detects have its log messages', () => {
-  const described = (damage: (packet: Uint8Array) => Uint8Array): string => {
-    const result = decodePacket(damage(goldenBytes('ping-with-suspect')));
+  const described = (corruption: (packet: Uint8Array) => Uint8Array): string => {
+    const result = decodePacket(corruption(goldenBytes('ping-with-suspect')));
     return result.ok ? 'read' : describeMalformed(result.malformed);
   };
   expect(described((p) => p.fill(255, 14, 16))).toBe(
@@ -295,21 +295,28 @@ test('encodePacket throws if a field has the wrong size', () => {
 
 describe('the decoder never throws', () => {
   test('on golden packets that are corrupted, truncated or extended', () => {
-    const damage = fc.array(fc.tuple(fc.nat(6000), fc.integer({ min: 0, max: 255 })), { maxLength: 8 });
+    const corruption = fc.array(fc.tuple(fc.nat(6000), fc.integer({ min: 0, max: 255 })), { maxLength: 8 });
     fc.assert(
-      fc.property(fc.constantFrom(...GOLDEN), damage, fc.integer({ min: -300, max: 300 }), fc.boolean(), readsDamaged),
+      fc.property(
+        fc.constantFrom(...GOLDEN),
+        corruption,
+        fc.integer({ min: -300, max: 300 }),
+        fc.boolean(),
+        checkCorrupted,
+      ),
       { numRuns: tries(1500) },
     );
   });
 
   /** An accepted packet must decode to the same value after it is encoded again. */
-  function readsDamaged(name: string, damage: [number, number][], growth: number, honest: boolean): void {
+  function checkCorrupted(name: string, corruption: [number, number][], growth: number, honest: boolean): void {
     const original = goldenBytes(name);
     const packet = new Uint8Array(Math.max(0, original.length + growth));
     packet.set(original.subarray(0, packet.length));
     // Half of the changes target the length, count and type fields.
-    for (const [at, byte] of damage) packet[at % 2 ? at % packet.length : INTERESTING[at % INTERESTING.length]!] = byte;
-    if (honest && packet.length >= 8) stating(packet);
+    for (const [at, byte] of corruption)
+      packet[at % 2 ? at % packet.length : INTERESTING[at % INTERESTING.length]!] = byte;
+    if (honest && packet.length >= 8) withTrueLength(packet);
     const result = decodePacket(packet);
     if (result.ok) expect(decoded(encodePacket(result.packet))).toEqual(result.packet);
     else expect(describeMalformed(result.malformed)).not.toContain('undefined');

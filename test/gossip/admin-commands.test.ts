@@ -10,10 +10,10 @@ import {
 } from '../../src/gossip/operator/admin-command.js';
 import type { Durability } from '../../src/gossip/step.js';
 import { idOf } from './stage/lone-node.js';
-import type { World } from './stage/mini-world.js';
-import { sixNodes, slotsFrom } from './stage/scenes.js';
+import type { GossipSim } from './stage/gossip-sim.js';
+import { sixNodes, slotsFrom } from './stage/fixtures.js';
 
-const STRANGER = 'f'.repeat(40);
+const UNKNOWN_ID = 'f'.repeat(40);
 const meet = (ip: string, port: number, busPort = port + 10000): AdminCommand => ({
   name: 'MEET',
   ip,
@@ -54,15 +54,15 @@ test.each<[string, number, AdminCommand, string]>([
   ['FLUSHSLOTS with keys',                 7001, { name: 'FLUSHSLOTS', holdsKeys: true },           'flush-with-keys'],
   ['SETSLOT on a replica',                 7004, setSlot(3, to.stable), 'setslot-on-replica'],
   ["MIGRATING another node's slot",        7001, setSlot(6000, to.migrating(two)),                  'not-slot-owner'],
-  ['MIGRATING to an unknown node',         7001, setSlot(3, to.migrating(STRANGER)), 'node-not-heard-of'],
+  ['MIGRATING to an unknown node',         7001, setSlot(3, to.migrating(UNKNOWN_ID)), 'node-not-heard-of'],
   ['MIGRATING to a replica',               7001, setSlot(3, to.migrating(four)), 'target-not-primary'],
   ['IMPORTING an own slot',                7001, setSlot(3, to.importing(two)), 'already-slot-owner'],
-  ['IMPORTING from an unknown node',       7001, setSlot(6000, to.importing(STRANGER)), 'node-not-heard-of'],
-  ['SETSLOT NODE to an unknown node',      7001, setSlot(3, to.node(STRANGER)),                     'node-unknown'],
+  ['IMPORTING from an unknown node',       7001, setSlot(6000, to.importing(UNKNOWN_ID)), 'node-not-heard-of'],
+  ['SETSLOT NODE to an unknown node',      7001, setSlot(3, to.node(UNKNOWN_ID)),                     'node-unknown'],
   ['SETSLOT NODE to a replica',            7001, setSlot(3, to.node(four)), 'target-not-primary'],
   ['SETSLOT NODE away, with keys',         7001, setSlot(3, to.node(two, 1)),                       'slot-holds-keys'],
   ['SETSLOT NODE to self, with keys',      7001, setSlot(6000, to.node(one, 1)),                    'OK'],
-  ['REPLICATE an unknown node',            7004, replicate(STRANGER),                               'node-unknown'],
+  ['REPLICATE an unknown node',            7004, replicate(UNKNOWN_ID),                               'node-unknown'],
   ['REPLICATE itself',                     7004, replicate(four),                                   'replicate-myself'],
   ['REPLICATE a replica',                  7005, replicate(four), 'replicate-a-replica'],
   ['REPLICATE while owning slots',         7001, replicate(two), 'replicate-with-data'],
@@ -72,7 +72,7 @@ test.each<[string, number, AdminCommand, string]>([
   ['FORGET itself',                        7001, { name: 'FORGET', nodeId: one },                   'forget-myself'],
   ['FAILOVER on a primary',                7001, { name: 'FAILOVER', how: 'forced' }, 'failover-on-primary'],
 ])('%s', (_, port, order, expected) => {
-  const answer = sixNodes(1).order(port, order);
+  const answer = sixNodes(1).admin(port, order);
   expect(answer.ok ? answer.text : answer.refusal.why).toBe(expected);
 });
 
@@ -94,23 +94,23 @@ test.each<[AdminRefusal, string]>([
   expect(describeAdminRefusal(refusal)).toBe(words);
 });
 
-function answerTo(sim: World, port: number, order: AdminCommand): string {
-  const answer = sim.order(port, order);
+function replyTo(sim: GossipSim, port: number, order: AdminCommand): string {
+  const answer = sim.admin(port, order);
   return answer.ok ? answer.text : describeAdminRefusal(answer.refusal);
 }
 
 test('a command with several slots changes all of them or none', () => {
   const sim = sixNodes(1);
-  expect(answerTo(sim, 7001, { name: 'DELSLOTS', slots: [0, 1, 2] })).toBe('OK');
-  expect(answerTo(sim, 7001, { name: 'ADDSLOTS', slots: [0, 1, 6000] })).toBe('Slot 6000 is already busy');
+  expect(replyTo(sim, 7001, { name: 'DELSLOTS', slots: [0, 1, 2] })).toBe('OK');
+  expect(replyTo(sim, 7001, { name: 'ADDSLOTS', slots: [0, 1, 6000] })).toBe('Slot 6000 is already busy');
   expect(sim.cluster(7001).slots.countOf(one)).toBe(5458);
-  expect(answerTo(sim, 7001, { name: 'DELSLOTS', slots: [3, 0] })).toBe('Slot 0 is already unassigned');
+  expect(replyTo(sim, 7001, { name: 'DELSLOTS', slots: [3, 0] })).toBe('Slot 0 is already unassigned');
   expect(sim.cluster(7001).slots.countOf(one)).toBe(5458);
 });
 
 test('a command gets one reply, after its change is saved', () => {
   const sim = sixNodes(1);
-  const effects = sim.tell(7001, { kind: 'AdminCommand', command: { name: 'DELSLOTS', slots: [5] } });
+  const effects = sim.inject(7001, { kind: 'AdminCommand', command: { name: 'DELSLOTS', slots: [5] } });
   expect(effects.map((effect) => effect.kind)).toEqual(['Save', 'Reply', 'Log', 'StateChanged']);
   expect(effects[0]).toMatchObject({ durability: 'written' });
 });
@@ -126,30 +126,30 @@ test.each<[string, AdminCommand, Durability]>([
   ['the epoch is bumped',               { name: 'BUMPEPOCH' },                                            'confirmed'],
   ['SAVECONFIG runs',                   { name: 'SAVECONFIG' },                                           'confirmed'],
   ['the node is reset',                 { name: 'RESET', hard: false, holdsKeys: false },                 'confirmed'],
-])('the save has the required durability when %s', (_, command, care) => {
+])('the save has the required durability when %s', (_, command, durability) => {
   const sim = sixNodes(1);
-  answerTo(sim, 7001, { name: 'DELSLOTS', slots: [5] });
-  const saves = sim.tell(7001, { kind: 'AdminCommand', command }).filter(({ kind }) => kind === 'Save');
-  expect(saves).toMatchObject([{ durability: care }]);
+  replyTo(sim, 7001, { name: 'DELSLOTS', slots: [5] });
+  const saves = sim.inject(7001, { kind: 'AdminCommand', command }).filter(({ kind }) => kind === 'Save');
+  expect(saves).toMatchObject([{ durability }]);
 });
 
 test('a primary that gives away its last slot becomes a replica of the new owner', () => {
   const sim = sixNodes(1);
-  answerTo(sim, 7001, { name: 'DELSLOTS', slots: slotsFrom(1, 5460) });
-  answerTo(sim, 7001, setSlot(0, { to: 'node', nodeId: two, keysInSlot: 0 }));
+  replyTo(sim, 7001, { name: 'DELSLOTS', slots: slotsFrom(1, 5460) });
+  replyTo(sim, 7001, setSlot(0, { to: 'node', nodeId: two, keysInSlot: 0 }));
   expect(sim.cluster(7001).role).toBe('replica');
   expect(sim.cluster(7001).shardPrimaryId).toBe(two);
 });
 
 test('SETSLOT records the peer of a migration, and STABLE clears it', () => {
   const sim = sixNodes(1);
-  answerTo(sim, 7001, setSlot(3, { to: 'migrating', nodeId: two }));
-  answerTo(sim, 7001, setSlot(6000, { to: 'importing', nodeId: two }));
+  replyTo(sim, 7001, setSlot(3, { to: 'migrating', nodeId: two }));
+  replyTo(sim, 7001, setSlot(6000, { to: 'importing', nodeId: two }));
   expect(sim.view(7001)).toMatchObject({
     migrating: [{ slot: 3, with: two }],
     importing: [{ slot: 6000, with: two }],
   });
-  answerTo(sim, 7001, setSlot(3, { to: 'stable' }));
+  replyTo(sim, 7001, setSlot(3, { to: 'stable' }));
   expect(sim.view(7001).migrating).toEqual([]);
 });
 

@@ -3,15 +3,15 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { decodePacket, describeMalformed, type Packet } from '../../../src/gossip/bus/packet-codec.js';
 
-const FOLDER = new URL('../../golden/bus/', import.meta.url);
+const DIR = new URL('../../golden/bus/', import.meta.url);
 
-export const GOLDEN = readdirSync(FOLDER)
+export const GOLDEN = readdirSync(DIR)
   .filter((file) => file.endsWith('.hex'))
   .map((file) => file.slice(0, -'.hex'.length))
   .sort();
 
 export function readGolden(file: string): string {
-  return readFileSync(new URL(file, FOLDER), 'latin1');
+  return readFileSync(new URL(file, DIR), 'latin1');
 }
 
 export function goldenBytes(name: string): Uint8Array {

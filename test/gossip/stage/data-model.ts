@@ -16,7 +16,7 @@ import type { ResyncOffer } from '../../../src/gossip/failover/rescue.js';
 /** The size of the PING that a primary sends to its replicas. */
 const BYTES_PER_WRITE = 14;
 
-export class Copy {
+export class DataModel {
   writes: string[] = [];
   /** The port of our primary. */
   source: number | null = null;
@@ -45,7 +45,7 @@ export class Copy {
     this.synced = false;
   }
 
-  lead(): void {
+  promote(): void {
     this.source = null;
     this.earlier = { history: this.history, upTo: this.offset };
     this.history = `${this.port}.p${++this.histories}`;
@@ -58,7 +58,7 @@ export class Copy {
   }
 
   /** Calls `may` before a full sync replaces our data. */
-  pull(from: Copy, now: Millis, may: (offer: Omit<ResyncOffer, 'emptiedEpoch'>) => boolean): void {
+  pull(from: DataModel, now: Millis, may: (offer: Omit<ResyncOffer, 'emptiedEpoch'>) => boolean): void {
     this.heardAt = now;
     if (this.held) return;
     if (!this.synced || this.history !== from.history) {

@@ -7,11 +7,11 @@ import { FLAG, MESSAGE_FLAG } from '../../src/gossip/bus/packet-layout.js';
 import type { Effect } from '../../src/gossip/step.js';
 import { bitmapOf, emptyBitmap } from '../../src/slots/slot-set.js';
 import { idOf } from './stage/lone-node.js';
-import type { World } from './stage/mini-world.js';
-import { picture, sixNodes, slotsFrom } from './stage/scenes.js';
-import { headerOf } from './stage/words.js';
+import type { GossipSim } from './stage/gossip-sim.js';
+import { viewOf, sixNodes, slotsFrom } from './stage/fixtures.js';
+import { headerOf } from './stage/packets.js';
 
-const STRANGER = 'f'.repeat(40);
+const UNKNOWN_ID = 'f'.repeat(40);
 const EMPTY = { kind: 'empty' } as const;
 
 /** The header that the node at `port` sends in the `sixNodes` cluster. */
@@ -45,14 +45,14 @@ function about(nodeId: string, changes: Partial<GossipEntry> = {}): GossipEntry 
 let links = -1000;
 
 /** Delivers packets to 7001 on a new inbound link. */
-function give(sim: World, ...packets: Packet[]): Effect[] {
+function give(sim: GossipSim, ...packets: Packet[]): Effect[] {
   const link = --links;
-  sim.tell(7001, { kind: 'LinkAccepted', link, remoteIp: '127.0.0.1', localIp: '127.0.0.1' });
-  return packets.flatMap((packet) => sim.tell(7001, { kind: 'Received', link, packet, byteCount: 2256 }));
+  sim.inject(7001, { kind: 'LinkAccepted', link, remoteIp: '127.0.0.1', localIp: '127.0.0.1' });
+  return packets.flatMap((packet) => sim.inject(7001, { kind: 'Received', link, packet, byteCount: 2256 }));
 }
 
-function whatMatters(cluster: Cluster, sim: World): string {
-  return `${picture(sim, 7001)}\n${sim.view(7001).currentEpoch}\n${cluster.role}`;
+function observedState(cluster: Cluster, sim: GossipSim): string {
+  return `${viewOf(sim, 7001)}\n${sim.view(7001).currentEpoch}\n${cluster.role}`;
 }
 
 const CLAIM_ALL = { slots: bitmapOf(slotsFrom(0, 16383)), configEpoch: 99, currentEpoch: 99 };
@@ -68,7 +68,7 @@ function update(sender: Sender, nodeId: string, configEpoch: number, claim: Uint
   return { type: 'UPDATE', sender, body: { kind: 'update', nodeId, configEpoch, slots: claim } };
 }
 
-const stranger = (changes: Partial<Sender> = {}): Sender => header(7050, { senderId: STRANGER, ...changes });
+const unknownSender = (changes: Partial<Sender> = {}): Sender => header(7050, { senderId: UNKNOWN_ID, ...changes });
 const replica = (port: number, changes: Partial<Sender> = {}): Sender =>
   header(port, {
     primaryId: idOf(port - 3),
@@ -78,16 +78,16 @@ const replica = (port: number, changes: Partial<Sender> = {}): Sender =>
     ...changes,
   });
 const demoted = about(idOf(7003), { flags: FLAG.replica, port: 7003, busPort: 17003 });
-const homeless = about(STRANGER, { flags: FLAG.primary | FLAG.noAddress });
+const noAddress = about(UNKNOWN_ID, { flags: FLAG.primary | FLAG.noAddress });
 
 // biome-ignore format: a table
 test.each<[string, Packet]>([
   // from unknown nodes
-  ['a claim to all slots by an unknown node', ping(stranger(CLAIM_ALL))],
-  ['a failure report from an unknown node',      ping(stranger(), SUSPECT_TWO)],
-  ['a FAIL from an unknown node',                fail(stranger(), idOf(7002))],
-  ['an UPDATE from an unknown node',             update(stranger(), idOf(7002), 99, slots(7001))],
-  ['a vote request from an unknown node',        bare('FAILOVER_AUTH_REQUEST', stranger({ currentEpoch: 99 }))],
+  ['a claim to all slots by an unknown node', ping(unknownSender(CLAIM_ALL))],
+  ['a failure report from an unknown node',      ping(unknownSender(), SUSPECT_TWO)],
+  ['a FAIL from an unknown node',                fail(unknownSender(), idOf(7002))],
+  ['an UPDATE from an unknown node',             update(unknownSender(), idOf(7002), 99, slots(7001))],
+  ['a vote request from an unknown node',        bare('FAILOVER_AUTH_REQUEST', unknownSender({ currentEpoch: 99 }))],
   // from or about this node: an echo or a forgery
   ['a PING with our ID and other slots',         ping(header(7001, CLAIM_ALL))],
   ['a PING with our ID as a replica',            ping(header(7001, { primaryId: idOf(7002), flags: FLAG.replica }))],
@@ -95,25 +95,25 @@ test.each<[string, Packet]>([
   ['an UPDATE about this node',                  update(header(7002), idOf(7001), 99, emptyBitmap())],
   // from known nodes, with nothing that applies
   ['an UPDATE that is not newer',                update(header(7003), idOf(7002), 2, slots(7001))],
-  ['an UPDATE about an unknown node',            update(header(7003), STRANGER, 99, slots(7001))],
+  ['an UPDATE about an unknown node',            update(header(7003), UNKNOWN_ID, 99, slots(7001))],
   ['a claim that is not newer',                  ping(header(7002, { slots: slots(7001), configEpoch: 1 }))],
   ['a claim by a replica',                       ping(replica(7004, { slots: slots(7002), configEpoch: 9 }))],
   ['gossip that names another role',             ping(header(7002), [demoted])],
   ['a failure report from a replica',            ping(replica(7006), SUSPECT_TWO)],
-  ['gossip about a noaddr node',                 ping(header(7002), [homeless])],
+  ['gossip about a noaddr node',                 ping(header(7002), [noAddress])],
   ['an unrequested vote',                        bare('FAILOVER_AUTH_ACK', header(7002))],
   ['MFSTART from another shard',                 bare('MFSTART', replica(7005))],
 ])('%s changes nothing', (_, packet) => {
   const sim = sixNodes(1);
-  const before = whatMatters(sim.cluster(7001), sim);
+  const before = observedState(sim.cluster(7001), sim);
   give(sim, packet);
-  expect(whatMatters(sim.cluster(7001), sim)).toBe(before);
+  expect(observedState(sim.cluster(7001), sim)).toBe(before);
 });
 
 test('gossip from a known node adds a node, and an unknown sender needs a MEET', () => {
   const sim = sixNodes(1);
-  give(sim, ping(header(7002), [about(STRANGER)]));
-  expect(sim.cluster(7001).node(STRANGER)).toMatchObject({ role: 'primary', address: { port: 7050 } });
+  give(sim, ping(header(7002), [about(UNKNOWN_ID)]));
+  expect(sim.cluster(7001).node(UNKNOWN_ID)).toMatchObject({ role: 'primary', address: { port: 7050 } });
 
   const met: Packet = { ...ping(header(7060, { senderId: 'e'.repeat(40) })), type: 'MEET' } as Packet;
   const effects = give(sim, met, met);
@@ -123,15 +123,15 @@ test('gossip from a known node adds a node, and an unknown sender needs a MEET',
 
 test('a PING from an unknown node gets a PONG on the same link', () => {
   const sim = sixNodes(1);
-  const [sent] = give(sim, ping(header(7050, { senderId: STRANGER }))).filter((effect) => effect.kind === 'Send');
+  const [sent] = give(sim, ping(header(7050, { senderId: UNKNOWN_ID }))).filter((effect) => effect.kind === 'Send');
   expect(sent).toMatchObject({ links: [links], packet: { type: 'PONG', sender: { senderId: idOf(7001) } } });
 });
 
 test('a FAIL message from an unknown node is logged and ignored', () => {
   const sim = sixNodes(1);
-  const sender = header(7050, { senderId: STRANGER });
+  const sender = header(7050, { senderId: UNKNOWN_ID });
   const effects = give(sim, { type: 'FAIL', sender, body: { kind: 'fail', nodeId: idOf(7002) } });
-  const text = `Ignoring FAIL message from unknown node ${STRANGER} about ${idOf(7002)}`;
+  const text = `Ignoring FAIL message from unknown node ${UNKNOWN_ID} about ${idOf(7002)}`;
   expect(effects).toEqual([{ kind: 'Log', level: 'notice', text }]);
 });
 
@@ -139,15 +139,15 @@ test('a stale heartbeat does not change roles or slots', () => {
   const sim = sixNodes(1);
   // 7004 announces its promotion in epoch 7. Its last heartbeat as a replica arrives afterwards.
   give(sim, ping(header(7004, { currentEpoch: 7, configEpoch: 7, slots: slots(7001) })));
-  const after = picture(sim, 7001);
+  const after = viewOf(sim, 7001);
   expect(after).toContain('7004 primary - 7 ok 0-5460');
   give(sim, ping(header(7004, { primaryId: idOf(7001), flags: FLAG.replica, configEpoch: 1, slots: slots(7001) })));
-  expect(picture(sim, 7001)).toBe(after);
+  expect(viewOf(sim, 7001)).toBe(after);
 });
 
 test('a higher current epoch is adopted from known nodes only', () => {
   const sim = sixNodes(1);
-  give(sim, ping(header(7050, { senderId: STRANGER, currentEpoch: 50 })));
+  give(sim, ping(header(7050, { senderId: UNKNOWN_ID, currentEpoch: 50 })));
   expect(sim.view(7001).currentEpoch).toBe(6);
   give(sim, ping(header(7002, { currentEpoch: 50 })));
   expect(sim.view(7001).currentEpoch).toBe(50);
@@ -174,7 +174,7 @@ test('a PFAIL node is marked FAIL once reports reach the quorum, and a report ca
 test('a packet on a closed link is ignored', () => {
   const sim = sixNodes(1);
   const packet = ping(header(7002, { currentEpoch: 50 }));
-  expect(sim.tell(7001, { kind: 'Received', link: -12345, packet, byteCount: 2256 })).toEqual([]);
+  expect(sim.inject(7001, { kind: 'Received', link: -12345, packet, byteCount: 2256 })).toEqual([]);
 });
 
 test('granted and denied votes are logged with Redis messages', () => {
@@ -198,7 +198,7 @@ test('granted and denied votes are logged with Redis messages', () => {
 test('a link over the send buffer limit is closed, counted and reopened', () => {
   const sim = sixNodes(1);
   const [link] = sim.cluster(7001).describeLinks(sim.clocks());
-  const effects = sim.tell(7001, { kind: 'LinkCongested', link: link!.link, queuedBytes: 5_000_000 });
+  const effects = sim.inject(7001, { kind: 'LinkCongested', link: link!.link, queuedBytes: 5_000_000 });
   expect(effects).toMatchObject([
     {
       text: `Freeing cluster link(to node ${link!.nodeId}, used memory: 5000000) due to exceeding send buffer memory limit.`,
@@ -217,11 +217,11 @@ test('PUBLISH reaches all nodes, and SPUBLISH only the shard', () => {
   sim.onStep = (port, effects) => {
     for (const effect of effects) if (effect.kind === 'Published') heard.push(`${port} ${effect.sharded}`);
   };
-  sim.tell(7001, { kind: 'Publish', channel, message, sharded: false });
+  sim.inject(7001, { kind: 'Publish', channel, message, sharded: false });
   sim.run(100);
   expect(heard.sort()).toEqual([7002, 7003, 7004, 7005, 7006].map((port) => `${port} false`));
   heard.length = 0;
-  sim.tell(7001, { kind: 'Publish', channel, message, sharded: true });
+  sim.inject(7001, { kind: 'Publish', channel, message, sharded: true });
   sim.run(100);
   expect(heard).toEqual(['7004 true']);
 });
@@ -235,8 +235,8 @@ test('a sharded message reaches a replica whose primary has not yet seen it chan
   sim.onStep = (port, effects) => {
     if (effects.some(({ kind }) => kind === 'Published')) received.push(port);
   };
-  expect(sim.order(7007, { name: 'REPLICATE', nodeId: sim.view(7001).myId, holdsKeys: false }).ok).toBe(true);
-  sim.tell(7001, { kind: 'Publish', channel: new Uint8Array([99]), message: new Uint8Array([109]), sharded: true });
+  expect(sim.admin(7007, { name: 'REPLICATE', nodeId: sim.view(7001).myId, holdsKeys: false }).ok).toBe(true);
+  sim.inject(7001, { kind: 'Publish', channel: new Uint8Array([99]), message: new Uint8Array([109]), sharded: true });
   sim.run(100);
   expect(received.sort()).toEqual([7004, 7007]);
 });

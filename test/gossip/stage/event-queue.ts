@@ -4,18 +4,18 @@ import type { Millis } from '../../../src/gossip/node-table.js';
 
 interface Due {
   readonly at: Millis;
-  readonly order: number;
+  readonly admin: number;
   readonly run: () => void;
 }
 
 /** A min-heap by due time. Ties are broken by insertion order. */
-export class Agenda {
+export class EventQueue {
   private readonly heap: Due[] = [];
   private created = 0;
 
   add(at: Millis, run: () => void): void {
     const { heap } = this;
-    heap.push({ at, order: this.created++, run });
+    heap.push({ at, admin: this.created++, run });
     for (let i = heap.length - 1; i > 0; ) {
       const parent = (i - 1) >> 1;
       if (!isEarlier(heap[i]!, heap[parent]!)) return;
@@ -50,7 +50,7 @@ export class Agenda {
 }
 
 function isEarlier(a: Due, b: Due): boolean {
-  return a.at < b.at || (a.at === b.at && a.order < b.order);
+  return a.at < b.at || (a.at === b.at && a.admin < b.admin);
 }
 
 /** xorshift32: small, fast, and identical on every machine. */
