@@ -24,7 +24,7 @@ const NOT_FOLLOWED = [
   // text        step                                         why not
   ['scaling',   'download the source and compile it',          'there is nothing to compile: npm ci'],
   ['scaling',   'redis-trib.rb',                               'named only; redis-cli took its place in Redis 5'],
-  ['passwords', 'slot rebalancing, split brain',               'named only; moves.mjs and test/stories have them'],
+  ['passwords', 'slot rebalancing, split brain',               'named only; moves.mjs and test/gossip/traces have them'],
   ['passwords', 'Bloom filters, distributed locks',            'further reading'],
   ['terminals', 'wget, tar xzf, make',                         'there is nothing to compile: npm ci'],
   ['terminals', 'open both ports in the firewall',             'one machine; sextet doctor knocks at both'],

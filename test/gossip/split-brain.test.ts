@@ -9,10 +9,10 @@ const MAJORITY = SIX.filter((port) => !MINORITY.includes(port));
 
 /** Writes to both nodes of 7001's shard every 20 ms, and returns the times at which each accepted. */
 function writesWhileCut(sim: GossipSim, ms: number): { old: number[]; promoted: number[] } {
-  const taken = { old: [] as number[], heir: [] as number[] };
+  const taken = { old: [] as number[], promoted: [] as number[] };
   for (let at = 0; at < ms; at += 20) {
     if (sim.writeKey(7001, `old${at}`)) taken.old.push(at);
-    if (sim.writeKey(7004, `heir${at}`)) taken.heir.push(at);
+    if (sim.writeKey(7004, `promoted${at}`)) taken.promoted.push(at);
     sim.run(20);
   }
   return taken;
@@ -33,7 +33,7 @@ test.each(FEW_SEEDS)(
     sim.run(500);
     // Only the writes that the minority accepted during the partition are lost.
     expect(sim.data(7001).writes).toEqual(sim.data(7004).writes);
-    expect(sim.data(7004).writes.filter((key) => key.startsWith('heir'))).toHaveLength(
+    expect(sim.data(7004).writes.filter((key) => key.startsWith('promoted'))).toHaveLength(
       promoted.length + after.promoted.length,
     );
   },

@@ -176,7 +176,7 @@ test('the log switches files to stay bounded under continuous saves', () => {
 });
 
 describe('fsync failures', () => {
-  /** Fails the first `times` background fsyncs of files whose name starts with `path`. */
+  /** Fails the first `times` background fsyncs of `path`. The two log files count as one path. */
   function failing(path: string, times: number) {
     const host = new DiskHost(emptyDisk());
     const { files } = host;
@@ -190,7 +190,7 @@ describe('fsync failures', () => {
           return Object.assign(log, {
             syncInBackground: (done: (error: FileError | null) => void) =>
               syncInBackground.call(log, () =>
-                done(at.startsWith(path) && left-- > 0 ? new FileError('EIO', 'I/O') : null),
+                done(at.replace(/2$/, '') === path && left-- > 0 ? new FileError('EIO', 'I/O') : null),
               ),
           });
         },
@@ -212,9 +212,13 @@ describe('fsync failures', () => {
   });
 
   test('one failure on nodes.conf is recovered by rewriting it', () => {
-    const { host, file, failures } = failing('nodes.conf', 0);
+    const { host, file, failures } = failing('nodes.conf', 1);
     file.saveDurably(stateOf(1));
     host.pass(100);
+    expect(host.files.size('nodes.conf.log'), 'the log is kept after the failure').toBeGreaterThan(0);
+    file.tick();
+    host.pass(100);
+    expect(host.files.size('nodes.conf.log'), 'the retry empties the log').toBe(0);
     expect(failures).toEqual([]);
   });
 

@@ -1,0 +1,22 @@
+/** The example in docs/EXPLAIN.md is what a node replies. */
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { parseOptions } from '../../src/cli/command-line.js';
+import { runSim, simCommand } from '../../src/cli/sim.js';
+import { Terminal } from '../../src/cli/terminal.js';
+import { FakeStream } from '../cli/fake-stream.js';
+
+/** `sextet sim` prints the time and the node before each line. */
+const PREFIX_WIDTH = 16;
+
+test('the lab link in EXPLAIN.md produces the documented reply', async () => {
+  const page = readFileSync('docs/EXPLAIN.md', 'utf8');
+  const link = /^v1\/\S+$/m.exec(page)?.[0] ?? 'no link in the page';
+  const out = new FakeStream(false);
+  expect(await runSim(parseOptions(simCommand, [link], {}), new Terminal(out, new FakeStream(false), {}))).toBe(0);
+
+  const lines = out.text.split('\n').map((line) => line.slice(PREFIX_WIDTH));
+  const start = lines.indexOf('> CLUSTER EXPLAIN');
+  const reply = lines.slice(start, lines.indexOf('', start)).join('\n');
+  expect(/^> CLUSTER EXPLAIN$[^`]+/m.exec(page)?.[0]).toBe(`${reply}\n`);
+});
