@@ -230,8 +230,8 @@ function healthReason(state: ClusterState, node: Node, now: Millis): Because<'he
   if (node.health === 'failed') return failReason(node, silentMs, now);
   if (node.health === 'suspected') {
     const agreeing = state.failReportsOf(node, now).length + (state.me.role === 'primary' ? 1 : 0);
-    const words = `PFAIL: silent for ${silentMs} ms (node timeout ${limitMs} ms); reports: ${agreeing}, quorum: ${state.quorum()}`;
-    return ['silent', words];
+    const reports = `${agreeing} of the ${state.quorum()} reports needed for FAIL`;
+    return ['silent', `PFAIL: silent for ${silentMs} ms (node timeout ${limitMs} ms); ${reports}`];
   }
   if (silentMs > 0)
     return ['ping-unanswered', `a ping has been pending for ${silentMs} ms (node timeout ${limitMs} ms)`];

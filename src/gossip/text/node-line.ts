@@ -49,8 +49,8 @@ const knownFlags = new Map<number, string>();
 function formatFlags(flags: number): string {
   const known = knownFlags.get(flags);
   if (known !== undefined) return known;
-  const words = FLAG_NAMES.filter(([, bit]) => flags & bit).map(([word]) => word);
-  const text = words.length === 0 ? NO_FLAGS : words.join(',');
+  const names = FLAG_NAMES.filter(([, bit]) => flags & bit).map(([name]) => name);
+  const text = names.length === 0 ? NO_FLAGS : names.join(',');
   knownFlags.set(flags, text);
   return text;
 }
@@ -72,9 +72,9 @@ export function formatNodeLine(
 
 /** Sorted by slot. As in Redis, a slot that is in both lists is shown as migrating only. */
 function formatMoves(migrating: readonly SlotMove<NodeId>[], importing: readonly SlotMove<NodeId>[]): string[] {
-  const words = new Map(importing.map((move) => [move.slot, `[${move.slot}-<-${move.with}]`]));
-  for (const move of migrating) words.set(move.slot, `[${move.slot}->-${move.with}]`);
-  return [...words].sort(([a], [b]) => a - b).map(([, word]) => word);
+  const bySlot = new Map(importing.map((move) => [move.slot, `[${move.slot}-<-${move.with}]`]));
+  for (const move of migrating) bySlot.set(move.slot, `[${move.slot}->-${move.with}]`);
+  return [...bySlot].sort(([a], [b]) => a - b).map(([, text]) => text);
 }
 
 /** The flag bits of a saved node, limited to those that have a name in FLAG_NAMES. */
