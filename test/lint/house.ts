@@ -54,7 +54,6 @@ export const CONNECTION_LAYER = {
 
 /** Each package has one door into the house, so that it can be exchanged in one file. */
 export const DOORS: ReadonlyMap<string, string> = new Map([
-  ['redis-parser', 'src/resp/reply-reader.ts'],
   ['commander', 'src/cli/command-line.ts'],
   ['pino', 'src/server/logger.ts'],
   ['denque', 'src/'], // a plain data structure: no door needed
@@ -97,7 +96,6 @@ export const EXEMPT: readonly Exemption[] = [
   },
   { rule: 'noTextEngines', path: /^src\/commands\/(row|docs-syntax)\.ts$/, reason: 'reads our own tables when loaded' },
   { rule: 'noTextEngines', path: /^src\/base\/text\.ts$/, reason: 'converts settings and log lines, never commands' },
-  { rule: 'namedExports', path: /^src\/resp\/redis-parser\.d\.ts$/, reason: 'says what the package exports' },
   { rule: 'shortLines', path: /^src\/node\/config\/table\.ts$/, reason: ROWS },
   { rule: 'shortLines', path: /^test\/mutation\/(mutations|fault-rows)\.mjs$/, reason: ROWS },
 ];

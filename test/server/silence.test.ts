@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { expect, test } from 'vitest';
-import { afterSilence } from '../../src/node/time/silence.js';
+import { afterSilence } from '../../src/base/silence.js';
 import { RealHost } from '../../src/server/real-host.js';
 
 const host = new RealHost({ log: () => {} }, '');

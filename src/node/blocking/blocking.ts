@@ -26,7 +26,7 @@ import type { Request } from '../../resp/request.js';
 import { BASE_SIZE, ReplyWriter } from '../../resp/writer.js';
 import type { Client } from '../client.js';
 import type { Node } from '../node.js';
-import { afterSilence } from '../time/silence.js';
+import { afterSilence } from '../../base/silence.js';
 import { type AwaitedKey, NO_TYPE } from './awaited-keys.js';
 
 /** The longest time that a timer of the system takes. */

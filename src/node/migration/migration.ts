@@ -20,17 +20,16 @@
  * In EXEC the same is done, and the EXEC waits there until it is over: held-exec.ts.
  */
 import { byteString } from '../../base/text.js';
-import type { Timer } from '../../base/host.js';
 import type { MigrateOptions, MigrationApi, MigrateResult } from '../../commands/migration/api.js';
 import type { Session } from '../../commands/handler.js';
 import { NONE, NO_EXPIRY } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
-import { type Reply, ReplyError } from '../../resp/reply-reader.js';
+import { ConnectionError } from '../../resp/connection.js';
+import { type Reply, ReplyError } from '../../resp/reply-parser.js';
 import type { Request } from '../../resp/request.js';
 import type { Client } from '../client.js';
 import type { Node } from '../node.js';
-import { afterSilence } from '../time/silence.js';
 import { HeldExec } from './held-exec.js';
 import type { Target, TargetUser } from './target.js';
 import { Targets } from './targets.js';
@@ -159,10 +158,7 @@ export class Migration implements MigrationApi {
 class Transfer implements TargetUser {
   private readonly database: Database;
   private target: Target | null = null;
-  private timer: Timer | null = null;
   private mayRetry = true;
-  /** True if anything was sent in the current attempt. */
-  private hasSpoken = false;
   /** Answers that come before those to RESTORE: to AUTH and SELECT. */
   private preludes = 0;
   /** The keys that were sent, in order: places of arguments. */
@@ -170,7 +166,6 @@ class Transfer implements TargetUser {
   private answered = 0;
   /** The first error of the other end. */
   private error: string | null = null;
-  private unsentBefore = 0;
   private readonly deleted: number[] = [];
 
   constructor(
@@ -189,30 +184,27 @@ class Transfer implements TargetUser {
     if (target === null) return this.fail(CONNECTING_FAILED);
     this.preludes = 0;
     this.sent = [];
-    this.hasSpoken = false;
     this.target = target;
     target.user = this;
     target.usedAt = this.node.host.monotonicMs();
-    this.wait();
-    if (target.state === 'up') this.up();
-    else if (target.state === 'down') this.fail(CONNECTING_FAILED);
+    target.connection.setTimeout(this.order.timeoutMs);
+    if (target.connection.state === 'open') this.onConnect();
+    else if (target.connection.state === 'closed') this.fail(CONNECTING_FAILED);
   }
 
   // ── the connection ────────────────────────────────────────────────────────
 
-  up(): void {
+  onConnect(): void {
     const { order, target } = this;
     if (target === null) return;
-    this.hasSpoken = true;
     if (order.auth.length > 0) this.prelude(['AUTH', ...order.auth]);
     if (target.database !== order.database) this.prelude(['SELECT', order.database]);
     if (this.preludes === 0) this.sendKeys(target);
-    else target.requests.flush();
-    if (this.target !== null) this.wait();
+    else target.connection.flush();
   }
 
   private prelude(args: readonly (string | Uint8Array)[]): void {
-    this.target?.requests.add(args);
+    this.target?.connection.send(args, this.onReply);
     this.preludes++;
   }
 
@@ -227,10 +219,10 @@ class Transfer implements TargetUser {
       const e = database.peek(request, i);
       if (e === NONE) continue;
       const restore = [command, request.bytes(i), this.lifeOf(e), node.dumps.quickPayload(database, e)];
-      target.requests.add(order.replaces ? [...restore, 'REPLACE'] : restore);
+      target.connection.send(order.replaces ? [...restore, 'REPLACE'] : restore, this.onReply);
       this.sent.push(i);
     }
-    target.requests.flush();
+    target.connection.flush();
     if (this.sent.length === 0) this.finish();
   }
 
@@ -240,15 +232,15 @@ class Transfer implements TargetUser {
     return at === NO_EXPIRY ? '0' : String(Math.max(1, at - this.database.engine.now));
   }
 
-  reply(reply: Reply): void {
+  private readonly onReply = (reply: Reply | ConnectionError): void => {
     const { target } = this;
-    if (target === null) return;
+    if (target === null || reply instanceof ConnectionError) return; // onClose handles the error
     const refusal =
       reply instanceof ReplyError ? `ERR Target instance replied with error: ${byteString(reply.text)}` : null;
     this.error ??= refusal;
     if (this.preludes > 0) this.preludeDone(target);
     else this.restored(this.answered++, refusal);
-  }
+  };
 
   private preludeDone(target: Target): void {
     if (--this.preludes > 0) return;
@@ -271,34 +263,14 @@ class Transfer implements TargetUser {
     this.deleted.push(i);
   }
 
-  /** Called when the connection broke. If nothing was answered yet, the transfer is tried once more. */
-  down(reason: string): void {
+  /** Retries once if an established connection broke before the first RESTORE reply. A timeout is not retried. */
+  onClose({ kind, phase, reason }: ConnectionError): void {
     this.leave();
-    if (!this.hasSpoken) return this.fail(reason === REFUSED ? WRITING_FAILED : CONNECTING_FAILED);
-    if (this.answered === 0 && this.mayRetry) {
+    if (phase === 'connecting') return this.fail(reason === REFUSED ? WRITING_FAILED : CONNECTING_FAILED);
+    if (kind !== 'timeout' && this.answered === 0 && this.mayRetry) {
       this.mayRetry = false;
       this.attempt();
-    } else this.fail(this.unsentBefore > 0 ? WRITING_FAILED : READING_FAILED);
-  }
-
-  // ── time ──────────────────────────────────────────────────────────────────
-
-  /** Starts the time for the next sign of life again. */
-  wait(): void {
-    this.timer?.cancel();
-    this.unsentBefore = this.target?.unsentBytes ?? 0;
-    this.timer = afterSilence(this.node.host, this.order.timeoutMs, () => this.timeOut());
-  }
-
-  private timeOut(): void {
-    const { target } = this;
-    if (target === null) return;
-    const unsent = target.unsentBytes;
-    if (unsent > 0 && unsent < this.unsentBefore) return this.wait(); // it takes them, slowly
-    const wasConnecting = target.state === 'connecting';
-    this.leave();
-    target.close();
-    this.fail(wasConnecting ? CONNECTING_FAILED : unsent > 0 ? WRITING_FAILED : READING_FAILED);
+    } else this.fail(phase === 'writing' ? WRITING_FAILED : READING_FAILED);
   }
 
   // ── the end ───────────────────────────────────────────────────────────────
@@ -314,13 +286,11 @@ class Transfer implements TargetUser {
   fail(error: string): void {
     const { target } = this;
     this.leave();
-    target?.close();
+    target?.connection.close();
     this.end(this.error ?? error);
   }
 
   private leave(): void {
-    this.timer?.cancel();
-    this.timer = null;
     if (this.target !== null) this.target.user = null;
     this.target = null;
   }

@@ -25,17 +25,17 @@ export class Targets {
     if (kept !== undefined) return kept;
     const number = leadingNumber(port);
     if (number > PORT_MAX) return null;
-    if (this.open.size === KEPT) this.longestUnused()?.close();
+    if (this.open.size === KEPT) this.longestUnused()?.connection.close();
     const target = new Target(this.node.host, { host, port: number, isSecure }, (left) => {
       if (this.open.get(name) === left) this.open.delete(name);
     });
-    if (target.state !== 'down') this.open.set(name, target);
+    if (target.connection.state !== 'closed') this.open.set(name, target);
     return target;
   }
 
   closeUnused(nowMs: number): void {
     for (const target of [...this.open.values()])
-      if (target.user === null && nowMs - target.usedAt > KEPT_MS) target.close();
+      if (target.user === null && nowMs - target.usedAt > KEPT_MS) target.connection.close();
   }
 
   get count(): number {

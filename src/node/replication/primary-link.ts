@@ -6,9 +6,10 @@
  * One chunk can contain the end of one phase and the start of the next.
  */
 import { byteString } from '../../base/text.js';
-import type { ByteLink, LinkEvents } from '../../base/host.js';
+import type { ByteLink } from '../../base/host.js';
 import type { ReplicationHalt } from '../../gossip/failover/election.js';
-import { type Reply, ReplyError, ReplyReader, encodeRequest } from '../../resp/reply-reader.js';
+import { ConnectionError, RespConnection } from '../../resp/connection.js';
+import { type Reply, ReplyError, encodeRequest } from '../../resp/reply-reader.js';
 import { type FollowEffect, type FollowEvent, Follower } from '../../replication/replica.js';
 import type { Node } from '../node.js';
 import type { UnappliedWrite } from './apply-guard.js';
@@ -32,11 +33,8 @@ export class PrimaryLink {
   halt: ReplicationHalt | null = null;
   loader: SyncLoader | null = null;
   stream: PrimaryStream | null = null;
-  private link: ByteLink | null = null;
+  private connection: RespConnection | null = null;
   private throttle: ReadThrottle | null = null;
-  private reader: ReplyReader | null = null;
-  /** True if the last chunk ended inside a line. A newline that follows then ends that line and is not a keepalive. */
-  private isInsideLine = false;
   /** Identifies the current connection, so that events from closed connections are ignored. */
   private serial = 0;
   private database = 0;
@@ -81,10 +79,8 @@ export class PrimaryLink {
       case 'Close':
         return this.close();
       case 'Send':
-        this.link?.write(
-          Buffer.concat(effect.requests.map((args) => encodeRequest(args.map((arg) => Buffer.from(arg, 'latin1'))))),
-        );
-        return;
+        for (const args of effect.requests) this.connection?.send(args, this.onReply);
+        return this.connection?.flush();
       case 'Log':
         return this.node.log(effect.level, effect.text);
       case 'Transfer':
@@ -108,28 +104,33 @@ export class PrimaryLink {
     const { node } = this;
     const from = node.config.bindSourceAddr;
     this.close();
-    this.isInsideLine = false;
-    this.reader = new ReplyReader({
-      onReply: (reply) => this.step({ kind: 'Reply', line: lineOf(reply) }),
-      onGarbage: (reason) => this.drop(reason),
-    });
     const target = { host, port, isSecure: node.config.tlsReplication, ...(from === '' ? {} : { from }) };
-    this.link = node.host.connect(target, this.eventsOf(++this.serial));
-    this.throttle = new ReadThrottle(node.host, this.link);
+    const serial = ++this.serial;
+    this.connection = new RespConnection(node.host, target, {
+      onConnect: () => this.step({ kind: 'Up' }),
+      onData: (bytes) => this.onData(bytes),
+      onPush: this.onReply,
+      onClose: ({ kind, reason }) => {
+        if (serial !== this.serial) return;
+        if (kind === 'protocol') this.drop(reason);
+        else this.down(reason);
+      },
+    });
+    this.throttle = new ReadThrottle(node.host, this.connection.link);
   }
 
-  private eventsOf(serial: number): LinkEvents {
-    const isCurrent = (): boolean => serial === this.serial;
-    return {
-      onUp: () => isCurrent() && this.step({ kind: 'Up' }),
-      onBytes: (bytes) => isCurrent() && this.onData(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)),
-      onDown: (reason) => isCurrent() && this.down(reason),
-    };
+  private get link(): ByteLink | null {
+    return this.connection?.link ?? null;
   }
+
+  /** The state machine matches replies to its requests and has its own timeouts. */
+  private readonly onReply = (reply: Reply | ConnectionError): void => {
+    if (!(reply instanceof ConnectionError)) this.step({ kind: 'Reply', line: lineOf(reply) });
+  };
 
   private down(reason: string): void {
     const wasLoading = this.loader?.loading != null;
-    this.link = null;
+    this.connection = null;
     this.abortSync();
     this.step({ kind: 'Down', reason, wasLoading });
   }
@@ -142,10 +143,10 @@ export class PrimaryLink {
 
   private close(): void {
     this.serial++;
-    const { link } = this;
-    this.link = null;
+    const { connection } = this;
+    this.connection = null;
     this.abortSync();
-    link?.close();
+    connection?.close();
   }
 
   private abortSync(): void {
@@ -179,12 +180,11 @@ export class PrimaryLink {
       if (used < bytes.length && this.stream === null) this.pendingStream.push(Buffer.from(bytes.subarray(used)));
       return this.stream === null ? bytes.length : used;
     }
-    const end = bytes.indexOf(LF) + 1;
-    const line = end === 0 ? bytes : bytes.subarray(0, end);
-    if (line.length === 1 && end > 0 && !this.isInsideLine) this.step({ kind: 'Received' });
-    else this.reader?.feed(Buffer.from(line));
-    this.isInsideLine = end === 0;
-    return line.length;
+    const { connection } = this;
+    if (connection === null) return bytes.length;
+    if (bytes[0] !== LF || connection.isInsideReply) return connection.parseReply(bytes);
+    this.step({ kind: 'Received' }); // a newline between replies is a keepalive
+    return 1;
   }
 
   // ── RDB and replication stream ────────────────────────────────────────────

@@ -7,7 +7,7 @@
  * event loop looks at its timers before its sockets, so an answer that was in time could lie there unread when its
  * time is up.
  */
-import type { Host, Timer } from '../../base/host.js';
+import type { Host, Timer } from './host.js';
 
 export function afterSilence(host: Pick<Host, 'after' | 'endOfIteration'>, ms: number, run: () => void): Timer {
   let isOver = false;

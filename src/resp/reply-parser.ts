@@ -1,0 +1,201 @@
+/**
+ * An incremental parser for the replies of another server. RESP3 types are converted to the value that the same command
+ * returns in RESP2, so callers do not depend on the protocol version.
+ *
+ *   + $ = , (  ─▶ Buffer                           - !          ─▶ ReplyError
+ *   :          ─▶ number, or bigint beyond 2⁵³     #            ─▶ 1 or 0
+ *   * ~ >      ─▶ array                            %            ─▶ array of keys and values
+ *   $-1 *-1 _  ─▶ null                             | attributes are skipped
+ *
+ * Any input is safe. Memory is allocated for the bytes that arrive, never for an announced length.
+ */
+
+const CR = 13;
+const LF = 10;
+const RESP2_TYPES = '+-:$*';
+const RESP3_TYPES = `${RESP2_TYPES}_#,(!=%~|>`;
+/** The maximum length of a JavaScript array. */
+const MAX_LENGTH = 2 ** 32 - 1;
+/** Lets callers process a reply recursively. */
+const MAX_DEPTH = 4096;
+/** The length of the format prefix of a verbatim string, such as `txt:`. */
+const FORMAT_LENGTH = 4;
+
+/** An error reply. It is a value, because only the caller knows whether it is a failure. */
+export class ReplyError {
+  constructor(readonly text: string) {}
+
+  /** The first word, such as `MOVED`, `ERR` or `NOAUTH`. */
+  get code(): string {
+    const end = this.text.indexOf(' ');
+    return end === -1 ? this.text : this.text.slice(0, end);
+  }
+}
+
+export type Reply = Buffer | number | bigint | null | ReplyError | readonly Reply[];
+
+export interface ReplyParserOptions {
+  /** Whether RESP3 types are valid. */
+  readonly resp3: boolean;
+  /** The maximum encoded size of one reply. */
+  readonly maxReplyBytes: number;
+}
+
+/** `end` is the offset after the reply. An invalid stream cannot be parsed any further. */
+export type ParseResult =
+  | { readonly kind: 'reply' | 'push'; readonly value: Reply; readonly end: number }
+  | { readonly kind: 'incomplete' }
+  | { readonly kind: 'invalid'; readonly reason: string };
+
+interface Aggregate {
+  readonly type: string;
+  readonly length: number;
+  readonly items: Reply[];
+}
+
+class ProtocolError extends Error {}
+
+export class ReplyParser {
+  /** The type byte of the current element, or '' between elements. */
+  private type = '';
+  /** The bytes received so far of the current line or bulk payload. */
+  private parts: Buffer[] = [];
+  /** The missing bytes of a bulk payload including its CRLF, or 0 while reading a line. */
+  private missing = 0;
+  private readonly stack: Aggregate[] = [];
+  private replyBytes = 0;
+  private completed: { readonly kind: 'reply' | 'push'; readonly value: Reply } | null = null;
+
+  constructor(private readonly options: ReplyParserOptions) {}
+
+  get isInsideReply(): boolean {
+    return this.replyBytes > 0;
+  }
+
+  /** Parses from `start` to the end of the next reply. It copies what it keeps, so the caller may reuse `bytes`. */
+  parse(bytes: Buffer, start = 0): ParseResult {
+    try {
+      let end = start;
+      while (end < bytes.length && this.completed === null) end = this.advance(bytes, end);
+      const { completed } = this;
+      if (completed === null) return { kind: 'incomplete' };
+      this.completed = null;
+      this.replyBytes = 0;
+      return { kind: completed.kind, value: completed.value, end };
+    } catch (error) {
+      if (!(error instanceof ProtocolError)) throw error;
+      return { kind: 'invalid', reason: `Protocol error, ${error.message}` };
+    }
+  }
+
+  /** Consumes a type byte, or a part of a line or payload. Returns the new offset. */
+  private advance(bytes: Buffer, at: number): number {
+    if (this.type === '') {
+      this.count(1);
+      this.type = String.fromCharCode(bytes[at]);
+      if ((this.options.resp3 ? RESP3_TYPES : RESP2_TYPES).includes(this.type)) return at + 1;
+      throw new ProtocolError(`got ${JSON.stringify(this.type)} as reply type byte`);
+    }
+    const isPayload = this.missing > 0;
+    const end = isPayload ? Math.min(bytes.length, at + this.missing) : bytes.indexOf(LF, at) + 1 || bytes.length;
+    this.count(end - at);
+    this.parts.push(Buffer.from(bytes.subarray(at, end)));
+    if (isPayload) {
+      this.missing -= end - at;
+      if (this.missing === 0) this.onPayload(this.takeParts());
+    } else if (bytes[end - 1] === LF) this.onLine(this.takeParts());
+    return end;
+  }
+
+  private count(bytes: number): void {
+    const { maxReplyBytes } = this.options;
+    this.replyBytes += bytes;
+    if (this.replyBytes > maxReplyBytes) throw new ProtocolError(`reply is longer than ${maxReplyBytes} bytes`);
+  }
+
+  /** Returns the current line or payload without its CRLF. */
+  private takeParts(): Buffer {
+    const bytes = this.parts.length === 1 ? this.parts[0] : Buffer.concat(this.parts);
+    this.parts = [];
+    if (bytes.at(-2) !== CR || bytes.at(-1) !== LF) throw new ProtocolError('expected CRLF');
+    return bytes.subarray(0, -2);
+  }
+
+  private onLine(line: Buffer): void {
+    switch (this.type) {
+      case '+':
+      case ',':
+      case '(':
+        return this.add(line);
+      case '-':
+        return this.add(new ReplyError(line.toString()));
+      case ':':
+        return this.add(integerOf(line));
+      case '_':
+        return this.add(null);
+      case '#':
+        return this.add(booleanOf(line));
+      default:
+        return this.onLength(integerOf(line));
+    }
+  }
+
+  private onLength(length: number | bigint): void {
+    const { type } = this;
+    if (length === -1 && (type === '$' || type === '*')) return this.add(null);
+    if (typeof length === 'bigint' || length < 0 || length > MAX_LENGTH) throw new ProtocolError('invalid length');
+    if ('$!='.includes(type)) {
+      this.missing = length + 2;
+      return;
+    }
+    if (this.stack.length === MAX_DEPTH) throw new ProtocolError('reply is nested too deeply');
+    this.stack.push({ type, length: type === '%' || type === '|' ? length * 2 : length, items: [] });
+    this.type = '';
+    this.closeAggregates();
+  }
+
+  private onPayload(payload: Buffer): void {
+    if (this.type === '!') this.add(new ReplyError(payload.toString()));
+    else this.add(this.type === '=' ? payload.subarray(FORMAT_LENGTH) : payload);
+  }
+
+  private add(value: Reply): void {
+    this.type = '';
+    this.append(value, 'reply');
+    this.closeAggregates();
+  }
+
+  private closeAggregates(): void {
+    for (let top = this.stack.at(-1); top !== undefined && top.items.length === top.length; top = this.stack.at(-1)) {
+      this.stack.pop();
+      if (top.type !== '|') this.append(top.items, top.type === '>' ? 'push' : 'reply');
+    }
+  }
+
+  /** A push inside an aggregate is an ordinary element. Redis 7.0 writes such pushes into the reply to EXEC. */
+  private append(value: Reply, kind: 'reply' | 'push'): void {
+    const parent = this.stack.at(-1);
+    if (parent === undefined) this.completed = { kind, value };
+    else parent.items.push(value);
+  }
+}
+
+/** A sign and the 20 digits of a 64-bit integer. */
+const MAX_INTEGER_LENGTH = 21;
+
+const isDigit = (byte: number): boolean => byte >= 0x30 && byte <= 0x39;
+
+function integerOf(line: Buffer): number | bigint {
+  const digits = line[0] === 0x2d || line[0] === 0x2b ? line.subarray(1) : line; // - or +
+  if (digits.length === 0 || line.length > MAX_INTEGER_LENGTH || !digits.every(isDigit))
+    throw new ProtocolError('invalid integer');
+  const text = line.toString('latin1');
+  const value = Number(text);
+  return Number.isSafeInteger(value) ? value : BigInt(text);
+}
+
+function booleanOf(line: Buffer): number {
+  const value = line.length === 1 ? 'ft'.indexOf(String.fromCharCode(line[0])) : -1;
+  if (value < 0) throw new ProtocolError('invalid boolean');
+  return value;
+}
