@@ -1,5 +1,5 @@
 /**
- * An ACL file: one user per line. It is taken as a whole or not at all.
+ * Parses an ACL file, which has one user per line. Any error rejects the whole file.
  *
  *   user alice on #2bd806c9… ~app:* resetchannels -@all +@read
  *
@@ -13,7 +13,7 @@ import { Users } from './users.js';
 
 const NOTHING_CHANGED = 'WARNING: ACL errors detected, no change to the previously active ACL rules was performed';
 
-/** Reads the lines of an ACL file: its users, or all that is wrong in one text. `path` is named there. */
+/** Returns the users in an ACL file, or one message that lists all errors. `path` is used in that message. */
 export function readAclFile(lines: readonly string[], path: string, origin: Origin): Users | string {
   const users = new Map<string, User>();
   const errors: string[] = [];
@@ -30,7 +30,7 @@ interface Place {
   readonly number: number;
 }
 
-/** Takes the user of a line; returns what is wrong with it. Words are parted by single blanks. */
+/** Adds the user on one line and returns the line's errors. Fields are separated by single spaces. */
 function readLine(line: string, { path, number }: Place, users: Map<string, User>, origin: Origin): string[] {
   const place = `${path}:${number}`;
   const [first, name, ...words] = line.split(' ');
@@ -45,7 +45,7 @@ function readLine(line: string, { path, number }: Place, users: Map<string, User
   return wrongRules(rules, user, origin).map((wrong) => `${place}: ${wrong}. `);
 }
 
-/** Unknown commands are all named; of other errors the first, which may have caused the next ones. */
+/** Reports every unknown command, but only the first of the other errors, which may have caused the rest. */
 function wrongRules(rules: readonly string[], user: User, origin: Origin): string[] {
   const errors: string[] = [];
   let hasOther = false;

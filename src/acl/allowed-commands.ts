@@ -1,10 +1,10 @@
 /**
- * The commands that a selector allows: a bit each, and first arguments with which others may be used.
+ * The commands that a selector allows: one flag per command, plus the allowed first arguments of denied commands.
  *
  *   +@all -@dangerous +config|get -select +select|0
  *
- * `+@all` also allows commands that come later, so a description begins with it or with `-@all`. From there on it is
- * worked out anew from the bits: whatever rules made them, equal rights read equally.
+ * `+@all` also allows future commands, so a description starts with `+@all` or `-@all`. The rest is derived from the
+ * flags, so equal permissions have the same description regardless of the rules that created them.
  */
 import { CATEGORIES } from '../commands/row.js';
 import type { Command } from '../commands/table.js';
@@ -17,12 +17,12 @@ const MISUSE =
   'in the future';
 
 export class AllowedCommands {
-  /** True after `+@all`, until anything is taken away. */
+  /** True after `+@all`, until any command is denied. */
   isAll = false;
   private allowsLater = false;
-  /** 1 for each command that is allowed, by its id; null while all are alike. */
+  /** Indexed by command ID: 1 if allowed. Null while all commands have the same permission. */
   private bits: Uint8Array | null = null;
-  /** First arguments by the id of their command: in lower case, and as they were written. */
+  /** The allowed first arguments by command ID. Each inner map goes from lower case to the original spelling. */
   private readonly firstArguments = new Map<number, Map<string, string>>();
 
   constructor(private readonly book: CommandCatalog) {}
@@ -36,7 +36,7 @@ export class AllowedCommands {
     return copy;
   }
 
-  /** Whether a command may run that begins at this argument of a request. */
+  /** Whether the command that starts at argument `from` is allowed. */
   allows(id: number, request: Request, from: number): boolean {
     if (this.isAll || this.bits?.[id] === 1) return true;
     const words = this.firstArguments.get(id);
@@ -64,14 +64,14 @@ export class AllowedCommands {
     return null;
   }
 
-  /** Allows a sub-command, or a command with a certain first argument. */
+  /** Allows a subcommand, or a command with a specific first argument. */
   private allowPart(written: string, name: string, bar: number): RuleError | null {
     const command = this.book.find(name.slice(0, bar));
     if (command === null) return RULE_ERRORS.unknown;
     if (command.container !== null) return RULE_ERRORS.firstArgument;
     if (bar === name.length - 1) return RULE_ERRORS.syntax;
     if (command.subcommands.length === 0) {
-      if (hasBlank(written)) return RULE_ERRORS.syntax; // a saved file with it could not be read again
+      if (hasBlank(written)) return RULE_ERRORS.syntax; // ACL SAVE would write an unparsable file
       this.book.warn(`${MISUSE} (offender: +${written})`);
       this.allowFirstArgument(command, written.slice(bar + 1));
       return null;
@@ -102,7 +102,7 @@ export class AllowedCommands {
     return this.bits === null ? this.allowsLater : this.bits[id] === 1;
   }
 
-  /** Allows or forbids a command, with all its sub-commands. */
+  /** Allows or denies a command and all its subcommands. */
   private set(command: Command, allowed: boolean): void {
     const bits = (this.bits ??= this.ownBits());
     const bit = allowed ? 1 : 0;
@@ -114,7 +114,10 @@ export class AllowedCommands {
 
   // ── description ───────────────────────────────────────────────────────────
 
-  /** Rules that give the same rights: first the categories that fit best, then what is still missing or too much. */
+  /**
+   * Returns equivalent rules: first the best-fitting categories, then individual commands for the remaining
+   * differences.
+   */
   describe(): string {
     const adds = !this.allowsLater;
     const words = [adds ? '-@all' : '+@all'];
@@ -132,7 +135,7 @@ export class AllowedCommands {
     return words.concat(this.book.commands.flatMap((command) => this.differences(command, said))).join(' ');
   }
 
-  /** The category with the fewest commands that are not meant; null where no category has more right than wrong. */
+  /** Returns the category with the fewest mismatched commands, or null if no category has a matching majority. */
   private bestOf(categories: ReadonlySet<string>, allowed: boolean): string | null {
     let best: string | null = null;
     let [fewestWrong, mostRight] = [Infinity, 0];
@@ -146,7 +149,7 @@ export class AllowedCommands {
     return best;
   }
 
-  /** How many of these commands are allowed, or are not if that is asked. */
+  /** Counts the commands whose permission equals `allowed`. */
   private countOf(commands: readonly Command[], allowed: boolean): number {
     const bit = allowed ? 1 : 0;
     const bits = (this.bits ??= this.ownBits());

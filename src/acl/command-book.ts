@@ -1,12 +1,12 @@
 /**
- * The commands as rules name them: `get`, `config|get`, `@dangerous`.
+ * Looks up commands and categories by the names used in ACL rules: `get`, `config|get`, `@dangerous`.
  *
- * These names stay, whatever rename-command does: a rule means the same on all servers.
+ * These names are not affected by rename-command, so a rule means the same on every server.
  */
 import { CATEGORIES } from '../commands/row.js';
 import type { Command } from '../commands/table.js';
 
-/** Arguments that are channels: the second word alone, or all from there on, as names or as patterns. */
+/** Which arguments are channels: only the first, or all of them, as names or as patterns. */
 export type ChannelPlaces = 'first' | 'names' | 'patterns';
 
 const CHANNELS: ReadonlyMap<string, ChannelPlaces> = new Map([
@@ -24,26 +24,24 @@ export class CommandCatalog {
   private names: ReadonlyMap<string, Command> | null = null;
   private categories: ReadonlyMap<string, readonly Command[]> | null = null;
 
-  /**
-   * `read` is called when a rule first names a command: most configurations have but `+@all`. `warn` is for the log.
-   */
+  /** `read` is called lazily, because most configurations use only `+@all`. `warn` writes to the log. */
   constructor(
     private readonly read: () => readonly Command[],
     readonly warn: (text: string) => void,
   ) {}
 
-  /** The place of a command here is its id. */
+  /** All commands, indexed by ID. */
   get commands(): readonly Command[] {
     return (this.list ??= this.read());
   }
 
-  /** The command of a name in lower case. */
+  /** Looks up a command by its lower-case name. */
   find(name: string): Command | null {
     this.names ??= new Map(this.commands.map((command) => [command.name, command]));
     return this.names.get(name) ?? null;
   }
 
-  /** The commands of a category; null if there is none of that name. */
+  /** Returns the commands in a category, or null if the category is unknown. */
   membersOf(category: string): readonly Command[] | null {
     this.categories ??= new Map(
       [...CATEGORIES].map(([name, bit]) => [name, this.commands.filter(({ categories }) => (categories & bit) !== 0)]),

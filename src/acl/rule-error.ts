@@ -1,7 +1,7 @@
 /**
- * Errors in rules, in Redis' words, and the letters that names and patterns must not have.
+ * Redis' error messages for invalid ACL rules, and helpers for validating rules.
  *
- * A rule is a byte string: one character per byte.
+ * A rule is a byte string with one character per byte.
  */
 import { isSpace } from '../base/numbers.js';
 
@@ -22,12 +22,12 @@ export const RULE_ERRORS = {
 
 export type RuleError = (typeof RULE_ERRORS)[keyof typeof RULE_ERRORS];
 
-/** Whether a blank of C is in it, or the byte that ends its texts. */
+/** Whether the string contains ASCII whitespace or a NUL byte. */
 export function hasBlank(text: string): boolean {
   return Buffer.from(text, 'latin1').some((byte) => byte === 0 || isSpace(byte));
 }
 
-/** Lower case as C has it: bytes above 127 stay. */
+/** Converts ASCII letters to lower case, like C's tolower. Bytes above 127 are unchanged. */
 export function lowerCase(text: string): string {
   const bytes = Buffer.from(text, 'latin1');
   for (const [i, byte] of bytes.entries()) if (byte >= 65 && byte <= 90) bytes[i] = byte | 32;

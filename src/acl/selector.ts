@@ -1,11 +1,11 @@
 /**
- * A selector: keys, channels and commands that belong together. A request must be allowed by one of them as a whole.
+ * An ACL selector: a set of allowed keys, channels and commands. A single selector must allow the whole request.
  *
  *   %R~app:* ~own:*   &news resetchannels   -@all +get +set
  *   └ key patterns ┘  └──── channels ────┘  └── commands ──┘
  *
- * `~*` ends the list of patterns: whoever may use all keys has no others. What is checked are the arguments that the
- * command table says are keys.
+ * `~*` replaces all key patterns, and no pattern can be added after it. The command table determines which arguments
+ * are keys.
  */
 import { Glob } from '../base/glob.js';
 import type { DeniedResource } from '../commands/acl/api.js';
@@ -20,7 +20,7 @@ import { hasBlank, lowerCase, RULE_ERRORS, type RuleError } from './rule-error.j
 const READS = 1;
 const WRITES = 2;
 const KEY_PREFIX = ['', '%R~', '%W~', '~'];
-/** Uses by the part of a rule before its `~`. */
+/** Maps the part of a key rule before `~` to the permissions that it grants. */
 const USES = new Map([
   ['', READS | WRITES],
   ['%r', READS],
@@ -30,17 +30,17 @@ const USES = new Map([
 ]);
 const WRITING = KEY_FLAG.INSERT | KEY_FLAG.DELETE | KEY_FLAG.UPDATE;
 
-/** A request as it is judged: its command may begin at a later argument. */
+/** A request being checked. Its command starts at argument `from`, which is not 0 for ACL DRYRUN. */
 export interface Case {
   readonly request: Request;
   readonly command: Command;
   readonly from: number;
   readonly keys: KeyPositions;
-  /** The argument that was refused last. */
+  /** The index of the most recently denied argument. */
   refused: number;
 }
 
-/** Puts a request before the judge. Its keys are looked for when the first selector asks. */
+/** Prepares a request for checking. Its keys are located when the first selector needs them. */
 export function caseOf(command: Command, request: Request, from: number, keys: KeyPositions): Case {
   keys.count = NOT_FOUND_YET;
   return { request, command, from, keys, refused: 0 };
@@ -56,14 +56,14 @@ interface KeyPattern {
 
 const globOf = (text: string): Glob => new Glob(Buffer.from(text, 'latin1'));
 
-/** The rights that a command needs for a key: neither, where it only asks whether there is one. */
+/** Returns the permissions that a command needs for a key. Reading only metadata, such as existence, needs neither. */
 function usesOf(keyFlags: number): number {
   return ((keyFlags & KEY_FLAG.ACCESS) !== 0 ? READS : 0) | ((keyFlags & WRITING) !== 0 ? WRITES : 0);
 }
 
 export class Selector {
   private allKeys = false;
-  /** Patterns by their texts. */
+  /** The key patterns, by their source text. */
   private keys = new Map<string, KeyPattern>();
   private channels = new Map<string, Glob>();
 
@@ -93,7 +93,7 @@ export class Selector {
     return rule.startsWith('+') || rule.startsWith('-') ? this.commands.apply(rule) : RULE_ERRORS.syntax;
   }
 
-  /** Applies a rule that is one word, whatever its case. */
+  /** Applies a keyword rule, given in lower case. Returns false if the rule is not a keyword. */
   private applyWord(word: string): boolean {
     if (word === '~*' || word === 'allkeys') this.setKeys(true);
     else if (word === 'resetkeys') this.setKeys(false);
@@ -135,7 +135,7 @@ export class Selector {
 
   // ── descriptions ──────────────────────────────────────────────────────────
 
-  /** As ACL GETUSER shows them. */
+  /** The rules as ACL GETUSER shows them. */
   get keyRules(): string {
     return this.allKeys ? '~*' : Array.from(this.keys, ([text, { uses }]) => `${KEY_PREFIX[uses]}${text}`).join(' ');
   }
@@ -148,7 +148,7 @@ export class Selector {
     return this.commands.describe();
   }
 
-  /** Rules that make such a selector of a new one. */
+  /** Returns rules that recreate this selector. */
   describe(): string {
     const channels = this.allChannels ? '&*' : `resetchannels ${this.channelRules}`;
     return [this.keyRules, channels.trimEnd(), this.commandRules].filter((rules) => rules !== '').join(' ');
@@ -156,10 +156,10 @@ export class Selector {
 
   // ── checks ────────────────────────────────────────────────────────────────
 
-  /** Null where the request is allowed. */
+  /** Returns the kind of resource that is denied, or null if the request is allowed. */
   judge(asked: Case): DeniedResource | null {
     const { command, request, from } = asked;
-    const isFree = (command.flags & FLAG.NO_AUTH) !== 0; // whoever may do nothing may still log in as another
+    const isFree = (command.flags & FLAG.NO_AUTH) !== 0; // any user may run AUTH to switch users
     if (!isFree && !this.commands.allows(command.id, request, from)) return 'command';
     if (!this.allKeys && !this.allowsKeysOf(asked)) return 'key';
     const isOpen = this.allChannels || (command.flags & FLAG.PUBSUB) === 0;
@@ -197,7 +197,7 @@ export class Selector {
     return true;
   }
 
-  /** Whether a channel may be used. A pattern to listen by must be one of ours, to the letter. */
+  /** Whether a channel is allowed. A PSUBSCRIBE pattern must equal one of the allowed patterns exactly. */
   allowsChannel(name: string, isPattern: boolean): boolean {
     if (this.allChannels) return true;
     if (isPattern) return this.channels.has(name);
@@ -206,7 +206,7 @@ export class Selector {
     return false;
   }
 
-  /** Whether any key may be read, even one that the request does not name. */
+  /** Whether every key may be read, including keys that the request does not name. */
   get readsAllKeys(): boolean {
     return this.allKeys || ((this.keys.get('*')?.uses ?? 0) & READS) !== 0;
   }

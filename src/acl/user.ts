@@ -1,10 +1,10 @@
 /**
- * A user: whether it may log in, with which passwords, and by its selectors what it may do.
+ * An ACL user: its enabled flag, its passwords and the selectors that grant its permissions.
  *
- *    on >secret >other ~app:* +@read (~own:* +@all)       rules, in the order in which they count
- *    └──┴ log in ───┘  └── root ───┘ └ one more ──┘
+ *    on >secret >other ~app:* +@read (~own:* +@all)       rules are applied from left to right
+ *    └ authentication ┘└─── root ───┘└── selector ─┘
  *
- * Of a password only its digest is kept: `#` and 64 digits say the same as `>` and the password.
+ * Only the SHA-256 hash of a password is stored. `#<hash>` is equivalent to `>password`.
  */
 import { splitArguments } from '../base/quoting.js';
 import { sha256 } from '../base/sha256.js';
@@ -17,40 +17,37 @@ import { type Case, Selector } from './selector.js';
 const isDigest = (text: string): boolean =>
   text.length === 64 && [...text].every((digit) => '0123456789abcdef'.includes(digit));
 
-/** Digest of a password. Texts are byte strings. */
+/** Hashes a password, which is a byte string. */
 const digestOf = (password: string): string => sha256(Buffer.from(password, 'latin1'));
 
 const RANK: Readonly<Record<DeniedResource, number>> = { command: 1, key: 2, channel: 3 };
 
-/** The server's part in new selectors. */
+/** The server state that is needed to create selectors. */
 export interface Origin {
   readonly book: CommandCatalog;
   /** Whether a new user may use all channels: `acl-pubsub-default`. */
   readonly opensChannels: boolean;
 }
 
-/** A selector that allows nothing, or only all channels. */
+/** Creates a selector that allows nothing, except all channels if that is the configured default. */
 const newSelector = ({ book, opensChannels }: Origin): Selector =>
   new Selector(new AllowedCommands(book), opensChannels);
 
 export class User implements UserInfo {
   enabled = false;
-  /** True if any password is right, and none is needed. */
+  /** True after `nopass`: any password is accepted and none is required. */
   noPassword = false;
-  /** SHA-256, 64 digits each. */
+  /** The SHA-256 hashes of the passwords, as 64 hex digits each. */
   digests = new Set<string>();
-  /**
-   * The password that was right last: a client that opens a connection for each request need not wait for its digest,
-   * some 10 µs.
-   */
+  /** The last accepted password. It saves the hashing, about 10 µs, for clients that connect once per request. */
   private lastRight: string | null = null;
-  /** Kept, and no more: what RESTORE is given is always checked here. */
+  /** Stored only to be reported. sextet always validates RESTORE payloads. */
   private payload: 'sanitize-payload' | 'skip-sanitize-payload' | null = null;
   root: Selector;
-  /** The selectors in parentheses. */
+  /** The additional selectors, which rules write in parentheses. */
   others: readonly Selector[] = [];
 
-  /** A user that may do nothing yet. Its name is a byte string. */
+  /** Creates a user without permissions. The name is a byte string. */
   constructor(
     readonly name: string,
     origin: Origin,
@@ -58,14 +55,14 @@ export class User implements UserInfo {
     this.root = newSelector(origin);
   }
 
-  /** A user that may do everything, without a password: `default`, where nothing is said of it. */
+  /** Creates a user with all permissions and no password, like an unconfigured `default` user. */
   static unrestricted(name: string, origin: Origin): User {
     const user = new User(name, origin);
     for (const rule of ['on', 'nopass', 'allkeys', 'allchannels', 'allcommands']) user.apply(rule, origin);
     return user;
   }
 
-  /** Takes over all that another user may do, and how it logs in. */
+  /** Copies the permissions and passwords of another user. */
   become(other: User): void {
     this.enabled = other.enabled;
     this.noPassword = other.noPassword;
@@ -78,12 +75,12 @@ export class User implements UserInfo {
 
   // ── passwords ─────────────────────────────────────────────────────────────
 
-  /** Whether a new connection has to say AUTH before anything else, if this is the user `default`. */
+  /** For the default user: whether a new connection must authenticate first. */
   get mustLogIn(): boolean {
     return !this.noPassword || !this.enabled;
   }
 
-  /** Replaces all passwords by that of requirepass; '' is none. */
+  /** Replaces all passwords with the value of `requirepass`. An empty string means `nopass`. */
   setPassword(password: string): void {
     this.setPasswords(password === '');
     if (password !== '') this.addDigest(digestOf(password));
@@ -93,7 +90,7 @@ export class User implements UserInfo {
     return this.digests.has(digestOf(password));
   }
 
-  /** Checks a password. It takes equally long for any wrong one. */
+  /** Checks a password. The check takes the same time for every wrong password. */
   admits(password: string): boolean {
     if (!this.enabled) return false;
     if (this.noPassword || (this.lastRight !== null && isSame(password, this.lastRight))) return true;
@@ -172,7 +169,7 @@ export class User implements UserInfo {
     return flags;
   }
 
-  /** Rules that make such a user of a new one: the line of ACL LIST, behind the name. */
+  /** Returns rules that recreate this user, as ACL LIST prints them after the name. */
   describe(): string {
     const others = this.others.map((selector) => `(${selector.describe()})`);
     const passwords = Array.from(this.digests, (digest) => `#${digest}`);
@@ -181,13 +178,13 @@ export class User implements UserInfo {
 
   // ── checks ────────────────────────────────────────────────────────────────
 
-  /** True if no request needs to be judged. */
+  /** True if the user may run every request, so checks can be skipped. */
   get mayDoAll(): boolean {
     return this.root.allowsAll || this.others.some((selector) => selector.allowsAll);
   }
 
   /**
-   * Judges a request: null where one selector allows it as a whole. Where all refuse it, that counts which came
+   * Returns null if any selector allows the whole request. Otherwise returns the denial of the selector that got
    * furthest.
    */
   judge(asked: Case): DeniedResource | null {
@@ -204,7 +201,7 @@ export class User implements UserInfo {
     return lack;
   }
 
-  /** Whether one selector allows the request, and any key to be read as well. */
+  /** Whether a single selector allows the request and also allows reading every key. */
   readsAllKeysBy(asked: Case): boolean {
     return [this.root, ...this.others].some((each) => each.readsAllKeys && each.judge(asked) === null);
   }
@@ -213,13 +210,13 @@ export class User implements UserInfo {
     return [this.root, ...this.others].some((selector) => selector.allowsChannel(name, isPattern));
   }
 
-  /** Whether any channel is open to it. */
+  /** Whether the user may access at least one channel. */
   get hasChannels(): boolean {
     return [this.root, ...this.others].some((selector) => selector.channelRules !== '');
   }
 }
 
-/** Compares two texts in a time that does not depend on where they differ. */
+/** Compares two strings in constant time, regardless of where they differ. */
 function isSame(a: string, b: string): boolean {
   let difference = a.length ^ b.length;
   for (let i = 0; i < a.length; i++) difference |= a.charCodeAt(i) ^ b.charCodeAt(i);
@@ -227,8 +224,8 @@ function isSame(a: string, b: string): boolean {
 }
 
 /**
- * Joins the words of a line into rules: all words in parentheses are one rule. `open` is the place of a parenthesis
- * that is not closed, or -1.
+ * Groups arguments into rules, joining those in parentheses into one rule. `open` is the index of an argument with an
+ * unmatched opening parenthesis, or -1.
  */
 export function joinSelectors(words: readonly string[]): { rules: string[]; open: number } {
   const rules: string[] = [];

@@ -1,8 +1,8 @@
 /**
- * All users of a server, by name. There is always one: `default`, as which every connection begins.
+ * The ACL users of a server, by name. The user `default` always exists, and every connection starts with it.
  *
- * Users stay the same objects when their rules change: connections point to them. A change is tried on a draft first,
- * so that what is refused changes nothing.
+ * Clients hold references to User objects, so a user is updated in place. Rules are first applied to a draft, so that
+ * an invalid rule changes nothing.
  */
 import { quoted } from '../base/errors.js';
 import { joinSelectors, type Origin, User } from './user.js';
@@ -26,12 +26,14 @@ export class Users {
     return this.byName.get(name) ?? null;
   }
 
-  /** Sorted by name, byte by byte. */
+  /** Returns all users, sorted by name in byte order. */
   all(): User[] {
     return [...this.byName.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
-  /** The user as these words would make it, or what is wrong with them. It is not one of ours yet. */
+  /**
+   * Applies rules to a copy of a user, or to a new user. Returns that draft or an error message. `commit` stores it.
+   */
   draft(name: string, words: readonly string[]): User | string {
     const { rules, open } = joinSelectors(words);
     if (open >= 0) return `Unmatched parenthesis in acl selector starting at '${quoted(words[open]!)}'.`;
@@ -45,7 +47,7 @@ export class Users {
     return draft;
   }
 
-  /** Makes a user of a draft, or gives the one of its name what the draft may do. */
+  /** Adds a draft as a new user, or copies it into the existing user with that name. */
   keep(draft: User): void {
     const before = this.find(draft.name);
     if (before === null) this.byName.set(draft.name, draft);
@@ -58,7 +60,7 @@ export class Users {
     return user;
   }
 
-  /** Replaces all users but `default`, which becomes what the new ones say of it. Returns those that are no more. */
+  /** Replaces all users, updating `default` in place. Returns the old users other than `default`. */
   replaceBy(others: Users): User[] {
     const gone = this.all().filter((user) => user !== this.default);
     this.byName.clear();
@@ -68,7 +70,7 @@ export class Users {
     return gone;
   }
 
-  /** The lines of an ACL file. */
+  /** Returns the contents of an ACL file with these users. */
   text(): string {
     return this.all()
       .map((user) => `user ${user.name} ${user.describe()}\n`)

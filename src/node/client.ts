@@ -14,21 +14,21 @@ import type { WatchedKeys } from './key-events/watched-keys.js';
 import type { Dispatcher } from '../commands/dispatch.js';
 import { BaseClient, type BaseClientOwner, type Connection } from './connections/base-client.js';
 
-/** Approximate memory of a watched key, in the books of both sides. */
+/** The approximate memory of a watched key, in the indexes by key and by client. */
 const WATCH_BYTES = 100;
-/** A queued command, beside the bytes of its arguments. */
+/** The heap size of a queued command, excluding its arguments. */
 const QUEUED_BYTES = 400;
-/** Bytes that must lie behind the last name, since names are read in words. */
+/** Padding after the last argument, because keys are read one 32-bit word at a time. */
 const MARGIN = 8;
 const LEAST_ROOM = 256;
 const MOST_ROOM = 64 * 1024;
 
-/** Clients without TLS are told other ports of a cluster with it. */
+/** Selects which ports the client sees in cluster replies: the TLS ports or the plaintext ports. */
 export function transportOf({ link }: Client): 'plain' | 'tls' {
   return link.isSecure === true ? 'tls' : 'plain';
 }
 
-/** The connection of a client without a peer: its commands come from a file or a script. */
+/** The connection of an internal client, whose commands come from the AOF or a script. */
 export const NOWHERE: Connection = {
   kind: 'unix',
   remote: '',
@@ -41,7 +41,6 @@ export const NOWHERE: Connection = {
   close: () => {},
 };
 
-/** The node, as far as a client needs it. */
 export interface ClientOwner extends NodeApi, BaseClientOwner {
   readonly access: Access;
   readonly dispatcher: Dispatcher<Client>;
@@ -51,13 +50,13 @@ export interface ClientOwner extends NodeApi, BaseClientOwner {
   readonly watchedKeys: WatchedKeys<Client>;
   watch(client: Client, request: Request, i: number): void;
   readonly blocking: Blocking;
-  /** Dense id of ASKING. */
+  /** The command ID of ASKING. */
   readonly askingId: number;
 }
 
-/** An EXEC that waits in its middle (migration/held-exec.ts). */
+/** The state of a suspended EXEC (migration/suspended-exec.ts). */
 export interface StoppedExec {
-  /** The command that it waits for: it will be called again. */
+  /** The index of the suspended command, which is called again on resume. */
   readonly next: number;
   /** The replies written so far. */
   answered: Buffer;
@@ -66,14 +65,14 @@ export interface StoppedExec {
 const NOTHING = Buffer.alloc(0);
 const NO_VIEW = viewOf(NOTHING);
 
-/** The commands that MULTI gathers: copies, since the read buffer is reused. */
+/** The commands queued by MULTI. They are copied, because the read buffer is reused. */
 class QueuedCommands implements Transaction {
   readonly queued: Request[] = [];
   flags = 0;
   hasErrors = false;
-  /** Bytes of all arguments: CLIENT LIST's multi-mem. */
+  /** The total size of the arguments, reported as `multi-mem` by CLIENT LIST. */
   bytes = 0;
-  /** Where the next copies go: many commands share a buffer, since each one takes time to be freed. */
+  /** The buffer for the next copies. Commands share buffers, because freeing many small ones is slow. */
   private room = NOTHING;
   private view = NO_VIEW;
   private taken = 0;
@@ -83,7 +82,7 @@ class QueuedCommands implements Transaction {
     private readonly client: Client,
   ) {}
 
-  /** Keeps a request for EXEC, unless EXEC will refuse anyway: a client that reads no replies may send much of it. */
+  /** Skips the request if EXEC will fail anyway, so that a client that ignores errors does not waste memory. */
   queue(request: Request): void {
     if (this.hasErrors || this.client.watchBroken) return;
     const bytes = request.totalBytes();
@@ -104,16 +103,16 @@ class QueuedCommands implements Transaction {
 export class Client extends BaseClient implements Session {
   declare readonly node: ClientOwner;
   asking = false;
-  /** Memory of the prefixes that it tracks. */
+  /** The memory used by the client's CLIENT TRACKING prefixes. */
   prefixBytes = 0;
   /** Set for the replication stream and the AOF: a transaction stops at the first write that fails. */
   applyGuard: ApplyGuard | null = null;
   isScript = false;
   stopped: StoppedExec | null = null;
 
-  /** The state of the client as a replica of this node; null for nearly all. */
+  /** The replication state if this client is, or is about to become, a replica of this node. */
   feed: ReplicaState | null = null;
-  /** Offset of the stream behind its last command, even if that was a read: WAIT waits for this offset. */
+  /** The replication offset after the client's last command, even if that was a read. WAIT waits for this offset. */
   hasSeen = 0;
 
   constructor(id: number, node: ClientOwner, link: Connection, now: number) {
@@ -199,7 +198,7 @@ export class Client extends BaseClient implements Session {
   }
 
   commandDone(id: number): void {
-    if (id !== this.node.askingId && this.transaction === null) this.asking = false; // said for a whole transaction
+    if (id !== this.node.askingId && this.transaction === null) this.asking = false; // ASKING lasts for a whole MULTI
   }
 
   mayReadAllKeys(request: Request): boolean {

@@ -1,7 +1,7 @@
 /**
- * The node's part of the checks before a command runs: memory, pauses, protected commands, the cluster.
+ * The node's checks before and after a command: memory, client pauses, role and cluster redirection.
  *
- * Each sets its bit of `alert` while it has something to say, so that otherwise none is asked.
+ * Each check has a bit in `alert`, and the dispatcher skips it while that bit is clear.
  */
 import { ALERT, type CommandChecks } from '../commands/command-checks.js';
 import { FLAG } from '../commands/row.js';
@@ -13,8 +13,8 @@ import type { Node } from './node.js';
 import { refusal } from './replication/refusals.js';
 
 /**
- * Causes of a pause: CLIENT PAUSE, a primary that hands over or waits for its replicas to end, keys that are on their
- * way, a new primary whose claim is not on disk.
+ * Why clients are paused: CLIENT PAUSE, a manual failover, a shutdown that waits for replicas, a running MIGRATE, or a
+ * promotion that is not yet persisted.
  */
 export type PauseCause = 'command' | 'failover' | 'shutdown' | 'migrate' | 'claim';
 
@@ -26,12 +26,12 @@ interface Pause {
 export class NodeCommandChecks extends ClientChecks<Client> implements CommandChecks<Client> {
   declare protected readonly node: Node;
   alert = 0;
-  /** Which commands wait, and until when (monotonic ms). Each cause ends its own pause. */
+  /** The active pauses, with end times in monotonic ms. Each cause ends only its own pause. */
   private readonly pauses = new Map<PauseCause, Pause>();
   private readonly waiting: Client[] = [];
-  /** True while an EXEC is not over: its pause holds monitors and replicas back as well, which no other pause does. */
+  /** True while an EXEC is suspended. Unlike other pauses, this one also applies to monitors and replicas. */
   isAmidExec = false;
-  /** True if no room could be made for the last request. Its scripts go by that: nothing is evicted amid an EXEC. */
+  /** True if eviction failed before the last request. Its scripts use this result, because EXEC never evicts keys. */
   wasFull = false;
 
   set(bit: keyof typeof ALERT, on: boolean): void {
@@ -46,7 +46,7 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
     return this.node.redirector?.redirect(request, id, client) ?? null;
   }
 
-  /** Makes room for a command. Clients are evicted before keys, and nothing is evicted in a pause. */
+  /** Frees memory for a command. Clients are evicted before keys, and no keys are evicted during a pause. */
   ensureMemory(bytes: number, client: Client): boolean {
     const { clientEviction, requestHandler, memory } = this.node;
     clientEviction.relieve(requestHandler.served);
@@ -54,7 +54,7 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
       this.wasFull = !memory.makeRoom();
       if (this.wasFull) return false;
     }
-    this.node.tracking.tellNow(client); // of keys that were evicted: what it reads next is newer
+    this.node.tracking.tellNow(client); // invalidate evicted keys before the client reads again
     return memory.hasRoomFor(bytes) || client.fromPrimary;
   }
 
@@ -65,7 +65,7 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
   }
 
   failPrimaryCommand(command: string, why: string): void {
-    this.node.fatal(`No memory for the command '${command}' of our primary: ${why}`);
+    this.node.fatal(`Out of memory while applying '${command}' from the primary: ${why}`);
   }
 
   reportDuration(request: Request, id: number, client: Client, micros: number): void {
@@ -95,7 +95,7 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
     if ((this.alert & ALERT.ready) !== 0) this.node.blocking.serveReady();
   }
 
-  /** The refusal that follows from the node's role; EXEC is judged by all commands that it would run. */
+  /** Returns an error if the node's role forbids the command. For EXEC, all queued commands count. */
   checkRole(request: Request, id: number, client: Client): string | null {
     const queued = this.node.table.commands[id]?.name === 'exec' ? (client.transaction?.queued ?? []) : [];
     let all = this.flagsOf(request);
@@ -114,7 +114,7 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
     return all.some((each) => (this.flagsOf(each) & flags) !== 0);
   }
 
-  /** The flags of a command. A script that declares what it does is judged by that, as if it were a command itself. */
+  /** Returns a command's flags. For a script that declares flags, these replace the flags of EVAL or FCALL. */
   private flagsOf(request: Request): number {
     const flags = this.node.table.flags[request.command] ?? 0;
     const declared = this.node.scripting.declaredBy(request);
@@ -127,7 +127,7 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
 
   // ── CLIENT PAUSE ──────────────────────────────────────────────────────────
 
-  /** All current pauses as one: the strictest kind and the latest end. */
+  /** The active pauses combined: the strictest kind and the latest end time. */
   get pause(): Pause | null {
     const now = this.monotonicMs();
     let running: Pause | null = null;
@@ -140,15 +140,15 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
     return pause !== undefined && pause.until > this.monotonicMs();
   }
 
-  /** Pauses clients. A pause never gets weaker or shorter by another one of the same cause. */
+  /** Pauses clients. A second pause with the same cause never weakens or shortens the first. */
   pauseClients(cause: PauseCause, kind: Pause['kind'], untilMs: number): void {
     this.pauses.set(cause, stricter(this.pauses.get(cause) ?? null, { kind, until: untilMs }));
     this.set('paused', true);
   }
 
   /**
-   * Ends a pause and returns the clients that waited, in order. The caller resumes them; those that another pause
-   * concerns will wait again.
+   * Ends a pause and returns the postponed clients in order. The caller resumes them, and another active pause may
+   * postpone them again.
    */
   endPause(cause: PauseCause): Client[] {
     this.pauses.delete(cause);
@@ -156,7 +156,7 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
     return this.waiting.splice(0);
   }
 
-  /** The causes of pauses that ran out without being ended. */
+  /** Returns the causes of the pauses whose end time has passed. */
   pausesRanOut(): PauseCause[] {
     const now = this.monotonicMs();
     return [...this.pauses].filter(([, pause]) => pause.until <= now).map(([cause]) => cause);
@@ -165,7 +165,7 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
   postpone(request: Request, client: Client): boolean {
     const { pause } = this;
     if (pause === null || ((client.monitor || client.isReplica) && !this.isAmidExec)) return false;
-    if (this.node.scripting.busyReply !== null) return false; // what may not run beside the script was refused
+    if (this.node.scripting.busyReply !== null) return false; // commands not allowed then already got BUSY
     if (pause.kind === 'writes' && !this.wouldRun(FLAG.WRITE | FLAG.MAY_REPLICATE, request, client)) return false;
     client.waiting = client.postponed = true;
     this.waiting.push(client);
@@ -176,7 +176,7 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
     return this.waiting.length;
   }
 
-  /** Forgets a client that waited and is gone. */
+  /** Removes a postponed client that has disconnected. */
   forget(client: Client): void {
     const at = this.waiting.indexOf(client);
     if (at >= 0) this.waiting.splice(at, 1);

@@ -1,25 +1,24 @@
 /**
- * Actions that only the process can do: stand still, crash, end. The server gives it to a node; a node without one
- * throws.
+ * Operations on the whole process: blocking, crashing and exiting. The standalone server provides them. Without them,
+ * `crash` and `exit` throw.
  *
- * It is apart from `Host`, because a simulated world has many nodes and none of them may end it.
+ * They are not part of `Host`, because a simulation runs many nodes in one process and none of them may end it.
  */
 
 export interface Machine {
-  /** Stops everything for this time: no timer and no socket is served. */
+  /** Blocks the event loop, so that no timer or socket is served. */
   block(ms: number): void;
   /** Ends the process with a crash report. */
   crash(what: string): void;
-  /** Removes what a process leaves lying about: its pid file, its unix socket. */
+  /** Removes the pid file and the Unix socket. */
   tidy(): void;
-  /** Ends the process. */
   exit(code: number): void;
 }
 
-/** The program that started the process and watches over it (`supervised`). */
+/** The process supervisor, as configured by the `supervised` directive. */
 export interface Supervisor {
   readonly kind: 'no' | 'upstart' | 'systemd';
-  /** Tells the supervisor the state of the server, in the words of sd_notify: only systemd listens. */
+  /** Reports the server's state in sd_notify syntax. Has an effect only under systemd. */
   tell(...words: string[]): void;
 }
 
@@ -32,6 +31,6 @@ export const NO_MACHINE: Machine = {
     throw new Error(what);
   },
   exit: (code) => {
-    throw new Error(`the process ends with ${code}`);
+    throw new Error(`The node requested a process exit with code ${code}`);
   },
 };

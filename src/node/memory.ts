@@ -1,10 +1,10 @@
 /**
- * How much memory the node uses by its own account, and what it does about it: eviction, lazy freeing, active expiry.
+ * Memory accounting and reclamation: eviction, lazy freeing and active expiry.
  *
- *   used = arena (exact by construction) + what clients hold (parsers, unsent replies, queued commands)
- *          + what other parts hold, by their own accounts + a fixed base
+ *   used = arena (exact) + client memory (parsers, unsent replies, queued commands)
+ *          + what other components report + a fixed base
  *
- * The JavaScript heap and the process' resident size are not counted: they say nothing about the data.
+ * The JavaScript heap and the resident set size are not counted, because they do not reflect the size of the data.
  */
 import type { Host } from '../base/host.js';
 import type { Engine } from '../keyspace/engine.js';
@@ -16,29 +16,24 @@ import type { Clients } from './connections/clients.js';
 import type { Config } from './config/config.js';
 import { ExpiryCycle } from './time/expiry-cycle.js';
 
-/** Memory that a server without keys and clients counts: tables of commands and directives, the shared buffers. */
+/** The memory reported for an empty server. It stands for the command and directive tables and the shared buffers. */
 const BASE_BYTES = 1024 * 1024;
-/** Clients that can be looked at in the time that a millisecond of serving can spare. */
+/** Client memory is measured at most this many clients per millisecond, to limit the overhead. */
 const CLIENTS_A_MS = 200;
-/** Lazy freeing may take this long in one turn of the loop. */
+/** The time limit for lazy freeing in one event-loop iteration. */
 const FREE_SLICE_MS = 1;
-/** Ticks between two searches for unused directories, about a minute: an empty database that is used again soon keeps
- *  its directory. */
+/** Unused slot directories are freed about once a minute, so a database that is refilled soon keeps its directory. */
 const TICKS_A_TIDYING = 600;
-/** Ticks after which unused memory is given back: ten seconds, as with Redis' allocator (`dirty_decay_ms`). */
+/** Unused memory is released every ten seconds, like `dirty_decay_ms` in Redis' allocator. */
 const TICKS_OF_REST = 100;
-/** Bytes to evict beyond what is needed when the system gives no more memory: two segments. */
+/** When the system refuses an allocation, this much (two segments) is evicted in addition to what is needed. */
 const EVICTED_BESIDE = 32 * 1024 * 1024;
 const MIB = 1024 * 1024;
 const TOLD_EVERY_MS = 60_000;
-/** Room that keys leave for what clients send and are sent: a client that asks for more keys gets an error, and is not
- *  cut off. */
+/** Memory reserved for client buffers, so that a write gets an OOM error instead of a closed connection. */
 const BUFFER_BYTES = 128 * MIB;
 
-/**
- * Parts that hold memory beside keys and clients: the stream for replicas, functions, scripts, the bus, the log, what
- * clients have read.
- */
+/** The components that use memory in addition to keys and clients. */
 type Holder = 'backlog' | 'libraries' | 'scripts' | 'busLinks' | 'appendLog' | 'tracking';
 
 const nothing = (): number => 0;
@@ -47,13 +42,12 @@ export class Memory {
   readonly eviction: Eviction;
   readonly expiry: Expiry;
   readonly expiryCycle: ExpiryCycle;
-  /** Highest use of memory that was seen. */
   peakBytes = BASE_BYTES;
-  /** Milliseconds spent on active expiry so far. */
+  /** The total time spent on active expiry. */
   expiryMs = 0;
-  /** Called with the time that a round of expiry or eviction took, while the latency monitor is on. */
+  /** Receives the duration of each expiry or eviction cycle while the latency monitor is enabled. */
   onSpent: ((event: string, ms: number) => void) | null = null;
-  /** Functions by which each part tells how much it holds. */
+  /** Each component installs a function that returns its memory usage. */
   readonly heldBy: Record<Holder, () => number> = {
     backlog: nothing,
     libraries: nothing,
@@ -62,10 +56,9 @@ export class Memory {
     appendLog: nothing,
     tracking: nothing,
   };
-  /** True while nothing is evicted: in a pause, and at a replica that leaves it to its primary
-   *  (replica-ignore-maxmemory). */
+  /** True while eviction is disabled: during a pause, and on a replica with `replica-ignore-maxmemory`. */
   isUnlimited = false;
-  /** Called when it changes whether commands have to ask before they take memory. */
+  /** Called with whether commands must be checked for memory before they run. */
   onWatch: (isOn: boolean) => void = () => {};
   private servesLong = false;
   private toldShortageAt = Number.NEGATIVE_INFINITY;
@@ -73,7 +66,7 @@ export class Memory {
   private heldByLinks = 0;
   private lookedAtClientsAt = 0;
   private evicting = false;
-  /** Monotonic ms since when more is used than maxmemory allows; null while it is not. */
+  /** The monotonic time at which usage went above `maxmemory`, or null while it is below. */
   private exceededAt: number | null = null;
   private exceededMs = 0;
   private ticks = 0;
@@ -98,7 +91,7 @@ export class Memory {
     this.applyConfig();
   }
 
-  /** Takes over what the configuration says of memory, keys and encodings. */
+  /** Applies the directives for memory, expiry and value encodings. */
   applyConfig(): void {
     const { config, engine, eviction } = this;
     if (eviction.policy !== config.maxmemoryPolicy) eviction.clearPool();
@@ -126,13 +119,12 @@ export class Memory {
     this.reviewWatch();
   }
 
-  /** CONFIG RESETSTAT. */
   resetStatistics(): void {
     this.expiry.stalePercent = this.expiry.timeCapReached = this.expiryMs = this.exceededMs = 0;
     this.exceededAt = null;
   }
 
-  /** CONFIG SET maxmemory: evicts what exceeds the new limit, once the command and its EXEC are over. */
+  /** Handles CONFIG SET maxmemory. Eviction starts after the command, or its transaction, has finished. */
   limitChanged(): null {
     const { maxmemory } = this.config;
     const used = this.usedBytes();
@@ -156,8 +148,9 @@ export class Memory {
   }
 
   /**
-   * Memory of clients and the bus. It is needed at every write, and measured once a millisecond, or less often if there
-   * are many clients. Messages that leave in this turn do not count: those of evicted keys would evict more keys.
+   * Returns the memory of clients and bus links. Every write needs it, so it is cached for a millisecond, or longer
+   * with many clients. Pending push messages are excluded, because notifications about evicted keys would otherwise
+   * evict more keys.
    */
   private recentLinkBytes(): number {
     const { now } = this.engine;
@@ -169,8 +162,7 @@ export class Memory {
     return this.heldByLinks;
   }
 
-  /** Memory of the data. The first key after a FLUSHALL brings the directory back: so that is always counted, and the
-   *  figure does not jump. */
+  /** The memory of the keyspace. An empty one counts one directory, so the first key after FLUSHALL causes no jump. */
   private dataBytes(): number {
     return this.engine.arena.used || DIRECTORY_BYTES;
   }
@@ -189,21 +181,19 @@ export class Memory {
     return BASE_BYTES;
   }
 
-  /** Memory of the backlog that counts for maxmemory: no more than its usual size, since a replica that lags must not
-   *  make us evict. */
+  /** The backlog counts towards `maxmemory` only up to its configured size, so a lagging replica causes no eviction. */
   private countedBacklogBytes(): number {
     return Math.min(this.heldBy.backlog(), this.config.replBacklogSize);
   }
 
-  /** Memory in use for which no key is evicted: the stream that replicas have still to read, and the log that is still
-   *  to be written. */
+  /** The memory that never causes eviction: replication output beyond the backlog size, and the AOF buffer. */
   uncountedBytes(): number {
     return this.heldBy.backlog() - this.countedBacklogBytes() + this.heldBy.appendLog();
   }
 
   // ── maxmemory ─────────────────────────────────────────────────────────────
 
-  /** Makes room as far as the policy allows. False where a command that needs memory must be refused. */
+  /** Evicts keys as the policy allows. Returns false if commands that need memory must be rejected. */
   makeRoom(): boolean {
     const { maxmemory } = this.config;
     if (maxmemory === 0 || this.isUnlimited) return true;
@@ -225,13 +215,13 @@ export class Memory {
     return enough;
   }
 
-  /** Notes that the node begins to use more than maxmemory allows, or ceases to. */
+  /** Records that usage has crossed `maxmemory`, in either direction. */
   private turnExceeded(): void {
     this.exceededMs = this.exceeded.total;
     this.exceededAt = this.exceededAt === null ? this.host.monotonicMs() : null;
   }
 
-  /** For how long more was used than maxmemory allows, in ms: this time, and in all. */
+  /** The time in ms that usage has been above `maxmemory`: in the current period and in total. */
   get exceeded(): { current: number; total: number } {
     const current = this.exceededAt === null ? 0 : this.host.monotonicMs() - this.exceededAt;
     return { current, total: this.exceededMs + current };
@@ -250,14 +240,14 @@ export class Memory {
     return true;
   }
 
-  /** maxmemory-eviction-tenacity: 10 is 0.5 ms, 100 is no limit. */
+  /** Converts `maxmemory-eviction-tenacity` to a time limit: 10 means 0.5 ms and 100 means no limit. */
   private evictionLimitMs(): number {
     const tenacity = this.config.maxmemoryEvictionTenacity;
     if (tenacity >= 100) return Number.POSITIVE_INFINITY;
     return tenacity <= 10 ? 0.05 * tenacity : 0.5 * 1.15 ** (tenacity - 10);
   }
 
-  /** Evicts between other work. */
+  /** Continues eviction in a later event-loop iteration. */
   private evictSoon(): void {
     if (this.evicting) return;
     this.evicting = true;
@@ -267,21 +257,20 @@ export class Memory {
     });
   }
 
-  // ── the end of all memory ─────────────────────────────────────────────────
+  // ── system memory exhaustion ──────────────────────────────────────────────
 
-  /** Decides whether commands have to ask for memory: while there is a limit, while memory is short, and while a client
-   *  sends a long request. */
+  /** Enables the memory check before commands while `maxmemory` is set, memory is low, or a large request is served. */
   private reviewWatch(): void {
     this.onWatch(this.config.maxmemory > 0 || this.servesLong || this.engine.arena.isShort);
   }
 
-  /** Notes that a long request is being served, or that this is over. */
+  /** Called before and after a large request is served. */
   noteLong(isLong: boolean): void {
     this.servesLong = isLong;
     this.reviewWatch();
   }
 
-  /** Logs that memory is short, once a minute at most. */
+  /** Logs a warning about low memory, at most once a minute. */
   private tellShortage(): void {
     const now = this.host.monotonicMs();
     if (now - this.toldShortageAt < TOLD_EVERY_MS) return;
@@ -291,7 +280,7 @@ export class Memory {
     this.host.log.log('warning', `Out of memory with ${held}: ${arena.shortage}. Commands that need more are refused.`);
   }
 
-  /** Whether this much memory can be had at all, if need be by evicting keys. */
+  /** Whether the system can provide this much memory, after evicting keys if necessary. */
   hasRoomFor(bytes: number): boolean {
     const { arena, lazyFree } = this.engine;
     const hasRoom =
@@ -303,7 +292,7 @@ export class Memory {
     return hasRoom;
   }
 
-  /** Evicts a little more than is needed, since free memory is scattered. */
+  /** Evicts more than is needed, because free memory is fragmented. */
   private evictFor(bytes: number): boolean {
     if (this.eviction.policy === 'noeviction' || this.isUnlimited) return false;
     const { arena } = this.engine;
@@ -313,9 +302,9 @@ export class Memory {
     return true;
   }
 
-  // ── time ──────────────────────────────────────────────────────────────────
+  // ── periodic tasks ────────────────────────────────────────────────────────
 
-  /** Called `hz` times a second or fewer. */
+  /** Called by the node's cron, at most `hz` times per second. */
   tick(periodMs: number): void {
     if (++this.ticks % TICKS_A_TIDYING === 0) this.engine.freeEmptyDirectories();
     if (this.ticks % TICKS_OF_REST === 0) this.engine.arena.trim();

@@ -1,12 +1,12 @@
 /**
- * A node, on any Host. Nothing here knows whether time, sockets and files are real.
+ * A Redis server node. It does all I/O through its Host, so time, sockets and files may be real or simulated.
  *
- *                 ┌──────────────── Node ────────────────┐
- *   Host ◀──────▶ │ clients ▸ intake ▸ dispatcher ▸ keys │   the data plane
- *                 │ gate · cron · config · cluster       │   the control plane
- *                 └──────────────────────────────────────┘
+ *                 ┌──────────────────── Node ────────────────────┐
+ *   Host ◀──────▶ │ clients ▸ requests ▸ dispatcher ▸ keyspace   │   data plane
+ *                 │ cron · config · replication · cluster        │   control plane
+ *                 └──────────────────────────────────────────────┘
  *
- * A node is an object without globals: six of them run in one process as well as in six.
+ * A node uses no global state, so several nodes can run in one process.
  */
 import type { Host } from '../base/host.js';
 import { GROUPS } from '../commands/groups.js';
@@ -63,7 +63,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   readonly memory: Memory;
   readonly storage: Storage;
   readonly writeGuard: WriteGuard;
-  /** Read by commands alone. */
+  /** Used only by command handlers. */
   readonly server: Administration;
   machine = NO_MACHINE;
   supervisor = NO_SUPERVISOR;
@@ -71,7 +71,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   membership: Membership | null = null;
   clusterApi: NodeCluster | null = null;
   redirector: Redirector | null = null;
-  /** Ends the process: what it serves could be wrong from now on. */
+  /** Stops the process after an error that could make the node serve wrong data. */
   fatal: (reason: string) => void = (reason) => {
     throw new Error(reason);
   };
@@ -133,7 +133,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     this.followExpiry();
   }
 
-  /** Starts the node: loads the data from disk, then begins the regular tasks, and serves clients. */
+  /** Starts loading the data from disk and starts the periodic tasks. Calls `ready` when loading has finished. */
   override start(ready: () => void = () => {}): void {
     this.replication.applyConfiguredRole();
     this.loading.begin(ready);
@@ -163,8 +163,8 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   }
 
   /**
-   * Sets the wall time in which the next commands run: that of this monotonic moment. The time that keys expire by
-   * stands still during a script or a transaction, including while it is suspended.
+   * Updates the cached wall time from a monotonic timestamp. The time used for expiry stays frozen during a script or a
+   * transaction, even while it is suspended.
    */
   noteTime(now: number, inExec = false): void {
     this.engine.setClock(Math.floor(this.clock.at(now)), inExec || this.migration.isAmidExec);
@@ -230,12 +230,14 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   unpause(cause: PauseCause): void {
     const waiting = this.checks.endPause(cause);
     this.followExpiry();
-    // Not in the middle of the replies to another client.
+    // Resume them later, because another client's replies may be half written.
     if (waiting.length > 0) this.host.endOfIteration(() => this.blocking.letGoOn(waiting));
   }
 
-  /** Turns the expiry of keys on or off: no key changes while clients are held back, not even by time, and at a replica
-   *  only its primary removes keys. */
+  /**
+   * Enables or disables expiry and eviction. Keys must not change during a pause, and a replica leaves deletions to its
+   * primary.
+   */
   followExpiry(): void {
     const { isReplica } = this;
     const isPaused = this.checks.pause !== null;
@@ -268,9 +270,9 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     return this.replication.isReplica || this.membership?.cluster.role === 'replica';
   }
 
-  // ── the cluster ───────────────────────────────────────────────────────────
+  // ── cluster ───────────────────────────────────────────────────────────────
 
-  /** Takes nodes.conf and becomes a member, in cluster mode. Null, or the lines that say why that failed. */
+  /** Opens nodes.conf and joins the cluster. Returns null on success, or the log lines that explain the failure. */
   join(): readonly string[] | null {
     const opening = Membership.open(this.host, this.config, this);
     if (!opening.ok) return opening.log;
@@ -294,7 +296,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     this.replication.primaryLink.step({ kind: 'PrimaryVerified' });
   }
 
-  /** Removes the keys of slots that another node has got. */
+  /** Deletes the keys of slots that another node now owns. */
   slotsLost(slots: readonly number[]): void {
     this.migration.endExec();
     for (const slot of slots) this.engine.dropSlot(slot);
@@ -305,7 +307,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   }
 
   writesPaused(untilMs: number): void {
-    this.migration.abandon(); // what is told now is where our stream ends
+    this.migration.abandon(); // the offset reported below must be final
     this.pause('failover', 'writes', untilMs);
     this.offsetWanted();
   }

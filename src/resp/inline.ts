@@ -1,19 +1,19 @@
 /**
- * The words of an inline request, the way people type them into telnet: `set greeting "hello\r\n"`.
+ * Splits an inline request, as typed into telnet, into arguments: `set greeting "hello\r\n"`.
  *
- *    a b c      words, parted by any of C's six blanks; vertical tab and form feed do not end one, though
- *    "a \x41"   escapes: \n \r \t \b \a \xHH, any other character stands for itself
+ *    a b c      separated by ASCII whitespace; vertical tab and form feed do not end an argument
+ *    "a \x41"   escapes: \n \r \t \b \a \xHH; any other escaped character stands for itself
  *    'it\'s'    only \' is an escape
- *    "a"b       refused: behind a closing quote comes a blank or the end
+ *    "a"b       invalid: a closing quote must be followed by whitespace or the end of the line
  *
- * Escapes only shrink, so the words are decoded in place: what the line was can be read once. The same rules as those
- * of the configuration file (base/quoting.ts), which are written for clarity instead.
+ * Escapes only shorten the text, so arguments are decoded in place and a line can be parsed only once. base/quoting.ts
+ * implements the same rules for configuration files, and favours clarity over speed.
  *
  * HOT. bench: PING_INLINE
  */
 import type { Request } from './request.js';
 
-/** Reads the line buf[p, stop) into a request; false for unbalanced quotes. */
+/** Parses the line buf[p, stop) into a request. Returns false for unbalanced quotes. */
 export function readWords(buf: Buffer, p: number, stop: number, request: Request): boolean {
   for (;;) {
     while (p < stop && isSpace(buf[p])) p++;
@@ -23,7 +23,7 @@ export function readWords(buf: Buffer, p: number, stop: number, request: Request
   }
 }
 
-/** Reads the word that starts at p; returns the offset after it, or -1 for unbalanced quotes. */
+/** Parses the argument that starts at p. Returns the offset after it, or -1 for unbalanced quotes. */
 function readWord(buf: Buffer, p: number, stop: number, request: Request): number {
   const start = p;
   let w = p,
@@ -35,7 +35,7 @@ function readWord(buf: Buffer, p: number, stop: number, request: Request): numbe
     }
     const c = buf[p];
     if (quote === 0) {
-      if (isSpace(c) && c !== 11 && c !== 12) break; // VT and FF part words, but do not end one
+      if (isSpace(c) && c !== 11 && c !== 12) break; // VT and FF do not end an argument
       if (c === 34 || c === 39) quote = c;
       else buf[w++] = c;
     } else if (c === quote) {

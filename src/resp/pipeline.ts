@@ -1,7 +1,7 @@
 /**
- * Requests to another server, gathered into few writes: each write is a call of the system, and wakes the other end.
+ * Batches requests to another server into few writes, because each write is a system call and wakes the peer.
  *
- *   add, add, add … flush ──▶ write(64 KiB at most)        a longer argument is a write by itself, and is not copied
+ *   add, add, add … flush ──▶ write(64 KiB at most)        a longer argument is written separately, without a copy
  */
 import { copyOf, writeLatin1 } from '../base/bytes.js';
 
@@ -11,10 +11,10 @@ export class Pipeline {
   private readonly buf = Buffer.allocUnsafeSlow(SIZE);
   private length = 0;
 
-  /** `write` may keep what it is given. */
+  /** `write` may retain the bytes that it receives. */
   constructor(private readonly write: (bytes: Uint8Array) => void) {}
 
-  /** Adds a request; a text has one byte a letter. */
+  /** Adds a request. Strings are latin1. */
   add(args: readonly (string | Uint8Array)[]): void {
     this.put(`*${args.length}\r\n`);
     for (const arg of args) {

@@ -1,19 +1,19 @@
 /**
- * Turns bytes from a socket into requests, in place, any chunk size, with nothing allocated per command.
+ * Parses requests in place, from chunks of any size, without allocating per command.
  *
  *   shared read buffer   *3\r\n$3\r\nSET\r\n$1\r\nk\r\n$5\r\nhello\r\n*2\r\n$3...
  *                        ^commandStart ^off[0]     ^off[1]   ^off[2]     ^pos      end^
  *
- * Up to BATCH commands of a pipeline are parsed before the first one runs: that allows looking up their keys ahead,
- * with the cache misses side by side. What follows a request that could not run is parsed again later. Only an inline
- * request cannot be read twice, since it is decoded in place: it is always a batch of its own, and kept as it is.
+ * Up to BATCH pipelined commands are parsed before the first one runs, so that their keys can be prefetched with
+ * overlapping cache misses. Requests after one that could not run are parsed again later. An inline request cannot be
+ * parsed twice, because it is decoded in place. It therefore forms its own batch and is retained.
  *
- * All clients share ONE parser working on the shared read buffer. Only when a command is split over two reads does
- * its client get a private parser with a private buffer (`carryOver`); that one keeps its state between reads, so a
- * huge command arriving in many pieces is never parsed from the start again.
+ * All clients share one parser on the shared read buffer. When a command spans two reads, its client gets a private
+ * parser and buffer (`carryOver`). That parser keeps its state between reads, so a huge command that arrives in many
+ * chunks is never parsed from the start again.
  *
- * HOT. Total over its input: no bytes make it throw. Limits and texts as observed on 7.0.15, where a line ends at its
- * first CR or LF but is never found behind a NUL byte. bench: all
+ * HOT. No input makes it throw. Limits and error messages match Redis 7.0.15, where a line ends at its first CR or LF,
+ * but a line end after a NUL byte is never found. bench: all
  */
 import { viewOf } from '../base/bytes.js';
 import { readWords } from './inline.js';
@@ -30,32 +30,32 @@ const DOLLAR = 36;
 const MINUS = 45;
 const STAR = 42;
 const ZERO = 48;
-/** A line longer than this is refused: PROTO_INLINE_MAX_SIZE. */
+/** The maximum line length: Redis' PROTO_INLINE_MAX_SIZE. */
 const LINE_MAX = 64 * 1024;
 const MULTIBULK_MAX = 0x7fffffff;
-/** Limits for a client that has not logged in: the number of arguments, and the bytes of each. */
+/** The limits for an unauthenticated client: the number of arguments and the size of each. */
 const STRANGER_ARGS = 10;
 const STRANGER_BULK = 16384;
-/** An inline request comes next: it does not belong into a batch that has begun. */
+/** The next request is inline, so it must start a new batch. */
 const ANOTHER_BATCH = 2;
 /** Results of `parseCount` that are not a number. */
 const COUNT_MORE = -2147483648;
 const COUNT_BAD = -2147483647;
-/** Half of what a buffer can hold: there is always room for the command around it. */
+/** Half the maximum buffer size, which leaves space for the rest of the command. */
 const BULK_MAX = 0x3fffffff;
-/** Offsets in a request are 32 bits, so no buffer may be longer than this, whatever the configuration allows. */
+/** Request offsets are 32-bit integers, so a buffer cannot be longer than this, regardless of the configuration. */
 export const PRIVATE_MAX = 0x7fff0000;
 /** The digits of -2^63. */
 const LOWEST = Buffer.from('9223372036854775808');
-/** A private buffer starts with this many bytes, and a huge value does not grow it by more than this at a time. */
+/** The initial size of a private buffer, and the most that it grows at once for many small arguments. */
 const PRIVATE_MIN = 16 * 1024;
 const GROW_MAX = 64 << 20;
-/** Room for the options that may follow a long value. */
+/** Extra space for options after a long value. */
 const BEHIND_VALUE = 256;
 
 export const BATCH = 64;
 
-/** The limits that the configuration sets for requests; one object per node, read at each bulk. */
+/** The configured request limits. They are read for each bulk string, so CONFIG SET applies immediately. */
 export interface RequestLimits {
   readonly protoMaxBulkLen: number;
 }
@@ -64,19 +64,19 @@ export class RequestParser {
   /** The commands parsed by `batch`, then the unfinished one. */
   readonly reqs: Request[] = [];
   status = NEED_MORE;
-  /** The text of the protocol error, in Redis' words. */
+  /** The message of the protocol error, as Redis words it. */
   error = '';
   unauthenticated = false;
   private pos = 0;
   private end = 0;
   private commandStart = 0;
   private argsLeft = 0;
-  private bulkLen = -1; // length of the bulk whose bytes are awaited, or -1
+  private bulkLen = -1; // the length of the incomplete bulk string, or -1
   private scanned = 0; // inline requests: no LF before this offset
   private filled = 0; // commands parsed by the last batch
   private inline = false; // the last request parsed was an inline one
-  private kept = false; // reqs[0] is an inline request that was taken back
-  private req: Request; // the one being filled
+  private kept = false; // reqs[0] is an inline request that was rewound
+  private req: Request; // the request being parsed
 
   constructor(
     private buf: Buffer,
@@ -87,13 +87,13 @@ export class RequestParser {
     this.reqs.push(this.req);
   }
 
-  /** Starts on `length` fresh bytes at the start of the buffer. */
+  /** Starts parsing `length` new bytes at the start of the buffer. */
   feed(length: number): void {
     this.pos = this.commandStart = 0;
     this.end = length;
   }
 
-  /** Parses up to BATCH commands into `reqs` and returns how many; `status` says why it stopped. */
+  /** Parses up to BATCH commands into `reqs` and returns their number. `status` holds the reason for stopping. */
   batch(): number {
     const reqs = this.reqs;
     if (this.kept) {
@@ -123,7 +123,7 @@ export class RequestParser {
     return n;
   }
 
-  /** Takes back the requests from k on, which have not run: they will be parsed again. */
+  /** Rewinds to request k of the batch, so that it and the following requests are parsed again. */
   takeBack(k: number): void {
     if (k < this.filled && this.inline) this.kept = true;
     else if (k < this.filled) this.pos = this.commandStart = this.reqs[k].start;
@@ -135,18 +135,18 @@ export class RequestParser {
     this.error = '';
   }
 
-  /** The last batch is a line of words, as people type them, and not an array. */
+  /** True if the last batch was an inline request. */
   get isTyped(): boolean {
     return this.inline && this.filled > 0;
   }
 
-  /** The number of bytes in the buffer behind the k-th command of the last batch. */
+  /** Returns the number of buffered bytes after command k of the last batch. */
   bytesBehind(k: number): number {
     if (k + 1 < this.filled) return this.end - this.reqs[k + 1].start;
     return this.end - (this.argsLeft > 0 ? this.commandStart : this.pos);
   }
 
-  /** The next complete command (in `req`), NEED_MORE, or PROTOCOL_ERROR (text in `error`). */
+  /** Parses one request into `req`. Returns COMMAND, NEED_MORE, ANOTHER_BATCH or PROTOCOL_ERROR. */
   private next(): number {
     const buf = this.buf,
       req = this.req;
@@ -237,7 +237,7 @@ export class RequestParser {
     return n;
   }
 
-  /** A line of words with redis' quoting rules; escapes only shrink, so it decodes in place. */
+  /** Parses an inline request in place, with Redis' quoting rules. */
   private parseInline(): number {
     const buf = this.buf;
     const limit = Math.min(this.end, this.pos + LINE_MAX + 1);
@@ -262,7 +262,7 @@ export class RequestParser {
     return PROTOCOL_ERROR;
   }
 
-  /** Forgets everything, after a protocol error. */
+  /** Discards all state, for example after a protocol error. */
   reset(): void {
     this.argsLeft = this.pos = this.end = this.commandStart = this.scanned = 0;
     this.bulkLen = -1;
@@ -271,17 +271,17 @@ export class RequestParser {
     this.error = '';
   }
 
-  /** Bytes of the buffer that wait for the rest of their command. */
+  /** The number of buffered bytes from the start of the current command. */
   get pendingBytes(): number {
     return this.end - this.commandStart;
   }
 
-  /** Bytes of the buffer that are not yet arguments: Redis calls them the query buffer. */
+  /** The number of bytes not yet parsed into arguments. Redis calls them the query buffer. */
   get unparsedBytes(): number {
     return this.end - this.pos;
   }
 
-  /** A copy of the first unparsed bytes, `most` of them. */
+  /** Returns a copy of the first unparsed bytes, at most `max`. */
   unparsed(most: number): Buffer {
     return Buffer.from(this.buf.subarray(this.pos, Math.min(this.end, this.pos + most)));
   }
@@ -295,7 +295,7 @@ export class RequestParser {
     return this.argsLeft === 0 && this.pos >= this.end && !this.kept;
   }
 
-  /** Moves the unfinished command into a parser of its own; this one is clean again. */
+  /** Moves the incomplete command into a new private parser and resets this one. */
   carryOver(): RequestParser {
     const rest = this.end - this.commandStart;
     const buf = this.spares.take(Math.max(PRIVATE_MIN, rest * 2));
@@ -315,7 +315,7 @@ export class RequestParser {
   }
 
   /**
-   * Private parsers only: appends a read, first dropping the commands already done. False if that would be too long.
+   * Appends a read to a private parser, dropping completed commands. Returns false if the buffer would be too large.
    */
   append(src: Buffer, length: number): boolean {
     const start = this.commandStart,
@@ -337,7 +337,7 @@ export class RequestParser {
     return true;
   }
 
-  /** The new size of the buffer for a read of so many bytes, 0 if it stays. A huge value gets its room in few steps. */
+  /** Returns the buffer size needed to append `length` bytes, or 0 if they fit. A huge value takes few growth steps. */
   roomFor(length: number): number {
     const start = this.commandStart;
     const need = this.end - start + length;
@@ -348,7 +348,7 @@ export class RequestParser {
     return Math.min(Math.floor(size), PRIVATE_MAX);
   }
 
-  /** Private parsers only: gives the buffer away, with all requests in it. */
+  /** Returns a private parser's buffer to the pool, which invalidates its requests. */
   release(): void {
     this.spares.give(this.buf);
   }
@@ -368,8 +368,8 @@ export class RequestParser {
 }
 
 /**
- * The number in buf[at, end): strict like redis' string2ll, so no leading zero and no plus. Below zero all are alike
- * (-1); above ten digits all are too big.
+ * Parses the number in buf[at, end) as strictly as Redis' string2ll: no leading zeros and no plus sign. Any valid
+ * negative number returns -1. Large numbers are inexact, but they exceed every limit anyway.
  */
 function countOf(buf: Buffer, at: number, end: number): number {
   const negative = buf[at] === MINUS;

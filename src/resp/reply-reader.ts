@@ -5,7 +5,7 @@ export { type Reply, ReplyError } from './reply-parser.js';
 
 export interface ReplyEvents {
   onReply(reply: Reply): void;
-  /** The stream is no RESP2. Called once. */
+  /** Called once if the stream is not valid RESP2. Nothing is delivered afterwards. */
   onGarbage(reason: string): void;
 }
 
@@ -35,7 +35,7 @@ export class ReplyReader {
   }
 }
 
-/** The bytes of one request. Binary-safe; text goes out as UTF-8. */
+/** Encodes a request. Byte arrays are sent unchanged and strings as UTF-8. */
 export function encodeRequest(args: readonly (string | Uint8Array)[]): Buffer {
   const parts: Uint8Array[] = [Buffer.from(`*${args.length}\r\n`)];
   for (const arg of args) {
@@ -47,7 +47,7 @@ export function encodeRequest(args: readonly (string | Uint8Array)[]): Buffer {
 
 const CRLF = Buffer.from('\r\n');
 
-/** A reply as text, where text is what the command answers; `null` for everything else. */
+/** Decodes a string reply as UTF-8. Returns null for any other reply. */
 export function textOf(reply: Reply | undefined): string | null {
   return Buffer.isBuffer(reply) ? reply.toString() : null;
 }

@@ -1,10 +1,10 @@
 /**
- * A request as handlers see it: argument i is `len[i]` bytes of `buf` from `off[i]` on.
+ * A parsed request. Argument i is the `len[i]` bytes of `buf` that start at `off[i]`.
  *
  *   buf   *3\r\n$3\r\nSET\r\n$1\r\nk\r\n$5\r\nhello\r\n
  *         ^start       ^off[0]     ^off[1]   ^off[2]
  *
- * Requests are reused: they are good until the handler returns. What must live longer is copied (`copy`).
+ * Request objects are reused and are valid only until the handler returns. Use `copy` to keep one longer.
  *
  * HOT. bench: all
  */
@@ -12,25 +12,25 @@ import { copyBytes, copyOf, viewOf } from '../base/bytes.js';
 import { quotedLength, writeQuoted } from '../base/quoting.js';
 
 /**
- * The longest argument that may be kept as a JavaScript string: names of channels and clients, keys that a client waits
- * for, options.
+ * The maximum size of an argument that is kept as a JavaScript string, such as a channel name, client name, blocking
+ * key or option.
  */
 export const LONGEST_TEXT = 16 << 20;
 
 export class Request {
   argc = 0;
-  /** Declared: V8 knows what they are only if they have never been anything else. */
+  /** `declare` avoids initialising the fields to undefined, which would make V8 lose their type. */
   declare off: Int32Array;
   declare len: Int32Array;
-  /** The offset at which the request begins in `buf`: needed to stop a client before it. */
+  /** The offset of the request in `buf`, to which the parser can rewind. */
   start = 0;
-  /** Dense id of the command, -1 if unknown; filled in before the handler runs. */
+  /** The command ID, or a negative number if the command is unknown. Set before the handler runs. */
   command = -1;
-  /** Whether `hash` and `slot` are those of argument 1: filled in ahead for a whole batch. */
+  /** True if the prefetcher has set `hash` and `slot` for argument 1. */
   hashed = false;
   hash = 0;
   slot = 0;
-  /** The argument that was hashed ahead as a member of a collection, 0 if none, and its hash. */
+  /** The index of the argument that the prefetcher hashed as a collection member (0 if none), and its hash. */
   memberArg = 0;
   memberHash = 0;
 
@@ -43,7 +43,7 @@ export class Request {
     this.len = new Int32Array(argumentCount);
   }
 
-  /** Begins a new request, of which nothing is known yet. */
+  /** Resets the object for the next request. */
   restart(): void {
     this.argc = 0;
     this.hashed = false;
@@ -65,7 +65,9 @@ export class Request {
     this.len = len;
   }
 
-  /** The argument as a latin1 string, cut at the longest string there can be: for error texts and rare options only. */
+  /**
+   * Returns the argument as a latin1 string, truncated to MAX_TEXT_BYTES. It allocates, so avoid it on the hot path.
+   */
   text(i: number): string {
     return this.buf.toString('latin1', this.off[i], this.off[i] + Math.min(this.len[i], LONGEST_TEXT));
   }
@@ -75,17 +77,17 @@ export class Request {
     return copyOf(this.buf, this.off[i], this.len[i]);
   }
 
-  /** The length of the argument between double quotes, as a config file has it. */
+  /** Returns the length of the argument when double-quoted and escaped. */
   quotedLength(i: number): number {
     return quotedLength(this.buf, this.off[i], this.len[i]);
   }
 
-  /** Writes the argument between double quotes at p; returns the place behind it. */
+  /** Writes the double-quoted argument at p and returns the offset after it. */
   writeQuoted(i: number, dst: Uint8Array, p: number): number {
     return writeQuoted(dst, p, this.buf, this.off[i], this.len[i]);
   }
 
-  /** True if the argument is the given lower-case word, in any case. */
+  /** Compares the argument case-insensitively with a lower-case keyword. */
   is(i: number, word: string): boolean {
     const n = word.length;
     if (this.len[i] !== n) return false;
@@ -98,7 +100,7 @@ export class Request {
     return true;
   }
 
-  /** True if arguments i and k of this request are the same bytes. */
+  /** Whether arguments i and k are equal. */
   same(i: number, k: number): boolean {
     const n = this.len[i];
     if (n !== this.len[k]) return false;
@@ -107,11 +109,11 @@ export class Request {
     return true;
   }
 
-  /** True if argument i is the same bytes in another request. */
+  /** Whether argument i is equal in this request and another. */
   sameAs(other: Request, i: number): boolean {
     const n = this.len[i];
     if (n !== other.len[i]) return false;
-    // from the end, where keys differ most often
+    // Compare from the end, where keys usually differ.
     const stop = this.off[i];
     let p = stop + n;
     let q = other.off[i] + n;
@@ -120,20 +122,20 @@ export class Request {
     return true;
   }
 
-  /** Bytes of all arguments. */
+  /** Returns the total size of the arguments. */
   totalBytes(): number {
     let sum = 0;
     for (let i = 0; i < this.argc; i++) sum += this.len[i];
     return sum;
   }
 
-  /** A request of its own memory, for clients that wait. */
+  /** Returns a copy with its own buffer, for example for a blocked client. */
   copy(): Request {
     const buf = Buffer.allocUnsafeSlow(Math.max(8, this.totalBytes()));
     return this.copyTo(buf, viewOf(buf), 0);
   }
 
-  /** A request whose arguments stand one behind the other from p on. */
+  /** Returns a copy whose arguments are stored consecutively in `buf` from offset p. */
   copyTo(buf: Buffer, view: DataView, p: number): Request {
     const copy = new Request(buf, view, this.argc);
     copy.start = p;
@@ -146,7 +148,7 @@ export class Request {
     return copy;
   }
 
-  /** A request made of given arguments: commands that the node gives itself, and tests. */
+  /** Builds a request from arguments, for internal commands and tests. Strings are encoded as UTF-8. */
   static of(...args: readonly (string | Uint8Array)[]): Request {
     const parts = args.map((arg) => (typeof arg === 'string' ? Buffer.from(arg, 'utf8') : Buffer.from(arg)));
     const buf = Buffer.concat([...parts, Buffer.alloc(8)]);

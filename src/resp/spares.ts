@@ -1,22 +1,22 @@
 /**
- * Buffers for bytes on their way, used again and again.
+ * A pool of I/O buffers in power-of-two sizes.
  *
- *   take(100,000) ──▶ a view of one of 128 KiB, a spare one if there is any ──▶ give
+ *   take(100,000) ──▶ a view of a 128 KiB buffer, reused if one is free ──▶ release
  *
- * V8 answers some megabytes of new buffers with a collection of its whole heap: with values of 100 KB that is more than
- * half of a node's CPU. A buffer that is not given back is garbage like any other.
+ * Allocating a few megabytes of buffers triggers a full garbage collection in V8. With 100 KB values, that took more
+ * than half of a node's CPU time. A buffer that is never released is simply garbage collected.
  */
 
-/** Longer buffers are made to measure, and not kept. */
+/** Larger buffers are allocated with their exact size and are not pooled. */
 const LONGEST = 4 << 20;
 const KEPT_BYTES = 16 << 20;
 
 export class BufferPool {
-  /** By their length, a power of two. */
+  /** The free buffers, by their size. */
   private readonly kept = new Map<number, ArrayBufferLike[]>();
   private bytes = 0;
 
-  /** A buffer with any bytes in it. */
+  /** Returns an uninitialised buffer. */
   take(length: number): Buffer {
     if (length > LONGEST) return Buffer.allocUnsafeSlow(length);
     const whole = 1 << (32 - Math.clz32(length - 1));
@@ -25,7 +25,9 @@ export class BufferPool {
     return Buffer.from(spare ?? Buffer.allocUnsafeSlow(whole).buffer, 0, length);
   }
 
-  /** Takes back a buffer of `take` at which nobody looks any more. Too many spare ones are of the wrong size. */
+  /**
+   * Returns a buffer that is no longer referenced. A full pool is emptied, because it evidently holds the wrong sizes.
+   */
   give({ buffer }: Buffer): void {
     const whole = buffer.byteLength;
     if (whole > LONGEST) return;

@@ -1,36 +1,37 @@
 /**
- * Writes replies straight into one output buffer shared by all clients of a node.
+ * Writes replies directly into one output buffer that all clients of a server share.
  *
  *   buf  |replies of A|replies of B|+OK\r\n$5\r\nhello\r\n:17\r\n......|
  *                                  ^from                        ^pos
  *
- * Before `from` lie replies that wait for the end of the turn (node/connections/reply-queue.ts keeps whose they are), behind it the
- * replies to the current read. One client is served to its end before the next one starts, so one buffer is enough.
+ * The replies before `from` are queued until the end of the event-loop iteration, and node/connections/reply-queue.ts
+ * tracks their recipients. The replies to the current read start at `from`. One read is served completely before the
+ * next one, so a single buffer is enough.
  *
- * Replies that outgrow it are not moved to a bigger one again and again: what is written is set aside as a whole
- * (`spilled`), and a new buffer goes on. So no reply is too long, and none costs more than one copy.
+ * Large replies are not copied into ever larger buffers. The full buffer is moved to `spilled` and writing continues in
+ * a new one, so a reply has no size limit and needs at most one copy.
  *
- * `resp` is the protocol of the current client: the methods write what it understands, so handlers need not ask.
+ * `resp` is the current client's protocol version. The methods encode for it, so handlers need not check it.
  *
- * HOT. `reserve` once, then write unchecked. Small headers are one 32-bit store. bench: all
+ * HOT. Call `reserve` once, then write without bounds checks. Small headers are one 32-bit store. bench: all
  */
 import { copyBytes, decimalLength, tryBuffer, viewOf, writeDigits, writeLatin1 } from '../base/bytes.js';
 import { formatScore } from '../base/numbers.js';
 import type { Slice } from '../base/slice.js';
 
 export const BASE_SIZE = 256 * 1024;
-/** From so many bytes on the replies to the current read are set aside when the buffer is full. */
+/** A full buffer is spilled instead of grown once the replies to the current read reach this size. */
 const SPILL_FROM = 512 * 1024;
 const SPILL_SIZE = 1024 * 1024;
 
 const CRLF16 = 0x0a0d;
 const OK_WORD = 0x0d4b4f2b; // "+OK\r", little endian
 const NIL_WORD = 0x0d312d24; // "$-1\r"
-/** "$0\r\n" and ":0\r\n" as little-endian words; the digit is added in its place. */
+/** "$0\r\n", ":0\r\n" and "*0\r\n" as little-endian words. A one-digit number is added to the "0". */
 const BULK_WORD = 0x0a0d3024;
 const INT_WORD = 0x0a0d303a;
 const ARRAY_WORD = 0x0a0d302a;
-/** Room for the header of any bulk, with its CRLF behind. */
+/** Enough space for the header and the trailing CRLF of any bulk string. */
 export const HEADER_ROOM = 24;
 
 export class ReplyWriter {
@@ -40,30 +41,32 @@ export class ReplyWriter {
   from = 0;
   /** 2 or 3: the protocol of the client being served. */
   resp = 2;
-  /** The first part of the replies to the current read; the rest of them stands in `buf` behind `from`. */
+  /** The earlier chunks of the replies to the current read. The remainder is in `buf` from offset `from`. */
   private spilled: Buffer[] = [];
   spilledBytes = 0;
-  /** Asked when bytes are set aside: false if so many exceed the limit of the client, which then gets none of them. */
+  /** Called after spilling. Returns false if the client's output limit is exceeded, which discards its replies. */
   maySpill: (bytes: number) => boolean = () => true;
-  /** Asked before a long buffer is made. */
+  /** Called before allocating a large buffer. Returns false if there is no memory for it. */
   mayTake: (bytes: number) => boolean = () => true;
   /** Called when there is no memory for the replies of the current client. */
   onNoMemory: () => void = () => {};
-  /** True once the replies exceed the client's limit: a handler that writes very many elements may stop. */
+  /** True once the replies exceed the client's limit. A handler that writes many elements may then stop early. */
   isTooMuch = false;
-  /** Errors written since the start; the dispatcher compares it to know whether a command failed. */
+  /** The total number of error replies. The dispatcher compares it before and after a command to detect failure. */
   errorCount = 0;
-  /** Bytes of the last `bulk`: they stand right before its line end, for commands that move an element. */
+  /** The length of the last `bulk` payload, which precedes the final CRLF. Commands that move an element reuse it. */
   lastBulkLength = 0;
-  /** Text of the last error, for the statistics of INFO errorstats. */
+  /** The last error message, for INFO errorstats. */
   lastError = '';
   /** True if the last error is already counted in these statistics. */
   isRepeated = false;
   /** The number of errors in `errorCount` that are already in the statistics. */
   repeatedErrors = 0;
 
-  /** Room for n more bytes; call once, then write without further checks. False only where n is more than a header has
-   *  and there is no memory: then nothing may be written. */
+  /**
+   * Ensures space for n more bytes, which can then be written without checks. Returns false only for a large n when
+   * there is no memory, and the caller must then write nothing.
+   */
   reserve(n: number): boolean {
     return this.pos + n <= this.buf.length || this.makeRoom(n);
   }
@@ -78,7 +81,7 @@ export class ReplyWriter {
     return true;
   }
 
-  /** Drops all replies of the client. Short ones are still written to the buffer, so that handlers need not care. */
+  /** Discards the client's replies. Small writes still succeed afterwards, so that handlers need no error handling. */
   private giveUp(n: number): boolean {
     this.isTooMuch = true;
     this.dropFrom(0);
@@ -88,7 +91,7 @@ export class ReplyWriter {
     return true;
   }
 
-  /** `buf` takes the place of the old one, and begins with its first `kept` bytes. */
+  /** Replaces the buffer with `buf`, copying the first `kept` bytes. */
   private moveTo(buf: Buffer, kept: number): void {
     this.buf.copy(buf, 0, 0, kept);
     this.buf = buf;
@@ -105,7 +108,7 @@ export class ReplyWriter {
     this.dropFrom(0);
   }
 
-  /** All replies to the current read, if a part of them was set aside: from now on they are the caller's. */
+  /** Removes and returns all chunks of the replies to the current read. The caller then owns them. */
   takeSpilled(): Buffer[] {
     if (this.pos > this.from) {
       this.spilled.push(this.buf.subarray(this.from, this.pos));
@@ -118,7 +121,7 @@ export class ReplyWriter {
     return parts;
   }
 
-  /** A new buffer in place of one that a socket keeps, or that has grown. */
+  /** Allocates a new buffer, because the old one has grown or is still referenced by a socket. */
   replaceBuffer(): void {
     this.buf = Buffer.allocUnsafeSlow(BASE_SIZE);
     this.view = viewOf(this.buf);
@@ -131,7 +134,7 @@ export class ReplyWriter {
     this.pos += 5;
   }
 
-  /** No value: `$-1`, or `_` in RESP3. */
+  /** Writes a null bulk string: `$-1`, or `_` in RESP3. */
   nil(): void {
     if (this.resp === 3) return this.raw('_\r\n');
     this.reserve(8);
@@ -140,18 +143,18 @@ export class ReplyWriter {
     this.pos += 5;
   }
 
-  /** No array: `*-1`, or `_` in RESP3. */
+  /** Writes a null array: `*-1`, or `_` in RESP3. */
   nilArray(): void {
     this.raw(this.resp === 3 ? '_\r\n' : '*-1\r\n');
   }
 
-  /** A status line. Line breaks become spaces, so that no argument can forge a reply. */
+  /** Writes a simple string. Line breaks become spaces, so that an argument cannot inject a reply. */
   simple(text: string): void {
     this.raw('+');
     this.line(text);
   }
 
-  /** An error as the client sees it, without the leading '-'. A text without a code has none: give one. */
+  /** Writes an error. The text must start with an error code such as ERR, without the leading '-'. */
   error(text: string): void {
     this.errorCount++;
     this.lastError = text;
@@ -159,7 +162,7 @@ export class ReplyWriter {
     this.line(text);
   }
 
-  /** Repeats an error that a command of a script was answered with: it is counted already. */
+  /** Forwards an error that a script received from a command, without counting it in errorstats again. */
   errorAgain(text: string): void {
     const { lastError } = this;
     this.error(text);
@@ -180,7 +183,7 @@ export class ReplyWriter {
     this.crlf();
   }
 
-  /** latin1 text as it is. */
+  /** Writes latin1 text without any framing. */
   raw(text: string): void {
     if (this.reserve(text.length)) this.pos = writeLatin1(this.buf, this.pos, text);
   }
@@ -191,7 +194,7 @@ export class ReplyWriter {
     this.pos += bytes.length;
   }
 
-  /** A safe integer. */
+  /** Writes a safe integer. */
   integer(n: number): void {
     this.reserve(HEADER_ROOM);
     if (n >= 0 && n < 10) {
@@ -204,7 +207,7 @@ export class ReplyWriter {
     this.crlf();
   }
 
-  /** An integer beyond 2^53. */
+  /** Writes an integer that may exceed 2^53. */
   bigInteger(n: bigint): void {
     this.raw(`:${n}\r\n`);
   }
@@ -222,7 +225,7 @@ export class ReplyWriter {
     } else this.header(42, n);
   }
 
-  /** n pairs follow: `%n`, or an array of 2n in RESP2. */
+  /** Starts a map of n pairs: `%n`, or an array of 2n elements in RESP2. */
   mapHeader(n: number): void {
     if (this.resp === 3) this.header(37, n);
     else this.arrayHeader(n * 2);
@@ -246,8 +249,8 @@ export class ReplyWriter {
   }
 
   /**
-   * For replies whose length is known only at the end: take `mark()` first, write the elements, then put the header
-   * in front of them (`arrayAt`, `mapAt`, `setAt`). Costs one move of what was written.
+   * Returns the current position, for a reply whose length is not known in advance. Write the elements, then insert the
+   * header with `arrayAt`, `mapAt` or `setAt`. The insertion moves the elements once.
    */
   mark(): number {
     return this.spilledBytes + this.pos - this.from;
@@ -279,7 +282,7 @@ export class ReplyWriter {
     const size = 3 + decimalLength(n);
     if (mark < this.spilledBytes) return this.insertSpilled(mark, Buffer.from(`${String.fromCharCode(type)}${n}\r\n`));
     this.reserve(size);
-    if (mark < this.spilledBytes) return this.headerAt(mark, type, n); // making room has set it aside
+    if (mark < this.spilledBytes) return this.headerAt(mark, type, n); // `reserve` spilled the marked position
     const at = this.from + mark - this.spilledBytes;
     this.buf.copyWithin(at + size, at, this.pos);
     this.buf[at] = type;
@@ -298,14 +301,14 @@ export class ReplyWriter {
     this.spilledBytes += header.length;
   }
 
-  /** Takes back what was written since `mark`, as bytes of their own. */
+  /** Removes the bytes written since `mark` and returns a copy of them. */
   takeFrom(mark: number): Buffer {
     const written = Buffer.concat([...this.spilled, this.buf.subarray(this.from, this.pos)]).subarray(mark);
     this.dropFrom(mark);
     return written;
   }
 
-  /** Drops what was written since `mark`. */
+  /** Discards the bytes written since `mark`. */
   dropFrom(mark: number): void {
     const { spilled } = this;
     if (mark >= this.mark()) return;
@@ -329,7 +332,7 @@ export class ReplyWriter {
     this.crlf();
   }
 
-  /** A bulk string of n bytes of `src` (with its view) from `off` on. */
+  /** Writes n bytes of `src`, starting at `off`, as a bulk string. `sv` is a DataView of `src`. */
   bulk(src: Uint8Array, sv: DataView, off: number, n: number): void {
     this.lastBulkLength = n;
     if (!this.reserve(n + HEADER_ROOM)) return;
@@ -347,7 +350,7 @@ export class ReplyWriter {
     this.crlf();
   }
 
-  /** A bulk string of latin1 text. */
+  /** Writes latin1 text as a bulk string. */
   bulkText(text: string): void {
     if (!this.reserve(text.length + HEADER_ROOM)) return;
     this.bulkHeader(text.length);
@@ -355,7 +358,7 @@ export class ReplyWriter {
     this.crlf();
   }
 
-  /** A bulk string of the decimal digits of a safe integer. */
+  /** Writes a safe integer as a bulk string. */
   bulkInteger(n: number): void {
     this.reserve(HEADER_ROOM * 2);
     this.bulkHeader(decimalLength(n));
@@ -363,9 +366,7 @@ export class ReplyWriter {
     this.crlf();
   }
 
-  /**
-   * Text for people: a verbatim string in RESP3 (`=15\r\ntxt:…`), a bulk string in RESP2. `format` has three letters.
-   */
+  /** Writes a verbatim string (`=15\r\ntxt:…`), or a bulk string in RESP2. `format` has three characters. */
   verbatim(text: string, format = 'txt'): void {
     if (this.resp === 2) return this.bulkText(text);
     this.raw(`=${text.length + 4}\r\n${format}:`);
@@ -373,7 +374,7 @@ export class ReplyWriter {
     this.raw('\r\n');
   }
 
-  /** A score: `,3.5` in RESP3, in RESP2 a bulk string as printf's %.17g makes it. */
+  /** Writes a double: `,3.5` in RESP3, or a bulk string formatted like printf's %.17g in RESP2. */
   double(x: number): void {
     if (this.resp === 3) {
       this.raw(`,${formatScore(x)}\r\n`);
@@ -381,13 +382,13 @@ export class ReplyWriter {
     else this.bulkText(formatScore(x));
   }
 
-  /** Writes a member and its score, as sorted sets pass them on. */
+  /** Writes a sorted set member followed by its score. */
   scored(member: Slice, score: number): void {
     this.bulk(member.u8, member.view, member.off, member.len);
     this.double(score);
   }
 
-  /** The lines of a HELP reply. */
+  /** Writes an array of simple strings, as in a HELP reply. */
   lines(texts: readonly string[]): void {
     this.arrayHeader(texts.length);
     for (const text of texts) this.simple(text);

@@ -50,7 +50,7 @@ test('a server with half of it is not saved and ended', () => {
   other.run('GET', 'k');
   const busy = untilAnswered(server, other);
   for (const how of [[], ['SAVE'], ['NOW']]) expect(other.run('SHUTDOWN', ...how)).toBe(busy);
-  expect(() => other.run('SHUTDOWN', 'NOSAVE')).toThrow('the process ends with 0');
+  expect(() => other.run('SHUTDOWN', 'NOSAVE')).toThrow('process exit with code 0');
 });
 
 test('one that has written cannot be killed', () => {

@@ -1,11 +1,10 @@
 /**
- * The door of the node: who may come in as which user, and what the user of a connection may do.
+ * Authenticates clients and checks their commands against their ACL user. Denials are recorded in the ACL log.
  *
- *   request ─▶ client.mayDoAll? ─ yes: nobody asks further (all clients, where no user was made)
- *                     └ no ─▶ refusal: null, or the error; what is refused stands in ACL LOG
+ * The dispatcher skips these checks for unrestricted clients, which is the usual case without ACL users.
  *
- * A queued command is asked about twice, by MULTI and by EXEC: rights may have changed in between. So are those of a
- * script, and of a client that waited.
+ * A queued command is checked by MULTI and again by EXEC, because permissions may change in between. The commands of
+ * scripts and of blocked clients are also checked when they run.
  */
 import type { Host, LogLevel } from '../../base/host.js';
 import { CommandCatalog } from '../../acl/command-book.js';
@@ -47,7 +46,7 @@ export class Access implements AuthApi {
   readonly users: Users;
   readonly denials: Denials;
   readonly origin: Origin;
-  /** The reason why the server must not start, or null. */
+  /** The log lines that explain why the server must not start, or null. */
   readonly refusal: readonly string[] | null;
   readonly notes: readonly (readonly [level: LogLevel, text: string])[];
   private readonly keys = new KeyPositions();
@@ -77,7 +76,7 @@ export class Access implements AuthApi {
     return !this.users.default.noPassword;
   }
 
-  /** Whether a new connection has to log in. */
+  /** Whether a new connection must authenticate. */
   get mustLogIn(): boolean {
     return this.users.default.mustLogIn;
   }
@@ -93,9 +92,9 @@ export class Access implements AuthApi {
     return false;
   }
 
-  // ── rights ────────────────────────────────────────────────────────────────
+  // ── permissions ───────────────────────────────────────────────────────────
 
-  /** The error for a request that the user of this client may not make. */
+  /** Returns a NOPERM error, or null if the client's user may run the request. */
   refusalOf(request: Request, client: BaseClient): string | null {
     const lack = this.lackOf(request, client, contextOf(client));
     if (lack === null) return null;
@@ -115,13 +114,13 @@ export class Access implements AuthApi {
     );
   }
 
-  /** The error for a command of a script, which has the rights of its caller. */
+  /** Checks a command called by a script, which runs with its caller's permissions. Returns an error or null. */
   refusalInScript(request: Request, caller: BaseClient): string | null {
     const lack = this.lackOf(request, caller, 'lua');
     return lack === null ? null : `ERR The user executing the script ${NOT_IN_SCRIPT[lack]}`;
   }
 
-  /** Whether a client may make a request that nobody is about to run. */
+  /** Whether the client may run a request. A denial is not logged. */
   mayRun(request: Request, id: number, { user }: BaseClient): boolean {
     return user === null || user.judge(this.caseOf(request, id, 0)) === null;
   }

@@ -1,18 +1,18 @@
 /**
- * ACL LOG: what was refused, the latest first.
+ * The ACL log: recent denials, newest first.
  *
- * The same once more within a minute is counted, not listed again.
+ * A denial that repeats within a minute increments the count of the existing entry.
  */
 import type { Denial } from '../../commands/acl/api.js';
 import type { Config } from '../config/config.js';
 
 const ONCE_MORE_MS = 60_000;
-/** Entries among which the same is looked for. */
+/** Only this many recent entries are searched for a duplicate. */
 const LOOKED_AT = 10;
-/** Anybody may be refused for a key of many megabytes, or call its connection so: this much of a text is kept. */
+/** Longer strings are truncated, because any client can cause an entry with a key or client name of many megabytes. */
 const TEXT_MAX = 1024;
 
-/** Copies the beginning: a mere slice of a text keeps all of it in memory. */
+/** Copies the prefix, because a sliced string would keep the whole original in memory. */
 function beginningOf(text: string): string {
   return text.length <= TEXT_MAX ? text : Buffer.from(text.slice(0, TEXT_MAX), 'latin1').toString('latin1');
 }

@@ -1,8 +1,8 @@
 /**
- * The users of the start: those of `user` lines, or of the file that `aclfile` names.
+ * Loads the ACL users at startup, from `user` directives or from the ACL file.
  *
  *   requirepass ──────────┐
- *   user default on >… ───┼──▶ the user `default`: every client that does not log in as another
+ *   user default on >… ───┼──▶ the user `default`, for clients that do not authenticate as another user
  *   aclfile: user … ──────┘
  *   user alice on >… ─────────▶ alice
  */
@@ -17,14 +17,14 @@ export type AclConfig = Pick<Config, 'users' | 'aclfile' | 'requirepass'>;
 
 type Line = readonly [level: LogLevel, text: string];
 
-/** `refusal`: the server must not start. `notes` are for the log. */
+/** If `refusal` is not null, the server logs it and exits. `notes` are logged at startup. */
 export interface Opening {
   readonly users: Users;
   readonly refusal: readonly string[] | null;
   readonly notes: readonly Line[];
 }
 
-// ── user lines ──────────────────────────────────────────────────────────────
+// ── user directives ─────────────────────────────────────────────────────────
 
 function fromLines(config: AclConfig, origin: Origin): Opening {
   const users: User[] = [];
@@ -33,7 +33,7 @@ function fromLines(config: AclConfig, origin: Origin): Opening {
     const user = new User(name!, origin);
     if (name === DEFAULT) user.apply('reset', origin);
     for (const rule of joinSelectors(words).rules) {
-      const wrong = user.apply(rule, origin); // a line above acl-pubsub-default, which has changed what it means
+      const wrong = user.apply(rule, origin); // a later acl-pubsub-default can invalidate a rule
       if (wrong === null) continue;
       return refused(origin, `Error loading ACL rule '${rule}' for the user named '${name}': ${wrong}`, STOPPED);
     }
@@ -46,7 +46,7 @@ function fromLines(config: AclConfig, origin: Origin): Opening {
 const STOPPED = 'Critical error while loading ACLs. Exiting.';
 const NO_ON = "(there is no 'on' modifier in the user description). Make sure this is not a configuration error.";
 
-// ── both ────────────────────────────────────────────────────────────────────
+// ── loading ─────────────────────────────────────────────────────────────────
 
 export function openUsers(config: AclConfig, files: Pick<Files, 'read'>, origin: Origin): Opening {
   if (config.aclfile === '') return fromLines(config, origin);
@@ -65,7 +65,7 @@ function refused(origin: Origin, ...refusal: string[]): Opening {
   return { users: new Users(origin, [new User(DEFAULT, origin)]), refusal, notes: [] };
 }
 
-/** The users of the ACL file, or all that is wrong with it. */
+/** Returns the users in the ACL file, or a message that lists its errors. */
 export function readUsers({ aclfile }: AclConfig, files: Pick<Files, 'read'>, origin: Origin): Users | string {
   const wrong = (why: string): string => `Error loading ACLs, opening file '${aclfile}': ${why}`;
   try {
@@ -77,16 +77,16 @@ export function readUsers({ aclfile }: AclConfig, files: Pick<Files, 'read'>, or
 }
 
 /**
- * Settles the user `default` from what the file says of it and from requirepass. In Redis `nopass` makes requirepass
- * void, and CONFIG REWRITE appends such a line to every file: an operator who writes a password into that file later
- * would have a server that is open to all.
+ * Reconciles `requirepass` with the rules of the default user, and returns a warning or null. In Redis, `nopass`
+ * overrides `requirepass`, and CONFIG REWRITE adds such a rule to every file. An operator who later adds a password to
+ * that file would get a server without authentication.
  */
 export function heedRequirePass({ requirepass }: AclConfig, users: Users): string | null {
   if (requirepass === '' || users.default.hasPassword(requirepass)) return null;
   if (!users.default.noPassword)
-    return "WARNING: requirepass does not count: the passwords of 'default' are those that its own line gives it.";
+    return "WARNING: requirepass is ignored, because the rules of the user 'default' set other passwords.";
   users.default.setPassword(requirepass);
-  return "WARNING: requirepass counts, though the user 'default' is said to need no password.";
+  return "WARNING: requirepass overrides the 'nopass' rule of the user 'default'.";
 }
 
 function settled(config: AclConfig, users: Users, notes: Line[]): Opening {
@@ -94,6 +94,6 @@ function settled(config: AclConfig, users: Users, notes: Line[]): Opening {
   const note = heedRequirePass(config, users);
   if (note !== null && isSaid) notes.push(['warning', note]);
   if (!users.all().some((user) => user.enabled && (user.noPassword || user.digests.size > 0)))
-    notes.push(['warning', 'WARNING: nobody can log in at all: every user is off or has no password.']);
+    notes.push(['warning', 'WARNING: no client can authenticate, because every user is disabled or has no password.']);
   return { users, refusal: null, notes };
 }

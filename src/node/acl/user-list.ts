@@ -1,9 +1,9 @@
 /**
- * Users as ACL changes them, and what that means for their connections.
+ * Implements the ACL commands that change users, including their effect on connected clients.
  *
- *   SETUSER ─▶ rights change at once; who listens to a channel that is closed to it now is cut off
- *   DELUSER ─▶ all connections of the user end, the one that asks behind its reply
- *   LOAD    ─▶ the same for all users but `default`, even those that the file has again: as in Redis
+ *   SETUSER ─▶ takes effect immediately; clients subscribed to a channel that is now forbidden are closed
+ *   DELUSER ─▶ closes the user's connections; the calling client gets its reply first
+ *   LOAD    ─▶ as in Redis, closes the connections of all users except `default`, even if the file redefines them
  */
 import { hasBlank } from '../../acl/rule-error.js';
 import type { User } from '../../acl/user.js';
@@ -62,7 +62,7 @@ export class UserList implements AclApi {
   }
 
   private cutOffListeners(user: User, draft: User): void {
-    if (!user.hasChannels) return; // as in Redis, even if a client has listened since before it logged in
+    if (!user.hasChannels) return; // as in Redis, even if a client subscribed before AUTH
     const { clients, pubsub } = this.node;
     for (const client of [...clients.all.values()]) {
       if (client.user !== user || !client.isSubscribed) continue;

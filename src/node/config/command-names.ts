@@ -1,13 +1,9 @@
-/**
- * The names of all commands, for a configuration: it may rename them.
- *
- * It is read before there is a node, and its table of commands.
- */
+/** The names of all commands, for validating `rename-command` before a node and its command table exist. */
 import { GROUPS } from '../../commands/groups.js';
 
 let names: ReadonlySet<string> | null = null;
 
-/** Tells whether there is a command of this name. It is in lower case; a sub-command is `config|get`. */
+/** Whether a command has this lower-case name. A subcommand is written as `config|get`. */
 export function isCommandName(name: string): boolean {
   names ??= new Set(GROUPS.flatMap(({ rows }) => rows.map((row) => row[0])));
   return names.has(name);

@@ -18,17 +18,17 @@ import type { Addressee, ReplyLink } from './reply-queue.js';
 const CLIENT_BYTES = 2048;
 
 export interface Connection extends ReplyLink {
-  /** `127.0.0.1:51234`, or the path of a unix socket with `:0`. */
+  /** An address such as `127.0.0.1:51234`, or the path of a Unix socket followed by `:0`. */
   readonly remote: string;
   readonly local: string;
   readonly kind: 'tcp' | 'unix';
-  /** True with TLS. */
+  /** True for a TLS connection. */
   readonly isSecure?: boolean;
-  /** The descriptor, for CLIENT LIST; -1 where there is none. */
+  /** The file descriptor for CLIENT LIST, or -1 if there is none. */
   readonly descriptor: number;
-  /** Bytes that the system has not taken: goes down while the other end reads, however slowly. */
+  /** The bytes that the kernel has not accepted yet. Decreases while the peer reads, however slowly. */
   readonly unsentBytes: number;
-  /** Lets the system hold small parts back, and send them with the next ones: Nagle's algorithm. */
+  /** Enables Nagle's algorithm, so that the kernel merges small writes. */
   gatherParts?(): void;
 }
 
@@ -41,35 +41,37 @@ export interface BaseClientOwner extends ConnectionApi {
 export class BaseClient implements ConnectionSession, Addressee {
   name = '';
   resp = 2;
-  /** Null for our primary, and for commands of the node's own: they may do everything. */
+  /** Null for the primary's connection and for internal clients, which may run any command. */
   user: User | null = null;
   isUnrestricted = true;
   authenticated = true;
-  /** True if the client stays authenticated when a password is set later: it logged in, or connected while no login was
-   *  needed. */
+  /**
+   * True if the client authenticated, or connected when no password was required. Such a client stays authenticated
+   * when a password is set later.
+   */
   private isKnown = true;
   noEvict = false;
   replies: ConnectionSession['replies'] = 'on';
   libraryName = '';
   libraryVersion = '';
-  /** The parser of a command split over reads, or of a client that waits; null most of the time. */
+  /** The client's own parser, for a request that spans several reads or while the client is blocked. Usually null. */
   parser: RequestParser | null = null;
   waiting = false;
-  /** True if the client waits to run its current request, not for the answer to it. */
+  /** True if the current request has not run yet and will run when the client is resumed. */
   postponed = false;
   pushed: Buffer[] | null = null;
   pushedBytes = 0;
   isSubscribed = false;
   closing = false;
   gone = false;
-  /** Monotonic ms. */
+  /** Monotonic timestamps in ms. */
   readonly createdAt: number;
   usedAt: number;
-  /** Value of `unsentBytes` when the connection was last checked for silence. */
+  /** The value of `link.unsentBytes` at the last idle check. */
   unsentBefore = 0;
-  /** When the soft limit of the output buffer was first passed, 0 if it is not passed now. */
+  /** The time at which the output exceeded the soft limit, or 0 while it is below that limit. */
   softLimitAt = 0;
-  /** Dense id of the last command, -1 before the first. */
+  /** The ID of the last command, or -1 before the first command. */
   lastCommand = -1;
 
   // CLIENT LIST reports these on every server. They keep their defaults unless the server has commands that set them.
@@ -81,9 +83,9 @@ export class BaseClient implements ConnectionSession, Addressee {
   fromPrimary = false;
   inExec = false;
   transaction: Transaction | null = null;
-  /** The transaction that EXEC is running: no more commands are queued to it. */
+  /** The transaction that EXEC is running. No further commands are queued to it. */
   running: Transaction | null = null;
-  /** A key watched by this client was touched: EXEC will refuse. */
+  /** True if a watched key was modified, which makes EXEC fail. */
   watchBroken = false;
 
   constructor(
@@ -115,18 +117,18 @@ export class BaseClient implements ConnectionSession, Addressee {
     return false;
   }
 
-  /** Bytes written or pushed for the client, and not sent yet. */
+  /** The replies and push messages that have not been sent yet. */
   get waitingBytes(): number {
     return this.link.queuedBytes() + this.pushedBytes;
   }
 
-  /** The class whose output buffer limits apply. A monitor is an ordinary client, as in Redis. */
+  /** The class that selects the output buffer limits. As in Redis, a monitor is a normal client. */
   get class(): ClientClass {
     if (this.isReplica) return 'replica';
     return this.isSubscribed ? 'pubsub' : 'normal';
   }
 
-  /** True if silence may mean that the client is idle: it waits for nothing and nothing waits for it. */
+  /** Whether the idle timeout applies to this client. */
   get mayBeIdle(): boolean {
     return !this.waiting && !this.monitor && !this.isSubscribed && !this.isReplica && !this.fromPrimary;
   }
@@ -137,23 +139,25 @@ export class BaseClient implements ConnectionSession, Addressee {
 
   closeAfterReply(): void {
     this.closing = true;
-    if (this.inExec) this.replies = 'off'; // the rest of the EXEC runs, and is not answered
+    if (this.inExec) this.replies = 'off'; // the remaining commands run without replies
   }
 
-  /** Makes the client a stranger again, as a new connection is: authenticated only if no login is needed. */
+  /**
+   * Switches to the default user. As on a new connection, the client is authenticated only if that needs no password.
+   */
   arrive(): void {
     const { mustLogIn, users } = this.node.access;
     this.become(users.default, !mustLogIn);
   }
 
-  /** Makes it a client of this user; one that is not known has yet to log in. */
+  /** Switches to a user. Unless `hasAuthenticated` is true, the client may still have to run AUTH. */
   become(user: User, isKnown: boolean): void {
     this.user = user;
     this.isKnown = isKnown;
     this.followAccess();
   }
 
-  /** Applies a change of users. That of a password concerns clients that have not logged in. */
+  /** Recomputes the cached ACL flags after users or passwords have changed. */
   followAccess(): void {
     this.authenticated = this.isKnown || !this.node.access.mustLogIn;
     this.isUnrestricted = this.authenticated && (this.user === null || this.user.mayDoAll);

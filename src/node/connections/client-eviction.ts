@@ -1,44 +1,42 @@
 /**
- * maxmemory-clients: when all clients together hold too much, those that hold the most are closed.
+ * Implements `maxmemory-clients`: when all clients together use too much memory, the largest ones are closed.
  *
- *   a client may hold more ─▶ its share of the sum ─▶ too much? ─▶ count all anew ─▶ the biggest go, until it fits
+ *   update a client's share ─▶ total over the limit? ─▶ recount all ─▶ close the largest until the rest fit
  *
- * The sum is kept in step with every read and every backlog, so that clients are not counted needlessly. It may be too
- * high, for clients that have read their replies since: therefore all are counted once more before one is closed. It
- * happens between the reads, and before keys would have to go (maxmemory): a client that does not read its replies must
- * not cost others their data.
+ * The total is updated after each read and each partial write. It can be too high, because clients may have read their
+ * replies since, so all clients are recounted before any is closed. Clients are evicted between reads and before keys
+ * are evicted, so that a client that does not read its replies causes no data loss.
  *
- * What clients have queued, watch and listen to lies on the JavaScript heap, which has an end of its own. Shortly
- * before that, the clients that hold the most of it are closed, with or without a limit. The slow log and the ACL log
- * compete with them, and are cleared if they are among the largest.
+ * Queued commands, watched keys and subscriptions live on the JavaScript heap, which has its own limit. When the heap
+ * is nearly full, its largest users are closed even without `maxmemory-clients`. The slow log and the ACL log are
+ * ranked with the clients, and are cleared if they are among the largest.
  */
 import type { Heap, LogLevel } from '../../base/host.js';
 import type { BaseClient } from './base-client.js';
 import type { Clients } from './clients.js';
 import type { Config } from '../config/config.js';
 
-/** Least limit: with less no client could send anything. */
+/** With a lower limit, no client could send a request. */
 const LEAST_LIMIT = 128 * 1024;
 
-/** Bytes that are read between two looks at the heap. */
+/** The heap is checked each time this many bytes have been read. */
 const LOOK_EVERY_BYTES = 64 * 1024;
-/** Clients that are too small to be closed hold at most this share of the heap together. */
+/** Clients that are too small to be closed use at most this fraction of the heap together. */
 const SPARED_SHARE = 0.1;
-/** A client or log that holds more than this is never too small. */
+/** A client or log above this size is never considered too small. */
 const SPARED_BYTES = 1024 * 1024;
-/** The share of the heap to free when it is nearly full: more than it may grow until that is next reported. */
+/** The fraction of the heap to free when it is nearly full. It exceeds what the heap can grow before the next check. */
 const RELIEF_SHARE = 0.15;
 
-/** A log on the heap whose length limit a client can raise. */
+/** A log on the JavaScript heap whose maximum length is configurable. */
 export interface HeapLog {
   readonly name: string;
   readonly heapBytes: number;
   clear(): void;
 }
 
-/** The node, as far as the eviction of clients needs it. */
 export interface EvictionSurroundings<C> {
-  /** A client's line in CLIENT LIST. */
+  /** Returns the client's CLIENT LIST line. */
   describe(client: C): string;
   drop(client: C): void;
   readonly heap: Heap | undefined;
@@ -51,13 +49,13 @@ export interface EvictionSurroundings<C> {
 export class ClientEviction<C extends BaseClient> {
   /** INFO evicted_clients. */
   evicted = 0;
-  /** Bytes that all clients may hold; 0: no limit. */
+  /** The limit for all clients together in bytes, or 0 for no limit. */
   private limit = 0;
   private total = 0;
   private readonly counted = new Map<C, number>();
   private looking = false;
   private readSinceLook = 0;
-  /** True once the log has said that no more clients can be closed; false again when all fit. */
+  /** True after logging that no more clients can be evicted, until the total is below the limit again. */
   private complained = false;
 
   constructor(
@@ -66,12 +64,11 @@ export class ClientEviction<C extends BaseClient> {
     private readonly around: EvictionSurroundings<C>,
   ) {}
 
-  /** CONFIG RESETSTAT. */
   resetStatistics(): void {
     this.evicted = 0;
   }
 
-  /** Applies maxmemory-clients; below 0 it is a percentage of maxmemory. */
+  /** Applies `maxmemory-clients`. A negative value is a percentage of `maxmemory`. */
   applyConfig(): void {
     const { maxmemory, maxmemoryClients } = this.config;
     const bytes = maxmemoryClients >= 0 ? maxmemoryClients : (maxmemory * -maxmemoryClients) / 100;
@@ -79,14 +76,14 @@ export class ClientEviction<C extends BaseClient> {
     this.tick();
   }
 
-  /** Called when a client may hold more than before, or less. */
+  /** Called when a client's memory usage may have changed. */
   update(client: C): void {
     if (this.limit === 0) return;
     this.count(client);
     if (this.total >= this.limit) this.lookSoon();
   }
 
-  /** Notes that a client's read of `bytes` is served: it may hold more, and have left something on the heap. */
+  /** Called after a read was served, which may have increased the client's memory and the heap usage. */
   noteRead(client: C, bytes: number): void {
     if (!client.gone) this.update(client);
     this.readSinceLook += bytes;
@@ -130,7 +127,7 @@ export class ClientEviction<C extends BaseClient> {
     this.counted.delete(client);
   }
 
-  /** Ten times a second, since no event tells that replies have been sent. */
+  /** Recounts all clients ten times per second, because no event reports that their output has been sent. */
   tick(): void {
     this.countAll();
     if (this.limit > 0 && this.total >= this.limit) this.lookSoon();
@@ -149,14 +146,14 @@ export class ClientEviction<C extends BaseClient> {
     this.around.endOfIteration(() => this.relieveIfDue());
   }
 
-  /** Called before a read is served, and at the end of a turn. */
+  /** Called before a read is served, and at the end of an event-loop iteration. */
   relieveIfDue(): void {
     if (!this.looking) return;
     this.looking = false;
     this.relieve(null);
   }
 
-  /** Closes clients until the rest fits, but never the one that is being served. */
+  /** Closes clients until the total is below the limit. Never closes the client being served. */
   relieve(served: C | null): void {
     if (this.limit === 0 || this.total < this.limit) return;
     this.countAll();

@@ -1,10 +1,10 @@
 /**
- * Deals with clients that break the rules: by what they send, by what they do not read, by doing nothing.
+ * Closes clients that violate the protocol, exceed a buffer limit or stay idle for too long.
  *
- *   no protocol at all ▸ the error, and the end behind it
- *   too much asked, too much unread, HTTP ▸ the end at once: what waits to be sent is dropped
+ *   protocol error                         ▸ send the error, then close
+ *   query or output buffer limit, HTTP     ▸ close immediately and discard pending output
  *
- * The lines of the log are those of Redis. Lines of the level `verbose` are only made if the log shows them.
+ * The log lines match those of Redis. Verbose lines are only formatted if the log level shows them.
  */
 import { quote } from '../../base/quoting.js';
 import type { RequestParser } from '../../resp/reader.js';
@@ -16,12 +16,12 @@ import type { Config } from '../config/config.js';
 import type { ClientList } from './client-list.js';
 import type { Clients } from './clients.js';
 
-/** Bytes that are logged of a broken request, from each of its ends. */
+/** The number of bytes logged from each end of an invalid request. */
 const SAMPLE = 64;
-/** Size of one client's replies from which on they are refused if the machine is full, even without a limit. */
+/** When the machine is low on memory, a client with more pending output than this is closed even without a limit. */
 const MUCH = 128 * 1024 * 1024;
 const LEAST_FREE = 0.05;
-/** A client that sends HTTP does so again and again. */
+/** Rate-limits the warning, because HTTP clients tend to retry. */
 const ATTACK_LOGGED_EVERY_MS = 60_000;
 
 const ATTACK =
@@ -29,7 +29,7 @@ const ATTACK =
   'likely due to an attacker attempting to use Cross Protocol Scripting to compromise your Redis instance. ' +
   'Connection aborted.';
 
-/** The words of the log where they are not those of the reply. */
+/** Maps a protocol error to the text that Redis logs for it, where the two differ. */
 const LOGGED_AS: ReadonlyMap<string, string> = new Map([
   ['unbalanced quotes in request', 'unbalanced quotes in inline request'],
   ['invalid multibulk length', 'invalid mbulk count'],
@@ -74,7 +74,7 @@ export class ClientLimits<C extends BaseClient> {
     this.node.drop(client);
   }
 
-  /** True if the machine has so little memory left that the system would soon end a process, most likely this one. */
+  /** True if free memory is so low that the OOM killer would soon end a process, most likely this one. */
   private get isMachineFull(): boolean {
     const { host } = this.node;
     return host.process.freeMemoryBytes() < host.process.totalMemoryBytes() * LEAST_FREE;
@@ -90,10 +90,7 @@ export class ClientLimits<C extends BaseClient> {
     this.node.drop(client);
   }
 
-  /**
-   * Tells whether a client may have this many bytes to be sent. If they are too many, its connection is closed, and the
-   * answer is false.
-   */
+  /** Checks a client's pending output against its limits. Closes the client and returns false if it is too large. */
   mayHold(client: C, bytes: number): boolean {
     if (client.gone) return false;
     if (bytes > MUCH && this.isMachineFull) {
@@ -108,8 +105,8 @@ export class ClientLimits<C extends BaseClient> {
   }
 
   /**
-   * Ends a client that sends HTTP: a browser may have been tricked into it. Nothing is answered, not even earlier
-   * requests.
+   * Closes a client that sent HTTP, which may be a cross-protocol attack through a browser. Replies to its earlier
+   * requests are discarded too.
    */
   httpSpoken(client: C): void {
     const now = this.node.host.monotonicMs();
@@ -131,7 +128,7 @@ export class ClientLimits<C extends BaseClient> {
     if (this.isVerbose && !client.gone) this.node.log('verbose', `Client closed connection ${this.lineOf(client)}`);
   }
 
-  /** Once a second: closes clients that were silent for too long, or have had a long backlog for too long. */
+  /** Closes idle clients and those that exceeded the soft output limit for too long. Called once per second. */
   makeRounds(nowMs: number): void {
     const { clients } = this.node;
     for (const client of [...clients.idle(nowMs)]) {
@@ -155,7 +152,7 @@ export class ClientLimits<C extends BaseClient> {
   }
 }
 
-/** Logged sample of the broken request, with a dot for each byte that does not print. */
+/** Formats the invalid request for the log, with a dot for each unprintable byte. */
 function sampleOf(parser: RequestParser): string {
   const bytes = parser.unparsed(Number.POSITIVE_INFINITY);
   const text = (part: Buffer): string => part.toString('latin1').replace(/[^\x20-\x7e]/g, '.');

@@ -1,8 +1,8 @@
 /**
- * The connections as CLIENT shows and steers them: one line each, and which are meant by a filter.
+ * Formats and filters clients for CLIENT LIST, CLIENT INFO and CLIENT KILL.
  *
- * The figures of memory are our own: a client that waits for nothing has no buffers at all, since it reads into and
- * answers from buffers that all share. `qbuf` and `argv-mem` of the client that asks include that request itself.
+ * The memory fields differ from Redis: clients share the read and write buffers, so an idle client has none of its own.
+ * For the calling client, `qbuf` and `argv-mem` include the current request.
  */
 import type { ClientFilter, ClientKind, ClientsApi } from '../../commands/connection/client-api.js';
 import type { ConnectionSession } from '../../commands/handler.js';
@@ -13,7 +13,7 @@ import type { CommandTable } from '../../commands/table.js';
 import type { Access } from '../acl/access.js';
 import type { PubSub } from '../pubsub/pubsub.js';
 
-/** The user of our primary, as Redis calls it. */
+/** Redis' name for the user of the primary's connection. */
 const NO_USER = '(superuser)';
 
 export interface ClientListOwner {
@@ -61,7 +61,7 @@ export class ClientList implements ClientsApi {
     return this.node.access.users.find(name) !== null;
   }
 
-  /** The line of one client, with the request that it is just making, if any. */
+  /** Returns a client's CLIENT LIST line. `request` is the request that the client is currently running, if any. */
   describe(client: BaseClient, request: Request | null): string {
     const { node } = this;
     const now = node.host.monotonicMs();

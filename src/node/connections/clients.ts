@@ -1,9 +1,9 @@
 /**
- * The connections of a node: which may come in, and which must go.
+ * The set of connected clients, with the rules for admitting them and for their output and idle limits.
  *
- *   accept ──▶ too many? stranger in protected mode? ──▶ Client ──▶ limits, idle time ──▶ gone
+ *   accept ──▶ maxclients, protected mode ──▶ client ──▶ output limits, idle timeout ──▶ removed
  *
- * Output limits are looked at when the system does not take a reply in full, and once a second for the soft ones.
+ * Output limits are checked after each partial write. Soft limits are also checked once per second.
  */
 import type { ClientClass } from '../config/fields.js';
 import type { BaseClient, Connection } from './base-client.js';
@@ -24,10 +24,10 @@ const DENIED =
   'You only need to do one of the above things in order for the server to start accepting connections from the ' +
   'outside.\r\n';
 
-/** Unsent bytes that do not count against the limits: redis-server keeps this many in the client itself. */
+/** Output up to this size does not count towards the limits. It corresponds to Redis' static reply buffer. */
 export const UNLIMITED_BYTES = 16 * 1024;
 /**
- * Redis counts the rest in blocks: this many bytes of replies take BLOCK_COST bytes of memory (omem of CLIENT LIST).
+ * Redis stores further output in blocks. Each holds BLOCK_BYTES of replies and counts as BLOCK_COST bytes in `omem`.
  */
 const BLOCK_BYTES = 20_456;
 const BLOCK_COST = 20_504;
@@ -47,7 +47,7 @@ export interface ClientsOwner<C> {
 
 export class Clients<C extends BaseClient> {
   readonly all = new Map<number, C>();
-  /** INFO total_connections_received, rejected_connections, and clients that passed an output limit. */
+  /** INFO total_connections_received and rejected_connections. */
   received = 0;
   rejected = 0;
   private nextId = 1;
@@ -57,7 +57,6 @@ export class Clients<C extends BaseClient> {
     private readonly config: ClientsConfig,
   ) {}
 
-  /** CONFIG RESETSTAT. */
   resetStatistics(): void {
     this.received = this.rejected = 0;
   }
@@ -66,7 +65,7 @@ export class Clients<C extends BaseClient> {
     return this.all.size;
   }
 
-  /** Accepts a new connection; null if it was refused. */
+  /** Accepts a new connection. Returns null if it was rejected. */
   accept(link: Connection, nowMs: number): C | null {
     if (this.isFull(0)) return this.turnAway(link, this.owner.isCluster ? TOO_MANY_IN_CLUSTER : TOO_MANY);
     if (this.isStranger(link)) return this.turnAway(link, DENIED);
@@ -77,7 +76,7 @@ export class Clients<C extends BaseClient> {
     return client;
   }
 
-  /** False: one more may not even begin its handshake beside so many others, and is counted as turned away. */
+  /** Whether another TLS handshake may start, given the pending ones. If not, counts a rejected connection. */
   admits(othersUnderWay: number): boolean {
     if (!this.isFull(othersUnderWay)) return true;
     this.rejected++;
@@ -88,7 +87,7 @@ export class Clients<C extends BaseClient> {
     return this.all.size + this.owner.peerConnections + othersUnderWay >= this.config.maxclients;
   }
 
-  /** A link that we opened ourselves, to our primary: it is listed among the clients, without any checks. */
+  /** Registers an outbound connection, the one to the primary, as a client. No admission checks apply. */
   adopt(link: Connection, nowMs: number): C {
     const client = this.owner.createClient(this.nextId++, link, nowMs);
     this.all.set(client.id, client);
@@ -106,7 +105,7 @@ export class Clients<C extends BaseClient> {
     return null;
   }
 
-  /** True for a link from another machine, if there is no password and `protected-mode` is on. */
+  /** True if protected mode rejects the connection: it is remote and the default user has no password. */
   private isStranger(link: Connection): boolean {
     if (!this.config.protectedMode || this.owner.access.hasPassword || link.kind === 'unix') return false;
     return !isLoopback(link.remote);
@@ -123,14 +122,14 @@ export class Clients<C extends BaseClient> {
   }
 
   /**
-   * True if the unsent bytes exceed the client's output buffer limit, at once or for too long. Clients that have not
-   * logged in may have none (CVE-2025-21605).
+   * Whether the pending output exceeds the hard limit, or has exceeded the soft limit for too long. An unauthenticated
+   * client may have no output beyond the static buffer (CVE-2025-21605).
    */
   exceedsLimit(client: C, waiting: number, nowMs: number): boolean {
     const bytes = Math.ceil(Math.max(0, waiting - UNLIMITED_BYTES) / BLOCK_BYTES) * BLOCK_COST;
     if (bytes > 0 && !client.authenticated) return true;
     const { hard, soft, softSeconds } = this.limitsOf(client.class);
-    // A replica resumed from the backlog starts up to `repl-backlog-size` behind: the limit is at least that.
+    // After a partial resync a replica can be `repl-backlog-size` behind, so its limit is at least that.
     const least = client.isReplica ? this.config.replBacklogSize : 0;
     if (hard !== 0 && bytes >= Math.max(hard, least)) return true;
     if (soft === 0 || bytes < soft) {
@@ -145,7 +144,7 @@ export class Clients<C extends BaseClient> {
   }
 
   /**
-   * Clients that have been silent for longer than `timeout`. One that waits, watches, listens or still reads is not
+   * Yields the clients that have been idle for longer than `timeout`. A client that is still reading its replies is not
    * idle.
    */
   *idle(nowMs: number): Generator<C> {
@@ -165,7 +164,7 @@ export function isLocal(client: BaseClient): boolean {
   return client.link.kind === 'unix' || isLoopback(client.link.remote);
 }
 
-/** True for these two addresses and no other, as in Redis: not all of 127.0.0.0/8. */
+/** As in Redis, only 127.0.0.1 and ::1 count as loopback, not all of 127.0.0.0/8. */
 function isLoopback(remote: string): boolean {
   return remote.startsWith('127.0.0.1:') || remote.startsWith('[::1]:');
 }

@@ -1,19 +1,20 @@
 /**
- * The owners of the parts of the output buffer, and the moment when these are sent.
+ * Tracks which client owns each part of the shared output buffer, and decides when the parts are sent.
  *
  *   buf  |replies of A|replies of B|replies of C......|
  *                     ^ends[0]     ^from = ends[1]    ^pos
  *
- * Nothing is sent before the turn of the event loop ends (`Host.endOfIteration` runs after all reads of a turn). A write
- * wakes the client that waits for it: sent one by one, each write pays for a wake-up and the clients come back one by
- * one; sent together, the first one pays, and the next turn finds many requests (measured: 4–16 % less CPU per request
- * at 50 clients without pipelining). With one client per turn the replies leave at once; every 64th read looks again.
+ * Replies are sent at the end of the event-loop iteration, after all reads. Each write wakes a client. Written one at a
+ * time, every write pays for a wake-up and the clients return one at a time. Written together, only the first write
+ * pays, and the next iteration finds many requests (measured: 4–16 % less CPU per request with 50 clients and no
+ * pipelining). With one client per iteration, replies are sent immediately, and every 64th read checks for other
+ * clients again.
  *
- * A reply acknowledges a change, so the change leaves first: append-only file, then replicas, then replies. A process
- * that is killed between two writes has then told no client of a change that its replicas were not sent.
+ * A reply acknowledges a change, so the order is: AOF, replicas, replies. A process that is killed between two writes
+ * has therefore not acknowledged a change that was not sent to its replicas.
  *
- * If the system did not take all of a part, the buffer itself is handed over to the link and a new one takes its
- * place; while that backlog lasts, the client gets exact copies (one big buffer per slow client).
+ * After a partial write, the link keeps the buffer and a new one is allocated. While that output is pending, the client
+ * gets exact-size copies, so a slow client retains at most one large buffer.
  *
  * HOT. bench: all, at P = 1
  */
@@ -23,48 +24,48 @@ import { BASE_SIZE, type ReplyWriter } from '../../resp/writer.js';
 const SEND_AT = 64 * 1024;
 const PROBE = 63;
 const ALONE_AFTER = 16;
-/** Each pushed Buffer is a heap object, and one command can cause millions. Small ones are merged in such batches. */
+/** Each pushed Buffer is a heap object and one command can create millions, so small ones are merged in batches. */
 const MERGE_COUNT = 1024;
-/** Less than any batch of messages takes, so that a merged batch is not merged again. */
+/** Smaller than any merged batch, so that a batch is not merged again. */
 const SMALL_MESSAGE_BYTES = 4096;
 
-/** The receiver of replies: a connection, as far as the outbox needs it. */
+/** The part of a client that the reply queue uses. */
 export interface Addressee {
   readonly link: ReplyLink;
-  /** Called after each write that the system did not take in full, with the number of bytes that wait. */
+  /** Called after each partial write with the number of queued bytes. */
   onBacklog(bytes: number): void;
-  /** Whole messages that answer none of this connection's requests (MONITOR, PUBLISH); sent behind its replies. */
+  /** Complete push messages, such as MONITOR lines and Pub/Sub messages. They are sent after the replies. */
   pushed: Buffer[] | null;
   pushedBytes: number;
   readonly closing: boolean;
 }
 
 export interface ReplyLink {
-  /** Hands bytes to the system. They must not change before they were taken. */
+  /** Writes to the socket. The caller must not modify the bytes while they are queued. */
   write(bytes: Buffer): void;
   queuedBytes(): number;
-  /** Closes once everything written has been taken. */
+  /** Closes the connection after all queued bytes have been sent. */
   end(): void;
   close(): void;
 }
 
 export class ReplyQueue {
-  /** Bytes sent so far: INFO total_net_output_bytes. */
+  /** INFO total_net_output_bytes. */
   sentBytes = 0;
   /** INFO total_writes_processed. */
   writes = 0;
-  /** Called once, before anything is sent: it writes the turn's changes into the append-only file. */
+  /** A one-shot hook that writes this iteration's changes to the AOF before anything is sent. */
   before: (() => void) | null = null;
-  /** Called once, after `before` and before anything is sent: it writes the turn's changes to the replicas. */
+  /** A one-shot hook that sends this iteration's changes to the replicas, after the AOF and before any reply. */
   replicate: (() => void) | null = null;
   private readonly addressees: (Addressee | undefined)[] = [];
   private readonly ends: number[] = [];
   private readonly pushTargets: Addressee[] = [];
   private queued = 0;
   private armed = false; // endOfIteration will be called
-  private handedOver = false; // a link keeps a part of the buffer
-  private alone = false; // one client per turn: waiting for the end of it would only cost
-  private quiet = 0; // turns in a row with one client
+  private handedOver = false; // a link still references the buffer
+  private alone = false; // one client per iteration, so batching would not help
+  private quiet = 0; // consecutive iterations with one client
   private reads = 0;
 
   constructor(
@@ -72,12 +73,11 @@ export class ReplyQueue {
     private readonly host: Pick<Host, 'endOfIteration'>,
   ) {}
 
-  /** CONFIG RESETSTAT. */
   resetStatistics(): void {
     this.sentBytes = this.writes = 0;
   }
 
-  /** Called when the replies to one read are complete: they are sent when the turn of the event loop ends. */
+  /** Queues the replies to one read. They are normally sent at the end of the event-loop iteration. */
   flush(to: Addressee): void {
     const { out } = this;
     if (out.spilledBytes > 0) return this.sendSpilled(to);
@@ -88,7 +88,7 @@ export class ReplyQueue {
     else this.arm();
   }
 
-  /** Sends all replies at once, including those to the current read. */
+  /** Sends all replies immediately, including those to the current read. */
   sendNow(to: Addressee): void {
     if (this.out.spilledBytes > 0) this.sendSpilled(to);
     else if (this.queued > 0) {
@@ -100,7 +100,7 @@ export class ReplyQueue {
     }
   }
 
-  /** Sends long replies in the parts in which they were written, after all complete replies. */
+  /** Sends the chunks of a large reply, after the queued replies. */
   private sendSpilled(to: Addressee): void {
     const parts = this.out.takeSpilled();
     this.sendAll();
@@ -118,7 +118,7 @@ export class ReplyQueue {
     out.from = out.pos;
   }
 
-  /** Sends a message that answers no request at the end of the turn, behind the replies. */
+  /** Queues a push message. It is sent at the end of the event-loop iteration, after the replies. */
   push(to: Addressee, message: Buffer): void {
     if (to.pushed === null) {
       to.pushed = [];
@@ -131,7 +131,7 @@ export class ReplyQueue {
     this.arm();
   }
 
-  /** Puts messages that were pushed before in front of the replies, when the client is served. */
+  /** Moves a client's queued push messages into the output buffer, so that they precede its next replies. */
   pushFirst(to: Addressee): void {
     for (const message of to.pushed ?? []) this.out.rawBytes(message);
     to.pushed = null;
@@ -144,7 +144,7 @@ export class ReplyQueue {
     this.host.endOfIteration(this.endOfIteration);
   }
 
-  /** Sends all replies that are complete, then what was pushed. */
+  /** Sends all queued replies, then the push messages. */
   sendAll(): void {
     const { addressees, ends, queued } = this;
     if (queued > 1) this.quiet = 0;
@@ -181,11 +181,11 @@ export class ReplyQueue {
     if (start === end) return;
     const part = this.out.buf.subarray(start, end);
     if (to.link.queuedBytes() > 0)
-      this.write(to, Buffer.from(part)); // a slow client already: an exact copy
+      this.write(to, Buffer.from(part)); // a slow client gets an exact-size copy
     else if (this.write(to, part) > 0) this.handedOver = true;
   }
 
-  /** Runs `before` and `replicate`. A part of the node that writes to a link by itself calls this first. */
+  /** Runs the AOF and replication hooks. Code that writes directly to a link must call this first. */
   prepare(): void {
     const { before, replicate } = this;
     this.before = this.replicate = null;
@@ -203,7 +203,7 @@ export class ReplyQueue {
     return waiting;
   }
 
-  /** Empties the buffer after all complete replies were sent; those to the current read move to the front. */
+  /** Empties the buffer after the queued replies were sent. Replies to the current read move to its start. */
   private restart(): void {
     const { out } = this;
     const rest = out.pos - out.from;

@@ -1,10 +1,10 @@
 /**
- * From bytes to commands: every read of every client goes through here.
+ * Turns each read from a client into executed commands.
  *
- *   socket ──▶ shared read buffer ──▶ parser ──▶ up to 64 requests ──▶ read ahead ──▶ dispatcher ──▶ outbox
- *                                        └ the rest of a split command: a parser of the client's own
+ *   socket ──▶ shared read buffer ──▶ parser ──▶ up to 64 requests ──▶ prefetch ──▶ dispatcher ──▶ reply queue
+ *                                        └ an incomplete request moves to the client's own parser
  *
- * HOT. One client's read is served to its end before the next one starts. bench: all
+ * HOT. One read is served completely before the next one starts. bench: all
  */
 import type { Dispatcher } from '../../commands/dispatch.js';
 import { PROTOCOL_ERROR, type RequestLimits, RequestParser } from '../../resp/reader.js';
@@ -17,9 +17,9 @@ import type { ReplyQueue } from './reply-queue.js';
 import type { ClientLimits } from './client-limits.js';
 
 const READ_BUFFER = 64 * 1024;
-/** Size from which on a request may take more memory than is always available (keyspace/arena.ts). */
+/** A request of this size may need more memory than the keyspace keeps in reserve (keyspace/arena.ts). */
 const LONG_FROM = 1024 * 1024;
-/** Replies of one read that pass this are sent before the read is finished. */
+/** When the replies to one read exceed this size, they are sent before the read is fully served. */
 const FLUSH_AT = 192 * 1024;
 
 export interface InputLimits extends RequestLimits {
@@ -38,19 +38,19 @@ export interface RequestOwner<C extends BaseClient> {
 }
 
 export class RequestHandler<C extends BaseClient> {
-  /** The buffer for every read: the host fills it from its start, then calls `received`. */
+  /** The read buffer of all clients. The transport fills it from offset 0 and then calls `received`. */
   readonly shared: Buffer = Buffer.allocUnsafeSlow(READ_BUFFER);
   /** INFO total_net_input_bytes. */
   receivedBytes = 0;
   /** INFO total_reads_processed. */
   reads = 0;
-  /** Size of the read that is being served, with what was left of the one before. */
+  /** The size of the read being served, including the remainder of the previous read. */
   presentBytes = 0;
   /** The client whose requests are being served. */
   served: C | null = null;
-  /** Number of commands that had run before this read. */
+  /** The number of processed commands when the current read began. */
   private ranBefore = 0;
-  /** Buffers for requests that come in several reads, and for the stream of replication. */
+  /** Reusable buffers for requests that span several reads, and for the replication stream. */
   readonly spares = new BufferPool();
   private readonly parser: RequestParser;
 
@@ -67,12 +67,11 @@ export class RequestHandler<C extends BaseClient> {
     out.onNoMemory = () => this.served !== null && clientLimits.noMemory(this.served, 'its replies');
   }
 
-  /** CONFIG RESETSTAT. */
   resetStatistics(): void {
     this.receivedBytes = this.reads = 0;
   }
 
-  /** `length` bytes for this client stand at the start of `shared`; `now` is the wall clock in ms. */
+  /** Handles `length` bytes that were read from the client into the start of the read buffer. */
   received(client: C, length: number): void {
     if (client.closing || client.gone) return;
     this.receivedBytes += length;
@@ -96,10 +95,7 @@ export class RequestHandler<C extends BaseClient> {
     }
   }
 
-  /**
-   * Lets a client go on: an answer that was written for it is sent, and the requests that it sent while it waited are
-   * served.
-   */
+  /** Unblocks a client: queues the reply that was written for it and serves the requests it sent while blocked. */
   resume(client: C): void {
     client.waiting = client.postponed = false;
     if (client.parser !== null && !client.closing) this.runAll(client, client.parser);
@@ -138,7 +134,7 @@ export class RequestHandler<C extends BaseClient> {
     }
   }
 
-  /** True if commands have run since the current read began; the one that is running does not count. */
+  /** Whether a command has completed since the current read began. */
   get hasRunSome(): boolean {
     return this.owner.dispatcher.processed !== this.ranBefore;
   }
@@ -148,7 +144,7 @@ export class RequestHandler<C extends BaseClient> {
     parser.reset();
   }
 
-  /** Drops the replies to a client that is gone: no other client may get them. */
+  /** Discards the replies to a disconnected client, so that the next client does not receive them. */
   dropReplies(): void {
     this.out.dropFrom(0);
     this.out.isTooMuch = false;
@@ -165,7 +161,7 @@ export class RequestHandler<C extends BaseClient> {
       this.clientLimits.queryBufferExceeded(client, parser);
   }
 
-  /** Runs all complete requests; returns the parser's status, or that it was stopped. */
+  /** Runs the complete requests until the client blocks or closes. Returns the parser's status. */
   private serve(client: C, parser: RequestParser): number {
     const { owner, out } = this;
     const { dispatcher } = owner;
@@ -185,12 +181,13 @@ export class RequestHandler<C extends BaseClient> {
         }
       }
       if (parser.status === 1) continue;
-      dispatcher.flushTimings(); // not for each batch: an inline request is one by itself, and quicker than the clock
+      // not per batch: an inline request is its own batch and costs less than reading the clock
+      dispatcher.flushTimings();
       return parser.status;
     }
   }
 
-  /** Long replies leave before the read is finished, except where a limit holds: all of them count then. */
+  /** Sends large replies early. If an output limit applies, checks their total size against it instead. */
   private easeOutput(client: C): void {
     const { out } = this;
     if (client.authenticated && this.limits.clientOutputBufferLimit.normal.hard === 0) this.replyQueue.sendNow(client);

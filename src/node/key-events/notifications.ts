@@ -1,17 +1,16 @@
 /**
- * Keyspace notifications: changes of keys, published as messages to the clients that listen at this node.
+ * Keyspace notifications: publishes key changes to the subscribers on this node.
  *
  *   SET user:1 x   ─▶  __keyspace@0__:user:1  "set"         K of notify-keyspace-events
  *                  ─▶  __keyevent@0__:set     "user:1"      E
  *
- * Which classes of events are published is looked up by the number of the event. They stay at the node where the key
- * is: nothing goes over the bus. While the directive is empty the engine does not even ask (key-events/).
+ * Notifications are local and never cross the cluster bus. While `notify-keyspace-events` is empty, the engine does not
+ * call this module.
  */
 import { copyOf } from '../../base/bytes.js';
 import { EVENT_CLASS, EVENT_NAME } from '../../keyspace/events.js';
 import { NOTIFY_BITS } from '../config/specials.js';
 
-/** The receiver of the messages. */
 export interface Publisher {
   readonly isHeard: boolean;
   broadcast(channel: string, message: Uint8Array): number;
@@ -27,7 +26,7 @@ export class Notifications {
   isOn = false;
   private byKey = false;
   private byEvent = false;
-  /** Whether an event is published, by its number. */
+  /** Indexed by event number: 1 if the event is published. */
   private wanted = new Uint8Array(EVENT_NAME.length);
 
   constructor(private readonly publisher: Publisher) {}
@@ -40,7 +39,7 @@ export class Notifications {
     this.isOn = (this.byKey || this.byEvent) && this.wanted.includes(1);
   }
 
-  /** Publishes an event, if it is wanted. The key is `length` bytes from `offset` on. */
+  /** Publishes an event if its class is enabled. The key is the `length` bytes at `offset`. */
   happened(database: number, bytes: Uint8Array, offset: number, length: number, event: number): void {
     if (this.wanted[event] !== 1 || !this.publisher.isHeard) return;
     const key = copyOf(bytes, offset, length);

@@ -1,16 +1,16 @@
 /**
- * An EXEC in which MIGRATE waits for another server: redis stands still with it, here it is put by and called again.
+ * An EXEC that is suspended while a MIGRATE in it waits for the target server. Redis blocks the whole process instead.
  *
- *   EXEC ─▶ SET a ─▶ MIGRATE a ─┬─ put by: answers, the unit for replicas and file, clients to be served  │ the world
- *                               │     … RESTORE a ─▶ +OK …                                                │ waits
- *                               └─ called again: MIGRATE tells its outcome ─▶ GET b ─▶ *3, MULTI … EXEC out
+ *   EXEC ─▶ SET a ─▶ MIGRATE a ─┬─ suspend: hold back the replies, the propagation unit and the ready keys
+ *                               │     … RESTORE a ─▶ +OK …
+ *                               └─ resume: MIGRATE replies ─▶ GET b ─▶ send *3 and propagate MULTI … EXEC
  *
- * Moving the keys before the EXEC would be simpler, and wrong: the EXEC may write them, and old values would be sent.
+ * Migrating the keys before the EXEC would be simpler but wrong: the transaction may modify them first.
  *
- * No client sees a half of it, but for what it published. All clients wait, monitors and replicas with them, and so do
- * the stream of a primary, snapshots that would begin, the expiry of keys, and whatever else runs regularly but for the
- * cluster's own. Events that cannot wait (a change of role, slots that leave, a failover by hand) let the EXEC run to
- * its end at once: that is the order in which redis would see them. Its client may leave; the rest is still run.
+ * No client sees a partial transaction, except for messages that it published. All clients wait, including monitors and
+ * replicas. So do the primary's replication stream, new snapshots, expiry and all periodic tasks except the cluster's.
+ * Events that cannot wait (a role change, lost slots, a manual failover) make the EXEC finish immediately, which
+ * preserves the order that Redis would have. The remaining commands run even if the client disconnects.
  */
 import type { OpenUnit } from '../../commands/propagation.js';
 import { ALERT } from '../../commands/command-checks.js';
@@ -21,10 +21,10 @@ import type { Node } from '../node.js';
 export class HeldExec {
   private readonly request: Request;
   private readonly unit: OpenUnit;
-  /** True if keys were made that a client waits for: it is served after the EXEC. */
+  /** True if the transaction created a key that a client is blocked on. That client is served after the EXEC. */
   private readonly isReady: boolean;
 
-  /** Holds back the replies written since `mark`, until the EXEC has all of them. */
+  /** Holds back the replies written since `mark` until the EXEC has finished. */
   constructor(
     private readonly node: Node,
     request: Request,
@@ -37,11 +37,11 @@ export class HeldExec {
     this.isReady = (checks.alert & ALERT.ready) !== 0;
     checks.set('ready', false);
     checks.isAmidExec = true;
-    if (client.stopped === null) throw new Error('an EXEC waits that did not stop');
+    if (client.stopped === null) throw new Error('Cannot suspend an EXEC that has no suspended command');
     client.stopped.answered = out.takeFrom(mark);
   }
 
-  /** Continues the EXEC where it stopped, to its end or to the next MIGRATE. It is its client's turn. */
+  /** Resumes the EXEC until it finishes or is suspended again. The caller must have called `selectClient`. */
   goOn(): void {
     const { node, client } = this;
     const { checks, requestHandler, replyQueue, dispatcher } = node;
@@ -56,23 +56,23 @@ export class HeldExec {
     requestHandler.served = client;
     dispatcher.call(this.request, client);
     if (client.stopped === null) {
-      node.noteTime(dispatcher.startedMs); // the time that keys expire by has stood still until now
+      node.noteTime(dispatcher.startedMs); // the time used for expiry was frozen until now
       checks.afterRequest(this.request.command, client);
     }
     requestHandler.served = null;
     if (client.gone) requestHandler.dropReplies();
     else replyQueue.flush(client);
     if (client.stopped === null) this.over(waiting);
-    else node.host.endOfIteration(() => node.blocking.letGoOn(waiting)); // they wait again, in the same order
+    else node.host.endOfIteration(() => node.blocking.letGoOn(waiting)); // they are postponed again, in order
   }
 
   /**
-   * Serves the requests that came in the meantime, those of this client first. It begins with the next turn, not in the
-   * middle of whatever let the EXEC go on.
+   * Serves the requests that arrived in the meantime, starting with this client's. They are deferred to the end of the
+   * event-loop iteration, so that they do not run inside the code that resumed the EXEC.
    */
   private over(waiting: readonly Client[]): void {
     const { node, client } = this;
-    if (client.gone) node.gone(client); // it may have subscribed since
+    if (client.gone) node.gone(client); // the EXEC may have subscribed it after it disconnected
     client.waiting = true;
     node.host.endOfIteration(() => node.blocking.letGoOn([client, ...waiting]));
     node.replication.primaryLink.stream?.resume();

@@ -1,23 +1,23 @@
 /**
- * MIGRATE at work: keys go to another server, and each leaves here on its own +OK.
+ * Implements MIGRATE. Each key is deleted locally when the target has acknowledged its RESTORE.
  *
- *   here                                     there
- *    │── AUTH · SELECT ───────────────────────────▶ │       if asked to, and unless it is selected already
+ *   source                                       target
+ *    │── AUTH · SELECT ───────────────────────────▶ │       only if needed
  *    │◀─ +OK  · +OK ─────────────────────────────── │
- *    │── RESTORE a · RESTORE b ───────────────────▶ │       RESTORE-ASKING in a cluster
- *    │◀─ +OK       · -BUSYKEY ───────────────────── │       a is deleted here, b stays: it is an error of b alone
- *    └─▶ replicas: DEL a                                    └─▶ the client: the first error, or OK
+ *    │── RESTORE a · RESTORE b ───────────────────▶ │       RESTORE-ASKING in cluster mode
+ *    │◀─ +OK       · -BUSYKEY ───────────────────── │       a is deleted, b stays
+ *    └─▶ replicas: DEL a; client: the first error, or OK
  *
- * Redis stands still until all answers are in. Here the bus and the clocks go on, and only clients wait: the one that
- * asked for its answer, all others in a pause of their own cause. So no client sees a key in two places, none changes
- * after it was sent, and none expires or is evicted in between. A key whose +OK does not come stays here: it may be in
- * both places then, as with Redis, and never in none. (Redis sends all at once; so keys are there although AUTH or
- * SELECT was refused, even if that is another database.)
+ * Redis blocks until all replies have arrived. Here the cluster bus and timers keep running and only clients are
+ * paused. No client sees a key on both servers, and no key changes, expires or is evicted after it was sent. A key
+ * without an acknowledgement stays on the source. As with Redis, it may then exist on both servers, but it is never
+ * lost. (Redis sends all commands at once, so it restores keys even if AUTH or SELECT failed, possibly into the wrong
+ * database.)
  *
- * A connection that breaks before anything was answered is tried once more: it may have been a kept one, which the
- * other end had closed. If the node's role changes in the meantime, or is about to, the rest is given up.
+ * If the connection breaks before the first RESTORE reply, the transfer is retried once, because the target may have
+ * closed a cached connection. A role change aborts the transfer.
  *
- * In EXEC the same is done, and the EXEC waits there until it is over: held-exec.ts.
+ * Inside a transaction, the EXEC is suspended until the transfer ends: see suspended-exec.ts.
  */
 import { byteString } from '../../base/text.js';
 import type { MigrateOptions, MigrationApi, MigrateResult } from '../../commands/migration/api.js';
@@ -34,8 +34,9 @@ import { HeldExec } from './held-exec.js';
 import type { Target, TargetUser } from './target.js';
 import { Targets } from './targets.js';
 
-/** The system's error, to which Redis gives the words of a failed write: it takes the end of a connection attempt for
- *  its success. */
+/**
+ * Redis reports a refused connection as a write error, because it treats any finished connection attempt as a success.
+ */
 const REFUSED = 'Connection refused';
 const CONNECTING_FAILED = 'IOERR error or timeout connecting to the client';
 const WRITING_FAILED = 'IOERR error or timeout writing to target instance';
@@ -46,7 +47,7 @@ export class Migration implements MigrationApi {
   private transfer: Transfer | null = null;
   private held: HeldExec | null = null;
   private outcome: MigrateResult | null = null;
-  /** True if there is no time: MIGRATE fails at once, and a long script is run to its end. */
+  /** True while an EXEC must finish without suspending: MIGRATE fails immediately and a long script runs to its end. */
   isHurried = false;
 
   constructor(private readonly node: Node) {
@@ -66,7 +67,7 @@ export class Migration implements MigrationApi {
       this.transfer = null;
       node.unpause('migrate');
       this.count(asked, client, (node.host.monotonicMs() - began) * 1000, answer !== null);
-      // An answer written within the command itself would stand in front of the answers to earlier requests.
+      // Reply later. If the transfer ends synchronously, the reply would otherwise overtake earlier replies.
       node.host.endOfIteration(() => this.answer(client, answer, isHeard));
     });
     this.transfer.attempt();
@@ -93,18 +94,17 @@ export class Migration implements MigrationApi {
     return outcome;
   }
 
-  /** Puts an EXEC aside in which MIGRATE waits; its replies since `mark` are held back. */
+  /** Suspends an EXEC and holds back the replies written since `mark`. */
   hold(request: Request, client: Client, mark: number): void {
     this.held = new HeldExec(this.node, request, client, mark);
   }
 
-  /** True while an EXEC stands still. No client may see, and no file may keep, what it has done so far: that is half of
-   *  a transaction. */
+  /** True while an EXEC is suspended. Its partial changes must not be visible to clients or written to disk. */
   get isAmidExec(): boolean {
     return this.held !== null;
   }
 
-  /** Lets an EXEC that stands still, in a long script, go on after other connections have been looked at. */
+  /** Resumes an EXEC that a long script has suspended, after the event loop has polled the other connections. */
   goOnSoon(): void {
     this.node.host.after(0, () => {
       if (this.held !== null) this.letGoOn(this.held);
@@ -112,7 +112,7 @@ export class Migration implements MigrationApi {
   }
 
   private letGoOn(held: HeldExec): void {
-    this.node.turnOf(held.client); // that we stood still may be found out here, and have ended it
+    this.node.turnOf(held.client); // may detect a stall and finish the EXEC
     if (this.held !== held) return;
     this.held = null;
     held.goOn();
@@ -128,7 +128,7 @@ export class Migration implements MigrationApi {
     });
   }
 
-  /** Counts the whole time of a MIGRATE in the statistics, although other clients were served in between. */
+  /** Records the whole duration of a MIGRATE in the command statistics, including the time spent waiting. */
   private count(request: Request, client: Client, micros: number, hasFailed: boolean): void {
     const { dispatcher, checks, diagnosis } = this.node;
     dispatcher.stats.recordUnblocked(request.command, micros, hasFailed, checks.latencyTracking);
@@ -139,13 +139,15 @@ export class Migration implements MigrationApi {
     this.targets.closeUnused(nowMs);
   }
 
-  /** Runs an EXEC that stands still to its end, before keys go that it has written, or may still look for. */
+  /** Finishes a suspended EXEC before keys that it wrote or may still read are deleted. */
   endExec(): void {
     if (this.held !== null) this.abandon();
   }
 
-  /** Gives MIGRATE up: the keys are no longer ours to give away, or replicas may not be told of changes any more. An
-   *  EXEC runs to its end at once. */
+  /**
+   * Aborts a running MIGRATE because this node may no longer move keys or propagate changes. A suspended EXEC finishes
+   * immediately.
+   */
   abandon(): void {
     this.isHurried = true;
     this.transfer?.fail(READING_FAILED);
@@ -154,17 +156,17 @@ export class Migration implements MigrationApi {
   }
 }
 
-/** A MIGRATE, from the moment its client waits to its answer. */
+/** One MIGRATE, from blocking the client to its reply. */
 class Transfer implements TargetUser {
   private readonly database: Database;
   private target: Target | null = null;
   private mayRetry = true;
-  /** Answers that come before those to RESTORE: to AUTH and SELECT. */
+  /** The number of outstanding replies to AUTH and SELECT. */
   private preludes = 0;
-  /** The keys that were sent, in order: places of arguments. */
+  /** The argument indexes of the keys that were sent, in order. */
   private sent: number[] = [];
   private answered = 0;
-  /** The first error of the other end. */
+  /** The first error reply from the target. */
   private error: string | null = null;
   private readonly deleted: number[] = [];
 
@@ -192,7 +194,7 @@ class Transfer implements TargetUser {
     else if (target.connection.state === 'closed') this.fail(CONNECTING_FAILED);
   }
 
-  // ── the connection ────────────────────────────────────────────────────────
+  // ── transfer ──────────────────────────────────────────────────────────────
 
   onConnect(): void {
     const { order, target } = this;
@@ -208,11 +210,10 @@ class Transfer implements TargetUser {
     this.preludes++;
   }
 
-  /** Sends the keys, only after the other end is known to take them: a key that it keeps after an error is in two
-   *  places. */
+  /** Called only after AUTH and SELECT succeeded. Otherwise a key could end up on both servers despite the error. */
   private sendKeys(target: Target): void {
     const { order, request, node, database } = this;
-    node.turnOf(this.client); // what keys have left is counted from now
+    node.turnOf(this.client); // update the time for the remaining TTLs
     target.database = order.database;
     const command = node.isCluster ? 'RESTORE-ASKING' : 'RESTORE';
     for (let i = order.firstKey; i < order.firstKey + order.keyCount; i++) {
@@ -226,7 +227,7 @@ class Transfer implements TargetUser {
     if (this.sent.length === 0) this.finish();
   }
 
-  /** Milliseconds that the key has left; 0 if it does not expire. */
+  /** Returns the key's remaining TTL in ms, or 0 if it has none. */
   private lifeOf(e: number): string {
     const at = this.database.expireAt(e);
     return at === NO_EXPIRY ? '0' : String(Math.max(1, at - this.database.engine.now));
@@ -273,7 +274,7 @@ class Transfer implements TargetUser {
     } else this.fail(phase === 'writing' ? WRITING_FAILED : READING_FAILED);
   }
 
-  // ── the end ───────────────────────────────────────────────────────────────
+  // ── completion ────────────────────────────────────────────────────────────
 
   private finish(): void {
     if (this.target !== null && this.error !== null) this.target.database = null; // unknown after an error
@@ -281,8 +282,7 @@ class Transfer implements TargetUser {
     this.end(this.error);
   }
 
-  /** Ends the transfer with an error. An earlier refusal takes precedence: it says more than that the connection broke
-   *  later. */
+  /** Ends the transfer with an error. An earlier error reply takes precedence, because it is more informative. */
   fail(error: string): void {
     const { target } = this;
     this.leave();
@@ -303,7 +303,7 @@ class Transfer implements TargetUser {
     this.done(error, this.deleted);
   }
 
-  /** Tells replicas to delete the keys, in one DEL as redis does. */
+  /** Propagates the deletions as a single DEL, as Redis does. */
   private tellReplicas(): void {
     const { deleted, request, database, node } = this;
     if (deleted.length === 0) return;

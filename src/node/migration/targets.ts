@@ -1,23 +1,23 @@
 /**
- * The connections to other servers that MIGRATE has opened, by the address that the client wrote.
+ * The cache of MIGRATE connections, keyed by the address that the client gave.
  *
- * A reshard sends thousands of MIGRATE to one place: none of them waits for a connection but the first.
+ * Resharding sends thousands of MIGRATE commands to one server, and only the first has to connect.
  */
 import type { Node } from '../node.js';
 import { Target } from './target.js';
 
-/** Number of connections that are kept, and how long after their last use: as in redis 7.0. */
+/** The cache size and the idle time after which a connection is closed. Both match Redis 7.0. */
 const KEPT = 64;
 const KEPT_MS = 10_000;
 const PORT_MAX = 65_535;
 
 export class Targets {
-  /** Open connections, the one that was opened first in front. */
+  /** The open connections, oldest first. */
   private readonly open = new Map<string, Target>();
 
   constructor(private readonly node: Node) {}
 
-  /** The connection to a server, opened where there is none; null where the port is none. */
+  /** Returns the cached connection to a server, or opens one. Returns null if the port is out of range. */
   to(host: string, port: string): Target | null {
     const isSecure = this.node.config.tlsCluster;
     const name = `${isSecure ? 'tls ' : ''}${host}:${port}`;
@@ -47,7 +47,7 @@ export class Targets {
   }
 }
 
-/** Reads a number as atoi does: all behind the digits is ignored. */
+/** Parses a number like C's atoi, ignoring everything after the digits. */
 function leadingNumber(text: string): number {
   let n = 0;
   for (const char of text) {

@@ -1,13 +1,13 @@
 /**
- * The subscriptions of one kind of topic, looked up from both sides.
+ * A two-way index of the subscriptions of one kind: channels, patterns or shard channels.
  *
  *   byTopic   news ──▶ { A, B }          byClient   A ──▶ { news, sports }
  *
- * Topics are latin1 strings. Both sides keep the order in which subscriptions came; nothing is left of a topic without
- * listeners, so that a million channels that come and go cost nothing.
+ * Topics are latin1 strings. Both maps keep subscription order. A topic is removed with its last subscriber, so
+ * short-lived channels leave nothing behind.
  */
 
-/** Approximate memory of a topic in the books of both sides, beside its text. */
+/** The approximate memory of a subscription in both maps, excluding the topic name. */
 const ENTRY_BYTES = 100;
 
 interface Held {
@@ -22,7 +22,7 @@ export class Book<C extends object> {
   private readonly byTopic = new Map<string, Set<C>>();
   private readonly byClient = new Map<C, Held>();
 
-  /** Number of topics with listeners. */
+  /** The number of topics that have subscribers. */
   get topicCount(): number {
     return this.byTopic.size;
   }
@@ -31,12 +31,12 @@ export class Book<C extends object> {
     return this.byTopic.keys();
   }
 
-  /** Clients that listen to a topic. The set may change while it is read. */
+  /** Returns the live set of a topic's subscribers, which may change during iteration. */
   subscribers(topic: string): ReadonlySet<C> {
     return this.byTopic.get(topic) ?? NOBODY;
   }
 
-  /** Topics of a client, as a copy, so that all of them may be given up one by one. */
+  /** Returns a copy of the client's topics, so that the caller can unsubscribe while iterating. */
   topicsOf(client: C): readonly string[] {
     const held = this.byClient.get(client);
     return held === undefined ? NOTHING : [...held.topics];
@@ -46,12 +46,12 @@ export class Book<C extends object> {
     return this.byClient.get(client)?.topics.size ?? 0;
   }
 
-  /** Memory that the subscriptions of a client take, about. */
+  /** Returns the approximate memory of a client's subscriptions. */
   bytesOf(client: C): number {
     return this.byClient.get(client)?.bytes ?? 0;
   }
 
-  /** Adds a subscription. False if it existed already. */
+  /** Adds a subscription. Returns false if it already existed. */
   add(client: C, topic: string): boolean {
     let held = this.byClient.get(client);
     if (held === undefined) this.byClient.set(client, (held = { topics: new Set(), bytes: 0 }));
@@ -64,7 +64,7 @@ export class Book<C extends object> {
     return true;
   }
 
-  /** Removes a subscription. False if there was none. */
+  /** Removes a subscription. Returns false if it did not exist. */
   remove(client: C, topic: string): boolean {
     const held = this.byClient.get(client);
     if (held === undefined || !held.topics.delete(topic)) return false;

@@ -1,10 +1,10 @@
 /**
- * Messages of pub/sub as they are sent: an array in RESP2, a push in RESP3, and otherwise the same bytes.
+ * Encodes Pub/Sub messages. A message is an array in RESP2 and a push in RESP3; only the first byte differs.
  *
  *   *3\r\n $7\r\nmessage\r\n $4\r\nnews\r\n $5\r\nhello\r\n
  *   ▲ or >
  *
- * A message is encoded once for all clients of one protocol, and never changed: they share the bytes.
+ * A message is encoded once per protocol version. All recipients share the bytes, so they must not be modified.
  */
 import { decimalLength, writeDigits, writeLatin1 } from '../../base/bytes.js';
 
@@ -21,13 +21,13 @@ export class Frame {
     this.array = arrayOf(parts);
   }
 
-  /** The message for a client of this protocol. */
+  /** Returns the message encoded for this protocol version. */
   in(resp: number): Buffer {
     return resp === 3 ? (this.push ??= asPush(this.array)) : this.array;
   }
 }
 
-/** An array of bulk strings; texts are latin1. */
+/** Encodes an array of bulk strings. Strings are latin1. */
 export function arrayOf(parts: readonly (string | Uint8Array)[]): Buffer {
   let size = decimalLength(parts.length) + 3;
   for (const { length } of parts) size += decimalLength(length) + length + 5;
@@ -53,7 +53,9 @@ function asPush(array: Buffer): Buffer {
   return push;
 }
 
-/** The answer to a change of a subscription: `subscribe news 1`. A topic of null says that there was none. */
+/**
+ * Encodes a confirmation such as `subscribe news 1`. The topic is null if the client had no subscriptions to remove.
+ */
 export function confirmation(word: string, topic: string | null, count: number, resp: number): Buffer {
   const nil = resp === 3 ? '_\r\n' : '$-1\r\n';
   const named = topic === null ? nil : `$${topic.length}\r\n${topic}\r\n`;

@@ -1,11 +1,11 @@
 /**
- * Pub/sub of one node: the subscriptions of its clients, and how a message reaches them.
+ * Pub/Sub on one server: the subscriptions of its clients and the delivery of messages.
  *
- *   PUBLISH ──┬─▶ broadcast ─▶ listeners of the channel, then of each pattern that fits it
- *             └─▶ Spread: the other nodes of the cluster over the bus, or the replicas      their own broadcast
+ *   PUBLISH ──┬─▶ broadcast ─▶ subscribers of the channel, then of each matching pattern
+ *             └─▶ propagate ─▶ other cluster nodes or replicas, which broadcast it themselves
  *
- * A message stands, for its listener, behind all that was written for it before, and in front of all that follows: a
- * client that was told of the end of a subscription gets no more of its messages.
+ * Messages keep their order relative to a client's other output. A client therefore gets no message for a topic after
+ * the confirmation that it has unsubscribed.
  */
 import { Glob } from '../../base/glob.js';
 import type { ConnectionSession } from '../../commands/handler.js';
@@ -16,17 +16,16 @@ import { Book } from './book.js';
 import { confirmation, Frame } from './frames.js';
 import { ShardSlots, type ShardView } from './shard-slots.js';
 
-/** The node, as far as pub/sub needs it. */
 export interface Surroundings {
-  /** Puts a message behind all that was written for this client, even by the command that is running. */
+  /** Queues a message after all output written for this client so far, including that of the running command. */
   deliver(client: BaseClient, message: Buffer): void;
-  /** Hands a message to the other nodes. */
+  /** Forwards a published message to other servers. */
   spread(channel: Buffer, message: Buffer, reach: Reach): void;
-  /** The slots, null outside of a cluster. */
+  /** The slot owners, or null unless cluster mode is enabled. */
   readonly shard: ShardView | null;
 }
 
-/** How far a message goes: to all nodes, or within a shard. */
+/** Whether a message goes to all nodes or stays within a shard. */
 export type Reach = 'all' | 'shard';
 
 const SUBSCRIBED: Readonly<Record<TopicKind, string>> = {
@@ -47,7 +46,7 @@ export class PubSub implements PubSubApi {
     pattern: new Book(),
     shard: new Book(),
   };
-  /** Compiled patterns that clients listen by. */
+  /** The compiled form of each subscribed pattern. */
   private readonly globs = new Map<string, Glob>();
   private readonly slots = new ShardSlots();
 
@@ -76,7 +75,7 @@ export class PubSub implements PubSubApi {
     if (topics.length === 0) this.confirm(UNSUBSCRIBED[kind], kind, null, session as BaseClient);
   }
 
-  /** Ends all subscriptions of a client without telling it: after RESET, or when its connection is gone. */
+  /** Removes all of a client's subscriptions without confirmations, after RESET or a disconnect. */
   forget(client: BaseClient): void {
     if (!client.isSubscribed) return;
     for (const kind of KINDS) for (const topic of this.books[kind].topicsOf(client)) this.remove(kind, topic, client);
@@ -89,7 +88,7 @@ export class PubSub implements PubSubApi {
     if (book.subscribers(topic).size === 0) this.end(kind, topic);
   }
 
-  /** Begins a topic: it has its first listener. */
+  /** Called when a topic gets its first subscriber. */
   private begin(kind: TopicKind, topic: string): void {
     if (kind === 'pattern') this.globs.set(topic, new Glob(Buffer.from(topic, 'latin1')));
     else if (kind === 'shard' && this.around.shard !== null) this.slots.add(topic, this.around.shard);
@@ -100,14 +99,14 @@ export class PubSub implements PubSubApi {
     else if (kind === 'shard') this.slots.remove(topic);
   }
 
-  /** Confirms a subscription or its end. Channels and patterns are counted together, shard channels apart. */
+  /** Sends a subscribe or unsubscribe confirmation. Shard channels are counted separately from the other kinds. */
   private confirm(word: string, kind: TopicKind, topic: string | null, client: BaseClient): void {
     const { channel, pattern, shard } = this.books;
     const count = kind === 'shard' ? shard.countOf(client) : channel.countOf(client) + pattern.countOf(client);
     this.around.deliver(client, confirmation(word, topic, count, client.resp));
   }
 
-  /** Called when slots may have got other owners: ends the subscriptions to channels in them. */
+  /** Unsubscribes clients from the shard channels whose slots have changed owner. */
   reviewShard(): void {
     const { shard } = this.around;
     if (shard === null || this.slots.isEmpty) return;
@@ -131,7 +130,7 @@ export class PubSub implements PubSubApi {
     return heard;
   }
 
-  /** Sends a message to all listeners at this node, and returns their number. */
+  /** Sends a message to the local subscribers and returns their number. */
   broadcast(channel: string, message: Uint8Array): number {
     let heard = this.tell(this.books.channel.subscribers(channel), ['message', channel, message]);
     if (this.globs.size === 0) return heard;
@@ -157,9 +156,9 @@ export class PubSub implements PubSubApi {
     return heard;
   }
 
-  // ── what others may look at ───────────────────────────────────────────────
+  // ── introspection ─────────────────────────────────────────────────────────
 
-  /** True if any channel or pattern has listeners. */
+  /** True if any channel or pattern has a subscriber. */
   get isHeard(): boolean {
     return this.globs.size > 0 || this.books.channel.topicCount > 0;
   }
@@ -180,12 +179,12 @@ export class PubSub implements PubSubApi {
     return KINDS.flatMap((kind) => this.books[kind].topicsOf(client).map((topic) => ({ kind, topic })));
   }
 
-  /** Number of topics of a kind that a client listens to. */
+  /** Returns the number of a client's subscriptions of one kind. */
   countOf(kind: TopicKind, client: BaseClient): number {
     return client.isSubscribed ? this.books[kind].countOf(client) : 0;
   }
 
-  /** Memory of a client's subscriptions. */
+  /** Returns the approximate memory of a client's subscriptions. */
   bytesOf(client: BaseClient): number {
     if (!client.isSubscribed) return 0;
     const { channel, pattern, shard } = this.books;

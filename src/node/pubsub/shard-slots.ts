@@ -1,24 +1,24 @@
 /**
- * The slots of the shard channels that clients listen to, and their owners when the listening began.
+ * Tracks the slots of subscribed shard channels and the last known owner of each.
  *
- *   slot 866 ──▶ { news, {news}:local }, owned by our shard
+ *   slot 866 ──▶ { news, {news}:local }, owned by the local shard
  *
- * When such a slot goes to another owner its listeners are told to go (SUNSUBSCRIBE). As in 7.0.15 that is so within a
- * shard too: at a failover all listeners have to subscribe again, at the node that serves the slot then.
+ * When such a slot changes owner, its subscribers receive `sunsubscribe`. As in Redis 7.0.15, this also happens within
+ * a shard: after a failover, all clients must subscribe again at the node that now serves the slot.
  */
 import { keySlot } from '../../slots/key-slot.js';
 
-/** The cluster, as far as it matters here. Owners are named by their id. */
+/** The cluster state that shard Pub/Sub needs. Owners are identified by node ID. */
 export interface ShardView {
   ownerOf(slot: number): string | null;
-  /** The primary of the shard that this node belongs to. */
+  /** The ID of the primary of this node's shard. */
   readonly shardPrimaryId: string;
 }
 
 interface Listened {
   readonly channels: Set<string>;
   owner: string | null;
-  /** True if the owner was of our shard. */
+  /** True if the owner was the primary of this node's shard. */
   isOurs: boolean;
 }
 
@@ -29,7 +29,7 @@ export class ShardSlots {
     return this.bySlot.size === 0;
   }
 
-  /** Adds a channel that has its first listener. */
+  /** Adds a channel that got its first subscriber. */
   add(channel: string, view: ShardView): void {
     const slot = slotOf(channel);
     let listened = this.bySlot.get(slot);
@@ -41,7 +41,7 @@ export class ShardSlots {
     listened.channels.add(channel);
   }
 
-  /** Removes a channel that has lost its last listener. */
+  /** Removes a channel that lost its last subscriber. */
   remove(channel: string): void {
     const slot = slotOf(channel);
     const channels = this.bySlot.get(slot)?.channels;
@@ -49,7 +49,7 @@ export class ShardSlots {
     if (channels?.size === 0) this.bySlot.delete(slot);
   }
 
-  /** Channels whose slot was ours and has another owner now, or whose shard is ours no longer. */
+  /** Returns the channels whose slot belonged to this node's shard and has since changed owner or shard. */
   lost(view: ShardView): string[] {
     const lost: string[] = [];
     for (const [slot, listened] of this.bySlot) {
@@ -57,7 +57,7 @@ export class ShardSlots {
       const isOurs = owner === view.shardPrimaryId;
       if (listened.isOurs && !(isOurs && owner === listened.owner))
         for (const name of listened.channels) lost.push(name);
-      listened.owner = owner; // where an import began the slot may become ours yet
+      listened.owner = owner; // a slot that is being imported may become local later
       listened.isOurs = isOurs;
     }
     return lost;

@@ -52,7 +52,7 @@ describe('the user default', () => {
   test('requirepass counts where only nopass is against it: Redis would be open', () => {
     const server = new LoneNode('requirepass secret', `user default on nopass ${ALL}`);
     expect(heard(server)).toBe(LOCKED);
-    expect(server.node.access.notes.join()).toContain('requirepass counts');
+    expect(server.node.access.notes.join()).toContain('requirepass overrides');
   });
 
   test('CONFIG SET requirepass replaces its passwords', () => {
@@ -92,7 +92,7 @@ describe('the user default', () => {
     expect(notes('user alice on >pw ~* &* +@all', 'user bob')).toEqual([
       expect.stringContaining("The user 'bob' is disabled"),
     ]);
-    expect(notes('user alice on', 'user default on')).toEqual([expect.stringContaining('nobody can log in at all')]);
+    expect(notes('user alice on', 'user default on')).toEqual([expect.stringContaining('no client can authenticate')]);
     expect(notes('user alice on nopass', 'user default on')).toEqual([]);
   });
 });

@@ -254,7 +254,7 @@ describe('memory', () => {
       if (fatal.length === 0) expect(replica.run('STRLEN', `big:${i}`)).toBe(`:${VALUE.length}\r\n`);
     }
     expect(fatal[0]).toBe(
-      "No memory for the command 'set' of our primary: the operating system refused to allocate more memory",
+      "Out of memory while applying 'set' from the primary: the operating system refused to allocate more memory",
     );
   });
 });
