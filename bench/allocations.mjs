@@ -92,7 +92,7 @@ function readsOf(make) {
 
 function play(reads) {
   for (const bytes of reads) {
-    bytes.copy(node.requestHandler.shared, 0);
+    bytes.copy(node.requestHandler.readBuffer, 0);
     node.received(connection.client, bytes.length);
     host.finishTurn();
   }

@@ -7,54 +7,59 @@
  * hash instead.
  */
 import { trim } from '../base/quoting.js';
-import { hasBlank, RULE_ERRORS } from './rule-error.js';
-import { joinSelectors, type Origin, User } from './user.js';
+import { hasWhitespace, RULE_ERRORS } from './rule-error.js';
+import { joinSelectors, type AclContext, User } from './user.js';
 import { Users } from './users.js';
 
 const NOTHING_CHANGED = 'WARNING: ACL errors detected, no change to the previously active ACL rules was performed';
 
 /** Returns the users in an ACL file, or one message that lists all errors. `path` is used in that message. */
-export function readAclFile(lines: readonly string[], path: string, origin: Origin): Users | string {
+export function readAclFile(lines: readonly string[], path: string, aclContext: AclContext): Users | string {
   const users = new Map<string, User>();
   const errors: string[] = [];
   for (const [i, line] of lines.entries()) {
     if (line === '' || line.startsWith('#')) continue;
-    errors.push(...readLine(line, { path, number: i + 1 }, users, origin));
+    errors.push(...readLine(line, { path, number: i + 1 }, users, aclContext));
   }
   if (errors.length > 0) return `${errors.join('')}${NOTHING_CHANGED}`;
-  return new Users(origin, [...users.values()]);
+  return new Users(aclContext, [...users.values()]);
 }
 
-interface Place {
+interface LineLocation {
   readonly path: string;
   readonly number: number;
 }
 
 /** Adds the user on one line and returns the line's errors. Fields are separated by single spaces. */
-function readLine(line: string, { path, number }: Place, users: Map<string, User>, origin: Origin): string[] {
-  const place = `${path}:${number}`;
-  const [first, name, ...words] = line.split(' ');
+function readLine(
+  line: string,
+  { path, number }: LineLocation,
+  users: Map<string, User>,
+  aclContext: AclContext,
+): string[] {
+  const location = `${path}:${number}`;
+  const [first, name, ...args] = line.split(' ');
   if (first !== 'user' || name === undefined)
-    return [`${place} should start with user keyword followed by the username. `];
-  if (hasBlank(name)) return [`'${place}: username '${name}' contains invalid characters. `];
+    return [`${location} should start with user keyword followed by the username. `];
+  if (hasWhitespace(name)) return [`'${location}: username '${name}' contains invalid characters. `];
   if (users.has(name)) return [`WARNING: Duplicate user '${name}' found on line ${number}. `];
-  const user = new User(name, origin);
+  const user = new User(name, aclContext);
   users.set(name, user);
-  const { rules, open } = joinSelectors(words);
-  if (open >= 0) return [`${place}: Unmatched parenthesis in selector definition.`];
-  return wrongRules(rules, user, origin).map((wrong) => `${place}: ${wrong}. `);
+  const { rules, open } = joinSelectors(args);
+  if (open >= 0) return [`${location}: Unmatched parenthesis in selector definition.`];
+  return applyRules(rules, user, aclContext).map((error) => `${location}: ${error}. `);
 }
 
 /** Reports every unknown command, but only the first of the other errors, which may have caused the rest. */
-function wrongRules(rules: readonly string[], user: User, origin: Origin): string[] {
+function applyRules(rules: readonly string[], user: User, aclContext: AclContext): string[] {
   const errors: string[] = [];
   let hasOther = false;
   for (const written of rules) {
     const rule = trim(written);
-    const wrong = user.apply(rule, origin);
-    if (wrong === RULE_ERRORS.unknown) errors.push(`Error in applying operation '${rule}': ${wrong}`);
-    else if (wrong !== null && !hasOther) {
-      errors.push(wrong);
+    const error = user.apply(rule, aclContext);
+    if (error === RULE_ERRORS.unknown) errors.push(`Error in applying operation '${rule}': ${error}`);
+    else if (error !== null && !hasOther) {
+      errors.push(error);
       hasOther = true;
     }
   }

@@ -9,8 +9,8 @@
 import { CATEGORIES } from '../commands/row.js';
 import type { Command } from '../commands/table.js';
 import type { Request } from '../resp/request.js';
-import type { CommandCatalog } from './command-book.js';
-import { hasBlank, lowerCase, RULE_ERRORS, type RuleError } from './rule-error.js';
+import type { CommandCatalog } from './command-catalog.js';
+import { hasWhitespace, lowerCase, RULE_ERRORS, type RuleError } from './rule-error.js';
 
 const MISUSE =
   'Deprecation warning: Allowing a first arg of an otherwise blocked command is a misuse of ACL and may get disabled ' +
@@ -19,34 +19,34 @@ const MISUSE =
 export class AllowedCommands {
   /** True after `+@all`, until any command is denied. */
   isAll = false;
-  private allowsLater = false;
+  private allowsFutureCommands = false;
   /** Indexed by command ID: 1 if allowed. Null while all commands have the same permission. */
   private bits: Uint8Array | null = null;
   /** The allowed first arguments by command ID. Each inner map goes from lower case to the original spelling. */
   private readonly firstArguments = new Map<number, Map<string, string>>();
 
-  constructor(private readonly book: CommandCatalog) {}
+  constructor(private readonly catalog: CommandCatalog) {}
 
   copy(): AllowedCommands {
-    const copy = new AllowedCommands(this.book);
+    const copy = new AllowedCommands(this.catalog);
     copy.isAll = this.isAll;
-    copy.allowsLater = this.allowsLater;
+    copy.allowsFutureCommands = this.allowsFutureCommands;
     copy.bits = this.bits?.slice() ?? null;
-    for (const [id, words] of this.firstArguments) copy.firstArguments.set(id, new Map(words));
+    for (const [id, args] of this.firstArguments) copy.firstArguments.set(id, new Map(args));
     return copy;
   }
 
   /** Whether the command that starts at argument `from` is allowed. */
   allows(id: number, request: Request, from: number): boolean {
     if (this.isAll || this.bits?.[id] === 1) return true;
-    const words = this.firstArguments.get(id);
-    if (words === undefined || from + 1 >= request.argc) return false;
-    for (const lower of words.keys()) if (request.is(from + 1, lower)) return true;
+    const args = this.firstArguments.get(id);
+    if (args === undefined || from + 1 >= request.argc) return false;
+    for (const lower of args.keys()) if (request.is(from + 1, lower)) return true;
     return false;
   }
 
   setAll(allowed: boolean): void {
-    this.isAll = this.allowsLater = allowed;
+    this.isAll = this.allowsFutureCommands = allowed;
     this.bits = null;
     this.firstArguments.clear();
   }
@@ -57,49 +57,49 @@ export class AllowedCommands {
     const name = lowerCase(rule.slice(1));
     if (name.startsWith('@')) return this.setCategory(name.slice(1), allowed) ? null : RULE_ERRORS.unknown;
     const bar = name.lastIndexOf('|');
-    if (allowed && bar >= 0) return this.allowPart(rule.slice(1), name, bar);
-    const command = this.book.find(name);
+    if (allowed && bar >= 0) return this.allowSubcommand(rule.slice(1), name, bar);
+    const command = this.catalog.find(name);
     if (command === null) return RULE_ERRORS.unknown;
     this.set(command, allowed);
     return null;
   }
 
   /** Allows a subcommand, or a command with a specific first argument. */
-  private allowPart(written: string, name: string, bar: number): RuleError | null {
-    const command = this.book.find(name.slice(0, bar));
+  private allowSubcommand(written: string, name: string, bar: number): RuleError | null {
+    const command = this.catalog.find(name.slice(0, bar));
     if (command === null) return RULE_ERRORS.unknown;
     if (command.container !== null) return RULE_ERRORS.firstArgument;
     if (bar === name.length - 1) return RULE_ERRORS.syntax;
     if (command.subcommands.length === 0) {
-      if (hasBlank(written)) return RULE_ERRORS.syntax; // ACL SAVE would write an unparsable file
-      this.book.warn(`${MISUSE} (offender: +${written})`);
+      if (hasWhitespace(written)) return RULE_ERRORS.syntax; // ACL SAVE would write an unparsable file
+      this.catalog.warn(`${MISUSE} (offender: +${written})`);
       this.allowFirstArgument(command, written.slice(bar + 1));
       return null;
     }
-    const sub = this.book.find(name);
+    const sub = this.catalog.find(name);
     if (sub === null) return RULE_ERRORS.unknown;
     this.set(sub, true);
     return null;
   }
 
   private allowFirstArgument({ id }: Command, written: string): void {
-    const words = this.firstArguments.get(id) ?? new Map<string, string>();
+    const args = this.firstArguments.get(id) ?? new Map<string, string>();
     const lower = lowerCase(written);
-    if (!words.has(lower)) this.firstArguments.set(id, words.set(lower, written));
+    if (!args.has(lower)) this.firstArguments.set(id, args.set(lower, written));
   }
 
   private setCategory(name: string, allowed: boolean): boolean {
-    const members = this.book.membersOf(name);
+    const members = this.catalog.membersOf(name);
     for (const command of members ?? []) this.set(command, allowed);
     return members !== null;
   }
 
   private ownBits(): Uint8Array {
-    return new Uint8Array(this.book.commands.length).fill(this.allowsLater ? 1 : 0);
+    return new Uint8Array(this.catalog.commands.length).fill(this.allowsFutureCommands ? 1 : 0);
   }
 
   private isAllowed({ id }: Command): boolean {
-    return this.bits === null ? this.allowsLater : this.bits[id] === 1;
+    return this.bits === null ? this.allowsFutureCommands : this.bits[id] === 1;
   }
 
   /** Allows or denies a command and all its subcommands. */
@@ -119,32 +119,33 @@ export class AllowedCommands {
    * differences.
    */
   describe(): string {
-    const adds = !this.allowsLater;
-    const words = [adds ? '-@all' : '+@all'];
-    if (this.bits === null && this.firstArguments.size === 0) return words.join();
-    const said = new AllowedCommands(this.book);
-    said.setAll(!adds);
+    const adds = !this.allowsFutureCommands;
+    const args = [adds ? '-@all' : '+@all'];
+    if (this.bits === null && this.firstArguments.size === 0) return args.join();
+    const described = new AllowedCommands(this.catalog);
+    described.setAll(!adds);
     const rest = this.copy();
     const left = new Set(CATEGORIES.keys());
     for (let best = rest.bestOf(left, adds); best !== null; best = rest.bestOf(left, adds)) {
-      words.push(`${adds ? '+' : '-'}@${best}`);
-      said.setCategory(best, adds);
+      args.push(`${adds ? '+' : '-'}@${best}`);
+      described.setCategory(best, adds);
       rest.setCategory(best, !adds);
       left.delete(best);
     }
-    return words.concat(this.book.commands.flatMap((command) => this.differences(command, said))).join(' ');
+    return args.concat(this.catalog.commands.flatMap((command) => this.differences(command, described))).join(' ');
   }
 
   /** Returns the category with the fewest mismatched commands, or null if no category has a matching majority. */
   private bestOf(categories: ReadonlySet<string>, allowed: boolean): string | null {
     let best: string | null = null;
-    let [fewestWrong, mostRight] = [Infinity, 0];
+    let [fewestMismatches, mostMatches] = [Infinity, 0];
     for (const name of categories) {
-      const members = this.book.membersOf(name)!;
-      const right = this.countOf(members, allowed);
-      const wrong = members.length - right;
-      if (right <= wrong || wrong > fewestWrong || (wrong === fewestWrong && right <= mostRight)) continue;
-      [best, fewestWrong, mostRight] = [name, wrong, right];
+      const members = this.catalog.membersOf(name)!;
+      const matches = this.countOf(members, allowed);
+      const error = members.length - matches;
+      if (matches <= error || error > fewestMismatches || (error === fewestMismatches && matches <= mostMatches))
+        continue;
+      [best, fewestMismatches, mostMatches] = [name, error, matches];
     }
     return best;
   }
@@ -158,16 +159,16 @@ export class AllowedCommands {
     return count;
   }
 
-  private differences(command: Command, said: AllowedCommands): string[] {
+  private differences(command: Command, described: AllowedCommands): string[] {
     const isAllowed = this.isAllowed(command);
-    const words: string[] = [];
-    if (isAllowed !== said.isAllowed(command)) {
-      words.push(`${isAllowed ? '+' : '-'}${command.name}`);
-      said.set(command, isAllowed);
+    const args: string[] = [];
+    if (isAllowed !== described.isAllowed(command)) {
+      args.push(`${isAllowed ? '+' : '-'}${command.name}`);
+      described.set(command, isAllowed);
     }
     if (!isAllowed)
       for (const written of this.firstArguments.get(command.id)?.values() ?? [])
-        words.push(`+${command.name}|${written}`);
-    return words;
+        args.push(`+${command.name}|${written}`);
+    return args;
   }
 }

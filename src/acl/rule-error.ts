@@ -17,13 +17,13 @@ export const RULE_ERRORS = {
   firstArgument: 'Allowing first-arg of a subcommand is not supported',
   noSuchPassword: 'The password you are trying to remove from the user does not exist',
   hash: 'The password hash must be exactly 64 characters and contain only lowercase hexadecimal characters',
-  twice: 'Duplicate user found. A user can only be defined once in config files',
+  duplicateUser: 'Duplicate user found. A user can only be defined once in config files',
 } as const;
 
 export type RuleError = (typeof RULE_ERRORS)[keyof typeof RULE_ERRORS];
 
 /** Whether the string contains ASCII whitespace or a NUL byte. */
-export function hasBlank(text: string): boolean {
+export function hasWhitespace(text: string): boolean {
   return Buffer.from(text, 'latin1').some((byte) => byte === 0 || isSpace(byte));
 }
 

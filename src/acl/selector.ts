@@ -14,14 +14,14 @@ import { FLAG, KEY_FLAG } from '../commands/row.js';
 import type { Command } from '../commands/table.js';
 import type { Request } from '../resp/request.js';
 import type { AllowedCommands } from './allowed-commands.js';
-import { channelsOf } from './command-book.js';
-import { hasBlank, lowerCase, RULE_ERRORS, type RuleError } from './rule-error.js';
+import { channelsOf } from './command-catalog.js';
+import { hasWhitespace, lowerCase, RULE_ERRORS, type RuleError } from './rule-error.js';
 
 const READS = 1;
 const WRITES = 2;
 const KEY_PREFIX = ['', '%R~', '%W~', '~'];
 /** Maps the part of a key rule before `~` to the permissions that it grants. */
-const USES = new Map([
+const PERMISSIONS = new Map([
   ['', READS | WRITES],
   ['%r', READS],
   ['%w', WRITES],
@@ -31,19 +31,19 @@ const USES = new Map([
 const WRITING = KEY_FLAG.INSERT | KEY_FLAG.DELETE | KEY_FLAG.UPDATE;
 
 /** A request being checked. Its command starts at argument `from`, which is not 0 for ACL DRYRUN. */
-export interface Case {
+export interface AclCheck {
   readonly request: Request;
   readonly command: Command;
   readonly from: number;
   readonly keys: KeyPositions;
   /** The index of the most recently denied argument. */
-  refused: number;
+  deniedIndex: number;
 }
 
 /** Prepares a request for checking. Its keys are located when the first selector needs them. */
-export function caseOf(command: Command, request: Request, from: number, keys: KeyPositions): Case {
+export function createCheck(command: Command, request: Request, from: number, keys: KeyPositions): AclCheck {
   keys.count = NOT_FOUND_YET;
-  return { request, command, from, keys, refused: 0 };
+  return { request, command, from, keys, deniedIndex: 0 };
 }
 
 const NOT_FOUND_YET = -1;
@@ -51,13 +51,13 @@ const NOT_FOUND_YET = -1;
 interface KeyPattern {
   readonly glob: Glob;
   /** READS, WRITES or both. */
-  readonly uses: number;
+  readonly permissions: number;
 }
 
 const globOf = (text: string): Glob => new Glob(Buffer.from(text, 'latin1'));
 
 /** Returns the permissions that a command needs for a key. Reading only metadata, such as existence, needs neither. */
-function usesOf(keyFlags: number): number {
+function requiredPermissions(keyFlags: number): number {
   return ((keyFlags & KEY_FLAG.ACCESS) !== 0 ? READS : 0) | ((keyFlags & WRITING) !== 0 ? WRITES : 0);
 }
 
@@ -87,20 +87,20 @@ export class Selector {
   // ── rules ─────────────────────────────────────────────────────────────────
 
   apply(rule: string): RuleError | null {
-    if (this.applyWord(lowerCase(rule))) return null;
+    if (this.applyKeyword(lowerCase(rule))) return null;
     if (rule.startsWith('~') || rule.startsWith('%')) return this.addKeys(rule);
     if (rule.startsWith('&')) return this.addChannels(rule.slice(1));
     return rule.startsWith('+') || rule.startsWith('-') ? this.commands.apply(rule) : RULE_ERRORS.syntax;
   }
 
   /** Applies a keyword rule, given in lower case. Returns false if the rule is not a keyword. */
-  private applyWord(word: string): boolean {
-    if (word === '~*' || word === 'allkeys') this.setKeys(true);
-    else if (word === 'resetkeys') this.setKeys(false);
-    else if (word === '&*' || word === 'allchannels') this.setChannels(true);
-    else if (word === 'resetchannels') this.setChannels(false);
-    else if (word === '+@all' || word === 'allcommands') this.commands.setAll(true);
-    else if (word === '-@all' || word === 'nocommands') this.commands.setAll(false);
+  private applyKeyword(keyword: string): boolean {
+    if (keyword === '~*' || keyword === 'allkeys') this.setKeys(true);
+    else if (keyword === 'resetkeys') this.setKeys(false);
+    else if (keyword === '&*' || keyword === 'allchannels') this.setChannels(true);
+    else if (keyword === 'resetchannels') this.setChannels(false);
+    else if (keyword === '+@all' || keyword === 'allcommands') this.commands.setAll(true);
+    else if (keyword === '-@all' || keyword === 'nocommands') this.commands.setAll(false);
     else return false;
     return true;
   }
@@ -119,16 +119,16 @@ export class Selector {
   private addKeys(rule: string): RuleError | null {
     if (this.allKeys) return RULE_ERRORS.allKeys;
     const tilde = rule.includes('~') ? rule.indexOf('~') : rule.length;
-    const uses = USES.get(lowerCase(rule.slice(0, tilde)));
+    const permissions = PERMISSIONS.get(lowerCase(rule.slice(0, tilde)));
     const text = rule.slice(tilde + 1);
-    if (uses === undefined || hasBlank(text)) return RULE_ERRORS.syntax;
-    this.keys.set(text, { glob: globOf(text), uses: uses | (this.keys.get(text)?.uses ?? 0) });
+    if (permissions === undefined || hasWhitespace(text)) return RULE_ERRORS.syntax;
+    this.keys.set(text, { glob: globOf(text), permissions: permissions | (this.keys.get(text)?.permissions ?? 0) });
     return null;
   }
 
   private addChannels(text: string): RuleError | null {
     if (this.allChannels) return RULE_ERRORS.allChannels;
-    if (hasBlank(text)) return RULE_ERRORS.syntax;
+    if (hasWhitespace(text)) return RULE_ERRORS.syntax;
     this.channels.set(text, globOf(text));
     return null;
   }
@@ -137,7 +137,9 @@ export class Selector {
 
   /** The rules as ACL GETUSER shows them. */
   get keyRules(): string {
-    return this.allKeys ? '~*' : Array.from(this.keys, ([text, { uses }]) => `${KEY_PREFIX[uses]}${text}`).join(' ');
+    return this.allKeys
+      ? '~*'
+      : Array.from(this.keys, ([text, { permissions }]) => `${KEY_PREFIX[permissions]}${text}`).join(' ');
   }
 
   get channelRules(): string {
@@ -157,41 +159,42 @@ export class Selector {
   // ── checks ────────────────────────────────────────────────────────────────
 
   /** Returns the kind of resource that is denied, or null if the request is allowed. */
-  judge(asked: Case): DeniedResource | null {
-    const { command, request, from } = asked;
-    const isFree = (command.flags & FLAG.NO_AUTH) !== 0; // any user may run AUTH to switch users
-    if (!isFree && !this.commands.allows(command.id, request, from)) return 'command';
-    if (!this.allKeys && !this.allowsKeysOf(asked)) return 'key';
+  checkRequest(check: AclCheck): DeniedResource | null {
+    const { command, request, from } = check;
+    const isAlwaysAllowed = (command.flags & FLAG.NO_AUTH) !== 0; // any user may run AUTH to switch users
+    if (!isAlwaysAllowed && !this.commands.allows(command.id, request, from)) return 'command';
+    if (!this.allKeys && !this.allowsKeysOf(check)) return 'key';
     const isOpen = this.allChannels || (command.flags & FLAG.PUBSUB) === 0;
-    return isOpen || this.allowsChannelsOf(asked) ? null : 'channel';
+    return isOpen || this.allowsChannelsOf(check) ? null : 'channel';
   }
 
-  private allowsKeysOf(asked: Case): boolean {
-    const { command, keys, request, from } = asked;
+  private allowsKeysOf(check: AclCheck): boolean {
+    const { command, keys, request, from } = check;
     if (keys.count === NOT_FOUND_YET) findKeysFrom(command, request, from, keys);
     for (let i = 0; i < keys.count; i++) {
       const at = keys.at[i]!;
-      if (this.allowsKey(request, at, usesOf(keys.flags[i]!))) continue;
-      asked.refused = at;
+      if (this.allowsKey(request, at, requiredPermissions(keys.flags[i]!))) continue;
+      check.deniedIndex = at;
       return false;
     }
     return true;
   }
 
-  private allowsKey({ buf, off, len }: Request, at: number, uses: number): boolean {
+  private allowsKey({ buf, off, len }: Request, at: number, permissions: number): boolean {
     for (const pattern of this.keys.values())
-      if ((pattern.uses & uses) === uses && pattern.glob.matches(buf, off[at], len[at])) return true;
+      if ((pattern.permissions & permissions) === permissions && pattern.glob.matches(buf, off[at], len[at]))
+        return true;
     return false;
   }
 
-  private allowsChannelsOf(asked: Case): boolean {
-    const { command, request, from } = asked;
-    const places = channelsOf(command);
-    if (places === null) return true;
-    const end = places === 'first' ? Math.min(from + 2, request.argc) : request.argc;
+  private allowsChannelsOf(check: AclCheck): boolean {
+    const { command, request, from } = check;
+    const positions = channelsOf(command);
+    if (positions === null) return true;
+    const end = positions === 'first' ? Math.min(from + 2, request.argc) : request.argc;
     for (let at = from + 1; at < end; at++) {
-      if (this.allowsChannel(request.text(at), places === 'patterns')) continue;
-      asked.refused = at;
+      if (this.allowsChannel(request.text(at), positions === 'patterns')) continue;
+      check.deniedIndex = at;
       return false;
     }
     return true;
@@ -208,6 +211,6 @@ export class Selector {
 
   /** Whether every key may be read, including keys that the request does not name. */
   get readsAllKeys(): boolean {
-    return this.allKeys || ((this.keys.get('*')?.uses ?? 0) & READS) !== 0;
+    return this.allKeys || ((this.keys.get('*')?.permissions ?? 0) & READS) !== 0;
   }
 }

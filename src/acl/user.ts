@@ -10,9 +10,9 @@ import { splitArguments } from '../base/quoting.js';
 import { sha256 } from '../base/sha256.js';
 import type { DeniedResource, UserInfo } from '../commands/acl/api.js';
 import { AllowedCommands } from './allowed-commands.js';
-import type { CommandCatalog } from './command-book.js';
+import type { CommandCatalog } from './command-catalog.js';
 import { lowerCase, RULE_ERRORS, type RuleError } from './rule-error.js';
-import { type Case, Selector } from './selector.js';
+import { type AclCheck, Selector } from './selector.js';
 
 const isDigest = (text: string): boolean =>
   text.length === 64 && [...text].every((digit) => '0123456789abcdef'.includes(digit));
@@ -23,15 +23,15 @@ const digestOf = (password: string): string => sha256(Buffer.from(password, 'lat
 const RANK: Readonly<Record<DeniedResource, number>> = { command: 1, key: 2, channel: 3 };
 
 /** The server state that is needed to create selectors. */
-export interface Origin {
-  readonly book: CommandCatalog;
+export interface AclContext {
+  readonly catalog: CommandCatalog;
   /** Whether a new user may use all channels: `acl-pubsub-default`. */
-  readonly opensChannels: boolean;
+  readonly allChannelsByDefault: boolean;
 }
 
 /** Creates a selector that allows nothing, except all channels if that is the configured default. */
-const newSelector = ({ book, opensChannels }: Origin): Selector =>
-  new Selector(new AllowedCommands(book), opensChannels);
+const newSelector = ({ catalog, allChannelsByDefault }: AclContext): Selector =>
+  new Selector(new AllowedCommands(catalog), allChannelsByDefault);
 
 export class User implements UserInfo {
   enabled = false;
@@ -40,7 +40,7 @@ export class User implements UserInfo {
   /** The SHA-256 hashes of the passwords, as 64 hex digits each. */
   digests = new Set<string>();
   /** The last accepted password. It saves the hashing, about 10 µs, for clients that connect once per request. */
-  private lastRight: string | null = null;
+  private lastAccepted: string | null = null;
   /** Stored only to be reported. sextet always validates RESTORE payloads. */
   private payload: 'sanitize-payload' | 'skip-sanitize-payload' | null = null;
   root: Selector;
@@ -50,24 +50,24 @@ export class User implements UserInfo {
   /** Creates a user without permissions. The name is a byte string. */
   constructor(
     readonly name: string,
-    origin: Origin,
+    aclContext: AclContext,
   ) {
-    this.root = newSelector(origin);
+    this.root = newSelector(aclContext);
   }
 
   /** Creates a user with all permissions and no password, like an unconfigured `default` user. */
-  static unrestricted(name: string, origin: Origin): User {
-    const user = new User(name, origin);
-    for (const rule of ['on', 'nopass', 'allkeys', 'allchannels', 'allcommands']) user.apply(rule, origin);
+  static unrestricted(name: string, aclContext: AclContext): User {
+    const user = new User(name, aclContext);
+    for (const rule of ['on', 'nopass', 'allkeys', 'allchannels', 'allcommands']) user.apply(rule, aclContext);
     return user;
   }
 
   /** Copies the permissions and passwords of another user. */
-  become(other: User): void {
+  copyFrom(other: User): void {
     this.enabled = other.enabled;
     this.noPassword = other.noPassword;
     this.digests = new Set(other.digests);
-    this.lastRight = null;
+    this.lastAccepted = null;
     this.payload = other.payload;
     this.root = other.root.copy();
     this.others = other.others.map((selector) => selector.copy());
@@ -76,7 +76,7 @@ export class User implements UserInfo {
   // ── passwords ─────────────────────────────────────────────────────────────
 
   /** For the default user: whether a new connection must authenticate first. */
-  get mustLogIn(): boolean {
+  get requiresAuth(): boolean {
     return !this.noPassword || !this.enabled;
   }
 
@@ -91,20 +91,20 @@ export class User implements UserInfo {
   }
 
   /** Checks a password. The check takes the same time for every wrong password. */
-  admits(password: string): boolean {
+  checkPassword(password: string): boolean {
     if (!this.enabled) return false;
-    if (this.noPassword || (this.lastRight !== null && isSame(password, this.lastRight))) return true;
+    if (this.noPassword || (this.lastAccepted !== null && timingSafeEqual(password, this.lastAccepted))) return true;
     const given = digestOf(password);
-    let isRight = false;
-    for (const digest of this.digests) if (isSame(digest, given)) isRight = true;
-    if (isRight) this.lastRight = password;
-    return isRight;
+    let isValid = false;
+    for (const digest of this.digests) if (timingSafeEqual(digest, given)) isValid = true;
+    if (isValid) this.lastAccepted = password;
+    return isValid;
   }
 
   private setPasswords(none: boolean): void {
     this.noPassword = none;
     this.digests.clear();
-    this.lastRight = null;
+    this.lastAccepted = null;
   }
 
   private addDigest(digest: string): null {
@@ -115,46 +115,46 @@ export class User implements UserInfo {
 
   private dropDigest(digest: string): RuleError | null {
     if (!this.digests.delete(digest)) return RULE_ERRORS.noSuchPassword;
-    this.lastRight = null;
+    this.lastAccepted = null;
     return null;
   }
 
   // ── rules ─────────────────────────────────────────────────────────────────
 
-  apply(rule: string, origin: Origin): RuleError | null {
-    if (rule === '' || this.applyWord(lowerCase(rule), origin)) return null;
+  apply(rule: string, aclContext: AclContext): RuleError | null {
+    if (rule === '' || this.applyKeyword(lowerCase(rule), aclContext)) return null;
     const password = rule.slice(1);
     if (rule.startsWith('>')) return this.addDigest(digestOf(password));
     if (rule.startsWith('#')) return isDigest(password) ? this.addDigest(password) : RULE_ERRORS.hash;
     if (rule.startsWith('<')) return this.dropDigest(digestOf(password));
     if (rule.startsWith('!')) return isDigest(password) ? this.dropDigest(password) : RULE_ERRORS.hash;
-    if (rule.startsWith('(') && rule.endsWith(')')) return this.addSelector(rule.slice(1, -1), origin);
+    if (rule.startsWith('(') && rule.endsWith(')')) return this.addSelector(rule.slice(1, -1), aclContext);
     return this.root.apply(rule);
   }
 
-  private applyWord(word: string, origin: Origin): boolean {
-    if (word === 'on' || word === 'off') this.enabled = word === 'on';
-    else if (word === 'nopass' || word === 'resetpass') this.setPasswords(word === 'nopass');
-    else if (word === 'sanitize-payload' || word === 'skip-sanitize-payload') this.payload = word;
-    else if (word === 'clearselectors') this.others = [];
-    else if (word === 'reset') this.reset(origin);
+  private applyKeyword(keyword: string, aclContext: AclContext): boolean {
+    if (keyword === 'on' || keyword === 'off') this.enabled = keyword === 'on';
+    else if (keyword === 'nopass' || keyword === 'resetpass') this.setPasswords(keyword === 'nopass');
+    else if (keyword === 'sanitize-payload' || keyword === 'skip-sanitize-payload') this.payload = keyword;
+    else if (keyword === 'clearselectors') this.others = [];
+    else if (keyword === 'reset') this.reset(aclContext);
     else return false;
     return true;
   }
 
-  private reset(origin: Origin): void {
+  private reset(aclContext: AclContext): void {
     this.enabled = false;
     this.setPasswords(false);
     this.payload = 'sanitize-payload';
-    this.root = newSelector(origin);
+    this.root = newSelector(aclContext);
     this.others = [];
   }
 
-  private addSelector(rules: string, origin: Origin): RuleError | null {
-    const selector = newSelector(origin);
+  private addSelector(rules: string, aclContext: AclContext): RuleError | null {
+    const selector = newSelector(aclContext);
     for (const rule of splitArguments(Buffer.from(rules, 'latin1')) ?? []) {
-      const wrong = selector.apply(rule.toString('latin1'));
-      if (wrong !== null) return wrong;
+      const error = selector.apply(rule.toString('latin1'));
+      if (error !== null) return error;
     }
     this.others = [...this.others, selector];
     return null;
@@ -179,7 +179,7 @@ export class User implements UserInfo {
   // ── checks ────────────────────────────────────────────────────────────────
 
   /** True if the user may run every request, so checks can be skipped. */
-  get mayDoAll(): boolean {
+  get isUnrestricted(): boolean {
     return this.root.allowsAll || this.others.some((selector) => selector.allowsAll);
   }
 
@@ -187,23 +187,24 @@ export class User implements UserInfo {
    * Returns null if any selector allows the whole request. Otherwise returns the denial of the selector that got
    * furthest.
    */
-  judge(asked: Case): DeniedResource | null {
-    let lack = this.root.judge(asked);
-    let { refused } = asked;
-    for (let i = 0; lack !== null && i < this.others.length; i++) {
-      const other = this.others[i]!.judge(asked);
-      const isBehind = other !== null && (RANK[other] < RANK[lack] || (other === lack && asked.refused <= refused));
-      if (isBehind) continue;
-      lack = other;
-      refused = asked.refused;
+  checkRequest(check: AclCheck): DeniedResource | null {
+    let denied = this.root.checkRequest(check);
+    let { deniedIndex } = check;
+    for (let i = 0; denied !== null && i < this.others.length; i++) {
+      const other = this.others[i]!.checkRequest(check);
+      const isNoFurther =
+        other !== null && (RANK[other] < RANK[denied] || (other === denied && check.deniedIndex <= deniedIndex));
+      if (isNoFurther) continue;
+      denied = other;
+      deniedIndex = check.deniedIndex;
     }
-    asked.refused = refused;
-    return lack;
+    check.deniedIndex = deniedIndex;
+    return denied;
   }
 
   /** Whether a single selector allows the request and also allows reading every key. */
-  readsAllKeysBy(asked: Case): boolean {
-    return [this.root, ...this.others].some((each) => each.readsAllKeys && each.judge(asked) === null);
+  readsAllKeysWith(check: AclCheck): boolean {
+    return [this.root, ...this.others].some((each) => each.readsAllKeys && each.checkRequest(check) === null);
   }
 
   allowsChannel(name: string, isPattern: boolean): boolean {
@@ -217,7 +218,7 @@ export class User implements UserInfo {
 }
 
 /** Compares two strings in constant time, regardless of where they differ. */
-function isSame(a: string, b: string): boolean {
+function timingSafeEqual(a: string, b: string): boolean {
   let difference = a.length ^ b.length;
   for (let i = 0; i < a.length; i++) difference |= a.charCodeAt(i) ^ b.charCodeAt(i);
   return difference === 0;
@@ -227,18 +228,18 @@ function isSame(a: string, b: string): boolean {
  * Groups arguments into rules, joining those in parentheses into one rule. `open` is the index of an argument with an
  * unmatched opening parenthesis, or -1.
  */
-export function joinSelectors(words: readonly string[]): { rules: string[]; open: number } {
+export function joinSelectors(args: readonly string[]): { rules: string[]; open: number } {
   const rules: string[] = [];
   let open = -1;
   let selector = '';
-  for (const [i, word] of words.entries()) {
-    if (word.startsWith('(') && !word.endsWith(')')) {
-      selector = word;
+  for (const [i, keyword] of args.entries()) {
+    if (keyword.startsWith('(') && !keyword.endsWith(')')) {
+      selector = keyword;
       open = i;
-    } else if (open < 0) rules.push(word);
+    } else if (open < 0) rules.push(keyword);
     else {
-      selector += ` ${word}`;
-      if (!word.endsWith(')')) continue;
+      selector += ` ${keyword}`;
+      if (!keyword.endsWith(')')) continue;
       rules.push(selector);
       open = -1;
     }

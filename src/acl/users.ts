@@ -5,7 +5,7 @@
  * an invalid rule changes nothing.
  */
 import { quoted } from '../base/errors.js';
-import { joinSelectors, type Origin, User } from './user.js';
+import { joinSelectors, type AclContext, User } from './user.js';
 
 export const DEFAULT = 'default';
 
@@ -14,11 +14,11 @@ export class Users {
   private readonly byName: Map<string, User>;
 
   constructor(
-    private readonly origin: Origin,
+    private readonly aclContext: AclContext,
     users: readonly User[] = [],
   ) {
     this.byName = new Map(users.map((user) => [user.name, user]));
-    this.default = this.byName.get(DEFAULT) ?? User.unrestricted(DEFAULT, origin);
+    this.default = this.byName.get(DEFAULT) ?? User.unrestricted(DEFAULT, aclContext);
     this.byName.set(DEFAULT, this.default);
   }
 
@@ -34,24 +34,24 @@ export class Users {
   /**
    * Applies rules to a copy of a user, or to a new user. Returns that draft or an error message. `commit` stores it.
    */
-  draft(name: string, words: readonly string[]): User | string {
-    const { rules, open } = joinSelectors(words);
-    if (open >= 0) return `Unmatched parenthesis in acl selector starting at '${quoted(words[open]!)}'.`;
-    const draft = new User(name, this.origin);
+  draft(name: string, args: readonly string[]): User | string {
+    const { rules, open } = joinSelectors(args);
+    if (open >= 0) return `Unmatched parenthesis in acl selector starting at '${quoted(args[open]!)}'.`;
+    const draft = new User(name, this.aclContext);
     const before = this.find(name);
-    if (before !== null) draft.become(before);
+    if (before !== null) draft.copyFrom(before);
     for (const rule of rules) {
-      const wrong = draft.apply(rule, this.origin);
-      if (wrong !== null) return `Error in ACL SETUSER modifier '${quoted(rule)}': ${wrong}`;
+      const error = draft.apply(rule, this.aclContext);
+      if (error !== null) return `Error in ACL SETUSER modifier '${quoted(rule)}': ${error}`;
     }
     return draft;
   }
 
   /** Adds a draft as a new user, or copies it into the existing user with that name. */
-  keep(draft: User): void {
+  commit(draft: User): void {
     const before = this.find(draft.name);
     if (before === null) this.byName.set(draft.name, draft);
-    else before.become(draft);
+    else before.copyFrom(draft);
   }
 
   remove(name: string): User | null {
@@ -61,13 +61,13 @@ export class Users {
   }
 
   /** Replaces all users, updating `default` in place. Returns the old users other than `default`. */
-  replaceBy(others: Users): User[] {
-    const gone = this.all().filter((user) => user !== this.default);
+  replaceWith(others: Users): User[] {
+    const removed = this.all().filter((user) => user !== this.default);
     this.byName.clear();
     for (const user of others.all()) this.byName.set(user.name, user);
-    this.default.become(others.default);
+    this.default.copyFrom(others.default);
     this.byName.set(DEFAULT, this.default);
-    return gone;
+    return removed;
   }
 
   /** Returns the contents of an ACL file with these users. */

@@ -12,7 +12,7 @@
  */
 import { ERRORS, unknownCommand, unknownSubcommand } from '../base/errors.js';
 import { parseDouble, parseInt64, parseInteger } from '../base/numbers.js';
-import { LONGEST_TEXT, type Request } from '../resp/request.js';
+import { MAX_TEXT_BYTES, type Request } from '../resp/request.js';
 import type { ReplyWriter } from '../resp/writer.js';
 import { FLAG } from './row.js';
 import { UNKNOWN_COMMAND } from './table.js';
@@ -158,7 +158,7 @@ export function textArgumentsEnd(request: Request, name: string, flags: number):
 /** Whether an argument that must be converted to a JavaScript string exceeds the maximum string length. */
 export function isTooLong(request: Request, name: string, flags: number): boolean {
   const end = textArgumentsEnd(request, name, flags);
-  for (let i = 1; i < end; i++) if (request.len[i] > LONGEST_TEXT) return true;
+  for (let i = 1; i < end; i++) if (request.len[i] > MAX_TEXT_BYTES) return true;
   return false;
 }
 

@@ -19,9 +19,9 @@ const WATCH_BYTES = 100;
 /** The heap size of a queued command, excluding its arguments. */
 const QUEUED_BYTES = 400;
 /** Padding after the last argument, because keys are read one 32-bit word at a time. */
-const MARGIN = 8;
-const LEAST_ROOM = 256;
-const MOST_ROOM = 64 * 1024;
+const PADDING = 8;
+const MIN_BUFFER_BYTES = 256;
+const MAX_BUFFER_BYTES = 64 * 1024;
 
 /** Selects which ports the client sees in cluster replies: the TLS ports or the plaintext ports. */
 export function transportOf({ link }: Client): 'plain' | 'tls' {
@@ -29,7 +29,7 @@ export function transportOf({ link }: Client): 'plain' | 'tls' {
 }
 
 /** The connection of an internal client, whose commands come from the AOF or a script. */
-export const NOWHERE: Connection = {
+export const NO_CONNECTION: Connection = {
   kind: 'unix',
   remote: '',
   local: '',
@@ -55,15 +55,15 @@ export interface ClientOwner extends NodeApi, BaseClientOwner {
 }
 
 /** The state of a suspended EXEC (migration/suspended-exec.ts). */
-export interface StoppedExec {
+export interface ExecSuspension {
   /** The index of the suspended command, which is called again on resume. */
   readonly next: number;
   /** The replies written so far. */
-  answered: Buffer;
+  replies: Buffer;
 }
 
-const NOTHING = Buffer.alloc(0);
-const NO_VIEW = viewOf(NOTHING);
+const EMPTY = Buffer.alloc(0);
+const EMPTY_VIEW = viewOf(EMPTY);
 
 /** The commands queued by MULTI. They are copied, because the read buffer is reused. */
 class QueuedCommands implements Transaction {
@@ -73,9 +73,9 @@ class QueuedCommands implements Transaction {
   /** The total size of the arguments, reported as `multi-mem` by CLIENT LIST. */
   bytes = 0;
   /** The buffer for the next copies. Commands share buffers, because freeing many small ones is slow. */
-  private room = NOTHING;
-  private view = NO_VIEW;
-  private taken = 0;
+  private buffer = EMPTY;
+  private view = EMPTY_VIEW;
+  private used = 0;
 
   constructor(
     private readonly flagsOf: Int32Array,
@@ -84,19 +84,21 @@ class QueuedCommands implements Transaction {
 
   /** Skips the request if EXEC will fail anyway, so that a client that ignores errors does not waste memory. */
   queue(request: Request): void {
-    if (this.hasErrors || this.client.watchBroken) return;
+    if (this.hasErrors || this.client.isWatchDirty) return;
     const bytes = request.totalBytes();
-    if (this.taken + bytes + MARGIN > this.room.length) this.addRoom(bytes + MARGIN);
-    this.queued.push(request.copyTo(this.room, this.view, this.taken));
-    this.taken += bytes;
-    this.bytes += Math.max(MARGIN, bytes);
+    if (this.used + bytes + PADDING > this.buffer.length) this.allocate(bytes + PADDING);
+    this.queued.push(request.copyTo(this.buffer, this.view, this.used));
+    this.used += bytes;
+    this.bytes += Math.max(PADDING, bytes);
     this.flags |= this.flagsOf[request.command] ?? 0;
   }
 
-  private addRoom(bytes: number): void {
-    this.room = Buffer.allocUnsafe(Math.max(bytes, LEAST_ROOM, Math.min(this.room.length * 2, MOST_ROOM)));
-    this.view = viewOf(this.room);
-    this.taken = 0;
+  private allocate(bytes: number): void {
+    this.buffer = Buffer.allocUnsafe(
+      Math.max(bytes, MIN_BUFFER_BYTES, Math.min(this.buffer.length * 2, MAX_BUFFER_BYTES)),
+    );
+    this.view = viewOf(this.buffer);
+    this.used = 0;
   }
 }
 
@@ -108,31 +110,32 @@ export class Client extends BaseClient implements Session {
   /** Set for the replication stream and the AOF: a transaction stops at the first write that fails. */
   applyGuard: ApplyGuard | null = null;
   isScript = false;
-  stopped: StoppedExec | null = null;
+  suspension: ExecSuspension | null = null;
 
   /** The replication state if this client is, or is about to become, a replica of this node. */
-  feed: ReplicaState | null = null;
+  replicaState: ReplicaState | null = null;
   /** The replication offset after the client's last command, even if that was a read. WAIT waits for this offset. */
-  hasSeen = 0;
+  waitOffset = 0;
 
   constructor(id: number, node: ClientOwner, link: Connection, now: number) {
     super(id, node, link, now);
   }
 
-  protected override get heldBytes(): number {
+  protected override get dynamicBytes(): number {
     const { blocking, watchedKeys } = this.node;
-    const commands = ((this.transaction ?? this.running)?.bytes ?? 0) + (this.waiting ? blocking.bytesOf(this) : 0);
-    return super.heldBytes + commands + watchedKeys.countOf(this) * WATCH_BYTES + this.prefixBytes;
+    const commands =
+      ((this.transaction ?? this.runningTransaction)?.bytes ?? 0) + (this.waiting ? blocking.bytesOf(this) : 0);
+    return super.dynamicBytes + commands + watchedKeys.countOf(this) * WATCH_BYTES + this.prefixBytes;
   }
 
   override get heapBytes(): number {
     const { blocking, watchedKeys } = this.node;
-    const queued = ((this.transaction ?? this.running)?.queued.length ?? 0) * QUEUED_BYTES;
+    const queued = ((this.transaction ?? this.runningTransaction)?.queued.length ?? 0) * QUEUED_BYTES;
     return super.heapBytes + queued + watchedKeys.heapBytesOf(this) + blocking.heapBytesOf(this) + this.prefixBytes;
   }
 
   override get isReplica(): boolean {
-    return this.feed?.isReplica === true;
+    return this.replicaState?.isReplica === true;
   }
 
   block(request: Request, wait: Wait): void {
@@ -155,14 +158,14 @@ export class Client extends BaseClient implements Session {
   private runFrom(transaction: Transaction, first: number): void {
     const { queued } = transaction;
     this.inExec = true;
-    this.running = transaction;
+    this.runningTransaction = transaction;
     for (let i = first; i < queued.length; i++) {
       this.runQueued(queued[i]!);
-      if (this.waiting) return void (this.stopped = { next: i, answered: NOTHING });
+      if (this.waiting) return void (this.suspension = { next: i, replies: EMPTY });
       if (this.applyGuard?.check(queued[i]!) === false) break;
     }
     this.inExec = false;
-    this.running = null;
+    this.runningTransaction = null;
   }
 
   /** Runs a queued command unless the user lost the permission after MULTI queued it. */
@@ -175,11 +178,11 @@ export class Client extends BaseClient implements Session {
   }
 
   resumeTransaction(reply: ReplyWriter): boolean {
-    const { stopped, running } = this;
-    if (stopped === null || running === null) return false;
-    this.stopped = null;
-    reply.rawBytes(stopped.answered);
-    this.runFrom(running, stopped.next);
+    const { suspension, runningTransaction } = this;
+    if (suspension === null || runningTransaction === null) return false;
+    this.suspension = null;
+    reply.rawBytes(suspension.replies);
+    this.runFrom(runningTransaction, suspension.next);
     return true;
   }
 
@@ -189,12 +192,12 @@ export class Client extends BaseClient implements Session {
 
   unwatch(): void {
     this.node.watchedKeys.unwatch(this);
-    this.watchBroken = false;
+    this.isWatchDirty = false;
   }
 
   watchesTouched(): boolean {
-    if (!this.watchBroken) this.node.watchedKeys.lookAtAll(this);
-    return this.watchBroken;
+    if (!this.isWatchDirty) this.node.watchedKeys.lookAtAll(this);
+    return this.isWatchDirty;
   }
 
   commandDone(id: number): void {

@@ -30,16 +30,16 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
   private readonly pauses = new Map<PauseCause, Pause>();
   private readonly waiting: Client[] = [];
   /** True while an EXEC is suspended. Unlike other pauses, this one also applies to monitors and replicas. */
-  isAmidExec = false;
+  isExecSuspended = false;
   /** True if eviction failed before the last request. Its scripts use this result, because EXEC never evicts keys. */
-  wasFull = false;
+  wasOutOfMemory = false;
 
   set(bit: keyof typeof ALERT, on: boolean): void {
     this.alert = on ? this.alert | ALERT[bit] : this.alert & ~ALERT[bit];
   }
 
   updateTime(nowMs: number, inExec: boolean): void {
-    this.node.noteTime(nowMs, inExec);
+    this.node.updateTime(nowMs, inExec);
   }
 
   redirect(request: Request, id: number, client: Client): string | null {
@@ -49,13 +49,13 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
   /** Frees memory for a command. Clients are evicted before keys, and no keys are evicted during a pause. */
   ensureMemory(bytes: number, client: Client): boolean {
     const { clientEviction, requestHandler, memory } = this.node;
-    clientEviction.relieve(requestHandler.served);
+    clientEviction.evictClients(requestHandler.currentClient);
     if (this.pause === null) {
-      this.wasFull = !memory.makeRoom();
-      if (this.wasFull) return false;
+      this.wasOutOfMemory = !memory.performEvictions();
+      if (this.wasOutOfMemory) return false;
     }
     this.node.tracking.tellNow(client); // invalidate evicted keys before the client reads again
-    return memory.hasRoomFor(bytes) || client.fromPrimary;
+    return memory.canAllocate(bytes) || client.fromPrimary;
   }
 
   override hasHeap(bytes: number): boolean {
@@ -77,7 +77,7 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
   }
 
   suspend(request: Request, client: Client, mark: number): void {
-    this.node.migration.hold(request, client, mark);
+    this.node.migration.suspendExec(request, client, mark);
   }
 
   afterCommand(request: Request, client: Client): void {
@@ -121,8 +121,8 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
     if (declared === null) return flags;
     const writes = (declared & SCRIPT_FLAG['no-writes']) === 0 ? FLAG.WRITE : 0;
     const takesMemory = writes !== 0 && (declared & SCRIPT_FLAG['allow-oom']) === 0 ? FLAG.DENYOOM : 0;
-    const isForStale = (declared & SCRIPT_FLAG['allow-stale']) !== 0 ? FLAG.STALE : 0;
-    return (flags & ~(FLAG.WRITE | FLAG.MAY_REPLICATE | FLAG.STALE)) | writes | takesMemory | isForStale;
+    const allowsStale = (declared & SCRIPT_FLAG['allow-stale']) !== 0 ? FLAG.STALE : 0;
+    return (flags & ~(FLAG.WRITE | FLAG.MAY_REPLICATE | FLAG.STALE)) | writes | takesMemory | allowsStale;
   }
 
   // ── CLIENT PAUSE ──────────────────────────────────────────────────────────
@@ -157,14 +157,14 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
   }
 
   /** Returns the causes of the pauses whose end time has passed. */
-  pausesRanOut(): PauseCause[] {
+  expiredPauses(): PauseCause[] {
     const now = this.monotonicMs();
     return [...this.pauses].filter(([, pause]) => pause.until <= now).map(([cause]) => cause);
   }
 
   postpone(request: Request, client: Client): boolean {
     const { pause } = this;
-    if (pause === null || ((client.monitor || client.isReplica) && !this.isAmidExec)) return false;
+    if (pause === null || ((client.monitor || client.isReplica) && !this.isExecSuspended)) return false;
     if (this.node.scripting.busyReply !== null) return false; // commands not allowed then already got BUSY
     if (pause.kind === 'writes' && !this.wouldRun(FLAG.WRITE | FLAG.MAY_REPLICATE, request, client)) return false;
     client.waiting = client.postponed = true;

@@ -9,9 +9,9 @@ export interface Machine {
   /** Blocks the event loop, so that no timer or socket is served. */
   block(ms: number): void;
   /** Ends the process with a crash report. */
-  crash(what: string): void;
+  crash(reason: string): void;
   /** Removes the pid file and the Unix socket. */
-  tidy(): void;
+  cleanUp(): void;
   exit(code: number): void;
 }
 
@@ -19,16 +19,16 @@ export interface Machine {
 export interface Supervisor {
   readonly kind: 'no' | 'upstart' | 'systemd';
   /** Reports the server's state in sd_notify syntax. Has an effect only under systemd. */
-  tell(...words: string[]): void;
+  notify(...states: string[]): void;
 }
 
-export const NO_SUPERVISOR: Supervisor = { kind: 'no', tell: () => {} };
+export const NO_SUPERVISOR: Supervisor = { kind: 'no', notify: () => {} };
 
 export const NO_MACHINE: Machine = {
   block: () => {},
-  tidy: () => {},
-  crash: (what) => {
-    throw new Error(what);
+  cleanUp: () => {},
+  crash: (reason) => {
+    throw new Error(reason);
   },
   exit: (code) => {
     throw new Error(`The node requested a process exit with code ${code}`);

@@ -19,24 +19,24 @@ import { ExpiryCycle } from './time/expiry-cycle.js';
 /** The memory reported for an empty server. It stands for the command and directive tables and the shared buffers. */
 const BASE_BYTES = 1024 * 1024;
 /** Client memory is measured at most this many clients per millisecond, to limit the overhead. */
-const CLIENTS_A_MS = 200;
+const CLIENTS_PER_MS = 200;
 /** The time limit for lazy freeing in one event-loop iteration. */
 const FREE_SLICE_MS = 1;
 /** Unused slot directories are freed about once a minute, so a database that is refilled soon keeps its directory. */
-const TICKS_A_TIDYING = 600;
+const FREE_DIRECTORIES_TICKS = 600;
 /** Unused memory is released every ten seconds, like `dirty_decay_ms` in Redis' allocator. */
-const TICKS_OF_REST = 100;
+const TRIM_TICKS = 100;
 /** When the system refuses an allocation, this much (two segments) is evicted in addition to what is needed. */
-const EVICTED_BESIDE = 32 * 1024 * 1024;
+const EXTRA_EVICTION_BYTES = 32 * 1024 * 1024;
 const MIB = 1024 * 1024;
-const TOLD_EVERY_MS = 60_000;
+const WARNING_INTERVAL_MS = 60_000;
 /** Memory reserved for client buffers, so that a write gets an OOM error instead of a closed connection. */
 const BUFFER_BYTES = 128 * MIB;
 
 /** The components that use memory in addition to keys and clients. */
-type Holder = 'backlog' | 'libraries' | 'scripts' | 'busLinks' | 'appendLog' | 'tracking';
+type MemoryUser = 'backlog' | 'libraries' | 'scripts' | 'busLinks' | 'appendLog' | 'tracking';
 
-const nothing = (): number => 0;
+const zero = (): number => 0;
 
 export class Memory {
   readonly eviction: Eviction;
@@ -46,25 +46,25 @@ export class Memory {
   /** The total time spent on active expiry. */
   expiryMs = 0;
   /** Receives the duration of each expiry or eviction cycle while the latency monitor is enabled. */
-  onSpent: ((event: string, ms: number) => void) | null = null;
+  onCycle: ((event: string, ms: number) => void) | null = null;
   /** Each component installs a function that returns its memory usage. */
-  readonly heldBy: Record<Holder, () => number> = {
-    backlog: nothing,
-    libraries: nothing,
-    scripts: nothing,
-    busLinks: nothing,
-    appendLog: nothing,
-    tracking: nothing,
+  readonly usageOf: Record<MemoryUser, () => number> = {
+    backlog: zero,
+    libraries: zero,
+    scripts: zero,
+    busLinks: zero,
+    appendLog: zero,
+    tracking: zero,
   };
   /** True while eviction is disabled: during a pause, and on a replica with `replica-ignore-maxmemory`. */
   isUnlimited = false;
   /** Called with whether commands must be checked for memory before they run. */
-  onWatch: (isOn: boolean) => void = () => {};
-  private servesLong = false;
-  private toldShortageAt = Number.NEGATIVE_INFINITY;
+  onCheckChange: (isOn: boolean) => void = () => {};
+  private hasLargeRequest = false;
+  private warnedAt = Number.NEGATIVE_INFINITY;
   private freeing = false;
-  private heldByLinks = 0;
-  private lookedAtClientsAt = 0;
+  private linkBytes = 0;
+  private measuredClientsAt = 0;
   private evicting = false;
   /** The monotonic time at which usage went above `maxmemory`, or null while it is below. */
   private exceededAt: number | null = null;
@@ -81,11 +81,11 @@ export class Memory {
     this.expiry = new Expiry(engine);
     this.expiryCycle = new ExpiryCycle(this.expiry, host, (ms) => {
       this.expiryMs += ms;
-      this.onSpent?.('expire-cycle', ms);
+      this.onCycle?.('expire-cycle', ms);
     });
     engine.usageClock.random = engine.random;
     engine.lazyFree.onWork = () => this.freeSoon();
-    engine.arena.onShort = () => this.reviewWatch();
+    engine.arena.onShort = () => this.updateCheck();
     const { canAllocate } = host.process;
     if (canAllocate !== undefined) engine.arena.pool.canAllocate = (bytes) => canAllocate(bytes + BUFFER_BYTES);
     this.applyConfig();
@@ -116,7 +116,7 @@ export class Memory {
     limits.hllSparseMaxBytes = config.hllSparseMaxBytes;
     limits.streamNodeMaxBytes = config.streamNodeMaxBytes;
     limits.streamNodeMaxEntries = config.streamNodeMaxEntries;
-    this.reviewWatch();
+    this.updateCheck();
   }
 
   resetStatistics(): void {
@@ -154,12 +154,12 @@ export class Memory {
    */
   private recentLinkBytes(): number {
     const { now } = this.engine;
-    if (now - this.lookedAtClientsAt > this.clients.size / CLIENTS_A_MS || now < this.lookedAtClientsAt) {
-      this.lookedAtClientsAt = now;
-      this.heldByLinks = this.heldBy.busLinks();
-      for (const client of this.clients.all.values()) this.heldByLinks += client.memoryBytes - client.pushedBytes;
+    if (now - this.measuredClientsAt > this.clients.size / CLIENTS_PER_MS || now < this.measuredClientsAt) {
+      this.measuredClientsAt = now;
+      this.linkBytes = this.usageOf.busLinks();
+      for (const client of this.clients.all.values()) this.linkBytes += client.memoryBytes - client.pushedBytes;
     }
-    return this.heldByLinks;
+    return this.linkBytes;
   }
 
   /** The memory of the keyspace. An empty one counts one directory, so the first key after FLUSHALL causes no jump. */
@@ -169,10 +169,10 @@ export class Memory {
 
   usedBytes(): number {
     this.engine.lazyFree.freeDeferred();
-    const heldAside = this.engine.snapshot?.heldBytes ?? 0;
-    const { backlog, libraries, scripts, busLinks, appendLog, tracking } = this.heldBy;
-    const beside = this.clientBytes() + backlog() + libraries() + scripts() + busLinks() + appendLog() + tracking();
-    const used = BASE_BYTES + this.dataBytes() + beside + heldAside;
+    const snapshotBytes = this.engine.snapshot?.heldBytes ?? 0;
+    const { backlog, libraries, scripts, busLinks, appendLog, tracking } = this.usageOf;
+    const other = this.clientBytes() + backlog() + libraries() + scripts() + busLinks() + appendLog() + tracking();
+    const used = BASE_BYTES + this.dataBytes() + other + snapshotBytes;
     if (used > this.peakBytes) this.peakBytes = used;
     return used;
   }
@@ -183,40 +183,40 @@ export class Memory {
 
   /** The backlog counts towards `maxmemory` only up to its configured size, so a lagging replica causes no eviction. */
   private countedBacklogBytes(): number {
-    return Math.min(this.heldBy.backlog(), this.config.replBacklogSize);
+    return Math.min(this.usageOf.backlog(), this.config.replBacklogSize);
   }
 
   /** The memory that never causes eviction: replication output beyond the backlog size, and the AOF buffer. */
   uncountedBytes(): number {
-    return this.heldBy.backlog() - this.countedBacklogBytes() + this.heldBy.appendLog();
+    return this.usageOf.backlog() - this.countedBacklogBytes() + this.usageOf.appendLog();
   }
 
   // ── maxmemory ─────────────────────────────────────────────────────────────
 
   /** Evicts keys as the policy allows. Returns false if commands that need memory must be rejected. */
-  makeRoom(): boolean {
+  performEvictions(): boolean {
     const { maxmemory } = this.config;
     if (maxmemory === 0 || this.isUnlimited) return true;
-    const { libraries, scripts, tracking } = this.heldBy;
-    const beside = libraries() + scripts() + tracking();
-    const held = BASE_BYTES + this.recentLinkBytes() + this.countedBacklogBytes() + beside;
-    if (held + this.dataBytes() > maxmemory) this.engine.lazyFree.freeDeferred();
-    const hasRoom = held + this.dataBytes() <= maxmemory || this.evictDown(held);
-    if (held + this.dataBytes() > maxmemory !== (this.exceededAt !== null)) this.turnExceeded();
-    return hasRoom;
+    const { libraries, scripts, tracking } = this.usageOf;
+    const other = libraries() + scripts() + tracking();
+    const overhead = BASE_BYTES + this.recentLinkBytes() + this.countedBacklogBytes() + other;
+    if (overhead + this.dataBytes() > maxmemory) this.engine.lazyFree.freeDeferred();
+    const fits = overhead + this.dataBytes() <= maxmemory || this.evictionCycle(overhead);
+    if (overhead + this.dataBytes() > maxmemory !== (this.exceededAt !== null)) this.toggleExceeded();
+    return fits;
   }
 
-  private evictDown(held: number): boolean {
+  private evictionCycle(overhead: number): boolean {
     if (this.eviction.policy === 'noeviction') return false;
     const since = this.host.monotonicMs();
-    const enough = this.evict(held, since + this.evictionLimitMs());
+    const enough = this.evict(overhead, since + this.evictionLimitMs());
     this.engine.changes?.endDeletions();
-    this.onSpent?.('eviction-cycle', this.host.monotonicMs() - since);
+    this.onCycle?.('eviction-cycle', this.host.monotonicMs() - since);
     return enough;
   }
 
   /** Records that usage has crossed `maxmemory`, in either direction. */
-  private turnExceeded(): void {
+  private toggleExceeded(): void {
     this.exceededMs = this.exceeded.total;
     this.exceededAt = this.exceededAt === null ? this.host.monotonicMs() : null;
   }
@@ -227,10 +227,10 @@ export class Memory {
     return { current, total: this.exceededMs + current };
   }
 
-  private evict(held: number, until: number): boolean {
+  private evict(overhead: number, until: number): boolean {
     const { maxmemory, lazyfreeLazyEviction } = this.config;
     const { arena } = this.engine;
-    for (let n = 1; held + arena.used > maxmemory; n++) {
+    for (let n = 1; overhead + arena.used > maxmemory; n++) {
       if (!this.eviction.evictOne(lazyfreeLazyEviction)) return this.engine.lazyFree.pending > 0;
       if (n % 16 === 0 && this.host.monotonicMs() > until) {
         this.evictSoon();
@@ -253,50 +253,53 @@ export class Memory {
     this.evicting = true;
     this.host.after(0, () => {
       this.evicting = false;
-      this.makeRoom();
+      this.performEvictions();
     });
   }
 
   // ── system memory exhaustion ──────────────────────────────────────────────
 
   /** Enables the memory check before commands while `maxmemory` is set, memory is low, or a large request is served. */
-  private reviewWatch(): void {
-    this.onWatch(this.config.maxmemory > 0 || this.servesLong || this.engine.arena.isShort);
+  private updateCheck(): void {
+    this.onCheckChange(this.config.maxmemory > 0 || this.hasLargeRequest || this.engine.arena.isShort);
   }
 
   /** Called before and after a large request is served. */
-  noteLong(isLong: boolean): void {
-    this.servesLong = isLong;
-    this.reviewWatch();
+  setLargeRequest(isLarge: boolean): void {
+    this.hasLargeRequest = isLarge;
+    this.updateCheck();
   }
 
   /** Logs a warning about low memory, at most once a minute. */
-  private tellShortage(): void {
+  private warnLowMemory(): void {
     const now = this.host.monotonicMs();
-    if (now - this.toldShortageAt < TOLD_EVERY_MS) return;
-    this.toldShortageAt = now;
+    if (now - this.warnedAt < WARNING_INTERVAL_MS) return;
+    this.warnedAt = now;
     const { arena } = this.engine;
-    const held = `${Math.round(arena.used / MIB)} MiB of keys`;
-    this.host.log.log('warning', `Out of memory with ${held}: ${arena.shortage}. Commands that need more are refused.`);
+    const overhead = `${Math.round(arena.used / MIB)} MiB of keys`;
+    this.host.log.log(
+      'warning',
+      `Out of memory with ${overhead}: ${arena.shortage}. Commands that need more are refused.`,
+    );
   }
 
   /** Whether the system can provide this much memory, after evicting keys if necessary. */
-  hasRoomFor(bytes: number): boolean {
+  canAllocate(bytes: number): boolean {
     const { arena, lazyFree } = this.engine;
-    const hasRoom =
+    const fits =
       arena.canAllocate(bytes) ||
       (lazyFree.freeDeferred() && arena.canAllocate(bytes)) ||
       (this.evictFor(bytes) && arena.canAllocate(bytes));
-    if (hasRoom) this.reviewWatch();
-    else this.tellShortage();
-    return hasRoom;
+    if (fits) this.updateCheck();
+    else this.warnLowMemory();
+    return fits;
   }
 
   /** Evicts more than is needed, because free memory is fragmented. */
   private evictFor(bytes: number): boolean {
     if (this.eviction.policy === 'noeviction' || this.isUnlimited) return false;
     const { arena } = this.engine;
-    const enough = arena.used - bytes - EVICTED_BESIDE;
+    const enough = arena.used - bytes - EXTRA_EVICTION_BYTES;
     while (arena.used > enough) if (!this.eviction.evictOne(false)) break;
     this.engine.changes?.endDeletions();
     return true;
@@ -306,8 +309,8 @@ export class Memory {
 
   /** Called by the node's cron, at most `hz` times per second. */
   tick(periodMs: number): void {
-    if (++this.ticks % TICKS_A_TIDYING === 0) this.engine.freeEmptyDirectories();
-    if (this.ticks % TICKS_OF_REST === 0) this.engine.arena.trim();
+    if (++this.ticks % FREE_DIRECTORIES_TICKS === 0) this.engine.freeEmptyDirectories();
+    if (this.ticks % TRIM_TICKS === 0) this.engine.arena.trim();
     this.expiryCycle.tick(periodMs);
   }
 

@@ -43,7 +43,7 @@ import type { Handler } from '../commands/handler.js';
 import { KeyspaceDispatcher } from '../commands/keyspace-dispatcher.js';
 import type { HeapLog } from './connections/client-eviction.js';
 import { CRON_MS, RespServer } from './connections/resp-server.js';
-import type { Reach } from './pubsub/pubsub.js';
+import type { MessageScope } from './pubsub/pubsub.js';
 import type { ShardView } from './pubsub/shard-slots.js';
 import { serveReplica } from './replication/peer-errors.js';
 
@@ -115,14 +115,14 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     this.writeGuard = new WriteGuard(this);
     this.server = new Administration(this);
     this.diagnosis = new Diagnosis(this);
-    this.memory.heldBy.busLinks = () => this.membership?.linkBytes ?? 0;
-    this.memory.expiryCycle.mustRest = () => this.migration.isAmidExec || this.loading.facts !== null;
-    this.memory.onWatch = (isOn) => this.checks.set('memory', isOn);
+    this.memory.usageOf.busLinks = () => this.membership?.linkBytes ?? 0;
+    this.memory.expiryCycle.mustRest = () => this.migration.isExecSuspended || this.loading.facts !== null;
+    this.memory.onCheckChange = (isOn) => this.checks.set('memory', isOn);
     config.onAct('maxmemory', () => this.memory.limitChanged());
     config.onChange(() => this.applyConfig());
     this.applyConfig();
     this.writeGuard.update();
-    this.noteTime(host.monotonicMs());
+    this.updateTime(host.monotonicMs());
     for (const [from, to] of config.renamedCommands)
       this.table.rename(Buffer.from(from, 'latin1'), Buffer.from(to, 'latin1'));
   }
@@ -130,7 +130,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   private applyConfig(): void {
     this.memory.applyConfig();
     this.keyEvents.applyConfig(this.config.notifyKeyspaceEvents);
-    this.followExpiry();
+    this.updateExpiry();
   }
 
   /** Starts loading the data from disk and starts the periodic tasks. Calls `ready` when loading has finished. */
@@ -143,10 +143,10 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   protected override tick(): void {
     if (this.server.debug.cronPaused) return;
     const now = this.host.monotonicMs();
-    this.noteTime(now);
+    this.updateTime(now);
     this.checkClientTimeouts(now);
-    for (const cause of this.checks.pausesRanOut()) this.unpause(cause);
-    if (this.migration.isAmidExec) return this.membership?.tick();
+    for (const cause of this.checks.expiredPauses()) this.unpause(cause);
+    if (this.migration.isExecSuspended) return this.membership?.tick();
     if (this.loading.facts !== null) return this.server.shutdown.tick();
     this.memory.tick(CRON_MS);
     if (this.memory.expiry.enabled) this.keyEvents.ownMortals?.expire();
@@ -166,8 +166,8 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
    * Updates the cached wall time from a monotonic timestamp. The time used for expiry stays frozen during a script or a
    * transaction, even while it is suspended.
    */
-  noteTime(now: number, inExec = false): void {
-    this.engine.setClock(Math.floor(this.clock.at(now)), inExec || this.migration.isAmidExec);
+  updateTime(now: number, inExec = false): void {
+    this.engine.setClock(Math.floor(this.clock.at(now)), inExec || this.migration.isExecSuspended);
   }
 
   // ── clients ───────────────────────────────────────────────────────────────
@@ -178,25 +178,25 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
 
   protected override serveRead(client: Client, length: number): void {
     // A replica that is loading sends empty lines, which also count as a sign that it is alive.
-    if (client.feed !== null) client.feed.ackedAt = client.usedAt;
+    if (client.replicaState !== null) client.replicaState.ackedAt = client.lastActiveAt;
     super.serveRead(client, length);
   }
 
   override execute(request: Request, client: Client): void {
-    if (client.feed === null) this.dispatcher.execute(request, client);
+    if (client.replicaState === null) this.dispatcher.execute(request, client);
     else serveReplica(this, client, request);
   }
 
-  override servesLong(isLong: boolean): void {
-    this.memory.noteLong(isLong);
+  override setLargeRequest(isLarge: boolean): void {
+    this.memory.setLargeRequest(isLarge);
   }
 
-  override hasServed(client: Client): void {
-    client.hasSeen = this.replication.history.offset;
+  override afterCommands(client: Client): void {
+    client.waitOffset = this.replication.history.offset;
   }
 
   protected override beforeCommands(client: Client, now: number): void {
-    this.noteTime(now, client.inExec);
+    this.updateTime(now, client.inExec);
     this.membership?.wakeIfLate(now);
     if (client.noTouch === this.engine.touchesKeys) this.engine.setTouchKeys(!client.noTouch);
   }
@@ -224,12 +224,12 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
 
   pause(cause: PauseCause, kind: 'all' | 'writes', untilMs: number): void {
     this.checks.pauseClients(cause, kind, untilMs);
-    this.followExpiry();
+    this.updateExpiry();
   }
 
   unpause(cause: PauseCause): void {
     const waiting = this.checks.endPause(cause);
-    this.followExpiry();
+    this.updateExpiry();
     // Resume them later, because another client's replies may be half written.
     if (waiting.length > 0) this.host.endOfIteration(() => this.blocking.letGoOn(waiting));
   }
@@ -238,7 +238,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
    * Enables or disables expiry and eviction. Keys must not change during a pause, and a replica leaves deletions to its
    * primary.
    */
-  followExpiry(): void {
+  updateExpiry(): void {
     const { isReplica } = this;
     const isPaused = this.checks.pause !== null;
     this.engine.mayExpire = !isPaused && !isReplica && !this.storage.aof.isLoading;
@@ -283,12 +283,12 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     this.redirector = new Redirector(opening.membership.cluster, this.table, this.engine, this.config, this.scripting);
     this.checks.set('cluster', true);
     watchClusterConfig(this.config, opening.membership);
-    this.followExpiry();
+    this.updateExpiry();
     return null;
   }
 
   roleChanged(primary: { ip: string; port: number } | null): void {
-    this.migration.abandon();
+    this.migration.abort();
     this.replication.roleChanged(primary);
   }
 
@@ -298,7 +298,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
 
   /** Deletes the keys of slots that another node now owns. */
   slotsLost(slots: readonly number[]): void {
-    this.migration.endExec();
+    this.migration.finishExec();
     for (const slot of slots) this.engine.dropSlot(slot);
   }
 
@@ -307,7 +307,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   }
 
   writesPaused(untilMs: number): void {
-    this.migration.abandon(); // the offset reported below must be final
+    this.migration.abort(); // the offset reported below must be final
     this.pause('failover', 'writes', untilMs);
     this.offsetWanted();
   }
@@ -330,8 +330,8 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
    * In cluster mode, a message reaches other nodes over the cluster bus. Otherwise it reaches replicas through the
    * replication stream. Using both would deliver it twice on a cluster replica.
    */
-  override spread(channel: Buffer, message: Buffer, reach: Reach): void {
-    if (this.isCluster) this.membership?.publish(channel, message, reach === 'shard');
+  override propagateMessage(channel: Buffer, message: Buffer, scope: MessageScope): void {
+    if (this.isCluster) this.membership?.publish(channel, message, scope === 'shard');
     else this.engine.changes?.force('replicas');
   }
 
@@ -342,11 +342,11 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   }
 
   stepDone(): void {
-    this.pubsub.reviewShard();
+    this.pubsub.unsubscribeLostSlots();
   }
 
-  promotionPending(isUnkept: boolean): void {
-    if (isUnkept) this.pause('claim', 'writes', Number.POSITIVE_INFINITY);
+  promotionPending(isPending: boolean): void {
+    if (isPending) this.pause('claim', 'writes', Number.POSITIVE_INFINITY);
     else this.unpause('claim');
   }
 

@@ -15,7 +15,7 @@
  * HOT: append, read. bench: SET with one replica
  */
 import { copyBytes, viewOf } from '../base/bytes.js';
-import { BufferPool } from '../resp/spares.js';
+import { BufferPool } from '../resp/buffer-pool.js';
 
 interface Block {
   readonly from: number;
@@ -126,7 +126,7 @@ export class Backlog {
       if (next > needed || this.endOffset - next < this.limit) break;
       this.firstOffset = next;
       this.allocatedBytes -= block.bytes.length;
-      if (!block.isPinned) this.pool.give(block.bytes);
+      if (!block.isPinned) this.pool.release(block.bytes);
     }
     if (count > 0) this.blocks.splice(0, count);
   }

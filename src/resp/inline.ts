@@ -14,17 +14,17 @@
 import type { Request } from './request.js';
 
 /** Parses the line buf[p, stop) into a request. Returns false for unbalanced quotes. */
-export function readWords(buf: Buffer, p: number, stop: number, request: Request): boolean {
+export function parseInlineArguments(buf: Buffer, p: number, stop: number, request: Request): boolean {
   for (;;) {
     while (p < stop && isSpace(buf[p])) p++;
     if (p >= stop) return true;
-    p = readWord(buf, p, stop, request);
+    p = parseArgument(buf, p, stop, request);
     if (p < 0) return false;
   }
 }
 
 /** Parses the argument that starts at p. Returns the offset after it, or -1 for unbalanced quotes. */
-function readWord(buf: Buffer, p: number, stop: number, request: Request): number {
+function parseArgument(buf: Buffer, p: number, stop: number, request: Request): number {
   const start = p;
   let w = p,
     quote = 0;

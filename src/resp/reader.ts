@@ -16,9 +16,9 @@
  * but a line end after a NUL byte is never found. bench: all
  */
 import { viewOf } from '../base/bytes.js';
-import { readWords } from './inline.js';
+import { parseInlineArguments } from './inline.js';
 import { Request } from './request.js';
-import { BufferPool } from './spares.js';
+import { BufferPool } from './buffer-pool.js';
 
 export const NEED_MORE = 0;
 export const COMMAND = 1;
@@ -34,8 +34,8 @@ const ZERO = 48;
 const LINE_MAX = 64 * 1024;
 const MULTIBULK_MAX = 0x7fffffff;
 /** The limits for an unauthenticated client: the number of arguments and the size of each. */
-const STRANGER_ARGS = 10;
-const STRANGER_BULK = 16384;
+const MAX_UNAUTHENTICATED_ARGS = 10;
+const MAX_UNAUTHENTICATED_BULK = 16384;
 /** The next request is inline, so it must start a new batch. */
 const ANOTHER_BATCH = 2;
 /** Results of `parseCount` that are not a number. */
@@ -51,7 +51,7 @@ const LOWEST = Buffer.from('9223372036854775808');
 const PRIVATE_MIN = 16 * 1024;
 const GROW_MAX = 64 << 20;
 /** Extra space for options after a long value. */
-const BEHIND_VALUE = 256;
+const TRAILING_BYTES = 256;
 
 export const BATCH = 64;
 
@@ -81,7 +81,7 @@ export class RequestParser {
   constructor(
     private buf: Buffer,
     private readonly limits: RequestLimits,
-    private readonly spares = new BufferPool(),
+    private readonly pool = new BufferPool(),
   ) {
     this.req = new Request(buf, viewOf(buf));
     this.reqs.push(this.req);
@@ -106,10 +106,10 @@ export class RequestParser {
       reqs[this.filled] = reqs[0];
       reqs[0] = partial;
     }
-    const most = this.unauthenticated ? 1 : BATCH;
+    const max = this.unauthenticated ? 1 : BATCH;
     let n = 0;
     let status = COMMAND;
-    while (n < most) {
+    while (n < max) {
       if (n === reqs.length) reqs.push(new Request(this.buf, this.req.view));
       this.req = reqs[n];
       this.filled = n;
@@ -124,7 +124,7 @@ export class RequestParser {
   }
 
   /** Rewinds to request k of the batch, so that it and the following requests are parsed again. */
-  takeBack(k: number): void {
+  rewind(k: number): void {
     if (k < this.filled && this.inline) this.kept = true;
     else if (k < this.filled) this.pos = this.commandStart = this.reqs[k].start;
     else if (this.status === COMMAND) this.commandStart = this.pos;
@@ -136,12 +136,12 @@ export class RequestParser {
   }
 
   /** True if the last batch was an inline request. */
-  get isTyped(): boolean {
+  get isInline(): boolean {
     return this.inline && this.filled > 0;
   }
 
   /** Returns the number of buffered bytes after command k of the last batch. */
-  bytesBehind(k: number): number {
+  bytesAfter(k: number): number {
     if (k + 1 < this.filled) return this.end - this.reqs[k + 1].start;
     return this.end - (this.argsLeft > 0 ? this.commandStart : this.pos);
   }
@@ -173,7 +173,7 @@ export class RequestParser {
       const n = this.parseCount('mbulk');
       if (n === COUNT_MORE) return this.error === '' ? NEED_MORE : PROTOCOL_ERROR;
       if (n === COUNT_BAD || n > MULTIBULK_MAX) return this.fail('invalid multibulk length');
-      if (n > STRANGER_ARGS && this.unauthenticated) return this.fail('unauthenticated multibulk length');
+      if (n > MAX_UNAUTHENTICATED_ARGS && this.unauthenticated) return this.fail('unauthenticated multibulk length');
       if (n > 0) this.argsLeft = n;
     }
     return this.parseBulks();
@@ -201,7 +201,7 @@ export class RequestParser {
           n = this.parseCount('bulk');
           if (n === COUNT_MORE) return this.error === '' ? NEED_MORE : PROTOCOL_ERROR;
           if (n < 0 || n > this.limits.protoMaxBulkLen || n > BULK_MAX) return this.fail('invalid bulk length');
-          if (n > STRANGER_BULK && this.unauthenticated) return this.fail('unauthenticated bulk length');
+          if (n > MAX_UNAUTHENTICATED_BULK && this.unauthenticated) return this.fail('unauthenticated bulk length');
         }
       }
       if (this.pos + n + 2 > end) {
@@ -252,7 +252,7 @@ export class RequestParser {
     const start = this.pos;
     const stop = nl > start && buf[nl - 1] === CR ? nl - 1 : nl;
     this.pos = nl + 1;
-    if (readWords(buf, start, stop, this.req)) return COMMAND;
+    if (parseInlineArguments(buf, start, stop, this.req)) return COMMAND;
     this.pos = start;
     return this.fail('unbalanced quotes in request');
   }
@@ -282,8 +282,8 @@ export class RequestParser {
   }
 
   /** Returns a copy of the first unparsed bytes, at most `max`. */
-  unparsed(most: number): Buffer {
-    return Buffer.from(this.buf.subarray(this.pos, Math.min(this.end, this.pos + most)));
+  unparsed(max: number): Buffer {
+    return Buffer.from(this.buf.subarray(this.pos, Math.min(this.end, this.pos + max)));
   }
 
   /** The size of the buffer in bytes. */
@@ -298,9 +298,9 @@ export class RequestParser {
   /** Moves the incomplete command into a new private parser and resets this one. */
   carryOver(): RequestParser {
     const rest = this.end - this.commandStart;
-    const buf = this.spares.take(Math.max(PRIVATE_MIN, rest * 2));
+    const buf = this.pool.take(Math.max(PRIVATE_MIN, rest * 2));
     this.buf.copy(buf, 0, this.commandStart, this.end);
-    const p = new RequestParser(buf, this.limits, this.spares);
+    const p = new RequestParser(buf, this.limits, this.pool);
     p.unauthenticated = this.unauthenticated;
     p.argsLeft = this.argsLeft;
     p.bulkLen = this.bulkLen;
@@ -322,7 +322,7 @@ export class RequestParser {
       rest = this.end - start,
       need = rest + length;
     if (need > PRIVATE_MAX) return false;
-    if (need > this.buf.length) this.grow(this.roomFor(length));
+    if (need > this.buf.length) this.grow(this.capacityFor(length));
     else if (start > 0) this.buf.copyWithin(0, start, this.end);
     src.copy(this.buf, rest, 0, length);
     if (start > 0) {
@@ -338,24 +338,24 @@ export class RequestParser {
   }
 
   /** Returns the buffer size needed to append `length` bytes, or 0 if they fit. A huge value takes few growth steps. */
-  roomFor(length: number): number {
+  capacityFor(length: number): number {
     const start = this.commandStart;
     const need = this.end - start + length;
     if (need <= this.buf.length) return 0;
     const awaited = this.bulkLen >= 0 ? this.pos - start + this.bulkLen + 2 : 0;
     const isOneValue = awaited >= need && this.bulkLen > awaited / 2;
-    const size = isOneValue ? Math.min(awaited + BEHIND_VALUE, need * 4) : Math.min(need * 1.5, need + GROW_MAX);
+    const size = isOneValue ? Math.min(awaited + TRAILING_BYTES, need * 4) : Math.min(need * 1.5, need + GROW_MAX);
     return Math.min(Math.floor(size), PRIVATE_MAX);
   }
 
   /** Returns a private parser's buffer to the pool, which invalidates its requests. */
   release(): void {
-    this.spares.give(this.buf);
+    this.pool.release(this.buf);
   }
 
   private grow(size: number): void {
     const start = this.commandStart;
-    const grown = this.spares.take(size);
+    const grown = this.pool.take(size);
     this.buf.copy(grown, 0, start, this.end);
     this.release();
     this.buf = grown;

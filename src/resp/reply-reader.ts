@@ -6,7 +6,7 @@ export { type Reply, ReplyError } from './reply-parser.js';
 export interface ReplyEvents {
   onReply(reply: Reply): void;
   /** Called once if the stream is not valid RESP2. Nothing is delivered afterwards. */
-  onGarbage(reason: string): void;
+  onProtocolError(reason: string): void;
 }
 
 export class ReplyReader {
@@ -31,7 +31,7 @@ export class ReplyReader {
       }
     }
     for (const reply of replies) this.events.onReply(reply);
-    if (failure !== null) this.events.onGarbage(failure);
+    if (failure !== null) this.events.onProtocolError(failure);
   }
 }
 

@@ -15,7 +15,7 @@ import { quotedLength, writeQuoted } from '../base/quoting.js';
  * The maximum size of an argument that is kept as a JavaScript string, such as a channel name, client name, blocking
  * key or option.
  */
-export const LONGEST_TEXT = 16 << 20;
+export const MAX_TEXT_BYTES = 16 << 20;
 
 export class Request {
   argc = 0;
@@ -69,7 +69,7 @@ export class Request {
    * Returns the argument as a latin1 string, truncated to MAX_TEXT_BYTES. It allocates, so avoid it on the hot path.
    */
   text(i: number): string {
-    return this.buf.toString('latin1', this.off[i], this.off[i] + Math.min(this.len[i], LONGEST_TEXT));
+    return this.buf.toString('latin1', this.off[i], this.off[i] + Math.min(this.len[i], MAX_TEXT_BYTES));
   }
 
   /** A copy of the argument's bytes. */

@@ -32,7 +32,7 @@ const BULK_WORD = 0x0a0d3024;
 const INT_WORD = 0x0a0d303a;
 const ARRAY_WORD = 0x0a0d302a;
 /** Enough space for the header and the trailing CRLF of any bulk string. */
-export const HEADER_ROOM = 24;
+export const MAX_HEADER_BYTES = 24;
 
 export class ReplyWriter {
   buf: Buffer = Buffer.allocUnsafeSlow(BASE_SIZE);
@@ -47,11 +47,11 @@ export class ReplyWriter {
   /** Called after spilling. Returns false if the client's output limit is exceeded, which discards its replies. */
   maySpill: (bytes: number) => boolean = () => true;
   /** Called before allocating a large buffer. Returns false if there is no memory for it. */
-  mayTake: (bytes: number) => boolean = () => true;
+  canAllocate: (bytes: number) => boolean = () => true;
   /** Called when there is no memory for the replies of the current client. */
-  onNoMemory: () => void = () => {};
+  onOutOfMemory: () => void = () => {};
   /** True once the replies exceed the client's limit. A handler that writes many elements may then stop early. */
-  isTooMuch = false;
+  isOverLimit = false;
   /** The total number of error replies. The dispatcher compares it before and after a command to detect failure. */
   errorCount = 0;
   /** The length of the last `bulk` payload, which precedes the final CRLF. Commands that move an element reuse it. */
@@ -68,24 +68,24 @@ export class ReplyWriter {
    * there is no memory, and the caller must then write nothing.
    */
   reserve(n: number): boolean {
-    return this.pos + n <= this.buf.length || this.makeRoom(n);
+    return this.pos + n <= this.buf.length || this.grow(n);
   }
 
-  private makeRoom(n: number): boolean {
+  private grow(n: number): boolean {
     const spills = this.pos - this.from >= SPILL_FROM;
     const size = spills ? Math.max(SPILL_SIZE, this.from + n) : Math.max(this.buf.length * 2, this.pos + n);
-    const buf = size <= SPILL_SIZE || this.mayTake(size) ? tryBuffer(size) : null;
-    if (buf === null) return this.giveUp(n);
+    const buf = size <= SPILL_SIZE || this.canAllocate(size) ? tryBuffer(size) : null;
+    if (buf === null) return this.discardReplies(n);
     if (spills) this.spill(buf);
     else this.moveTo(buf, this.pos);
     return true;
   }
 
   /** Discards the client's replies. Small writes still succeed afterwards, so that handlers need no error handling. */
-  private giveUp(n: number): boolean {
-    this.isTooMuch = true;
+  private discardReplies(n: number): boolean {
+    this.isOverLimit = true;
     this.dropFrom(0);
-    this.onNoMemory();
+    this.onOutOfMemory();
     if (n > BASE_SIZE) return false;
     if (this.pos + n > this.buf.length) this.moveTo(Buffer.allocUnsafeSlow(this.from + BASE_SIZE), this.from);
     return true;
@@ -104,7 +104,7 @@ export class ReplyWriter {
     this.moveTo(buf, this.from);
     this.pos = this.from;
     if (this.maySpill(this.spilledBytes)) return;
-    this.isTooMuch = true;
+    this.isOverLimit = true;
     this.dropFrom(0);
   }
 
@@ -163,7 +163,7 @@ export class ReplyWriter {
   }
 
   /** Forwards an error that a script received from a command, without counting it in errorstats again. */
-  errorAgain(text: string): void {
+  forwardError(text: string): void {
     const { lastError } = this;
     this.error(text);
     this.lastError = lastError;
@@ -196,7 +196,7 @@ export class ReplyWriter {
 
   /** Writes a safe integer. */
   integer(n: number): void {
-    this.reserve(HEADER_ROOM);
+    this.reserve(MAX_HEADER_BYTES);
     if (n >= 0 && n < 10) {
       this.view.setInt32(this.pos, INT_WORD + (n << 8), true);
       this.pos += 4;
@@ -242,7 +242,7 @@ export class ReplyWriter {
   }
 
   private header(type: number, n: number): void {
-    this.reserve(HEADER_ROOM);
+    this.reserve(MAX_HEADER_BYTES);
     this.buf[this.pos++] = type;
     this.pos = writeDigits(this.buf, this.pos, n);
     this.crlf();
@@ -335,7 +335,7 @@ export class ReplyWriter {
   /** Writes n bytes of `src`, starting at `off`, as a bulk string. `sv` is a DataView of `src`. */
   bulk(src: Uint8Array, sv: DataView, off: number, n: number): void {
     this.lastBulkLength = n;
-    if (!this.reserve(n + HEADER_ROOM)) return;
+    if (!this.reserve(n + MAX_HEADER_BYTES)) return;
     this.bulkHeader(n);
     copyBytes(this.buf, this.view, this.pos, src, sv, off, n);
     this.pos += n;
@@ -343,7 +343,7 @@ export class ReplyWriter {
   }
 
   bulkBytes(bytes: Uint8Array): void {
-    if (!this.reserve(bytes.length + HEADER_ROOM)) return;
+    if (!this.reserve(bytes.length + MAX_HEADER_BYTES)) return;
     this.bulkHeader(bytes.length);
     this.buf.set(bytes, this.pos);
     this.pos += bytes.length;
@@ -352,7 +352,7 @@ export class ReplyWriter {
 
   /** Writes latin1 text as a bulk string. */
   bulkText(text: string): void {
-    if (!this.reserve(text.length + HEADER_ROOM)) return;
+    if (!this.reserve(text.length + MAX_HEADER_BYTES)) return;
     this.bulkHeader(text.length);
     this.raw(text);
     this.crlf();
@@ -360,7 +360,7 @@ export class ReplyWriter {
 
   /** Writes a safe integer as a bulk string. */
   bulkInteger(n: number): void {
-    this.reserve(HEADER_ROOM * 2);
+    this.reserve(MAX_HEADER_BYTES * 2);
     this.bulkHeader(decimalLength(n));
     this.pos = writeDigits(this.buf, this.pos, n);
     this.crlf();

@@ -64,7 +64,7 @@ export class ToReply {
     const { open } = this;
     this.end = 0;
     this.begin(this.values.top(state), 1, reply);
-    while (this.end > 0 && !reply.isTooMuch) {
+    while (this.end > 0 && !reply.isOverLimit) {
       if (open[this.end - FIELDS + KIND] === ARRAY) this.writeItems(reply);
       else this.writePairs(reply);
     }
@@ -116,7 +116,7 @@ export class ToReply {
 
   private writeError(table: number, text: string, reply: ReplyWriter): void {
     const isCounted = this.find(table, this.names.isCounted, TYPE.BOOLEAN);
-    if (isCounted !== NOTHING && this.values.boolean(isCounted)) reply.errorAgain(text);
+    if (isCounted !== NOTHING && this.values.boolean(isCounted)) reply.forwardError(text);
     else this.fail(text, reply);
   }
 

@@ -10,12 +10,12 @@ import type { Machine } from '../node/machine.js';
 import type { ShutdownSignal } from '../node/admin/shutdown.js';
 
 /** `die` writes the crash report, `tidy` removes the files of the process. */
-export function realMachine(die: (error: unknown) => never, tidy: () => void): Machine {
+export function realMachine(die: (error: unknown) => never, cleanUp: () => void): Machine {
   const never = new Int32Array(new SharedArrayBuffer(4));
   return {
     block: (ms) => void Atomics.wait(never, 0, 0, ms), // nothing ever notifies: it lasts as long as it should
     crash: (what) => die(new Error(what)),
-    tidy,
+    cleanUp,
     exit: (code) => process.exit(code),
   };
 }

@@ -69,7 +69,7 @@ async function start(handSignalsTo: ReturnType<typeof followSignals>): Promise<v
     () => node.server.shutdown.signal('SIGTERM'),
   );
   role = () => (node.isReplica ? 'S' : 'M');
-  const refusal = node.access.refusal ?? startRefusal(config);
+  const refusal = node.access.startupErrors ?? startRefusal(config);
   for (const line of refusal ?? []) log.log('warning', line);
   if (refusal !== null) return process.exit(1);
   config.onChange(() => {
@@ -92,7 +92,7 @@ async function start(handSignalsTo: ReturnType<typeof followSignals>): Promise<v
   writePidFile(config);
   showTitle(config);
   showLogo(config, log);
-  for (const [level, text] of node.access.notes) log.log(level, text);
+  for (const [level, text] of node.access.startupLog) log.log(level, text);
   for (const warning of unservedWarnings(config)) log.log('warning', warning);
   log.log('warning', 'Server initialized');
   node.start(() => {

@@ -51,15 +51,15 @@ export class RealSupervisor implements Supervisor {
     if (this.kind !== 'systemd') return;
     log.log('notice', TIMEOUTS);
     if (process.getuid?.() !== 0) log.log('notice', NEEDS_ACCESS);
-    this.tell('STATUS=Redis is loading...');
+    this.notify('STATUS=Redis is loading...');
   }
 
   ready(isReplica: boolean): void {
     const status = isReplica ? ' in read-only mode. Waiting for MASTER <-> REPLICA sync' : '';
-    this.tell(`STATUS=Ready to accept connections${status}`, 'READY=1');
+    this.notify(`STATUS=Ready to accept connections${status}`, 'READY=1');
   }
 
-  tell(...words: string[]): void {
+  notify(...words: string[]): void {
     if (this.kind !== 'systemd') return;
     const child = spawn(PROGRAM, words, { stdio: ['ignore', 'ignore', 'pipe'] });
     let complaint = '';

@@ -50,7 +50,7 @@ export class Connection {
     this.certificateEndsAt = certificateEndOf(socket);
     const reader = new ReplyReader({
       onReply: (reply) => this.heard(reply),
-      onGarbage: (reason) => this.lose(`does not speak Redis' protocol (${reason})`),
+      onProtocolError: (reason) => this.lose(`does not speak Redis' protocol (${reason})`),
     });
     socket.setNoDelay(true);
     socket.on('data', (bytes) => {

@@ -4,7 +4,7 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, test } from 'vitest';
-import { Denials } from '../../src/node/acl/denials.js';
+import { AclLog } from '../../src/node/acl/acl-log.js';
 import { LoneNode } from '../support/lone-node.js';
 
 const MEGABYTE = 1 << 20;
@@ -18,12 +18,12 @@ function heldBytes(): number {
 }
 
 test('a long name is gone but for its beginning', () => {
-  const denials = new Denials(new LoneNode().node.config);
+  const denials = new AclLog(new LoneNode().node.config);
   const long = Buffer.alloc(4 * MEGABYTE, 'k');
   const before = heldBytes();
   for (let i = 0; i < 10; i++) {
     const [object, user, client] = ['o', 'u', 'c'].map((start) => `${start}${i}${long.toString('latin1')}`);
-    denials.note({ reason: 'key', context: 'toplevel', object: object!, user: user!, client: client!, at: 0 });
+    denials.add({ reason: 'key', context: 'toplevel', object: object!, user: user!, client: client!, at: 0 });
   }
   expect(denials.all.map(({ object, user, client }) => [object.length, user.length, client.length])).toEqual(
     Array.from({ length: 10 }, () => [1024, 1024, 1024]),

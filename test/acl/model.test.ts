@@ -4,8 +4,8 @@
  */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { CommandCatalog } from '../../src/acl/command-book.js';
-import { caseOf } from '../../src/acl/selector.js';
+import { CommandCatalog } from '../../src/acl/command-catalog.js';
+import { createCheck } from '../../src/acl/selector.js';
 import { User } from '../../src/acl/user.js';
 import { KeyPositions } from '../../src/commands/keys.js';
 import { Request } from '../../src/resp/request.js';
@@ -16,7 +16,7 @@ const BOOK = new CommandCatalog(
   () => ALL.commands,
   () => {},
 );
-const ORIGIN = { book: BOOK, opensChannels: false };
+const ORIGIN = { catalog: BOOK, allChannelsByDefault: false };
 
 /** Uses of arguments: a key that is read, written or both, or only looked for; a channel, or a pattern of channels. */
 type Use = 'r' | 'w' | 'rw' | 'any' | 'channel' | 'pattern' | '-';
@@ -125,7 +125,7 @@ function userOf(rules: readonly string[]): User {
 
 function mayRun(user: User, command: string, args: readonly string[]): boolean {
   const request = Request.of(...command.split('|'), ...args);
-  return user.judge(caseOf(commandNamed(command), request, 0, new KeyPositions())) === null;
+  return user.checkRequest(createCheck(commandNamed(command), request, 0, new KeyPositions())) === null;
 }
 
 test('a user may do what the manual says, and its description makes it again', () => {

@@ -11,8 +11,8 @@ export const FAULTS = [
   // ── node ──────────────────────────────────────────────────────────────────
   ['pushed-in-reverse',              'node/connections/reply-queue.ts',                         'of to.pushed ?? []) this.out',                                 'of (to.pushed ?? []).reverse()) this.out', 'node/pubsub/order'],
   ['migrate-shows-its-password',     'node/diagnosis/redaction.ts',            "['migrate', inMigrate],",                                      '',                                         'commands/server/slowlog'],
-  ['lagging-replica-evicts-keys',    'node/memory.ts',                         'Math.min(this.heldBy.backlog(), this.config.replBacklogSize)', 'this.heldBy.backlog()',                    'node/replication/limits'],
-  ['directories-stay-for-good',      'node/memory.ts',                         '% TICKS_A_TIDYING === 0',                                      '% TICKS_A_TIDYING < 0',                    'node/maxmemory'],
+  ['lagging-replica-evicts-keys',    'node/memory.ts',                         'Math.min(this.usageOf.backlog(), this.config.replBacklogSize)', 'this.usageOf.backlog()',                    'node/replication/limits'],
+  ['directories-stay-for-good',      'node/memory.ts',                         '% FREE_DIRECTORIES_TICKS === 0',                                      '% FREE_DIRECTORIES_TICKS < 0',                    'node/maxmemory'],
   ['shut-valve-opens',               'node/replication/read-throttle.ts',              'if (isYielding && !isPaused)',                                    'if (isYielding)',                           'node/replication/slices'],
   ['pool-of-another-policy',         'node/memory.ts',                         'if (eviction.policy !== config.maxmemoryPolicy) eviction.clearPool();', '',                               'node/maxmemory'],
   ['keys-die-in-a-pause',            'node/node.ts',                           '!isPaused && !isReplica && !this.storage',                     '!isReplica && !this.storage',              'commands/connection/client node/connections'],
@@ -21,11 +21,11 @@ export const FAULTS = [
   ['waiters-of-all-types',           'node/blocking/blocking.ts',              'waiter?.wait.keys?.type === type',                             'waiter?.wait.keys',                        'node/blocking'],
   ['changes-of-a-save-forgotten',    'node/persistence/saving.ts',             'this.node.engine.dirty -= unknown;',                           'this.node.engine.dirty = 0;',              'node/persistence/saving'],
   ['save-point-one-change-late',     'node/persistence/saving.ts',             'engine.dirty < changes',                                       'engine.dirty <= changes',                  'node/persistence/saving node/time'],
-  ['clients-one-too-many',           'node/connections/clients.ts',                        'othersUnderWay >= this',                                       'othersUnderWay > this',                    'node/connections'],
+  ['clients-one-too-many',           'node/connections/clients.ts',                        'pendingHandshakes >= this',                                       'pendingHandshakes > this',                    'node/connections'],
   ['writes-not-reset',               'node/connections/reply-queue.ts',                         'this.sentBytes = this.writes = 0',                             'this.sentBytes = 0',                       'node/info'],
   ['slow-log-of-the-quickest',       'node/diagnosis/slowlog.ts',              'micros < this.slowerThan',                                     'micros <= this.slowerThan',                'commands/server/slowlog'],
   ['watch-in-the-wrong-database',    'node/key-events/key-events.ts',          'this.watchedKeys.watch(client, client.database,',              'this.watchedKeys.watch(client, 0,',        'commands/transactions'],
-  ['expired-untold-to-watchers',     'node/key-events/key-events.ts',          "if (length > LONGEST_TEXT) return;\n    this.watchedKeys.touched", 'if (length > 0) return;\n    this.watchedKeys.touched', 'commands/transactions'],
+  ['expired-untold-to-watchers',     'node/key-events/key-events.ts',          'if (length > MAX_TEXT_BYTES) return;\n    this.watchedKeys.touched', 'if (length > 0) return;\n    this.watchedKeys.touched', 'commands/transactions'],
   ['grown-since-the-start',          'node/persistence/aof/aof.ts',            'this.rewriting.baseBytes = log.totalBytes;',                   '',                                         'node/persistence/aof/rewriting'],
   ['migrate-saves-the-dying',         'node/migration/migration.ts',            'Math.max(1, at - this.database.engine.now)',                    'at - this.database.engine.now',            'node/migration/migrate'],
   ['soft-limit-not-forgotten',        'node/connections/clients.ts',                        'client.softLimitAt = 0;\n      return false;',                  'return false;',                            'node/connections node/pubsub/order'],
@@ -33,7 +33,7 @@ export const FAULTS = [
   ['failover-to-whomever',            'node/replication/failover.ts',           'if (this.target !== null && !isSame(address, this.target)) continue;', '',                                         'node/replication/roles'],
   ['ping-hides-a-full-disk',          'node/replication/refusals.ts',           "(writes || node.table.commands[id]?.name === 'ping')",          'writes',                                   'node/persistence/saving'],
   ['minutes-not-reset',               'node/persistence/aof/rewrite-limit.ts',  'this.minutes = 0;\n      this',                                 'this',                                     'node/persistence/aof/rewriting'],
-  ['hard-limit-one-late',             'node/connections/clients.ts',                        'bytes >= Math.max(hard, least)',                                'bytes > Math.max(hard, least)',            'node/connections node/pubsub/order'],
+  ['hard-limit-one-late',             'node/connections/clients.ts',                        'bytes >= Math.max(hard, minLimit)',                                'bytes > Math.max(hard, minLimit)',            'node/connections node/pubsub/order'],
   ['postponed-is-lost',               'node/connections/request-handler.ts',                         'client.postponed ? k : k + 1',                                  'k + 1',                                    'commands/connection/client'],
 
   // ── commands ──────────────────────────────────────────────────────────────
@@ -100,10 +100,10 @@ export const FAULTS = [
 
   // ── users ────────────────────────────────────────────────────────────
   ['writers-need-not-write',         'acl/selector.ts',                        '(keyFlags & WRITING) !== 0 ? WRITES',                          '(keyFlags & WRITING) !== 0 ? READS',       'acl/'],
-  ['selectors-add-up-to-nothing',    'acl/user.ts',                            'lack !== null && i < this.others.length',                      'lack === null && i < this.others.length',  'acl/'],
+  ['selectors-add-up-to-nothing',    'acl/user.ts',                            'denied !== null && i < this.others.length',                      'denied === null && i < this.others.length',  'acl/'],
   ['sub-commands-stay-allowed',      'acl/allowed-commands.ts',                'for (const { id } of command.subcommands) bits[id] = bit;',     '',                                         'acl/'],
   ['exec-asks-nobody',               'node/acl/access.ts',                  "client.isUnrestricted ? null : this.lackOf(request, client, 'multi')",'null',                                     'acl/'],
-  ['listeners-stay',                 'node/acl/user-list.ts',               'if (before !== null) this.cutOffListeners(before, draft);',    '',                                         'acl/'],
-  ['old-rights-last',                'node/acl/user-list.ts',               'users.keep(draft);\n    this.node.clients.followAccess();',    'users.keep(draft);',                       'acl/'],
-  ['waiters-keep-their-rights',      'node/blocking/blocking.ts',              'client.isUnrestricted ? null : access.refusalOf(request, client)',   'null',                                     'acl/'],
+  ['listeners-stay',                 'node/acl/user-list.ts',               'if (before !== null) this.closeForbiddenSubscribers(before, draft);',    '',                                         'acl/'],
+  ['old-rights-last',                'node/acl/user-list.ts',               'users.commit(draft);\n    this.node.clients.updateAccess();',    'users.commit(draft);',                       'acl/'],
+  ['waiters-keep-their-rights',      'node/blocking/blocking.ts',              'client.isUnrestricted ? null : access.check(request, client)',   'null',                                     'acl/'],
 ];

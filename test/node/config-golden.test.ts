@@ -7,7 +7,7 @@ import { rewriteConfig } from '../../src/node/config/rewrite.js';
 import { byteString } from '../../src/base/text.js';
 import { type ConfigEnv, pagesWorld } from '../../src/node/config/env.js';
 import { Config } from '../../src/node/config/config.js';
-import { CommandCatalog } from '../../src/acl/command-book.js';
+import { CommandCatalog } from '../../src/acl/command-catalog.js';
 import { User } from '../../src/acl/user.js';
 import { REWRITES, STANDARD_INPUT, STARTS, type StartCase } from '../golden/config/cases.js';
 import {
@@ -98,11 +98,11 @@ describe('CONFIG REWRITE', () => {
     for (const set of sets) expect(config.change(set.map(byteString), RIGHTS)).toMatchObject({ ok: true });
     const old = Buffer.from(text).toString('latin1');
     const user = User.unrestricted('default', {
-      book: new CommandCatalog(
+      catalog: new CommandCatalog(
         () => [],
         () => {},
       ),
-      opensChannels: false,
+      allChannelsByDefault: false,
     });
     user.setPassword(config.requirepass);
     const users = [`default ${user.describe()}`];

@@ -17,7 +17,7 @@ function mortal(...conf: string[]): { server: LoneNode; ends: (string | number)[
   server.node.machine = {
     block: () => {},
     crash: (what) => ends.push(what),
-    tidy: () => ends.push('tidy'),
+    cleanUp: () => ends.push('tidy'),
     exit: (code) => ends.push(code),
   };
   return { server, ends };
@@ -139,7 +139,7 @@ describe('while the keys of a primary are being loaded', () => {
     const [primary, replica] = all.nodes as [LittleNode, LittleNode];
     for (let i = 0; i < 50; i++) primary.run('SET', `k${i}`, 'v');
     const ends: number[] = [];
-    replica.node.machine = { block: () => {}, crash: () => {}, tidy: () => {}, exit: (code) => ends.push(code) };
+    replica.node.machine = { block: () => {}, crash: () => {}, cleanUp: () => {}, exit: (code) => ends.push(code) };
     follow(replica, primary);
     for (let ms = 0; ms < 100 && replica.node.replication.loading === null; ms++) all.pass(1);
     all.pass(500);

@@ -56,7 +56,7 @@ class Client {
       for (let k = 0; k < n; k++) {
         const { requests } = this.reading;
         if (mayPause && this.pauses.has(requests.length)) {
-          parser.takeBack(k);
+          parser.rewind(k);
           return false;
         }
         const request = parser.reqs[k];
@@ -229,7 +229,7 @@ describe('what a parser tells of itself', () => {
     expect(partial('PING\r\n').idle).toBe(true);
     expect(partial('PING').idle).toBe(false);
     const waiting = partial('PING\r\n');
-    waiting.takeBack(0);
+    waiting.rewind(0);
     expect(waiting.idle).toBe(false);
     expect(waiting.carryOver().idle).toBe(false);
   });

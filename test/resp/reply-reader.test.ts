@@ -12,7 +12,7 @@ function read(...chunks: Buffer[]): Heard {
   const heard: Heard = { replies: [], garbage: [] };
   const reader = new ReplyReader({
     onReply: (reply) => heard.replies.push(reply),
-    onGarbage: (reason) => heard.garbage.push(reason),
+    onProtocolError: (reason) => heard.garbage.push(reason),
   });
   for (const chunk of chunks) reader.feed(chunk);
   return heard;

@@ -84,7 +84,7 @@ test.each(HEAVY)('few instructions with much work are stopped in between: %s', (
   const made = "local s, t = (' '):rep(2e5) .. 1, {} for i = 1, 11e4 do t[i] = i end";
   const script = `${made} redis.call('set', 'k', 'v') for i = 1, 8 do ${round} redis.log(3, 'round') end return 1`;
   const logged = vi.spyOn(server.node, 'log');
-  const stopped = vi.spyOn(server.node.migration, 'goOnSoon');
+  const stopped = vi.spyOn(server.node.migration, 'resumeExecSoon');
   client.run('EVAL', script, '0');
   expect(hear(server, client)).toBe(':1\r\n');
   const firstRound = logged.mock.invocationCallOrder[logged.mock.calls.findIndex(([, text]) => text === 'round')]!;

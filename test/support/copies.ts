@@ -50,7 +50,7 @@ export function fillNextLink(primary: LittleNode): () => void {
   primary.node.accept = (link) => {
     primary.node.accept = accept;
     const client = accept(link);
-    const queuedBytes = (): number => (isFull && client?.feed?.isReplica === true ? 2 ** 20 : 0);
+    const queuedBytes = (): number => (isFull && client?.replicaState?.isReplica === true ? 2 ** 20 : 0);
     Object.assign(link, { queuedBytes });
     return client;
   };

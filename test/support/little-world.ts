@@ -184,10 +184,10 @@ export class LittleNode {
       onUp: () => {},
       onBytes: (bytes) => {
         if (client === null || client.gone) return;
-        const { shared } = node.requestHandler;
-        for (let at = 0; at < bytes.length; at += shared.length) {
-          shared.set(bytes.subarray(at, at + shared.length));
-          node.received(client, Math.min(shared.length, bytes.length - at));
+        const { readBuffer } = node.requestHandler;
+        for (let at = 0; at < bytes.length; at += readBuffer.length) {
+          readBuffer.set(bytes.subarray(at, at + readBuffer.length));
+          node.received(client, Math.min(readBuffer.length, bytes.length - at));
         }
         host.finishTurn();
       },

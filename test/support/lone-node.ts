@@ -175,8 +175,8 @@ export class TestConnection<C extends BaseClient = Client> implements Connection
   send(bytes: Buffer): void {
     const { node, host } = this.server;
     if (!this.open || this.client === null) throw new Error('the connection is closed');
-    for (let at = 0; at < bytes.length; at += node.requestHandler.shared.length)
-      node.received(this.client, bytes.copy(node.requestHandler.shared, 0, at));
+    for (let at = 0; at < bytes.length; at += node.requestHandler.readBuffer.length)
+      node.received(this.client, bytes.copy(node.requestHandler.readBuffer, 0, at));
     host.finishTurn();
   }
 

@@ -61,7 +61,7 @@ function elementsOf(bytes: Buffer): string[] {
   const replies: Reply[] = [];
   const reader = new ReplyReader({
     onReply: (reply) => replies.push(reply),
-    onGarbage: (reason) => expect.fail(reason),
+    onProtocolError: (reason) => expect.fail(reason),
   });
   reader.feed(asResp2(bytes));
   const [reply] = replies;

@@ -40,7 +40,7 @@ export const clientList: ConnectionHandler = (request, reply, _db, session) => {
   const mark = reply.mark();
   if (reply.resp === 3) reply.raw('txt:');
   for (const filter of filters)
-    for (const line of session.node.clientsApi.lines(filter, session, request)) if (!reply.isTooMuch) reply.raw(line);
+    for (const line of session.node.clientsApi.lines(filter, session, request)) if (!reply.isOverLimit) reply.raw(line);
   reply.endVerbatim(mark);
 };
 

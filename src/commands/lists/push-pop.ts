@@ -12,7 +12,7 @@ import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
 import { type Side, LEFT, RIGHT } from '../../keyspace/types/common.js';
 import type { Request } from '../../resp/request.js';
-import { HEADER_ROOM, type ReplyWriter } from '../../resp/writer.js';
+import { MAX_HEADER_BYTES, type ReplyWriter } from '../../resp/writer.js';
 import { readAtLeast } from '../arguments.js';
 import { multiPop, type TwoEnded } from '../blocking.js';
 
@@ -142,7 +142,7 @@ export function move(request: Request, reply: ReplyWriter, db: Database, from: S
   const { values, slices } = db.engine;
   // Reserve space in the reply and in the destination first, so that the popped element cannot be lost.
   const max = values.lists.bytesAtEnd(source, from);
-  if (!reply.reserve(max + HEADER_ROOM)) return false;
+  if (!reply.reserve(max + MAX_HEADER_BYTES)) return false;
   db.arena.claim(max);
   values.lists.pop(source, from, reply);
   if (target === NONE) target = db.create(request, 2, LIST, 0);

@@ -21,7 +21,7 @@ export function writeEntries(reply: ReplyWriter, db: Database, cursor: StreamCur
   const { streams } = db.engine.values;
   const mark = reply.mark();
   let n = 0;
-  for (; n < count && !reply.isTooMuch && streams.next(cursor); n++) writeEntry(reply, db, cursor);
+  for (; n < count && !reply.isOverLimit && streams.next(cursor); n++) writeEntry(reply, db, cursor);
   reply.arrayAt(mark, n);
   return n;
 }

@@ -16,7 +16,7 @@ import type { ReplyWriter } from '../../resp/writer.js';
 
 export function mget(request: Request, reply: ReplyWriter, db: Database): void {
   reply.arrayHeader(request.argc - 1);
-  for (let i = 1; i < request.argc && !reply.isTooMuch; i++) {
+  for (let i = 1; i < request.argc && !reply.isOverLimit; i++) {
     if (i % BATCH === 1) db.engine.ahead.keysOf(request, i, 1, db);
     const e = db.lookup(request, i);
     if (e === NONE || db.kind(e) > STRING_EMBSTR) reply.nil();

@@ -54,8 +54,8 @@ export class DelayedConnection implements Connection {
     return this.link.queuedBytes();
   }
 
-  gatherParts(): void {
-    this.link.gatherParts?.();
+  enableNagle(): void {
+    this.link.enableNagle?.();
   }
 
   get kind(): Connection['kind'] {

@@ -29,7 +29,7 @@ export class DirectClient implements Connection {
   private readonly pending: PendingRequest[] = [];
   private readonly reader = new ReplyReader({
     onReply: (reply) => this.onReply(reply),
-    onGarbage: (reason) => this.rejectPending(`The server sent an invalid RESP2 reply: ${reason}`),
+    onProtocolError: (reason) => this.rejectPending(`The server sent an invalid RESP2 reply: ${reason}`),
   });
 
   /** `whenActive` defers a request while the node is paused. */
@@ -55,9 +55,10 @@ export class DirectClient implements Connection {
       if (client === null || client.gone) return reject(new TestError(this.refusal));
       this.pending.push({ resolve, reject });
       const bytes = encodeRequest(args.map((arg) => (typeof arg === 'number' ? String(arg) : arg)));
-      const { shared } = node.requestHandler;
+      const { readBuffer } = node.requestHandler;
       this.whenActive(() => {
-        for (let at = 0; at < bytes.length; at += shared.length) node.received(client, bytes.copy(shared, 0, at));
+        for (let at = 0; at < bytes.length; at += readBuffer.length)
+          node.received(client, bytes.copy(readBuffer, 0, at));
       });
     });
   }

@@ -45,7 +45,7 @@ export class InProcessInstance implements Instance {
     this.node.fatal = (reason) => this.crash(reason);
     this.node.machine = {
       block: sleep,
-      tidy: () => {},
+      cleanUp: () => {},
       crash: (reason) => this.crash(reason),
       exit: () => this.stop(),
     };
@@ -66,7 +66,7 @@ export class InProcessInstance implements Instance {
   private async open(): Promise<void> {
     const { node } = this;
     const refusal =
-      node.access.refusal ?? startRefusal(node.config) ?? (node.config.clusterEnabled ? node.join() : null);
+      node.access.startupErrors ?? startRefusal(node.config) ?? (node.config.clusterEnabled ? node.join() : null);
     if (refusal !== null) throw new TestError(refusal.join('\n'));
     const warnings: string[] = [];
     const note = (text: string): void => {

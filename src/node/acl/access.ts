@@ -7,9 +7,9 @@
  * scripts and of blocked clients are also checked when they run.
  */
 import type { Host, LogLevel } from '../../base/host.js';
-import { CommandCatalog } from '../../acl/command-book.js';
-import { type Case, caseOf } from '../../acl/selector.js';
-import type { Origin } from '../../acl/user.js';
+import { CommandCatalog } from '../../acl/command-catalog.js';
+import { type AclCheck, createCheck } from '../../acl/selector.js';
+import type { AclContext } from '../../acl/user.js';
 import type { Users } from '../../acl/users.js';
 import type { Denial, DeniedResource } from '../../commands/acl/api.js';
 import type { AuthApi } from '../../commands/connection/auth-api.js';
@@ -17,8 +17,8 @@ import type { ConnectionSession } from '../../commands/handler.js';
 import { KeyPositions } from '../../commands/keys.js';
 import type { Request } from '../../resp/request.js';
 import type { BaseClient } from '../connections/base-client.js';
-import { Denials } from './denials.js';
-import { type AclConfig, openUsers } from './start.js';
+import { AclLog } from './acl-log.js';
+import { type AclConfig, loadUsers } from './load-users.js';
 import type { CommandTable } from '../../commands/table.js';
 import type { Config } from '../config/config.js';
 
@@ -44,29 +44,29 @@ export interface AccessOwner {
 
 export class Access implements AuthApi {
   readonly users: Users;
-  readonly denials: Denials;
-  readonly origin: Origin;
+  readonly aclLog: AclLog;
+  readonly aclContext: AclContext;
   /** The log lines that explain why the server must not start, or null. */
-  readonly refusal: readonly string[] | null;
-  readonly notes: readonly (readonly [level: LogLevel, text: string])[];
+  readonly startupErrors: readonly string[] | null;
+  readonly startupLog: readonly (readonly [level: LogLevel, text: string])[];
   private readonly keys = new KeyPositions();
 
   constructor(private readonly node: AccessOwner) {
     const { config, host, table } = node;
-    this.origin = {
-      book: new CommandCatalog(
+    this.aclContext = {
+      catalog: new CommandCatalog(
         () => table.commands,
         (text) => node.log('warning', text),
       ),
-      get opensChannels() {
+      get allChannelsByDefault() {
         return config.aclPubsubDefault === 'allchannels';
       },
     };
-    this.denials = new Denials(config);
-    const { users, refusal, notes } = openUsers(config, host.files, this.origin);
+    this.aclLog = new AclLog(config);
+    const { users, refusal: startupErrors, notes: startupLog } = loadUsers(config, host.files, this.aclContext);
     this.users = users;
-    this.refusal = refusal;
-    this.notes = notes;
+    this.startupErrors = startupErrors;
+    this.startupLog = startupLog;
     config.onChange((names) => {
       if (names.includes('requirepass')) users.default.setPassword(config.requirepass);
     });
@@ -77,76 +77,81 @@ export class Access implements AuthApi {
   }
 
   /** Whether a new connection must authenticate. */
-  get mustLogIn(): boolean {
-    return this.users.default.mustLogIn;
+  get requiresAuth(): boolean {
+    return this.users.default.requiresAuth;
   }
 
   authenticate(session: ConnectionSession, request: Request, name: string, password: string): boolean {
     const user = this.users.find(name);
     const client = session as BaseClient;
-    if (user?.admits(password) === true) {
-      client.become(user, true);
+    if (user?.checkPassword(password) === true) {
+      client.setUser(user, true);
       return true;
     }
-    this.note(client, request, { reason: 'auth', context: contextOf(client), object: request.text(0), user: name });
+    this.logDenial(client, request, {
+      reason: 'auth',
+      context: contextOf(client),
+      object: request.text(0),
+      user: name,
+    });
     return false;
   }
 
   // ── permissions ───────────────────────────────────────────────────────────
 
   /** Returns a NOPERM error, or null if the client's user may run the request. */
-  refusalOf(request: Request, client: BaseClient): string | null {
-    const lack = this.lackOf(request, client, contextOf(client));
-    if (lack === null) return null;
-    if (lack !== 'command')
-      return `NOPERM this user has no permissions to access one of the ${lack}s used as arguments`;
+  check(request: Request, client: BaseClient): string | null {
+    const denied = this.findDenial(request, client, contextOf(client));
+    if (denied === null) return null;
+    if (denied !== 'command')
+      return `NOPERM this user has no permissions to access one of the ${denied}s used as arguments`;
     const { name } = this.node.table.commands[request.command]!;
     return `NOPERM this user has no permissions to run the '${name}' command`;
   }
 
   /** Checks a queued command again in EXEC. Returns an error message, or null if the command may run. */
   checkQueued(request: Request, client: BaseClient): string | null {
-    const lack = this.lackOf(request, client, 'multi');
-    if (lack === null) return null;
+    const denied = this.findDenial(request, client, 'multi');
+    if (denied === null) return null;
     return (
       'NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. ' +
-      `This command is no longer allowed for the following reason: ${NOT_IN_EXEC[lack]}`
+      `This command is no longer allowed for the following reason: ${NOT_IN_EXEC[denied]}`
     );
   }
 
   /** Checks a command called by a script, which runs with its caller's permissions. Returns an error or null. */
-  refusalInScript(request: Request, caller: BaseClient): string | null {
-    const lack = this.lackOf(request, caller, 'lua');
-    return lack === null ? null : `ERR The user executing the script ${NOT_IN_SCRIPT[lack]}`;
+  checkInScript(request: Request, caller: BaseClient): string | null {
+    const denied = this.findDenial(request, caller, 'lua');
+    return denied === null ? null : `ERR The user executing the script ${NOT_IN_SCRIPT[denied]}`;
   }
 
   /** Whether the client may run a request. A denial is not logged. */
   mayRun(request: Request, id: number, { user }: BaseClient): boolean {
-    return user === null || user.judge(this.caseOf(request, id, 0)) === null;
+    return user === null || user.checkRequest(this.prepareCheck(request, id, 0)) === null;
   }
 
   readsAllKeys(request: Request, { user }: BaseClient): boolean {
-    return user === null || user.readsAllKeysBy(this.caseOf(request, request.command, 0));
+    return user === null || user.readsAllKeysWith(this.prepareCheck(request, request.command, 0));
   }
 
-  caseOf(request: Request, id: number, from: number): Case {
-    return caseOf(this.node.table.commands[id]!, request, from, this.keys);
+  prepareCheck(request: Request, id: number, from: number): AclCheck {
+    return createCheck(this.node.table.commands[id]!, request, from, this.keys);
   }
 
-  private lackOf(request: Request, client: BaseClient, context: Denial['context']): DeniedResource | null {
+  private findDenial(request: Request, client: BaseClient, context: Denial['context']): DeniedResource | null {
     const { user } = client;
     if (user === null) return null;
-    const asked = this.caseOf(request, request.command, 0);
-    const reason = user.judge(asked);
+    const aclCheck = this.prepareCheck(request, request.command, 0);
+    const reason = user.checkRequest(aclCheck);
     if (reason === null) return null;
-    const object = reason === 'command' ? asked.command.name : request.text(asked.refused);
-    this.note(client, request, { reason, context, object, user: user.name });
+    const object = reason === 'command' ? aclCheck.command.name : request.text(aclCheck.deniedIndex);
+    this.logDenial(client, request, { reason, context, object, user: user.name });
     return reason;
   }
 
-  private note(client: BaseClient, request: Request, what: Omit<Denial, 'at' | 'client' | 'count'>): void {
+  private logDenial(client: BaseClient, request: Request, what: Omit<Denial, 'at' | 'client' | 'count'>): void {
     const { host, clientsApi } = this.node;
-    this.denials.note({ ...what, at: host.wallMs(), client: clientsApi.describe(client, request) });
+    this.aclLog.add({ ...what, at: host.wallMs(), client: clientsApi.describe(client, request) });
   }
 }
 

@@ -5,14 +5,14 @@
  *   DELUSER ─▶ closes the user's connections; the calling client gets its reply first
  *   LOAD    ─▶ as in Redis, closes the connections of all users except `default`, even if the file redefines them
  */
-import { hasBlank } from '../../acl/rule-error.js';
+import { hasWhitespace } from '../../acl/rule-error.js';
 import type { User } from '../../acl/user.js';
 import { type Host, type LogLevel, replaceFile } from '../../base/host.js';
 import type { AclApi, Denial, DeniedResource, UserInfo } from '../../commands/acl/api.js';
 import type { ConnectionSession } from '../../commands/handler.js';
 import type { Request } from '../../resp/request.js';
 import type { BaseClient } from '../connections/base-client.js';
-import { type AclConfig, heedRequirePass, readUsers } from './start.js';
+import { type AclConfig, applyRequirePass, readUsers } from './load-users.js';
 import type { CommandTable } from '../../commands/table.js';
 import type { PubSub } from '../pubsub/pubsub.js';
 import type { Access } from './access.js';
@@ -28,8 +28,8 @@ export interface UserListOwner {
   readonly config: AclConfig;
   readonly table: CommandTable<unknown>;
   readonly access: Access;
-  readonly clients: { readonly all: ReadonlyMap<number, BaseClient>; followAccess(): void };
-  readonly pubsub: Pick<PubSub, 'heardBy'>;
+  readonly clients: { readonly all: ReadonlyMap<number, BaseClient>; updateAccess(): void };
+  readonly pubsub: Pick<PubSub, 'subscriptionsOf'>;
   drop(client: BaseClient): void;
   log(level: LogLevel, text: string): void;
 }
@@ -50,37 +50,37 @@ export class UserList implements AclApi {
   }
 
   set(name: string, rules: readonly string[]): string | null {
-    if (hasBlank(name)) return "Usernames can't contain spaces or null characters";
+    if (hasWhitespace(name)) return "Usernames can't contain spaces or null characters";
     const { users } = this.node.access;
     const draft = users.draft(name, rules);
     if (typeof draft === 'string') return draft;
     const before = users.find(name);
-    if (before !== null) this.cutOffListeners(before, draft);
-    users.keep(draft);
-    this.node.clients.followAccess();
+    if (before !== null) this.closeForbiddenSubscribers(before, draft);
+    users.commit(draft);
+    this.node.clients.updateAccess();
     return null;
   }
 
-  private cutOffListeners(user: User, draft: User): void {
+  private closeForbiddenSubscribers(user: User, draft: User): void {
     if (!user.hasChannels) return; // as in Redis, even if a client subscribed before AUTH
     const { clients, pubsub } = this.node;
     for (const client of [...clients.all.values()]) {
       if (client.user !== user || !client.isSubscribed) continue;
-      if (!pubsub.heardBy(client).every(({ kind, topic }) => draft.allowsChannel(topic, kind === 'pattern')))
+      if (!pubsub.subscriptionsOf(client).every(({ kind, topic }) => draft.allowsChannel(topic, kind === 'pattern')))
         this.node.drop(client);
     }
   }
 
   remove(names: readonly string[], session: ConnectionSession): number {
-    const gone = names.map((name) => this.node.access.users.remove(name)).filter((user) => user !== null);
-    this.endConnectionsOf(gone, session);
-    return gone.length;
+    const removed = names.map((name) => this.node.access.users.remove(name)).filter((user) => user !== null);
+    this.closeClientsOf(removed, session);
+    return removed.length;
   }
 
-  private endConnectionsOf(users: readonly User[], session: ConnectionSession): void {
+  private closeClientsOf(users: readonly User[], session: ConnectionSession): void {
     for (const client of [...this.node.clients.all.values()]) {
       if (client.user === null || !users.includes(client.user)) continue;
-      client.become(this.node.access.users.default, false);
+      client.setUser(this.node.access.users.default, false);
       if (client === session) client.closeAfterReply();
       else this.node.drop(client);
     }
@@ -89,12 +89,12 @@ export class UserList implements AclApi {
   load(session: ConnectionSession): string | null {
     const { access, config, host, clients } = this.node;
     if (config.aclfile === '') return NO_FILE;
-    const read = readUsers(config, host.files, access.origin);
+    const read = readUsers(config, host.files, access.aclContext);
     if (typeof read === 'string') return read;
-    const note = heedRequirePass(config, read);
+    const note = applyRequirePass(config, read);
     if (note !== null) this.node.log('warning', note);
-    this.endConnectionsOf(access.users.replaceBy(read), session);
-    clients.followAccess();
+    this.closeClientsOf(access.users.replaceWith(read), session);
+    clients.updateAccess();
     return null;
   }
 
@@ -103,25 +103,25 @@ export class UserList implements AclApi {
     if (config.aclfile === '') return NO_FILE;
     const path = config.aclfile;
     const text = Buffer.from(access.users.text(), 'latin1');
-    const wrong = replaceFile(host.files, path, `${path}.tmp-${host.process.pid}`, text);
-    if (wrong === null) return null;
-    this.node.log('warning', `Writing ACL file for ACL SAVE: ${wrong}`);
+    const error = replaceFile(host.files, path, `${path}.tmp-${host.process.pid}`, text);
+    if (error === null) return null;
+    this.node.log('warning', `Writing ACL file for ACL SAVE: ${error}`);
     return NOT_SAVED;
   }
 
   checkPermissions(user: UserInfo, request: Request, from: number): { lack: DeniedResource; at: number } | null {
     const { access, table } = this.node;
-    const asked = access.caseOf(request, table.findAt(request, from), from);
-    const lack = (user as User).judge(asked);
-    return lack === null ? null : { lack, at: asked.refused };
+    const check = access.prepareCheck(request, table.findAt(request, from), from);
+    const lack = (user as User).checkRequest(check);
+    return lack === null ? null : { lack, at: check.deniedIndex };
   }
 
   denials(): readonly Denial[] {
-    return this.node.access.denials.all;
+    return this.node.access.aclLog.all;
   }
 
   resetLog(): void {
-    this.node.access.denials.clear();
+    this.node.access.aclLog.clear();
   }
 
   random(): number {

@@ -174,8 +174,15 @@ export class Administration implements ServerApi {
     }
     const fed: ReplicaInfo[] = [];
     for (const client of replicas.clients)
-      if (client.feed !== null && (client.feed.stage === 'online' || client.feed.stage === 'sent'))
-        fed.push({ host: replicas.hostOf(client), port: client.feed.listeningPort, offset: client.feed.ackedOffset });
+      if (
+        client.replicaState !== null &&
+        (client.replicaState.stage === 'online' || client.replicaState.stage === 'sent')
+      )
+        fed.push({
+          host: replicas.hostOf(client),
+          port: client.replicaState.listeningPort,
+          offset: client.replicaState.ackedOffset,
+        });
     return { is: 'primary', offset: history.offset, replicas: fed };
   }
 }

@@ -108,11 +108,12 @@ function goodReplicas({ config, replication }: Node): readonly Field[] {
 }
 
 function replicaLine({ replication, host }: Node, client: Client): string {
-  const { feed } = client;
-  if (feed === null) return '';
-  const lag = feed.stage === 'online' || feed.stage === 'sent' ? lagSeconds(feed, host.monotonicMs()) : 0;
-  const place = `ip=${replication.replicas.hostOf(client)},port=${feed.listeningPort}`;
-  return `${place},state=${stateOf(feed)},offset=${feed.ackedOffset},lag=${lag}`;
+  const { replicaState } = client;
+  if (replicaState === null) return '';
+  const lag =
+    replicaState.stage === 'online' || replicaState.stage === 'sent' ? lagSeconds(replicaState, host.monotonicMs()) : 0;
+  const place = `ip=${replication.replicas.hostOf(client)},port=${replicaState.listeningPort}`;
+  return `${place},state=${stateOf(replicaState)},offset=${replicaState.ackedOffset},lag=${lag}`;
 }
 
 /** The stage of a replica, as INFO and the log name it. */

@@ -82,16 +82,16 @@ export function reportMemory(node: Node): MemoryReport {
 type Parts = Pick<MemoryReport, 'backlog' | 'replicas' | 'busLinks' | 'appendLog' | 'scripts' | 'libraries'>;
 
 function partsOf({ config, memory, replication }: Node): Parts {
-  const { heldBy } = memory;
-  const stream = heldBy.backlog();
+  const { usageOf } = memory;
+  const stream = usageOf.backlog();
   const replicas = replication.replicas.size === 0 ? 0 : Math.max(0, stream - config.replBacklogSize);
   return {
     backlog: stream - replicas,
     replicas,
-    busLinks: heldBy.busLinks(),
-    appendLog: heldBy.appendLog(),
-    scripts: heldBy.scripts(),
-    libraries: heldBy.libraries(),
+    busLinks: usageOf.busLinks(),
+    appendLog: usageOf.appendLog(),
+    scripts: usageOf.scripts(),
+    libraries: usageOf.libraries(),
   };
 }
 

@@ -81,7 +81,7 @@ export class Shutdown implements ShutdownApi {
     const { node } = this;
     if (this.waiting !== null) return 'waits';
     node.log('warning', 'User requested shutdown...');
-    node.supervisor.tell('STOPPING=1');
+    node.supervisor.notify('STOPPING=1');
     const { shutdownTimeout } = node.config;
     if (order.now || shutdownTimeout === 0 || node.replication.replicas.areCaughtUp)
       return this.finish(order) ? 'ends' : 'failed';
@@ -109,7 +109,7 @@ export class Shutdown implements ShutdownApi {
     node.storage.aof.finish();
     if (this.saves(order) && !node.storage.saving.saveFinally() && !this.mayGoUnsaved(order)) return false;
     node.membership?.finish();
-    node.machine.tidy();
+    node.machine.cleanUp();
     node.log('warning', 'Redis is now ready to exit, bye bye...');
     node.machine.exit(0);
     return true;
@@ -143,12 +143,12 @@ export class Shutdown implements ShutdownApi {
     const { replicas, history } = this.node.replication;
     let lagging = 0;
     for (const client of replicas.clients) {
-      const { feed } = client;
-      if (feed === null || feed.ackedOffset === history.offset) continue;
+      const { replicaState } = client;
+      if (replicaState === null || replicaState.ackedOffset === history.offset) continue;
       lagging++;
-      const lag = feed.stage === 'online' ? lagSeconds(feed, this.node.host.monotonicMs()) : 0;
-      const behind = `reported offset ${history.offset - feed.ackedOffset} behind master, lag=${lag}`;
-      this.node.log('warning', `Lagging replica ${replicas.nameOf(client)} ${behind}, state=${stateOf(feed)}.`);
+      const lag = replicaState.stage === 'online' ? lagSeconds(replicaState, this.node.host.monotonicMs()) : 0;
+      const behind = `reported offset ${history.offset - replicaState.ackedOffset} behind master, lag=${lag}`;
+      this.node.log('warning', `Lagging replica ${replicas.nameOf(client)} ${behind}, state=${stateOf(replicaState)}.`);
     }
     if (replicas.size > 0) {
       const inSync = `${replicas.size - lagging} of ${replicas.size}`;

@@ -159,7 +159,7 @@ export class Blocking {
     const db = engine.database(database);
     const i = argumentOf(request, keys, key);
     if (keys.isReady?.(request, i, db, db.peek(request, i)) === false) return;
-    const refusal = client.isUnrestricted ? null : access.refusalOf(request, client); // its rights may have changed
+    const refusal = client.isUnrestricted ? null : access.check(request, client); // its rights may have changed
     if (refusal !== null) return this.goOn(waiter, (reply) => reply.error(refusal));
     this.goOn(waiter, (reply) =>
       dispatcher.propagation.serveBlocked(database, request, () =>
@@ -259,7 +259,7 @@ export class Blocking {
       if (client.gone) continue;
       if (client.closing) node.close(client);
       else {
-        node.turnOf(client);
+        node.selectClient(client);
         node.requestHandler.resume(client);
       }
     }

@@ -1,7 +1,7 @@
 /** Validates `user` directives while the configuration is read, before a node and its command table exist. */
-import { CommandCatalog } from '../../acl/command-book.js';
-import { hasBlank, RULE_ERRORS } from '../../acl/rule-error.js';
-import { joinSelectors, type Origin, User } from '../../acl/user.js';
+import { CommandCatalog } from '../../acl/command-catalog.js';
+import { hasWhitespace, RULE_ERRORS } from '../../acl/rule-error.js';
+import { joinSelectors, type AclContext, User } from '../../acl/user.js';
 import { GROUPS } from '../../commands/groups.js';
 import { commandsOf } from '../../commands/table.js';
 import type { Config } from './config.js';
@@ -11,7 +11,7 @@ import { cText } from './setting.js';
 const SILENT = (): void => {};
 
 export class Declarations {
-  private origin: Origin | null = null;
+  private origin: AclContext | null = null;
 
   constructor(private readonly config: Config) {}
 
@@ -19,11 +19,11 @@ export class Declarations {
   wrongIn(args: readonly string[]): string | null {
     const words = ['user', ...args];
     const wrong = (at: number, why: string): string => `Error in user declaration '${cText(words[at]!)}': ${why}`;
-    if (this.config.users.some(([name]) => name === args[0])) return wrong(1, RULE_ERRORS.twice);
-    if (hasBlank(args[0]!)) return wrong(1, 'Spaces not allowed in ACL usernames');
+    if (this.config.users.some(([name]) => name === args[0])) return wrong(1, RULE_ERRORS.duplicateUser);
+    if (hasWhitespace(args[0]!)) return wrong(1, 'Spaces not allowed in ACL usernames');
     const { rules, open } = joinSelectors(args.slice(1));
     if (open >= 0) return wrong(open, RULE_ERRORS.unknown);
-    this.origin ??= { book: new CommandCatalog(() => commandsOf(GROUPS), SILENT), opensChannels: false };
+    this.origin ??= { catalog: new CommandCatalog(() => commandsOf(GROUPS), SILENT), allChannelsByDefault: false };
     const user = new User(args[0]!, this.origin);
     for (const [i, rule] of rules.entries()) {
       const error = user.apply(rule, this.origin);

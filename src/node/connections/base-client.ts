@@ -12,7 +12,7 @@ import type { RequestParser } from '../../resp/reader.js';
 import type { Access } from '../acl/access.js';
 import type { ClientClass } from '../config/fields.js';
 import type { PubSub } from '../pubsub/pubsub.js';
-import type { Addressee, ReplyLink } from './reply-queue.js';
+import type { Recipient, ReplyLink } from './reply-queue.js';
 
 /** The memory that a connection uses apart from its buffers. */
 const CLIENT_BYTES = 2048;
@@ -29,16 +29,16 @@ export interface Connection extends ReplyLink {
   /** The bytes that the kernel has not accepted yet. Decreases while the peer reads, however slowly. */
   readonly unsentBytes: number;
   /** Enables Nagle's algorithm, so that the kernel merges small writes. */
-  gatherParts?(): void;
+  enableNagle?(): void;
 }
 
 export interface BaseClientOwner extends ConnectionApi {
   readonly access: Access;
   readonly pubsub: PubSub;
-  backlogGrew(client: BaseClient, bytes: number): void;
+  onOutputQueued(client: BaseClient, bytes: number): void;
 }
 
-export class BaseClient implements ConnectionSession, Addressee {
+export class BaseClient implements ConnectionSession, Recipient {
   name = '';
   resp = 2;
   /** Null for the primary's connection and for internal clients, which may run any command. */
@@ -49,7 +49,7 @@ export class BaseClient implements ConnectionSession, Addressee {
    * True if the client authenticated, or connected when no password was required. Such a client stays authenticated
    * when a password is set later.
    */
-  private isKnown = true;
+  private hasAuthenticated = true;
   noEvict = false;
   replies: ConnectionSession['replies'] = 'on';
   libraryName = '';
@@ -66,7 +66,7 @@ export class BaseClient implements ConnectionSession, Addressee {
   gone = false;
   /** Monotonic timestamps in ms. */
   readonly createdAt: number;
-  usedAt: number;
+  lastActiveAt: number;
   /** The value of `link.unsentBytes` at the last idle check. */
   unsentBefore = 0;
   /** The time at which the output exceeded the soft limit, or 0 while it is below that limit. */
@@ -84,9 +84,9 @@ export class BaseClient implements ConnectionSession, Addressee {
   inExec = false;
   transaction: Transaction | null = null;
   /** The transaction that EXEC is running. No further commands are queued to it. */
-  running: Transaction | null = null;
+  runningTransaction: Transaction | null = null;
   /** True if a watched key was modified, which makes EXEC fail. */
-  watchBroken = false;
+  isWatchDirty = false;
 
   constructor(
     readonly id: number,
@@ -94,17 +94,17 @@ export class BaseClient implements ConnectionSession, Addressee {
     readonly link: Connection,
     now: number,
   ) {
-    this.createdAt = this.usedAt = now;
+    this.createdAt = this.lastActiveAt = now;
   }
 
   /** The memory that counts towards `maxmemory-clients`. */
   get memoryBytes(): number {
-    return CLIENT_BYTES + this.heldBytes;
+    return CLIENT_BYTES + this.dynamicBytes;
   }
 
   /** The memory that grows with the client's activity, such as its buffers and subscriptions. */
-  protected get heldBytes(): number {
-    const output = this.isReplica ? 0 : this.waitingBytes; // a replica's output is counted with the backlog
+  protected get dynamicBytes(): number {
+    const output = this.isReplica ? 0 : this.outputBytes; // a replica's output is counted with the backlog
     return (this.parser?.capacity ?? 0) + output + this.node.pubsub.bytesOf(this);
   }
 
@@ -118,7 +118,7 @@ export class BaseClient implements ConnectionSession, Addressee {
   }
 
   /** The replies and push messages that have not been sent yet. */
-  get waitingBytes(): number {
+  get outputBytes(): number {
     return this.link.queuedBytes() + this.pushedBytes;
   }
 
@@ -134,7 +134,7 @@ export class BaseClient implements ConnectionSession, Addressee {
   }
 
   onBacklog(bytes: number): void {
-    this.node.backlogGrew(this, bytes);
+    this.node.onOutputQueued(this, bytes);
   }
 
   closeAfterReply(): void {
@@ -145,22 +145,22 @@ export class BaseClient implements ConnectionSession, Addressee {
   /**
    * Switches to the default user. As on a new connection, the client is authenticated only if that needs no password.
    */
-  arrive(): void {
-    const { mustLogIn, users } = this.node.access;
-    this.become(users.default, !mustLogIn);
+  resetUser(): void {
+    const { requiresAuth, users } = this.node.access;
+    this.setUser(users.default, !requiresAuth);
   }
 
   /** Switches to a user. Unless `hasAuthenticated` is true, the client may still have to run AUTH. */
-  become(user: User, isKnown: boolean): void {
+  setUser(user: User, hasAuthenticated: boolean): void {
     this.user = user;
-    this.isKnown = isKnown;
-    this.followAccess();
+    this.hasAuthenticated = hasAuthenticated;
+    this.updateAccess();
   }
 
   /** Recomputes the cached ACL flags after users or passwords have changed. */
-  followAccess(): void {
-    this.authenticated = this.isKnown || !this.node.access.mustLogIn;
-    this.isUnrestricted = this.authenticated && (this.user === null || this.user.mayDoAll);
+  updateAccess(): void {
+    this.authenticated = this.hasAuthenticated || !this.node.access.requiresAuth;
+    this.isUnrestricted = this.authenticated && (this.user === null || this.user.isUnrestricted);
   }
 
   reset(): void {
@@ -168,7 +168,7 @@ export class BaseClient implements ConnectionSession, Addressee {
     this.name = '';
     this.resp = 2;
     this.noEvict = false;
-    this.arrive();
+    this.resetUser();
     if (this.replies !== 'skip') this.replies = 'on'; // `skip` applies to the reply to RESET itself
   }
 

@@ -33,7 +33,7 @@ export class ClientChecks<C extends BaseClient> implements ConnectionChecks<C> {
     const flags = this.node.table.flags[request.command] ?? 0;
     if (!client.authenticated && (flags & FLAG.NO_AUTH) === 0) return 'NOAUTH Authentication required.';
     if (client.transaction !== null && (flags & FLAG.NO_MULTI) !== 0) return null; // the dispatcher rejects it
-    return this.node.access.refusalOf(request, client);
+    return this.node.access.check(request, client);
   }
 
   checkProtected(name: string, client: C): string | null {
@@ -49,7 +49,7 @@ export class ClientChecks<C extends BaseClient> implements ConnectionChecks<C> {
   }
 
   rejectHttp(client: C): void {
-    this.node.clientLimits.httpSpoken(client);
+    this.node.clientLimits.rejectHttp(client);
   }
 
   hasHeap(bytes: number): boolean {

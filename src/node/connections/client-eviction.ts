@@ -17,16 +17,16 @@ import type { Clients } from './clients.js';
 import type { Config } from '../config/config.js';
 
 /** With a lower limit, no client could send a request. */
-const LEAST_LIMIT = 128 * 1024;
+const MIN_LIMIT_BYTES = 128 * 1024;
 
 /** The heap is checked each time this many bytes have been read. */
-const LOOK_EVERY_BYTES = 64 * 1024;
+const HEAP_CHECK_BYTES = 64 * 1024;
 /** Clients that are too small to be closed use at most this fraction of the heap together. */
-const SPARED_SHARE = 0.1;
+const SMALL_CLIENTS_SHARE = 0.1;
 /** A client or log above this size is never considered too small. */
-const SPARED_BYTES = 1024 * 1024;
+const MAX_SMALL_BYTES = 1024 * 1024;
 /** The fraction of the heap to free when it is nearly full. It exceeds what the heap can grow before the next check. */
-const RELIEF_SHARE = 0.15;
+const HEAP_FREE_SHARE = 0.15;
 
 /** A log on the JavaScript heap whose maximum length is configurable. */
 export interface HeapLog {
@@ -35,7 +35,7 @@ export interface HeapLog {
   clear(): void;
 }
 
-export interface EvictionSurroundings<C> {
+export interface ClientEvictionOwner<C> {
   /** Returns the client's CLIENT LIST line. */
   describe(client: C): string;
   drop(client: C): void;
@@ -53,15 +53,15 @@ export class ClientEviction<C extends BaseClient> {
   private limit = 0;
   private total = 0;
   private readonly counted = new Map<C, number>();
-  private looking = false;
-  private readSinceLook = 0;
+  private isScheduled = false;
+  private bytesSinceHeapCheck = 0;
   /** True after logging that no more clients can be evicted, until the total is below the limit again. */
-  private complained = false;
+  private hasWarned = false;
 
   constructor(
     private readonly clients: Clients<C>,
     private readonly config: Pick<Config, 'maxmemory' | 'maxmemoryClients'>,
-    private readonly around: EvictionSurroundings<C>,
+    private readonly owner: ClientEvictionOwner<C>,
   ) {}
 
   resetStatistics(): void {
@@ -72,7 +72,7 @@ export class ClientEviction<C extends BaseClient> {
   applyConfig(): void {
     const { maxmemory, maxmemoryClients } = this.config;
     const bytes = maxmemoryClients >= 0 ? maxmemoryClients : (maxmemory * -maxmemoryClients) / 100;
-    this.limit = bytes === 0 ? 0 : Math.max(LEAST_LIMIT, bytes);
+    this.limit = bytes === 0 ? 0 : Math.max(MIN_LIMIT_BYTES, bytes);
     this.tick();
   }
 
@@ -80,39 +80,39 @@ export class ClientEviction<C extends BaseClient> {
   update(client: C): void {
     if (this.limit === 0) return;
     this.count(client);
-    if (this.total >= this.limit) this.lookSoon();
+    if (this.total >= this.limit) this.schedule();
   }
 
   /** Called after a read was served, which may have increased the client's memory and the heap usage. */
-  noteRead(client: C, bytes: number): void {
+  afterRead(client: C, bytes: number): void {
     if (!client.gone) this.update(client);
-    this.readSinceLook += bytes;
-    const { heap } = this.around;
-    if (this.readSinceLook < LOOK_EVERY_BYTES || heap === undefined) return;
-    this.readSinceLook = 0;
-    if (heap.isShort()) this.relieveHeap(heap);
+    this.bytesSinceHeapCheck += bytes;
+    const { heap } = this.owner;
+    if (this.bytesSinceHeapCheck < HEAP_CHECK_BYTES || heap === undefined) return;
+    this.bytesSinceHeapCheck = 0;
+    if (heap.isShort()) this.freeHeap(heap);
   }
 
-  private relieveHeap({ limitBytes }: Heap): void {
-    this.around.onHeapShort();
+  private freeHeap({ limitBytes }: Heap): void {
+    this.owner.onHeapShort();
     const holders = [
       ...Array.from(this.clients.all.values(), (client) => ({
         bytes: client.heapBytes,
         free: () => this.evict(client),
       })),
-      ...this.around.logs().map((log) => ({ bytes: log.heapBytes, free: () => this.clearLog(log) })),
+      ...this.owner.logs().map((log) => ({ bytes: log.heapBytes, free: () => this.clearLog(log) })),
     ].sort((a, b) => b.bytes - a.bytes);
-    const spared = Math.min(SPARED_BYTES, (limitBytes * SPARED_SHARE) / holders.length);
-    let wanted = limitBytes * RELIEF_SHARE;
+    const smallBytes = Math.min(MAX_SMALL_BYTES, (limitBytes * SMALL_CLIENTS_SHARE) / holders.length);
+    let wanted = limitBytes * HEAP_FREE_SHARE;
     for (const { bytes, free } of holders) {
-      if (wanted <= 0 || bytes <= spared) return;
+      if (wanted <= 0 || bytes <= smallBytes) return;
       free();
       wanted -= bytes;
     }
   }
 
   private clearLog(log: HeapLog): void {
-    this.around.log('warning', `Clearing the ${log.name}: the JavaScript heap is nearly full.`);
+    this.owner.log('warning', `Clearing the ${log.name}: the JavaScript heap is nearly full.`);
     log.clear();
   }
 
@@ -130,8 +130,8 @@ export class ClientEviction<C extends BaseClient> {
   /** Recounts all clients ten times per second, because no event reports that their output has been sent. */
   tick(): void {
     this.countAll();
-    if (this.limit > 0 && this.total >= this.limit) this.lookSoon();
-    else this.complained = false;
+    if (this.limit > 0 && this.total >= this.limit) this.schedule();
+    else this.hasWarned = false;
   }
 
   private countAll(): void {
@@ -140,21 +140,21 @@ export class ClientEviction<C extends BaseClient> {
     if (this.limit > 0) for (const client of this.clients.all.values()) this.count(client);
   }
 
-  private lookSoon(): void {
-    if (this.looking) return;
-    this.looking = true;
-    this.around.endOfIteration(() => this.relieveIfDue());
+  private schedule(): void {
+    if (this.isScheduled) return;
+    this.isScheduled = true;
+    this.owner.endOfIteration(() => this.evictIfScheduled());
   }
 
   /** Called before a read is served, and at the end of an event-loop iteration. */
-  relieveIfDue(): void {
-    if (!this.looking) return;
-    this.looking = false;
-    this.relieve(null);
+  evictIfScheduled(): void {
+    if (!this.isScheduled) return;
+    this.isScheduled = false;
+    this.evictClients(null);
   }
 
   /** Closes clients until the total is below the limit. Never closes the client being served. */
-  relieve(served: C | null): void {
+  evictClients(served: C | null): void {
     if (this.limit === 0 || this.total < this.limit) return;
     this.countAll();
     if (this.total < this.limit) return;
@@ -163,14 +163,14 @@ export class ClientEviction<C extends BaseClient> {
       if (this.total < this.limit) return;
       if (!client.noEvict && client !== served) this.evict(client);
     }
-    if (this.total < this.limit || served !== null || this.complained) return;
-    this.complained = true;
-    this.around.log('warning', 'Over client maxmemory after evicting all evictable clients');
+    if (this.total < this.limit || served !== null || this.hasWarned) return;
+    this.hasWarned = true;
+    this.owner.log('warning', 'Over client maxmemory after evicting all evictable clients');
   }
 
   private evict(client: C): void {
-    this.around.log('notice', `Evicting client: ${this.around.describe(client)}`);
+    this.owner.log('notice', `Evicting client: ${this.owner.describe(client)}`);
     this.evicted++;
-    this.around.drop(client);
+    this.owner.drop(client);
   }
 }

@@ -17,10 +17,10 @@ import type { ClientList } from './client-list.js';
 import type { Clients } from './clients.js';
 
 /** The number of bytes logged from each end of an invalid request. */
-const SAMPLE = 64;
+const SAMPLE_BYTES = 64;
 /** When the machine is low on memory, a client with more pending output than this is closed even without a limit. */
-const MUCH = 128 * 1024 * 1024;
-const LEAST_FREE = 0.05;
+const HUGE_OUTPUT_BYTES = 128 * 1024 * 1024;
+const MIN_FREE_SHARE = 0.05;
 /** Rate-limits the warning, because HTTP clients tend to retry. */
 const ATTACK_LOGGED_EVERY_MS = 60_000;
 
@@ -68,33 +68,33 @@ export class ClientLimits<C extends BaseClient> {
   }
 
   queryBufferExceeded(client: C, parser: RequestParser): void {
-    const bytes = quote(parser.unparsed(SAMPLE));
+    const bytes = quote(parser.unparsed(SAMPLE_BYTES));
     const line = `Closing client that reached max query buffer length: ${this.lineOf(client)}`;
     this.node.log('warning', `${line} (qbuf initial bytes: ${bytes})`);
     this.node.drop(client);
   }
 
   /** True if free memory is so low that the OOM killer would soon end a process, most likely this one. */
-  private get isMachineFull(): boolean {
+  private get isSystemMemoryLow(): boolean {
     const { host } = this.node;
-    return host.process.freeMemoryBytes() < host.process.totalMemoryBytes() * LEAST_FREE;
+    return host.process.freeMemoryBytes() < host.process.totalMemoryBytes() * MIN_FREE_SHARE;
   }
 
-  mayTake(bytes: number): boolean {
+  canAllocate(bytes: number): boolean {
     return this.node.host.process.canAllocate?.(bytes) ?? true;
   }
 
-  noMemory(client: C, what: string): void {
+  outOfMemory(client: C, what: string): void {
     if (client.gone) return;
     this.node.log('warning', `Closing client: there is no memory for ${what}: ${this.lineOf(client)}`);
     this.node.drop(client);
   }
 
   /** Checks a client's pending output against its limits. Closes the client and returns false if it is too large. */
-  mayHold(client: C, bytes: number): boolean {
+  checkOutput(client: C, bytes: number): boolean {
     if (client.gone) return false;
-    if (bytes > MUCH && this.isMachineFull) {
-      this.noMemory(client, 'its replies');
+    if (bytes > HUGE_OUTPUT_BYTES && this.isSystemMemoryLow) {
+      this.outOfMemory(client, 'its replies');
       return false;
     }
     if (!this.node.clients.exceedsLimit(client, bytes, this.node.host.monotonicMs())) return true;
@@ -108,7 +108,7 @@ export class ClientLimits<C extends BaseClient> {
    * Closes a client that sent HTTP, which may be a cross-protocol attack through a browser. Replies to its earlier
    * requests are discarded too.
    */
-  httpSpoken(client: C): void {
+  rejectHttp(client: C): void {
     const now = this.node.host.monotonicMs();
     if (now - this.attackLoggedAt > ATTACK_LOGGED_EVERY_MS) {
       this.attackLoggedAt = now;
@@ -117,19 +117,19 @@ export class ClientLimits<C extends BaseClient> {
     this.node.drop(client);
   }
 
-  welcomed(client: C): void {
+  logAccepted(client: C): void {
     if (!this.isVerbose) return;
     const { link } = client;
     const text = link.kind === 'unix' ? `connection to ${link.remote.slice(0, -2)}` : link.remote.replace(/[[\]]/g, '');
     this.node.log('verbose', `Accepted ${text}`);
   }
 
-  left(client: C): void {
+  logClosed(client: C): void {
     if (this.isVerbose && !client.gone) this.node.log('verbose', `Client closed connection ${this.lineOf(client)}`);
   }
 
   /** Closes idle clients and those that exceeded the soft output limit for too long. Called once per second. */
-  makeRounds(nowMs: number): void {
+  checkTimeouts(nowMs: number): void {
     const { clients } = this.node;
     for (const client of [...clients.idle(nowMs)]) {
       this.node.log('verbose', 'Closing idle client');
@@ -156,8 +156,8 @@ export class ClientLimits<C extends BaseClient> {
 function sampleOf(parser: RequestParser): string {
   const bytes = parser.unparsed(Number.POSITIVE_INFINITY);
   const text = (part: Buffer): string => part.toString('latin1').replace(/[^\x20-\x7e]/g, '.');
-  if (bytes.length < SAMPLE * 2) return `Query buffer during protocol error: '${text(bytes)}'`;
-  const more = `(... more ${bytes.length - SAMPLE * 2} bytes ...)`;
-  const [head, tail] = [bytes.subarray(0, SAMPLE), bytes.subarray(-SAMPLE)];
+  if (bytes.length < SAMPLE_BYTES * 2) return `Query buffer during protocol error: '${text(bytes)}'`;
+  const more = `(... more ${bytes.length - SAMPLE_BYTES * 2} bytes ...)`;
+  const [head, tail] = [bytes.subarray(0, SAMPLE_BYTES), bytes.subarray(-SAMPLE_BYTES)];
   return `Query buffer during protocol error: '${text(head)}' ${more} '${text(tail)}'`;
 }

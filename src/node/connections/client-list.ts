@@ -20,7 +20,7 @@ export interface ClientListOwner {
   readonly host: Pick<Host, 'monotonicMs'>;
   readonly table: CommandTable<unknown>;
   readonly clients: { readonly all: ReadonlyMap<number, BaseClient> };
-  readonly requestHandler: { readonly presentBytes: number };
+  readonly requestHandler: { readonly currentReadBytes: number };
   readonly access: Pick<Access, 'users'>;
   readonly pubsub: Pick<PubSub, 'countOf'>;
   drop(client: BaseClient): void;
@@ -66,9 +66,9 @@ export class ClientList implements ClientsApi {
     const { node } = this;
     const now = node.host.monotonicMs();
     const { link } = client;
-    const transaction = client.transaction ?? client.running;
-    const { waitingBytes } = client;
-    const queryBytes = request === null ? (client.parser?.unparsedBytes ?? 0) : node.requestHandler.presentBytes;
+    const transaction = client.transaction ?? client.runningTransaction;
+    const { outputBytes } = client;
+    const queryBytes = request === null ? (client.parser?.unparsedBytes ?? 0) : node.requestHandler.currentReadBytes;
     const argumentBytes = request === null ? 0 : request.totalBytes();
     const fields: readonly (readonly [string, string | number])[] = [
       ['id', client.id],
@@ -77,7 +77,7 @@ export class ClientList implements ClientsApi {
       ['fd', link.descriptor],
       ['name', client.name],
       ['age', Math.floor((now - client.createdAt) / 1000)],
-      ['idle', Math.floor((now - client.usedAt) / 1000)],
+      ['idle', Math.floor((now - client.lastActiveAt) / 1000)],
       ['flags', flagsOf(client)],
       ['db', client.database],
       ['sub', node.pubsub.countOf('channel', client)],
@@ -91,10 +91,10 @@ export class ClientList implements ClientsApi {
       ['rbs', 0],
       ['rbp', 0],
       ['obl', 0],
-      ['oll', waitingBytes > 0 ? 1 : 0],
-      ['omem', waitingBytes],
+      ['oll', outputBytes > 0 ? 1 : 0],
+      ['omem', outputBytes],
       ['tot-mem', client.memoryBytes + argumentBytes],
-      ['events', waitingBytes > 0 ? 'rw' : 'r'],
+      ['events', outputBytes > 0 ? 'rw' : 'r'],
       ['cmd', node.table.commands[client.lastCommand]?.name ?? 'NULL'],
       ['user', client.user?.name ?? NO_USER],
       ['redir', client.tracking?.redirect ?? -1],
@@ -118,12 +118,12 @@ function flagsOf(client: BaseClient): string {
     (client.monitor ? 'O' : client.isReplica ? 'S' : '') +
     (client.fromPrimary ? 'M' : '') +
     (client.isSubscribed ? 'P' : '') +
-    ((client.transaction ?? client.running) === null ? '' : 'x') +
+    ((client.transaction ?? client.runningTransaction) === null ? '' : 'x') +
     (client.waiting ? 'b' : '') +
     (client.tracking === null ? '' : 't') +
     (client.tracking?.isRedirectBroken === true ? 'R' : '') +
     (client.tracking?.broadcast === true ? 'B' : '') +
-    (client.watchBroken ? 'd' : '') +
+    (client.isWatchDirty ? 'd' : '') +
     (client.closing ? 'c' : '') +
     (client.link.kind === 'unix' ? 'U' : '') +
     (client.readOnly ? 'r' : '') +

@@ -25,7 +25,7 @@ const DENIED =
   'outside.\r\n';
 
 /** Output up to this size does not count towards the limits. It corresponds to Redis' static reply buffer. */
-export const UNLIMITED_BYTES = 16 * 1024;
+export const STATIC_REPLY_BYTES = 16 * 1024;
 /**
  * Redis stores further output in blocks. Each holds BLOCK_BYTES of replies and counts as BLOCK_COST bytes in `omem`.
  */
@@ -67,24 +67,24 @@ export class Clients<C extends BaseClient> {
 
   /** Accepts a new connection. Returns null if it was rejected. */
   accept(link: Connection, nowMs: number): C | null {
-    if (this.isFull(0)) return this.turnAway(link, this.owner.isCluster ? TOO_MANY_IN_CLUSTER : TOO_MANY);
-    if (this.isStranger(link)) return this.turnAway(link, DENIED);
+    if (this.isFull(0)) return this.reject(link, this.owner.isCluster ? TOO_MANY_IN_CLUSTER : TOO_MANY);
+    if (this.isDeniedByProtectedMode(link)) return this.reject(link, DENIED);
     this.received++;
     const client = this.owner.createClient(this.nextId++, link, nowMs);
-    client.arrive();
+    client.resetUser();
     this.all.set(client.id, client);
     return client;
   }
 
   /** Whether another TLS handshake may start, given the pending ones. If not, counts a rejected connection. */
-  admits(othersUnderWay: number): boolean {
-    if (!this.isFull(othersUnderWay)) return true;
+  allowsHandshake(pendingHandshakes: number): boolean {
+    if (!this.isFull(pendingHandshakes)) return true;
     this.rejected++;
     return false;
   }
 
-  private isFull(othersUnderWay: number): boolean {
-    return this.all.size + this.owner.peerConnections + othersUnderWay >= this.config.maxclients;
+  private isFull(pendingHandshakes: number): boolean {
+    return this.all.size + this.owner.peerConnections + pendingHandshakes >= this.config.maxclients;
   }
 
   /** Registers an outbound connection, the one to the primary, as a client. No admission checks apply. */
@@ -94,11 +94,11 @@ export class Clients<C extends BaseClient> {
     return client;
   }
 
-  followAccess(): void {
-    for (const client of this.all.values()) client.followAccess();
+  updateAccess(): void {
+    for (const client of this.all.values()) client.updateAccess();
   }
 
-  private turnAway(link: Connection, text: string): null {
+  private reject(link: Connection, text: string): null {
     this.rejected++;
     link.write(Buffer.from(text, 'latin1'));
     link.end();
@@ -106,7 +106,7 @@ export class Clients<C extends BaseClient> {
   }
 
   /** True if protected mode rejects the connection: it is remote and the default user has no password. */
-  private isStranger(link: Connection): boolean {
+  private isDeniedByProtectedMode(link: Connection): boolean {
     if (!this.config.protectedMode || this.owner.access.hasPassword || link.kind === 'unix') return false;
     return !isLoopback(link.remote);
   }
@@ -126,12 +126,12 @@ export class Clients<C extends BaseClient> {
    * client may have no output beyond the static buffer (CVE-2025-21605).
    */
   exceedsLimit(client: C, waiting: number, nowMs: number): boolean {
-    const bytes = Math.ceil(Math.max(0, waiting - UNLIMITED_BYTES) / BLOCK_BYTES) * BLOCK_COST;
+    const bytes = Math.ceil(Math.max(0, waiting - STATIC_REPLY_BYTES) / BLOCK_BYTES) * BLOCK_COST;
     if (bytes > 0 && !client.authenticated) return true;
     const { hard, soft, softSeconds } = this.limitsOf(client.class);
     // After a partial resync a replica can be `repl-backlog-size` behind, so its limit is at least that.
-    const least = client.isReplica ? this.config.replBacklogSize : 0;
-    if (hard !== 0 && bytes >= Math.max(hard, least)) return true;
+    const minLimit = client.isReplica ? this.config.replBacklogSize : 0;
+    if (hard !== 0 && bytes >= Math.max(hard, minLimit)) return true;
     if (soft === 0 || bytes < soft) {
       client.softLimitAt = 0;
       return false;
@@ -152,9 +152,9 @@ export class Clients<C extends BaseClient> {
     if (timeout === 0) return;
     for (const client of this.all.values()) {
       const { unsentBytes } = client.link;
-      if (unsentBytes !== client.unsentBefore) client.usedAt = nowMs;
+      if (unsentBytes !== client.unsentBefore) client.lastActiveAt = nowMs;
       client.unsentBefore = unsentBytes;
-      if (client.mayBeIdle && nowMs - client.usedAt > timeout * 1000) yield client;
+      if (client.mayBeIdle && nowMs - client.lastActiveAt > timeout * 1000) yield client;
     }
   }
 }

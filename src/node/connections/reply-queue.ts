@@ -21,16 +21,16 @@
 import type { Host } from '../../base/host.js';
 import { BASE_SIZE, type ReplyWriter } from '../../resp/writer.js';
 
-const SEND_AT = 64 * 1024;
-const PROBE = 63;
-const ALONE_AFTER = 16;
+const SEND_THRESHOLD = 64 * 1024;
+const PROBE_MASK = 63;
+const SINGLE_CLIENT_ITERATIONS = 16;
 /** Each pushed Buffer is a heap object and one command can create millions, so small ones are merged in batches. */
 const MERGE_COUNT = 1024;
 /** Smaller than any merged batch, so that a batch is not merged again. */
 const SMALL_MESSAGE_BYTES = 4096;
 
 /** The part of a client that the reply queue uses. */
-export interface Addressee {
+export interface Recipient {
   readonly link: ReplyLink;
   /** Called after each partial write with the number of queued bytes. */
   onBacklog(bytes: number): void;
@@ -55,17 +55,17 @@ export class ReplyQueue {
   /** INFO total_writes_processed. */
   writes = 0;
   /** A one-shot hook that writes this iteration's changes to the AOF before anything is sent. */
-  before: (() => void) | null = null;
+  writeAof: (() => void) | null = null;
   /** A one-shot hook that sends this iteration's changes to the replicas, after the AOF and before any reply. */
   replicate: (() => void) | null = null;
-  private readonly addressees: (Addressee | undefined)[] = [];
+  private readonly recipients: (Recipient | undefined)[] = [];
   private readonly ends: number[] = [];
-  private readonly pushTargets: Addressee[] = [];
+  private readonly pushTargets: Recipient[] = [];
   private queued = 0;
   private armed = false; // endOfIteration will be called
-  private handedOver = false; // a link still references the buffer
-  private alone = false; // one client per iteration, so batching would not help
-  private quiet = 0; // consecutive iterations with one client
+  private isBufferRetained = false; // a link still references the buffer
+  private isSingleClient = false; // one client per iteration, so batching would not help
+  private singleClientCount = 0; // consecutive iterations with one client
   private reads = 0;
 
   constructor(
@@ -78,48 +78,48 @@ export class ReplyQueue {
   }
 
   /** Queues the replies to one read. They are normally sent at the end of the event-loop iteration. */
-  flush(to: Addressee): void {
+  flush(to: Recipient): void {
     const { out } = this;
     if (out.spilledBytes > 0) return this.sendSpilled(to);
     if (out.pos === out.from) return;
-    if (this.alone && !this.armed && (++this.reads & PROBE) !== 0) return this.sendNow(to);
+    if (this.isSingleClient && !this.armed && (++this.reads & PROBE_MASK) !== 0) return this.sendNow(to);
     this.queue(to);
-    if (out.pos > SEND_AT) this.sendAll();
+    if (out.pos > SEND_THRESHOLD) this.sendAll();
     else this.arm();
   }
 
   /** Sends all replies immediately, including those to the current read. */
-  sendNow(to: Addressee): void {
+  sendNow(to: Recipient): void {
     if (this.out.spilledBytes > 0) this.sendSpilled(to);
     else if (this.queued > 0) {
       this.queue(to);
       this.sendAll();
     } else if (this.out.pos > 0) {
       this.send(to, 0, this.out.pos);
-      this.restart();
+      this.resetBuffer();
     }
   }
 
   /** Sends the chunks of a large reply, after the queued replies. */
-  private sendSpilled(to: Addressee): void {
+  private sendSpilled(to: Recipient): void {
     const parts = this.out.takeSpilled();
     this.sendAll();
     for (const part of parts) this.write(to, part);
   }
 
-  private queue(to: Addressee): void {
+  private queue(to: Recipient): void {
     const { out } = this;
     const last = this.queued - 1;
-    if (last >= 0 && this.addressees[last] === to) this.ends[last] = out.pos;
+    if (last >= 0 && this.recipients[last] === to) this.ends[last] = out.pos;
     else {
-      this.addressees[this.queued] = to;
+      this.recipients[this.queued] = to;
       this.ends[this.queued++] = out.pos;
     }
     out.from = out.pos;
   }
 
   /** Queues a push message. It is sent at the end of the event-loop iteration, after the replies. */
-  push(to: Addressee, message: Buffer): void {
+  push(to: Recipient, message: Buffer): void {
     if (to.pushed === null) {
       to.pushed = [];
       this.pushTargets.push(to);
@@ -132,7 +132,7 @@ export class ReplyQueue {
   }
 
   /** Moves a client's queued push messages into the output buffer, so that they precede its next replies. */
-  pushFirst(to: Addressee): void {
+  inlinePushes(to: Recipient): void {
     for (const message of to.pushed ?? []) this.out.rawBytes(message);
     to.pushed = null;
     to.pushedBytes = 0;
@@ -146,16 +146,16 @@ export class ReplyQueue {
 
   /** Sends all queued replies, then the push messages. */
   sendAll(): void {
-    const { addressees, ends, queued } = this;
-    if (queued > 1) this.quiet = 0;
+    const { recipients, ends, queued } = this;
+    if (queued > 1) this.singleClientCount = 0;
     this.queued = 0;
     for (let i = 0, start = 0; i < queued; i++) {
       const end = ends[i] as number;
-      this.send(addressees[i] as Addressee, start, end);
-      addressees[i] = undefined;
+      this.send(recipients[i] as Recipient, start, end);
+      recipients[i] = undefined;
       start = end;
     }
-    if (queued > 0) this.restart();
+    if (queued > 0) this.resetBuffer();
     if (this.pushTargets.length > 0) this.sendPushed();
   }
 
@@ -172,29 +172,29 @@ export class ReplyQueue {
 
   private readonly endOfIteration = (): void => {
     this.armed = false;
-    this.quiet++;
+    this.singleClientCount++;
     this.sendAll();
-    this.alone = this.quiet > ALONE_AFTER;
+    this.isSingleClient = this.singleClientCount > SINGLE_CLIENT_ITERATIONS;
   };
 
-  private send(to: Addressee, start: number, end: number): void {
+  private send(to: Recipient, start: number, end: number): void {
     if (start === end) return;
     const part = this.out.buf.subarray(start, end);
     if (to.link.queuedBytes() > 0)
       this.write(to, Buffer.from(part)); // a slow client gets an exact-size copy
-    else if (this.write(to, part) > 0) this.handedOver = true;
+    else if (this.write(to, part) > 0) this.isBufferRetained = true;
   }
 
   /** Runs the AOF and replication hooks. Code that writes directly to a link must call this first. */
   prepare(): void {
-    const { before, replicate } = this;
-    this.before = this.replicate = null;
-    before?.();
+    const { writeAof, replicate } = this;
+    this.writeAof = this.replicate = null;
+    writeAof?.();
     replicate?.();
   }
 
-  private write(to: Addressee, bytes: Buffer): number {
-    if (this.before !== null || this.replicate !== null) this.prepare();
+  private write(to: Recipient, bytes: Buffer): number {
+    if (this.writeAof !== null || this.replicate !== null) this.prepare();
     this.sentBytes += bytes.length;
     this.writes++;
     to.link.write(bytes);
@@ -204,12 +204,12 @@ export class ReplyQueue {
   }
 
   /** Empties the buffer after the queued replies were sent. Replies to the current read move to its start. */
-  private restart(): void {
+  private resetBuffer(): void {
     const { out } = this;
     const rest = out.pos - out.from;
     const open = rest > 0 && out.from > 0 ? Buffer.from(out.buf.subarray(out.from, out.pos)) : null;
-    if (this.handedOver || out.buf.length > BASE_SIZE) {
-      this.handedOver = false;
+    if (this.isBufferRetained || out.buf.length > BASE_SIZE) {
+      this.isBufferRetained = false;
       out.replaceBuffer();
     }
     out.pos = out.from = 0;

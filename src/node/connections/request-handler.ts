@@ -9,18 +9,18 @@
 import type { Dispatcher } from '../../commands/dispatch.js';
 import { PROTOCOL_ERROR, type RequestLimits, RequestParser } from '../../resp/reader.js';
 import type { Request } from '../../resp/request.js';
-import { BufferPool } from '../../resp/spares.js';
+import { BufferPool } from '../../resp/buffer-pool.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import type { BaseClient } from './base-client.js';
-import { UNLIMITED_BYTES } from './clients.js';
+import { STATIC_REPLY_BYTES } from './clients.js';
 import type { ReplyQueue } from './reply-queue.js';
 import type { ClientLimits } from './client-limits.js';
 
-const READ_BUFFER = 64 * 1024;
+const READ_BUFFER_BYTES = 64 * 1024;
 /** A request of this size may need more memory than the keyspace keeps in reserve (keyspace/arena.ts). */
-const LONG_FROM = 1024 * 1024;
+const LARGE_REQUEST_BYTES = 1024 * 1024;
 /** When the replies to one read exceed this size, they are sent before the read is fully served. */
-const FLUSH_AT = 192 * 1024;
+const FLUSH_THRESHOLD = 192 * 1024;
 
 export interface InputLimits extends RequestLimits {
   readonly clientQueryBufferLimit: number;
@@ -31,27 +31,27 @@ export interface RequestOwner<C extends BaseClient> {
   readonly dispatcher: Dispatcher<C>;
   execute(request: Request, client: C): void;
   /** Called before and after serving a request that may need more memory than the keyspace reserves. */
-  servesLong(isLong: boolean): void;
+  setLargeRequest(isLarge: boolean): void;
   /** Called after a read in which at least one command ran. */
-  hasServed(client: C): void;
+  afterCommands(client: C): void;
   close(client: C): void;
 }
 
 export class RequestHandler<C extends BaseClient> {
   /** The read buffer of all clients. The transport fills it from offset 0 and then calls `received`. */
-  readonly shared: Buffer = Buffer.allocUnsafeSlow(READ_BUFFER);
+  readonly readBuffer: Buffer = Buffer.allocUnsafeSlow(READ_BUFFER_BYTES);
   /** INFO total_net_input_bytes. */
   receivedBytes = 0;
   /** INFO total_reads_processed. */
   reads = 0;
   /** The size of the read being served, including the remainder of the previous read. */
-  presentBytes = 0;
+  currentReadBytes = 0;
   /** The client whose requests are being served. */
-  served: C | null = null;
+  currentClient: C | null = null;
   /** The number of processed commands when the current read began. */
-  private ranBefore = 0;
+  private processedBefore = 0;
   /** Reusable buffers for requests that span several reads, and for the replication stream. */
-  readonly spares = new BufferPool();
+  readonly bufferPool = new BufferPool();
   private readonly parser: RequestParser;
 
   constructor(
@@ -61,10 +61,11 @@ export class RequestHandler<C extends BaseClient> {
     private readonly clientLimits: ClientLimits<C>,
     private readonly owner: RequestOwner<C>,
   ) {
-    this.parser = new RequestParser(this.shared, limits, this.spares);
-    out.maySpill = (bytes) => this.served === null || clientLimits.mayHold(this.served, bytes);
-    out.mayTake = (bytes) => clientLimits.mayTake(bytes);
-    out.onNoMemory = () => this.served !== null && clientLimits.noMemory(this.served, 'its replies');
+    this.parser = new RequestParser(this.readBuffer, limits, this.bufferPool);
+    out.maySpill = (bytes) => this.currentClient === null || clientLimits.checkOutput(this.currentClient, bytes);
+    out.canAllocate = (bytes) => clientLimits.canAllocate(bytes);
+    out.onOutOfMemory = () =>
+      this.currentClient !== null && clientLimits.outOfMemory(this.currentClient, 'its replies');
   }
 
   resetStatistics(): void {
@@ -78,19 +79,19 @@ export class RequestHandler<C extends BaseClient> {
     this.reads++;
     const own = client.parser;
     if (own !== null) {
-      const grown = own.roomFor(length);
-      if (grown > LONG_FROM && !this.clientLimits.mayTake(grown))
-        return this.clientLimits.noMemory(client, 'its request');
-      if (!own.append(this.shared, length)) return this.clientLimits.queryBufferExceeded(client, own);
+      const grown = own.capacityFor(length);
+      if (grown > LARGE_REQUEST_BYTES && !this.clientLimits.canAllocate(grown))
+        return this.clientLimits.outOfMemory(client, 'its request');
+      if (!own.append(this.readBuffer, length)) return this.clientLimits.queryBufferExceeded(client, own);
       if (client.waiting) return this.checkLimit(client, own);
-      this.presentBytes = own.pendingBytes;
+      this.currentReadBytes = own.pendingBytes;
       this.runAll(client, own);
     } else if (client.waiting) {
       this.parser.feed(length);
       this.checkLimit(client, (client.parser = this.parser.carryOver()));
     } else {
       this.parser.feed(length);
-      this.presentBytes = length;
+      this.currentReadBytes = length;
       this.runAll(client, this.parser);
     }
   }
@@ -103,12 +104,13 @@ export class RequestHandler<C extends BaseClient> {
   }
 
   private runAll(client: C, parser: RequestParser): void {
-    this.served = client;
-    this.ranBefore = this.owner.dispatcher.processed;
-    if (client.pushed !== null) this.replyQueue.pushFirst(client);
-    const status = parser.pendingBytes < LONG_FROM ? this.serve(client, parser) : this.serveLong(client, parser);
-    this.served = null;
-    if (this.hasRunSome) this.owner.hasServed(client);
+    this.currentClient = client;
+    this.processedBefore = this.owner.dispatcher.processed;
+    if (client.pushed !== null) this.replyQueue.inlinePushes(client);
+    const status =
+      parser.pendingBytes < LARGE_REQUEST_BYTES ? this.serve(client, parser) : this.serveLarge(client, parser);
+    this.currentClient = null;
+    if (this.hasRunCommands) this.owner.afterCommands(client);
     if (client.gone) return this.abandon(parser);
     if (status === PROTOCOL_ERROR) {
       this.clientLimits.protocolError(client, parser);
@@ -125,18 +127,18 @@ export class RequestHandler<C extends BaseClient> {
     if (client.closing && !client.gone && !client.waiting) this.owner.close(client); // a suspended EXEC ends first
   }
 
-  private serveLong(client: C, parser: RequestParser): number {
-    this.owner.servesLong(true);
+  private serveLarge(client: C, parser: RequestParser): number {
+    this.owner.setLargeRequest(true);
     try {
       return this.serve(client, parser);
     } finally {
-      this.owner.servesLong(false);
+      this.owner.setLargeRequest(false);
     }
   }
 
   /** Whether a command has completed since the current read began. */
-  get hasRunSome(): boolean {
-    return this.owner.dispatcher.processed !== this.ranBefore;
+  get hasRunCommands(): boolean {
+    return this.owner.dispatcher.processed !== this.processedBefore;
   }
 
   private abandon(parser: RequestParser): void {
@@ -147,7 +149,7 @@ export class RequestHandler<C extends BaseClient> {
   /** Discards the replies to a disconnected client, so that the next client does not receive them. */
   dropReplies(): void {
     this.out.dropFrom(0);
-    this.out.isTooMuch = false;
+    this.out.isOverLimit = false;
   }
 
   private forget(client: C, parser: RequestParser): void {
@@ -166,16 +168,16 @@ export class RequestHandler<C extends BaseClient> {
     const { owner, out } = this;
     const { dispatcher } = owner;
     const isLimited = !client.authenticated || this.limits.clientOutputBufferLimit.normal.hard > 0;
-    const lookAt = isLimited ? UNLIMITED_BYTES : FLUSH_AT;
+    const threshold = isLimited ? STATIC_REPLY_BYTES : FLUSH_THRESHOLD;
     for (;;) {
       parser.unauthenticated = !client.authenticated;
       const n = parser.batch();
       dispatcher.prepare(parser.reqs, n, client);
       for (let k = 0; k < n; k++) {
         owner.execute(parser.reqs[k]!, client);
-        if (out.pos + out.spilledBytes > lookAt && !client.gone) this.easeOutput(client);
+        if (out.pos + out.spilledBytes > threshold && !client.gone) this.onLargeOutput(client);
         if (client.waiting || client.closing || client.gone) {
-          parser.takeBack(client.postponed ? k : k + 1);
+          parser.rewind(client.postponed ? k : k + 1);
           dispatcher.flushTimings();
           return parser.status;
         }
@@ -188,9 +190,9 @@ export class RequestHandler<C extends BaseClient> {
   }
 
   /** Sends large replies early. If an output limit applies, checks their total size against it instead. */
-  private easeOutput(client: C): void {
+  private onLargeOutput(client: C): void {
     const { out } = this;
     if (client.authenticated && this.limits.clientOutputBufferLimit.normal.hard === 0) this.replyQueue.sendNow(client);
-    else if (out.mark() > UNLIMITED_BYTES) this.clientLimits.mayHold(client, out.mark());
+    else if (out.mark() > STATIC_REPLY_BYTES) this.clientLimits.checkOutput(client, out.mark());
   }
 }

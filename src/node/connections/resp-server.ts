@@ -19,13 +19,13 @@ import { ReplyWriter } from '../../resp/writer.js';
 import { Access } from '../acl/access.js';
 import { UserList } from '../acl/user-list.js';
 import type { Config } from '../config/config.js';
-import { PubSub, type Reach } from '../pubsub/pubsub.js';
+import { PubSub, type MessageScope } from '../pubsub/pubsub.js';
 import type { ShardView } from '../pubsub/shard-slots.js';
 import type { BaseClient, BaseClientOwner, Connection } from './base-client.js';
 import { ClientEviction, type HeapLog } from './client-eviction.js';
 import { ClientLimits } from './client-limits.js';
 import { ClientList } from './client-list.js';
-import { Clients, UNLIMITED_BYTES } from './clients.js';
+import { Clients, STATIC_REPLY_BYTES } from './clients.js';
 import { ReplyQueue } from './reply-queue.js';
 import { RequestHandler } from './request-handler.js';
 
@@ -71,7 +71,7 @@ export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>>
     this.clientEviction.applyConfig();
     config.onChange(() => {
       this.clientEviction.applyConfig();
-      this.clients.followAccess();
+      this.clients.updateAccess();
     });
   }
 
@@ -94,7 +94,7 @@ export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>>
 
   /** Enforces the idle timeout and the soft output buffer limits. Call it on every tick; it acts once per second. */
   protected checkClientTimeouts(nowMs: number): void {
-    if (++this.ticks % TICKS_PER_SECOND === 0) this.clientLimits.makeRounds(nowMs);
+    if (++this.ticks % TICKS_PER_SECOND === 0) this.clientLimits.checkTimeouts(nowMs);
   }
 
   // ── connections ───────────────────────────────────────────────────────────
@@ -102,22 +102,22 @@ export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>>
   /** Accepts a connection. Returns null if it was rejected. */
   accept(link: Connection): C | null {
     const client = this.clients.accept(link, this.host.monotonicMs());
-    if (client !== null) this.clientLimits.welcomed(client);
+    if (client !== null) this.clientLimits.logAccepted(client);
     return client;
   }
 
-  /** Handles `length` bytes that were read from the client into the start of `requestHandler.shared`. */
+  /** Handles `length` bytes that were read from the client into the start of `requestHandler.readBuffer`. */
   received(client: C, length: number): void {
-    this.turnOf(client);
+    this.selectClient(client);
     this.serveRead(client, length);
   }
 
   /** Prepares to run a client's commands: reads the clock and sets the reply writer to the client's protocol. */
-  turnOf(client: C): void {
+  selectClient(client: C): void {
     const now = this.host.monotonicMs();
     this.beforeCommands(client, now);
     this.dispatcher.begin(now);
-    client.usedAt = now;
+    client.lastActiveAt = now;
     this.out.resp = client.resp;
   }
 
@@ -127,9 +127,9 @@ export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>>
    */
   protected serveRead(client: C, length: number): void {
     try {
-      this.clientEviction.relieveIfDue();
+      this.clientEviction.evictIfScheduled();
       this.requestHandler.received(client, length);
-      this.clientEviction.noteRead(client, length);
+      this.clientEviction.afterRead(client, length);
     } catch (error) {
       if (this.dispatcher.inCommand) throw error;
       this.log('warning', `Closing client id=${client.id} after an unexpected error: ${String(error)}`);
@@ -139,7 +139,7 @@ export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>>
 
   /** Called when the client has closed its side. Pending replies are still sent. */
   ended(client: C): void {
-    this.clientLimits.left(client);
+    this.clientLimits.logClosed(client);
     this.close(client);
   }
 
@@ -166,11 +166,11 @@ export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>>
   // ── output ────────────────────────────────────────────────────────────────
 
   /** Sends the reply that a client was waiting for, then runs the requests that it sent in the meantime. */
-  answerWaiting(client: C, write: (reply: ReplyWriter) => void): void {
+  replyToBlocked(client: C, write: (reply: ReplyWriter) => void): void {
     if (client.gone) return;
     this.replyQueue.sendAll();
-    this.turnOf(client);
-    if (client.pushed !== null) this.replyQueue.pushFirst(client);
+    this.selectClient(client);
+    if (client.pushed !== null) this.replyQueue.inlinePushes(client);
     write(this.out);
     this.requestHandler.resume(client);
   }
@@ -184,17 +184,17 @@ export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>>
     if (client.closing || client.gone) return;
     if (this.ownsOutput(client) && client.pushed === null && getsReplies(client)) return this.out.rawBytes(message);
     this.replyQueue.push(client, message);
-    if (client.pushedBytes > UNLIMITED_BYTES && !this.clientLimits.mayHold(client, client.waitingBytes)) return;
+    if (client.pushedBytes > STATIC_REPLY_BYTES && !this.clientLimits.checkOutput(client, client.outputBytes)) return;
     this.clientEviction.update(client);
   }
 
   /** Moves the queued push messages of the client being served into its replies. */
   writeQueuedPushes(client: C): void {
-    if (client.pushed !== null && getsReplies(client)) this.replyQueue.pushFirst(client);
+    if (client.pushed !== null && getsReplies(client)) this.replyQueue.inlinePushes(client);
   }
 
-  backlogGrew(client: C, bytes: number): void {
-    if (this.clientLimits.mayHold(client, bytes)) this.clientEviction.update(client);
+  onOutputQueued(client: C, bytes: number): void {
+    if (this.clientLimits.checkOutput(client, bytes)) this.clientEviction.update(client);
   }
 
   // ── hooks ─────────────────────────────────────────────────────────────────
@@ -219,23 +219,23 @@ export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>>
     this.dispatcher.execute(request, client);
   }
 
-  servesLong(_isLong: boolean): void {}
+  setLargeRequest(_isLarge: boolean): void {}
 
-  hasServed(_client: C): void {}
+  afterCommands(_client: C): void {}
 
-  spread(_channel: Buffer, _message: Buffer, _reach: Reach): void {}
+  propagateMessage(_channel: Buffer, _message: Buffer, _scope: MessageScope): void {}
 
   /** Called with the monotonic time before a client's commands run. */
   protected beforeCommands(_client: C, _nowMs: number): void {}
 
   /** Whether bytes appended to the reply writer now go to this client. */
   protected ownsOutput(client: C): boolean {
-    return this.requestHandler.served === client;
+    return this.requestHandler.currentClient === client;
   }
 
   /** The logs that may be cleared when the JavaScript heap is nearly full. */
   protected heapLogs(): readonly HeapLog[] {
-    return [this.access.denials];
+    return [this.access.aclLog];
   }
 
   protected onHeapShort(): void {}

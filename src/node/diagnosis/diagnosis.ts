@@ -2,7 +2,7 @@
  * Helps to find slow commands: the slow log, the latency monitor, and MONITOR.
  *
  *   dispatcher ── took ──▶ slow log, latency monitor        settings: slowlog-*, latency-monitor-threshold
- *              └─ ran ───▶ monitors ──▶ outbox
+ *              └─ ran ───▶ monitors ──▶ reply queue
  *
  * While one of them wants to know of short times, each command is timed by itself (`closely`); otherwise quick ones
  * share a look at the clock, and none of them takes as long as the slow log asks by default.
@@ -72,7 +72,7 @@ export class Diagnosis {
     this.slowlog.slowerThan = slowerThan;
     this.slowlog.limitTo(config.slowlogMaxLen);
     this.events.thresholdMs = config.latencyMonitorThreshold;
-    memory.onSpent = this.events.isOn ? this.noteSpent : null;
+    memory.onCycle = this.events.isOn ? this.noteSpent : null;
     engine.stopwatch = this.events.isOn ? this.stopwatch : null;
     checks.set('timeEach', this.events.isOn || (slowerThan >= 0 && slowerThan <= CLOSE_MICROS));
   }

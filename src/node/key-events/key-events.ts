@@ -11,7 +11,7 @@
  */
 import type { Engine } from '../../keyspace/engine.js';
 import { EVENT, type KeyObserver, NON_MODIFYING_EVENTS } from '../../keyspace/events.js';
-import { LONGEST_TEXT, type Request } from '../../resp/request.js';
+import { MAX_TEXT_BYTES, type Request } from '../../resp/request.js';
 import type { Client } from '../client.js';
 import { AwaitedKeys } from '../blocking/awaited-keys.js';
 import { Notifications, type Publisher } from './notifications.js';
@@ -84,7 +84,7 @@ export class KeyEvents implements KeyObserver {
       if (event === EVENT.evicted) this.copies.vanished(bytes, offset, length);
       else this.copies.changed(bytes, offset, length);
     }
-    if (length > LONGEST_TEXT) return; // no client can watch it or wait for it
+    if (length > MAX_TEXT_BYTES) return; // no client can watch it or wait for it
     if (!NON_MODIFYING_EVENTS.has(event)) this.watchedKeys.touched(database, bytes, offset, length);
     if (!this.awaited.isEmpty) this.awaited.happened(database, bytes, offset, length, event);
     if (this.ownMortals !== null) this.ownMortals.happened(database, bytes, offset, length, event);
@@ -94,14 +94,14 @@ export class KeyEvents implements KeyObserver {
 
   keyExpired(database: number, bytes: Uint8Array, offset: number, length: number): void {
     if (this.copies !== null) this.copies.vanished(bytes, offset, length);
-    if (length > LONGEST_TEXT) return;
+    if (length > MAX_TEXT_BYTES) return;
     this.watchedKeys.touched(database, bytes, offset, length);
     if (!this.awaited.isEmpty) this.awaited.happened(database, bytes, offset, length, EVENT.expired);
     if (this.notifications.isOn) this.notifications.happened(database, bytes, offset, length, EVENT.expired);
   }
 
   keyMissed(database: number, bytes: Uint8Array, offset: number, length: number): void {
-    if (this.notifications.isOn && length <= LONGEST_TEXT)
+    if (this.notifications.isOn && length <= MAX_TEXT_BYTES)
       this.notifications.happened(database, bytes, offset, length, EVENT.keymiss);
   }
 

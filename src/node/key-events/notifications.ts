@@ -12,7 +12,7 @@ import { EVENT_CLASS, EVENT_NAME } from '../../keyspace/events.js';
 import { NOTIFY_BITS } from '../config/specials.js';
 
 export interface Publisher {
-  readonly isHeard: boolean;
+  readonly hasSubscribers: boolean;
   broadcast(channel: string, message: Uint8Array): number;
 }
 
@@ -41,7 +41,7 @@ export class Notifications {
 
   /** Publishes an event if its class is enabled. The key is the `length` bytes at `offset`. */
   happened(database: number, bytes: Uint8Array, offset: number, length: number, event: number): void {
-    if (this.wanted[event] !== 1 || !this.publisher.isHeard) return;
+    if (this.wanted[event] !== 1 || !this.publisher.hasSubscribers) return;
     const key = copyOf(bytes, offset, length);
     const name = NAMES[event] as Buffer;
     if (this.byKey) this.publisher.broadcast(`__keyspace@${database}__:${key.toString('latin1')}`, name);

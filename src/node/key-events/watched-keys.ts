@@ -7,7 +7,7 @@ import type { Engine } from '../../keyspace/engine.js';
 
 /** The client, as far as WATCH needs it. */
 export interface Watcher {
-  watchBroken: boolean;
+  isWatchDirty: boolean;
 }
 
 interface Watch {
@@ -61,7 +61,7 @@ export class WatchedKeys<W extends Watcher> {
     const keys = this.byDatabase.get(database);
     if (keys === undefined) return;
     const key = Buffer.from(bytes.buffer, bytes.byteOffset + offset, length).toString('latin1');
-    for (const watcher of keys.get(key) ?? []) watcher.watchBroken = true;
+    for (const watcher of keys.get(key) ?? []) watcher.isWatchDirty = true;
   }
 
   /**
@@ -71,7 +71,7 @@ export class WatchedKeys<W extends Watcher> {
   replacing(database: number, other: number | null): void {
     for (const [key, watchers] of this.byDatabase.get(database) ?? []) {
       if (!this.exists(database, key) && (other === null || !this.exists(other, key))) continue;
-      for (const watcher of watchers) watcher.watchBroken = true;
+      for (const watcher of watchers) watcher.isWatchDirty = true;
     }
   }
 

@@ -30,7 +30,7 @@ import { type Reply, ReplyError } from '../../resp/reply-parser.js';
 import type { Request } from '../../resp/request.js';
 import type { Client } from '../client.js';
 import type { Node } from '../node.js';
-import { HeldExec } from './held-exec.js';
+import { SuspendedExec } from './suspended-exec.js';
 import type { Target, TargetUser } from './target.js';
 import { Targets } from './targets.js';
 
@@ -45,91 +45,91 @@ const READING_FAILED = 'IOERR error or timeout reading to target instance';
 export class Migration implements MigrationApi {
   readonly targets: Targets;
   private transfer: Transfer | null = null;
-  private held: HeldExec | null = null;
-  private outcome: MigrateResult | null = null;
+  private suspended: SuspendedExec | null = null;
+  private result: MigrateResult | null = null;
   /** True while an EXEC must finish without suspending: MIGRATE fails immediately and a long script runs to its end. */
-  isHurried = false;
+  mustFinishExec = false;
 
   constructor(private readonly node: Node) {
     this.targets = new Targets(node);
   }
 
-  begin(order: MigrateOptions, request: Request, session: Session): void {
+  begin(options: MigrateOptions, request: Request, session: Session): void {
     const { node } = this;
     const client = session as Client;
-    if (client.inExec) return this.beginInExec(order, request, client);
-    const isHeard = client.replies === 'on';
-    const asked = request.copy();
+    if (client.inExec) return this.beginInExec(options, request, client);
+    const wantsReply = client.replies === 'on';
+    const requestCopy = request.copy();
     const began = node.host.monotonicMs();
     client.waiting = true;
     node.pause('migrate', 'all', Number.POSITIVE_INFINITY);
-    this.transfer = new Transfer(node, this.targets, order, asked, client, (answer) => {
+    this.transfer = new Transfer(node, this.targets, options, requestCopy, client, (answer) => {
       this.transfer = null;
       node.unpause('migrate');
-      this.count(asked, client, (node.host.monotonicMs() - began) * 1000, answer !== null);
+      this.recordStats(requestCopy, client, (node.host.monotonicMs() - began) * 1000, answer !== null);
       // Reply later. If the transfer ends synchronously, the reply would otherwise overtake earlier replies.
-      node.host.endOfIteration(() => this.answer(client, answer, isHeard));
+      node.host.endOfIteration(() => this.answer(client, answer, wantsReply));
     });
     this.transfer.attempt();
   }
 
-  private beginInExec(order: MigrateOptions, request: Request, client: Client): void {
+  private beginInExec(options: MigrateOptions, request: Request, client: Client): void {
     const { node } = this;
-    if (this.isHurried) return void (this.outcome = { error: READING_FAILED, moved: [] });
-    this.transfer = new Transfer(node, this.targets, order, request.copy(), client, (error, moved) => {
+    if (this.mustFinishExec) return void (this.result = { error: READING_FAILED, moved: [] });
+    this.transfer = new Transfer(node, this.targets, options, request.copy(), client, (error, moved) => {
       this.transfer = null;
-      this.outcome = { error, moved };
-      const { held } = this;
-      if (held !== null) node.host.endOfIteration(() => this.letGoOn(held));
+      this.result = { error, moved };
+      const { suspended } = this;
+      if (suspended !== null) node.host.endOfIteration(() => this.resumeExec(suspended));
     });
     this.transfer.attempt();
-    if (this.outcome !== null) return;
+    if (this.result !== null) return;
     client.waiting = true;
     node.pause('migrate', 'all', Number.POSITIVE_INFINITY);
   }
 
   takeResult(): MigrateResult | null {
-    const { outcome } = this;
-    this.outcome = null;
-    return outcome;
+    const { result } = this;
+    this.result = null;
+    return result;
   }
 
   /** Suspends an EXEC and holds back the replies written since `mark`. */
-  hold(request: Request, client: Client, mark: number): void {
-    this.held = new HeldExec(this.node, request, client, mark);
+  suspendExec(request: Request, client: Client, mark: number): void {
+    this.suspended = new SuspendedExec(this.node, request, client, mark);
   }
 
   /** True while an EXEC is suspended. Its partial changes must not be visible to clients or written to disk. */
-  get isAmidExec(): boolean {
-    return this.held !== null;
+  get isExecSuspended(): boolean {
+    return this.suspended !== null;
   }
 
   /** Resumes an EXEC that a long script has suspended, after the event loop has polled the other connections. */
-  goOnSoon(): void {
+  resumeExecSoon(): void {
     this.node.host.after(0, () => {
-      if (this.held !== null) this.letGoOn(this.held);
+      if (this.suspended !== null) this.resumeExec(this.suspended);
     });
   }
 
-  private letGoOn(held: HeldExec): void {
-    this.node.turnOf(held.client); // may detect a stall and finish the EXEC
-    if (this.held !== held) return;
-    this.held = null;
-    held.goOn();
+  private resumeExec(suspended: SuspendedExec): void {
+    this.node.selectClient(suspended.client); // may detect a stall and finish the EXEC
+    if (this.suspended !== suspended) return;
+    this.suspended = null;
+    suspended.resume();
   }
 
-  private answer(client: Client, error: string | null, isHeard: boolean): void {
+  private answer(client: Client, error: string | null, wantsReply: boolean): void {
     const { node } = this;
     if (error !== null) node.dispatcher.stats.recordError(error);
-    node.answerWaiting(client, (reply) => {
-      if (!isHeard) return;
+    node.replyToBlocked(client, (reply) => {
+      if (!wantsReply) return;
       if (error === null) reply.ok();
       else reply.error(error);
     });
   }
 
   /** Records the whole duration of a MIGRATE in the command statistics, including the time spent waiting. */
-  private count(request: Request, client: Client, micros: number, hasFailed: boolean): void {
+  private recordStats(request: Request, client: Client, micros: number, hasFailed: boolean): void {
     const { dispatcher, checks, diagnosis } = this.node;
     dispatcher.stats.recordUnblocked(request.command, micros, hasFailed, checks.latencyTracking);
     diagnosis.tookLong(request, client, micros);
@@ -140,19 +140,19 @@ export class Migration implements MigrationApi {
   }
 
   /** Finishes a suspended EXEC before keys that it wrote or may still read are deleted. */
-  endExec(): void {
-    if (this.held !== null) this.abandon();
+  finishExec(): void {
+    if (this.suspended !== null) this.abort();
   }
 
   /**
    * Aborts a running MIGRATE because this node may no longer move keys or propagate changes. A suspended EXEC finishes
    * immediately.
    */
-  abandon(): void {
-    this.isHurried = true;
+  abort(): void {
+    this.mustFinishExec = true;
     this.transfer?.fail(READING_FAILED);
-    if (this.held !== null) this.letGoOn(this.held);
-    this.isHurried = false;
+    if (this.suspended !== null) this.resumeExec(this.suspended);
+    this.mustFinishExec = false;
   }
 }
 
@@ -162,7 +162,7 @@ class Transfer implements TargetUser {
   private target: Target | null = null;
   private mayRetry = true;
   /** The number of outstanding replies to AUTH and SELECT. */
-  private preludes = 0;
+  private pendingSetup = 0;
   /** The argument indexes of the keys that were sent, in order. */
   private sent: number[] = [];
   private answered = 0;
@@ -173,23 +173,23 @@ class Transfer implements TargetUser {
   constructor(
     private readonly node: Node,
     private readonly targets: Targets,
-    private readonly order: MigrateOptions,
+    private readonly options: MigrateOptions,
     private readonly request: Request,
     private readonly client: Client,
-    private readonly done: (error: string | null, left: readonly number[]) => void,
+    private readonly done: (error: string | null, moved: readonly number[]) => void,
   ) {
     this.database = node.engine.database(client.database);
   }
 
   attempt(): void {
-    const target = this.targets.to(this.order.host, this.order.port);
+    const target = this.targets.to(this.options.host, this.options.port);
     if (target === null) return this.fail(CONNECTING_FAILED);
-    this.preludes = 0;
+    this.pendingSetup = 0;
     this.sent = [];
     this.target = target;
     target.user = this;
     target.usedAt = this.node.host.monotonicMs();
-    target.connection.setTimeout(this.order.timeoutMs);
+    target.connection.setTimeout(this.options.timeoutMs);
     if (target.connection.state === 'open') this.onConnect();
     else if (target.connection.state === 'closed') this.fail(CONNECTING_FAILED);
   }
@@ -197,30 +197,30 @@ class Transfer implements TargetUser {
   // ── transfer ──────────────────────────────────────────────────────────────
 
   onConnect(): void {
-    const { order, target } = this;
+    const { options, target } = this;
     if (target === null) return;
-    if (order.auth.length > 0) this.prelude(['AUTH', ...order.auth]);
-    if (target.database !== order.database) this.prelude(['SELECT', order.database]);
-    if (this.preludes === 0) this.sendKeys(target);
+    if (options.auth.length > 0) this.sendSetup(['AUTH', ...options.auth]);
+    if (target.database !== options.database) this.sendSetup(['SELECT', options.database]);
+    if (this.pendingSetup === 0) this.sendKeys(target);
     else target.connection.flush();
   }
 
-  private prelude(args: readonly (string | Uint8Array)[]): void {
+  private sendSetup(args: readonly (string | Uint8Array)[]): void {
     this.target?.connection.send(args, this.onReply);
-    this.preludes++;
+    this.pendingSetup++;
   }
 
   /** Called only after AUTH and SELECT succeeded. Otherwise a key could end up on both servers despite the error. */
   private sendKeys(target: Target): void {
-    const { order, request, node, database } = this;
-    node.turnOf(this.client); // update the time for the remaining TTLs
-    target.database = order.database;
+    const { options, request, node, database } = this;
+    node.selectClient(this.client); // update the time for the remaining TTLs
+    target.database = options.database;
     const command = node.isCluster ? 'RESTORE-ASKING' : 'RESTORE';
-    for (let i = order.firstKey; i < order.firstKey + order.keyCount; i++) {
+    for (let i = options.firstKey; i < options.firstKey + options.keyCount; i++) {
       const e = database.peek(request, i);
       if (e === NONE) continue;
-      const restore = [command, request.bytes(i), this.lifeOf(e), node.dumps.quickPayload(database, e)];
-      target.connection.send(order.replaces ? [...restore, 'REPLACE'] : restore, this.onReply);
+      const restore = [command, request.bytes(i), this.ttlOf(e), node.dumps.quickPayload(database, e)];
+      target.connection.send(options.replaces ? [...restore, 'REPLACE'] : restore, this.onReply);
       this.sent.push(i);
     }
     target.connection.flush();
@@ -228,7 +228,7 @@ class Transfer implements TargetUser {
   }
 
   /** Returns the key's remaining TTL in ms, or 0 if it has none. */
-  private lifeOf(e: number): string {
+  private ttlOf(e: number): string {
     const at = this.database.expireAt(e);
     return at === NO_EXPIRY ? '0' : String(Math.max(1, at - this.database.engine.now));
   }
@@ -236,22 +236,22 @@ class Transfer implements TargetUser {
   private readonly onReply = (reply: Reply | ConnectionError): void => {
     const { target } = this;
     if (target === null || reply instanceof ConnectionError) return; // onClose handles the error
-    const refusal =
+    const replyError =
       reply instanceof ReplyError ? `ERR Target instance replied with error: ${byteString(reply.text)}` : null;
-    this.error ??= refusal;
-    if (this.preludes > 0) this.preludeDone(target);
-    else this.restored(this.answered++, refusal);
+    this.error ??= replyError;
+    if (this.pendingSetup > 0) this.onSetupReply(target);
+    else this.onRestoreReply(this.answered++, replyError);
   };
 
-  private preludeDone(target: Target): void {
-    if (--this.preludes > 0) return;
+  private onSetupReply(target: Target): void {
+    if (--this.pendingSetup > 0) return;
     if (this.error === null) this.sendKeys(target);
     else this.finish();
   }
 
-  private restored(k: number, refusal: string | null): void {
+  private onRestoreReply(k: number, replyError: string | null): void {
     const i = this.sent[k];
-    if (refusal === null && i !== undefined && !this.order.copies) this.remove(i);
+    if (replyError === null && i !== undefined && !this.options.copies) this.remove(i);
     if (this.answered === this.sent.length) this.finish();
   }
 
@@ -266,7 +266,7 @@ class Transfer implements TargetUser {
 
   /** Retries once if an established connection broke before the first RESTORE reply. A timeout is not retried. */
   onClose({ kind, phase, reason }: ConnectionError): void {
-    this.leave();
+    this.releaseTarget();
     if (phase === 'connecting') return this.fail(reason === REFUSED ? WRITING_FAILED : CONNECTING_FAILED);
     if (kind !== 'timeout' && this.answered === 0 && this.mayRetry) {
       this.mayRetry = false;
@@ -278,37 +278,37 @@ class Transfer implements TargetUser {
 
   private finish(): void {
     if (this.target !== null && this.error !== null) this.target.database = null; // unknown after an error
-    this.leave();
+    this.releaseTarget();
     this.end(this.error);
   }
 
   /** Ends the transfer with an error. An earlier error reply takes precedence, because it is more informative. */
   fail(error: string): void {
     const { target } = this;
-    this.leave();
+    this.releaseTarget();
     target?.connection.close();
     this.end(this.error ?? error);
   }
 
-  private leave(): void {
+  private releaseTarget(): void {
     if (this.target !== null) this.target.user = null;
     this.target = null;
   }
 
   private end(error: string | null): void {
     if (!this.client.inExec) {
-      this.tellReplicas();
-      this.client.hasSeen = this.node.replication.history.offset;
+      this.propagateDeletions();
+      this.client.waitOffset = this.node.replication.history.offset;
     }
     this.done(error, this.deleted);
   }
 
   /** Propagates the deletions as a single DEL, as Redis does. */
-  private tellReplicas(): void {
+  private propagateDeletions(): void {
     const { deleted, request, database, node } = this;
     if (deleted.length === 0) return;
-    const words = node.dispatcher.propagation.beginInternal(database.index, deleted.length + 1).text('DEL');
-    for (const i of deleted) words.argument(request, i);
+    const command = node.dispatcher.propagation.beginInternal(database.index, deleted.length + 1).text('DEL');
+    for (const i of deleted) command.argument(request, i);
     node.dispatcher.propagation.endDeletions();
   }
 }

@@ -7,8 +7,8 @@ import type { Node } from '../node.js';
 import { Target } from './target.js';
 
 /** The cache size and the idle time after which a connection is closed. Both match Redis 7.0. */
-const KEPT = 64;
-const KEPT_MS = 10_000;
+const MAX_CACHED = 64;
+const IDLE_TIMEOUT_MS = 10_000;
 const PORT_MAX = 65_535;
 
 export class Targets {
@@ -21,13 +21,13 @@ export class Targets {
   to(host: string, port: string): Target | null {
     const isSecure = this.node.config.tlsCluster;
     const name = `${isSecure ? 'tls ' : ''}${host}:${port}`;
-    const kept = this.open.get(name);
-    if (kept !== undefined) return kept;
+    const cached = this.open.get(name);
+    if (cached !== undefined) return cached;
     const number = leadingNumber(port);
     if (number > PORT_MAX) return null;
-    if (this.open.size === KEPT) this.longestUnused()?.connection.close();
-    const target = new Target(this.node.host, { host, port: number, isSecure }, (left) => {
-      if (this.open.get(name) === left) this.open.delete(name);
+    if (this.open.size === MAX_CACHED) this.leastRecentlyUsed()?.connection.close();
+    const target = new Target(this.node.host, { host, port: number, isSecure }, (closed) => {
+      if (this.open.get(name) === closed) this.open.delete(name);
     });
     if (target.connection.state !== 'closed') this.open.set(name, target);
     return target;
@@ -35,14 +35,14 @@ export class Targets {
 
   closeUnused(nowMs: number): void {
     for (const target of [...this.open.values()])
-      if (target.user === null && nowMs - target.usedAt > KEPT_MS) target.connection.close();
+      if (target.user === null && nowMs - target.usedAt > IDLE_TIMEOUT_MS) target.connection.close();
   }
 
   get count(): number {
     return this.open.size;
   }
 
-  private longestUnused(): Target | undefined {
+  private leastRecentlyUsed(): Target | undefined {
     return [...this.open.values()].sort((a, b) => a.usedAt - b.usedAt)[0];
   }
 }

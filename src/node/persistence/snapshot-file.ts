@@ -141,7 +141,7 @@ export class SnapshotFile {
         engine.sweepSome();
         continue;
       }
-      if (this.snapshot === null && migration.isAmidExec) return this.later(RETRY_MS);
+      if (this.snapshot === null && migration.isExecSuspended) return this.later(RETRY_MS);
       const snapshot = this.snapshot ?? this.begin();
       if (out.queuedBytes() > QUEUE_BYTES) return this.later(RETRY_MS);
       const bytes = this.pace.isSlow ? 1 : STEP_BYTES;

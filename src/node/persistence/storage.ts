@@ -21,13 +21,13 @@ export class Storage {
     this.libraries = new Libraries(node.scripting.functions);
     this.saving = new Saving(node);
     this.aof = new Aof(node);
-    node.memory.heldBy.libraries = () => this.libraries.bytes;
-    node.memory.heldBy.appendLog = () => this.aof.log.capacity;
+    node.memory.usageOf.libraries = () => this.libraries.bytes;
+    node.memory.usageOf.appendLog = () => this.aof.log.capacity;
   }
 
   /** Removes keys and libraries of functions. FLUSHALL keeps the latter. */
   emptyAll(): void {
-    this.node.migration.endExec();
+    this.node.migration.finishExec();
     this.node.engine.flushAll();
     this.libraries.clear();
   }

@@ -22,7 +22,7 @@ export class Frame {
   }
 
   /** Returns the message encoded for this protocol version. */
-  in(resp: number): Buffer {
+  encodedFor(resp: number): Buffer {
     return resp === 3 ? (this.push ??= asPush(this.array)) : this.array;
   }
 }
@@ -56,8 +56,8 @@ function asPush(array: Buffer): Buffer {
 /**
  * Encodes a confirmation such as `subscribe news 1`. The topic is null if the client had no subscriptions to remove.
  */
-export function confirmation(word: string, topic: string | null, count: number, resp: number): Buffer {
+export function confirmation(type: string, topic: string | null, count: number, resp: number): Buffer {
   const nil = resp === 3 ? '_\r\n' : '$-1\r\n';
   const named = topic === null ? nil : `$${topic.length}\r\n${topic}\r\n`;
-  return Buffer.from(`${resp === 3 ? '>' : '*'}3\r\n$${word.length}\r\n${word}\r\n${named}:${count}\r\n`, 'latin1');
+  return Buffer.from(`${resp === 3 ? '>' : '*'}3\r\n$${type.length}\r\n${type}\r\n${named}:${count}\r\n`, 'latin1');
 }

@@ -12,21 +12,21 @@ import type { ConnectionSession } from '../../commands/handler.js';
 import type { PubSubApi, TopicKind } from '../../commands/pubsub/api.js';
 import type { Request } from '../../resp/request.js';
 import type { BaseClient } from '../connections/base-client.js';
-import { Book } from './book.js';
+import { SubscriptionIndex } from './subscription-index.js';
 import { confirmation, Frame } from './frames.js';
 import { ShardSlots, type ShardView } from './shard-slots.js';
 
-export interface Surroundings {
+export interface PubSubOwner {
   /** Queues a message after all output written for this client so far, including that of the running command. */
   deliver(client: BaseClient, message: Buffer): void;
   /** Forwards a published message to other servers. */
-  spread(channel: Buffer, message: Buffer, reach: Reach): void;
+  propagateMessage(channel: Buffer, message: Buffer, scope: MessageScope): void;
   /** The slot owners, or null unless cluster mode is enabled. */
   readonly shard: ShardView | null;
 }
 
 /** Whether a message goes to all nodes or stays within a shard. */
-export type Reach = 'all' | 'shard';
+export type MessageScope = 'all' | 'shard';
 
 const SUBSCRIBED: Readonly<Record<TopicKind, string>> = {
   channel: 'subscribe',
@@ -41,25 +41,25 @@ const UNSUBSCRIBED: Readonly<Record<TopicKind, string>> = {
 const KINDS: readonly TopicKind[] = ['channel', 'pattern', 'shard'];
 
 export class PubSub implements PubSubApi {
-  private readonly books: Readonly<Record<TopicKind, Book<BaseClient>>> = {
-    channel: new Book(),
-    pattern: new Book(),
-    shard: new Book(),
+  private readonly indexes: Readonly<Record<TopicKind, SubscriptionIndex<BaseClient>>> = {
+    channel: new SubscriptionIndex(),
+    pattern: new SubscriptionIndex(),
+    shard: new SubscriptionIndex(),
   };
   /** The compiled form of each subscribed pattern. */
   private readonly globs = new Map<string, Glob>();
   private readonly slots = new ShardSlots();
 
-  constructor(private readonly around: Surroundings) {}
+  constructor(private readonly owner: PubSubOwner) {}
 
   // ── subscriptions ─────────────────────────────────────────────────────────
 
   subscribe(kind: TopicKind, topic: string, session: ConnectionSession): void {
     const client = session as BaseClient;
-    const isNew = this.books[kind].subscribers(topic).size === 0;
-    this.books[kind].add(client, topic);
+    const isNew = this.indexes[kind].subscribers(topic).size === 0;
+    this.indexes[kind].add(client, topic);
     client.isSubscribed = true;
-    if (isNew) this.begin(kind, topic);
+    if (isNew) this.addTopic(kind, topic);
     this.confirm(SUBSCRIBED[kind], kind, topic, client);
   }
 
@@ -70,7 +70,7 @@ export class PubSub implements PubSubApi {
   }
 
   unsubscribeAll(kind: TopicKind, session: ConnectionSession): void {
-    const topics = this.books[kind].topicsOf(session as BaseClient);
+    const topics = this.indexes[kind].topicsOf(session as BaseClient);
     for (const topic of topics) this.unsubscribe(kind, topic, session);
     if (topics.length === 0) this.confirm(UNSUBSCRIBED[kind], kind, null, session as BaseClient);
   }
@@ -78,116 +78,116 @@ export class PubSub implements PubSubApi {
   /** Removes all of a client's subscriptions without confirmations, after RESET or a disconnect. */
   forget(client: BaseClient): void {
     if (!client.isSubscribed) return;
-    for (const kind of KINDS) for (const topic of this.books[kind].topicsOf(client)) this.remove(kind, topic, client);
+    for (const kind of KINDS) for (const topic of this.indexes[kind].topicsOf(client)) this.remove(kind, topic, client);
   }
 
   private remove(kind: TopicKind, topic: string, client: BaseClient): void {
-    const book = this.books[kind];
-    if (!book.remove(client, topic)) return;
-    client.isSubscribed = KINDS.some((each) => this.books[each].countOf(client) > 0);
-    if (book.subscribers(topic).size === 0) this.end(kind, topic);
+    const index = this.indexes[kind];
+    if (!index.remove(client, topic)) return;
+    client.isSubscribed = KINDS.some((each) => this.indexes[each].countOf(client) > 0);
+    if (index.subscribers(topic).size === 0) this.removeTopic(kind, topic);
   }
 
   /** Called when a topic gets its first subscriber. */
-  private begin(kind: TopicKind, topic: string): void {
+  private addTopic(kind: TopicKind, topic: string): void {
     if (kind === 'pattern') this.globs.set(topic, new Glob(Buffer.from(topic, 'latin1')));
-    else if (kind === 'shard' && this.around.shard !== null) this.slots.add(topic, this.around.shard);
+    else if (kind === 'shard' && this.owner.shard !== null) this.slots.add(topic, this.owner.shard);
   }
 
-  private end(kind: TopicKind, topic: string): void {
+  private removeTopic(kind: TopicKind, topic: string): void {
     if (kind === 'pattern') this.globs.delete(topic);
     else if (kind === 'shard') this.slots.remove(topic);
   }
 
   /** Sends a subscribe or unsubscribe confirmation. Shard channels are counted separately from the other kinds. */
-  private confirm(word: string, kind: TopicKind, topic: string | null, client: BaseClient): void {
-    const { channel, pattern, shard } = this.books;
+  private confirm(type: string, kind: TopicKind, topic: string | null, client: BaseClient): void {
+    const { channel, pattern, shard } = this.indexes;
     const count = kind === 'shard' ? shard.countOf(client) : channel.countOf(client) + pattern.countOf(client);
-    this.around.deliver(client, confirmation(word, topic, count, client.resp));
+    this.owner.deliver(client, confirmation(type, topic, count, client.resp));
   }
 
   /** Unsubscribes clients from the shard channels whose slots have changed owner. */
-  reviewShard(): void {
-    const { shard } = this.around;
+  unsubscribeLostSlots(): void {
+    const { shard } = this.owner;
     if (shard === null || this.slots.isEmpty) return;
     for (const channel of this.slots.lost(shard))
-      for (const client of this.books.shard.subscribers(channel)) this.unsubscribe('shard', channel, client);
+      for (const client of this.indexes.shard.subscribers(channel)) this.unsubscribe('shard', channel, client);
   }
 
   // ── messages ──────────────────────────────────────────────────────────────
 
   publish(request: Request): number {
     const message = request.bytes(2);
-    const heard = this.broadcast(request.text(1), message);
-    this.around.spread(request.bytes(1), message, 'all');
-    return heard;
+    const receivers = this.broadcast(request.text(1), message);
+    this.owner.propagateMessage(request.bytes(1), message, 'all');
+    return receivers;
   }
 
   publishToShard(request: Request): number {
     const message = request.bytes(2);
-    const heard = this.broadcastToShard(request.text(1), message);
-    this.around.spread(request.bytes(1), message, 'shard');
-    return heard;
+    const receivers = this.broadcastToShard(request.text(1), message);
+    this.owner.propagateMessage(request.bytes(1), message, 'shard');
+    return receivers;
   }
 
   /** Sends a message to the local subscribers and returns their number. */
   broadcast(channel: string, message: Uint8Array): number {
-    let heard = this.tell(this.books.channel.subscribers(channel), ['message', channel, message]);
-    if (this.globs.size === 0) return heard;
+    let receivers = this.send(this.indexes.channel.subscribers(channel), ['message', channel, message]);
+    if (this.globs.size === 0) return receivers;
     const bytes = Buffer.from(channel, 'latin1');
     for (const [pattern, glob] of this.globs)
       if (glob.matches(bytes))
-        heard += this.tell(this.books.pattern.subscribers(pattern), ['pmessage', pattern, channel, message]);
-    return heard;
+        receivers += this.send(this.indexes.pattern.subscribers(pattern), ['pmessage', pattern, channel, message]);
+    return receivers;
   }
 
   broadcastToShard(channel: string, message: Uint8Array): number {
-    return this.tell(this.books.shard.subscribers(channel), ['smessage', channel, message]);
+    return this.send(this.indexes.shard.subscribers(channel), ['smessage', channel, message]);
   }
 
-  private tell(clients: ReadonlySet<BaseClient>, parts: readonly (string | Uint8Array)[]): number {
+  private send(clients: ReadonlySet<BaseClient>, parts: readonly (string | Uint8Array)[]): number {
     if (clients.size === 0) return 0;
     const frame = new Frame(...parts);
-    let heard = 0;
+    let receivers = 0;
     for (const client of clients) {
-      this.around.deliver(client, frame.in(client.resp));
-      heard++;
+      this.owner.deliver(client, frame.encodedFor(client.resp));
+      receivers++;
     }
-    return heard;
+    return receivers;
   }
 
   // ── introspection ─────────────────────────────────────────────────────────
 
   /** True if any channel or pattern has a subscriber. */
-  get isHeard(): boolean {
-    return this.globs.size > 0 || this.books.channel.topicCount > 0;
+  get hasSubscribers(): boolean {
+    return this.globs.size > 0 || this.indexes.channel.topicCount > 0;
   }
 
   topics(kind: TopicKind): Iterable<string> {
-    return this.books[kind].topics;
+    return this.indexes[kind].topics;
   }
 
   topicCount(kind: TopicKind): number {
-    return this.books[kind].topicCount;
+    return this.indexes[kind].topicCount;
   }
 
   subscriberCount(kind: TopicKind, topic: string): number {
-    return this.books[kind].subscribers(topic).size;
+    return this.indexes[kind].subscribers(topic).size;
   }
 
-  heardBy(client: BaseClient): { readonly kind: TopicKind; readonly topic: string }[] {
-    return KINDS.flatMap((kind) => this.books[kind].topicsOf(client).map((topic) => ({ kind, topic })));
+  subscriptionsOf(client: BaseClient): { readonly kind: TopicKind; readonly topic: string }[] {
+    return KINDS.flatMap((kind) => this.indexes[kind].topicsOf(client).map((topic) => ({ kind, topic })));
   }
 
   /** Returns the number of a client's subscriptions of one kind. */
   countOf(kind: TopicKind, client: BaseClient): number {
-    return client.isSubscribed ? this.books[kind].countOf(client) : 0;
+    return client.isSubscribed ? this.indexes[kind].countOf(client) : 0;
   }
 
   /** Returns the approximate memory of a client's subscriptions. */
   bytesOf(client: BaseClient): number {
     if (!client.isSubscribed) return 0;
-    const { channel, pattern, shard } = this.books;
+    const { channel, pattern, shard } = this.indexes;
     return channel.bytesOf(client) + pattern.bytesOf(client) + shard.bytesOf(client);
   }
 }

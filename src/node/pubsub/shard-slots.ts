@@ -15,15 +15,15 @@ export interface ShardView {
   readonly shardPrimaryId: string;
 }
 
-interface Listened {
+interface SlotChannels {
   readonly channels: Set<string>;
   owner: string | null;
   /** True if the owner was the primary of this node's shard. */
-  isOurs: boolean;
+  isLocal: boolean;
 }
 
 export class ShardSlots {
-  private readonly bySlot = new Map<number, Listened>();
+  private readonly bySlot = new Map<number, SlotChannels>();
 
   get isEmpty(): boolean {
     return this.bySlot.size === 0;
@@ -32,13 +32,13 @@ export class ShardSlots {
   /** Adds a channel that got its first subscriber. */
   add(channel: string, view: ShardView): void {
     const slot = slotOf(channel);
-    let listened = this.bySlot.get(slot);
-    if (listened === undefined) {
+    let entry = this.bySlot.get(slot);
+    if (entry === undefined) {
       const owner = view.ownerOf(slot);
-      listened = { channels: new Set(), owner, isOurs: owner === view.shardPrimaryId };
-      this.bySlot.set(slot, listened);
+      entry = { channels: new Set(), owner, isLocal: owner === view.shardPrimaryId };
+      this.bySlot.set(slot, entry);
     }
-    listened.channels.add(channel);
+    entry.channels.add(channel);
   }
 
   /** Removes a channel that lost its last subscriber. */
@@ -52,13 +52,12 @@ export class ShardSlots {
   /** Returns the channels whose slot belonged to this node's shard and has since changed owner or shard. */
   lost(view: ShardView): string[] {
     const lost: string[] = [];
-    for (const [slot, listened] of this.bySlot) {
+    for (const [slot, entry] of this.bySlot) {
       const owner = view.ownerOf(slot);
-      const isOurs = owner === view.shardPrimaryId;
-      if (listened.isOurs && !(isOurs && owner === listened.owner))
-        for (const name of listened.channels) lost.push(name);
-      listened.owner = owner; // a slot that is being imported may become local later
-      listened.isOurs = isOurs;
+      const isLocal = owner === view.shardPrimaryId;
+      if (entry.isLocal && !(isLocal && owner === entry.owner)) for (const name of entry.channels) lost.push(name);
+      entry.owner = owner; // a slot that is being imported may become local later
+      entry.isLocal = isLocal;
     }
     return lost;
   }

@@ -67,7 +67,7 @@ export class NodeReplication implements ReplicationApi {
   }
 
   lastOffsetOf(session: Session): number {
-    return this.node.requestHandler.hasRunSome ? this.replication.history.offset : (session as Client).hasSeen;
+    return this.node.requestHandler.hasRunCommands ? this.replication.history.offset : (session as Client).waitOffset;
   }
 
   countAcks(offset: number): number {

@@ -35,7 +35,7 @@ export class Failover {
     if (options.target !== null) {
       const client = this.find(options.target);
       if (client === null) return ERRORS.FAILOVER_TARGET;
-      if (client.feed?.stage !== 'online') return ERRORS.FAILOVER_NOT_ONLINE;
+      if (client.replicaState?.stage !== 'online') return ERRORS.FAILOVER_NOT_ONLINE;
     }
     node.log(
       'notice',
@@ -66,9 +66,9 @@ export class Failover {
   private findSynced(): FailoverOptions['target'] {
     const { replicas, history } = this.node.replication;
     for (const client of replicas.clients) {
-      const address = { host: replicas.hostOf(client), port: client.feed?.listeningPort ?? 0 };
+      const address = { host: replicas.hostOf(client), port: client.replicaState?.listeningPort ?? 0 };
       if (this.target !== null && !isSame(address, this.target)) continue;
-      if (client.feed?.ackedOffset === history.offset) return address;
+      if (client.replicaState?.ackedOffset === history.offset) return address;
     }
     return null;
   }
@@ -106,7 +106,8 @@ export class Failover {
   private find(address: { readonly host: string; readonly port: number }): Client | null {
     const { replicas } = this.node.replication;
     for (const client of replicas.clients)
-      if (isSame({ host: replicas.hostOf(client), port: client.feed?.listeningPort ?? 0 }, address)) return client;
+      if (isSame({ host: replicas.hostOf(client), port: client.replicaState?.listeningPort ?? 0 }, address))
+        return client;
     return null;
   }
 }

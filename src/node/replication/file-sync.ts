@@ -50,14 +50,15 @@ export class FileSync extends FullSync {
    * offset, unless the replica wants only the RDB.
    */
   join(client: Client): boolean {
-    if (!this.isGenerating || (!this.isStreamKept && client.feed?.rdbOnly !== true)) return false;
+    if (!this.isGenerating || (!this.isStreamKept && client.replicaState?.rdbOnly !== true)) return false;
     this.clients.add(client);
     return true;
   }
 
   /** True if some replica holds the backlog at the snapshot's offset. An rdb-only replica does not. */
   private get isStreamKept(): boolean {
-    for (const { feed } of this.clients) if (feed !== null && feed.sendOffset !== null) return true;
+    for (const { replicaState } of this.clients)
+      if (replicaState !== null && replicaState.sendOffset !== null) return true;
     return false;
   }
 

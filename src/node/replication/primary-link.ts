@@ -209,7 +209,7 @@ export class PrimaryLink {
     this.openStream(link, outcome.database);
     this.step({ kind: 'Synced' });
     node.log('notice', SYNC_FINISHED);
-    node.supervisor.tell(`STATUS=${SYNC_FINISHED}. Ready to accept connections in read-write mode.`);
+    node.supervisor.notify(`STATUS=${SYNC_FINISHED}. Ready to accept connections in read-write mode.`);
     if (outcome.wantsAck) this.sendAck();
     node.storage.aof.restart();
     for (const bytes of this.pendingStream.splice(0)) this.stream?.feed(bytes);

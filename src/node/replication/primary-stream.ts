@@ -96,7 +96,7 @@ export class PrimaryStream {
   ) {
     this.readOffset = this.forwardedOffset = this.appliedOffset = startOffset;
     this.parser = this.createParser();
-    this.pending = new Backlog(0, 0, node.requestHandler.spares);
+    this.pending = new Backlog(0, 0, node.requestHandler.bufferPool);
     const connection = new PrimaryConnection(link, () => (this.endedAt ??= node.host.monotonicMs()));
     this.client = node.clients.adopt(connection, node.host.monotonicMs());
     this.client.fromPrimary = true;
@@ -109,7 +109,7 @@ export class PrimaryStream {
 
   private createParser(): RequestParser {
     const { config, requestHandler } = this.node;
-    return new RequestParser(requestHandler.spares.take(BUFFER_BYTES), config, requestHandler.spares);
+    return new RequestParser(requestHandler.bufferPool.take(BUFFER_BYTES), config, requestHandler.bufferPool);
   }
 
   /** The offset after the last byte received, whether applied or not. */
@@ -125,8 +125,8 @@ export class PrimaryStream {
     const { parser, node } = this;
     if (!parser.append(bytes, bytes.length)) return this.listener.protocolError('command too large');
     this.readOffset += bytes.length;
-    if (node.migration.isAmidExec) return this.pending.append(bytes, 0, bytes.length);
-    node.turnOf(this.client);
+    if (node.migration.isExecSuspended) return this.pending.append(bytes, 0, bytes.length);
+    node.selectClient(this.client);
     const isValid = this.runAll();
     this.forward(bytes);
     if (this.guard.unapplied !== null) this.listener.halted(this.guard.unapplied);
@@ -156,13 +156,13 @@ export class PrimaryStream {
     const hasDiskError = diskError(node) !== null;
     do {
       const n = parser.batch();
-      if (parser.isTyped) return false;
+      if (parser.isInline) return false;
       dispatcher.prepare(parser.reqs, n, client);
       for (let k = 0; k < n && !client.gone; k++) {
         if (hasDiskError) this.checkDiskError(parser.reqs[k]!);
         if (!this.runOne(parser.reqs[k]!)) break;
         if (client.transaction === null) {
-          this.appliedOffset = this.readOffset - parser.bytesBehind(k);
+          this.appliedOffset = this.readOffset - parser.bytesAfter(k);
           this.listener.reached(this.appliedOffset);
         }
       }

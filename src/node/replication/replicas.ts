@@ -35,7 +35,7 @@ export class Replicas {
   }
 
   get states(): ReplicaState[] {
-    return [...this.clients].map(({ feed }) => feed).filter((feed) => feed !== null);
+    return [...this.clients].map(({ replicaState }) => replicaState).filter((feed) => feed !== null);
   }
 
   add(client: Client): void {
@@ -47,7 +47,7 @@ export class Replicas {
     if (!this.clients.delete(client)) return;
     this.ready = this.ready.filter((other) => other !== client);
     this.node.log('warning', `Connection with replica ${this.nameOf(client)} lost.`);
-    if (client.feed !== null) client.feed.stage = 'none';
+    if (client.replicaState !== null) client.replicaState.stage = 'none';
     this.node.checks.set('replicas', this.clients.size > 0);
     if (this.clients.size === 0) this.noneSince = this.node.host.monotonicMs();
     this.trim();
@@ -55,14 +55,14 @@ export class Replicas {
 
   /** Returns the replica's `ip:port` for log messages. */
   nameOf(client: Client): string {
-    const { feed } = client;
+    const { replicaState } = client;
     const host = this.hostOf(client);
-    return `${host}:${feed === null || feed.listeningPort === 0 ? '<unknown-replica-port>' : feed.listeningPort}`;
+    return `${host}:${replicaState === null || replicaState.listeningPort === 0 ? '<unknown-replica-port>' : replicaState.listeningPort}`;
   }
 
   hostOf(client: Client): string {
-    const { feed, link } = client;
-    if (feed !== null && feed.announcedAddress !== '') return feed.announcedAddress;
+    const { replicaState, link } = client;
+    if (replicaState !== null && replicaState.announcedAddress !== '') return replicaState.announcedAddress;
     const host = link.remote.slice(0, link.remote.lastIndexOf(':'));
     return host.startsWith('[') ? host.slice(1, -1) : host;
   }
@@ -119,26 +119,26 @@ export class Replicas {
 
   /** Sends pending stream bytes and checks the output buffer limit. Returns true if the replica is still behind. */
   private send(client: Client): boolean {
-    const { feed, link } = client;
+    const { replicaState, link } = client;
     const backlog = this.node.replication.backlog;
-    if (client.gone || feed === null || feed.sendOffset === null || backlog === null) return false;
+    if (client.gone || replicaState === null || replicaState.sendOffset === null || backlog === null) return false;
     this.write(client);
-    const waiting = backlog.end - feed.sendOffset + link.queuedBytes();
-    if (!this.node.clientLimits.mayHold(client, waiting)) return false;
-    return feed.stage === 'online' && feed.sendOffset < backlog.end;
+    const waiting = backlog.end - replicaState.sendOffset + link.queuedBytes();
+    if (!this.node.clientLimits.checkOutput(client, waiting)) return false;
+    return replicaState.stage === 'online' && replicaState.sendOffset < backlog.end;
   }
 
-  private write({ feed, link }: Client): void {
+  private write({ replicaState, link }: Client): void {
     const { replication } = this.node;
     const { backlog } = replication;
-    if (feed?.stage !== 'online' || feed.sendOffset === null || backlog === null) return;
-    const until = Math.min(backlog.end, feed.sendOffset + MAX_WRITE_BYTES);
-    while (feed.sendOffset < until && link.queuedBytes() < MAX_QUEUED_BYTES) {
-      const part = backlog.read(feed.sendOffset);
+    if (replicaState?.stage !== 'online' || replicaState.sendOffset === null || backlog === null) return;
+    const until = Math.min(backlog.end, replicaState.sendOffset + MAX_WRITE_BYTES);
+    while (replicaState.sendOffset < until && link.queuedBytes() < MAX_QUEUED_BYTES) {
+      const part = backlog.read(replicaState.sendOffset);
       replication.sent(part.length);
       link.write(part);
-      if (link.queuedBytes() > 0) backlog.pin(feed.sendOffset);
-      feed.sendOffset += part.length;
+      if (link.queuedBytes() > 0) backlog.pin(replicaState.sendOffset);
+      replicaState.sendOffset += part.length;
     }
   }
 
@@ -155,12 +155,12 @@ export class Replicas {
     const now = node.host.monotonicMs();
     const timeoutMs = node.config.replTimeout * 1000;
     for (const client of [...this.clients]) {
-      const { feed } = client;
-      if (feed === null) continue;
-      const awaitsFile = feed.stage === 'loading' && isSavingToFile;
-      if (awaitsFile) feed.progressAt = now;
-      if (feed.stage === 'waiting' || awaitsFile) client.link.write(NEWLINE);
-      const phase = checkTimeout(feed, timeoutMs, now);
+      const { replicaState } = client;
+      if (replicaState === null) continue;
+      const awaitsFile = replicaState.stage === 'loading' && isSavingToFile;
+      if (awaitsFile) replicaState.progressAt = now;
+      if (replicaState.stage === 'waiting' || awaitsFile) client.link.write(NEWLINE);
+      const phase = checkTimeout(replicaState, timeoutMs, now);
       if (phase === null) continue;
       node.log('warning', `Disconnecting timedout replica (${phase}): ${this.nameOf(client)}`);
       node.drop(client);

@@ -63,7 +63,7 @@ export class Replication implements ChangeSink {
     this.replicas = new Replicas(node);
     this.scheduler = new SyncScheduler(node);
     this.failover = new Failover(node);
-    node.memory.heldBy.backlog = () => this.backlog?.bytes ?? 0;
+    node.memory.usageOf.backlog = () => this.backlog?.bytes ?? 0;
     node.config.onAct('repl-backlog', () => {
       if (this.backlog !== null) {
         this.backlog.limit = node.config.replBacklogSize;
@@ -149,7 +149,11 @@ export class Replication implements ChangeSink {
   }
 
   private createBacklog(): void {
-    this.backlog = new Backlog(this.node.config.replBacklogSize, this.history.offset, this.node.requestHandler.spares);
+    this.backlog = new Backlog(
+      this.node.config.replBacklogSize,
+      this.history.offset,
+      this.node.requestHandler.bufferPool,
+    );
     this.onRoleChange();
   }
 
@@ -229,7 +233,7 @@ export class Replication implements ChangeSink {
   private onRoleChange(): void {
     const { node } = this;
     node.dispatcher.propagation.setSink('stream', this.primary === null && this.backlog !== null ? this : null);
-    node.followExpiry();
+    node.updateExpiry();
     this.updateDirective();
     node.writeGuard.update();
   }

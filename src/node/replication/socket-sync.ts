@@ -75,8 +75,8 @@ export class SocketSync extends FullSync {
   /** Marks replicas whose sockets are not full as making progress, so that a slow snapshot does not time them out. */
   private recordProgress(): void {
     const now = this.node.host.monotonicMs();
-    for (const { link, feed } of this.clients)
-      if (feed !== null && link.queuedBytes() <= MAX_QUEUED_BYTES) feed.progressAt = now;
+    for (const { link, replicaState } of this.clients)
+      if (replicaState !== null && link.queuedBytes() <= MAX_QUEUED_BYTES) replicaState.progressAt = now;
   }
 
   protected slice(): void {

@@ -312,7 +312,7 @@ export class SyncLoader {
       if (!this.mayReplace(keys.loader.keysLoaded, keys.loader.aux)) return;
       node.replication.beginNewHistory();
       this.log('notice', 'MASTER <-> REPLICA sync: Swapping active DB with loaded DB');
-      node.migration.endExec();
+      node.migration.finishExec();
       node.engine.swapInTempDatabases();
       this.log('notice', 'MASTER <-> REPLICA sync: Discarding old DB in background');
     }

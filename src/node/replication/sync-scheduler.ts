@@ -45,7 +45,7 @@ export class SyncScheduler {
 
   /** Returns the client's replica state, which is created on first use (usually by REPLCONF). */
   stateOf(client: Client): ReplicaState {
-    return (client.feed ??= new ReplicaState());
+    return (client.replicaState ??= new ReplicaState());
   }
 
   /** Handles PSYNC, or SYNC if `request` is null. Returns the immediate reply, or '' if there is none. */
@@ -83,7 +83,7 @@ export class SyncScheduler {
     this.counts.full++;
     feed.stage = 'waiting';
     feed.requestedAt = node.host.monotonicMs();
-    if (node.config.replDisableTcpNodelay) client.link.gatherParts?.();
+    if (node.config.replDisableTcpNodelay) client.link.enableNagle?.();
     node.replication.replicas.add(client);
     node.replication.openBacklog();
     if (this.sync !== null) this.joinOrWait(client, feed, this.sync);
@@ -112,7 +112,7 @@ export class SyncScheduler {
   startIfDue(): string {
     const { node } = this;
     const { config, replication, engine, migration } = node;
-    if (this.sync !== null || engine.snapshot !== null || engine.mustSweep || migration.isAmidExec) return 'busy';
+    if (this.sync !== null || engine.snapshot !== null || engine.mustSweep || migration.isExecSuspended) return 'busy';
     const options = {
       diskless: config.replDisklessSync,
       delayMs: config.replDisklessSyncDelay * 1000,
@@ -122,7 +122,7 @@ export class SyncScheduler {
     if (!verdict.start) return verdict.why;
     const chosen = new Set(verdict.replicas);
     this.start(
-      [...replication.replicas.clients].filter(({ feed }) => feed !== null && chosen.has(feed)),
+      [...replication.replicas.clients].filter(({ replicaState }) => replicaState !== null && chosen.has(replicaState)),
       verdict.target,
     );
     return 'begun';

@@ -9,7 +9,7 @@ import { ERRORS } from '../../base/errors.js';
 import { FLAG } from '../../commands/row.js';
 import type { Request } from '../../resp/request.js';
 import type { Answer } from '../../scripting/redis-library.js';
-import { Client, NOWHERE } from '../client.js';
+import { Client, NO_CONNECTION } from '../client.js';
 import type { Node } from '../node.js';
 
 /** Permissions of the running script, and what it has done so far. */
@@ -48,7 +48,7 @@ export class Calls {
   isRunning = false;
 
   constructor(private readonly node: Node) {
-    this.client = new Client(-1, node, NOWHERE, node.host.monotonicMs());
+    this.client = new Client(-1, node, NO_CONNECTION, node.host.monotonicMs());
     this.client.isScript = this.client.inExec = true; // nothing waits
     this.migrateId = node.table.byName(Buffer.from('migrate'))?.id ?? -1;
   }
@@ -81,15 +81,15 @@ export class Calls {
    */
   private call(request: Request): boolean {
     const { out, dispatcher } = this.node;
-    const { maySpill, isTooMuch } = out;
+    const { maySpill, isOverLimit } = out;
     out.maySpill = NO_LIMIT;
-    out.isTooMuch = false;
+    out.isOverLimit = false;
     this.isRunning = true;
     dispatcher.call(request, this.client);
     this.isRunning = false;
-    const isComplete = !out.isTooMuch;
+    const isComplete = !out.isOverLimit;
     out.maySpill = maySpill;
-    out.isTooMuch ||= isTooMuch;
+    out.isOverLimit ||= isOverLimit;
     return isComplete;
   }
 
@@ -109,7 +109,7 @@ export class Calls {
     const isMeantForClients = (flags & FLAG.NOSCRIPT) !== 0 && !this.node.server.debug.ignoresNoScript;
     if (isMeantForClients || id === this.migrateId) return NOT_FROM_SCRIPT;
     if (this.isStale && (flags & FLAG.STALE) === 0) return STALE;
-    const denied = permit.caller.isUnrestricted ? null : this.node.access.refusalInScript(request, permit.caller);
+    const denied = permit.caller.isUnrestricted ? null : this.node.access.checkInScript(request, permit.caller);
     if (denied !== null) return denied;
     // Those that only read run in a pause of writes: nothing of them may reach replicas.
     if (permit.readsOnly && (flags & (FLAG.WRITE | FLAG.MAY_REPLICATE)) !== 0) return READS_ONLY;

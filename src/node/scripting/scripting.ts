@@ -75,7 +75,7 @@ export class Scripting implements ScriptingApi {
   constructor(private readonly node: Node) {
     this.calls = new Calls(node);
     this.functions = new Functions(node, this.calls, () => this.permit());
-    node.memory.heldBy.scripts = () => this.cache.bytes;
+    node.memory.usageOf.scripts = () => this.cache.bytes;
   }
 
   private readonly permit = (): Permit => {
@@ -204,7 +204,7 @@ export class Scripting implements ScriptingApi {
       readsOnly: isReadOnly || neverWrites,
       ignoresMemory: neverWrites || (flags & SCRIPT_FLAG['allow-oom']) !== 0,
       crossesSlots: !isDeclared || (flags & SCRIPT_FLAG['allow-cross-slot-keys']) !== 0,
-      wasFull: this.node.config.maxmemory > 0 && this.node.checks.wasFull,
+      wasFull: this.node.config.maxmemory > 0 && this.node.checks.wasOutOfMemory,
       hasWritten: false,
       slot: isDeclared ? (this.node.redirector?.slotOf(request, request.command) ?? -1) : -1,
     };
@@ -214,7 +214,7 @@ export class Scripting implements ScriptingApi {
    *  that it wrote before have waited with its client. */
   private goOn(running: Running, reply: ReplyWriter): void {
     const { client } = running;
-    if (!client.inExec) client.stopped = null;
+    if (!client.inExec) client.suspension = null;
     if (running.isKilled) this.giveUp(running, KILLED, reply);
     else this.pass(running, 0, reply);
   }
@@ -229,7 +229,7 @@ export class Scripting implements ScriptingApi {
   }
 
   private mustEnd(client: Client): boolean {
-    return client.fromPrimary || this.node.migration.isHurried;
+    return client.fromPrimary || this.node.migration.mustFinishExec;
   }
 
   private pass(running: Running, args: number, reply: ReplyWriter): void {
@@ -251,7 +251,7 @@ export class Scripting implements ScriptingApi {
     else {
       const { text, place, isCounted } = pass.error;
       const whole = place === '' ? cString(text) : `${cString(text)} script: ${call.program.name}${place}`;
-      if (isCounted) reply.errorAgain(whole);
+      if (isCounted) reply.forwardError(whole);
       else reply.error(whole);
     }
     this.reclaim(engine);
@@ -307,9 +307,9 @@ export class Scripting implements ScriptingApi {
     client.waiting = true;
     if (client.inExec)
       node.writeQueuedPushes(client); // they must not overtake the EXEC's earlier messages
-    else client.stopped = { next: 0, answered: Buffer.alloc(0) };
+    else client.suspension = { next: 0, replies: Buffer.alloc(0) };
     node.pause('migrate', 'all', Number.POSITIVE_INFINITY);
-    node.migration.goOnSoon();
+    node.migration.resumeExecSoon();
   }
 
   private becomeBusy(running: Running, ranMs: number): void {

@@ -62,7 +62,7 @@ export class Tracking implements TrackingApi {
       haveHeap: (bytes) => node.checks.hasHeap(bytes),
       endOfIteration: (run) => host.endOfIteration(run),
     });
-    memory.heldBy.tracking = () => this.readKeys.usedBytes + this.broadcasts.usedBytes;
+    memory.usageOf.tracking = () => this.readKeys.usedBytes + this.broadcasts.usedBytes;
   }
 
   /** INFO tracking_clients. */
@@ -144,7 +144,7 @@ export class Tracking implements TrackingApi {
 
   /** Called when a client's command is over or refused, before others are served. */
   commandOver(id: number, client: Client): void {
-    if (client.stopped !== null) return; // a suspended script or EXEC has not replied yet
+    if (client.suspension !== null) return; // a suspended script or EXEC has not replied yet
     if (this.later.length > 0) this.tellNow(client);
     const { tracking } = client;
     if (tracking === null || !tracking.cachingSet || client.transaction !== null) return;
@@ -210,7 +210,7 @@ export class Tracking implements TrackingApi {
 
   /** The client whose command runs, null if it is none's. */
   private get speaker(): Client | null {
-    return this.answered ?? this.node.requestHandler.served;
+    return this.answered ?? this.node.requestHandler.currentClient;
   }
 
   /** Answers a client that has waited, by `answer`; what it changes by this it hears behind the answer. */

@@ -154,7 +154,7 @@ class BareConnection extends ClientConnection {
     return this.stream.on('error', () => {}).on('close', () => this.gone());
   }
 
-  gatherParts(): void {
+  enableNagle(): void {
     if (!this.isClosed) this.handle.setNoDelay?.(false);
   }
 

@@ -42,7 +42,7 @@ export async function openClientPorts(node: RespServer<BaseClient, unknown>, por
   const { config } = node;
   const note = (text: string): void => porter.note(text);
   const reception = {
-    shared: node.requestHandler.shared,
+    shared: node.requestHandler.readBuffer,
     accept: node.accept.bind(node),
     received: node.received.bind(node),
     ended: node.ended.bind(node),
@@ -53,7 +53,7 @@ export async function openClientPorts(node: RespServer<BaseClient, unknown>, por
   const entrance = { reception, arrivals, keepAlive, unixPath: '' };
   const greeter = new TlsGreeter(porter.tls, {
     asks: () => config.tlsAuthClients,
-    admits: (underWay) => node.clients.admits(underWay),
+    admits: (underWay) => node.clients.allowsHandshake(underWay),
     patienceMs: HANDSHAKE_MS,
     welcome: (socket) => admit(socket, entrance),
     failed: (reason) => note(`Error accepting a client connection: ${reason}`),

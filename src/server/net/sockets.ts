@@ -79,7 +79,7 @@ class SocketConnection extends ClientConnection {
     this.socket.destroy();
   }
 
-  gatherParts(): void {
+  enableNagle(): void {
     this.socket.setNoDelay(false);
   }
 }

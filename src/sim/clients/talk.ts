@@ -24,7 +24,7 @@ export class Talk {
   ) {
     const reader = new ReplyReader({
       onReply: (reply) => this.waiting.shift()?.(reply),
-      onGarbage: () => this.close(),
+      onProtocolError: () => this.close(),
     });
     this.end = network.connect(
       party,

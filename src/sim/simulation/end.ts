@@ -168,6 +168,6 @@ export class End implements ByteLink {
   /** Shows bytes as a socket does: whoever keeps them without a copy finds others in their place. */
   private lend(bytes: Buffer): void {
     this.events?.onBytes(bytes);
-    this.network.room.give(bytes.fill(0xff));
+    this.network.room.release(bytes.fill(0xff));
   }
 }

@@ -49,10 +49,10 @@ export class Guest implements Connection {
   }
 
   private receive(bytes: Uint8Array): void {
-    const { shared } = this.node.requestHandler;
-    for (let at = 0; at < bytes.length && this.client !== null; at += shared.length) {
-      const part = bytes.subarray(at, at + shared.length);
-      shared.set(part);
+    const { readBuffer } = this.node.requestHandler;
+    for (let at = 0; at < bytes.length && this.client !== null; at += readBuffer.length) {
+      const part = bytes.subarray(at, at + readBuffer.length);
+      readBuffer.set(part);
       this.node.received(this.client, part.length);
     }
   }

@@ -99,7 +99,7 @@ export class Machine implements Site {
     node.fatal = (reason) => life.halt(reason);
     node.machine = {
       block: (ms) => void (life.aheadMs += ms),
-      tidy: () => {},
+      cleanUp: () => {},
       crash: (what) => life.halt(what),
       exit: (code) => life.halt(`exit ${code}`),
     };

@@ -12,7 +12,7 @@
  * later hears of it when the machine is back (RST), or never.
  */
 import type { LinkEvents, StreamAddress } from '../../base/host.js';
-import { BufferPool } from '../../resp/spares.js';
+import { BufferPool } from '../../resp/buffer-pool.js';
 import type { Random } from '../random.js';
 import type { Clock } from './clock.js';
 import { End } from './end.js';

@@ -17,7 +17,7 @@ test('DEBUG is rejected unless enable-debug-command allows it', () => {
 test('DEBUG SLEEP blocks the process', () => {
   const server = testServer();
   const blocked: number[] = [];
-  server.node.machine = { block: (ms) => blocked.push(ms), crash: () => {}, tidy: () => {}, exit: () => {} };
+  server.node.machine = { block: (ms) => blocked.push(ms), crash: () => {}, cleanUp: () => {}, exit: () => {} };
   const client = server.connect();
   expect(client.say('DEBUG SLEEP 0.25')).toBe('+OK\r\n');
   client.say('DEBUG SLEEP -1');
@@ -33,7 +33,7 @@ test('DEBUG LOG writes a log line', () => {
 test.each([['PANIC'], ['SEGFAULT'], ['ASSERT']])('DEBUG %s crashes the process', (how) => {
   const server = testServer();
   const ends: string[] = [];
-  server.node.machine = { block: () => {}, crash: (what) => ends.push(what), tidy: () => {}, exit: () => {} };
+  server.node.machine = { block: () => {}, crash: (what) => ends.push(what), cleanUp: () => {}, exit: () => {} };
   server.connect().say(`DEBUG ${how}`);
   expect(ends).toHaveLength(1);
 });

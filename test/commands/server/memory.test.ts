@@ -17,7 +17,9 @@ const STATS = [
 
 function parsed(bytes: Buffer): Reply {
   const replies: Reply[] = [];
-  new ReplyReader({ onReply: (reply) => replies.push(reply), onGarbage: (reason) => expect.fail(reason) }).feed(bytes);
+  new ReplyReader({ onReply: (reply) => replies.push(reply), onProtocolError: (reason) => expect.fail(reason) }).feed(
+    bytes,
+  );
   return replies[0] ?? null;
 }
 

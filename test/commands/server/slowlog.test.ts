@@ -14,7 +14,7 @@ function valuesOf(text: string): unknown {
   const found: unknown[] = [];
   const reader = new ReplyReader({
     onReply: (reply) => found.push(plain(reply)),
-    onGarbage: (reason) => expect.fail(reason),
+    onProtocolError: (reason) => expect.fail(reason),
   });
   reader.feed(Buffer.from(text, 'latin1'));
   return found[0];

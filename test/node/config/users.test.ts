@@ -52,7 +52,7 @@ describe('the user default', () => {
   test('requirepass counts where only nopass is against it: Redis would be open', () => {
     const server = new LoneNode('requirepass secret', `user default on nopass ${ALL}`);
     expect(heard(server)).toBe(LOCKED);
-    expect(server.node.access.notes.join()).toContain('requirepass overrides');
+    expect(server.node.access.startupLog.join()).toContain('requirepass overrides');
   });
 
   test('CONFIG SET requirepass replaces its passwords', () => {
@@ -88,7 +88,7 @@ describe('the user default', () => {
   });
 
   test('the log tells of users that are off, and of a server that nobody can enter', () => {
-    const notes = (...lines: string[]) => new LoneNode(...lines).node.access.notes.map(([, text]) => text);
+    const notes = (...lines: string[]) => new LoneNode(...lines).node.access.startupLog.map(([, text]) => text);
     expect(notes('user alice on >pw ~* &* +@all', 'user bob')).toEqual([
       expect.stringContaining("The user 'bob' is disabled"),
     ]);
@@ -105,7 +105,7 @@ function refusalOf(conf: string, aclFile: string | null = null): string {
   if (!line.run) throw new Error(line.print);
   const host = new TestHost();
   if (aclFile !== null) host.pages.set('/u.acl', Buffer.from(aclFile));
-  return new Node(host, line.config).access.refusal?.join('\n') ?? 'none';
+  return new Node(host, line.config).access.startupErrors?.join('\n') ?? 'none';
 }
 
 describe('a start is refused', () => {

@@ -211,7 +211,7 @@ describe('while it waits', () => {
   test('SIGTERM waits', () => {
     const pair = waiting();
     const ends: number[] = [];
-    pair.here.node.machine = { block() {}, crash() {}, tidy() {}, exit: (code) => void ends.push(code) };
+    pair.here.node.machine = { block() {}, crash() {}, cleanUp() {}, exit: (code) => void ends.push(code) };
     pair.here.node.server.shutdown.signal('SIGTERM');
     pair.pass(4900);
     expect(ends).toEqual([]);

@@ -296,7 +296,7 @@ describe('while keys are on their way', () => {
   });
 
   test.each<[string, (node: Node) => void, string]>([
-    ['a change of role ends it', (node) => node.migration.abandon(), READING],
+    ['a change of role ends it', (node) => node.migration.abort(), READING],
     ['so does a failover by hand: replicas would not hear of its DEL', (node) => node.writesPaused(1), READING],
     ['slots that go do not', (node) => node.slotsLost([0]), ''],
   ])('%s', (_, change, expected) => {

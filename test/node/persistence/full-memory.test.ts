@@ -19,7 +19,7 @@ test.each([['save 3600 1'], ['appendonly yes']])('a start with %s ends with the 
   for (const [path, bytes] of before.host.pages) host.pages.set(path, bytes);
   const node = nodeOn(host, [conf]);
   const exits: number[] = [];
-  node.machine = { block: () => {}, crash: () => {}, tidy: () => {}, exit: (code) => void exits.push(code) };
+  node.machine = { block: () => {}, crash: () => {}, cleanUp: () => {}, exit: (code) => void exits.push(code) };
   node.engine.arena.pool.canAllocate = () => false;
   node.start();
   host.pass(1000);

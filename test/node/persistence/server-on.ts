@@ -83,7 +83,7 @@ export class ServerOn {
     });
     this.node = nodeOn(this.host, ['enable-debug-command yes', ...conf]);
     const exit = (code: number): void => void this.exits.push(code);
-    this.node.machine = { block: () => {}, crash: () => {}, tidy: () => {}, exit };
+    this.node.machine = { block: () => {}, crash: () => {}, cleanUp: () => {}, exit };
     if (this.node.config.clusterEnabled && this.node.join() !== null) throw new Error('the node cannot join');
     this.node.start(() => (this.isReady = true));
   }

@@ -20,7 +20,7 @@ function inOneTurn(server: LoneNode, ...said: readonly (readonly [TestConnection
   const { node } = server;
   for (const [{ client }, text] of said) {
     const bytes = Buffer.from(text, 'latin1');
-    bytes.copy(node.requestHandler.shared);
+    bytes.copy(node.requestHandler.readBuffer);
     if (client !== null) node.received(client, bytes.length);
   }
   server.host.finishTurn();

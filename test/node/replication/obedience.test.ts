@@ -216,7 +216,7 @@ describe('a link for which little may be gathered', () => {
     const [primary, replica] = all.nodes as [LittleNode, LittleNode];
     let told = 0;
     const accept = primary.node.accept.bind(primary.node);
-    primary.node.accept = (link) => accept(Object.assign(link, { gatherParts: () => void told++ }));
+    primary.node.accept = (link) => accept(Object.assign(link, { enableNagle: () => void told++ }));
     follow(replica, primary);
     all.pass(50);
     expectSame(primary, replica);

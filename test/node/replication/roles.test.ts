@@ -304,7 +304,7 @@ describe('SHUTDOWN', () => {
     const { all, nodes } = family(2);
     const [primary, replica] = nodes as [LittleNode, LittleNode];
     const ends: number[] = [];
-    primary.node.machine = { block: () => {}, crash: () => {}, tidy: () => {}, exit: (code) => ends.push(code) };
+    primary.node.machine = { block: () => {}, crash: () => {}, cleanUp: () => {}, exit: (code) => ends.push(code) };
     replica.isUp = false;
     primary.run('SET', 'k', 'x');
     expect(primary.connect().run('SHUTDOWN')).toBe('');
@@ -345,8 +345,8 @@ describe('a replica that lags', () => {
     const { all, nodes } = family(2);
     const [primary, replica] = nodes as [LittleNode, LittleNode];
     primary.run('CONFIG', 'SET', 'client-output-buffer-limit', limit);
-    for (const { link, feed } of primary.node.clients.all.values())
-      if (feed !== null) Object.assign(link, { queuedBytes: () => 2 ** 21 });
+    for (const { link, replicaState } of primary.node.clients.all.values())
+      if (replicaState !== null) Object.assign(link, { queuedBytes: () => 2 ** 21 });
     replica.isUp = false;
     for (let sent = 0; sent < bytes; sent += 100_000) primary.run('SET', 'big', 'x'.repeat(100_000));
     all.pass(10);

@@ -201,7 +201,7 @@ describe('the file of a snapshot', () => {
     const accept = primary.node.accept.bind(primary.node);
     const queuedBytes = (): number => (primary.node.replication.replicas.size > 0 ? 2 ** 30 : 0);
     primary.node.accept = (link) => accept(Object.assign(link, { queuedBytes }));
-    primary.node.machine = { block: () => {}, crash: () => {}, tidy: () => {}, exit: () => {} };
+    primary.node.machine = { block: () => {}, crash: () => {}, cleanUp: () => {}, exit: () => {} };
     follow(replica, primary);
     all.pass(ms);
     expect(filesOf(primary)).toHaveLength(1);

@@ -79,7 +79,7 @@ export class AofLoad implements Load {
   private setLoading(isLoading: boolean): void {
     this.aof.isLoading = isLoading;
     this.node.dispatcher.propagation.mute(isLoading);
-    this.node.followExpiry();
+    this.node.updateExpiry();
   }
 
   get loadedBytes(): number {

@@ -160,7 +160,7 @@ export class AppendLog {
     if (this.node.config.aofTimestampEnabled) this.annotate();
     this.add(bytes, from, to, view);
     const { replyQueue, host } = this.node;
-    replyQueue.before = this.flushInTurn;
+    replyQueue.writeAof = this.flushInTurn;
     if (this.isArmed) return;
     this.isArmed = true;
     host.endOfIteration(this.endOfIteration); // there may be no reply at all

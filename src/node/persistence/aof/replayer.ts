@@ -6,7 +6,7 @@
  * critical and the load continues, as in Redis: files that an operator has edited contain such commands.
  */
 import type { Request } from '../../../resp/request.js';
-import { Client, NOWHERE } from '../../client.js';
+import { Client, NO_CONNECTION } from '../../client.js';
 import type { Node } from '../../node.js';
 import { ApplyGuard } from '../../replication/apply-guard.js';
 
@@ -16,7 +16,7 @@ export class Replayer {
   private readonly execId: number;
 
   constructor(private readonly node: Node) {
-    this.client = new Client(-1, node, NOWHERE, node.host.monotonicMs());
+    this.client = new Client(-1, node, NO_CONNECTION, node.host.monotonicMs());
     this.client.fromPrimary = true;
     this.guard = this.client.applyGuard = new ApplyGuard(node, {
       allowsConflicts: () => true,

@@ -101,7 +101,7 @@ export class Rewriting {
   /** Begins the first base, when the append-only file is turned on. False if that fails. */
   beginFirst(): boolean {
     const { node } = this;
-    const isInExec = node.migration.isAmidExec || (node.requestHandler.served?.inExec ?? false);
+    const isInExec = node.migration.isExecSuspended || (node.requestHandler.currentClient?.inExec ?? false);
     if (this.mustWait && !this.isOn) return this.schedule('but there is already another background operation');
     if (isInExec) return this.schedule('during a transaction');
     if (this.isOn) {

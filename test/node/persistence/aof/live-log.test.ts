@@ -31,7 +31,7 @@ describe('one write a turn, ahead of its replies', () => {
     const { node } = server;
     for (const client of [a, b]) {
       const bytes = Buffer.from(written('INCR n') + written('INCR n'));
-      if (client.client !== null) node.received(client.client, bytes.copy(node.requestHandler.shared));
+      if (client.client !== null) node.received(client.client, bytes.copy(node.requestHandler.readBuffer));
     }
     server.host.finishTurn();
     expect(server.steps).toEqual([`append to the log ${INCR}`, 'reply :1\r\n:2', 'reply :3\r\n:4']);

@@ -166,7 +166,7 @@ test('what a replica acknowledges is durable', () => {
   for (const [i, line] of ['WAIT 1 0', 'SET k v'].entries()) {
     const client = clients[i]?.client ?? null; // both in one turn: the replica hears SET and GETACK at once
     if (client !== null)
-      primary.node.received(client, Buffer.from(written(line)).copy(primary.node.requestHandler.shared));
+      primary.node.received(client, Buffer.from(written(line)).copy(primary.node.requestHandler.readBuffer));
   }
   primary.host.finishTurn();
   all.pass(10);

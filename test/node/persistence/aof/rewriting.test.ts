@@ -243,7 +243,7 @@ test.each<[string, string]>([
   const connection = server.connect();
   const bytes = Buffer.from(written('CONFIG SET appendonly no') + written(line)); // both in one turn
   host.lookMicros = 200_000; // and everything takes long
-  if (connection.client !== null) node.received(connection.client, bytes.copy(node.requestHandler.shared));
+  if (connection.client !== null) node.received(connection.client, bytes.copy(node.requestHandler.readBuffer));
   expect(node.engine.mustSweep).toBe(true);
   host.lookMicros = 0;
   host.finishTurn();

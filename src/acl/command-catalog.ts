@@ -7,9 +7,9 @@ import { CATEGORIES } from '../commands/row.js';
 import type { Command } from '../commands/table.js';
 
 /** Which arguments are channels: only the first, or all of them, as names or as patterns. */
-export type ChannelPlaces = 'first' | 'names' | 'patterns';
+export type ChannelArguments = 'first' | 'names' | 'patterns';
 
-const CHANNELS: ReadonlyMap<string, ChannelPlaces> = new Map([
+const CHANNELS: ReadonlyMap<string, ChannelArguments> = new Map([
   ['publish', 'first'],
   ['spublish', 'first'],
   ['subscribe', 'names'],
@@ -17,7 +17,7 @@ const CHANNELS: ReadonlyMap<string, ChannelPlaces> = new Map([
   ['psubscribe', 'patterns'],
 ]);
 
-export const channelsOf = (command: Command): ChannelPlaces | null => CHANNELS.get(command.name) ?? null;
+export const channelsOf = (command: Command): ChannelArguments | null => CHANNELS.get(command.name) ?? null;
 
 export class CommandCatalog {
   private list: readonly Command[] | null = null;

@@ -8,36 +8,36 @@
  */
 
 /** Larger buffers are allocated with their exact size and are not pooled. */
-const LONGEST = 4 << 20;
-const KEPT_BYTES = 16 << 20;
+const MAX_POOLED_BYTES = 4 << 20;
+const MAX_TOTAL_BYTES = 16 << 20;
 
 export class BufferPool {
   /** The free buffers, by their size. */
-  private readonly kept = new Map<number, ArrayBufferLike[]>();
+  private readonly free = new Map<number, ArrayBufferLike[]>();
   private bytes = 0;
 
   /** Returns an uninitialised buffer. */
   take(length: number): Buffer {
-    if (length > LONGEST) return Buffer.allocUnsafeSlow(length);
-    const whole = 1 << (32 - Math.clz32(length - 1));
-    const spare = this.kept.get(whole)?.pop();
-    if (spare !== undefined) this.bytes -= whole;
-    return Buffer.from(spare ?? Buffer.allocUnsafeSlow(whole).buffer, 0, length);
+    if (length > MAX_POOLED_BYTES) return Buffer.allocUnsafeSlow(length);
+    const size = 1 << (32 - Math.clz32(length - 1));
+    const spare = this.free.get(size)?.pop();
+    if (spare !== undefined) this.bytes -= size;
+    return Buffer.from(spare ?? Buffer.allocUnsafeSlow(size).buffer, 0, length);
   }
 
   /**
    * Returns a buffer that is no longer referenced. A full pool is emptied, because it evidently holds the wrong sizes.
    */
-  give({ buffer }: Buffer): void {
-    const whole = buffer.byteLength;
-    if (whole > LONGEST) return;
-    if (this.bytes + whole > KEPT_BYTES) {
-      this.kept.clear();
+  release({ buffer }: Buffer): void {
+    const size = buffer.byteLength;
+    if (size > MAX_POOLED_BYTES) return;
+    if (this.bytes + size > MAX_TOTAL_BYTES) {
+      this.free.clear();
       this.bytes = 0;
     }
-    this.bytes += whole;
-    const alike = this.kept.get(whole);
-    if (alike === undefined) this.kept.set(whole, [buffer]);
-    else alike.push(buffer);
+    this.bytes += size;
+    const sameSize = this.free.get(size);
+    if (sameSize === undefined) this.free.set(size, [buffer]);
+    else sameSize.push(buffer);
   }
 }

@@ -2,7 +2,7 @@
  * maxmemory-clients: who has to go when all clients together hold too much, and who may stay.
  */
 import { describe, expect, test } from 'vitest';
-import { LoneNode, type TestConnection } from '../support/lone-node.js';
+import { LoneNode, type TestConnection } from '../../support/lone-node.js';
 
 const KB = 1024;
 const MB = 1024 * KB;

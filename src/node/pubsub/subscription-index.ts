@@ -10,17 +10,17 @@
 /** The approximate memory of a subscription in both maps, excluding the topic name. */
 const ENTRY_BYTES = 100;
 
-interface Held {
+interface ClientTopics {
   readonly topics: Set<string>;
   bytes: number;
 }
 
-const NOBODY: ReadonlySet<never> = new Set<never>();
-const NOTHING: readonly string[] = [];
+const NO_CLIENTS: ReadonlySet<never> = new Set<never>();
+const NO_TOPICS: readonly string[] = [];
 
-export class Book<C extends object> {
+export class SubscriptionIndex<C extends object> {
   private readonly byTopic = new Map<string, Set<C>>();
-  private readonly byClient = new Map<C, Held>();
+  private readonly byClient = new Map<C, ClientTopics>();
 
   /** The number of topics that have subscribers. */
   get topicCount(): number {
@@ -33,13 +33,13 @@ export class Book<C extends object> {
 
   /** Returns the live set of a topic's subscribers, which may change during iteration. */
   subscribers(topic: string): ReadonlySet<C> {
-    return this.byTopic.get(topic) ?? NOBODY;
+    return this.byTopic.get(topic) ?? NO_CLIENTS;
   }
 
   /** Returns a copy of the client's topics, so that the caller can unsubscribe while iterating. */
   topicsOf(client: C): readonly string[] {
-    const held = this.byClient.get(client);
-    return held === undefined ? NOTHING : [...held.topics];
+    const entry = this.byClient.get(client);
+    return entry === undefined ? NO_TOPICS : [...entry.topics];
   }
 
   countOf(client: C): number {
@@ -53,11 +53,11 @@ export class Book<C extends object> {
 
   /** Adds a subscription. Returns false if it already existed. */
   add(client: C, topic: string): boolean {
-    let held = this.byClient.get(client);
-    if (held === undefined) this.byClient.set(client, (held = { topics: new Set(), bytes: 0 }));
-    if (held.topics.has(topic)) return false;
-    held.topics.add(topic);
-    held.bytes += ENTRY_BYTES + topic.length;
+    let entry = this.byClient.get(client);
+    if (entry === undefined) this.byClient.set(client, (entry = { topics: new Set(), bytes: 0 }));
+    if (entry.topics.has(topic)) return false;
+    entry.topics.add(topic);
+    entry.bytes += ENTRY_BYTES + topic.length;
     const subscribers = this.byTopic.get(topic);
     if (subscribers === undefined) this.byTopic.set(topic, new Set([client]));
     else subscribers.add(client);
@@ -66,10 +66,10 @@ export class Book<C extends object> {
 
   /** Removes a subscription. Returns false if it did not exist. */
   remove(client: C, topic: string): boolean {
-    const held = this.byClient.get(client);
-    if (held === undefined || !held.topics.delete(topic)) return false;
-    held.bytes -= ENTRY_BYTES + topic.length;
-    if (held.topics.size === 0) this.byClient.delete(client);
+    const entry = this.byClient.get(client);
+    if (entry === undefined || !entry.topics.delete(topic)) return false;
+    entry.bytes -= ENTRY_BYTES + topic.length;
+    if (entry.topics.size === 0) this.byClient.delete(client);
     const subscribers = this.byTopic.get(topic);
     subscribers?.delete(client);
     if (subscribers?.size === 0) this.byTopic.delete(topic);

@@ -6,18 +6,20 @@
 import type { Denial } from '../../commands/acl/api.js';
 import type { Config } from '../config/config.js';
 
-const ONCE_MORE_MS = 60_000;
+const GROUPING_MS = 60_000;
 /** Only this many recent entries are searched for a duplicate. */
-const LOOKED_AT = 10;
+const MAX_SEARCHED_ENTRIES = 10;
 /** Longer strings are truncated, because any client can cause an entry with a key or client name of many megabytes. */
-const TEXT_MAX = 1024;
+const MAX_TEXT_LENGTH = 1024;
 
 /** Copies the prefix, because a sliced string would keep the whole original in memory. */
-function beginningOf(text: string): string {
-  return text.length <= TEXT_MAX ? text : Buffer.from(text.slice(0, TEXT_MAX), 'latin1').toString('latin1');
+function truncate(text: string): string {
+  return text.length <= MAX_TEXT_LENGTH
+    ? text
+    : Buffer.from(text.slice(0, MAX_TEXT_LENGTH), 'latin1').toString('latin1');
 }
 
-export class Denials {
+export class AclLog {
   readonly name = 'ACL log';
   private entries: Denial[] = [];
 
@@ -31,16 +33,16 @@ export class Denials {
     return this.entries.reduce((sum, { object, user, client }) => sum + object.length + user.length + client.length, 0);
   }
 
-  note(denial: Omit<Denial, 'count'>): void {
+  add(denial: Omit<Denial, 'count'>): void {
     const { object, user, client } = denial;
     const entry = {
       ...denial,
-      object: beginningOf(object),
-      user: beginningOf(user),
-      client: beginningOf(client),
+      object: truncate(object),
+      user: truncate(user),
+      client: truncate(client),
     };
-    const like = this.entries.slice(0, LOOKED_AT).findIndex((each) => isSame(each, entry));
-    const [before] = like < 0 ? [] : this.entries.splice(like, 1);
+    const index = this.entries.slice(0, MAX_SEARCHED_ENTRIES).findIndex((each) => isSame(each, entry));
+    const [before] = index < 0 ? [] : this.entries.splice(index, 1);
     this.entries.unshift({ ...entry, count: (before?.count ?? 0) + 1 });
     const { acllogMaxLen } = this.config;
     if (this.entries.length > acllogMaxLen) this.entries.length = acllogMaxLen;
@@ -52,6 +54,6 @@ export class Denials {
 }
 
 function isSame(a: Denial, b: Omit<Denial, 'count'>): boolean {
-  if (a.reason !== b.reason || a.context !== b.context || Math.abs(a.at - b.at) > ONCE_MORE_MS) return false;
+  if (a.reason !== b.reason || a.context !== b.context || Math.abs(a.at - b.at) > GROUPING_MS) return false;
   return a.object === b.object && a.user === b.user;
 }

@@ -3,7 +3,7 @@
  */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { Book } from '../../../src/node/pubsub/book.js';
+import { SubscriptionIndex } from '../../../src/node/pubsub/subscription-index.js';
 import { Frame } from '../../../src/node/pubsub/frames.js';
 import { ReplyWriter } from '../../../src/resp/writer.js';
 
@@ -18,7 +18,7 @@ test('both sides agree, whatever happens', () => {
   );
   fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
-      const book = new Book<(typeof CLIENTS)[number]>();
+      const book = new SubscriptionIndex<(typeof CLIENTS)[number]>();
       let pairs: (readonly [client: object, topic: string])[] = [];
       const has = (client: object, topic: string): boolean => pairs.some(([c, t]) => c === client && t === topic);
       for (const [what, client, topic] of steps) {
@@ -49,7 +49,7 @@ test('a frame is what the reply writer would write, in both protocols', () => {
         reply.resp = resp;
         reply.pushHeader(parts.length);
         for (const part of parts) reply.bulkBytes(part);
-        expect(frame.in(resp).equals(reply.buf.subarray(0, reply.pos))).toBe(true);
+        expect(frame.encodedFor(resp).equals(reply.buf.subarray(0, reply.pos))).toBe(true);
       }
     }),
   );

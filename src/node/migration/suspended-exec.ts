@@ -18,7 +18,7 @@ import type { Request } from '../../resp/request.js';
 import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 
-export class HeldExec {
+export class SuspendedExec {
   private readonly request: Request;
   private readonly unit: OpenUnit;
   /** True if the transaction created a key that a client is blocked on. That client is served after the EXEC. */
@@ -36,33 +36,33 @@ export class HeldExec {
     this.unit = dispatcher.propagation.suspend();
     this.isReady = (checks.alert & ALERT.ready) !== 0;
     checks.set('ready', false);
-    checks.isAmidExec = true;
-    if (client.stopped === null) throw new Error('Cannot suspend an EXEC that has no suspended command');
-    client.stopped.answered = out.takeFrom(mark);
+    checks.isExecSuspended = true;
+    if (client.suspension === null) throw new Error('Cannot suspend an EXEC that has no suspended command');
+    client.suspension.replies = out.takeFrom(mark);
   }
 
   /** Resumes the EXEC until it finishes or is suspended again. The caller must have called `selectClient`. */
-  goOn(): void {
+  resume(): void {
     const { node, client } = this;
     const { checks, requestHandler, replyQueue, dispatcher } = node;
-    checks.isAmidExec = false;
+    checks.isExecSuspended = false;
     const waiting = checks.endPause('migrate');
-    node.followExpiry();
+    node.updateExpiry();
     replyQueue.sendAll();
-    if (client.pushed !== null) replyQueue.pushFirst(client);
+    if (client.pushed !== null) replyQueue.inlinePushes(client);
     if (this.isReady) checks.set('ready', true);
     dispatcher.propagation.resume(this.unit);
     client.waiting = false;
-    requestHandler.served = client;
+    requestHandler.currentClient = client;
     dispatcher.call(this.request, client);
-    if (client.stopped === null) {
-      node.noteTime(dispatcher.startedMs); // the time used for expiry was frozen until now
+    if (client.suspension === null) {
+      node.updateTime(dispatcher.startedMs); // the time used for expiry was frozen until now
       checks.afterRequest(this.request.command, client);
     }
-    requestHandler.served = null;
+    requestHandler.currentClient = null;
     if (client.gone) requestHandler.dropReplies();
     else replyQueue.flush(client);
-    if (client.stopped === null) this.over(waiting);
+    if (client.suspension === null) this.finish(waiting);
     else node.host.endOfIteration(() => node.blocking.letGoOn(waiting)); // they are postponed again, in order
   }
 
@@ -70,7 +70,7 @@ export class HeldExec {
    * Serves the requests that arrived in the meantime, starting with this client's. They are deferred to the end of the
    * event-loop iteration, so that they do not run inside the code that resumed the EXEC.
    */
-  private over(waiting: readonly Client[]): void {
+  private finish(waiting: readonly Client[]): void {
     const { node, client } = this;
     if (client.gone) node.gone(client); // the EXEC may have subscribed it after it disconnected
     client.waiting = true;

@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { type Addressee, ReplyQueue, type ReplyLink } from '../../src/node/connections/reply-queue.js';
-import { BASE_SIZE, ReplyWriter } from '../../src/resp/writer.js';
-import { tries } from '../support/tries.js';
+import { type Recipient, ReplyQueue, type ReplyLink } from '../../../src/node/connections/reply-queue.js';
+import { BASE_SIZE, ReplyWriter } from '../../../src/resp/writer.js';
+import { tries } from '../../support/tries.js';
 
 /** A connection whose system takes what it is told to take, and shows whether a buffer changed before it was taken. */
-class Peer implements Addressee, ReplyLink {
+class Peer implements Recipient, ReplyLink {
   readonly link = this;
   readonly closing = false;
   pushed: Buffer[] | null = null;
