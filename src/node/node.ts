@@ -30,7 +30,7 @@ import { Memory } from './memory.js';
 import { Migration } from './migration/migration.js';
 import type { ClusterHooks } from './cluster/effect-runner.js';
 import { Redirector } from './cluster/redirector.js';
-import { StartLoading } from './persistence/loading.js';
+import { StartupLoader } from './persistence/loading.js';
 import { Storage } from './persistence/storage.js';
 import { NodeReplication } from './replication/api.js';
 import { Replication } from './replication/replication.js';
@@ -75,7 +75,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   fatal: (reason: string) => void = (reason) => {
     throw new Error(reason);
   };
-  readonly loading = new StartLoading(this);
+  readonly loading = new StartupLoader(this);
   readonly replication: Replication;
   readonly replicationApi: NodeReplication;
   readonly migration = new Migration(this);
@@ -116,7 +116,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     this.server = new Administration(this);
     this.diagnosis = new Diagnosis(this);
     this.memory.usageOf.busLinks = () => this.membership?.linkBytes ?? 0;
-    this.memory.expiryCycle.mustRest = () => this.migration.isExecSuspended || this.loading.facts !== null;
+    this.memory.expiryCycle.mustRest = () => this.migration.isExecSuspended || this.loading.progress !== null;
     this.memory.onCheckChange = (isOn) => this.checks.set('memory', isOn);
     config.onAct('maxmemory', () => this.memory.limitChanged());
     config.onChange(() => this.applyConfig());
@@ -147,7 +147,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     this.checkClientTimeouts(now);
     for (const cause of this.checks.expiredPauses()) this.unpause(cause);
     if (this.migration.isExecSuspended) return this.membership?.tick();
-    if (this.loading.facts !== null) return this.server.shutdown.tick();
+    if (this.loading.progress !== null) return this.server.shutdown.tick();
     this.memory.tick(CRON_MS);
     if (this.memory.expiry.enabled) this.keyEvents.ownMortals?.expire();
     this.clientEviction.tick();

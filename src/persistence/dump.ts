@@ -1,42 +1,45 @@
 /**
- * DUMP, RESTORE and MIGRATE: one value as bytes that travel alone.
+ * The serialized payloads of DUMP, RESTORE and MIGRATE.
  *
- *   │ type │ value as in an RDB file │ version u16 │ CRC64 of all before it │
- *   │ libraries as in an RDB file    │                                      │     FUNCTION DUMP and RESTORE
+ *   │ type │ value in RDB encoding     │ version u16 │ CRC64 of the preceding bytes │
+ *   │ function libraries, RDB encoding │ version u16 │ CRC64                        │    FUNCTION DUMP and RESTORE
  *
- * A payload may come from anyone: the checksum says no more than that it arrived as it was sent. Whether the value is
- * sound is found out while it is built, in full, always.
+ * Payloads are untrusted input, and the checksum only detects accidental corruption. The value is therefore always
+ * fully validated while it is built.
  */
 import type { Slice } from '../base/slice.js';
 import type { Engine } from '../keyspace/engine.js';
 import { NONE } from '../keyspace/entry.js';
 import type { Database } from '../keyspace/database.js';
 import type { Libraries } from './functions/libraries.js';
-import { readPayload, writeLibrary } from './functions/library-form.js';
+import { readPayload, writeLibrary } from './functions/library-encoding.js';
 import { ELEMENTS, ValueBuilder } from './rdb-builder.js';
 import { OK, RdbInput } from './rdb-input.js';
-import { CHECKSUM_BYTES, NEWEST_OF_PAYLOADS, RDB_VERSION } from './rdb-layout.js';
+import { CHECKSUM_BYTES, MAX_PAYLOAD_TYPE, RDB_VERSION } from './rdb-layout.js';
 import { type OutputOptions, RdbOutput } from './rdb-output.js';
 import { isHuge, typeNumber, ValueWriter } from './rdb-values.js';
 
 const VERSION_BYTES = 2;
 const FOOTER_BYTES = VERSION_BYTES + CHECKSUM_BYTES;
-/** The longest payload that a server takes: the default of its `proto-max-bulk-len`. */
-const PAYLOAD_MAX = 512 * 1024 * 1024;
+/** The largest payload that a server accepts with the default `proto-max-bulk-len`. */
+const MAX_PAYLOAD_BYTES = 512 * 1024 * 1024;
 
 export interface DumpSettings {
   readonly rdbcompression: boolean;
   readonly sanitizeDumpPayload: 'no' | 'yes' | 'clients';
 }
 
-/** Makes payloads and takes them in: one for a node. */
+/** Creates, verifies and restores payloads. Each node has one instance. */
 export class Dumps implements OutputOptions {
   readonly checksum = true;
-  /** DEBUG SET-SKIP-CHECKSUM-VALIDATION: fuzzers need it to get past the checksum. */
+  /** DEBUG SET-SKIP-CHECKSUM-VALIDATION, which fuzzers need to get past the checksum. */
   skipsChecksum = false;
   /** The reason why the last `build` failed. */
   reason = '';
-  /** INFO dump_payload_sanitizations. All packs are looked into; those count that `sanitize-dump-payload` means. */
+  /**
+   * INFO dump_payload_sanitizations. Every listpack is validated, but counted only if `sanitize-dump-payload` asks for
+   * it.
+   */
   sanitized = 0;
   private readonly out = new RdbOutput(this);
   private readonly values = new ValueWriter(this.out);
@@ -58,35 +61,35 @@ export class Dumps implements OutputOptions {
     return this.settings.rdbcompression;
   }
 
-  /** The payload of a key's value: a copy, the caller's own. */
+  /** Serializes the value of a key. The caller owns the returned buffer. */
   payload(db: Database, e: number): Uint8Array {
     const { out, values } = this;
     out.crc.reset();
     out.byte(typeNumber(db.kind(e)));
     if (!values.start(db, e)) values.step(Number.POSITIVE_INFINITY);
-    return this.sealed();
+    return this.addFooter();
   }
 
   /**
-   * The same for MIGRATE, while all clients wait: a huge value is not packed, since packing and unpacking take longer
-   * than sending it as it is. Only what would be too long then is packed after all.
+   * Like `payload`, for MIGRATE, which blocks all clients. A huge value is not compressed, because that takes longer
+   * than sending it uncompressed, unless the payload would exceed `maxBytes`.
    */
-  quickPayload(db: Database, e: number, most = PAYLOAD_MAX): Uint8Array {
+  quickPayload(db: Database, e: number, maxBytes = MAX_PAYLOAD_BYTES): Uint8Array {
     if (!isHuge(db, e)) return this.payload(db, e);
-    this.out.packs = false;
+    this.out.mayCompress = false;
     const payload = this.payload(db, e);
-    this.out.packs = true;
-    return payload.length <= most ? payload : this.payload(db, e);
+    this.out.mayCompress = true;
+    return payload.length <= maxBytes ? payload : this.payload(db, e);
   }
 
   payloadOfLibraries(libraries: Libraries): Uint8Array {
     const { out } = this;
     out.crc.reset();
     for (const { code } of libraries.all) writeLibrary(out, code);
-    return this.sealed();
+    return this.addFooter();
   }
 
-  private sealed(): Uint8Array {
+  private addFooter(): Uint8Array {
     const { out } = this;
     out.byte(RDB_VERSION & 255);
     out.byte(RDB_VERSION >> 8);
@@ -94,12 +97,12 @@ export class Dumps implements OutputOptions {
     return out.take();
   }
 
-  /** The libraries of a payload that was verified, or the reason why it has none. */
+  /** Returns the libraries in a verified payload, or an error message. */
   librariesOf(payload: Slice): Libraries | string {
     return readPayload(bodyOf(payload));
   }
 
-  /** Whether a payload is of a version that is known, and arrived as it was sent. */
+  /** Checks the RDB version and the checksum of a payload. */
   verify(payload: Slice): boolean {
     const { u8, view, off, len } = payload;
     if (len < FOOTER_BYTES) return false;
@@ -112,21 +115,22 @@ export class Dumps implements OutputOptions {
     return crc.isAt(view, footer + VERSION_BYTES);
   }
 
-  private count(packs: number): void {
+  private count(validated: number): void {
     const { sanitizeDumpPayload } = this.settings;
-    const isAsked = sanitizeDumpPayload === 'clients' ? !this.engine.isExpirySuspended : sanitizeDumpPayload === 'yes';
-    if (isAsked) this.sanitized += packs; // `clients` are all but our primary
+    const isRequested =
+      sanitizeDumpPayload === 'clients' ? !this.engine.isExpirySuspended : sanitizeDumpPayload === 'yes';
+    if (isRequested) this.sanitized += validated; // `clients` excludes the primary
   }
 
   /**
-   * Builds the value of a payload that was verified, for a key that expires at `at`. The entry is in no table yet: the
-   * caller passes it to `hang` or `release`. NONE if the value is not sound.
+   * Builds the value in a verified payload, for a key that expires at `at`. Returns NONE if the value is corrupt. The
+   * entry is not in a database yet: the caller must `insert` or `release` it.
    */
   build(payload: Slice, key: Slice, at: number): number {
     const { builder } = this;
     const input = bodyOf(payload);
     const type = input.byte();
-    if (type > NEWEST_OF_PAYLOADS) {
+    if (type > MAX_PAYLOAD_TYPE) {
       this.reason = `Unknown RDB encoding type ${type}`;
       return NONE;
     }
@@ -135,7 +139,7 @@ export class Dumps implements OutputOptions {
       if (type >= 0) r = builder.start(input, type, key, at);
       if (r === ELEMENTS) r = builder.step(input);
     } catch (error) {
-      builder.abandon(); // there was no memory for all of it
+      builder.abandon(); // out of memory
       throw error;
     }
     if (r !== OK) {
@@ -145,8 +149,8 @@ export class Dumps implements OutputOptions {
     }
     const { entry } = builder;
     builder.entry = NONE;
-    this.count(builder.check.looked);
-    builder.check.looked = 0;
+    this.count(builder.validator.validated);
+    builder.validator.validated = 0;
     return entry;
   }
 }

@@ -1,58 +1,58 @@
 /**
- * The target of a snapshot: an RDB file (rdb-writer.ts), or the commands of an AOF base (aof/aof-writer.ts).
+ * The output format of a snapshot: an RDB file (rdb-writer.ts) or AOF commands (aof/aof-writer.ts).
  *
  *   begin ▸ library … ▸ selectDatabase ▸ entry entry entry … ▸ selectDatabase ▸ … ▸ end          take at any time
  *
- * A huge value may be written in pieces. Then nothing else may come between them; what must be written meanwhile goes
- * to another writer, and from there over here by `append`. HOT. `e` is the entry of a key.
+ * A huge value can be written in chunks, and nothing may be written between them. Keys that must be written meanwhile
+ * go to a side writer and are added later with `append`. HOT. `e` is the entry of a key.
  */
 import type { Kind } from '../keyspace/entry.js';
 import type { Database } from '../keyspace/database.js';
 import type { TypeValues } from '../keyspace/types/values.js';
-import type { StreamForm } from './streams/stream-form.js';
+import type { StreamFormat } from './streams/stream-format.js';
 
-/** Collections with more members take too long to be written at once: about 0.3 µs each. */
+/** Collections with more members take too long to write at once, at about 0.3 µs per member. */
 export const OPEN_ABOVE = 16_384;
 
-/** A huge value that is being written: each `piece` writes about so many bytes more. */
-export interface EntryPieces {
-  /** True once the value is complete. */
-  piece(bytes: number): boolean;
+/** A huge value that is being written in chunks. */
+export interface ChunkedEntry {
+  /** Writes about `bytes` more bytes. Returns true when the value is complete. */
+  writeChunk(bytes: number): boolean;
 }
 
 export interface KeyWriter {
-  /** A set, hash or sorted set of more members is written member by member. */
+  /** A set, hash or sorted set with more members than this is written member by member. */
   readonly openAbove: number;
   /** The number of bytes that `take` would return. */
   readonly pendingBytes: number;
-  /** Returns all bytes written since the last call: a copy, the caller's own. */
+  /** Returns the bytes written since the last call. The caller owns the buffer. */
   take(): Uint8Array;
-  /** The same without a copy: they are good until more is written. */
+  /** Like `take`, but without a copy. The bytes are valid until the next write. */
   lend(): Uint8Array;
-  /** Makes another writer of the same kind, for keys that must wait until a value in pieces is complete. */
-  beside(): KeyWriter;
-  /** Writes the part in front of all keys, with facts about the server where the format has room for them. */
+  /** Creates a writer of the same format, for keys that must wait until a chunked value is complete. */
+  createSideWriter(): KeyWriter;
+  /** Writes the file header, including the aux fields if the format has them. */
   begin(aux: readonly (readonly [name: string, value: string])[]): void;
-  /** A library of functions: all of them stand in front of all keys. */
+  /** Writes a function library. Libraries must be written before the first key. */
   library(code: Uint8Array): void;
-  /** The keys that follow belong to this database; how many there are is a hint. */
-  selectDatabase(index: number, keys: number, mortals: number): void;
-  /** A whole key. */
+  /** Selects the database for the following keys. The counts are size hints for the loader. */
+  selectDatabase(index: number, keys: number, volatileKeys: number): void;
+  /** Writes a complete key. */
   entry(db: Database, e: number): void;
-  /** Runs a write for which a client waits: nothing is compressed. */
-  hastily(write: () => void): void;
-  /** Whether a key is worth being written in pieces. */
+  /** Runs `write` with compression turned off, because a client is waiting for it. */
+  withoutCompression(write: () => void): void;
+  /** Whether a key is large enough to be written in chunks. */
   isHuge(db: Database, e: number): boolean;
-  /** Begins a key whose value is written in pieces. */
-  startEntry(db: Database, e: number): EntryPieces;
-  /** Begins a big set, hash or sorted set, whose members are written one by one, in any order, each once. */
+  /** Starts a key whose value is written in chunks. */
+  startEntry(db: Database, e: number): ChunkedEntry;
+  /** Starts a large set, hash or sorted set. Each member must then be written exactly once, in any order. */
   startMembers(db: Database, e: number): void;
-  /** A member of a collection of this kind. */
+  /** Writes one member of the collection started by `startMembers`. */
   member(values: TypeValues, kind: Kind, m: number): void;
-  /** Begins a huge stream, whose parts are written one by one. */
-  startStream(db: Database, e: number): StreamForm;
-  /** Adds whole keys that another writer wrote. */
+  /** Starts a huge stream, which is then written part by part. */
+  startStream(db: Database, e: number): StreamFormat;
+  /** Appends complete keys produced by another writer. */
   append(bytes: Uint8Array): void;
-  /** Writes the part behind all keys. */
+  /** Writes the file trailer. */
   end(): void;
 }

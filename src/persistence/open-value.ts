@@ -1,16 +1,16 @@
 /**
- * A big set, hash or sorted set that is written while it changes: member by member, so that no client waits for it. A
- * million members at once would stop the server for some 0.3 s.
+ * Writes a large set, hash or sorted set into a snapshot member by member while it keeps changing. Such a value is
+ * called open. Writing a million members at once would block the server for about 0.3 s.
  *
- *   hashes, bits reversed   0 ────────────── place ──────────────────── 2³²
- *                             written          │ not yet, but for `early`
+ *   hashes, bits reversed   0 ────────────── cursor ─────────────────── 2³²
+ *                             written          │ not yet, except `early`
  *
- * The walk is that of SSCAN. What it has passed is a matter of a member's hash alone, whatever buckets split or merge
- * meanwhile. Ahead of it, a member about to be changed or removed is written first; those, and members that are new,
- * are remembered as `early` and left out when the walk comes to them. The count stands in front and was taken at the
- * beginning, and it stays right: each member of that moment is written once.
+ * The iteration works like SSCAN: whether the cursor has passed a member depends only on its hash, even if buckets
+ * split or merge. A member ahead of the cursor is written just before it is changed or removed. Those members and newly
+ * added ones are recorded in `early` and skipped later. So each member that existed at the start is written exactly
+ * once, and the count written at the start stays correct.
  *
- * Each has a writer of its own: several values may be open, but only one at a time is sent.
+ * Several values can be open, each with its own writer, but only one at a time is copied to the output.
  */
 import type { Engine } from '../keyspace/engine.js';
 import { HASH, type Kind, NONE, SEG_MASK, SEG_SHIFT } from '../keyspace/entry.js';
@@ -24,30 +24,30 @@ import type { OpenGroup } from './streams/open-group.js';
 import { OpenStream } from './streams/open-stream.js';
 import type { KeyWriter } from './key-writer.js';
 
-/** A bucket costs as much of a step as this many bytes. Some buckets are looked at in any case. */
+/** Visiting a bucket uses this many bytes of a step's budget. Every step may visit a minimum number of buckets. */
 const BUCKET_BYTES = 8;
-const BUCKETS_AT_LEAST = 256;
+const MIN_BUCKETS = 256;
 
-/** The number of buckets after which a step ends, even if none of them had anything left to write. */
+/** The maximum number of buckets to visit in a step, even if they yield nothing to write. */
 export function bucketsFor(bytes: number): number {
-  return Math.max(BUCKETS_AT_LEAST, bytes / BUCKET_BYTES);
+  return Math.max(MIN_BUCKETS, bytes / BUCKET_BYTES);
 }
 
 export class OpenMembers {
-  /** The record of the collection: it moves with the entry of its key. */
+  /** The address of the collection's record, which changes when the key's entry moves. */
   record: number;
-  /** The entry, if no key has it any more: it is freed when all is written. */
+  /** The entry, if its key has been deleted or overwritten. It is freed once the value has been written. */
   orphan = NONE;
   isDone = false;
   private readonly kind: Kind;
-  private place = 0;
+  private cursor = 0;
   private readonly early = new IntegerSet();
 
   constructor(
     private readonly engine: Engine,
     db: Database,
     e: number,
-    /** The index of its database. */
+    /** The database index. */
     readonly index: number,
     readonly writer: KeyWriter,
   ) {
@@ -60,14 +60,14 @@ export class OpenMembers {
     return this.writer.pendingBytes;
   }
 
-  /** Writes about so many bytes more, or stops earlier after looking at many buckets. */
-  piece(bytes: number): void {
+  /** Writes about `bytes` more bytes, or fewer if the bucket limit is reached first. */
+  writeChunk(bytes: number): void {
     const { engine, record, writer } = this;
-    const enough = writer.pendingBytes + bytes;
+    const target = writer.pendingBytes + bytes;
     let buckets = bucketsFor(bytes);
-    while (!this.isDone && writer.pendingBytes < enough && --buckets >= 0) {
-      const next = engine.tables.scan(record, this.place, this.visit);
-      this.place = next;
+    while (!this.isDone && writer.pendingBytes < target && --buckets >= 0) {
+      const next = engine.tables.scan(record, this.cursor, this.visit);
+      this.cursor = next;
       this.isDone = next === 0;
     }
   }
@@ -82,7 +82,7 @@ export class OpenMembers {
 
   private isAhead(m: number): boolean {
     const hash = this.engine.arena.i32[m >>> SEG_SHIFT][((m & SEG_MASK) << 1) + HASH];
-    return !this.isDone && reverse(hash) >>> 0 >= reverse(this.place) >>> 0;
+    return !this.isDone && reverse(hash) >>> 0 >= reverse(this.cursor) >>> 0;
   }
 
   /** Called before a member is changed. */
@@ -111,17 +111,17 @@ export class OpenMembers {
 
 export type OpenValue = OpenMembers | OpenStream;
 
-/** All values that are open, in the order in which they are sent. */
+/** The open values of a snapshot, in output order. */
 export class OpenValues implements MemberGuard, StreamGuard {
   private readonly queue: OpenValue[] = [];
   private readonly byRecord = new Map<number, OpenValue>();
-  /** Groups of open streams, and whose consumers are whose. Those that are written stay, and do nothing any more. */
+  /** The consumer groups of open streams, by group and by consumer. Finished groups stay here but ignore changes. */
   private readonly groups = new Map<number, OpenGroup>();
   private readonly byConsumer = new Map<number, OpenGroup>();
 
   constructor(private readonly engine: Engine) {}
 
-  /** The value whose turn it is. */
+  /** The value that is output next. */
   get first(): OpenValue | undefined {
     return this.queue[0];
   }
@@ -149,19 +149,19 @@ export class OpenValues implements MemberGuard, StreamGuard {
     members.guard = streams.nodes.guard = guard;
   }
 
-  /** Ends the first value: it is written, or no longer wanted. */
+  /** Removes the first value, after it has been written or the snapshot has been cancelled. */
   close(): void {
     const value = this.queue.shift();
     if (value === undefined) throw new Error('no value is open');
     const { engine } = this;
     this.byRecord.delete(value.record);
     if (value instanceof OpenStream) value.close();
-    if (this.queue.length === 0) this.rest();
+    if (this.queue.length === 0) this.reset();
     const { orphan, record } = value;
     if (orphan !== NONE) engine.lazyFree.take(orphan, kindOf(engine.arena, orphan), record);
   }
 
-  private rest(): void {
+  private reset(): void {
     this.guard(null);
     this.groups.clear();
     this.byConsumer.clear();
@@ -171,7 +171,7 @@ export class OpenValues implements MemberGuard, StreamGuard {
     while (this.queue.length > 0) this.close();
   }
 
-  /** Keeps an entry that is about to be freed until its value is written. */
+  /** Defers freeing an entry until its value has been written. Returns false if the value is not open. */
   keeps(e: number, record: number): boolean {
     const value = this.byRecord.get(record);
     if (value === undefined) return false;
@@ -209,7 +209,7 @@ export class OpenValues implements MemberGuard, StreamGuard {
     this.members(t)?.moved(m, to);
   }
 
-  // ── nodes and groups of streams ─────────────────────────────────────────────
+  // ── stream nodes and consumer groups ────────────────────────────────────────
 
   private stream(r: number): OpenStream | null {
     const value = this.byRecord.get(r);
@@ -247,6 +247,6 @@ export class OpenValues implements MemberGuard, StreamGuard {
   }
 
   groupRemoving(g: number): boolean {
-    return this.groups.get(g)?.leaving() ?? false;
+    return this.groups.get(g)?.groupRemoving() ?? false;
   }
 }

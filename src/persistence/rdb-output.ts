@@ -1,11 +1,11 @@
 /**
- * Bytes of an RDB file in the making: a buffer that grows, and the forms in which lengths and strings are written.
+ * The output buffer of the RDB writer. It grows as needed and encodes lengths and strings.
  *
- *   │ taken already │ pending: what `take` gives next ........ │ room │
+ *   │ already taken │ pending: returned by the next `take` │ free │
  *
- * The checksum is computed over what is pending when it is taken: once over long stretches, not once a byte.
+ * The checksum is updated in bulk when the pending bytes are taken, which is faster than updating it on each write.
  *
- * HOT. `u8` and `view` are the buffer, `end` the place of the next byte; what reserves room may exchange them.
+ * HOT. `u8` and `view` are the buffer, and `end` is the write position. `reserve` may replace the buffer.
  */
 import { copyBytes, viewOf } from '../base/bytes.js';
 import { Crc64 } from '../base/crc64.js';
@@ -14,16 +14,16 @@ import { parseInteger } from '../base/numbers.js';
 import type { Slice } from '../base/slice.js';
 import { INTSET_HEADER } from '../keyspace/types/structures/intset.js';
 import { LISTPACK_FRAME, LISTPACK_HEADER, writeListpackHeader } from '../keyspace/types/structures/listpack.js';
-import { COMPRESS_ABOVE, COMPRESS_GAIN, INTEGER_CHARS, LENGTH_32, LENGTH_64, STRING_FORM } from './rdb-layout.js';
+import { COMPRESS_ABOVE, COMPRESS_GAIN, INTEGER_CHARS, LENGTH_32, LENGTH_64, STRING_ENCODING } from './rdb-layout.js';
 
 const NO_BYTES = new Uint8Array(0);
-const FIRST_BYTES = 1 << 16;
-/** A buffer that became bigger than this goes with what was taken. */
-const KEPT_BYTES = 1 << 20;
+const INITIAL_BYTES = 1 << 16;
+/** A buffer larger than this is handed to the caller instead of being reused. */
+const MAX_IDLE_BYTES = 1 << 20;
 const TWO_14 = 1 << 14;
 const TWO_32 = 0x100000000;
-/** A length and the byte of a form take at most this. */
-const HEAD_BYTES = 19;
+/** The maximum size of a string header: an encoding byte and two lengths. */
+const MAX_HEADER_BYTES = 19;
 
 export interface OutputOptions {
   /** rdbcompression. */
@@ -34,14 +34,14 @@ export interface OutputOptions {
 
 export class RdbOutput {
   readonly crc = new Crc64();
-  /** False while a client waits for the written bytes: packing takes ten times as long. */
-  packs = true;
-  private u8 = new Uint8Array(FIRST_BYTES);
+  /** False while a client is waiting for the output, because compression makes writing ten times slower. */
+  mayCompress = true;
+  private u8 = new Uint8Array(INITIAL_BYTES);
   private view = viewOf(this.u8);
   private end = 0;
-  /** The end of the bytes that the checksum covers. */
+  /** The end of the checksummed bytes. */
   private summed = 0;
-  /** A listpack or intset with its frame, as it is about to be written. */
+  /** Scratch space for adding the header and terminator to a listpack or intset. */
   private framed = NO_BYTES;
   private framedView = viewOf(NO_BYTES);
   private readonly lzf = new LzfCompressor();
@@ -52,22 +52,22 @@ export class RdbOutput {
     return this.end;
   }
 
-  /** Hands over what is pending: a copy, or the buffer itself where that has become too big to be kept. */
+  /** Returns the pending bytes: a copy, or the buffer itself if it is too large to reuse. */
   take(): Uint8Array {
     const lent = this.lend();
     return lent.buffer === this.u8.buffer ? lent.slice() : lent;
   }
 
-  /** Shows what is pending, until more is written. */
+  /** Returns the pending bytes without a copy. They are valid until the next write. */
   lend(): Uint8Array {
-    this.sum();
+    this.updateChecksum();
     const { end, u8 } = this;
     this.end = this.summed = 0;
-    if (u8.length > KEPT_BYTES) this.grow(FIRST_BYTES);
+    if (u8.length > MAX_IDLE_BYTES) this.grow(INITIAL_BYTES);
     return u8.subarray(0, end);
   }
 
-  private sum(): void {
+  private updateChecksum(): void {
     if (this.options.checksum) this.crc.update(this.u8, this.view, this.summed, this.end - this.summed);
     this.summed = this.end;
   }
@@ -91,11 +91,11 @@ export class RdbOutput {
   }
 
   length(n: number): void {
-    this.reserve(HEAD_BYTES);
+    this.reserve(MAX_HEADER_BYTES);
     this.putLength(n);
   }
 
-  /** Writes a length where room is reserved already. */
+  /** Writes a length into space that has already been reserved. */
   private putLength(n: number): void {
     if (n < 64) this.u8[this.end++] = n;
     else if (n < TWO_14) {
@@ -113,17 +113,17 @@ export class RdbOutput {
     }
   }
 
-  /** A length of which each of 64 bits counts, by its words. */
-  wide(high: number, low: number): void {
+  /** Writes a length with full 64-bit precision, given as two 32-bit halves. */
+  length64(high: number, low: number): void {
     if (high === 0) return this.length(low);
-    this.reserve(HEAD_BYTES);
+    this.reserve(MAX_HEADER_BYTES);
     this.u8[this.end] = LENGTH_64;
     this.view.setUint32(this.end + 1, high);
     this.view.setUint32(this.end + 5, low);
     this.end += 9;
   }
 
-  /** A moment or another integer below 2^53, as 64 bits little endian. */
+  /** Writes a timestamp or another integer below 2^53 as 64 bits, little endian. */
   int64(n: number): void {
     this.reserve(8);
     const hi = Math.floor(n / TWO_32);
@@ -138,21 +138,21 @@ export class RdbOutput {
     this.end += 8;
   }
 
-  /** Bytes as they are. */
+  /** Writes bytes without a length prefix. */
   raw(u8: Uint8Array, view: DataView, off: number, n: number): void {
     this.reserve(n);
     copyBytes(this.u8, this.view, this.end, u8, view, off, n);
     this.end += n;
   }
 
-  /** The CRC of all that was written so far, at the end: zeros where none is wanted. */
+  /** Writes the CRC64 of all bytes so far, or zeros if checksums are disabled. */
   checksum(): void {
-    this.sum();
+    this.updateChecksum();
     this.reserve(8);
     if (this.options.checksum) this.crc.write(this.view, this.end);
     else this.view.setFloat64(this.end, 0);
     this.end += 8;
-    this.summed = this.end; // nothing is to be said of the checksum itself
+    this.summed = this.end; // the checksum does not cover itself
   }
 
   // ── strings ───────────────────────────────────────────────────────────────
@@ -166,50 +166,50 @@ export class RdbOutput {
     this.string(slice.u8, slice.view, slice.off, slice.len);
   }
 
-  /** A string in its shortest form: as an integer, packed, or as it is. */
+  /** Writes a string in its shortest encoding: integer, LZF or raw. */
   string(u8: Uint8Array, view: DataView, off: number, n: number): void {
-    this.reserve(n + HEAD_BYTES);
+    this.reserve(n + MAX_HEADER_BYTES);
     if (n <= INTEGER_CHARS && this.putInteger(parseInteger(u8, off, n))) return;
-    if (n > COMPRESS_ABOVE && this.packs && this.options.compress && this.putPacked(u8, view, off, n)) return;
+    if (n > COMPRESS_ABOVE && this.mayCompress && this.options.compress && this.putCompressed(u8, view, off, n)) return;
     this.putLength(n);
     copyBytes(this.u8, this.view, this.end, u8, view, off, n);
     this.end += n;
   }
 
-  /** False for what is no integer of 32 bits. */
+  /** Returns false if `n` is not a 32-bit integer. */
   private putInteger(n: number): boolean {
     const { u8, view, end } = this;
     if ((n | 0) !== n) return false;
     if (n >= -128 && n <= 127) {
-      u8[end] = STRING_FORM.INT8;
+      u8[end] = STRING_ENCODING.INT8;
       u8[end + 1] = n;
       this.end = end + 2;
     } else if (n >= -32_768 && n <= 32_767) {
-      u8[end] = STRING_FORM.INT16;
+      u8[end] = STRING_ENCODING.INT16;
       view.setInt16(end + 1, n, true);
       this.end = end + 3;
     } else {
-      u8[end] = STRING_FORM.INT32;
+      u8[end] = STRING_ENCODING.INT32;
       view.setInt32(end + 1, n, true);
       this.end = end + 5;
     }
     return true;
   }
 
-  /** False for what does not become shorter. */
-  private putPacked(u8: Uint8Array, view: DataView, off: number, n: number): boolean {
+  /** Returns false if compression does not save enough. */
+  private putCompressed(u8: Uint8Array, view: DataView, off: number, n: number): boolean {
     const { lzf } = this;
-    const packed = lzf.compress(u8, view, off, n, n - COMPRESS_GAIN);
-    if (packed === 0) return false;
-    this.u8[this.end++] = STRING_FORM.LZF;
-    this.putLength(packed);
+    const compressed = lzf.compress(u8, view, off, n, n - COMPRESS_GAIN);
+    if (compressed === 0) return false;
+    this.u8[this.end++] = STRING_ENCODING.LZF;
+    this.putLength(compressed);
     this.putLength(n);
-    copyBytes(this.u8, this.view, this.end, lzf.out, lzf.outView, 0, packed);
-    this.end += packed;
+    copyBytes(this.u8, this.view, this.end, lzf.out, lzf.outView, 0, compressed);
+    this.end += compressed;
     return true;
   }
 
-  /** Entries of a listpack, which are `count`, as a string that is a whole one. */
+  /** Writes `count` listpack entries as a string that contains a complete listpack. */
   listpack(entries: Slice, count: number): void {
     const n = entries.len;
     this.frame(n + LISTPACK_FRAME);
@@ -218,7 +218,7 @@ export class RdbOutput {
     this.string(this.framed, this.framedView, 0, n + LISTPACK_FRAME);
   }
 
-  /** Integers of one width, as a string that is a whole intset. */
+  /** Writes integers of `width` bytes each as a string that contains a complete intset. */
   intset(integers: Slice, width: number): void {
     const n = integers.len;
     this.frame(n + INTSET_HEADER);
@@ -229,8 +229,8 @@ export class RdbOutput {
   }
 
   private frame(n: number): void {
-    if (n <= this.framed.length && this.framed.length <= KEPT_BYTES) return;
-    this.framed = new Uint8Array(Math.max(n, FIRST_BYTES));
+    if (n <= this.framed.length && this.framed.length <= MAX_IDLE_BYTES) return;
+    this.framed = new Uint8Array(Math.max(n, INITIAL_BYTES));
     this.framedView = viewOf(this.framed);
   }
 }

@@ -1,42 +1,42 @@
 /**
- * Whether an RDB file has any key in it, and what it says of itself, by a look at its first bytes.
+ * Reads the start of an RDB file to get its aux fields and to find out whether it contains any keys.
  *
- *   REDIS0010 ▸ AUX name value ▸ AUX … ▸ FUNCTION2 code ▸ …     noted, and passed over
- *                                         EOF                   no key
- *                                         anything else         keys, or what loading will find to be broken
+ *   REDIS0010 ▸ AUX name value ▸ AUX … ▸ FUNCTION2 code ▸ …     aux fields are collected, libraries skipped
+ *                                         EOF                   no keys
+ *                                         anything else         keys, or corruption that the loader will report
  */
-import { isLibrary, readCode } from './functions/library-form.js';
-import { MORE, OK, RdbInput, RdbText } from './rdb-input.js';
+import { isLibrary, readCode } from './functions/library-encoding.js';
+import { MORE, OK, RdbInput, RdbString } from './rdb-input.js';
 import { MAGIC_BYTES, OPCODE } from './rdb-layout.js';
 
-export type Content = 'keys' | 'none' | 'not-known-yet';
+export type RdbContent = 'keys' | 'none' | 'not-known-yet';
 
 export interface Peek {
-  readonly content: Content;
+  readonly content: RdbContent;
   readonly aux: ReadonlyMap<string, string>;
 }
 
-/** `head`: the first bytes of the file; where they do not suffice, that is not known yet. */
+/** `head` is the start of the file. If it is too short to decide, the content is 'not-known-yet'. */
 export function peek(head: Uint8Array): Peek {
   const aux = new Map<string, string>();
   return { content: contentOf(head, aux), aux };
 }
 
-function contentOf(head: Uint8Array, aux: Map<string, string>): Content {
+function contentOf(head: Uint8Array, aux: Map<string, string>): RdbContent {
   const input = new RdbInput(false);
-  const text = new RdbText();
+  const text = new RdbString();
   input.accept(head.subarray(MAGIC_BYTES));
   for (;;) {
     const opcode = input.byte();
     if (opcode === MORE) return 'not-known-yet';
     if (opcode === OPCODE.EOF) return 'none';
     if (opcode !== OPCODE.AUX && !isLibrary(opcode)) return 'keys';
-    const r = isLibrary(opcode) ? passLibrary(input, opcode) : readAux(input, text, aux);
+    const r = isLibrary(opcode) ? skipLibrary(input, opcode) : readAux(input, text, aux);
     if (r !== OK) return r === MORE ? 'not-known-yet' : 'keys';
   }
 }
 
-function readAux(input: RdbInput, text: RdbText, aux: Map<string, string>): number {
+function readAux(input: RdbInput, text: RdbString, aux: Map<string, string>): number {
   const r = input.text(text);
   if (r !== OK) return r;
   const name = text.toString();
@@ -45,7 +45,7 @@ function readAux(input: RdbInput, text: RdbText, aux: Map<string, string>): numb
   return ofValue;
 }
 
-function passLibrary(input: RdbInput, opcode: number): number {
+function skipLibrary(input: RdbInput, opcode: number): number {
   const code = readCode(input, opcode);
   return typeof code === 'number' ? code : OK;
 }

@@ -1,14 +1,14 @@
 /**
- * Loads an RDB file that arrives in pieces of any size: `feed` takes one, and loads each key as soon as it is complete.
+ * An incremental RDB loader. `feed` takes chunks of any size and loads each key as soon as it is complete.
  *
- *   stage   MAGIC ─▶ OPCODE ⇄ KEY ⇄ ELEMENTS          a step reads one whole thing, or goes back to its start
+ *   stage   MAGIC ─▶ OPCODE ⇄ KEY ⇄ ELEMENTS          a step reads one whole item, or rewinds to its start
  *                      └─▶ CHECKSUM ─▶ DONE            and waits for more bytes
  *
- * A feed costs no more time than its bytes are worth, so the size of a feed is the size of a slice. A key is put into
- * its database when it is complete, never before. A primary drops expired keys at once; a replica keeps them until its
- * primary says so. A value that cannot be loaded ends the load, with a reason that names the key.
+ * The time spent in `feed` is proportional to the chunk size, so the caller controls the length of a slice. A key is
+ * inserted only once it is complete. A primary drops expired keys, while a replica keeps them until its primary deletes
+ * them. A value that cannot be loaded fails the load with an error that names the key.
  *
- * HOT. `r` is what a step gave: OK to go on, or one of the codes of rdb-input.ts.
+ * HOT. `r` is the result of a step: OK to continue, or one of the codes in rdb-input.ts.
  */
 import { quote } from '../base/quoting.js';
 import type { Database } from '../keyspace/database.js';
@@ -16,50 +16,50 @@ import { NO_EXPIRY, NONE } from '../keyspace/entry.js';
 import type { Engine } from '../keyspace/engine.js';
 import { BulkInserter } from '../keyspace/bulk-inserter.js';
 import { Libraries } from './functions/libraries.js';
-import { readCode } from './functions/library-form.js';
-import { describeDatabase, type Fed, type LoadOptions, type LoadTarget } from './load-terms.js';
+import { readCode } from './functions/library-encoding.js';
+import { describeDatabase, type FeedResult, type LoadOptions, type LoadTarget } from './load-types.js';
 import { ELEMENTS, EMPTY, ValueBuilder } from './rdb-builder.js';
-import { mayBeMortal } from './versions/mortal-fields.js';
-import { BAD, MORE, moduleName, OK, RdbInput, RdbText } from './rdb-input.js';
-import { CHECKSUM_BYTES, CHECKSUM_SINCE, MAGIC_BYTES, OPCODE, UNREADABLE } from './rdb-layout.js';
-import { isLaterOpcode, NO_HEAD, passLater, readHead, typeIn, typeInFile } from './versions/rdb-versions.js';
+import { mayHaveFieldTtls } from './versions/field-ttls.js';
+import { BAD, MORE, moduleName, OK, RdbInput, RdbString } from './rdb-input.js';
+import { CHECKSUM_BYTES, CHECKSUM_SINCE, MAGIC_BYTES, OPCODE, UNSUPPORTED_TYPES } from './rdb-layout.js';
+import { isNewerOpcode, NO_HEADER, skipNewerOpcode, readHeader, typeIn, typeInFile } from './versions/rdb-versions.js';
 
-const MORE_PLEASE: Fed = { kind: 'more' };
+const NEED_MORE: FeedResult = { kind: 'more' };
 
 export const STAGE = { MAGIC: 0, OPCODE: 1, KEY: 2, ELEMENTS: 3, CHECKSUM: 4, DONE: 5, BROKEN: 6 } as const;
 
-export const NOT_SAID = -1;
-const SHOWN_BYTES = 128; // the longest part of a key in a message
+export const UNSET = -1;
+const MAX_KEY_DISPLAY_BYTES = 128; // keys are cut to this length in messages
 
 export class RdbLoader {
   readonly aux = new Map<string, string>();
-  /** Libraries of functions in the file: the caller of the load keeps them. */
+  /** The function libraries in the file. The caller installs them. */
   readonly libraries = new Libraries();
   keysLoaded = 0;
   keysExpired = 0;
   emptyKeysSkipped = 0;
-  /** Bytes that belonged to the file so far. */
+  /** Bytes of the file consumed so far. */
   bytesLoaded = 0;
-  /** True if the file says that no checksum was computed for it. */
+  /** True if the file was saved with checksums disabled. */
   checksumMissing = false;
-  /** True if the load ended at a sound value for which there is no place here: the file is not damaged. */
-  isForeign = false;
+  /** True if the load failed on valid data that sextet does not support, rather than on corruption. */
+  isUnsupported = false;
 
   protected readonly input: RdbInput;
   protected readonly builder: ValueBuilder;
-  protected readonly key = new RdbText();
-  protected readonly value = new RdbText();
+  protected readonly key = new RdbString();
+  protected readonly value = new RdbString();
   protected db: Database;
   protected stage: number = STAGE.MAGIC;
-  // Facts from opcodes about the key that follows.
+  // The type and metadata of the next key.
   protected type = 0;
   protected expireAt = NO_EXPIRY;
-  protected idleSeconds = NOT_SAID;
-  protected frequency = NOT_SAID;
+  protected idleSeconds = UNSET;
+  protected frequency = UNSET;
   private readonly engine: Engine;
-  private readonly hangers: BulkInserter;
-  private from = 0; // where in the input this feed began
-  private head = NO_HEAD;
+  private readonly inserter: BulkInserter;
+  private from = 0; // the input position at the start of this feed
+  private header = NO_HEADER;
   private reason = '';
 
   constructor(
@@ -70,58 +70,58 @@ export class RdbLoader {
     this.engine = this.db.engine;
     this.input = new RdbInput(options.checksum);
     this.builder = new ValueBuilder(this.engine);
-    this.builder.mortals.now = options.now;
-    this.hangers = new BulkInserter(this.engine);
+    this.builder.fieldTtls.now = options.now;
+    this.inserter = new BulkInserter(this.engine);
   }
 
-  get packsChecked(): number {
-    return this.builder.check.looked;
+  get validatedCount(): number {
+    return this.builder.validator.validated;
   }
 
-  /** Takes the next bytes, in any split. They may be overwritten after it returns. */
-  feed(bytes: Uint8Array): Fed {
+  /** Parses the next chunk. The caller may reuse the buffer afterwards. */
+  feed(bytes: Uint8Array): FeedResult {
     const { input } = this;
     input.accept(bytes);
     const held = input.end - input.p;
     if (held < input.wanted) {
-      if (this.stage === STAGE.CHECKSUM) input.keep();
+      if (this.stage === STAGE.CHECKSUM) input.retain();
       else input.wait();
-      return MORE_PLEASE;
+      return NEED_MORE;
     }
     input.wanted = 0;
     this.from = input.p;
     const r = this.run();
     this.bytesLoaded = this.offset;
-    if (r === BAD || !this.settle()) return this.broken();
+    if (r === BAD || !this.flush()) return this.broken();
     if (this.stage === STAGE.DONE) {
       const rest = input.end - input.p;
       input.p = input.end;
-      input.keep();
+      input.retain();
       return { kind: 'done', rest };
     }
-    input.keep();
-    return MORE_PLEASE;
+    input.retain();
+    return NEED_MORE;
   }
 
   /** False for files of old versions, which end without a checksum. */
   get hasChecksum(): boolean {
-    return this.head.version >= CHECKSUM_SINCE;
+    return this.header.version >= CHECKSUM_SINCE;
   }
 
-  /** The offset in the file of the next byte, in the middle of a feed. */
+  /** The file offset of the next byte. Only meaningful during `feed`. */
   protected get offset(): number {
     return this.bytesLoaded + this.input.p - this.from;
   }
 
-  /** Frees a value that was not complete. The keys that are complete stay. */
+  /** Aborts the load and frees the incomplete value. Keys that have been inserted stay. */
   abandon(): void {
-    this.hangers.abandon();
+    this.inserter.abandon();
     this.builder.abandon();
     this.input.wanted = 0;
     this.stage = STAGE.BROKEN;
   }
 
-  private broken(): Fed {
+  private broken(): FeedResult {
     this.abandon();
     return { kind: 'broken', reason: this.reason };
   }
@@ -131,13 +131,13 @@ export class RdbLoader {
     return BAD;
   }
 
-  /** Ends the load at bytes that are sound, but that nothing here can hold. */
-  private noPlace(reason: string): number {
-    this.isForeign = true;
+  /** Fails the load on data that is valid but unsupported. */
+  private unsupported(reason: string): number {
+    this.isUnsupported = true;
     return this.bad(reason);
   }
 
-  /** Steps until bytes are missing, something is wrong or the file ends. */
+  /** Runs steps until the input is exhausted, an error occurs or the file ends. */
   private run(): number {
     const { input } = this;
     for (;;) {
@@ -145,7 +145,7 @@ export class RdbLoader {
       const r = this.step();
       if (this.stage === STAGE.DONE) return OK;
       if (r === OK) continue;
-      if (r === MORE && this.stage !== STAGE.ELEMENTS) return input.retreat(start);
+      if (r === MORE && this.stage !== STAGE.ELEMENTS) return input.rewind(start);
       return r;
     }
   }
@@ -154,20 +154,20 @@ export class RdbLoader {
     const { stage } = this;
     if (stage === STAGE.OPCODE) return this.readOpcode();
     if (stage === STAGE.KEY) return this.readKey();
-    if (stage === STAGE.ELEMENTS) return this.conclude(this.stepValue());
+    if (stage === STAGE.ELEMENTS) return this.finishKey(this.stepValue());
     if (stage === STAGE.MAGIC) return this.readMagic();
     if (stage === STAGE.CHECKSUM) return this.readChecksum();
-    return stage === STAGE.DONE ? OK : this.bad('The file was broken before.');
+    return stage === STAGE.DONE ? OK : this.bad('The load has already failed.');
   }
 
-  // ── around the keys ───────────────────────────────────────────────────────
+  // ── header, opcodes and checksum ──────────────────────────────────────────
 
   protected readMagic(): number {
     const { input } = this;
     if (!input.has(MAGIC_BYTES)) return MORE;
-    const head = readHead(input.u8.subarray(input.p, input.p + MAGIC_BYTES));
-    if (typeof head === 'string') return this.bad(head);
-    this.head = head;
+    const header = readHeader(input.u8.subarray(input.p, input.p + MAGIC_BYTES));
+    if (typeof header === 'string') return this.bad(header);
+    this.header = header;
     input.p += MAGIC_BYTES;
     this.stage = STAGE.OPCODE;
     return OK;
@@ -179,7 +179,7 @@ export class RdbLoader {
       this.stage = STAGE.DONE;
       return OK;
     }
-    input.countChecksum(input.p);
+    input.updateChecksum(input.p);
     if (!input.has(CHECKSUM_BYTES)) return MORE;
     const { view, p, crc } = input;
     this.checksumMissing = view.getInt32(p, true) === 0 && view.getInt32(p + 4, true) === 0;
@@ -198,8 +198,8 @@ export class RdbLoader {
     const code = input.byte();
     if (code < OPCODE.FUNCTION2) {
       if (code === MORE) return MORE;
-      if (isLaterOpcode(this.head, code)) return this.passLater(code);
-      this.type = typeIn(this.head, code);
+      if (isNewerOpcode(this.header, code)) return this.skipNewerOpcode(code);
+      this.type = typeIn(this.header, code);
       this.stage = STAGE.KEY;
       return OK;
     }
@@ -216,18 +216,18 @@ export class RdbLoader {
         return OK;
       case OPCODE.IDLE:
         this.idleSeconds = input.length();
-        return this.verdict(this.idleSeconds);
+        return this.checkLength(this.idleSeconds);
       case OPCODE.FREQ:
         this.frequency = input.byte();
-        return this.verdict(this.frequency);
+        return this.checkLength(this.frequency);
       case OPCODE.EOF:
         this.stage = STAGE.CHECKSUM;
         return OK;
       case OPCODE.SELECTDB:
         return this.selectDatabase();
       case OPCODE.RESIZEDB: {
-        const keys = this.verdict(input.length());
-        return keys === OK ? this.verdict(input.length()) : keys;
+        const keys = this.checkLength(input.length());
+        return keys === OK ? this.checkLength(input.length()) : keys;
       }
       case OPCODE.AUX:
         return this.readAux();
@@ -238,23 +238,23 @@ export class RdbLoader {
     }
   }
 
-  /** The result of reading a length: OK, or the code in its place. */
-  protected verdict(n: number): number {
+  /** Converts the result of reading a length to OK, MORE or BAD. */
+  protected checkLength(n: number): number {
     if (n >= 0) return OK;
     return n === MORE ? MORE : this.bad('Invalid length.');
   }
 
-  private passLater(code: number): number {
-    const r = passLater(this.head, code, this.input);
-    return typeof r === 'string' ? this.noPlace(r) : this.verdict(r);
+  private skipNewerOpcode(code: number): number {
+    const r = skipNewerOpcode(this.header, code, this.input);
+    return typeof r === 'string' ? this.unsupported(r) : this.checkLength(r);
   }
 
   protected selectDatabase(): number {
     const index = this.input.length();
-    if (index < 0) return this.verdict(index);
+    if (index < 0) return this.checkLength(index);
     const { databaseCount } = this.target;
     if (index >= databaseCount) return this.bad(describeDatabase(index, databaseCount));
-    if (!this.settle()) return BAD;
+    if (!this.flush()) return BAD;
     this.db = this.target.database(index);
     return OK;
   }
@@ -262,9 +262,9 @@ export class RdbLoader {
   protected readAux(): number {
     const { input, key, value } = this;
     const name = input.text(key);
-    if (name !== OK) return this.verdict(name);
+    if (name !== OK) return this.checkLength(name);
     const read = input.text(value);
-    if (read !== OK) return this.verdict(read);
+    if (read !== OK) return this.checkLength(read);
     this.aux.set(key.toString().toLowerCase(), value.toString());
     return OK;
   }
@@ -277,7 +277,7 @@ export class RdbLoader {
 
   private readLibrary(opcode: number): number {
     const code = readCode(this.input, opcode);
-    return typeof code === 'number' ? this.verdict(code) : this.keepLibrary(code);
+    return typeof code === 'number' ? this.checkLength(code) : this.keepLibrary(code);
   }
 
   protected keepLibrary(code: Uint8Array): number {
@@ -290,16 +290,16 @@ export class RdbLoader {
   private readKey(): number {
     const { input, key } = this;
     const read = input.text(key);
-    if (read !== OK) return this.verdict(read);
+    if (read !== OK) return this.checkLength(read);
     const r = this.startValue();
     if (r === ELEMENTS) {
       this.stage = STAGE.ELEMENTS;
       return OK;
     }
-    return this.conclude(r);
+    return this.finishKey(r);
   }
 
-  /** Begins the value, once the key is read. */
+  /** Starts the value after the key has been read. */
   protected startValue(): number {
     return this.builder.start(this.input, this.type, this.key, this.expireAt);
   }
@@ -308,12 +308,12 @@ export class RdbLoader {
     return this.builder.step(this.input);
   }
 
-  /** Ends a key whose value is complete, empty or broken: it is stored, skipped or ends the load. */
-  protected conclude(r: number): number {
+  /** Finishes a key: stores it, skips it if it is empty or expired, or fails the load if it is corrupt. */
+  protected finishKey(r: number): number {
     if (r === MORE) return MORE;
     if (r === BAD) {
-      this.isForeign = UNREADABLE.has(this.type);
-      return this.bad(`${this.builder.reason} ${this.whichKey()}`);
+      this.isUnsupported = UNSUPPORTED_TYPES.has(this.type);
+      return this.bad(`${this.builder.reason} ${this.describeKey()}`);
     }
     if (r === EMPTY) {
       this.emptyKeysSkipped++;
@@ -323,51 +323,51 @@ export class RdbLoader {
       this.keysExpired++;
       this.options.expired?.(this.db.index, this.keyBytes());
       this.builder.abandon();
-    } else if (!this.hang()) return BAD;
+    } else if (!this.insertKey()) return BAD;
     this.stage = STAGE.OPCODE;
     this.expireAt = NO_EXPIRY;
-    this.idleSeconds = this.frequency = NOT_SAID;
+    this.idleSeconds = this.frequency = UNSET;
     return OK;
   }
 
-  /** Queues a complete key for its place in the database: they are put there many at a time. */
-  protected hang(): boolean {
-    const { mortals } = this.builder;
-    if (mayBeMortal(this.type) && mortals.count > 0)
-      return this.noPlace(`${mortals.describe()} ${this.whichKey()}`) === OK;
+  /** Queues a complete key for bulk insertion. Fails on a hash with field TTLs. */
+  protected insertKey(): boolean {
+    const { fieldTtls } = this.builder;
+    if (mayHaveFieldTtls(this.type) && fieldTtls.count > 0)
+      return this.unsupported(`${fieldTtls.describe()} ${this.describeKey()}`) === OK;
     return this.store();
   }
 
   protected store(): boolean {
     const { builder, db } = this;
     const { entry } = builder;
-    if (this.idleSeconds !== NOT_SAID || this.frequency !== NOT_SAID) this.stamp(entry);
+    if (this.idleSeconds !== UNSET || this.frequency !== UNSET) this.setUsage(entry);
     builder.entry = NONE;
     this.keysLoaded++;
-    if (this.options.replaces === true) this.removeTwin(entry);
-    return this.hangers.add(db, entry) || this.refuseTwin();
+    if (this.options.replaces === true) this.removeExisting(entry);
+    return this.inserter.add(db, entry) || this.rejectDuplicate();
   }
 
-  /** Puts all queued keys into their databases: at the end of each feed none is held back. */
-  private settle(): boolean {
-    return this.hangers.flush() || this.refuseTwin();
+  /** Inserts all queued keys. Called at the end of every `feed` and before a change of database. */
+  private flush(): boolean {
+    return this.inserter.flush() || this.rejectDuplicate();
   }
 
-  /** Removes a key of the same name that was there before the load: a file has no key twice. */
-  private removeTwin(e: number): void {
+  /** Deletes an existing key of the same name. Queued keys need no check, because a valid file has no duplicates. */
+  private removeExisting(e: number): void {
     const { db } = this;
-    const twin = db.peekBytes(db.bytes(e), db.view(e), db.keyOffset(e), db.keyLength(e));
-    if (twin !== NONE) db.remove(twin);
+    const existing = db.peekBytes(db.bytes(e), db.view(e), db.keyOffset(e), db.keyLength(e));
+    if (existing !== NONE) db.remove(existing);
   }
 
-  private refuseTwin(): boolean {
-    const { db, hangers } = this;
-    this.reason = `RDB has duplicated key '${shown(db.keyBytes(hangers.duplicate))}' in DB ${db.index}`;
-    db.release(hangers.duplicate);
+  private rejectDuplicate(): boolean {
+    const { db, inserter } = this;
+    this.reason = `RDB has duplicated key '${formatKey(db.keyBytes(inserter.duplicate))}' in DB ${db.index}`;
+    db.release(inserter.duplicate);
     return false;
   }
 
-  private stamp(e: number): void {
+  private setUsage(e: number): void {
     const { usage, usageClock, now } = this.engine;
     if (usage === 'lfu') {
       if (this.frequency >= 0) this.db.setUsage(e, usageClock.lfuBits(now, this.frequency));
@@ -378,8 +378,8 @@ export class RdbLoader {
     return this.db.index;
   }
 
-  private whichKey(): string {
-    return `(key '${shown(this.keyBytes())}' in DB ${this.databaseIndex}, type ${typeInFile(this.type)})`;
+  private describeKey(): string {
+    return `(key '${formatKey(this.keyBytes())}' in DB ${this.databaseIndex}, type ${typeInFile(this.type)})`;
   }
 
   protected keyBytes(): Uint8Array {
@@ -388,7 +388,7 @@ export class RdbLoader {
   }
 }
 
-/** A key for a message: a long one is cut, and bytes that would break the line are escaped. */
-function shown(bytes: Uint8Array): string {
-  return quote(bytes.subarray(0, SHOWN_BYTES)).slice(1, -1);
+/** Formats a key for a message: cuts it if it is long, and escapes unprintable bytes. */
+function formatKey(bytes: Uint8Array): string {
+  return quote(bytes.subarray(0, MAX_KEY_DISPLAY_BYTES)).slice(1, -1);
 }

@@ -1,13 +1,13 @@
 /**
- * Values as RDB files hold them: the type number of a key, and its value at once or in pieces.
+ * Writes values in their RDB encoding, at once or in chunks (Redis: rdbSaveObject).
  *
- *   small collections    one string that is a whole listpack or intset, as Redis has it in memory
- *   lists                count of nodes, and each as such a string
- *   big collections      count, and all elements; sorted sets from the highest score down, which loads fastest
- *   streams              nodes, counters and groups: at once here, in pieces by streams/open-stream.ts
- *   long strings         from a MiB on as they are, however they would compress: no step takes long
+ *   small collections    one string with a complete listpack or intset, in Redis' in-memory format
+ *   lists                the node count, then each node as such a string
+ *   large collections    the count, then the elements; sorted sets in descending order, which loads fastest
+ *   streams              nodes, counters and groups: at once here, in chunks by streams/open-stream.ts
+ *   long strings         uncompressed from 1 MiB on, so that no step takes long
  *
- * HOT. `r` is the record of a collection. A value that is written in pieces must not change meanwhile.
+ * HOT. `r` is the record of a collection. A value must not change while it is written in chunks.
  */
 import { Slice } from '../base/slice.js';
 import {
@@ -33,23 +33,25 @@ import type { TypeValues } from '../keyspace/types/values.js';
 import { CONTAINER, TYPE } from './rdb-layout.js';
 import type { RdbOutput } from './rdb-output.js';
 import { RdbStream } from './streams/rdb-stream.js';
-import { WholeStream } from './streams/stream-form.js';
+import { StreamWriter } from './streams/stream-format.js';
 
-/** Strings from this length on are not compressed, and are written in pieces. */
+/** Strings of at least this length are written uncompressed and in chunks. */
 export const LONG_STRING = 1 << 20;
-/** Collections from this size on are worth the trouble: each element may be long. */
+/** Larger collections are written in chunks. The limits are low because each element may be long. */
 const MANY_NODES = 16;
 const MANY_MEMBERS = 64;
-/** Bytes of a long string that are written in one go. */
-const PIECE = 1 << 18;
+/** Bytes of a long string written per step. */
+const CHUNK_BYTES = 1 << 18;
 
 /** How one kind of value is written. */
 interface RdbFormat {
   readonly type: number;
-  /** True if the value is large enough to be written in pieces. */
+  /** True if the value is large enough to be written in chunks. */
   isHuge(db: Database, e: number): boolean;
   start(writer: ValueWriter, db: Database, e: number): boolean;
-  /** Writes the next element or piece; true when the value is complete. Null if `start` writes everything. */
+  /**
+   * Writes the next element or chunk, and returns true when the value is complete. Null if `start` writes everything.
+   */
   readonly step: ((writer: ValueWriter) => boolean) | null;
 }
 
@@ -117,7 +119,7 @@ export function typeNumber(kind: Kind): number {
   return FORMATS[kind].type;
 }
 
-/** True if a value is large enough to be written in pieces. */
+/** True if a value is large enough to be written in chunks. */
 export function isHuge(db: Database, e: number): boolean {
   return FORMATS[db.kind(e)].isHuge(db, e);
 }
@@ -128,7 +130,7 @@ export class ValueWriter {
   private values!: TypeValues;
   private readonly table = new TableCursor();
   private readonly tree = new TreeCursor();
-  private stream: WholeStream | null = null;
+  private stream: StreamWriter | null = null;
   private readonly one = new Slice();
   private readonly two = new Slice();
   /** The next node of a list, the next member of a sorted set, or the next byte of a string. */
@@ -149,8 +151,8 @@ export class ValueWriter {
     const { out } = this;
     const { step } = FORMATS[this.kind];
     if (step === null) return true;
-    const enough = out.pendingBytes + bytes;
-    while (out.pendingBytes < enough) if (step(this)) return true;
+    const target = out.pendingBytes + bytes;
+    while (out.pendingBytes < target) if (step(this)) return true;
     return false;
   }
 
@@ -174,7 +176,7 @@ export class ValueWriter {
 
   writeStream(db: Database, e: number): boolean {
     const { streams } = db.engine.values;
-    this.stream ??= new WholeStream(streams, new RdbStream(this.out, streams));
+    this.stream ??= new StreamWriter(streams, new RdbStream(this.out, streams));
     this.stream.write(e);
     return true;
   }
@@ -220,7 +222,7 @@ export class ValueWriter {
 
   stepString(): boolean {
     const { one } = this;
-    const n = Math.min(PIECE, this.stop - this.next);
+    const n = Math.min(CHUNK_BYTES, this.stop - this.next);
     this.out.raw(one.u8, one.view, this.next, n);
     this.next += n;
     return this.next === this.stop;

@@ -1,6 +1,6 @@
 /**
- * Writes an RDB file, key after key (key-writer.ts), for a snapshot or a replica's full sync. Nothing is held but bytes
- * that were not taken yet, and nothing is read but the current key.
+ * The `KeyWriter` for RDB files, used for saves and full syncs. It buffers only the bytes that have not been taken yet,
+ * and reads only the current key.
  *
  * HOT. `e` is the entry of a key.
  */
@@ -8,19 +8,19 @@ import { viewOf } from '../base/bytes.js';
 import { EXTRA, type Kind, KIND_MASK, KIND_SHIFT } from '../keyspace/entry.js';
 import type { Database } from '../keyspace/database.js';
 import type { TypeValues } from '../keyspace/types/values.js';
-import { writeLibrary } from './functions/library-form.js';
-import { type EntryPieces, type KeyWriter, OPEN_ABOVE } from './key-writer.js';
+import { writeLibrary } from './functions/library-encoding.js';
+import { type ChunkedEntry, type KeyWriter, OPEN_ABOVE } from './key-writer.js';
 import { MAGIC, OPCODE, RDB_VERSION, TYPE } from './rdb-layout.js';
 import { type OutputOptions, RdbOutput } from './rdb-output.js';
 import { isHuge, LONG_STRING, typeNumber, ValueWriter } from './rdb-values.js';
 import { RdbStream } from './streams/rdb-stream.js';
-import type { StreamForm } from './streams/stream-form.js';
+import type { StreamFormat } from './streams/stream-format.js';
 
-/** Bits of `meta` that a string without a time of death lacks, unless it was changed in place. */
+/** The `meta` bits that are all zero for a string that has no TTL and has not been modified in place. */
 const NOT_PLAIN = EXTRA | (KIND_MASK << KIND_SHIFT);
 
-export interface WriterOptions extends OutputOptions {
-  /** Whether each key carries when, or how often, it was used: as `maxmemory-policy` is one of LRU or LFU. */
+export interface RdbWriterOptions extends OutputOptions {
+  /** Whether to store each key's LRU idle time or LFU frequency. Depends on `maxmemory-policy`. */
   readonly usage: 'none' | 'lru' | 'lfu';
 }
 
@@ -29,7 +29,7 @@ export class RdbWriter implements KeyWriter {
   private readonly out: RdbOutput;
   private readonly values: ValueWriter;
 
-  constructor(private readonly options: WriterOptions) {
+  constructor(private readonly options: RdbWriterOptions) {
     this.out = new RdbOutput(options);
     this.values = new ValueWriter(this.out);
   }
@@ -46,11 +46,11 @@ export class RdbWriter implements KeyWriter {
     return this.out.lend();
   }
 
-  beside(): RdbWriter {
+  createSideWriter(): RdbWriter {
     return new RdbWriter({ ...this.options, checksum: false });
   }
 
-  /** The magic bytes, and facts of the server. */
+  /** Writes the signature, the version and the aux fields. */
   begin(aux: readonly (readonly [name: string, value: string])[]): void {
     const { out } = this;
     const magic = Buffer.from(MAGIC + String(RDB_VERSION).padStart(4, '0'), 'latin1');
@@ -66,24 +66,26 @@ export class RdbWriter implements KeyWriter {
     writeLibrary(this.out, code);
   }
 
-  /** The keys that follow belong to this database; how many there are is a hint. */
-  selectDatabase(index: number, keys: number, mortals: number): void {
+  selectDatabase(index: number, keys: number, volatileKeys: number): void {
     const { out } = this;
     out.byte(OPCODE.SELECTDB);
     out.length(index);
     out.byte(OPCODE.RESIZEDB);
     out.length(keys);
-    out.length(mortals);
+    out.length(volatileKeys);
   }
 
   entry(db: Database, e: number): void {
     const isPlain = (db.meta(e) & NOT_PLAIN) === 0 && this.options.usage === 'none';
     if (isPlain && db.valueLength(e) < LONG_STRING) return this.plainString(db, e);
-    this.head(db, e);
+    this.writeKeyHeader(db, e);
     if (!this.values.start(db, e)) this.values.step(Number.POSITIVE_INFINITY);
   }
 
-  /** Writes what most keys are. All is read of the entry before a byte is written, so V8 finds it only once. */
+  /**
+   * The fast path for a string without a TTL. The entry is read completely before any write, so V8 looks it up only
+   * once.
+   */
   private plainString(db: Database, e: number): void {
     const { out } = this;
     const u8 = db.bytes(e);
@@ -96,32 +98,30 @@ export class RdbWriter implements KeyWriter {
     out.string(u8, view, at + keyLength, valueLength);
   }
 
-  /** Runs a write for which a client waits: nothing is compressed. */
-  hastily(write: () => void): void {
-    this.out.packs = false;
+  withoutCompression(write: () => void): void {
+    this.out.mayCompress = false;
     write();
-    this.out.packs = true;
+    this.out.mayCompress = true;
   }
 
   isHuge(db: Database, e: number): boolean {
     return isHuge(db, e);
   }
 
-  startEntry(db: Database, e: number): EntryPieces {
-    this.head(db, e);
+  startEntry(db: Database, e: number): ChunkedEntry {
+    this.writeKeyHeader(db, e);
     const values = new ValueWriter(this.out);
     let isDone = values.start(db, e);
     return {
-      piece(bytes: number): boolean {
+      writeChunk(bytes: number): boolean {
         isDone ||= values.step(bytes);
         return isDone;
       },
     };
   }
 
-  /** Begins a big set, hash or sorted set, whose members are written one by one, in any order. */
   startMembers(db: Database, e: number): void {
-    this.head(db, e);
+    this.writeKeyHeader(db, e);
     this.out.length(db.engine.values.members.count(db.record(e)));
   }
 
@@ -129,12 +129,12 @@ export class RdbWriter implements KeyWriter {
     this.values.member(values, kind, m);
   }
 
-  startStream(db: Database, e: number): StreamForm {
-    this.head(db, e);
+  startStream(db: Database, e: number): StreamFormat {
+    this.writeKeyHeader(db, e);
     return new RdbStream(this.out, db.engine.values.streams);
   }
 
-  private head(db: Database, e: number): void {
+  private writeKeyHeader(db: Database, e: number): void {
     const { out } = this;
     const meta = db.meta(e);
     if ((meta & EXTRA) !== 0) {
@@ -162,7 +162,7 @@ export class RdbWriter implements KeyWriter {
     this.out.raw(bytes, viewOf(bytes), 0, bytes.length);
   }
 
-  /** The end of the file, with its checksum. */
+  /** Writes the EOF opcode and the checksum. */
   end(): void {
     this.out.byte(OPCODE.EOF);
     this.out.checksum();

@@ -1,21 +1,21 @@
 /**
- * A snapshot without fork: all keys as they are at one moment, written little by little while commands go on.
+ * A point-in-time snapshot without fork. Keys are written incrementally while commands keep running.
  *
- *   cursor ──▶ the next buckets' keys that are not emitted ──▶ writer ──▶ whoever takes its bytes
- *   a key is about to be changed ──▶ emitted at once, before ──▶ writer
- *                                                                ▲
- *              while a huge value goes out in pieces: ──▶ beside ┤ behind it
- *   a very big collection is about to be changed ──▶ opened ─────┘ and goes out member by member (open-value.ts), a
- *                                                                  stream node by node (streams/open-stream.ts)
+ *   scan ──▶ unmarked keys in the next buckets ──▶ writer ──▶ file or sockets
+ *   a key is about to change ──▶ written first ──▶ writer
+ *                                                     ▲
+ *      while a huge value is being written: ──▶ side ─┤ appended after that value
+ *   a large collection is about to change ──▶ opened ─┘ and written member by member (open-value.ts), or
+ *                                                       node by node for a stream (streams/open-stream.ts)
  *
- * The moment is that of the constructor: the snapshot has exactly the keys that the engine holds then, with expired
- * ones that no client has met, as Redis writes them. Which keys are emitted is one bit of each (keyspace/snapshot-scan.ts);
- * keys come in no order, and a SELECTDB stands wherever the database changes. SWAPDB and flushes exchange whole
- * databases: the snapshot follows the keys, not the index.
+ * The snapshot contains exactly the keys that exist when it is constructed. As in Redis, that includes expired keys
+ * that have not been deleted yet. One bit per key marks it as written (keyspace/snapshot-scan.ts). Keys come in no
+ * particular order, with a SELECTDB at every change of database. The snapshot tracks databases by identity rather than
+ * by index, so SWAPDB and flushes do not affect it.
  *
- * The price against a fork: the first command that changes a value waits until it is written, once per snapshot, except
- * for very big sets, hashes, sorted sets and streams; and keys emitted ahead of the cursor wait in the writer until
- * they are taken.
+ * Compared with fork, there are two costs. The first command that changes a value waits until the value is written,
+ * except for very large sets, hashes, sorted sets and streams. And keys written ahead of the scan are buffered until
+ * the output is taken.
  */
 import Denque from 'denque';
 import type { Database } from '../keyspace/database.js';
@@ -24,20 +24,20 @@ import { hasMembers, type Kind, NONE, STREAM } from '../keyspace/entry.js';
 import type { SnapshotScan, SnapshotGuard, SnapshotProgress } from '../keyspace/snapshot-scan.js';
 import { bucketsFor, OpenMembers, type OpenValue, OpenValues } from './open-value.js';
 import { OpenStream } from './streams/open-stream.js';
-import type { EntryPieces, KeyWriter } from './key-writer.js';
+import type { ChunkedEntry, KeyWriter } from './key-writer.js';
 
-/** Nothing is selected yet. */
+/** No database has been selected yet. */
 const NO_DATABASE = -1;
 
-/** The sizes of a database at the beginning: hints for the loader. */
-interface Census {
+/** The size of a database when the snapshot started, written as a hint for the loader. */
+interface DatabaseSize {
   readonly keys: number;
-  readonly mortals: number;
+  readonly volatileKeys: number;
 }
 
-/** Bytes that are made between two looks at the clock. Code that runs for the first time makes one in 3 ms. */
-const PIECE_BYTES = 4096;
-/** Bytes from which on keys that wait are put aside: a buffer that doubled again and again would be copied at once. */
+/** Bytes written between two clock checks. Before the JIT has warmed up, this takes about 3 ms. */
+const CHUNK_BYTES = 4096;
+/** The side writer is drained at this size, because doubling a large buffer would copy it in one long pause. */
 const PARKED_BYTES = 48 * 1024;
 
 type State = 'running' | 'done' | 'cancelled';
@@ -47,24 +47,24 @@ export class Snapshot implements SnapshotGuard {
   private keys = 0;
   private keysAhead = 0;
   private peakBytes = 0;
-  private readonly census: readonly Census[];
-  private readonly walk: SnapshotScan;
-  /** The number of keys at the end of the walk's last stretch that are not emitted yet; 0 between steps. */
+  private readonly sizes: readonly DatabaseSize[];
+  private readonly scan: SnapshotScan;
+  /** The number of keys in the scan's current batch that have not been written yet. Always 0 between steps. */
   private foundLeft = 0;
   private selected = NO_DATABASE;
-  /** The huge value that is being written in pieces, and the keys that have to wait for its end. */
-  private pieces: EntryPieces | null = null;
+  /** The huge value that is being written in chunks, and the writer for keys that must wait for it. */
+  private chunked: ChunkedEntry | null = null;
   private huge = NONE;
-  private readonly beside: KeyWriter;
+  private readonly side: KeyWriter;
   private readonly open: OpenValues;
-  /** True once the first open value is partly written: nothing else may come between. */
-  private isInside = false;
-  private selectedBeside = NO_DATABASE;
-  /** Earlier bytes of `beside`. */
+  /** True while the first open value is partly written. Nothing else may be written to the output until it ends. */
+  private isInOpenValue = false;
+  private selectedInSide = NO_DATABASE;
+  /** Bytes drained from the side writer. */
   private readonly parked: Uint8Array[] = [];
-  /** Bytes that have waited, and come next: piece by piece, as they may be many. */
+  /** Buffered bytes that are next in the output. They are copied in chunks, because there may be many. */
   private readonly due = new Denque<Uint8Array>();
-  /** Sum of the parked and the due ones. */
+  /** Total size of `parked` and `due`. */
   private waitingBytes = 0;
 
   constructor(
@@ -72,89 +72,87 @@ export class Snapshot implements SnapshotGuard {
     private readonly writer: KeyWriter,
     aux: readonly (readonly [name: string, value: string])[],
   ) {
-    this.beside = writer.beside();
+    this.side = writer.createSideWriter();
     this.open = new OpenValues(engine);
-    this.census = takeCensus(engine);
-    this.walk = engine.beginSnapshot(this);
+    this.sizes = databaseSizes(engine);
+    this.scan = engine.beginSnapshot(this);
     writer.begin(aux);
   }
 
   get progress(): SnapshotProgress {
-    const { census, keys, keysAhead, peakBytes } = this;
-    const keysAtBegin = census.reduce((sum, each) => sum + each.keys, 0);
+    const { sizes, keys, keysAhead, peakBytes } = this;
+    const keysAtBegin = sizes.reduce((sum, each) => sum + each.keys, 0);
     return { keys, keysAtBegin, keysAhead, peakBytes };
   }
 
-  /** Bytes that wait to be taken, or for a huge value to be complete. */
+  /** All bytes buffered by this snapshot. */
   get heldBytes(): number {
-    return this.writer.pendingBytes + this.beside.pendingBytes + this.waitingBytes + this.open.heldBytes;
+    return this.writer.pendingBytes + this.side.pendingBytes + this.waitingBytes + this.open.heldBytes;
   }
 
-  /** Steps until about `bytes` wait in the writer or all is written, as long as there is time. */
+  /** Runs until about `bytes` are pending in the writer, the snapshot is complete, or the time is up. */
   run(bytes: number, isOutOfTime: () => boolean): 'more' | 'done' {
     const { writer } = this;
     for (;;) {
-      const state = this.advance(Math.min(bytes, writer.pendingBytes + PIECE_BYTES));
+      const state = this.advance(Math.min(bytes, writer.pendingBytes + CHUNK_BYTES));
       if (state === 'more' && writer.pendingBytes < bytes && !isOutOfTime()) continue;
-      this.putBack();
+      this.rewindScan();
       return state;
     }
   }
 
-  /**
-   * Writes until about `bytes` wait in the writer, all is written, or so much was looked at that it is time to stop.
-   */
+  /** Runs until about `bytes` are pending in the writer, the snapshot is complete, or the bucket limit is reached. */
   step(bytes: number): 'more' | 'done' {
     const state = this.advance(bytes);
-    this.putBack();
+    this.rewindScan();
     return state;
   }
 
   private advance(bytes: number): 'more' | 'done' {
-    const { walk, writer } = this;
+    const { scan, writer } = this;
     if (this.state !== 'running') return 'done';
     let buckets = bucketsFor(bytes);
     while (writer.pendingBytes < bytes) {
       const { first } = this.open;
-      if (!this.due.isEmpty()) this.passDue(bytes - writer.pendingBytes);
-      else if (this.pieces !== null) this.goOn(this.pieces, bytes - writer.pendingBytes);
+      if (!this.due.isEmpty()) this.flushDue(bytes - writer.pendingBytes);
+      else if (this.chunked !== null) this.continueChunked(this.chunked, bytes - writer.pendingBytes);
       else if (first !== undefined) {
-        this.goOnOpen(first, bytes - writer.pendingBytes);
+        this.continueOpen(first, bytes - writer.pendingBytes);
         if (!first.isDone) return 'more';
       } else if (this.foundLeft > 0) this.emitFound(bytes);
       else if (buckets <= 0) return 'more';
-      else if (walk.next()) {
-        buckets -= walk.positionCount;
-        this.foundLeft = walk.foundCount;
+      else if (scan.next()) {
+        buckets -= scan.positionCount;
+        this.foundLeft = scan.foundCount;
       } else {
         writer.end();
-        this.leave('done');
+        this.stop('done');
         return 'done';
       }
     }
     return 'more';
   }
 
-  /** Breaks off. The bytes in the writer are no complete file. */
+  /** Aborts the snapshot. The output is then not a complete file. */
   cancel(): void {
-    if (this.state === 'running') this.leave('cancelled');
+    if (this.state === 'running') this.stop('cancelled');
   }
 
-  private leave(state: State): void {
+  private stop(state: State): void {
     this.state = state;
-    this.pieces = null;
+    this.chunked = null;
     this.due.clear();
     this.parked.length = this.waitingBytes = 0;
     this.open.closeAll();
-    this.engine.endSnapshot(this.walk, state === 'done');
+    this.engine.endSnapshot(this.scan, state === 'done');
   }
 
-  // ── keys in their turn ────────────────────────────────────────────────────
+  // ── keys reached by the scan ──────────────────────────────────────────────
 
-  /** Emits keys that the walk has found, until `bytes` wait or a huge one is begun. */
+  /** Writes keys of the current batch until `bytes` are pending or a huge value has been started. */
   private emitFound(bytes: number): void {
     const { writer } = this;
-    const { found, foundCount, database, index } = this.walk;
+    const { found, foundCount, database, index } = this.scan;
     while (this.foundLeft > 0 && writer.pendingBytes < bytes) {
       const e = found[foundCount - this.foundLeft--];
       if (writer.isHuge(database, e)) return this.begin(database, index, e);
@@ -162,9 +160,9 @@ export class Snapshot implements SnapshotGuard {
     }
   }
 
-  /** Leaves keys that were found and not emitted to be met again: commands may move them before the next step. */
-  private putBack(): void {
-    if (this.foundLeft > 0) this.walk.rewind();
+  /** Rewinds the scan over unwritten keys, because commands may move their entries before the next step. */
+  private rewindScan(): void {
+    if (this.foundLeft > 0) this.scan.rewind();
     this.foundLeft = 0;
   }
 
@@ -174,27 +172,27 @@ export class Snapshot implements SnapshotGuard {
     db.putMark(e);
     this.keys++;
     this.huge = e;
-    this.pieces = this.writer.startEntry(this.engine.database(index), e);
+    this.chunked = this.writer.startEntry(this.engine.database(index), e);
   }
 
-  private goOn(pieces: EntryPieces, bytes: number): void {
-    if (!pieces.piece(bytes)) return;
-    this.pieces = null;
+  private continueChunked(chunked: ChunkedEntry, bytes: number): void {
+    if (!chunked.writeChunk(bytes)) return;
+    this.chunked = null;
     this.huge = NONE;
-    this.letIn();
+    this.flushSide();
   }
 
-  /** Writes the keys that had to wait for the end of a value in pieces. */
-  private letIn(): void {
-    if (this.selectedBeside === NO_DATABASE) return;
+  /** Outputs the keys that were waiting for a chunked value to end. */
+  private flushSide(): void {
+    if (this.selectedInSide === NO_DATABASE) return;
     for (const bytes of this.parked.splice(0)) this.due.push(bytes);
-    this.pass(this.beside);
-    this.selected = this.selectedBeside;
-    this.selectedBeside = NO_DATABASE;
+    this.moveToOutput(this.side);
+    this.selected = this.selectedInSide;
+    this.selectedInSide = NO_DATABASE;
   }
 
-  /** Makes the bytes of another writer the next ones of the file. */
-  private pass(from: KeyWriter): void {
+  /** Moves the bytes of another writer to the output. */
+  private moveToOutput(from: KeyWriter): void {
     if (this.due.isEmpty() && from.pendingBytes < PARKED_BYTES) this.writer.append(from.lend());
     else this.due.push(this.hold(from));
   }
@@ -204,35 +202,35 @@ export class Snapshot implements SnapshotGuard {
     return from.take();
   }
 
-  private passDue(wanted: number): void {
+  private flushDue(wanted: number): void {
     const bytes = this.due.shift() as Uint8Array;
-    const length = Math.min(bytes.length, Math.max(wanted, PIECE_BYTES));
+    const length = Math.min(bytes.length, Math.max(wanted, CHUNK_BYTES));
     this.writer.append(bytes.subarray(0, length));
     this.waitingBytes -= length;
     if (length < bytes.length) this.due.unshift(bytes.subarray(length));
-    else if (this.due.isEmpty() && !this.isInside) this.letIn();
+    else if (this.due.isEmpty() && !this.isInOpenValue) this.flushSide();
   }
 
-  // ── keys that cannot wait ─────────────────────────────────────────────────
+  // ── keys that are about to change ─────────────────────────────────────────
 
   willChange(db: Database, e: number): void {
     const index = db.snapshotIndex;
-    if (e === this.huge && this.pieces !== null) this.finish(this.pieces);
+    if (e === this.huge && this.chunked !== null) this.finish(this.chunked);
     if (db.isMarked(e)) return;
     this.keysAhead++;
     if (this.isVeryBig(e)) return this.openValue(db, index, e);
-    const writer = this.pieces === null && !this.isInside && this.due.isEmpty() ? this.writer : this.beside;
+    const writer = this.chunked === null && !this.isInOpenValue && this.due.isEmpty() ? this.writer : this.side;
     if (!writer.isHuge(this.engine.database(index), e)) this.emit(db, index, e, writer);
-    else writer.hastily(() => this.emit(db, index, e, writer));
-    if (this.beside.pendingBytes >= PARKED_BYTES) this.parked.push(this.hold(this.beside));
+    else writer.withoutCompression(() => this.emit(db, index, e, writer));
+    if (this.side.pendingBytes >= PARKED_BYTES) this.parked.push(this.hold(this.side));
     this.peakBytes = Math.max(this.peakBytes, this.heldBytes);
   }
 
-  private finish(pieces: EntryPieces): void {
-    this.writer.hastily(() => this.goOn(pieces, Number.POSITIVE_INFINITY));
+  private finish(chunked: ChunkedEntry): void {
+    this.writer.withoutCompression(() => this.continueChunked(chunked, Number.POSITIVE_INFINITY));
   }
 
-  // ── very big values ───────────────────────────────────────────────────────
+  // ── open values ───────────────────────────────────────────────────────────
 
   private isVeryBig(e: number): boolean {
     const db = this.engine.database(0);
@@ -242,24 +240,24 @@ export class Snapshot implements SnapshotGuard {
   }
 
   private openValue(db: Database, index: number, e: number): void {
-    const writer = this.writer.beside();
-    const { keys, mortals } = this.census[index];
+    const writer = this.writer.createSideWriter();
+    const { keys, volatileKeys } = this.sizes[index];
     db.putMark(e);
     this.keys++;
-    writer.selectDatabase(index, keys, mortals);
+    writer.selectDatabase(index, keys, volatileKeys);
     const Open = this.engine.database(0).kind(e) === STREAM ? OpenStream : OpenMembers;
     this.open.open(new Open(this.engine, this.engine.database(index), e, index, writer));
   }
 
-  private goOnOpen(value: OpenValue, bytes: number): void {
-    this.isInside = true;
-    value.piece(bytes);
-    this.pass(value.writer);
+  private continueOpen(value: OpenValue, bytes: number): void {
+    this.isInOpenValue = true;
+    value.writeChunk(bytes);
+    this.moveToOutput(value.writer);
     if (!value.isDone) return;
-    this.isInside = false;
+    this.isInOpenValue = false;
     this.selected = value.index;
     this.open.close();
-    this.letIn();
+    this.flushSide();
   }
 
   keeps(e: number, kind: Kind, record: number): boolean {
@@ -272,10 +270,10 @@ export class Snapshot implements SnapshotGuard {
 
   // ── writing ───────────────────────────────────────────────────────────────
 
-  /** Writes a key. `db` need not be its own: all databases read entries from the same arena. */
+  /** Writes a key. `db` can be any database, because they all read entries from the same arena. */
   private emit(db: Database, index: number, e: number, writer: KeyWriter): void {
     if (writer === this.writer) this.select(index);
-    else this.selectBeside(index);
+    else this.selectInSide(index);
     db.putMark(e);
     this.keys++;
     writer.entry(this.engine.database(index), e);
@@ -284,21 +282,21 @@ export class Snapshot implements SnapshotGuard {
   private select(index: number): void {
     if (this.selected === index) return;
     this.selected = index;
-    this.writer.selectDatabase(index, this.census[index].keys, this.census[index].mortals);
+    this.writer.selectDatabase(index, this.sizes[index].keys, this.sizes[index].volatileKeys);
   }
 
-  private selectBeside(index: number): void {
-    if (this.selectedBeside === index) return;
-    this.selectedBeside = index;
-    this.beside.selectDatabase(index, this.census[index].keys, this.census[index].mortals);
+  private selectInSide(index: number): void {
+    if (this.selectedInSide === index) return;
+    this.selectedInSide = index;
+    this.side.selectDatabase(index, this.sizes[index].keys, this.sizes[index].volatileKeys);
   }
 }
 
-function takeCensus(engine: Engine): Census[] {
-  const census: Census[] = [];
+function databaseSizes(engine: Engine): DatabaseSize[] {
+  const sizes: DatabaseSize[] = [];
   for (let i = 0; i < engine.databaseCount; i++) {
     const { size, volatileCount } = engine.database(i);
-    census.push({ keys: size, mortals: volatileCount });
+    sizes.push({ keys: size, volatileKeys: volatileCount });
   }
-  return census;
+  return sizes;
 }

@@ -9,14 +9,14 @@
  * No command is run. A listener that needs no more calls `stop`.
  */
 import { closeSync, fstatSync, ftruncateSync, fsyncSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
-import { describeOther } from '../node/persistence/file-kinds.js';
-import { type AofDamage, AofReader, isRdb } from '../persistence/aof/aof-reader.js';
+import { diagnoseFile } from '../node/persistence/file-kinds.js';
+import { type AofError, AofReader, isRdb } from '../persistence/aof/aof-reader.js';
 import { type ParsedManifest, parseManifest } from '../persistence/aof/manifest.js';
 import type { Request } from '../resp/request.js';
 import { withFile } from './trouble.js';
 
-export type { AofDamage } from '../persistence/aof/aof-reader.js';
-export { describeTrouble, type Manifest, type ManifestPart } from '../persistence/aof/manifest.js';
+export type { AofError } from '../persistence/aof/aof-reader.js';
+export { describeManifestError, type Manifest, type ManifestPart } from '../persistence/aof/manifest.js';
 export type { Request } from '../resp/request.js';
 
 const PART_BYTES = 1 << 20;
@@ -31,7 +31,7 @@ export interface AofListener {
 }
 
 export class AofFile {
-  damage: AofDamage | null = null;
+  damage: AofError | null = null;
   /** Size of the file when it was opened: what a server appends meanwhile is not read. */
   readonly bytes: number;
   private readonly file: number;
@@ -60,7 +60,7 @@ export class AofFile {
 
   /** End of the last record that is in no open transaction. */
   get soundUpTo(): number {
-    return this.reader.soundUpTo;
+    return this.reader.okUpTo;
   }
 
   /** Line number as redis-check-aof counts: from 1, annotations not counted. */
@@ -78,7 +78,7 @@ export class AofFile {
     reader.feed(part.subarray(0, n));
     this.pass();
     if (n === 0) this.damage = reader.end();
-    else this.damage = reader.damage;
+    else this.damage = reader.error;
     if (n === 0 || this.damage !== null) this.close();
     return !this.isOver;
   }
@@ -113,7 +113,7 @@ export function kindOfFile(path: string): 'manifest' | 'rdb' | 'commands' {
 
 /** A sentence about a file that is no log of commands; null if its kind is unknown. */
 export function otherKindOf(path: string): string | null {
-  return describeOther(path, headOf(path), 'log');
+  return diagnoseFile(path, headOf(path), 'log');
 }
 
 export function sizeOf(path: string): number {

@@ -11,7 +11,7 @@ import { UsageError } from '../../src/cli/subcommand.js';
 import { Terminal } from '../../src/cli/terminal.js';
 import { AofFile, type Request } from '../../src/tools/aof-file.js';
 import { UserError } from '../../src/tools/trouble.js';
-import type { Damage } from '../../src/persistence/aof/aof-reader.js';
+import type { AofErrorReason } from '../../src/persistence/aof/aof-reader.js';
 import { aof } from '../persistence/aof/files.js';
 import { handMade } from '../persistence/files.js';
 import { ClosedPipe, FakeStream } from './fake-stream.js';
@@ -179,7 +179,9 @@ describe('--fix', () => {
   test('reports a gzip file as such and does not truncate it', async () => {
     const compressed = gzipSync(VALID);
     const outcome = await check({ log: compressed }, ['--fix']);
-    expect(messages(outcome).at(-1)).toMatch(/^DIR\/log is packed with gzip\. To unpack it: .* It cannot be repaired/);
+    expect(messages(outcome).at(-1)).toMatch(
+      /^DIR\/log is compressed with gzip\. To decompress it: .* It cannot be repaired/,
+    );
     expect([outcome.code, outcome.contentOf('log')]).toEqual([1, compressed.toString('latin1')]);
   });
 
@@ -288,7 +290,7 @@ describe('--truncate-to-timestamp', () => {
 const RANGE = 'which is not in the suitable range';
 
 // biome-ignore format: a table
-test.each<[Damage, string | null]>([
+test.each<[AofErrorReason, string | null]>([
   [{ why: 'no-line-end', found: [0x61, 0x62] }, 'Expected \\r\\n, got: 6162'],
   [{ why: 'no-line-end', found: [0xff, 0x0a] }, 'Expected \\r\\n, got: ffffffff0a'],
   [{ why: 'wrong-prefix', found: 0x50 }, "Expected prefix '$', got: 'P'"],

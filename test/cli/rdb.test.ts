@@ -232,8 +232,8 @@ describe('rdb', () => {
   test('a file of another format is identified and not reported as corrupt', async () => {
     const { code, notes: stderr } = await run('rdb', Buffer.from('*1\r\n$4\r\nPING\r\n'), '--csv');
     expect(code).toBe(1);
-    expect(stderr).toContain('is an append-only file, no dump: "sextet check-aof" reads it');
-    expect((await run('rdb', Buffer.alloc(0))).notes).toContain('is empty: where it was saved or copied');
+    expect(stderr).toContain('is an AOF, not an RDB file. Check it with "sextet check-aof"');
+    expect((await run('rdb', Buffer.alloc(0))).notes).toContain('is empty, so saving or copying it probably failed');
     expect((await run('rdb', Buffer.from('GIF89a and pixels'))).notes).toContain('does not start with REDIS or VALKEY');
   });
 

@@ -88,8 +88,8 @@ export const FAULTS = [
   // ── persistence ───────────────────────────────────────────────────────────
   ['rewritten-list-is-immortal',     'persistence/aof/entry-commands.ts',      'if (--this.left === 0) writeExpire(this.out, this.key, this.expireAt);', '--this.left;',                    'persistence/aof'],
   ['own-version-refused',            'persistence/dump.ts',                    '> RDB_VERSION) return',                                        '>= RDB_VERSION) return',                   'persistence/dump'],
-  ['log-twice-in-a-manifest',        'persistence/aof/manifest.ts',            'part.seq <= draft.lastIncrSeq',                                'part.seq < draft.lastIncrSeq',             'persistence/aof/manifest'],
-  ['mortals-hint-is-keys',           'persistence/rdb-writer.ts',              'out.length(mortals);',                                         'out.length(keys);',                        'persistence/rdb-writer'],
+  ['log-twice-in-a-manifest',        'persistence/aof/manifest.ts',            'part.seq <= manifest.lastIncrSeq',                                'part.seq < manifest.lastIncrSeq',             'persistence/aof/manifest'],
+  ['mortals-hint-is-keys',           'persistence/rdb-writer.ts',              'out.length(volatileKeys);',                                         'out.length(keys);',                        'persistence/rdb-writer'],
   ['replica-drops-expired',          'persistence/rdb-reader.ts',              'this.options.isPrimary && this.expireAt',                      'this.expireAt',                            'persistence/rdb-reader'],
   ['next-key-inherits-its-time',     'persistence/rdb-reader.ts',              'this.expireAt = NO_EXPIRY;\n    this.idle',                        'this.idle',                                'persistence/rdb-reader'],
   ['unsigned-byte',                  'persistence/rdb-input.ts',               'out.integer(view.getInt8(p))',                                 'out.integer(view.getUint8(p))',            'persistence/rdb-reader'],

@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { splitArguments } from '../../src/base/quoting.js';
 import { eachKey } from '../../src/keyspace/scan.js';
 import type { KeyWriter } from '../../src/persistence/key-writer.js';
-import type { Fed, LoadOptions } from '../../src/persistence/load-terms.js';
+import type { FeedResult, LoadOptions } from '../../src/persistence/load-types.js';
 import { RdbLoader } from '../../src/persistence/rdb-reader.js';
 import { RdbWriter } from '../../src/persistence/rdb-writer.js';
 import { Commander } from '../support/commander.js';
@@ -47,8 +47,8 @@ export function startLoading(options: Partial<LoadOptions> = {}, server = quietS
 }
 
 /** Feeds pieces of a size, each spoilt afterwards: nothing of them may be looked at later. */
-export function feedAll(loader: RdbLoader, bytes: Uint8Array, size: number): Fed {
-  let fed: Fed = { kind: 'more' };
+export function feedAll(loader: RdbLoader, bytes: Uint8Array, size: number): FeedResult {
+  let fed: FeedResult = { kind: 'more' };
   for (let at = 0; at < bytes.length && fed.kind === 'more'; at += size) {
     const piece = Uint8Array.from(bytes.subarray(at, at + size));
     fed = loader.feed(piece);
@@ -84,7 +84,7 @@ export function writtenBy(
     writer.selectDatabase(i, db.size, db.volatileCount);
     eachKey(db, (e) => {
       const pieces = writer.startEntry(db, e);
-      while (!pieces.piece(pieceBytes)) parts.push(writer.take());
+      while (!pieces.writeChunk(pieceBytes)) parts.push(writer.take());
     });
   }
   writer.end();

@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { RdbLoader } from '../../src/persistence/rdb-reader.js';
-import { isTooNew, readHead } from '../../src/persistence/versions/rdb-versions.js';
+import { isTooNew, readHeader } from '../../src/persistence/versions/rdb-versions.js';
 import { feedAll, goldenFile, handMade, NOW, quietServer, startLoading } from './files.js';
 
 /** A moment behind that at which all fields of the golden files expire. */
@@ -23,9 +23,9 @@ describe.each(['of-7.4', 'of-valkey-9'])('%s', (name) => {
     for (const size of [1, 1 << 20]) {
       const { loader } = startLoading();
       const fed = feedAll(loader, goldenFile(`${name}-mortal.rdb`).bytes, size);
-      const words = /^\d of the \d fields of this hash expire on their own \(since Redis 7.4 .*'(small|big)'/;
+      const words = /^\d of the \d fields of this hash have a TTL \(since Redis 7.4 .*'(small|big)'/;
       expect(fed).toEqual({ kind: 'broken', reason: expect.stringMatching(words) });
-      expect(loader.isForeign).toBe(true);
+      expect(loader.isUnsupported).toBe(true);
     }
   });
 
@@ -64,21 +64,21 @@ describe('hashes of the candidates for 7.4', () => {
     ['a field twice', [22, 1, 104, 2, 0, 1, 97, 1, 120, 0, 1, 97, 1, 121]],
   ])('%s is damage', (_, bytes) => {
     const { loader } = startLoading();
-    expect([loader.feed(handMade(bytes)).kind, loader.isForeign]).toEqual(['broken', false]);
+    expect([loader.feed(handMade(bytes)).kind, loader.isUnsupported]).toEqual(['broken', false]);
   });
 });
 
 test.each<[string, number[], string]>([
   ['REDIS0014', [28, 1, 97], "Values of type 28 (array, since Redis 8.8) cannot be loaded. (key 'a' in DB 0, type 28)"],
   ['REDIS0013', [26, 1, 97], 'Values of type 26 (stream, since Redis 8.6) cannot be loaded.'],
-  ['REDIS0013', [243, 1], 'The file has facts that a module keeps at a key (since Redis 8.6), for which'],
-  ['VALKEY081', [23, 1, 97], 'Values of type 23 (hash of paths, since Valkey 9.2) cannot be loaded.'],
-  ['VALKEY080', [243, 1], 'The file has a slot that was on its way in when it was saved (since Valkey 9.0), for which'],
+  ['REDIS0013', [243, 1], 'The file contains module key metadata (since Redis 8.6), which'],
+  ['VALKEY081', [23, 1, 97], 'Values of type 23 (path hash, since Valkey 9.2) cannot be loaded.'],
+  ['VALKEY080', [243, 1], 'The file contains an unfinished slot import (since Valkey 9.0), which'],
 ])('%s names what has no place here: %j', (magic, bytes, words) => {
   const { loader } = startLoading();
   const fed = loader.feed(Buffer.concat([Buffer.from(magic), Buffer.from(bytes)]));
   expect(fed).toEqual({ kind: 'broken', reason: expect.stringContaining(words) });
-  expect(loader.isForeign).toBe(true);
+  expect(loader.isUnsupported).toBe(true);
 });
 
 test.each([
@@ -93,7 +93,7 @@ test.each([
   ['REDIS001\xb0', false, false],
 ])('%s: read %s, too new %s', (magic, isRead, isNew) => {
   const bytes = Buffer.from(magic, 'latin1').subarray(0, 9);
-  expect([typeof readHead(bytes) !== 'string', isTooNew(bytes)]).toEqual([isRead, isNew]);
+  expect([typeof readHeader(bytes) !== 'string', isTooNew(bytes)]).toEqual([isRead, isNew]);
 });
 
 test('keys of another database in a cluster: Redis breaks down there, here it is said', () => {

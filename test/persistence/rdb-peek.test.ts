@@ -2,7 +2,7 @@
  * Whether there is any key in an RDB file: asked of its first bytes.
  */
 import { expect, test } from 'vitest';
-import { type Content, peek } from '../../src/persistence/rdb-peek.js';
+import { type RdbContent, peek } from '../../src/persistence/rdb-peek.js';
 import { RdbWriter } from '../../src/persistence/rdb-writer.js';
 import { Snapshot } from '../../src/persistence/snapshot.js';
 import { Commander } from '../support/commander.js';
@@ -16,7 +16,7 @@ const AUX = [
   ['longer', Array.from({ length: 700 }, (_, i) => i).join(' ')],
 ] as const;
 
-const contentOf = (head: Uint8Array): Content => peek(head).content;
+const contentOf = (head: Uint8Array): RdbContent => peek(head).content;
 
 function fileOf(...keys: readonly string[]): Uint8Array {
   const server = new Commander();

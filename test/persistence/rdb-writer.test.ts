@@ -94,7 +94,7 @@ test('a string of 3 MiB goes out in pieces, as it is', () => {
     expect(writer.isHuge(db, e)).toBe(true);
     const pieces = writer.startEntry(db, e);
     do sizes.push(writer.take().length);
-    while (!pieces.piece(1 << 18));
+    while (!pieces.writeChunk(1 << 18));
   });
   expect(Math.max(...sizes)).toBe(1 << 18);
   expect(sizes.length).toBeGreaterThan(11);

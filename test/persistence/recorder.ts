@@ -5,9 +5,9 @@
 import type { Engine } from '../../src/keyspace/engine.js';
 import { STRING_EMBSTR } from '../../src/keyspace/entry.js';
 import type { Database } from '../../src/keyspace/database.js';
-import type { EntryPieces } from '../../src/persistence/key-writer.js';
+import type { ChunkedEntry } from '../../src/persistence/key-writer.js';
 import { RdbWriter } from '../../src/persistence/rdb-writer.js';
-import type { StreamForm } from '../../src/persistence/streams/stream-form.js';
+import type { StreamFormat } from '../../src/persistence/streams/stream-format.js';
 import { type Content, keyOf, holdingOf } from './content.js';
 
 /** So little counts as huge here, that pieces are met often. */
@@ -33,7 +33,7 @@ export class Recorder extends RdbWriter {
     return new Recorder(Array.from({ length: engine.databaseCount }, () => new Map()));
   }
 
-  override beside(): RdbWriter {
+  override createSideWriter(): RdbWriter {
     return new Recorder(this.content);
   }
 
@@ -53,15 +53,15 @@ export class Recorder extends RdbWriter {
     super.entry(db, e);
   }
 
-  override startEntry(db: Database, e: number): EntryPieces {
+  override startEntry(db: Database, e: number): ChunkedEntry {
     const value = holdingOf(db, e);
     const pieces = super.startEntry(db, e);
     this.begun++;
     this.record(keyOf(db, e), value);
     return {
-      piece(bytes: number): boolean {
+      writeChunk(bytes: number): boolean {
         if (holdingOf(db, e) !== value) throw new Error('changed while it was written');
-        return pieces.piece(bytes);
+        return pieces.writeChunk(bytes);
       },
     };
   }
@@ -71,7 +71,7 @@ export class Recorder extends RdbWriter {
     super.startMembers(db, e);
   }
 
-  override startStream(db: Database, e: number): StreamForm {
+  override startStream(db: Database, e: number): StreamFormat {
     this.record(keyOf(db, e), holdingOf(db, e));
     return super.startStream(db, e);
   }

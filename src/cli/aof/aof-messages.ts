@@ -3,7 +3,7 @@
  *
  *   0x              1f: Expected \r\n, got: 6162          the offset, then the error
  */
-import type { AofDamage } from '../../tools/aof-file.js';
+import type { AofError } from '../../tools/aof-file.js';
 import { printableBytes } from '../key-text.js';
 
 /** C's LONG_MAX, at which `strtol` saturates. */
@@ -22,14 +22,14 @@ export interface AofFileInfo {
  * Returns the error message for corrupt data. Returns null if the file ends just before an argument, because
  * redis-check-aof then reports only the length of the valid part.
  */
-export function describeCorruption(corruption: AofDamage, part: AofFileInfo): string | null {
+export function describeCorruption(corruption: AofError, part: AofFileInfo): string | null {
   if (corruption.why === 'no-record') return `AOF ${part.name} format error`;
   const message = messageFor(corruption, part);
   return message === null ? null : `0x${corruption.at.toString(16).padStart(16)}: ${message}`;
 }
 
 function messageFor(
-  corruption: Exclude<AofDamage, { why: 'no-record' }>,
+  corruption: Exclude<AofError, { why: 'no-record' }>,
   { path, isInMulti }: AofFileInfo,
 ): string | null {
   switch (corruption.why) {
@@ -50,7 +50,7 @@ function messageFor(
   }
 }
 
-function truncationMessage(corruption: Extract<AofDamage, { why: 'truncated' }>, isInMulti: boolean): string | null {
+function truncationMessage(corruption: Extract<AofError, { why: 'truncated' }>, isInMulti: boolean): string | null {
   switch (corruption.missing) {
     case 'exec':
       return NO_EXEC;

@@ -9,7 +9,7 @@ import { createInterface } from 'node:readline/promises';
 import {
   AofFile,
   cutFile,
-  describeTrouble,
+  describeManifestError,
   kindOfFile,
   type Manifest,
   type ManifestPart,
@@ -106,7 +106,7 @@ class AofChecker {
     this.print('Start checking Multi Part AOF');
     const found = readManifest(path);
     if (!found.ok) {
-      for (const line of describeTrouble(found.trouble))
+      for (const line of describeManifestError(found.error))
         this.terminal.print(line.split('\n').map(printable).join('\n'));
       return false;
     }

@@ -107,7 +107,7 @@ export class Shutdown implements ShutdownApi {
     this.logReplicas();
     if (!this.leaveSnapshots(order)) return false;
     node.storage.aof.finish();
-    if (this.saves(order) && !node.storage.saving.saveFinally() && !this.mayGoUnsaved(order)) return false;
+    if (this.saves(order) && !node.storage.saving.saveForShutdown() && !this.mayGoUnsaved(order)) return false;
     node.membership?.finish();
     node.machine.cleanUp();
     node.log('warning', 'Redis is now ready to exit, bye bye...');
@@ -122,9 +122,9 @@ export class Shutdown implements ShutdownApi {
   private leaveSnapshots({ force }: ShutdownOptions): boolean {
     const { node } = this;
     const { aof, saving } = node.storage;
-    saving.abandonFinally();
+    saving.abandonForShutdown();
     node.replication.scheduler.abortForShutdown();
-    if (!aof.rewriting.isOn) return true;
+    if (!aof.rewriting.isRunning) return true;
     if (aof.state === 'waiting') {
       node.log('warning', force ? 'Writing initial AOF. Exit anyway.' : "Writing initial AOF, can't exit.");
       if (!force) return this.refuse();

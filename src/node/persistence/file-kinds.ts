@@ -1,19 +1,19 @@
 /**
- * Recognises a file that was taken for a dump or a log and is neither: packed, a text that once was a dump, or the
- * other of the two. One sentence, with what to do; both the server and the tools say it.
+ * Diagnoses a file that is not the expected RDB or AOF: it is compressed, was corrupted by a text conversion, or is of
+ * the other kind. The server and the tools print the same message, which says what to do.
  *
- *   describeOther('dump.rdb', first bytes, 'rdb')   "dump.rdb is packed with gzip. To unpack it: mv …"
+ *   diagnoseFile('dump.rdb', first bytes, 'rdb')   "dump.rdb is compressed with gzip. To decompress it: mv …"
  *
- * Known by the first bytes alone, never by a name.
+ * Only the first bytes are examined, never the file name.
  */
 import { isTooNew, newestReleases } from '../../persistence/versions/rdb-versions.js';
 
-/** Number of first bytes that are enough to tell the kind. */
+/** The number of leading bytes needed to identify a file. */
 export const HEAD_BYTES = 64;
 const GZIP = '\x1f\x8b';
 
 // biome-ignore format: a table
-const PACKED: readonly (readonly [begins: string, name: string, ending: string, tool: string])[] = [
+const COMPRESSED: readonly (readonly [begins: string, name: string, ending: string, tool: string])[] = [
   [GZIP,                       'gzip',  '.gz',  'gunzip'],
   ['\x28\xb5\x2f\xfd',         'zstd',  '.zst', 'unzstd --rm'],
   ['\xfd7zXZ\x00',             'xz',    '.xz',  'unxz'],
@@ -22,20 +22,20 @@ const PACKED: readonly (readonly [begins: string, name: string, ending: string, 
   ['PK\x03\x04',               'zip',   '.zip', 'unzip'],
 ];
 
-/** Files that went through a program which took them for text: their bytes have changed. */
+/** RDB files that a program has re-encoded as text. */
 // biome-ignore format: a table
-const TEXTS: readonly (readonly [begins: RegExp, what: string])[] = [
-  [/^\xff\xfe[RV]\x00/,                        'UTF-16, as the ">" of PowerShell writes it'],
+const TEXT_ENCODINGS: readonly (readonly [begins: RegExp, what: string])[] = [
+  [/^\xff\xfe[RV]\x00/,                        'UTF-16, as written by PowerShell redirection'],
   [/^\xef\xbb\xbf(REDIS|VALKEY)/,              'UTF-8 with a byte-order mark'],
   [/^(REDIS|VALKE)....(\xef\xbf\xbd|\xc3\xba)/, 'UTF-8'],
 ];
 
 /**
- * Dumps and logs whose line ends were changed. In a dump a line feed, the length of its name, stands in front of the
- * second fact.
+ * RDB and AOF files with converted line endings. In an RDB, the length byte of the second aux field (redis-bits) is 10,
+ * which is a line feed.
  */
-const OTHER_LINE_ENDS = /^((REDIS|VALKE)[\s\S]{4,40}\xfa\r\nredis-bits|\*\d+(\n|\r\r\n))/;
-const MARKED_MANIFEST = /^\xef\xbb\xbffile /;
+const CONVERTED_LINE_ENDINGS = /^((REDIS|VALKE)[\s\S]{4,40}\xfa\r\nredis-bits|\*\d+(\n|\r\r\n))/;
+const MANIFEST_WITH_BOM = /^\xef\xbb\xbffile /;
 const COMMANDS = /^(\*\d|#TS:)/;
 const MANIFEST = /^file /;
 const RDB = /^(REDIS|VALKEY)/;
@@ -44,45 +44,44 @@ export function isGzip(head: Uint8Array): boolean {
   return textOf(head).startsWith(GZIP);
 }
 
-/** A sentence about a file that is not what it was taken for; null where its first bytes say nothing. */
-export function describeOther(path: string, head: Uint8Array, expected: 'rdb' | 'log'): string | null {
+/** Explains why a file is not of the expected kind, or returns null if its first bytes give no hint. */
+export function diagnoseFile(path: string, head: Uint8Array, expected: 'rdb' | 'log'): string | null {
   const text = textOf(head);
-  const packed = PACKED.find(([begins]) => text.startsWith(begins));
-  if (packed !== undefined) return describePacked(path, packed);
-  const asText = TEXTS.find(([begins]) => begins.test(text));
+  const compressed = COMPRESSED.find(([begins]) => text.startsWith(begins));
+  if (compressed !== undefined) return describeCompressed(path, compressed);
+  const asText = TEXT_ENCODINGS.find(([begins]) => begins.test(text));
   if (asText !== undefined) return describeText(path, asText[1]);
-  if (OTHER_LINE_ENDS.test(text)) return describeText(path, 'with other line ends');
-  if (MARKED_MANIFEST.test(text))
-    return `${path} begins with a byte-order mark, which an editor put there: save it without, as UTF-8.`;
+  if (CONVERTED_LINE_ENDINGS.test(text)) return describeText(path, 'line endings changed');
+  if (MANIFEST_WITH_BOM.test(text)) return `${path} begins with a byte-order mark. Save it as UTF-8 without one.`;
   if (text.startsWith('VCS\x01'))
-    return `${path} is packed by Valkey as a whole, with LZ4. Save it there again with "rdbcompression yes".`;
-  return expected === 'rdb' ? describeNoRdb(path, text, head) : describeNoLog(path, text);
+    return `${path} uses Valkey's whole-file LZ4 compression. Save it again in Valkey with "rdbcompression yes".`;
+  return expected === 'rdb' ? describeNonRdb(path, text, head) : describeNonAof(path, text);
 }
 
-function describeNoRdb(path: string, text: string, head: Uint8Array): string | null {
-  if (text === '') return `${path} is empty: where it was saved or copied, something went wrong. Take another copy.`;
+function describeNonRdb(path: string, text: string, head: Uint8Array): string | null {
+  if (text === '') return `${path} is empty, so saving or copying it probably failed. Use another copy.`;
   if (COMMANDS.test(text) || MANIFEST.test(text))
-    return `${path} is an append-only file, no dump: "sextet check-aof" reads it, and a server with "appendonly yes".`;
+    return `${path} is an AOF, not an RDB file. Check it with "sextet check-aof", or load it with "appendonly yes".`;
   if (!isTooNew(head.subarray(0, 9))) return null;
-  return `${path} is of a later version than is known here: files up to those of ${newestReleases()} are read.`;
+  return `${path} has a newer RDB version than sextet supports. Files from up to ${newestReleases()} can be read.`;
 }
 
-function describeNoLog(path: string, text: string): string | null {
-  return RDB.test(text) ? `${path} is a dump, no log of commands: "sextet check-rdb" reads it.` : null;
+function describeNonAof(path: string, text: string): string | null {
+  return RDB.test(text) ? `${path} is an RDB file, not an AOF. Check it with "sextet check-rdb".` : null;
 }
 
-function describePacked(path: string, [, name, ending, tool]: (typeof PACKED)[number]): string {
+function describeCompressed(path: string, [, name, ending, tool]: (typeof COMPRESSED)[number]): string {
   const from = quoted(path);
-  const packed = quoted(path + ending);
-  const how = path.endsWith(ending) ? `${tool} ${from}` : `mv ${from} ${packed} && ${tool} ${packed}`;
-  return `${path} is packed with ${name}. To unpack it: ${how}`;
+  const compressed = quoted(path + ending);
+  const how = path.endsWith(ending) ? `${tool} ${from}` : `mv ${from} ${compressed} && ${tool} ${compressed}`;
+  return `${path} is compressed with ${name}. To decompress it: ${how}`;
 }
 
 function describeText(path: string, form: string): string {
-  return `${path} was written again as text (${form}): its bytes are others now. Copy the file anew, as it is.`;
+  return `${path} was corrupted by a text conversion (${form}). Copy the original again in binary mode.`;
 }
 
-/** A file name in the form that a shell takes. */
+/** Quotes a path for the shell if necessary. */
 function quoted(path: string): string {
   return /^[\w./:+@%-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
 }

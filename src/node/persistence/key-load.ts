@@ -1,26 +1,24 @@
 /**
- * Keys on their way in, from a file of ours or from our primary: the loader, and its lines in the log: the version that
- * wrote the file, its age, and the outcome.
- *
- * INFO persistence shows the last one: keys loaded, keys dropped because their time had come.
+ * Wraps `RdbLoader` for a node, for both local files and full syncs. It logs the version and age of the RDB and the
+ * result, and records the loaded and expired key counts for INFO persistence.
  */
 import { OutOfMemoryError } from '../../keyspace/memory/segment-pool.js';
-import type { Fed, LoadOptions, LoadTarget } from '../../persistence/load-terms.js';
+import type { FeedResult, LoadOptions, LoadTarget } from '../../persistence/load-types.js';
 import { RdbLoader } from '../../persistence/rdb-reader.js';
 import type { Node } from '../node.js';
 
 const MEGABYTE = 1024 * 1024;
-/** Number of keys without members that are named in the log. */
-const NAMED = 10;
+/** The maximum number of skipped empty keys to name in the log. */
+const MAX_LOGGED_KEYS = 10;
 
-export function describeShortage({ engine }: Node, { message }: OutOfMemoryError): string {
+export function describeOutOfMemory({ engine }: Node, { message }: OutOfMemoryError): string {
   return `out of memory after ${Math.round(engine.arena.used / MEGABYTE)} MiB of keys: ${message}`;
 }
 
 export class KeyLoad {
   readonly loader: RdbLoader;
   private readonly isChecked: boolean;
-  private hasSpoken = false;
+  private hasLoggedAux = false;
 
   constructor(
     private readonly node: Node,
@@ -35,68 +33,65 @@ export class KeyLoad {
       now: engine.now,
       skipped: (key) => this.skipped(key),
     });
-    node.storage.saving.loaded({ makerBytes: 0 });
+    node.storage.saving.loaded({ usedMemBytes: 0 });
   }
 
-  feed(bytes: Uint8Array): Fed {
+  feed(bytes: Uint8Array): FeedResult {
     const fed = this.loader.feed(bytes);
-    if (fed.kind === 'more') this.speak();
+    if (fed.kind === 'more') this.logAux();
     else if (fed.kind === 'done') this.done();
     return fed;
   }
 
-  /**
-   * Loads keys of a primary. If they do not fit into memory, that is an error like others, and does not end this
-   * process.
-   */
-  feedWhatFits(bytes: Uint8Array): Fed {
+  /** Like `feed`, but reports running out of memory as a load error, so that a full sync cannot crash the replica. */
+  tryFeed(bytes: Uint8Array): FeedResult {
     try {
       return this.feed(bytes);
     } catch (error) {
       if (!(error instanceof OutOfMemoryError)) throw error;
-      return { kind: 'broken', reason: describeShortage(this.node, error) };
+      return { kind: 'broken', reason: describeOutOfMemory(this.node, error) };
     }
   }
 
-  /** Logs the facts at the beginning of the file once, when some of it was loaded. */
-  private speak(): void {
+  /** Logs the aux fields once, as soon as the first of them or the first key has been read. */
+  private logAux(): void {
     const { node, loader } = this;
-    if (this.hasSpoken || (loader.aux.size === 0 && loader.keysLoaded === 0)) return;
-    this.hasSpoken = true;
+    if (this.hasLoggedAux || (loader.aux.size === 0 && loader.keysLoaded === 0)) return;
+    this.hasLoggedAux = true;
     const { aux } = loader;
     const version = aux.get('redis-ver');
-    const ofValkey = aux.get('valkey-ver');
+    const valkeyVersion = aux.get('valkey-ver');
     if (version !== undefined) node.log('notice', `Loading RDB produced by version ${version}`);
-    else if (ofValkey !== undefined) node.log('notice', `Loading RDB produced by Valkey version ${ofValkey}`);
-    const made = aux.get('ctime');
-    if (made !== undefined) {
-      const age = Math.floor(node.host.wallMs() / 1000) - Number(made);
+    else if (valkeyVersion !== undefined) node.log('notice', `Loading RDB produced by Valkey version ${valkeyVersion}`);
+    const createdAt = aux.get('ctime');
+    if (createdAt !== undefined) {
+      const age = Math.floor(node.host.wallMs() / 1000) - Number(createdAt);
       node.log('notice', `RDB age ${Math.max(0, age)} seconds`);
     }
     const memory = aux.get('used-mem');
     if (memory !== undefined) {
-      node.storage.saving.loaded({ makerBytes: Number(memory) || 0 });
+      node.storage.saving.loaded({ usedMemBytes: Number(memory) || 0 });
       const megabytes = (Number(memory) / MEGABYTE).toFixed(2);
       node.log('notice', `RDB memory usage when created ${megabytes} Mb`);
     }
     if (aux.get('aof-base') === '1') node.log('notice', 'RDB is base AOF');
   }
 
-  /** Logs a key that was skipped. Only the first few are named: a file may be full of them. */
+  /** Logs a skipped empty key. Only the first few are logged, because a file may contain many. */
   private skipped(key: Uint8Array): void {
-    if (this.loader.emptyKeysSkipped > NAMED) return;
+    if (this.loader.emptyKeysSkipped > MAX_LOGGED_KEYS) return;
     this.node.log('warning', `rdbLoadObject skipping empty key: ${Buffer.from(key).toString('latin1')}`);
   }
 
   private done(): void {
     const { node, loader } = this;
-    this.speak();
+    this.logAux();
     const { checksumMissing, keysLoaded, keysExpired, emptyKeysSkipped } = loader;
     if (checksumMissing && this.isChecked) {
       node.log('warning', 'RDB file was saved with checksum disabled: no check performed.');
     }
     node.storage.saving.loaded({ keysLoaded, keysExpired });
-    if (node.config.sanitizeDumpPayload === 'yes') node.dumps.sanitized += loader.packsChecked;
+    if (node.config.sanitizeDumpPayload === 'yes') node.dumps.sanitized += loader.validatedCount;
     const skipped = emptyKeysSkipped > 0 ? `, empty keys skipped: ${emptyKeysSkipped}` : '';
     const level = skipped === '' ? 'notice' : 'warning';
     node.log(level, `Done loading RDB, keys loaded: ${keysLoaded}, keys expired: ${keysExpired}${skipped}.`);

@@ -1,14 +1,15 @@
 /**
- * Files on their way into the databases, whatever their form: step by step, or at once.
+ * The common interface for loading RDB and AOF files in steps.
  *
- * At the start loading.ts takes the steps, in slices; DEBUG RELOAD and LOADAOF let the server stand still.
+ * At startup, loading.ts runs the steps in time slices. DEBUG RELOAD and DEBUG LOADAOF run them all at once and block
+ * the server.
  */
 import type { Node } from '../node.js';
 
-/** Most bytes that are read at a time. */
-export const PART_BYTES = 128 * 1024;
+/** Maximum bytes read at a time. */
+export const CHUNK_BYTES = 128 * 1024;
 
-/** Time that a load, at the start or from a link, goes on without letting others run. */
+/** How long a load (at startup or in a full sync) runs before yielding to the event loop. */
 export const LOAD_SLICE_MS = 8;
 
 export type LoadStep = 'more' | 'done' | 'failed';
@@ -16,16 +17,16 @@ export type LoadStep = 'more' | 'done' | 'failed';
 export interface Load {
   readonly totalBytes: number;
   readonly loadedBytes: number;
-  /** Number of keys loaded so far, which key-load-delay counts. */
+  /** The number of keys loaded so far, for key-load-delay. */
   readonly loadedCount: number;
-  /** Loads up to about this many bytes more. */
+  /** Loads up to about `bytes` more bytes. */
   step(bytes: number): LoadStep;
 }
 
-/** Loads everything before it returns. True if that succeeded. */
+/** Runs a load synchronously. Returns true on success. */
 export function loadAtOnce(node: Node, load: Load): boolean {
   let step: LoadStep = 'more';
-  while (step === 'more') step = load.step(PART_BYTES);
+  while (step === 'more') step = load.step(CHUNK_BYTES);
   const { keyLoadDelay } = node.config;
   if (keyLoadDelay > 0) node.machine.block((load.loadedCount * keyLoadDelay) / 1000);
   return step === 'done';

@@ -1,10 +1,9 @@
 /**
- * Writes RDB files: the facts at their beginning, the name of a new one, and the steps by which it replaces the old
- * one.
+ * Helpers for saving RDB files: aux fields, temp file names, the blocking SAVE, and atomic replacement of the old file.
  *
- *   temp-<pid>.rdb ──▶ all of it ──▶ fsync ──▶ rename to dbfilename ──▶ fsync of the folder
+ *   write temp-<pid>.rdb ──▶ fsync ──▶ rename to dbfilename ──▶ fsync of the directory
  *
- * A crash between any two of these leaves the old file or the new one, never a part.
+ * A crash at any point leaves either the complete old file or the complete new one.
  */
 import { REDIS_VERSION } from '../../base/version.js';
 import { discardFile, messageOf, writeDurably } from '../../base/host.js';
@@ -14,19 +13,19 @@ import type { KeyWriter } from '../../persistence/key-writer.js';
 import { RdbWriter } from '../../persistence/rdb-writer.js';
 import type { Node } from '../node.js';
 
-/** Bytes of a file that are held before they are written out. */
-const PART_BYTES = 1024 * 1024;
-const FOLDER = '.';
+/** Bytes buffered before each write. */
+const BUFFER_BYTES = 1024 * 1024;
+const WORKING_DIR = '.';
 
 /**
- * A fact in an empty snapshot for replicas: the epoch since which it is rightly empty (gossip/failover/rescue.ts).
- * Redis passes over it.
+ * An aux field of an empty RDB sent to replicas: the epoch since which the primary has been legitimately empty
+ * (gossip/failover/rescue.ts). Redis ignores it.
  */
 export const EMPTIED_AUX = 'emptied-epoch';
 
 export type Aux = readonly (readonly [name: string, value: string])[];
 
-/** The step of saving that failed: redis names the calls of C in its log. */
+/** The step of a save that failed, named after the C function as in Redis' log. */
 type Step = 'open' | 'rdbSaveRio' | 'fsync' | 'rename' | 'fsyncFileDir';
 
 export function tempName(pid: number): string {
@@ -34,7 +33,7 @@ export function tempName(pid: number): string {
 }
 
 /**
- * Facts about the server, and its place in the stream of changes, if it has one: it can go on there after a restart.
+ * The aux fields of a save. They include the replication ID and offset, if any, for a partial resync after a restart.
  */
 export function auxOf(node: Node): Aux {
   const { history } = node.replication;
@@ -43,14 +42,14 @@ export function auxOf(node: Node): Aux {
   return [...serverAux(node), ...place, ['aof-base', '0']];
 }
 
-/** Facts at the beginning of a snapshot for replicas. */
+/** The aux fields of an RDB for a full sync. */
 export function syncAux(node: Node): Aux {
   const emptiedEpoch = node.membership?.cluster.facts.emptiedEpoch ?? 0;
-  const isTold = node.engine.size === 0 && emptiedEpoch > 0;
-  return isTold ? [...auxOf(node), [EMPTIED_AUX, String(emptiedEpoch)]] : auxOf(node);
+  const isEmptied = node.engine.size === 0 && emptiedEpoch > 0;
+  return isEmptied ? [...auxOf(node), [EMPTIED_AUX, String(emptiedEpoch)]] : auxOf(node);
 }
 
-/** Facts at the beginning of an append-only file's base: the place in the stream comes from what follows it. */
+/** The aux fields of an AOF base file. The replication offset is omitted, because incremental files follow. */
 export function baseAux(node: Node): Aux {
   return [...serverAux(node), ['aof-base', '1']];
 }
@@ -72,14 +71,14 @@ export function streamAux(database: number, id: string, offset: number): Aux {
   ];
 }
 
-/** A writer as the configuration wants it. */
+/** Creates an RDB writer for the current configuration. */
 export function writerFor({ config }: Node): RdbWriter {
   const { rdbcompression, rdbchecksum, maxmemoryPolicy } = config;
   const usage = maxmemoryPolicy.endsWith('lru') ? 'lru' : maxmemoryPolicy.endsWith('lfu') ? 'lfu' : 'none';
   return new RdbWriter({ compress: rdbcompression, checksum: rdbchecksum, usage });
 }
 
-/** SAVE: everything at once, while the server stands still. False where it failed, and the log says why. */
+/** SAVE: writes the RDB file synchronously. Logs the error and returns false on failure. */
 export function saveNow(node: Node): boolean {
   const { files } = node.host;
   const temp = tempName(node.host.process.pid);
@@ -91,28 +90,28 @@ export function saveNow(node: Node): boolean {
       step = 'fsync';
     });
   } catch (error) {
-    return failed(node, temp, step, messageOf(error));
+    return reportSaveError(node, temp, step, messageOf(error));
   }
   return moveIntoPlace(node, temp);
 }
 
-/** Makes a complete and durable file the one that is loaded at the next start. */
+/** Renames a complete, fsynced temp file to dbfilename. */
 export function moveIntoPlace(node: Node, temp: string): boolean {
   const { files } = node.host;
   let step: Step = 'rename';
   try {
     files.rename(temp, node.config.dbfilename);
     step = 'fsyncFileDir';
-    files.syncDirectory(FOLDER);
+    files.syncDirectory(WORKING_DIR);
   } catch (error) {
-    return failed(node, temp, step, messageOf(error));
+    return reportSaveError(node, temp, step, messageOf(error));
   }
   node.log('notice', 'DB saved on disk');
   return true;
 }
 
-/** Logs a failed step, and removes the unfinished file. */
-export function failed(node: Node, temp: string, step: Step, reason: string): false {
+/** Logs a failed step and deletes the temp file. */
+export function reportSaveError(node: Node, temp: string, step: Step, reason: string): false {
   const { dir, dbfilename } = node.config;
   const place = `(in server root dir ${dir})`;
   if (step === 'open') node.log('warning', `Failed opening the temp RDB file ${temp} ${place} for saving: ${reason}`);
@@ -127,12 +126,12 @@ export function discard(node: Node, temp: string): void {
   discardFile(node.host.files, temp);
 }
 
-/** Writes the libraries, which stand in front of all keys. Call it at the very moment that the snapshot shows. */
+/** Writes the function libraries, which precede the keys. Call it right after the snapshot starts. */
 export function writeLibraries({ storage }: Node, writer: KeyWriter): void {
   for (const { code } of storage.libraries.all) writer.library(code);
 }
 
-/** Writes libraries, and all keys as they are, including expired ones that have not been removed yet. */
+/** Synchronously writes the libraries and all keys, including expired keys that have not been deleted yet. */
 export function writeAll(node: Node, writer: KeyWriter, aux: Aux, put: (bytes: Uint8Array) => void): void {
   const { engine, config } = node;
   let keys = 0;
@@ -141,7 +140,7 @@ export function writeAll(node: Node, writer: KeyWriter, aux: Aux, put: (bytes: U
     (e: number): void => {
       writer.entry(db, e);
       keys++;
-      if (writer.pendingBytes >= PART_BYTES) put(writer.lend());
+      if (writer.pendingBytes >= BUFFER_BYTES) put(writer.lend());
     };
   engine.withExpiredKeys(() => {
     writer.begin(aux);

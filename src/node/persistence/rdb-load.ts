@@ -1,29 +1,25 @@
-/**
- * The file of the last save on its way into the databases, and what the log says where it is damaged.
- *
- * The file stays as it is in any case: redis-check-rdb says more of it.
- */
+/** Loads an RDB file from disk, and builds the log lines for a corrupt one. The file is never modified. */
 import { messageOf } from '../../base/host.js';
 import type { ReloadOptions } from '../../commands/server/saving.js';
-import { describeOther, HEAD_BYTES } from './file-kinds.js';
-import { NOT_READ } from '../../persistence/versions/rdb-versions.js';
-import type { Fed } from '../../persistence/load-terms.js';
+import { diagnoseFile, HEAD_BYTES } from './file-kinds.js';
+import { HEADER_ERRORS } from '../../persistence/versions/rdb-versions.js';
+import type { FeedResult } from '../../persistence/load-types.js';
 import type { RdbLoader } from '../../persistence/rdb-reader.js';
 import type { Node } from '../node.js';
 import { KeyLoad } from './key-load.js';
 import { type Load, type LoadStep, loadAtOnce } from './load.js';
 
-const SHORT = 'Short read or OOM loading DB. Unrecoverable error, aborting now.';
-/** Errors about the format. Redis adds the system's words for a wrong argument to them. */
-const NO_SUCH_FORMAT = Object.values(NOT_READ);
+const SHORT_READ = 'Short read or OOM loading DB. Unrecoverable error, aborting now.';
+/** Header errors. Redis logs the text of EINVAL after these. */
+const NO_SUCH_FORMAT = Object.values(HEADER_ERRORS);
 
-/** Facts about a load that gave up. */
-type Loaded = Pick<RdbLoader, 'bytesLoaded' | 'isForeign'>;
+/** The state of a failed loader. */
+type Loaded = Pick<RdbLoader, 'bytesLoaded' | 'isUnsupported'>;
 
 export class RdbLoad implements Load {
   loadedBytes = 0;
-  /** The error in the file; '' if there is none. */
-  trouble = '';
+  /** Why the load failed, or ''. */
+  error = '';
   private head = new Uint8Array(0);
   private readonly keys: KeyLoad;
 
@@ -53,11 +49,11 @@ export class RdbLoad implements Load {
     const part = this.node.host.files.readPart(this.path, this.loadedBytes, bytes);
     if (this.loadedBytes === 0) this.head = Uint8Array.from(part.subarray(0, HEAD_BYTES));
     this.loadedBytes += part.length;
-    return part.length === 0 ? this.failed(SHORT) : this.judge(this.keys.feed(part));
+    return part.length === 0 ? this.failed(SHORT_READ) : this.toLoadStep(this.keys.feed(part));
   }
 
-  /** Judges a part that was read. Bytes behind the end of the RDB are ignored: they are not ours. */
-  private judge(fed: Fed): LoadStep {
+  /** Maps the loader's result to a load step. Bytes after the end of the RDB are ignored. */
+  private toLoadStep(fed: FeedResult): LoadStep {
     if (fed.kind === 'broken') return this.failed(fed.reason);
     return fed.kind === 'more' ? 'more' : this.keepLibraries();
   }
@@ -68,43 +64,47 @@ export class RdbLoad implements Load {
     return wrong === null ? 'done' : this.failed(`Failed loading library, ${wrong}`);
   }
 
-  private failed(trouble: string): 'failed' {
-    this.trouble = trouble;
+  private failed(error: string): 'failed' {
+    this.error = error;
     return 'failed';
   }
 
-  describeTrouble(): string[] {
-    const { head, loader, path, trouble } = this;
-    const other = describeOther(path, head, 'rdb');
-    return [...(other === null ? [] : [other]), ...describeDamage(trouble, loader, path)];
+  describeError(): string[] {
+    const { head, loader, path, error } = this;
+    const diagnosis = diagnoseFile(path, head, 'rdb');
+    return [...(diagnosis === null ? [] : [diagnosis]), ...describeRdbError(error, loader, path)];
   }
 }
 
-/** The lines of the log that say why a file cannot be loaded; null: it breaks off. */
-export function describeDamage(reason: string | null, { bytesLoaded, isForeign }: Loaded, path: string): string[] {
-  const trouble = reason ?? SHORT;
+/** Returns the log lines that explain why an RDB cannot be loaded. A null `reason` means that the file is truncated. */
+export function describeRdbError(
+  reason: string | null,
+  { bytesLoaded, isUnsupported }: Loaded,
+  path: string,
+): string[] {
+  const error = reason ?? SHORT_READ;
   const offset = bytesLoaded;
-  if (isForeign)
+  if (isUnsupported)
     return [
-      `Fatal error loading the DB: ${trouble}`,
-      `The file is sound and stays as it is: sextet check-rdb ${path} counts what cannot be loaded here. Exiting.`,
+      `Fatal error loading the DB: ${error}`,
+      `The file is valid and unchanged. Run sextet check-rdb ${path} to count the unsupported values. Exiting.`,
     ];
-  if (NO_SUCH_FORMAT.some((words) => trouble.startsWith(words)))
-    return [trouble, 'Fatal error loading the DB: Invalid argument. Exiting.'];
-  if (trouble.startsWith('FATAL:')) return [trouble];
-  const lines = trouble === SHORT || trouble.startsWith('Wrong RDB checksum') ? [trouble] : [];
-  const what = trouble === SHORT ? 'Unexpected EOF reading RDB file' : lines.length > 0 ? 'RDB CRC error' : trouble;
+  if (NO_SUCH_FORMAT.some((prefix) => error.startsWith(prefix)))
+    return [error, 'Fatal error loading the DB: Invalid argument. Exiting.'];
+  if (error.startsWith('FATAL:')) return [error];
+  const lines = error === SHORT_READ || error.startsWith('Wrong RDB checksum') ? [error] : [];
+  const what = error === SHORT_READ ? 'Unexpected EOF reading RDB file' : lines.length > 0 ? 'RDB CRC error' : error;
   return [
     ...lines,
     `Internal error in RDB reading offset ${offset} -> ${what}`,
     '--- RDB ERROR DETECTED ---',
     `[offset ${offset}] ${what}`,
-    `The file is as it was: sextet check-rdb ${path} tells more of it.`,
+    `The file is unchanged. Run sextet check-rdb ${path} for details.`,
     'Terminating server after rdb file reading failure.',
   ];
 }
 
-/** DEBUG RELOAD: everything at once. False where the file cannot be loaded; the log says why. */
+/** DEBUG RELOAD: loads the RDB file synchronously. Logs the error and returns false on failure. */
 export function reloadNow(node: Node, { flush, merge }: ReloadOptions): boolean {
   const { config } = node;
   if (flush) node.storage.emptyAll();
@@ -117,6 +117,6 @@ export function reloadNow(node: Node, { flush, merge }: ReloadOptions): boolean 
     return false;
   }
   if (isLoaded) node.log('warning', 'DB reloaded by DEBUG RELOAD');
-  else for (const line of load.describeTrouble().slice(0, -1)) node.log('warning', line);
+  else for (const line of load.describeError().slice(0, -1)) node.log('warning', line);
   return isLoaded;
 }

@@ -1,46 +1,43 @@
 /**
- * Decides when keys are saved into the file, and keeps the figures of the last save: SAVE, BGSAVE, the `save` points,
- * the end.
+ * Runs RDB saves (SAVE, BGSAVE, save points and shutdown) and keeps their statistics.
  *
- *   save 3600 1 ─┐
- *   BGSAVE ──────┼─▶ SnapshotFile ─▶ figures of INFO persistence ─▶ MISCONF while it fails
- *   SAVE, end ───┴─▶ at once
+ *   save 3600 1 ────┐
+ *   BGSAVE ─────────┼─▶ SnapshotFile ─▶ INFO persistence ─▶ MISCONF while saves fail
+ *   SAVE, shutdown ─┴─▶ blocking save
  *
- * One save runs at a time, and none beside a snapshot for replicas.
+ * Only one save runs at a time, and never together with the snapshot of a full sync or an AOF rewrite.
  */
 import type { ReloadOptions, SavingApi } from '../../commands/server/saving.js';
 import type { Node } from '../node.js';
 import { reloadNow } from './rdb-load.js';
-import { auxOf, failed, moveIntoPlace, saveNow, tempName, writerFor } from './rdb-file.js';
-import { type FileEnd, NOT_WANTED, SnapshotFile } from './snapshot-file.js';
+import { auxOf, reportSaveError, moveIntoPlace, saveNow, tempName, writerFor } from './rdb-file.js';
+import { type SnapshotFileResult, ABORT_SIGNAL, SnapshotFile } from './snapshot-file.js';
 
-/** Seconds that save points wait after a save that failed. */
+/** Seconds to wait after a failed save before a save point can trigger another. */
 const RETRY_SECONDS = 5;
 
-export interface LoadFigures {
+export interface LoadStats {
   readonly keysLoaded: number;
   readonly keysExpired: number;
-  readonly makerBytes: number;
+  readonly usedMemBytes: number;
 }
 
 export class Saving implements SavingApi {
-  /**
-   * Time of the last save for clients, in wall seconds. Waiting times are measured with the clock that never goes back.
-   */
+  /** Unix time of the last save in seconds, as reported to clients. `savedAt` is the same on the monotonic clock. */
   lastSaveAt: number;
   private savedAt: number;
   status: 'ok' | 'err' = 'ok';
-  /** Seconds that the last snapshot in the background took, for the file or for replicas; -1 before the first. */
+  /** Duration of the last background snapshot (BGSAVE or full sync) in seconds, or -1 if there has been none. */
   lastSeconds = -1;
-  /** Saves begun: INFO rdb_saves. */
+  /** The number of saves started (INFO rdb_saves). */
   count = 0;
   /**
-   * Number of changes since the start that are contained in some saved file; later ones are `engine.dirty`. Files that
-   * are written at the same time may be completed in any order, and each counts what no other has counted.
+   * The number of changes since startup that are in a saved file. `engine.dirty` counts the later ones. Files can be
+   * installed out of order, so each adds only the changes that no other file has covered.
    */
-  private settled = 0;
-  /** Figures of the file loaded last; `makerBytes` is the memory of its maker, 0 where the file does not tell. */
-  lastLoad: LoadFigures = { keysLoaded: 0, keysExpired: 0, makerBytes: 0 };
+  private savedChanges = 0;
+  /** Statistics of the last RDB loaded. `usedMemBytes` is its used-mem aux field, or 0 if that is absent. */
+  lastLoad: LoadStats = { keysLoaded: 0, keysExpired: 0, usedMemBytes: 0 };
   private job: SnapshotFile | null = null;
   private triedAt = Number.NEGATIVE_INFINITY;
   private startedAt = 0;
@@ -55,9 +52,9 @@ export class Saving implements SavingApi {
     return Math.floor(this.node.host.wallMs() / 1000);
   }
 
-  /** Notes figures of a file, as they become known while it is loaded. */
-  loaded(figures: Partial<LoadFigures>): void {
-    this.lastLoad = { ...this.lastLoad, ...figures };
+  /** Updates the load statistics as they become known. */
+  loaded(stats: Partial<LoadStats>): void {
+    this.lastLoad = { ...this.lastLoad, ...stats };
   }
 
   private get seconds(): number {
@@ -65,46 +62,46 @@ export class Saving implements SavingApi {
   }
 
   /**
-   * Seconds since the last save. While the machine slept only the wall clock went on; setting that back does not put a
-   * save off.
+   * Seconds since the last save, by whichever clock has advanced more. Only the wall clock runs while the machine
+   * sleeps, and setting it back must not delay a save.
    */
   private get unsavedSeconds(): number {
     return Math.max(this.wallSeconds - this.lastSaveAt, this.seconds - this.savedAt);
   }
 
-  /** True while any snapshot is being taken, or its file is not complete. */
+  /** True during a BGSAVE, an AOF rewrite or the snapshot of a full sync. */
   get isBusy(): boolean {
-    return this.isSaving || this.node.storage.aof.rewriting.isOn;
+    return this.isSaving || this.node.storage.aof.rewriting.isRunning;
   }
 
-  /** True while a snapshot for the file or for replicas is being taken. */
+  /** True during a BGSAVE or the snapshot of a full sync. */
   get isSaving(): boolean {
     return this.job !== null || this.node.replication.scheduler.isGenerating;
   }
 
-  /** INFO rdb_current_bgsave_time_sec; -1 while there is no save. */
+  /** INFO rdb_current_bgsave_time_sec, or -1 if no save is running. */
   get currentSeconds(): number {
     return this.isSaving ? this.seconds - this.startedAt : -1;
   }
 
-  /** Called when a snapshot begins, for the file or for replicas. */
-  begun(): void {
+  /** Called when the snapshot of a BGSAVE or of a full sync starts. */
+  snapshotStarted(): void {
     this.startedAt = this.seconds;
   }
 
-  /** Called when a snapshot into a file begins, even one for replicas. Redis counts only these in `rdb_saves`. */
-  fileBegun(): void {
-    this.begun();
+  /** Called when a snapshot to a file starts, including a disk-based sync. Redis counts only these in `rdb_saves`. */
+  fileSaveStarted(): void {
+    this.snapshotStarted();
     this.count++;
     this.triedAt = this.startedAt;
   }
 
-  /** Called when nothing more of the snapshot is written, whether it succeeded or not. */
-  over(): void {
+  /** Called when a snapshot ends, successfully or not. */
+  snapshotEnded(): void {
     this.lastSeconds = this.seconds - this.startedAt;
   }
 
-  /** stop-writes-on-bgsave-error: clients are told that what they write may never be saved. */
+  /** Whether stop-writes-on-bgsave-error currently denies writes. */
   get refusesWrites(): boolean {
     const { stopWritesOnBgsaveError, save } = this.node.config;
     return this.status === 'err' && stopWritesOnBgsaveError && save.length > 0;
@@ -112,34 +109,31 @@ export class Saving implements SavingApi {
 
   save(): boolean {
     this.count++;
-    return this.saveWhole();
+    return this.saveBlocking();
   }
 
-  private saveWhole(): boolean {
+  private saveBlocking(): boolean {
     const { node } = this;
     if (!saveNow(node)) return false;
-    this.settle(this.changes);
-    this.madeFile();
+    this.markSaved(this.changes);
+    this.recordSave();
     return true;
   }
 
-  /**
-   * Number of all changes since the start. Noted at the moment of a snapshot, it tells later which changes that
-   * contains.
-   */
+  /** The total number of changes since startup. A snapshot records it to know later which changes it contains. */
   get changes(): number {
-    return this.settled + this.node.engine.dirty;
+    return this.savedChanges + this.node.engine.dirty;
   }
 
-  /** True if no saved file contains more changes than this one. */
+  /** True if no saved file contains more than `changes` changes. */
   isLatest(changes: number): boolean {
-    return changes >= this.settled;
+    return changes >= this.savedChanges;
   }
 
-  /** Notes that some file contains this number of changes. */
-  settle(changes: number): void {
-    const unknown = Math.max(0, changes - this.settled);
-    this.settled += unknown;
+  /** Records that a saved file contains the first `changes` changes. */
+  markSaved(changes: number): void {
+    const unknown = Math.max(0, changes - this.savedChanges);
+    this.savedChanges += unknown;
     this.node.engine.dirty -= unknown;
   }
 
@@ -148,54 +142,52 @@ export class Saving implements SavingApi {
   }
 
   saveInBackground(): void {
-    this.fileBegun();
+    this.fileSaveStarted();
     this.isScheduled = false;
     const { node } = this;
     const syncsIncrementally = node.config.rdbSaveIncrementalFsync;
-    const order = { writer: writerFor(node), aux: () => auxOf(node), nameOf: tempName, syncsIncrementally };
-    this.job = new SnapshotFile(node, order, (end) => this.ended(end));
+    const options = { writer: writerFor(node), aux: () => auxOf(node), nameOf: tempName, syncsIncrementally };
+    this.job = new SnapshotFile(node, options, (end) => this.ended(end));
     node.log('notice', `Background saving started by pid ${this.job.pid}`);
   }
 
-  private ended(end: FileEnd): void {
+  private ended(end: SnapshotFileResult): void {
     const { node } = this;
     this.job = null;
-    this.over();
+    this.snapshotEnded();
     if (end.kind === 'written' && moveIntoPlace(node, end.path)) this.saved(end.changes);
     else this.notSaved(end);
-    node.replication.scheduler.startIfDue(); // replicas may have waited for this one to end
+    node.replication.scheduler.startIfDue(); // replicas may be waiting for a full sync
   }
 
   private saved(changes: number): void {
     this.node.log('notice', 'Background saving terminated with success');
-    this.settle(changes);
-    this.madeFile();
+    this.markSaved(changes);
+    this.recordSave();
   }
 
-  private madeFile(): void {
+  private recordSave(): void {
     this.lastSaveAt = this.wallSeconds;
     this.savedAt = this.seconds;
     this.setStatus('ok');
   }
 
-  /**
-   * Makes a snapshot for replicas, complete and durable, the file of the last save once no replica reads it any more:
-   * it is as good as any.
-   */
+  /** Installs the RDB file of a finished disk-based sync as dbfilename, and counts it as a save. */
   adopt(path: string, changes: number): void {
     const { node } = this;
     if (!moveIntoPlace(node, path)) return this.setStatus('err');
-    this.settle(changes);
-    this.madeFile();
+    this.markSaved(changes);
+    this.recordSave();
   }
 
-  notSaved(end: FileEnd): void {
+  notSaved(end: SnapshotFileResult): void {
     const { node } = this;
     if (end.kind === 'killed') {
       node.log('warning', `Background saving terminated by signal ${end.signal}`);
-      if (end.signal === NOT_WANTED) return;
+      if (end.signal === ABORT_SIGNAL) return;
     } else {
-      if (end.kind === 'failed') failed(node, end.path, end.step === 'write' ? 'rdbSaveRio' : end.step, end.reason);
+      if (end.kind === 'failed')
+        reportSaveError(node, end.path, end.step === 'write' ? 'rdbSaveRio' : end.step, end.reason);
       node.log('warning', 'Background saving error');
     }
     this.setStatus('err');
@@ -206,20 +198,20 @@ export class Saving implements SavingApi {
     this.node.writeGuard.update();
   }
 
-  /** Breaks a save in the background off: what it writes is not wanted any more, and that is no failure. */
+  /** Aborts a background save. This does not count as a failed save. */
   abandon(): void {
     if (this.job === null) return;
-    this.breakOff();
-    this.node.log('warning', `Background saving terminated by signal ${NOT_WANTED}`);
-    this.over();
+    this.killJob();
+    this.node.log('warning', `Background saving terminated by signal ${ABORT_SIGNAL}`);
+    this.snapshotEnded();
   }
 
-  private breakOff(): void {
+  private killJob(): void {
     this.job?.abandon();
     this.job = null;
   }
 
-  /** Abandons a save because keys of a primary are about to replace those that are being saved. */
+  /** Aborts a background save because a full sync is about to replace the dataset. */
   abandonForSync(): void {
     if (this.job === null) return;
     const what =
@@ -231,31 +223,31 @@ export class Saving implements SavingApi {
 
   flushed(): void {
     this.abandon();
-    if (this.node.config.save.length > 0) this.saveWhole();
+    if (this.node.config.save.length > 0) this.saveBlocking();
   }
 
-  /** Abandons a running save at the end of the process. */
-  abandonFinally(): void {
+  /** Aborts a background save at shutdown. */
+  abandonForShutdown(): void {
     if (this.job === null) return;
     this.node.log('warning', 'There is a child saving an .rdb. Killing it!');
-    this.breakOff();
-    this.over();
+    this.killJob();
+    this.snapshotEnded();
   }
 
-  /** Saves at the end of the process. False if that failed. */
-  saveFinally(): boolean {
+  /** Saves at shutdown. Returns false on failure. */
+  saveForShutdown(): boolean {
     this.node.log('notice', 'Saving the final RDB snapshot before exiting.');
-    return this.saveWhole();
+    return this.saveBlocking();
   }
 
-  /** Abandons a running save first: threads may be writing the very file that is made here. */
+  /** DEBUG RELOAD. A background save is aborted first, because it may be writing to the same temp file. */
   reload(how: ReloadOptions): string | null {
     if (how.save) this.abandon();
-    if (how.save && !this.saveWhole()) return 'ERR';
+    if (how.save && !this.saveBlocking()) return 'ERR';
     return reloadNow(this.node, how) ? null : 'ERR Error trying to load the RDB dump';
   }
 
-  /** Ten times a second. */
+  /** Called ten times a second. Starts a scheduled BGSAVE, or one whose save point is due. */
   tick(): void {
     if (this.isBusy || this.node.engine.mustSweep || this.node.replication.loading !== null) return;
     if (this.isScheduled && this.mayTry) return this.saveInBackground();

@@ -1,13 +1,13 @@
 /**
- * All keys into a file without fork: a snapshot, written little by little while commands go on, by a process beside us
- * if there can be one. For BGSAVE and for the base of an append-only file: the caller decides what becomes of the file.
+ * Writes a snapshot to a temp file in the background, for BGSAVE, disk-based syncs and AOF rewrites. A helper process
+ * does the file I/O if one can be started. The caller decides what to do with the finished file.
  *
- *   Snapshot ── by slices ─────▶ KeyWriter ─▶ FileWriter ─▶ temp-<pid>.rdb, durable
+ *   Snapshot ── in slices ─────▶ KeyWriter ─▶ FileWriter ─▶ temp-<pid>.rdb, fsynced
  *                  ▲                             │
- *                  └──── waits while it holds more than a MiB
+ *                  └──── pauses while more than 1 MiB is queued
  *
- * If an aborted snapshot has left something to tidy up, that comes first, in slices as well: the snapshot shows the
- * moment when that is done.
+ * If an aborted snapshot still has to be cleaned up, that is done first, also in slices, and the snapshot starts
+ * afterwards.
  */
 import {
   appendAll,
@@ -23,28 +23,28 @@ import {
 import { Snapshot } from '../../persistence/snapshot.js';
 import type { KeyWriter } from '../../persistence/key-writer.js';
 import type { Node } from '../node.js';
-import { Pace } from './pace.js';
+import { KeyThrottle } from './key-throttle.js';
 import { type Aux, discard, writeLibraries } from './rdb-file.js';
 import { TimeShare } from './time-share.js';
 
-/** Bytes that are passed on at a time: each write wakes another thread or process. */
+/** Bytes per write. Each write wakes another thread or process, so writes should not be small. */
 const STEP_BYTES = 48 * 1024;
-/** Most bytes that may wait for the disk. */
+/** Maximum bytes queued for the disk. */
 const QUEUE_BYTES = 1024 * 1024;
 const RETRY_MS = 1;
-/** Signal with which redis ends its child when the file is not wanted any more: that is no error. */
-export const NOT_WANTED = 10;
+/** Redis kills a child with this signal to abort it, which does not count as an error. */
+export const ABORT_SIGNAL = 10;
 
-export interface FileOrder extends WriterOptions {
+export interface SnapshotFileOptions extends WriterOptions {
   readonly writer: KeyWriter;
-  /** Facts at the beginning of the file, as of the moment that it shows. */
+  /** Returns the aux fields. Called when the snapshot starts. */
   aux(): Aux;
 }
 
 type FailedStep = 'open' | 'write' | 'fsync';
 
-export type FileEnd =
-  /** The file is durable, and contains this number of all changes since the start. */
+export type SnapshotFileResult =
+  /** The file has been fsynced and contains the first `changes` changes since startup. */
   | { readonly kind: 'written'; readonly path: string; readonly changes: number }
   | { readonly kind: 'failed'; readonly path: string; readonly step: FailedStep; readonly reason: string }
   | { readonly kind: 'killed'; readonly path: string; readonly signal: number };
@@ -55,35 +55,35 @@ export class SnapshotFile {
   private snapshot: Snapshot | null = null;
   private changes = 0;
   private timer: Timer | null = null;
-  private isOver = false;
-  private readonly share: TimeShare;
-  private readonly pace: Pace;
+  private isFinished = false;
+  private readonly timeShare: TimeShare;
+  private readonly throttle: KeyThrottle;
 
   constructor(
     private readonly node: Node,
-    private readonly order: FileOrder,
-    private readonly done: (end: FileEnd) => void,
+    private readonly options: SnapshotFileOptions,
+    private readonly done: (end: SnapshotFileResult) => void,
   ) {
-    this.share = new TimeShare(node.host, node.dispatcher);
-    this.pace = new Pace(node.host, () => node.config.rdbKeySaveDelay);
+    this.timeShare = new TimeShare(node.host, node.dispatcher);
+    this.throttle = new KeyThrottle(node.host, () => node.config.rdbKeySaveDelay);
     this.out = this.open();
     if (!node.engine.mustSweep) this.begin();
     node.host.endOfIteration(this.run);
   }
 
-  /** Pid of the process that writes the file. */
+  /** The pid of the process that writes the file. */
   get pid(): number {
     return this.out?.pid ?? this.node.host.process.pid;
   }
 
-  /** Opens the file; null if none can be made: that is told at the end of the turn, as if a child had found out. */
+  /** Opens the file, or returns null. The error is reported asynchronously, as it would be by a forked child. */
   private open(): FileWriter | null {
     const { host } = this.node;
-    const { order } = this;
+    const { options } = this;
     const ended = (end: WriterResult): void => this.writerEnded(end);
     try {
-      const writer = host.startWriter?.(order, ended) ?? null;
-      if (writer === null) return new OwnWriter(host, order.nameOf(host.process.pid), ended);
+      const writer = host.startWriter?.(options, ended) ?? null;
+      if (writer === null) return new InProcessWriter(host, options.nameOf(host.process.pid), ended);
       if (writer.pid !== host.process.pid) this.node.server.oomScore.writerStarted(writer.pid);
       return writer;
     } catch (error) {
@@ -93,35 +93,35 @@ export class SnapshotFile {
     }
   }
 
-  /** Begins the snapshot: later changes are not in the file. */
+  /** Starts the snapshot. Later changes are not included in the file. */
   private begin(): Snapshot {
-    const { node, order } = this;
+    const { node, options } = this;
     this.changes = node.storage.saving.changes;
-    this.snapshot = new Snapshot(node.engine, order.writer, order.aux());
-    writeLibraries(node, order.writer);
+    this.snapshot = new Snapshot(node.engine, options.writer, options.aux());
+    writeLibraries(node, options.writer);
     return this.snapshot;
   }
 
-  /** Stops writing and removes the file, since it is not wanted any more; `done` is not called. */
+  /** Stops writing and deletes the file, without calling `done`. */
   abandon(): void {
-    if (this.isOver) return;
+    if (this.isFinished) return;
     this.out?.kill();
-    this.leave();
+    this.stop();
     if (this.out !== null) discard(this.node, this.out.path);
   }
 
-  private leave(): void {
-    this.isOver = true;
+  private stop(): void {
+    this.isFinished = true;
     this.timer?.cancel();
     this.snapshot?.cancel();
   }
 
   private readonly run = (): void => {
     this.timer = null;
-    const { out, order } = this;
-    if (this.isOver) return;
+    const { out, options } = this;
+    if (this.isFinished) return;
     if (out === null)
-      return this.end({ kind: 'failed', path: order.nameOf(this.pid), step: 'open', reason: this.openError });
+      return this.end({ kind: 'failed', path: options.nameOf(this.pid), step: 'open', reason: this.openError });
     try {
       this.slice(out);
     } catch (error) {
@@ -133,51 +133,51 @@ export class SnapshotFile {
 
   private slice(out: FileWriter): void {
     const { engine, migration } = this.node;
-    const { writer } = this.order;
-    const { isOutOfTime } = this.share;
-    this.share.beginSlice();
+    const { writer } = this.options;
+    const { isOutOfTime } = this.timeShare;
+    this.timeShare.beginSlice();
     do {
       if (this.snapshot === null && engine.mustSweep) {
         engine.sweepSome();
         continue;
       }
-      if (this.snapshot === null && migration.isExecSuspended) return this.later(RETRY_MS);
+      if (this.snapshot === null && migration.isExecSuspended) return this.scheduleSlice(RETRY_MS);
       const snapshot = this.snapshot ?? this.begin();
-      if (out.queuedBytes() > QUEUE_BYTES) return this.later(RETRY_MS);
-      const bytes = this.pace.isSlow ? 1 : STEP_BYTES;
+      if (out.queuedBytes() > QUEUE_BYTES) return this.scheduleSlice(RETRY_MS);
+      const bytes = this.throttle.isEnabled ? 1 : STEP_BYTES;
       const state = snapshot.run(bytes, isOutOfTime);
       if (writer.pendingBytes >= (state === 'done' ? 1 : bytes)) out.write(writer.lend());
       if (state === 'done') return out.finish();
-      const aheadMs = this.pace.aheadMs(snapshot.progress.keys);
-      if (aheadMs > 0) return this.later(aheadMs);
+      const aheadMs = this.throttle.aheadMs(snapshot.progress.keys);
+      if (aheadMs > 0) return this.scheduleSlice(aheadMs);
     } while (!isOutOfTime());
-    this.timer = this.share.endSlice(this.run);
+    this.timer = this.timeShare.endSlice(this.run);
   }
 
-  private later(ms: number): void {
+  private scheduleSlice(ms: number): void {
     this.timer = this.node.host.after(ms, this.run);
   }
 
-  // ── its end ───────────────────────────────────────────────────────────────
+  // ── completion ────────────────────────────────────────────────────────────
 
   private writerEnded(end: WriterResult): void {
     const { out, changes } = this;
-    if (this.isOver || out === null) return;
+    if (this.isFinished || out === null) return;
     const { path } = out;
     if (end.kind === 'done') this.end({ kind: 'written', path, changes });
     else if (end.kind === 'failed') this.end({ ...end, path });
     else this.end({ kind: 'killed', path, signal: end.signal });
   }
 
-  private end(end: FileEnd): void {
-    this.leave();
+  private end(end: SnapshotFileResult): void {
+    this.stop();
     if (end.kind !== 'written') discard(this.node, end.path);
     this.done(end);
   }
 }
 
-/** Writes the file in this process, if no other one can be started. */
-class OwnWriter implements FileWriter {
+/** Writes the file from this process when no helper process can be started. */
+class InProcessWriter implements FileWriter {
   readonly pid: number;
   private readonly file: AppendFile;
 

@@ -1,10 +1,11 @@
 /**
- * All that a node keeps: its keys and libraries of functions, in saves and in the append-only file.
+ * Groups the persistence components of a node.
  *
- *   saving       SAVE, BGSAVE, `save` points          libraries   functions, kept beside the keys
- *   aof          the log of changes, and its rewrites
+ *   saving       SAVE, BGSAVE and save points
+ *   aof          the AOF and its rewrites
+ *   libraries    the function libraries, which are persisted with the keys
  *
- * Commands reach it by the doors of the administration; all other parts of `src/node` by `node.storage`.
+ * Commands use `SavingApi` and `AofApi`. The rest of `src/node` uses `node.storage`.
  */
 import { Libraries } from '../../persistence/functions/libraries.js';
 import type { Node } from '../node.js';
@@ -25,17 +26,17 @@ export class Storage {
     node.memory.usageOf.appendLog = () => this.aof.log.capacity;
   }
 
-  /** Removes keys and libraries of functions. FLUSHALL keeps the latter. */
+  /** Deletes all keys and function libraries. FLUSHALL, by contrast, keeps the libraries. */
   emptyAll(): void {
     this.node.migration.finishExec();
     this.node.engine.flushAll();
     this.libraries.clear();
   }
 
-  /** Ten times a second. */
+  /** Called ten times a second. */
   tick(): void {
     this.aof.tick(this.ticks++);
     this.saving.tick();
-    this.aof.rewriting.tickWhenGrown();
+    this.aof.rewriting.rewriteIfGrown();
   }
 }

@@ -1,28 +1,29 @@
 /**
- * How a snapshot shares the one thread with clients: it has a third of the time while they ask, else all of it.
+ * Shares the event loop between a snapshot and the clients. The snapshot gets a third of the time while clients are
+ * active, and all of it otherwise.
  *
- *   clients ask    │ slice │  clients  │ slice │  clients  │     a slice is paid for by the pause in front of it
- *   none asks      │    slice    │    slice    │    slice    │   the event loop goes round in between
+ *   clients active   │ slice │  clients  │ slice │  clients  │     a slice is half as long as the pause before it
+ *   clients idle     │    slice    │    slice    │    slice    │   with one event-loop iteration between slices
  *
- * Clients that keep the thread busy lose what the snapshot gets. With a third, a save under load takes some
- * 1.2 times as long as that of Redis (docs/PERFORMANCE.md).
+ * On a saturated server, clients lose the time that the snapshot gets. With a third, a save under load takes about 1.2
+ * times as long as in Redis (docs/PERFORMANCE.md).
  */
 import type { Host, Timer } from '../../base/host.js';
 
-/** Length of a slice, by that of the pause before it. */
-const SLICE_BY_PAUSE = 0.5;
-/** Shortest pause that a timer can make. */
+/** The length of a slice relative to the pause before it. */
+const SLICE_TO_PAUSE_RATIO = 0.5;
+/** The shortest delay that a timer supports. */
 const PAUSE_MS = 1;
-/** Bounds of a slice: it is worth its beginning, and is over within a millisecond with what it writes at its end. */
-const LEAST_MS = 0.2;
-const MOST_MS = 0.8;
+/** A slice must be long enough to be worth starting, and must end within 1 ms including its final write. */
+const MIN_SLICE_MS = 0.2;
+const MAX_SLICE_MS = 0.8;
 
 export class TimeShare {
-  /** Commands that had run when the last slice ended. */
+  /** The processed-commands counter at the end of the last slice. */
   private processed: number;
-  /** Monotonic ms since when clients have had the thread; long ago where none wanted it. */
+  /** Monotonic time at which the last slice yielded to clients, or -Infinity if they were idle. */
   private pausedAt = Number.NEGATIVE_INFINITY;
-  private until = 0;
+  private deadline = 0;
 
   constructor(
     private readonly host: Pick<Host, 'monotonicMs' | 'after' | 'endOfIteration'>,
@@ -33,12 +34,12 @@ export class TimeShare {
 
   beginSlice(): void {
     const now = this.host.monotonicMs();
-    this.until = now + Math.min(Math.max((now - this.pausedAt) * SLICE_BY_PAUSE, LEAST_MS), MOST_MS);
+    this.deadline = now + Math.min(Math.max((now - this.pausedAt) * SLICE_TO_PAUSE_RATIO, MIN_SLICE_MS), MAX_SLICE_MS);
   }
 
-  readonly isOutOfTime = (): boolean => this.host.monotonicMs() >= this.until;
+  readonly isOutOfTime = (): boolean => this.host.monotonicMs() >= this.deadline;
 
-  /** Ends a slice whose time is over, and has `next` called for the one behind it. Returns its timer, if it has one. */
+  /** Ends a slice and schedules `next`. Returns the timer, or null if `next` runs at the end of this iteration. */
   endSlice(next: () => void): Timer | null {
     const { host } = this;
     const { processed } = this.commands;

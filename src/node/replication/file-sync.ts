@@ -8,7 +8,7 @@ import { FileError, messageOf } from '../../base/host.js';
 import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 import { type Aux, discard, writerFor } from '../persistence/rdb-file.js';
-import { type FileEnd, SnapshotFile } from '../persistence/snapshot-file.js';
+import { type SnapshotFileResult, SnapshotFile } from '../persistence/snapshot-file.js';
 import { FullSync, MAX_QUEUED_BYTES, RETRY_MS } from './full-sync.js';
 import { keepsFiles, syncFileName } from './temp-rdb-file.js';
 
@@ -33,7 +33,7 @@ export class FileSync extends FullSync {
   constructor(node: Node, clients: Set<Client>, aux: Aux, done: () => void) {
     super(node, clients, done);
     const { host, storage } = node;
-    storage.saving.fileBegun();
+    storage.saving.fileSaveStarted();
     const syncsIncrementally = node.config.rdbSaveIncrementalFsync;
     const nameOf = (pid: number): string => syncFileName(host, pid);
     const options = { writer: writerFor(node), aux: () => aux, nameOf, syncsIncrementally };
@@ -76,7 +76,7 @@ export class FileSync extends FullSync {
     else discard(this.node, this.written.path);
   }
 
-  private onSaved(end: FileEnd): void {
+  private onSaved(end: SnapshotFileResult): void {
     const { node } = this;
     this.endGeneration();
     if (end.kind !== 'written') {

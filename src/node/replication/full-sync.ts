@@ -60,7 +60,7 @@ export abstract class FullSync {
   }
 
   protected endGeneration(): void {
-    if (this.isGenerating) this.node.storage.saving.over();
+    if (this.isGenerating) this.node.storage.saving.snapshotEnded();
     this.isGenerating = false;
   }
 

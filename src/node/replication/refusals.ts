@@ -42,8 +42,8 @@ export function refusal(node: Node, id: number, { flags, lacks }: FlagSummary, c
 /** Returns the MISCONF error if writes are denied because they could not be persisted, otherwise null. */
 export function diskError({ storage }: Node): string | null {
   if (storage.saving.refusesWrites) return ERRORS.CANNOT_SAVE;
-  const { trouble } = storage.aof;
-  return trouble === null ? null : aofWriteError(trouble);
+  const { error } = storage.aof;
+  return error === null ? null : aofWriteError(error);
 }
 
 export function hasGoodReplicas({ replication, config }: Node): boolean {
@@ -69,7 +69,7 @@ export class WriteGuard {
       replication.loading !== null ||
       this.needsReplicas ||
       storage.saving.refusesWrites ||
-      storage.aof.trouble !== null;
+      storage.aof.error !== null;
     checks.set('rejectsSome', refusesSome);
   }
 

@@ -104,7 +104,7 @@ export class Replication implements ChangeSink {
   }
 
   get loading(): Loading | null {
-    return this.primaryLink.loader?.loading ?? this.node.loading.facts;
+    return this.primaryLink.loader?.loading ?? this.node.loading.progress;
   }
 
   // ── replication stream ────────────────────────────────────────────────────

@@ -12,7 +12,7 @@ import { Snapshot } from '../../persistence/snapshot.js';
 import type { RdbFilter } from '../../replication/primary.js';
 import type { Client } from '../client.js';
 import type { Node } from '../node.js';
-import { Pace } from '../persistence/pace.js';
+import { KeyThrottle } from '../persistence/key-throttle.js';
 import { type Aux, writeLibraries, writerFor } from '../persistence/rdb-file.js';
 import { TimeShare } from '../persistence/time-share.js';
 import { FullSync, MAX_QUEUED_BYTES, RETRY_MS } from './full-sync.js';
@@ -26,14 +26,14 @@ export class SocketSync extends FullSync {
   private readonly writer: RdbWriter;
   /** Null if the filter excludes keys. */
   private readonly snapshot: Snapshot | null;
-  private readonly throttle: Pace;
+  private readonly throttle: KeyThrottle;
   private readonly timeShare: TimeShare;
 
   constructor(node: Node, clients: Set<Client>, filter: RdbFilter, aux: Aux, done: () => void) {
     super(node, clients, done);
     const { config, engine, host } = node;
-    node.storage.saving.begun();
-    this.throttle = new Pace(host, () => config.rdbKeySaveDelay);
+    node.storage.saving.snapshotStarted();
+    this.throttle = new KeyThrottle(host, () => config.rdbKeySaveDelay);
     this.timeShare = new TimeShare(host, node.dispatcher);
     this.mark = Buffer.from(
       randomId(() => host.random()),
@@ -65,7 +65,7 @@ export class SocketSync extends FullSync {
   }
 
   private get stepBytes(): number {
-    return this.throttle.isSlow ? 1 : STEP_BYTES;
+    return this.throttle.isEnabled ? 1 : STEP_BYTES;
   }
 
   private aheadMs(): number {

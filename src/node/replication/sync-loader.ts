@@ -13,13 +13,13 @@ import { type FileError, messageOf } from '../../base/host.js';
 import type { ResyncOffer } from '../../gossip/failover/rescue.js';
 import { OutOfMemoryError } from '../../keyspace/memory/segment-pool.js';
 import { RdbDryRun } from '../../persistence/inspect/dry-run.js';
-import type { Fed } from '../../persistence/load-terms.js';
+import type { FeedResult } from '../../persistence/load-types.js';
 import { type Peek, peek } from '../../persistence/rdb-peek.js';
 import { BulkReader } from '../../replication/bulk-reader.js';
 import type { Node } from '../node.js';
 import { KeyLoad } from '../persistence/key-load.js';
 import { LOAD_SLICE_MS } from '../persistence/load.js';
-import { Pace } from '../persistence/pace.js';
+import { KeyThrottle } from '../persistence/key-throttle.js';
 import { discard, EMPTIED_AUX } from '../persistence/rdb-file.js';
 import { type UnappliedWrite, unappliedWrite } from './apply-guard.js';
 import { keepsFiles, TempRdbFile } from './temp-rdb-file.js';
@@ -68,7 +68,7 @@ export class SyncLoader {
   private loaderIsDone = false;
   private isComplete = false;
   private waiting: Buffer[] = [];
-  private keyThrottle: Pace;
+  private keyThrottle: KeyThrottle;
   private readonly reader: BulkReader;
 
   constructor(
@@ -121,8 +121,8 @@ export class SyncLoader {
     else this.startLoading();
   }
 
-  private createKeyThrottle(): Pace {
-    return new Pace(this.node.host, () => this.node.config.keyLoadDelay);
+  private createKeyThrottle(): KeyThrottle {
+    return new KeyThrottle(this.node.host, () => this.node.config.keyLoadDelay);
   }
 
   private openTempFile(): void {
@@ -176,7 +176,7 @@ export class SyncLoader {
 
   /** Loads bytes no faster than key-load-delay allows. Excess bytes are queued, and reading from the link is paused. */
   private loadThrottled(bytes: Buffer): void {
-    if (this.waiting.length === 0 && !this.keyThrottle.isSlow) return this.load(bytes);
+    if (this.waiting.length === 0 && !this.keyThrottle.isEnabled) return this.load(bytes);
     this.waiting.push(Buffer.from(bytes));
     if (this.waiting.length === 1) this.loadWaiting();
   }
@@ -190,7 +190,7 @@ export class SyncLoader {
         return;
       }
       const first = this.waiting[0] as Buffer;
-      const count = this.keyThrottle.isSlow ? Math.min(first.length, THROTTLED_CHUNK_BYTES) : first.length;
+      const count = this.keyThrottle.isEnabled ? Math.min(first.length, THROTTLED_CHUNK_BYTES) : first.length;
       if (count < first.length) this.waiting[0] = first.subarray(count);
       else this.waiting.shift();
       this.load(first.subarray(0, count));
@@ -204,7 +204,7 @@ export class SyncLoader {
     const { keys } = this;
     if (keys === null || this.isFinished) return;
     if (this.loaderIsDone) return this.fail('Replication stream EOF marker is broken');
-    const progress = keys.feedWhatFits(bytes);
+    const progress = keys.tryFeed(bytes);
     this.loadedBytes += bytes.length;
     this.node.replication.primaryLink.step({ kind: 'Received' }); // no timeout while the link is not being read
     if (progress.kind === 'broken') this.failLoading(progress.reason);
@@ -301,7 +301,7 @@ export class SyncLoader {
     return this.node.host.files.readPart(
       path,
       this.loadedBytes,
-      this.keyThrottle.isSlow ? THROTTLED_CHUNK_BYTES : CHUNK_BYTES,
+      this.keyThrottle.isEnabled ? THROTTLED_CHUNK_BYTES : CHUNK_BYTES,
     );
   }
 
@@ -408,7 +408,7 @@ export class SyncLoader {
   }
 }
 
-function feedDryRun(dryRun: RdbDryRun, bytes: Uint8Array): Fed {
+function feedDryRun(dryRun: RdbDryRun, bytes: Uint8Array): FeedResult {
   try {
     return dryRun.feed(bytes);
   } catch (error) {

@@ -10,7 +10,7 @@
  * If Lua cannot be created, libraries from a file or a primary stay pending: they are saved and replicated as usual,
  * and are run when a command needs their functions.
  */
-import type { Library, LibraryMaker, LibrarySource } from '../../persistence/functions/library.js';
+import type { Library, LibraryCompiler, LibrarySource } from '../../persistence/functions/library.js';
 import type { Pass } from '../../scripting/interpreter.js';
 import { Registration, type Registered } from '../../scripting/registration.js';
 import type { Program } from '../../scripting/script-cache.js';
@@ -40,7 +40,7 @@ interface FunctionEngine extends Engine {
   readonly registration: Registration;
 }
 
-export class Functions implements LibraryMaker {
+export class Functions implements LibraryCompiler {
   private engineOrNone: FunctionEngine | null = null;
   /** Functions by their names in lower case. */
   private readonly byName = new Map<string, NamedFunction>();
@@ -79,7 +79,7 @@ export class Functions implements LibraryMaker {
 
   // ── LibraryMaker ──────────────────────────────────────────────────────────
 
-  make(added: readonly Library[], replaced: ReadonlySet<Library>, source: LibrarySource): string | null {
+  compile(added: readonly Library[], replaced: ReadonlySet<Library>, source: LibrarySource): string | null {
     if (added.length === 0) return null;
     // The functions of pending libraries must be known before a name can be checked against them.
     const engine = this.loadPending() ?? this.engine();

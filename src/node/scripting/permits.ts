@@ -42,8 +42,8 @@ function writerRefusal(node: Node, readsOnly: boolean, { caller }: Permit): stri
   if (!caller.fromPrimary) {
     if (replication.isReplica && config.replicaReadOnly) return ON_REPLICA;
     if (storage.saving.refusesWrites) return CANNOT_SAVE;
-    const { trouble } = storage.aof;
-    if (trouble !== null) return `${CANNOT_LOG}${aofWriteError(trouble).split(': ').at(-1)}`;
+    const { error } = storage.aof;
+    if (error !== null) return `${CANNOT_LOG}${aofWriteError(error).split(': ').at(-1)}`;
   }
   if (readsOnly) return BY_READER;
   return hasGoodReplicas(node) ? null : ERRORS.NO_REPLICAS;

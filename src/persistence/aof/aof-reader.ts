@@ -1,46 +1,44 @@
 /**
- * Reads an append-only file that arrives in pieces of any size: commands out, and where the sound part of it ends.
+ * An incremental AOF parser. It takes chunks of any size, yields commands, and tracks where the valid prefix ends.
  *
  *   #TS:1700000000\r\n │ *2\r\n$6\r\nSELECT… │ *1\r\n$5\r\nMULTI… │ *3\r\n$3\r\nSET… │ *3\r\n$3
- *                                        ▲ validBeforeMulti          validUpTo ▲ damage
+ *                                            ▲ validBeforeMulti            validUpTo ▲ error
  *
- *   const reader = new AofReader(offset);                  0, or where an RDB preamble ended (`isRdb` tells its head)
+ *   const reader = new AofReader(offset);                  0, or the end of an RDB preamble (see `isRdb`)
  *   reader.feed(bytes);
  *   for (let request = reader.next(); request !== null; request = reader.next()) run(request);
- *   if (reader.damage !== null) …                          not a file of commands any more: `next` stays null
- *   reader.end()                                           when there are no more bytes: null, or what is missing
+ *   if (reader.error !== null) …                           the file is corrupt; `next` keeps returning null
+ *   reader.end()                                           at end of file: null, or the error
  *
- * A request is good until the next call of `next` or `feed`. Nothing is run here: what a transaction queues is given as
- * it comes, so whoever runs it must queue it, and drop it where the end says that EXEC is missing. Where a file breaks
- * off, `soundUpTo` is what redis-check-aof leaves of it.
+ * A request is valid until the next call of `next` or `feed`. Commands inside MULTI are returned as they are read, so
+ * the caller must queue them, and discard them if `end` reports a missing EXEC. redis-check-aof truncates a bad file to
+ * `okUpTo`.
  *
- * Stricter than redis-server, as strict as redis-check-aof: bytes that stand where a line feed belongs, a MULTI in a
- * transaction and an EXEC without one are damage, and so is an annotation that breaks off: what is appended behind it
- * would be taken for a part of it. HOT.
+ * The parser is as strict as redis-check-aof, which is stricter than redis-server. A wrong line terminator, a nested
+ * MULTI and an EXEC without MULTI are errors. So is a truncated annotation, because the next append would become part
+ * of it. HOT.
  */
 import { viewOf } from '../../base/bytes.js';
 import { Request } from '../../resp/request.js';
 
-/** The two bytes where a line should end; zero for what is not there. */
-export type Pair = readonly [number, number];
+/** The two bytes found where CRLF was expected. A missing byte is 0. */
+export type BytePair = readonly [number, number];
 
-/**
- * Reasons why the bytes are no file of commands, or not all of it. Only a truncated file may be mended by more bytes.
- */
-export type Damage =
+/** Why an AOF is invalid. Only a `truncated` file could become valid with more bytes. */
+export type AofErrorReason =
   | { readonly why: 'truncated'; readonly missing: 'annotation' | 'exec' }
-  | { readonly why: 'truncated'; readonly missing: 'line'; readonly found: Pair | null }
+  | { readonly why: 'truncated'; readonly missing: 'line'; readonly found: BytePair | null }
   | { readonly why: 'truncated'; readonly missing: 'bytes'; readonly expected: number; readonly got: number }
   | { readonly why: 'no-record'; readonly found: number }
   | { readonly why: 'wrong-prefix'; readonly found: number }
-  | { readonly why: 'no-line-end'; readonly found: Pair }
+  | { readonly why: 'no-line-end'; readonly found: BytePair }
   | { readonly why: 'wrong-count' | 'wrong-length'; readonly stated: number }
   | { readonly why: 'nested-multi' | 'stray-exec' };
 
-/** A damage and its offset: that of the line or the argument that is wrong or not complete. */
-export type AofDamage = Damage & { readonly at: number };
+/** An error with the file offset of the invalid or incomplete line or argument. */
+export type AofError = AofErrorReason & { readonly at: number };
 
-/** An annotation, up to its line feed, and where it begins. */
+/** Receives an annotation without its line feed, and its file offset. */
 export type OnAnnotation = (text: string, at: number) => void;
 
 const CR = 13;
@@ -51,79 +49,81 @@ const STAR = 42;
 const MINUS = 45;
 const ZERO = 48;
 const NINE = 57;
-/** Redis reads an annotation into a buffer of 1024 bytes; the rest of a longer one is the next line. */
+/** Redis reads annotations into a 1024-byte buffer and treats the rest of a longer one as the next line. */
 const MAX_ANNOTATION = 1023;
-/** The longest line with a number: one with more digits is too big in any case. */
+/** Maximum length of a line with a number. A longer number would be out of range anyway. */
 const MAX_NUMBER_LINE = 127;
-/** Half of what a buffer can hold: there is always room for the command around it. */
+/** Half of the maximum buffer size, which leaves space for the rest of the command. */
 const MAX_BULK = 0x3fffffff;
 const MAX_COUNT = 0x7fffffff;
 /** Offsets in a request are 32 bits. */
 const MAX_BUFFER = 0x7fff0000;
-const FIRST_BYTES = 1 << 14;
-/** Spare bytes behind the buffer: hashing a key may read a word beyond it. */
-const SLACK = 8;
-/** First bytes of RDB files, of Redis and of Valkey. */
-const RDB_HEADS = [Buffer.from('REDIS'), Buffer.from('VALKE')] as const;
+const INITIAL_BYTES = 1 << 14;
+/** Padding after the data, because hashing a key may read one word past its end. */
+const PADDING = 8;
+/** The signatures of Redis and Valkey RDB files. */
+const RDB_SIGNATURES = [Buffer.from('REDIS'), Buffer.from('VALKE')] as const;
 
 /** Results of `readNumber` that are not a number. */
 const MORE = -2147483648;
 const BAD = -2147483647;
-/** The length of a bulk while none has begun. */
+/** The value of `bulk` between bulk strings. */
 const NONE = -1;
 
-/** Whether a file begins with an RDB: five bytes are enough to know. */
+/** Whether a file starts with an RDB signature. Needs the first five bytes. */
 export function isRdb(head: Uint8Array): boolean {
-  return RDB_HEADS.some((start) => start.equals(head.subarray(0, start.length)));
+  return RDB_SIGNATURES.some((start) => start.equals(head.subarray(0, start.length)));
 }
 
 export class AofReader {
-  damage: AofDamage | null = null;
-  /** The offset behind the last complete command, in a transaction or not. */
+  error: AofError | null = null;
+  /** The offset after the last complete command, even inside a transaction. */
   validUpTo: number;
-  /** The current line, as redis-check-aof counts: annotations do not count. */
+  /** The current line number. As in redis-check-aof, annotations are not counted. */
   lineNumber = 1;
   isInMulti = false;
   onAnnotation: OnAnnotation | null = null;
 
-  private buf: Buffer = Buffer.allocUnsafeSlow(FIRST_BYTES);
+  private buf: Buffer = Buffer.allocUnsafeSlow(INITIAL_BYTES);
   private readonly request = new Request(this.buf, viewOf(this.buf));
-  /** The offset in the file of the first byte in the buffer. */
+  /** The file offset of the first byte in the buffer. */
   private origin: number;
   private pos = 0;
   private filled = 0;
-  /** The offset of the record that is being read. */
+  /** The buffer position of the current record. */
   private begin = 0;
   private argsLeft = 0;
   private bulk = NONE;
-  /** The offset behind the last record, annotation or command, that is in no transaction. */
-  private sound: number;
+  /** The offset after the last annotation or command outside a transaction. */
+  private okOffset: number;
   private beforeMulti: number;
-  /** The offset of the last argument or annotation: redis-check-aof names it where EXEC is missing. */
+  /** The offset of the last argument or annotation, which redis-check-aof reports when EXEC is missing. */
   private lastReadAt: number;
 
   constructor(offset: number) {
-    this.origin = this.validUpTo = this.sound = this.beforeMulti = this.lastReadAt = offset;
+    this.origin = this.validUpTo = this.okOffset = this.beforeMulti = this.lastReadAt = offset;
   }
 
-  /** The offset behind the last complete command that is in no open transaction: what a truncated file is cut to. */
+  /**
+   * The offset after the last complete command outside an open transaction. The server truncates a short file to it.
+   */
   get validBeforeMulti(): number {
     return this.isInMulti ? this.beforeMulti : this.validUpTo;
   }
 
-  /** The end of the sound part, annotations at its end included: redis-check-aof calls it ok_up_to. */
-  get soundUpTo(): number {
-    return this.sound;
+  /** The end of the valid prefix, including trailing annotations (ok_up_to in redis-check-aof). */
+  get okUpTo(): number {
+    return this.okOffset;
   }
 
-  /** Takes the next bytes; they are copied. Call `next` before until it has returned all complete commands. */
+  /** Copies the next chunk into the buffer. Call `next` until it returns null before feeding again. */
   feed(bytes: Uint8Array): void {
-    if (this.damage !== null) return;
+    if (this.error !== null) return;
     const start = this.begin;
     const held = this.filled - start;
     const need = held + bytes.length;
     if (need > MAX_BUFFER) return void this.fail(start, { why: 'wrong-length', stated: need });
-    if (need + SLACK > this.buf.length) this.grow(need + SLACK);
+    if (need + PADDING > this.buf.length) this.grow(need + PADDING);
     else if (start > 0) this.buf.copyWithin(0, start, this.filled);
     this.buf.set(bytes, held);
     if (start > 0) this.shift(start);
@@ -146,10 +146,10 @@ export class AofReader {
     request.view = viewOf(grown);
   }
 
-  /** The next complete command; null where there is none yet, or the file is damaged. */
+  /** Returns the next complete command, or null if more bytes are needed or the file is corrupt. */
   next(): Request | null {
     const { request, buf } = this;
-    if (this.damage !== null) return null;
+    if (this.error !== null) return null;
     while (this.argsLeft === 0) {
       this.begin = this.pos;
       request.restart();
@@ -182,12 +182,12 @@ export class AofReader {
     }
     this.lastReadAt = this.origin + request.off[request.argc - 1];
     this.validUpTo = at;
-    if (!this.isInMulti) this.sound = at;
+    if (!this.isInMulti) this.okOffset = at;
     this.begin = this.pos;
     return request;
   }
 
-  /** True once the command has all its arguments. */
+  /** Returns true once all arguments of the command have been read. */
   private readArguments(): boolean {
     const { request, buf, filled: end } = this;
     while (this.argsLeft > 0) {
@@ -222,8 +222,8 @@ export class AofReader {
   }
 
   /**
-   * Reads the number of the line `<prefix><number>\r\n` at `pos`, and moves `pos` behind it; MORE, or BAD with the
-   * damage.
+   * Parses the line `<prefix><number>\r\n` at `pos` and advances past it. Returns the number, MORE, or BAD with `error`
+   * set.
    */
   private readNumber(): number {
     const { buf, filled: end, pos } = this;
@@ -235,16 +235,16 @@ export class AofReader {
     for (; p < limit && buf[p] >= ZERO && buf[p] <= NINE; p++) n = n * 10 + buf[p] - ZERO;
     if (p + 1 >= end) return MORE;
     if (p === limit || buf[p] !== CR || buf[p + 1] !== LF) {
-      this.fail(pos, { why: 'no-line-end', found: [buf[p], buf[p] === LF ? 0 : buf[p + 1]] }); // a line ends there
+      this.fail(pos, { why: 'no-line-end', found: [buf[p], buf[p] === LF ? 0 : buf[p + 1]] }); // LF ends the line
       return BAD;
     }
     this.pos = p + 2;
     this.lineNumber++;
-    // Both callers refuse numbers beyond this one, and must not take them for MORE or BAD.
+    // Clamped so that it cannot be mistaken for MORE or BAD. Both callers reject negative numbers.
     return isNegative ? Math.max(-n, -MAX_BULK) : n;
   }
 
-  /** Skips an annotation; false where it is not complete. */
+  /** Skips an annotation. Returns false if it is incomplete. */
   private readAnnotation(): boolean {
     const { buf, pos } = this;
     const limit = Math.min(this.filled, pos + MAX_ANNOTATION);
@@ -253,37 +253,37 @@ export class AofReader {
     if (p === this.filled && p - pos < MAX_ANNOTATION) return false;
     this.pos = p < limit ? p + 1 : p;
     const at = (this.lastReadAt = this.origin + pos);
-    if (!this.isInMulti) this.sound = this.origin + this.pos;
+    if (!this.isInMulti) this.okOffset = this.origin + this.pos;
     this.onAnnotation?.(buf.toString('latin1', pos, p), at);
     return true;
   }
 
-  private fail(place: number, damage: Damage): null {
-    this.damage = { ...damage, at: this.origin + place };
+  private fail(position: number, error: AofErrorReason): null {
+    this.error = { ...error, at: this.origin + position };
     return null;
   }
 
-  /** Ends the file. Null if it is complete, else what is missing or wrong. */
-  end(): AofDamage | null {
+  /** Signals the end of the file. Returns null if the file is complete, otherwise the error. */
+  end(): AofError | null {
     const { begin, pos, filled: end, bulk } = this;
-    if (this.damage !== null) return this.damage;
+    if (this.error !== null) return this.error;
     if (begin < end && this.buf[begin] === HASH) this.fail(begin, { why: 'truncated', missing: 'annotation' });
     else if (bulk !== NONE) this.fail(pos, { why: 'truncated', missing: 'bytes', expected: bulk + 2, got: end - pos });
     else if (begin < end) this.endInLine(pos);
     else if (this.isInMulti) this.fail(this.lastReadAt - this.origin, { why: 'truncated', missing: 'exec' });
-    return this.damage;
+    return this.error;
   }
 
   private endInLine(at: number): void {
     const last = this.buf[this.filled - 1];
     if (at === this.filled) this.fail(at, { why: 'truncated', missing: 'line', found: null });
     else if (last === CR) this.fail(at, { why: 'truncated', missing: 'line', found: [CR, 0] });
-    else if (at === this.filled - 1 || isOfNumber(last))
+    else if (at === this.filled - 1 || isNumberChar(last))
       this.fail(at, { why: 'truncated', missing: 'line', found: [0, 0] });
     else this.fail(at, { why: 'no-line-end', found: [last, 0] });
   }
 }
 
-function isOfNumber(byte: number): boolean {
+function isNumberChar(byte: number): boolean {
   return byte === MINUS || (byte >= ZERO && byte <= NINE);
 }

@@ -1,11 +1,11 @@
 /**
- * Writes the base of an append-only file as commands (aof-use-rdb-preamble no): each key as redis' rewrite writes it.
+ * Writes an AOF base file as commands (aof-use-rdb-preamble no), like rewriteAppendOnlyFileRio in Redis.
  *
  *   #TS:1700000000 ▸ FUNCTION LOAD code ▸ … ▸ SELECT 0 ▸ SET k v ▸ RPUSH l … 64 elements ▸ RPUSH l … the rest ▸
  *   PEXPIREAT l 1700000010000 ▸ …
  *
- * The same bytes as redis' where a type has an order; members of big sets, hashes and sorted sets come in ours. A
- * SELECT stands wherever the database changes, since a snapshot takes keys in any order.
+ * The output matches Redis byte for byte for ordered values. Members of large sets, hashes and sorted sets may come in
+ * a different order. A SELECT is written at every change of database, because a snapshot emits keys in any order.
  *
  * HOT. `e` is the entry of a key, `m` a member.
  */
@@ -14,13 +14,13 @@ import { HASH_TABLE, type Kind, TYPE_OF_KIND, ZSET_TREE } from '../../keyspace/e
 import type { Database } from '../../keyspace/database.js';
 import type { TypeValues } from '../../keyspace/types/values.js';
 import { ReplyWriter } from '../../resp/writer.js';
-import { type EntryPieces, type KeyWriter, OPEN_ABOVE } from '../key-writer.js';
+import { type ChunkedEntry, type KeyWriter, OPEN_ABOVE } from '../key-writer.js';
 import { isHuge } from '../rdb-values.js';
-import type { StreamForm } from '../streams/stream-form.js';
+import type { StreamFormat } from '../streams/stream-format.js';
 import { EntryCommands, MemberCommands, writeExpire } from './entry-commands.js';
 import { StreamCommands } from './stream-commands.js';
 
-/** The line that says when the commands behind it were written. */
+/** The annotation that gives the time of the commands after it. */
 export function timestampAnnotation(seconds: number): string {
   return `#TS:${seconds}\r\n`;
 }
@@ -31,10 +31,10 @@ export class AofWriter implements KeyWriter {
   private readonly commands = new EntryCommands(this.out);
   private readonly one = new Slice();
   private readonly two = new Slice();
-  /** The collection whose members come one by one. */
+  /** The collection that is being written member by member. */
   private members: MemberCommands | null = null;
 
-  /** `seconds`: the wall clock, if the file is to carry timestamps (aof-timestamp-enabled). */
+  /** `seconds` is the Unix time for the timestamp annotation, or null if aof-timestamp-enabled is off. */
   constructor(private readonly seconds: number | null) {}
 
   get pendingBytes(): number {
@@ -53,11 +53,11 @@ export class AofWriter implements KeyWriter {
     return lent;
   }
 
-  beside(): KeyWriter {
+  createSideWriter(): KeyWriter {
     return new AofWriter(null);
   }
 
-  /** Commands have no room for facts of the server. */
+  /** The command format has no aux fields. */
   begin(): void {
     if (this.seconds !== null) this.out.raw(timestampAnnotation(this.seconds));
   }
@@ -83,8 +83,8 @@ export class AofWriter implements KeyWriter {
     while (!commands.step(Number.POSITIVE_INFINITY));
   }
 
-  /** Runs a write for which a client waits: there is nothing here to speed up. */
-  hastily(write: () => void): void {
+  /** Commands are never compressed, so there is nothing to turn off. */
+  withoutCompression(write: () => void): void {
     write();
   }
 
@@ -92,11 +92,11 @@ export class AofWriter implements KeyWriter {
     return isHuge(db, e);
   }
 
-  startEntry(db: Database, e: number): EntryPieces {
+  startEntry(db: Database, e: number): ChunkedEntry {
     const commands = new EntryCommands(this.out);
     commands.start(db, e);
-    commands.keepKey();
-    return { piece: (bytes) => commands.step(bytes) };
+    commands.copyKey();
+    return { writeChunk: (bytes) => commands.step(bytes) };
   }
 
   startMembers(db: Database, e: number): void {
@@ -108,7 +108,7 @@ export class AofWriter implements KeyWriter {
 
   member(values: TypeValues, kind: Kind, m: number): void {
     const { members, one, two } = this;
-    if (members === null) throw new Error('no collection was begun');
+    if (members === null) throw new Error('member() was called before startMembers()');
     values.members.key(m, one);
     if (kind === HASH_TABLE) {
       values.members.value(m, two);
@@ -117,7 +117,7 @@ export class AofWriter implements KeyWriter {
     else members.element(one);
   }
 
-  startStream(db: Database, e: number): StreamForm {
+  startStream(db: Database, e: number): StreamFormat {
     const { out } = this;
     const key = Slice.of(Buffer.from(db.keyBytes(e)));
     const expireAt = db.expireAt(e);
@@ -128,6 +128,6 @@ export class AofWriter implements KeyWriter {
     this.out.rawBytes(bytes);
   }
 
-  /** A file of commands ends where it ends. */
+  /** The command format has no trailer. */
   end(): void {}
 }

@@ -1,11 +1,12 @@
 /**
- * A key as the commands that make it: SET, or RPUSH, SADD, HMSET or ZADD for 64 elements each, then PEXPIREAT.
+ * Writes the commands that recreate a key: SET, or RPUSH, SADD, HMSET or ZADD with up to 64 elements each, then
+ * PEXPIREAT.
  *
- *   EntryCommands     walks over a value, at once or in pieces
- *        ├─▶ MemberCommands     is given its elements, opens a command for each 64, and ends with the time of death
+ *   EntryCommands     iterates over a value, at once or in chunks
+ *        ├─▶ MemberCommands     groups the elements into commands and ends with the expire time
  *        └─▶ StreamCommands     writes a stream (stream-commands.ts)
  *
- * HOT. A value that is written in pieces must not change meanwhile; its key is copied.
+ * HOT. A value must not change while it is written in chunks. Its key is copied.
  */
 import { viewOf } from '../../base/bytes.js';
 import { Slice } from '../../base/slice.js';
@@ -28,20 +29,20 @@ import { SetCursor } from '../../keyspace/types/set.js';
 import { ScoreCursor } from '../../keyspace/types/sorted-set.js';
 import type { TypeValues } from '../../keyspace/types/values.js';
 import type { ReplyWriter } from '../../resp/writer.js';
-import { WholeStream } from '../streams/stream-form.js';
+import { StreamWriter } from '../streams/stream-format.js';
 import { StreamCommands } from './stream-commands.js';
 
-/** AOF_REWRITE_ITEMS_PER_CMD: a pair counts as one. */
+/** AOF_REWRITE_ITEMS_PER_CMD in Redis. A field-value or score-member pair counts as one element. */
 const ELEMENTS_PER_COMMAND = 64;
-/** Strings longer than this are written in pieces of this size. */
-const PIECE = 1 << 18;
+/** Longer strings are written in chunks of this size. */
+const CHUNK_BYTES = 1 << 18;
 
 /** How AOF rewriting recreates one type of value (`rewriteObject` and its siblings in Redis). */
 interface AofFormat {
   /** The command that adds elements, and its arguments per element. Null if the type writes its own commands. */
   readonly add: readonly [name: string, width: number] | null;
   start(writer: EntryCommands, db: Database, e: number): void;
-  /** Writes an element or a piece. Returns false when the value is complete. */
+  /** Writes an element or a chunk. Returns false when the value is complete. */
   next(writer: EntryCommands): boolean;
 }
 
@@ -49,7 +50,7 @@ const FORMATS: Record<ValueType, AofFormat> = {
   [TYPE_STRING]: {
     add: null,
     start: (writer, db, e) => writer.startString(db, e),
-    next: (writer) => writer.nextPiece(),
+    next: (writer) => writer.nextChunk(),
   },
   [TYPE_LIST]: {
     add: ['RPUSH', 1],
@@ -103,7 +104,7 @@ export function writeExpire(out: ReplyWriter, key: Slice, expireAt: number): voi
   out.bulkInteger(expireAt);
 }
 
-/** The elements of a collection, one after the other, in as many commands as it takes. */
+/** Writes the elements of a collection, split over as many commands as needed. */
 export class MemberCommands {
   private key = new Slice();
   private name = '';
@@ -114,7 +115,7 @@ export class MemberCommands {
 
   constructor(private readonly out: ReplyWriter) {}
 
-  /** The key must stay where it is until all of its `count` elements are written. */
+  /** `key` must stay valid until all `count` elements have been written. */
   start(type: ValueType, key: Slice, count: number, expireAt: number): void {
     const { add } = FORMATS[type];
     if (add === null) throw new Error(`values of type ${type} are not written element by element`);
@@ -160,7 +161,7 @@ export class MemberCommands {
   }
 }
 
-/** A whole key, at once or in pieces. */
+/** Writes one key, at once or in chunks. */
 export class EntryCommands {
   readonly members: MemberCommands;
   private readonly key = new Slice();
@@ -170,10 +171,10 @@ export class EntryCommands {
   readonly hash = new HashCursor();
   readonly scores = new ScoreCursor();
   values!: TypeValues;
-  private stream: WholeStream | null = null;
+  private stream: StreamWriter | null = null;
   private format = FORMATS[TYPE_STRING];
   private expireAt = NO_EXPIRY;
-  /** Bytes of a string that are written. */
+  /** Bytes of the current string written so far. */
   private written = 0;
 
   constructor(private readonly out: ReplyWriter) {
@@ -193,10 +194,10 @@ export class EntryCommands {
     format.start(this, db, e);
   }
 
-  /** Writes a stream at once: who writes a huge one in pieces does not come here (streams/open-stream.ts). */
+  /** Writes a stream at once. Snapshots write huge streams incrementally with streams/open-stream.ts instead. */
   writeStream({ streams }: TypeValues, e: number): void {
     const end = (): void => writeExpire(this.out, this.key, this.expireAt);
-    this.stream ??= new WholeStream(streams, new StreamCommands(this.out, streams, this.key, end));
+    this.stream ??= new StreamWriter(streams, new StreamCommands(this.out, streams, this.key, end));
     this.stream.write(e);
   }
 
@@ -208,27 +209,27 @@ export class EntryCommands {
     this.written = 0;
   }
 
-  /** Copies the key: the value is going to be written in pieces. */
-  keepKey(): void {
+  /** Copies the key, which may move while the value is written in chunks. */
+  copyKey(): void {
     const copy = this.key.copy();
     this.key.set(copy, viewOf(copy), 0, copy.length);
   }
 
-  /** Writes about so many bytes more; true once the key is complete. */
+  /** Writes about `bytes` more bytes. Returns true when the key is complete. */
   step(bytes: number): boolean {
     const { out } = this;
-    const enough = out.mark() + bytes;
-    while (out.mark() < enough) if (!this.format.next(this)) return true;
+    const target = out.mark() + bytes;
+    while (out.mark() < target) if (!this.format.next(this)) return true;
     return false;
   }
 
-  /** Writes a string as a whole, or a piece of a long one. */
-  nextPiece(): boolean {
+  /** Writes a short string at once, or the next chunk of a long one. */
+  nextChunk(): boolean {
     const { out, text, written } = this;
-    if (text.len <= PIECE) bulk(out, text);
+    if (text.len <= CHUNK_BYTES) bulk(out, text);
     else {
       if (written === 0) out.raw(`$${text.len}\r\n`);
-      const n = Math.min(PIECE, text.len - written);
+      const n = Math.min(CHUNK_BYTES, text.len - written);
       out.rawBytes(text.u8.subarray(text.off + written, text.off + written + n));
       this.written += n;
       if (this.written < text.len) return true;

@@ -1,30 +1,30 @@
 /**
- * A stream as the commands that make it, in the order in which redis' rewrite has them.
+ * Writes the commands that recreate a stream, in the same order as rewriteStreamObject in Redis.
  *
  *   XADD k 1-1 f v ▸ …                                     an empty stream: XADD k MAXLEN 0 0-1 x y
  *   XSETID k 5-3 ENTRIESADDED 9 MAXDELETEDID 4-0
  *   XGROUP CREATE k group 5-1 ENTRIESREAD 7
- *     XGROUP CREATECONSUMER k group idle                   one to whom nothing is pending
+ *     XGROUP CREATECONSUMER k group idle                   a consumer without pending entries
  *     XCLAIM k group busy 0 5-1 TIME … RETRYCOUNT 2 JUSTID FORCE ▸ …
  *
- * Pending entries that the stream no longer has are lost when the commands are run, as with Redis. HOT: see
- * streams/stream-form.ts.
+ * As in Redis, pending entries that were deleted from the stream are lost when the commands are replayed. HOT: see
+ * streams/stream-format.ts.
  */
 import { Slice } from '../../base/slice.js';
 import type { StreamType } from '../../keyspace/types/stream.js';
 import { StreamId } from '../../keyspace/types/stream-id.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { ENTRY, NodeReader } from '../streams/node-reader.js';
-import type { StreamForm } from '../streams/stream-form.js';
+import type { StreamFormat } from '../streams/stream-format.js';
 
-export class StreamCommands implements StreamForm {
-  readonly ownedStandTogether = false;
+export class StreamCommands implements StreamFormat {
+  readonly listsPendingPerConsumer = false;
   private readonly id = new StreamId();
   private readonly name = new Slice();
   private readonly value = new Slice();
   private readonly reader = new NodeReader();
 
-  /** The key must stay where it is until all is written; `end` adds what stands behind a value. */
+  /** `key` must stay valid until the stream has been written. `end` writes whatever follows the value. */
   constructor(
     private readonly out: ReplyWriter,
     private readonly streams: StreamType,
@@ -49,11 +49,11 @@ export class StreamCommands implements StreamForm {
     }
   }
 
-  facts(e: number): void {
+  metadata(e: number): void {
     const { id, out, streams } = this;
     if (streams.length(e) === 0) {
       this.command(7, 'XADD');
-      for (const word of ['MAXLEN', '0', '0-1', 'x', 'y']) out.bulkText(word);
+      for (const arg of ['MAXLEN', '0', '0-1', 'x', 'y']) out.bulkText(arg);
     }
     this.command(7, 'XSETID');
     this.writeId(streams.lastId(e, id));
@@ -107,8 +107,8 @@ export class StreamCommands implements StreamForm {
     out.bulkText('FORCE');
   }
 
-  private command(words: number, name: string): void {
-    this.out.arrayHeader(words);
+  private command(argc: number, name: string): void {
+    this.out.arrayHeader(argc);
     this.out.bulkText(name);
     this.bulk(this.key);
   }

@@ -1,19 +1,19 @@
 /**
- * The libraries of functions that a server keeps, in the order in which they came.
+ * A set of function libraries, in load order.
  *
- *   files, snapshots, the stream of a primary ──▶ Libraries ──▶ files, snapshots, FUNCTION DUMP
+ *   RDB files, AOF, replication stream ──▶ Libraries ──▶ RDB files, AOF, FUNCTION DUMP
  *
- * Those of a node are run by its `LibraryMaker`; those of a file or a payload are texts until a node takes them. A
- * failure is a text in Redis' words, and then nothing has changed.
+ * A node's libraries are compiled by its `LibraryCompiler`. Those read from a file or payload stay source code until a
+ * node adopts them. A failed operation returns Redis' error message and changes nothing.
  */
-import { type Library, type LibraryMaker, type LibrarySource, readLibrary } from './library.js';
+import { type Library, type LibraryCompiler, type LibrarySource, readLibrary } from './library.js';
 
 export class Libraries {
   private byName = new Map<string, Library>();
-  /** Memory of all libraries: bytes of names and code. */
+  /** Total bytes of the names and code of all libraries. */
   bytes = 0;
 
-  constructor(private readonly maker: LibraryMaker | null = null) {}
+  constructor(private readonly compiler: LibraryCompiler | null = null) {}
 
   get size(): number {
     return this.byName.size;
@@ -23,7 +23,7 @@ export class Libraries {
     return this.byName.values();
   }
 
-  /** FUNCTION LOAD: the name of the library, or why it was refused. `code` is kept as it is. */
+  /** FUNCTION LOAD. Returns the library name or the error. `code` is stored without a copy. */
   load(
     code: Uint8Array,
     policy: 'append' | 'replace',
@@ -33,22 +33,24 @@ export class Libraries {
     if (!read.ok) return read;
     const { name } = read.library;
     if (policy === 'append' && this.byName.has(name)) return { ok: false, why: `Library '${name}' already exists` };
-    const wrong = this.take([read.library], source);
-    return wrong === null ? { ok: true, name } : { ok: false, why: wrong };
+    const error = this.take([read.library], source);
+    return error === null ? { ok: true, name } : { ok: false, why: error };
   }
 
-  /** Adds the libraries of others: all, or none if one exists already and may not be replaced. Null, or why not. */
+  /**
+   * Adds all libraries of `others`, or none if one conflicts or fails to load. Returns the error, or null on success.
+   */
   join(others: Libraries, policy: 'append' | 'replace', source: LibrarySource = 'trusted'): string | null {
     if (policy === 'append')
       for (const { name } of others.all) if (this.byName.has(name)) return `Library ${name} already exists`;
     return this.take([...others.all], source);
   }
 
-  /** Replaces all libraries by those of others. Null, or what is wrong with them: then nothing has changed. */
+  /** Replaces all libraries with those of `others`. Returns null, or an error, in which case nothing has changed. */
   adopt(others: Libraries, source: LibrarySource = 'trusted'): string | null {
     const added = [...others.all];
-    const wrong = this.maker?.make(added, new Set(this.all), source) ?? null;
-    if (wrong !== null) return wrong;
+    const error = this.compiler?.compile(added, new Set(this.all), source) ?? null;
+    if (error !== null) return error;
     this.clear();
     for (const library of added) this.put(library);
     return null;
@@ -56,9 +58,9 @@ export class Libraries {
 
   private take(added: readonly Library[], source: LibrarySource): string | null {
     const replaced = new Set(added.flatMap(({ name }) => this.byName.get(name) ?? []));
-    const wrong = this.maker?.make(added, replaced, source) ?? null;
-    if (wrong === null) for (const library of added) this.put(library);
-    return wrong;
+    const error = this.compiler?.compile(added, replaced, source) ?? null;
+    if (error === null) for (const library of added) this.put(library);
+    return error;
   }
 
   private put(library: Library): void {
@@ -67,12 +69,12 @@ export class Libraries {
     this.bytes += bytesOf(library);
   }
 
-  /** False where there is none of this name. */
+  /** Returns false if no library has this name. */
   delete(name: string): boolean {
     const library = this.byName.get(name);
     if (library === undefined) return false;
     this.bytes -= bytesOf(library);
-    this.maker?.drop(library);
+    this.compiler?.drop(library);
     return this.byName.delete(name);
   }
 

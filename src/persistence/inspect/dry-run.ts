@@ -1,11 +1,11 @@
 /**
- * Parses an RDB file as the loader does, but frees each value at once. A replica uses it to find out whether a snapshot
- * can be loaded before it flushes its data, without holding two datasets.
+ * Parses an RDB file as the loader does, but frees each value immediately. A replica uses it to check that an RDB is
+ * loadable before flushing its data, without holding two datasets.
  *
  * It does not detect duplicate keys, or a dataset that does not fit into memory.
  */
 import { Engine } from '../../keyspace/engine.js';
-import type { LoadOptions } from '../load-terms.js';
+import type { LoadOptions } from '../load-types.js';
 import { RdbLoader } from '../rdb-reader.js';
 import { ENGINE } from './inspector.js';
 

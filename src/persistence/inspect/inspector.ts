@@ -1,60 +1,60 @@
 /**
- * Looks through an RDB file without loading it: each key's value is built as for loading, shown, and freed.
+ * Inspects an RDB file without loading it. Each value is built as in a real load, passed to a visitor, and freed.
  *
- *   bytes ▸ RdbInspector ▸ visitor.aux … database … key key key …        feed, as for a loader
+ *   bytes ▸ RdbInspector.feed ▸ visitor.aux … database … key key key …
  *
- * So whatever loading finds wrong is found, the sizes are those the keys have in memory here, and no more is held than
- * one value. Data of modules cannot be loaded, but have a known form: they are skipped and reported
- * by name. Keys that occur twice in the file are not found: that would mean to remember all of them.
+ * It therefore finds the same errors as the loader and reports real in-memory sizes, while holding one value at a time.
+ * Module data cannot be loaded, so it is skipped and reported by name. Duplicate keys are not detected, because that
+ * would require remembering every key.
  */
 import type { Database } from '../../keyspace/database.js';
 import { Engine } from '../../keyspace/engine.js';
 import { NO_EXPIRY } from '../../keyspace/entry.js';
 import { readLibrary } from '../functions/library.js';
-import { mayBeMortal } from '../versions/mortal-fields.js';
+import { mayHaveFieldTtls } from '../versions/field-ttls.js';
 import { ELEMENTS, EMPTY } from '../rdb-builder.js';
 import { BAD, MORE, moduleName, OK } from '../rdb-input.js';
-import { FORM_NAMES, OPCODE, TYPE } from '../rdb-layout.js';
-import { NOT_SAID, RdbLoader, STAGE } from '../rdb-reader.js';
-import { type Content, ForeignValue } from './foreign-value.js';
+import { RDB_TYPE_NAMES, OPCODE, TYPE } from '../rdb-layout.js';
+import { UNSET, RdbLoader, STAGE } from '../rdb-reader.js';
+import { type ContentSize, ModuleValueSkipper } from './module-value.js';
 
-/** A key of the file. Its bytes are good until the visitor returns. */
+/** A key in the file. Its bytes are valid until the visitor returns. */
 export interface FoundKey {
   readonly database: number;
   readonly key: Uint8Array;
-  /** The type as the file has it: a number of rdb-layout.ts. */
+  /** The RDB type number (`TYPE` in rdb-layout.ts). */
   readonly rdbType: number;
-  /** The offset in the file at which the key begins, and its length there, with all that is stored about it. */
+  /** The file offset and size of the key, including its value and metadata. */
   readonly offset: number;
   readonly bytes: number;
-  /** Wall clock in ms; null for a key that does not die. */
+  /** Unix time in ms, or null if the key has no TTL. */
   readonly expireAt: number | null;
-  /** The idle time and the frequency that the file stores for the key; null without. */
+  /** The LRU idle time and LFU frequency stored with the key, or null if absent. */
   readonly idleSeconds: number | null;
   readonly frequency: number | null;
 }
 
-/** Facts about a value that is not known here. */
-export interface ForeignFacts {
-  /** The name of its type: `hash`, or the name that a module gave it. */
+/** Describes a value that sextet cannot load. */
+export interface UnsupportedValueInfo {
+  /** `hash`, or the name of a module type. */
   readonly type: string;
   readonly entries: number | null;
-  readonly content: Readonly<Content>;
+  readonly content: Readonly<ContentSize>;
 }
 
 export interface Visitor {
   aux(name: string, value: string, offset: number): void;
   database(index: number, offset: number): void;
-  /** Called for a known value: entry `e` of `db`, which is freed when the visitor returns. */
+  /** Called for a loadable value. Entry `e` of `db` is freed when the visitor returns. */
   key(found: FoundKey, db: Database, e: number): void;
-  foreignKey(found: FoundKey, facts: ForeignFacts): void;
-  /** Called for a collection without members, which loading leaves out. */
+  unsupportedKey(found: FoundKey, info: UnsupportedValueInfo): void;
+  /** Called for an empty collection, which the loader skips. */
   emptyKey(found: FoundKey): void;
-  /** Called for a library of functions, or data that a module keeps beside the keys. */
+  /** Called for a function library or module aux data. */
   extra(what: 'function' | 'module', name: string, offset: number): void;
 }
 
-/** Names that redis-check-rdb gives the steps in which something can be wrong. */
+/** The names that redis-check-rdb uses for the step in which an error occurred. */
 const DOING: ReadonlyMap<number, string> = new Map([
   [OPCODE.EXPIRETIME, 'read-expire'],
   [OPCODE.EXPIRETIME_MS, 'read-expire'],
@@ -66,21 +66,21 @@ const DOING: ReadonlyMap<number, string> = new Map([
   [OPCODE.FUNCTION_PRE_GA, 'read-functions'],
 ]);
 
-/** The engine needs one database only: no key is ever put into it. */
+/** One database is enough, because no key is ever inserted. */
 export const ENGINE = { databaseCount: 1, hashKey: [1, 2], random: () => 0 } as const;
 const ALL_DATABASES = Number.MAX_SAFE_INTEGER;
-/** An arena that big values made bigger than this is emptied after them. */
-const KEPT_ARENA_BYTES = 1 << 26;
+/** If a large value grows the arena beyond this size, the arena is released afterwards. */
+const MAX_IDLE_ARENA_BYTES = 1 << 26;
 
 export class RdbInspector extends RdbLoader {
   private readonly scratch: Engine;
-  private readonly foreign = new ForeignValue();
-  /** The module whose data beside the keys is being skipped; null for none. */
-  private aside: string | null = null;
-  /** The name of the type of a value that is not known. */
-  private foreignType = '';
+  private readonly skipper = new ModuleValueSkipper();
+  /** The name of the module whose aux data is being skipped, or null. */
+  private auxModule: string | null = null;
+  /** The type name of the module value being skipped. */
+  private moduleType = '';
   private index = 0;
-  private begunAt = 0;
+  private keyOffset = 0;
   private name: Uint8Array | null = null;
   private opcode = 0;
   private stepAt: number = STAGE.MAGIC;
@@ -88,7 +88,7 @@ export class RdbInspector extends RdbLoader {
   constructor(
     private readonly visitor: Visitor,
     checksum: boolean,
-    /** Wall clock in ms. */
+    /** Unix time in ms. */
     now: number,
   ) {
     const scratch = new Engine(ENGINE);
@@ -97,42 +97,42 @@ export class RdbInspector extends RdbLoader {
     this.scratch = scratch;
   }
 
-  /** The step during which the bytes ended, or were found to be broken. */
+  /** The step during which the file ended or turned out to be corrupt. */
   get doing(): string {
     const { stepAt } = this;
     if (stepAt === STAGE.OPCODE) return DOING.get(this.opcode) ?? 'read-type';
     if (stepAt === STAGE.KEY) return this.name === null ? 'read-key' : 'read-object-value';
-    if (stepAt === STAGE.ELEMENTS) return this.aside === null ? 'read-object-value' : 'read-module-aux';
+    if (stepAt === STAGE.ELEMENTS) return this.auxModule === null ? 'read-object-value' : 'read-module-aux';
     return stepAt === STAGE.CHECKSUM ? 'check-sum' : 'start';
   }
 
-  /** The key whose value was being read; null between keys, or before its name is known. */
-  get present(): FoundKey | null {
+  /** The key whose value was being read. Null between keys, or before the key name has been read. */
+  get currentKey(): FoundKey | null {
     return this.name === null ? null : this.found(this.name, this.bytesLoaded);
   }
 
   private found(key: Uint8Array, end: number): FoundKey {
-    const { begunAt, expireAt, frequency, idleSeconds, index, type } = this;
+    const { keyOffset, expireAt, frequency, idleSeconds, index, type } = this;
     return {
       database: index,
       key,
       rdbType: type,
-      offset: begunAt,
-      bytes: end - begunAt,
+      offset: keyOffset,
+      bytes: end - keyOffset,
       expireAt: expireAt === NO_EXPIRY ? null : expireAt,
-      idleSeconds: idleSeconds === NOT_SAID ? null : idleSeconds,
-      frequency: frequency === NOT_SAID ? null : frequency,
+      idleSeconds: idleSeconds === UNSET ? null : idleSeconds,
+      frequency: frequency === UNSET ? null : frequency,
     };
   }
 
-  // ── around the keys ───────────────────────────────────────────────────────
+  // ── opcodes ───────────────────────────────────────────────────────────────
 
   protected override step(): number {
     this.stepAt = this.stage;
     if (this.stage === STAGE.OPCODE) {
       this.name = null;
-      const isFirst = this.expireAt === NO_EXPIRY && this.idleSeconds === NOT_SAID && this.frequency === NOT_SAID;
-      if (isFirst) this.begunAt = this.offset;
+      const isFirst = this.expireAt === NO_EXPIRY && this.idleSeconds === UNSET && this.frequency === UNSET;
+      if (isFirst) this.keyOffset = this.offset;
     }
     return super.step();
   }
@@ -141,7 +141,7 @@ export class RdbInspector extends RdbLoader {
     const { input } = this;
     this.opcode = input.p < input.end ? input.u8[input.p] : 0;
     const r = super.readOpcode();
-    const isUnknown = this.stage === STAGE.KEY && !FORM_NAMES.has(this.type);
+    const isUnknown = this.stage === STAGE.KEY && !RDB_TYPE_NAMES.has(this.type);
     return isUnknown ? this.bad(`Invalid object type: ${this.type}`) : r;
   }
 
@@ -153,7 +153,7 @@ export class RdbInspector extends RdbLoader {
 
   protected override selectDatabase(): number {
     const index = this.input.length();
-    if (index < 0) return this.verdict(index);
+    if (index < 0) return this.checkLength(index);
     this.index = index;
     this.visitor.database(index, this.offset);
     return OK;
@@ -167,23 +167,23 @@ export class RdbInspector extends RdbLoader {
   }
 
   protected override readModuleAux(): number {
-    const { foreign, input } = this;
+    const { skipper, input } = this;
     const name = moduleName(input);
     if (name === MORE) return MORE;
     for (let i = 0; i < 2; i++) {
-      const when = this.verdict(input.length());
+      const when = this.checkLength(input.length());
       if (when !== OK) return when;
     }
-    foreign.begin();
-    this.aside = name;
-    this.stage = STAGE.ELEMENTS; // it may be long: what was passed over is not read again
+    skipper.begin();
+    this.auxModule = name;
+    this.stage = STAGE.ELEMENTS; // the data may be long, so do not restart from the opcode
     return OK;
   }
 
   private endModuleAux(r: number, name: string): number {
-    if (r !== OK) return this.verdict(r);
+    if (r !== OK) return this.checkLength(r);
     this.visitor.extra('module', name, this.offset);
-    this.aside = null;
+    this.auxModule = null;
     this.stage = STAGE.OPCODE;
     return OK;
   }
@@ -191,46 +191,46 @@ export class RdbInspector extends RdbLoader {
   // ── keys ──────────────────────────────────────────────────────────────────
 
   protected override startValue(): number {
-    const { foreign, input, key, type } = this;
+    const { skipper, input, key, type } = this;
     this.name = key.copy();
-    this.foreignType = '';
+    this.moduleType = '';
     if (type !== TYPE.MODULE_2) return super.startValue();
     const name = moduleName(input);
     if (name === MORE) return MORE;
-    this.foreignType = name;
-    foreign.begin();
+    this.moduleType = name;
+    skipper.begin();
     return ELEMENTS;
   }
 
   protected override stepValue(): number {
-    if (this.foreignType === '' && this.aside === null) return super.stepValue();
-    const r = this.foreign.step(this.input);
+    if (this.moduleType === '' && this.auxModule === null) return super.stepValue();
+    const r = this.skipper.step(this.input);
     if (r === BAD) this.builder.reason = 'Invalid length or string.';
     return r;
   }
 
-  protected override conclude(r: number): number {
-    if (this.aside !== null) return this.endModuleAux(r, this.aside);
+  protected override finishKey(r: number): number {
+    if (this.auxModule !== null) return this.endModuleAux(r, this.auxModule);
     if (r === EMPTY && this.name !== null) this.visitor.emptyKey(this.found(this.name, this.offset));
-    return super.conclude(r);
+    return super.finishKey(r);
   }
 
-  protected override hang(): boolean {
-    const { builder, db, foreign, foreignType, name, offset, scratch, visitor } = this;
-    if (name === null) throw new Error('a value without a key');
+  protected override insertKey(): boolean {
+    const { builder, db, skipper, moduleType, name, offset, scratch, visitor } = this;
+    if (name === null) throw new Error('a value was completed without a key');
     const found = this.found(name, offset);
     this.keysLoaded++;
-    const { count, fields } = builder.mortals;
-    if (foreignType !== '') visitor.foreignKey(found, { type: foreignType, entries: null, content: foreign.content });
-    else if (mayBeMortal(this.type) && count > 0)
-      visitor.foreignKey(found, {
+    const { count, fields } = builder.fieldTtls;
+    if (moduleType !== '') visitor.unsupportedKey(found, { type: moduleType, entries: null, content: skipper.content });
+    else if (mayHaveFieldTtls(this.type) && count > 0)
+      visitor.unsupportedKey(found, {
         type: 'hash',
         entries: fields,
         content: { bytes: found.bytes, texts: 2 * fields },
       });
     else visitor.key(found, db, builder.entry);
     builder.abandon();
-    if (scratch.arena.reserved > KEPT_ARENA_BYTES) scratch.flushAll();
+    if (scratch.arena.reserved > MAX_IDLE_ARENA_BYTES) scratch.flushAll();
     return true;
   }
 

@@ -1,13 +1,13 @@
 /**
- * The entries of one node of a stream, as Redis packs them into a listpack. Whoever sent it, nothing of it is believed.
+ * Iterates over the entries in the listpack of one stream node, and validates them as untrusted input.
  *
  *   master   │ entries │ deleted │ n │ field 1 … n │ 0 │
- *   entry    │ flags │ ms − master │ seq − master │ value 1 … n             │ count of elements │     same fields
- *            │ flags │ ms − master │ seq − master │ n │ field │ value │ …   │ count of elements │     its own
+ *   entry    │ flags │ ms − master │ seq − master │ value 1 … n             │ element count │     master's fields
+ *            │ flags │ ms − master │ seq − master │ n │ field │ value │ …   │ element count │     own fields
  *
- * A deleted entry stays where it is, with a flag. Ids rise; the master's is that of the first entry that ever was.
+ * A deleted entry is only flagged. IDs ascend, and the master ID is that of the first entry ever added to the node.
  *
- * HOT. Numbers have 64 bits and wrap around; most are small. `p` is a place in the listpack.
+ * HOT. Numbers have 64 bits and wrap around, but most are small. `p` is an offset in the listpack.
  */
 import { viewOf } from '../../base/bytes.js';
 import type { Slice } from '../../base/slice.js';
@@ -24,28 +24,30 @@ import {
 
 const DELETED = 1;
 const SAME_FIELDS = 2;
-/** The first byte of a listpack entry that is an integer of 64 bits. */
+/** The first byte of a 64-bit integer in a listpack. */
 const INT_64 = 0xf4;
-/** Integers up to here are a byte of their own. */
-const TINY = 127;
+/** Integers up to this value are encoded in a single byte. */
+const MAX_7BIT = 127;
 const TWO_32 = 0x100000000;
 const WORD_MAX = 0xffffffff;
-/** Elements around the values: flags, id and count; and the count of fields, where an entry has its own. */
-const AROUND = 3;
+/**
+ * Elements of an entry before its values: the flags and the two ID parts. An entry with its own fields has one more.
+ */
+const HEADER_ELEMENTS = 3;
 
 const NO_BYTES = new Uint8Array(0);
 
 /** Results of `next`. */
 export const ENTRY = 1;
 export const END = 0;
-export const BROKEN = -1;
+export const CORRUPT = -1;
 
 export class NodeReader {
-  /** The entry that `next` came to. */
+  /** The current entry. */
   readonly id = new StreamId();
   fieldCount = 0;
   isDeleted = false;
-  /** The counts that the master states. */
+  /** The counts declared in the master entry. */
   entries = 0;
   deleted = 0;
   private readonly master = new StreamId();
@@ -56,19 +58,19 @@ export class NodeReader {
   private off = 0;
   private p = 0;
   private end = 0;
-  /** Elements of the listpack that were passed. */
-  private passed = 0;
-  /** The next field of the entry, and the next value. */
+  /** The number of listpack elements consumed. */
+  private consumed = 0;
+  /** The offsets of the entry's next field name and next value. */
   private nameAt = 0;
   private valueAt = 0;
   private hasOwnFields = false;
-  /** False once text, or nothing, stood where a number has to be. */
-  private isSound = false;
-  /** The words of the last half of an id. */
+  /** Becomes false when an expected integer is missing or is a string. */
+  private isValid = false;
+  /** The 32-bit halves of the last `addNext` result. */
   private high = 0;
   private low = 0;
 
-  /** Begins with a whole listpack; false if it is none, or not one of a stream. What follows is looked at by `next`. */
+  /** Starts reading a listpack. Returns false if its header or master entry is invalid. `next` validates the rest. */
   begin({ u8, view, off, len }: Slice, master: StreamId): boolean {
     this.u8 = u8;
     this.view = view;
@@ -76,21 +78,22 @@ export class NodeReader {
     this.off = off;
     this.p = off + LISTPACK_HEADER;
     this.end = listpackEnd(u8, view, off, len);
-    this.passed = 0;
-    this.isSound = this.end > 0;
-    if (!this.isSound) return false;
+    this.consumed = 0;
+    this.isValid = this.end > 0;
+    if (!this.isValid) return false;
     this.entries = this.integer();
     this.deleted = this.integer();
     this.masterFields = this.integer();
     this.masterAt = this.p;
-    return this.skip(this.masterFields) && this.integer() === 0 && this.isSound;
+    return this.skip(this.masterFields) && this.integer() === 0 && this.isValid;
   }
 
-  /** Moves on to the next entry, deleted or not: ENTRY, END or BROKEN. */
+  /** Advances to the next entry, including deleted ones. Returns ENTRY, END or CORRUPT. */
   next(): number {
-    if (this.p === this.end) return matchesHeaderCount(this.view, this.off, this.passed) ? END : BROKEN;
+    if (this.p === this.end) return matchesHeaderCount(this.view, this.off, this.consumed) ? END : CORRUPT;
     const flags = this.u8[this.p];
-    if (this.integer() !== flags || flags > (DELETED | SAME_FIELDS)) return BROKEN; // who walks on relies on one byte
+    // stream iterators assume a one-byte flags element
+    if (this.integer() !== flags || flags > (DELETED | SAME_FIELDS)) return CORRUPT;
     this.readId();
     this.isDeleted = (flags & DELETED) !== 0;
     this.hasOwnFields = (flags & SAME_FIELDS) === 0;
@@ -99,11 +102,11 @@ export class NodeReader {
     this.fieldCount = n;
     this.valueAt = this.p;
     this.nameAt = this.hasOwnFields ? this.p : this.masterAt;
-    const around = this.hasOwnFields ? AROUND + 1 : AROUND;
-    return this.skip(elements) && this.integer() === elements + around && this.isSound ? ENTRY : BROKEN;
+    const headerElements = this.hasOwnFields ? HEADER_ELEMENTS + 1 : HEADER_ELEMENTS;
+    return this.skip(elements) && this.integer() === elements + headerElements && this.isValid ? ENTRY : CORRUPT;
   }
 
-  /** Reads the next of the entry's fields, after `next` has found it sound. */
+  /** Reads the next field and value of the entry. Call it only after `next` has returned ENTRY. */
   field(name: Slice, value: Slice): void {
     const { u8, view } = this;
     this.nameAt = readEntry(u8, view, this.nameAt, name);
@@ -111,22 +114,22 @@ export class NodeReader {
     else this.valueAt = readEntry(u8, view, this.valueAt, value);
   }
 
-  /** The next element as a number: NaN if it is text, broken or missing. */
+  /** Reads the next element as an integer. Returns NaN if it is a string, corrupt or missing. */
   private integer(): number {
     const { u8, view, p } = this;
     const first = u8[p];
-    if (first <= TINY && u8[p + 1] === 1) {
+    if (first <= MAX_7BIT && u8[p + 1] === 1) {
       this.p = p + 2;
-      this.passed++;
+      this.consumed++;
       return first;
     }
     const next = checkedSkip(u8, view, p, this.end);
     if (next < 0 || isText(u8, p)) {
-      this.isSound = false;
+      this.isValid = false;
       return Number.NaN;
     }
     this.p = next;
-    this.passed++;
+    this.consumed++;
     return entryNumber(u8, view, p);
   }
 
@@ -138,7 +141,7 @@ export class NodeReader {
       p = checkedSkip(u8, view, p, end);
       if (p < 0) return false;
     }
-    this.passed += elements;
+    this.consumed += elements;
     this.p = p;
     return true;
   }
@@ -153,11 +156,11 @@ export class NodeReader {
     id.seqLow = this.low;
   }
 
-  /** Adds the next element, an integer with a sign, to 64 bits of the master. */
+  /** Adds the next element, a signed delta, to a 64-bit part of the master ID. */
   private addNext(high: number, low: number): void {
     const { u8, view, p } = this;
     const n = this.integer();
-    if (!this.isSound) return; // the bytes of a wide one may not be there
+    if (!this.isValid) return; // a 64-bit integer may be truncated
     const isWide = u8[p] === INT_64;
     if (!isWide && low + n >= 0 && low + n <= WORD_MAX) {
       this.high = high;

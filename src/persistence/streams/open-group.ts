@@ -1,14 +1,14 @@
 /**
- * A group of a huge stream that is written while it changes (open-stream.ts).
+ * Writes a consumer group of a huge stream into a snapshot while it keeps changing (see open-stream.ts).
  *
- *   ids   0 ─────────── place ─────────────── last ────▶
- *              written    │ not yet, but for `early` │ newer: left out
+ *   IDs   0 ─────────── position ──────────────── last ────▶
+ *              written    │ not yet, except `early`   │ newer: skipped
  *
- * A pending entry that is about to be changed or to leave is written at once, ahead of the walk; those, and new ones
- * among the old, are `early` and left out when the walk comes to them. In an RDB file each stands again, by its id,
- * behind its consumer: those 16 bytes are held until the walk is over.
+ * A pending entry ahead of the scan is written just before it is changed or removed. Those entries, and new ones with
+ * an ID in the remaining range, are recorded in `early` and skipped later. An RDB file also lists each pending ID under
+ * its consumer, so those 16 bytes are buffered until the scan ends.
  *
- * HOT. `g` is the group, `c` a consumer, `p` a pending entry: addresses that stay.
+ * HOT. `g` is the group, `c` a consumer and `p` a pending entry. All are stable addresses.
  */
 import { IntegerSet } from '../../keyspace/scratch.js';
 import type { StreamGroups } from '../../keyspace/types/stream-groups.js';
@@ -16,102 +16,102 @@ import { PendingCursor } from '../../keyspace/types/stream-groups.js';
 import { StreamId } from '../../keyspace/types/stream-id.js';
 import { viewOf } from '../../base/bytes.js';
 import type { KeyWriter } from '../key-writer.js';
-import { HeldBytes, type HeldSum } from './held-bytes.js';
-import type { StreamForm } from './stream-form.js';
+import { DeferredBytes, type ByteCounter } from './deferred-bytes.js';
+import type { StreamFormat } from './stream-format.js';
 
 const ID_BYTES = 16;
-/** Entries that are left out cost as much of a piece as this many bytes each. Some are looked at in any case. */
-const LOOK_BYTES = 8;
-const LOOKS_AT_LEAST = 64;
+/** Visiting an entry uses this many bytes of a step's budget. Every step may visit a minimum number of entries. */
+const VISIT_BYTES = 8;
+const MIN_VISITS = 64;
 
 export class OpenGroup {
   isDone = false;
-  /** Whether the stream has the group no more: it is given back when all is written. */
+  /** True if the group was removed from the stream. It is then freed once the stream has been written. */
   isOrphan = false;
-  /** All that stands in front of the pending entries that the walk will meet. */
-  private readonly ahead: HeldBytes;
-  /** The consumers, as they were: each with the ids that it owns. */
-  readonly consumers = new Map<number, HeldBytes>();
-  private readonly behind: HeldBytes[] = [];
+  /** The group header and the pending entries written early, which are output before those that the scan finds. */
+  private readonly leading: DeferredBytes;
+  /** The consumers that existed at the start, each with its buffered header and pending IDs. */
+  readonly consumers = new Map<number, DeferredBytes>();
+  private readonly trailing: DeferredBytes[] = [];
   private readonly early = new IntegerSet();
-  private readonly place = new StreamId();
+  private readonly position = new StreamId();
   private readonly last = new StreamId();
   private readonly id = new StreamId();
   private readonly idBytes = new Uint8Array(ID_BYTES);
   private readonly idView = viewOf(this.idBytes);
   private readonly cursor = new PendingCursor();
-  private isWalked: boolean;
+  private isScanned: boolean;
 
   constructor(
     readonly g: number,
     private readonly groups: StreamGroups,
-    private readonly form: StreamForm,
+    private readonly format: StreamFormat,
     private readonly writer: KeyWriter,
-    sum: HeldSum,
+    counter: ByteCounter,
   ) {
-    const hold = (): HeldBytes => {
-      const held = new HeldBytes(sum);
+    const hold = (): DeferredBytes => {
+      const held = new DeferredBytes(counter);
       held.add(writer.lend());
       return held;
     };
-    form.group(g);
-    this.ahead = hold();
-    form.consumers(g);
-    this.behind.push(hold());
+    format.group(g);
+    this.leading = hold();
+    format.consumers(g);
+    this.trailing.push(hold());
     for (let c = groups.firstConsumer(g); c !== 0; c = groups.nextConsumer(g, c)) {
-      form.consumer(g, c);
+      format.consumer(g, c);
       const held = hold();
-      this.behind.push(held);
+      this.trailing.push(held);
       this.consumers.set(c, held);
     }
     const p = groups.lastPending(g, this.cursor);
-    this.isWalked = p === 0;
+    this.isScanned = p === 0;
     if (p !== 0) groups.pendingId(p, this.last);
   }
 
-  /** Writes about so many bytes more. */
-  piece(bytes: number): void {
-    const { ahead, behind, writer } = this;
-    const enough = writer.pendingBytes + bytes;
-    if (!ahead.pass(writer, bytes)) return;
-    if (!this.isWalked) this.walk(enough, Math.max(LOOKS_AT_LEAST, bytes / LOOK_BYTES));
-    if (!this.isWalked) return;
-    while (behind.length > 0) {
-      if (!(behind[0] as HeldBytes).pass(writer, enough - writer.pendingBytes)) return;
-      behind.shift();
+  /** Writes about `bytes` more bytes. */
+  writeChunk(bytes: number): void {
+    const { leading, trailing, writer } = this;
+    const target = writer.pendingBytes + bytes;
+    if (!leading.flushTo(writer, bytes)) return;
+    if (!this.isScanned) this.scan(target, Math.max(MIN_VISITS, bytes / VISIT_BYTES));
+    if (!this.isScanned) return;
+    while (trailing.length > 0) {
+      if (!(trailing[0] as DeferredBytes).flushTo(writer, target - writer.pendingBytes)) return;
+      trailing.shift();
     }
     this.isDone = true;
   }
 
-  private walk(enough: number, looks: number): void {
-    const { cursor, groups, id, last, place, writer } = this;
-    let p = groups.seekPending(this.g, place, cursor);
+  private scan(target: number, visits: number): void {
+    const { cursor, groups, id, last, position, writer } = this;
+    let p = groups.seekPending(this.g, position, cursor);
     for (; p !== 0 && groups.pendingId(p, id).compare(last) <= 0; p = groups.nextPending(cursor)) {
-      place.setFrom(id);
-      if (writer.pendingBytes >= enough || --looks < 0) return;
+      position.setFrom(id);
+      if (writer.pendingBytes >= target || --visits < 0) return;
       if (!this.early.delete(p)) this.write(p);
     }
-    this.isWalked = true;
+    this.isScanned = true;
   }
 
   private write(p: number): void {
-    const { form, groups, g, idBytes, idView } = this;
-    form.pending(p);
-    if (!form.ownedStandTogether) return form.owned(g, p);
+    const { format, groups, g, idBytes, idView } = this;
+    format.pending(p);
+    if (!format.listsPendingPerConsumer) return format.owned(g, p);
     groups.pendingId(p, this.id).write(idView, 0);
     this.consumers.get(groups.owner(p))?.add(idBytes);
   }
 
   private isAhead(p: number): boolean {
     const id = this.groups.pendingId(p, this.id);
-    return !this.isWalked && id.compare(this.place) >= 0 && id.compare(this.last) <= 0;
+    return !this.isScanned && id.compare(this.position) >= 0 && id.compare(this.last) <= 0;
   }
 
-  /** Called before a pending entry changes: nothing waits in the writer then. */
+  /** Called before a pending entry changes. The writer has no pending bytes at that point. */
   changing(p: number): void {
     if (!this.isAhead(p) || this.early.has(p)) return;
     this.write(p);
-    this.ahead.add(this.writer.lend());
+    this.leading.add(this.writer.lend());
     this.early.add(p);
   }
 
@@ -124,8 +124,8 @@ export class OpenGroup {
     this.early.delete(p);
   }
 
-  /** Called before the stream lets the group go: true if it is still needed. */
-  leaving(): boolean {
+  /** Called before the group is removed from the stream. Returns true if it must not be freed yet. */
+  groupRemoving(): boolean {
     this.isOrphan = !this.isDone;
     return this.isOrphan;
   }

@@ -1,15 +1,15 @@
 /**
- * A huge stream that is written while it changes: node by node, then group by group (open-group.ts), as it was when it
- * was opened.
+ * Writes a huge stream into a snapshot while it keeps changing: node by node, then group by group (open-group.ts). The
+ * output shows the stream as it was when it was opened.
  *
- *   ids   0 ─────────── written ─────────────── last ────▶
- *                          │ not yet: as they are, or  │ newer: left out
- *                          │ as they were, in `copies` or `kept`
+ *   IDs   0 ─────────── written ─────────────── last ────▶
+ *                          │ not yet: unchanged, or    │ newer: skipped
+ *                          │ preserved in `copies` or `kept`
  *
- * What is small is written at the beginning and held: counters, names, when consumers were seen. A node that is about
- * to be changed is copied, and one that is about to leave is kept, until its turn has come.
+ * Small parts (counters, names, consumer seen-times) are serialized at the start and buffered. An unwritten node is
+ * copied before it changes, and kept alive if it is removed.
  *
- * HOT. `node` is the address of a node, which stays.
+ * HOT. `node` is the stable address of a node.
  */
 import { viewOf } from '../../base/bytes.js';
 import { Slice } from '../../base/slice.js';
@@ -20,36 +20,36 @@ import { IntegerSet } from '../../keyspace/scratch.js';
 import type { StreamType } from '../../keyspace/types/stream.js';
 import { StreamId } from '../../keyspace/types/stream-id.js';
 import type { KeyWriter } from '../key-writer.js';
-import { HeldBytes, HeldSum } from './held-bytes.js';
+import { DeferredBytes, ByteCounter } from './deferred-bytes.js';
 import { OpenGroup } from './open-group.js';
-import type { StreamForm } from './stream-form.js';
+import type { StreamFormat } from './stream-format.js';
 
-/** Bytes that are read for each one that is written, at most: what packs well takes as long as other data. */
+/** A step reads at most this many bytes per output byte, because data that compresses well takes just as long. */
 const READ_PER_BYTE = 16;
 
 export class OpenStream {
-  /** The record of the stream: it moves with the entry of its key. */
+  /** The address of the stream's record, which changes when the key's entry moves. */
   record: number;
-  /** The entry, if no key has it any more: it is freed when all is written. */
+  /** The entry, if its key has been deleted or overwritten. It is freed once the stream has been written. */
   orphan = NONE;
   isDone = false;
   private readonly streams: StreamType;
-  private readonly form: StreamForm;
-  private readonly sum = new HeldSum();
-  /** Parts that stand in front of the nodes, behind them, and behind the groups. */
-  private readonly head: HeldBytes;
-  private readonly facts: HeldBytes;
-  private readonly end: HeldBytes;
+  private readonly format: StreamFormat;
+  private readonly counter = new ByteCounter();
+  /** The buffered output before the nodes, after the nodes, and after the groups. */
+  private readonly head: DeferredBytes;
+  private readonly metadata: DeferredBytes;
+  private readonly end: DeferredBytes;
   readonly groups: OpenGroup[] = [];
   private groupsWritten = 0;
 
-  /** The next node that the stream still has, 0 behind the last one of that moment. */
+  /** The next node that is still in the stream, or 0 after the last node of the snapshot. */
   private next: number;
   private readonly copies = new Map<number, Uint8Array>();
-  /** Nodes that the stream no longer has, by their ids; those before `keptFrom` are written. */
+  /** Nodes removed from the stream, sorted by ID. Those before `keptFrom` have been written. */
   private readonly kept: number[] = [];
   private keptFrom = 0;
-  /** New nodes among the old: a stream whose last id was set back has such. */
+  /** New nodes with an ID in the snapshot's range, which can occur after XSETID has lowered the last ID. */
   private readonly newer = new IntegerSet();
   private readonly written = new StreamId();
   private readonly last = new StreamId();
@@ -61,80 +61,77 @@ export class OpenStream {
     private readonly engine: Engine,
     db: Database,
     e: number,
-    /** The index of its database. */
+    /** The database index. */
     readonly index: number,
     readonly writer: KeyWriter,
   ) {
     const streams = (this.streams = engine.values.streams);
     const { groups } = streams;
     this.record = db.record(e);
-    const form = (this.form = writer.startStream(db, e));
-    form.begin(e);
+    const format = (this.format = writer.startStream(db, e));
+    format.begin(e);
     this.head = this.hold();
-    form.facts(e);
-    this.facts = this.hold();
-    form.end();
+    format.metadata(e);
+    this.metadata = this.hold();
+    format.end();
     this.end = this.hold();
     for (let g = groups.first(e); g !== 0; g = groups.next(e, g))
-      this.groups.push(new OpenGroup(g, groups, form, writer, this.sum));
+      this.groups.push(new OpenGroup(g, groups, format, writer, this.counter));
     this.next = streams.firstNode(e);
     const tail = streams.lastNode(e);
     if (tail !== 0) streams.nodeId(tail, this.last);
   }
 
-  /** Takes what was just written aside. */
-  private hold(): HeldBytes {
-    const held = new HeldBytes(this.sum);
+  /** Moves the writer's pending bytes into a new buffer. */
+  private hold(): DeferredBytes {
+    const held = new DeferredBytes(this.counter);
     held.add(this.writer.lend());
     return held;
   }
 
   get heldBytes(): number {
-    return this.sum.bytes + this.writer.pendingBytes;
+    return this.counter.bytes + this.writer.pendingBytes;
   }
 
-  /** Writes about so many bytes more. */
-  piece(bytes: number): void {
+  /** Writes about `bytes` more bytes. */
+  writeChunk(bytes: number): void {
     const { groups, writer } = this;
-    const enough = writer.pendingBytes + bytes;
-    this.head.pass(writer, Number.POSITIVE_INFINITY);
+    const target = writer.pendingBytes + bytes;
+    this.head.flushTo(writer, Number.POSITIVE_INFINITY);
     let read = 0;
     for (let n = 1; n > 0; read += n) {
-      if (writer.pendingBytes >= enough || read > bytes * READ_PER_BYTE) return;
+      if (writer.pendingBytes >= target || read > bytes * READ_PER_BYTE) return;
       n = this.writeNode();
     }
-    this.facts.pass(writer, Number.POSITIVE_INFINITY);
+    this.metadata.flushTo(writer, Number.POSITIVE_INFINITY);
     for (let group = groups[this.groupsWritten]; group !== undefined; group = groups[++this.groupsWritten]) {
-      group.piece(enough - writer.pendingBytes);
+      group.writeChunk(target - writer.pendingBytes);
       if (!group.isDone) return;
     }
-    this.end.pass(writer, Number.POSITIVE_INFINITY);
+    this.end.flushTo(writer, Number.POSITIVE_INFINITY);
     this.isDone = true;
   }
 
-  /** Gives back all that was kept for it: it is written, or no longer wanted. */
+  /** Frees the retained nodes and groups, after the stream has been written or the snapshot has been cancelled. */
   close(): void {
     for (const { g, isOrphan } of this.groups) if (isOrphan) this.release(g);
     for (const node of this.kept.slice(this.keptFrom)) this.streams.nodes.release(node);
   }
 
-  /** Frees a group that its stream let go, little by little where it is big. */
+  /** Frees a removed group, lazily if it is large. */
   private release(g: number): void {
     const { engine, streams } = this;
     const db = engine.database(0);
-    const draft = db.temporary(STREAM);
-    streams.groups.adopt(draft, g);
-    engine.lazyFree.take(draft, STREAM, db.record(draft));
+    const temporary = db.temporary(STREAM);
+    streams.groups.adopt(temporary, g);
+    engine.lazyFree.take(temporary, STREAM, db.record(temporary));
   }
 
   // ── nodes ───────────────────────────────────────────────────────────────────
 
-  /**
-   * Writes the node with the lowest id, of those that are there and those that are kept; returns its size, 0 if there
-   * is none.
-   */
+  /** Writes the live or retained node with the lowest ID. Returns its size, or 0 if no node is left. */
   private writeNode(): number {
-    const { copies, form, id, listpack, streams, written } = this;
+    const { copies, format, id, listpack, streams, written } = this;
     const live = this.liveNode();
     const gone = this.kept[this.keptFrom] ?? 0;
     if (live === 0 && gone === 0) return 0;
@@ -143,10 +140,10 @@ export class OpenStream {
     const copy = copies.get(node);
     if (copy === undefined) streams.nodeListpack(node, listpack);
     else listpack.set(copy, viewOf(copy), 0, copy.length);
-    form.node(streams.nodeId(node, id), listpack);
+    format.node(streams.nodeId(node, id), listpack);
     const size = listpack.len;
     written.setFrom(id);
-    if (copy !== undefined) this.sum.bytes -= copy.length;
+    if (copy !== undefined) this.counter.bytes -= copy.length;
     copies.delete(node);
     if (isLive) this.next = streams.nextNode(node);
     else {
@@ -178,14 +175,14 @@ export class OpenStream {
 
   /** Called before a node changes. */
   nodeChanging(node: number): void {
-    const { copies, listpack, streams, sum } = this;
+    const { copies, listpack, streams, counter } = this;
     if (!this.isAhead(node) || copies.has(node)) return;
     streams.nodeListpack(node, listpack);
     copies.set(node, listpack.copy());
-    sum.bytes += listpack.len;
+    counter.bytes += listpack.len;
   }
 
-  /** Called before the stream lets a node go: true if it is still needed. */
+  /** Called before a node is removed from the stream. Returns true if it must not be freed yet. */
   nodeRemoving(node: number): boolean {
     const { kept } = this;
     if (node === this.next) this.next = this.streams.nextNode(node);

@@ -1,24 +1,24 @@
 /**
- * A stream as RDB files hold it since Redis 7.0 (type 19), to the byte.
+ * Writes a stream in the RDB encoding of Redis 7.0 (type 19).
  *
- *   nodes: id, listpack …  │ length, last id, first id, highest deleted id, entries ever added │ groups …
+ *   nodes: ID, listpack …  │ length, last ID, first ID, max deleted ID, entries added │ groups …
  *
- *   group      │ name │ last id │ entries read │ pending: id, moment, deliveries … │ consumers …
- *   consumer   │ name │ seen at │ ids of its pending entries …
+ *   group      │ name │ last ID │ entries read │ pending: ID, delivery time, delivery count … │ consumers …
+ *   consumer   │ name │ seen time │ IDs of its pending entries …
  *
- * Each list has its length in front. HOT: see stream-form.ts.
+ * Each list is prefixed with its length. HOT: see stream-format.ts.
  */
 import { Slice } from '../../base/slice.js';
 import type { StreamType } from '../../keyspace/types/stream.js';
 import { StreamId } from '../../keyspace/types/stream-id.js';
 import type { RdbOutput } from '../rdb-output.js';
-import type { StreamForm } from './stream-form.js';
+import type { StreamFormat } from './stream-format.js';
 
 const ID_BYTES = 16;
 const WORD_MAX = 0xffffffff;
 
-export class RdbStream implements StreamForm {
-  readonly ownedStandTogether = true;
+export class RdbStream implements StreamFormat {
+  readonly listsPendingPerConsumer = true;
   private readonly id = new StreamId();
   private readonly text = new Slice();
   private readonly idBytes = Slice.of(new Uint8Array(ID_BYTES));
@@ -39,7 +39,7 @@ export class RdbStream implements StreamForm {
     out.slice(listpack);
   }
 
-  facts(e: number): void {
+  metadata(e: number): void {
     const { id, out, streams } = this;
     out.length(streams.length(e));
     this.writeId(streams.lastId(e, id));
@@ -50,8 +50,8 @@ export class RdbStream implements StreamForm {
   }
 
   private writeId(id: StreamId): void {
-    this.out.wide(id.msHigh, id.msLow);
-    this.out.wide(id.seqHigh, id.seqLow);
+    this.out.length64(id.msHigh, id.msLow);
+    this.out.length64(id.seqHigh, id.seqLow);
   }
 
   group(g: number): void {
@@ -62,7 +62,7 @@ export class RdbStream implements StreamForm {
     this.writeId(groups.lastDelivered(g, id));
     const read = groups.entriesRead(g);
     if (read >= 0) out.length(read);
-    else out.wide(WORD_MAX, WORD_MAX); // −1: not known
+    else out.length64(WORD_MAX, WORD_MAX); // −1: unknown
     out.length(groups.pendingCount(g));
   }
 

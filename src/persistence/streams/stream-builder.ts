@@ -1,33 +1,33 @@
 /**
- * Builds a stream out of RDB bytes, part by part as they arrive.
+ * Incrementally builds a stream from its RDB encoding.
  *
- *   count of nodes ─▶ node: id, listpack  …  ─▶ length, ids and counters ─▶ count of groups ─▶ group …
+ *   node count ─▶ node: ID, listpack  …  ─▶ length, IDs and counters ─▶ group count ─▶ group …
  *
- *   group      │ name │ last id │ entries read │ pending: id, moment, deliveries  … │ consumers … │
- *   consumer   │ name │ seen at │ active at │ ids of the group's pending entries that are its own  … │
- *                                └ since Redis 7.2 (type 21); there is no place for it here
+ *   group      │ name │ last ID │ entries read │ pending: ID, delivery time, delivery count … │ consumers … │
+ *   consumer   │ name │ seen time │ active time │ IDs of its pending entries … │
+ *                                   └ since Redis 7.2 (type 21); ignored here
  *
- * Streams of Redis 5 and 6 (type 15) have no first id, no highest deleted one and no counters: they follow from the
- * entries. What Redis takes on trust is looked at here: nodes rise, counts are right, each pending entry is one
- * consumer's. The length is that of the entries, whatever the file says. Their ids may fall: XSETID can set a stream
- * back behind deleted entries, and new ones then stand in a node with a higher id.
+ * Streams from Redis 5 and 6 (type 15) lack the first ID, the max deleted ID and the counters, so these are derived
+ * from the entries. Validation is stricter than in Redis: node IDs must ascend, counts must match, and each pending
+ * entry must have exactly one consumer. The length is computed from the entries. Entry IDs may descend, because XSETID
+ * can lower the last ID below deleted entries, and new entries then go into a node with a higher ID.
  *
- * HOT. `e` is the entry of the key in the making, `g` a group, `c` a consumer, `p` a pending entry: addresses.
+ * HOT. `e` is the entry being built, `g` a group, `c` a consumer and `p` a pending entry. All are addresses.
  */
 import type { StreamType } from '../../keyspace/types/stream.js';
 import { StreamId } from '../../keyspace/types/stream-id.js';
-import type { PackCheck } from '../pack-check.js';
-import { BAD, MORE, OK, type RdbInput, RdbText } from '../rdb-input.js';
+import type { ListpackValidator } from '../listpack-validator.js';
+import { BAD, MORE, OK, type RdbInput, RdbString } from '../rdb-input.js';
 import { TYPE } from '../rdb-layout.js';
-import { BROKEN, END, NodeReader } from './node-reader.js';
+import { CORRUPT, END, NodeReader } from './node-reader.js';
 
 const ID_BYTES = 16;
-const MOMENT_BYTES = 8;
-/** A part was taken, and another one follows. */
-const ONWARD = 1;
-/** The number of consumers stands behind the pending entries of a group. */
+const TIMESTAMP_BYTES = 8;
+/** A part was read and more follow. */
+const CONTINUE = 1;
+/** The consumer count has not been read yet. It follows the group's pending entries. */
 const NOT_READ = -1;
-/** Entries read by a group, where that is not known. */
+/** The entries-read counter of a group when it is unknown. */
 const UNKNOWN = -1;
 const TWO_32 = 0x100000000;
 
@@ -41,39 +41,39 @@ export class StreamBuilder {
   private e = 0;
   private g = 0;
   private c = 0;
-  // What is still to come.
+  // What remains to be read.
   private nodes = 0;
-  private hasFacts = false;
+  private hasMetadata = false;
   private groups = 0;
   private pending = 0;
   private consumers = 0;
   private owned = 0;
-  /** Pending entries of the group that no consumer has claimed yet. */
+  /** Pending entries of the group that have no consumer yet. */
   private orphans = 0;
   private length = 0;
   private readonly firstId = new StreamId();
   private readonly lastId = new StreamId();
   private readonly id = new StreamId();
-  /** The id of the last node. */
+  /** The ID of the last node. */
   private readonly nodeId = new StreamId();
-  /** The id of the last entry, deleted or not. */
+  /** The ID of the last entry, including deleted ones. */
   private readonly seen = new StreamId();
   private readonly deletedId = new StreamId();
-  private readonly text = new RdbText();
-  private readonly node = new RdbText();
+  private readonly text = new RdbString();
+  private readonly node = new RdbString();
   private readonly reader = new NodeReader();
 
   constructor(
     private readonly streams: StreamType,
-    private readonly check: PackCheck,
+    private readonly validator: ListpackValidator,
   ) {}
 
-  /** Begins with the empty stream of `e`, which is to get so many nodes. */
+  /** Starts filling the empty stream `e`, which will have `nodes` nodes. */
   start(e: number, type: number, nodes: number): void {
     this.e = e;
     this.type = type;
     this.nodes = nodes;
-    this.hasFacts = false;
+    this.hasMetadata = false;
     this.groups = this.pending = this.consumers = this.owned = this.orphans = this.length = 0;
     this.firstId.min();
     this.lastId.min();
@@ -81,26 +81,26 @@ export class StreamBuilder {
     this.seen.min();
   }
 
-  /** Takes all parts that are there: OK behind the last one, MORE or BAD. */
+  /** Reads the available parts. Returns OK after the last one, or MORE or BAD. */
   step(input: RdbInput): number {
     this.reason = 'Invalid length or string.';
     for (;;) {
       const start = input.p;
-      const r = this.takePart(input);
-      if (r === MORE) return input.retreat(start);
-      if (r !== ONWARD) return r;
+      const r = this.readPart(input);
+      if (r === MORE) return input.rewind(start);
+      if (r !== CONTINUE) return r;
     }
   }
 
-  private takePart(input: RdbInput): number {
-    if (this.nodes > 0) return this.takeNode(input);
-    if (!this.hasFacts) return this.takeFacts(input);
-    if (this.pending > 0) return this.takePending(input);
-    if (this.owned > 0) return this.takeOwned(input);
-    if (this.consumers === NOT_READ) return this.takeConsumerCount(input);
-    if (this.consumers > 0) return this.takeConsumer(input);
+  private readPart(input: RdbInput): number {
+    if (this.nodes > 0) return this.readNode(input);
+    if (!this.hasMetadata) return this.readMetadata(input);
+    if (this.pending > 0) return this.readPending(input);
+    if (this.owned > 0) return this.readConsumerPending(input);
+    if (this.consumers === NOT_READ) return this.readConsumerCount(input);
+    if (this.consumers > 0) return this.readConsumer(input);
     if (this.orphans > 0) return this.bad('Stream CG PEL entry without consumer');
-    return this.groups > 0 ? this.takeGroup(input) : OK;
+    return this.groups > 0 ? this.readGroup(input) : OK;
   }
 
   private bad(reason: string): number {
@@ -110,7 +110,7 @@ export class StreamBuilder {
 
   // ── entries ─────────────────────────────────────────────────────────────────
 
-  private takeNode(input: RdbInput): number {
+  private readNode(input: RdbInput): number {
     const { id, node, text } = this;
     const named = input.text(text);
     if (named !== OK) return named;
@@ -118,23 +118,23 @@ export class StreamBuilder {
     id.read(text.view, text.off);
     const read = input.text(node);
     if (read !== OK) return read;
-    this.check.looked++;
-    if (!this.isSound()) return this.bad('Stream listpack integrity check failed.');
+    this.validator.validated++;
+    if (!this.validateNode()) return this.bad('Stream listpack integrity check failed.');
     this.nodes--;
     this.streams.addNode(this.e, id, node);
-    return ONWARD;
+    return CONTINUE;
   }
 
-  /** Whether the node is well formed, and stands behind the one before; its entries are counted. */
-  private isSound(): boolean {
+  /** Validates a node and its order relative to the previous one, and counts its entries. */
+  private validateNode(): boolean {
     const { firstId, id, node, nodeId, reader } = this;
     if (id.compare(nodeId) <= 0 || !reader.begin(node, id)) return false;
     nodeId.setFrom(id);
-    this.see(id);
+    this.trackOrder(id);
     let { deleted, entries } = reader;
     for (let r = reader.next(); r !== END; r = reader.next()) {
-      if (r === BROKEN) return false;
-      this.see(reader.id);
+      if (r === CORRUPT) return false;
+      this.trackOrder(reader.id);
       if (reader.isDeleted) {
         deleted--;
         continue;
@@ -145,41 +145,41 @@ export class StreamBuilder {
     return entries === 0 && deleted === 0;
   }
 
-  /** Notes whether ids fall. */
-  private see(id: StreamId): void {
+  /** Sets `mayFall` if an ID is lower than the previous one. */
+  private trackOrder(id: StreamId): void {
     if (id.compare(this.seen) < 0) this.streams.nodes.mayBeUnordered = true;
     this.seen.setFrom(id);
   }
 
-  /** Takes what follows the nodes, up to the number of groups. */
-  private takeFacts(input: RdbInput): number {
+  /** Reads the metadata after the nodes, up to and including the group count. */
+  private readMetadata(input: RdbInput): number {
     const { deletedId, e, firstId, id, lastId, length, streams, type } = this;
     const stated = input.length();
     if (stated < 0) return stated;
     let r = readId(input, lastId);
     let added = length;
     if (r === OK && type !== TYPE.STREAM_LISTPACKS) {
-      r = Math.min(readId(input, id), readId(input, deletedId), input.wide());
+      r = Math.min(readId(input, id), readId(input, deletedId), input.length64());
       added = signed(input);
     } else deletedId.min();
     const groups = r === OK ? input.length() : r;
     if (groups < 0) return groups;
     if (stated > 0 && length === 0) return this.bad('Stream length inconsistent with rax entries');
     if (type !== TYPE.STREAM_LISTPACKS) firstId.setFrom(id);
-    this.see(lastId);
+    this.trackOrder(lastId);
     streams.setLength(e, length);
     streams.setFirstId(e, firstId);
     streams.setLastId(e, lastId);
     streams.setMaxDeletedId(e, deletedId);
     streams.setEntriesAdded(e, added);
-    this.hasFacts = true;
+    this.hasMetadata = true;
     this.groups = groups;
-    return ONWARD;
+    return CONTINUE;
   }
 
   // ── groups ──────────────────────────────────────────────────────────────────
 
-  private takeGroup(input: RdbInput): number {
+  private readGroup(input: RdbInput): number {
     const { e, id, streams, text, type } = this;
     const named = input.text(text);
     if (named !== OK) return named;
@@ -187,7 +187,7 @@ export class StreamBuilder {
     if (read !== OK) return read;
     let entriesRead = this.entriesUpTo(id);
     if (type !== TYPE.STREAM_LISTPACKS) {
-      const counted = input.wide();
+      const counted = input.length64();
       if (counted !== OK) return counted;
       entriesRead = signed(input);
     }
@@ -198,10 +198,10 @@ export class StreamBuilder {
     this.groups--;
     this.pending = this.orphans = pending;
     this.consumers = NOT_READ;
-    return ONWARD;
+    return CONTINUE;
   }
 
-  /** The number of entries up to an id, as far as it is known: Redis 5 and 6 did not count what groups read. */
+  /** Estimates a group's entries-read counter from its last ID, because Redis 5 and 6 did not store it. */
   private entriesUpTo(id: StreamId): number {
     const { firstId, lastId, length } = this;
     if (length === 0 || id.compare(lastId) === 0) return length;
@@ -210,10 +210,10 @@ export class StreamBuilder {
     return order === 0 ? 1 : 0;
   }
 
-  private takePending(input: RdbInput): number {
+  private readPending(input: RdbInput): number {
     const { g, id } = this;
     const { groups } = this.streams;
-    if (!input.has(ID_BYTES + MOMENT_BYTES)) return MORE;
+    if (!input.has(ID_BYTES + TIMESTAMP_BYTES)) return MORE;
     id.read(input.view, input.p);
     input.p += ID_BYTES;
     const deliveredAt = input.int64();
@@ -224,35 +224,35 @@ export class StreamBuilder {
     groups.setDeliveredAt(p, deliveredAt);
     groups.setDeliveries(p, deliveries);
     this.pending--;
-    return ONWARD;
+    return CONTINUE;
   }
 
-  private takeConsumerCount(input: RdbInput): number {
+  private readConsumerCount(input: RdbInput): number {
     const count = input.length();
     if (count < 0) return count;
     this.consumers = count;
-    return ONWARD;
+    return CONTINUE;
   }
 
-  private takeConsumer(input: RdbInput): number {
+  private readConsumer(input: RdbInput): number {
     const { g, text, type } = this;
     const named = input.text(text);
     if (named !== OK) return named;
-    const moments = type === TYPE.STREAM_LISTPACKS_3 ? 2 : 1;
-    if (!input.has(moments * MOMENT_BYTES)) return MORE;
+    const timestamps = type === TYPE.STREAM_LISTPACKS_3 ? 2 : 1;
+    if (!input.has(timestamps * TIMESTAMP_BYTES)) return MORE;
     const seenAt = input.int64();
-    if (moments > 1) input.p += MOMENT_BYTES;
+    if (timestamps > 1) input.p += TIMESTAMP_BYTES;
     const owned = input.length();
     if (owned < 0) return owned;
     this.c = this.streams.groups.createConsumer(g, text, seenAt);
     if (this.c === 0) return this.bad('Duplicate stream consumer detected.');
     this.consumers--;
     this.owned = owned;
-    return ONWARD;
+    return CONTINUE;
   }
 
-  /** Gives a pending entry of the group to the consumer. */
-  private takeOwned(input: RdbInput): number {
+  /** Reads a pending ID and assigns that entry to the current consumer. */
+  private readConsumerPending(input: RdbInput): number {
     const { c, g, id } = this;
     const { groups } = this.streams;
     if (!input.has(ID_BYTES)) return MORE;
@@ -264,20 +264,20 @@ export class StreamBuilder {
     groups.assign(g, c, id);
     this.orphans--;
     this.owned--;
-    return ONWARD;
+    return CONTINUE;
   }
 }
 
 function readId(input: RdbInput, id: StreamId): number {
-  const ms = input.wide();
+  const ms = input.length64();
   if (ms !== OK) return ms;
   const { high, low } = input;
-  const seq = input.wide();
+  const seq = input.length64();
   if (seq === OK) id.set(high, low, input.high, input.low);
   return seq;
 }
 
-/** Reads the last `wide` as a number with a sign. */
+/** Returns the last `length64` result as a signed number. */
 function signed({ high, low }: RdbInput): number {
   return (high | 0) * TWO_32 + low;
 }

@@ -1,126 +1,124 @@
 /**
- * The RDB files that can be read, by their first nine bytes, and the parts of later ones that nothing here can hold.
+ * The RDB versions that can be read, and the unsupported opcodes of newer versions.
  *
- *   REDIS0010     Redis 7.0, and what is written here
- *   REDIS0012     later ones: what has a place here is read, anything else is refused by its name and age
- *   VALKEY080     Valkey 9, which counts on its own: from type 22 on the same number is something else than in Redis
+ *   REDIS0010     Redis 7.0; the version that sextet writes
+ *   REDIS0012     newer versions: supported data is loaded, and anything else is rejected with its name and release
+ *   VALKEY080     Valkey 9, which has its own numbering: types from 22 on differ from those of Redis
  *
- * So a type of Valkey's own counts from 256 on here, and a type is one number everywhere.
+ * Valkey's own types are offset by 256 internally, so that each type has a unique number.
  */
 import type { RdbInput } from '../rdb-input.js';
 import { MAGIC } from '../rdb-layout.js';
 
 const VALKEY_MAGIC = 'VALKEY';
 
-interface Line {
+interface Flavor {
   readonly name: string;
   readonly magic: string;
-  /** The first version of each release that changed the format. */
+  /** Each RDB version with the release that introduced it. */
   readonly releases: readonly (readonly [version: number, release: string])[];
   readonly newest: number;
 }
 
 // biome-ignore format: a table
-const REDIS: Line = { name: 'Redis', magic: MAGIC, newest: 15, releases: [
+const REDIS: Flavor = { name: 'Redis', magic: MAGIC, newest: 15, releases: [
   [1, '1.0'], [10, '7.0'], [11, '7.2'], [12, '7.4'], [13, '8.6'], [14, '8.8'], [15, '8.10'],
 ] };
 // biome-ignore format: a table
-const VALKEY: Line = { name: 'Valkey', magic: VALKEY_MAGIC, newest: 82, releases: [
+const VALKEY: Flavor = { name: 'Valkey', magic: VALKEY_MAGIC, newest: 82, releases: [
   [80, '9.0'], [81, '9.2'], [82, '10.0'],
 ] };
 
-/** The head of a file: which server's format it has, and the version. */
-export interface Head {
-  readonly line: Line;
+/** The file header: Redis or Valkey format, and the version. */
+export interface RdbHeader {
+  readonly flavor: Flavor;
   readonly version: number;
 }
 
-/** The head in place of one that was not read yet. */
-export const NO_HEAD: Head = { line: REDIS, version: 0 };
+/** A placeholder until the header has been read. */
+export const NO_HEADER: RdbHeader = { flavor: REDIS, version: 0 };
 
-/** Reasons why a file is refused: it does not begin as an RDB file, or its version is not known. */
-export const NOT_READ = {
+/** The errors for a wrong signature and for an unknown version. */
+export const HEADER_ERRORS = {
   signature: 'Wrong signature trying to load DB from file',
   version: "Can't handle RDB format version",
 } as const;
 
 /**
- * Reads the first nine bytes, or says why the file is refused. Only digits are accepted as a version: "001?" read as 1
- * would hide all damage, since files of version 1 have no checksum.
+ * Parses the first nine bytes, or returns an error. The version must consist of digits: reading "001?" as 1 would hide
+ * all corruption, because version 1 has no checksum.
  */
-export function readHead(bytes: Uint8Array): Head | string {
+export function readHeader(bytes: Uint8Array): RdbHeader | string {
   const magic = Buffer.from(bytes).toString('latin1');
-  const line = lineOf(magic);
-  if (line === undefined) return NOT_READ.signature;
-  const digits = magic.slice(line.magic.length);
+  const flavor = flavorOf(magic);
+  if (flavor === undefined) return HEADER_ERRORS.signature;
+  const digits = magic.slice(flavor.magic.length);
   const version = Number.parseInt(digits, 10) || 0;
-  const oldest = line.releases[0]?.[0] ?? 0;
+  const oldest = flavor.releases[0]?.[0] ?? 0;
   const isKnown =
-    version >= oldest && version <= line.newest && String(version).padStart(digits.length, '0') === digits;
-  return isKnown ? { line, version } : `${NOT_READ.version} ${version}`;
+    version >= oldest && version <= flavor.newest && String(version).padStart(digits.length, '0') === digits;
+  return isKnown ? { flavor, version } : `${HEADER_ERRORS.version} ${version}`;
 }
 
-/** Whether a file is of a later version than all that can be read: it is not damaged, but the reader is too old. */
+/** Whether the file's version is newer than any supported one, as opposed to the file being corrupt. */
 export function isTooNew(bytes: Uint8Array): boolean {
   const magic = Buffer.from(bytes).toString('latin1');
-  const line = lineOf(magic);
-  return line !== undefined && Number(magic.slice(line.magic.length)) > line.newest;
+  const flavor = flavorOf(magic);
+  return flavor !== undefined && Number(magic.slice(flavor.magic.length)) > flavor.newest;
 }
 
-function lineOf(magic: string): Line | undefined {
+function flavorOf(magic: string): Flavor | undefined {
   return [REDIS, VALKEY].find((one) => magic.startsWith(one.magic));
 }
 
-/** The newest release whose files can be read, of Redis and of Valkey. */
+/** Names the newest Redis and Valkey releases whose files can be read. */
 export function newestReleases(): string {
   return [REDIS, VALKEY].map(({ name, releases }) => `${name} ${releases.at(-1)?.[1]}`).join(' and ');
 }
 
-// ── what later files have ─────────────────────────────────────────────────────
+// ── types and opcodes of newer versions ───────────────────────────────────────
 
 const VALKEY_TYPES = 256;
 /** The last type that has the same number in both formats. */
 const LAST_SHARED_TYPE = 21;
 
-/** Opcodes of later versions, between the types and the opcodes of version 10. */
+/** Opcodes of newer versions, numbered between the types and the opcodes of version 10. */
 const SLOT_INFO = 244;
-const FIRST_LATER_OPCODE = 242;
+const FIRST_NEWER_OPCODE = 242;
 const SLOT_INFO_SINCE = 11;
 
-/** The number that a type of a file has here. */
-export function typeIn(head: Head, code: number): number {
-  return code > LAST_SHARED_TYPE && head.line === VALKEY ? code + VALKEY_TYPES : code;
+/** Maps a type number in a file to the internal number. */
+export function typeIn(header: RdbHeader, code: number): number {
+  return code > LAST_SHARED_TYPE && header.flavor === VALKEY ? code + VALKEY_TYPES : code;
 }
 
-/** The number that a type has in its file. */
+/** Maps an internal type number back to the number in the file. */
 export function typeInFile(type: number): number {
   return type % VALKEY_TYPES;
 }
 
-/** Opcodes that cannot be skipped: without their data the keys behind them would be wrong. */
+/** Opcodes that cannot be skipped, because the keys after them would be wrong without their data. */
 // biome-ignore format: a table
-const UNKNOWN_OPCODES: readonly (readonly [line: Line, code: number, since: number, what: string])[] = [
-  [REDIS,  242, 15, 'field names that hashes share (since Redis 8.10)'],
-  [REDIS,  243, 13, 'facts that a module keeps at a key (since Redis 8.6)'],
-  [VALKEY, 243, 80, 'a slot that was on its way in when it was saved (since Valkey 9.0)'],
+const UNKNOWN_OPCODES: readonly (readonly [line: Flavor, code: number, since: number, what: string])[] = [
+  [REDIS,  242, 15, 'shared hash field names (since Redis 8.10)'],
+  [REDIS,  243, 13, 'module key metadata (since Redis 8.6)'],
+  [VALKEY, 243, 80, 'an unfinished slot import (since Valkey 9.0)'],
 ];
 
-/** Whether a byte where a type may stand is an opcode of a later version. */
-export function isLaterOpcode(head: Head, code: number): boolean {
-  return code >= FIRST_LATER_OPCODE && code <= SLOT_INFO && head.version >= SLOT_INFO_SINCE;
+/** Whether a type byte is an opcode of a newer version. */
+export function isNewerOpcode(header: RdbHeader, code: number): boolean {
+  return code >= FIRST_NEWER_OPCODE && code <= SLOT_INFO && header.version >= SLOT_INFO_SINCE;
 }
 
-/** Skips the data of a later opcode, if it is only a hint (the number of keys in a slot); else returns what it is. */
-export function passLater(head: Head, code: number, input: RdbInput): number | string {
-  if (code !== SLOT_INFO) return describeOpcode(head, code);
+/** Skips a SLOT_INFO opcode, which is only a size hint. Returns an error message for any other newer opcode. */
+export function skipNewerOpcode(header: RdbHeader, code: number, input: RdbInput): number | string {
+  if (code !== SLOT_INFO) return describeOpcode(header, code);
   const slot = input.length();
   const keys = slot < 0 ? slot : input.length();
-  return keys < 0 ? keys : input.length(); // the count of keys that expire
+  return keys < 0 ? keys : input.length(); // the number of volatile keys
 }
 
-function describeOpcode({ line, version }: Head, code: number): string {
-  const known = UNKNOWN_OPCODES.find(([of, opcode, since]) => of === line && opcode === code && version >= since);
-  return known === undefined
-    ? `Unknown RDB opcode ${code}`
-    : `The file has ${known[3]}, for which there is no place here.`;
+function describeOpcode({ flavor, version }: RdbHeader, code: number): string {
+  const known = UNKNOWN_OPCODES.find(([of, opcode, since]) => of === flavor && opcode === code && version >= since);
+  return known === undefined ? `Unknown RDB opcode ${code}` : `The file contains ${known[3]}, which is not supported.`;
 }

@@ -9,9 +9,9 @@
  * big as it likes. Facts that are not keys come as notes, in the words of redis-check-rdb.
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
-import { describeOther, HEAD_BYTES, isGzip } from '../../node/persistence/file-kinds.js';
+import { diagnoseFile, HEAD_BYTES, isGzip } from '../../node/persistence/file-kinds.js';
 import { type FoundKey, RdbInspector, type Visitor } from '../../persistence/inspect/inspector.js';
-import { NOT_READ, typeInFile } from '../../persistence/versions/rdb-versions.js';
+import { HEADER_ERRORS, typeInFile } from '../../persistence/versions/rdb-versions.js';
 import { withFile } from '../trouble.js';
 import { formName, KeyDescriber, type RdbKey } from './rdb-key.js';
 import { isPackError, type Unpacked, unpack } from './unpack.js';
@@ -43,7 +43,7 @@ const UNEXPECTED_END = 'Unexpected EOF reading RDB file';
 
 /** True if the file is not damaged: it never was an RDB file, or it is of a version that is not known. */
 export function isNotRead({ reason }: RdbDamage): boolean {
-  return Object.values(NOT_READ).some((words) => reason.startsWith(words));
+  return Object.values(HEADER_ERRORS).some((words) => reason.startsWith(words));
 }
 
 /** The number in the file, and what redis-check-rdb calls it. */
@@ -83,7 +83,7 @@ export class RdbFile {
 
   /** A sentence about a file that is no RDB file; null if its kind is unknown. */
   get otherKind(): string | null {
-    return this.isPacked ? null : describeOther(this.path, this.head, 'rdb');
+    return this.isPacked ? null : diagnoseFile(this.path, this.head, 'rdb');
   }
 
   /** True if the file is packed with gzip. */
@@ -144,8 +144,8 @@ export class RdbFile {
   }
 
   private place(): Pick<RdbDamage, 'doing' | 'key' | 'isForeign'> {
-    const { doing, isForeign, present } = this.inspector;
-    return { doing, key: present, isForeign };
+    const { doing, isUnsupported, currentKey } = this.inspector;
+    return { doing, key: currentKey, isForeign: isUnsupported };
   }
 
   private end(damage: RdbDamage | null): void {
@@ -175,7 +175,7 @@ export class RdbFile {
         listener.note(offset, what === 'module' ? `MODULE AUX for: ${name}` : `FUNCTION LIBRARY ${name}`);
       },
       key: (found, db, e) => listener.key(describer.known(found, db, e)),
-      foreignKey: (found, facts) => listener.key(describer.foreign(found, facts)),
+      unsupportedKey: (found, facts) => listener.key(describer.foreign(found, facts)),
       emptyKey: () => this.emptyKeys++,
     };
   }

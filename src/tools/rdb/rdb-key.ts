@@ -6,8 +6,8 @@ import { encodingOf } from '../../commands/keys/object.js';
 import { bytesOf } from '../../commands/server/memory.js';
 import { STRING_EMBSTR, TYPE_NAMES } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
-import type { ForeignFacts, FoundKey } from '../../persistence/inspect/inspector.js';
-import { FORM_NAMES } from '../../persistence/rdb-layout.js';
+import type { UnsupportedValueInfo, FoundKey } from '../../persistence/inspect/inspector.js';
+import { RDB_TYPE_NAMES } from '../../persistence/rdb-layout.js';
 import { keySlot } from '../../slots/key-slot.js';
 import { RedisMemory } from './redis-memory.js';
 
@@ -32,7 +32,7 @@ export interface RdbKey extends FoundKey {
 type Value = Pick<RdbKey, 'type' | 'encoding' | 'length' | 'memory' | 'redisMemory' | 'isEstimate'>;
 
 export function formName(rdbType: number): string {
-  return FORM_NAMES.get(rdbType) ?? 'unknown';
+  return RDB_TYPE_NAMES.get(rdbType) ?? 'unknown';
 }
 
 export class KeyDescriber {
@@ -50,7 +50,7 @@ export class KeyDescriber {
     });
   }
 
-  foreign(found: FoundKey, { type, entries, content }: ForeignFacts): RdbKey {
+  foreign(found: FoundKey, { type, entries, content }: UnsupportedValueInfo): RdbKey {
     const redisMemory = this.inRedis.estimate(found.key.length, content);
     return withValue(found, { type, encoding: null, length: entries, memory: null, redisMemory, isEstimate: true });
   }

@@ -31,7 +31,7 @@ import type { Database } from '../../keyspace/database.js';
 import { LISTPACK_FRAME } from '../../keyspace/types/structures/listpack.js';
 import { TableCursor } from '../../keyspace/types/structures/members.js';
 import type { TypeValues } from '../../keyspace/types/values.js';
-import type { Content } from '../../persistence/inspect/foreign-value.js';
+import type { ContentSize } from '../../persistence/inspect/module-value.js';
 import { RIGHT } from '../../keyspace/types/common.js';
 import { blockBytes } from './jemalloc.js';
 import { StreamMemory } from './stream-memory.js';
@@ -93,7 +93,7 @@ export class RedisMemory {
   }
 
   /** Estimates a key whose value is not built here: its content, and what Redis adds to each part of it. */
-  estimate(keyLength: number, { bytes, texts }: Readonly<Content>): number {
+  estimate(keyLength: number, { bytes, texts }: Readonly<ContentSize>): number {
     return TABLE_ENTRY + textBytes(keyLength) + OBJECT + bytes + AROUND_TEXT * texts;
   }
 

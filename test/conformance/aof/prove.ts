@@ -78,7 +78,7 @@ async function rewrite(server: RealServer): Promise<void> {
 function loadFolder(folder: string, chance: Chance): Commander {
   const server = emptyServer();
   const found = parseManifest(readFileSync(join(folder, MANIFEST)));
-  if (!found.ok) throw new Error(`${found.trouble.why} in line ${found.trouble.lineNumber}`);
+  if (!found.ok) throw new Error(`${found.error.why} in line ${found.error.lineNumber}`);
   for (const { name } of partsToLoad(found.manifest)) {
     const bytes = readFileSync(join(folder, FOLDER, name));
     if (isRdb(bytes)) loadRdb(server, bytes);

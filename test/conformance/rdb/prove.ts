@@ -50,7 +50,7 @@ function writeFile(server: Commander, compress: boolean, inPieces: boolean): Uin
     eachKey(db, (e) => {
       if (inPieces) {
         const pieces = writer.startEntry(db, e);
-        while (!pieces.piece(1000)) parts.push(writer.take());
+        while (!pieces.writeChunk(1000)) parts.push(writer.take());
       } else writer.entry(db, e);
       if (writer.pendingBytes > 100_000) parts.push(writer.take());
     });

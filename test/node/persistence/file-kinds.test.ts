@@ -1,7 +1,7 @@
 /** Files that were taken for a dump or a log: what they are is said by their first bytes, in the log too. */
 import { gzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
-import { describeOther } from '../../../src/node/persistence/file-kinds.js';
+import { diagnoseFile } from '../../../src/node/persistence/file-kinds.js';
 import { goldenFile } from '../../persistence/files.js';
 import { ServerOn } from './server-on.js';
 
@@ -10,43 +10,45 @@ const latin = (text: string): Buffer => Buffer.from(text, 'latin1');
 
 // biome-ignore format: a table
 test.each<[string, Buffer, string | null]>([
-  ['gzip',             gzipSync(dump),                    'F is packed with gzip. To unpack it: mv F F.gz && gunzip F.gz'],
-  ['zstd',             latin('\x28\xb5\x2f\xfd..'),       'F is packed with zstd. To unpack it: mv F F.zst && unzstd --rm F.zst'],
+  ['gzip',             gzipSync(dump),                    'F is compressed with gzip. To decompress it: mv F F.gz && gunzip F.gz'],
+  ['zstd',             latin('\x28\xb5\x2f\xfd..'),       'F is compressed with zstd. To decompress it: mv F F.zst && unzstd --rm F.zst'],
   ['nothing',          latin(''),                         'F is empty'],
-  ['commands',         latin('*2\r\n$6\r\nSELECT'),       'F is an append-only file, no dump'],
-  ['annotations',      latin('#TS:17\r\n'),               'F is an append-only file, no dump'],
-  ['a manifest',       latin('file a.aof seq 1 type i'),  'F is an append-only file, no dump'],
-  ['UTF-16',           Buffer.from('\ufeffREDIS0012\xfa', 'utf16le'), 'F was written again as text (UTF-16'],
-  ['UTF-8',            Buffer.from(dump.toString('latin1')), 'F was written again as text (UTF-8)'],
-  ['UTF-8, replaced',  Buffer.from(dump.toString('utf8')),   'F was written again as text (UTF-8)'],
-  ['line ends of FTP', latin(dump.toString('latin1').replaceAll('\n', '\r\n')), 'F was written again as text (with'],
-  ['packed by Valkey', latin('VCS\x01\x01\x00\x01'),      'F is packed by Valkey as a whole'],
-  ['a later version',  latin('REDIS0099\xfa'),            'F is of a later version than is known here'],
+  ['commands',         latin('*2\r\n$6\r\nSELECT'),       'F is an AOF, not an RDB file'],
+  ['annotations',      latin('#TS:17\r\n'),               'F is an AOF, not an RDB file'],
+  ['a manifest',       latin('file a.aof seq 1 type i'),  'F is an AOF, not an RDB file'],
+  ['UTF-16',           Buffer.from('\ufeffREDIS0012\xfa', 'utf16le'), 'F was corrupted by a text conversion (UTF-16'],
+  ['UTF-8',            Buffer.from(dump.toString('latin1')), 'F was corrupted by a text conversion (UTF-8)'],
+  ['UTF-8, replaced',  Buffer.from(dump.toString('utf8')),   'F was corrupted by a text conversion (UTF-8)'],
+  ['line ends of FTP', latin(dump.toString('latin1').replaceAll('\n', '\r\n')), 'text conversion (line'],
+  ['packed by Valkey', latin('VCS\x01\x01\x00\x01'),      'F uses Valkey\'s whole-file LZ4'],
+  ['a later version',  latin('REDIS0099\xfa'),            'F has a newer RDB version than sextet supports'],
   ['a dump',           dump,                              null],
   ['anything',         latin('GIF89a'),                   null],
 ])('%s', (_, head, words) => {
-  const said = describeOther('F', head, 'rdb');
+  const said = diagnoseFile('F', head, 'rdb');
   if (words === null) expect(said).toBeNull();
   else expect(said).toContain(words);
 });
 
 // biome-ignore format: a table
 test.each<[string, Buffer, string | null]>([
-  ['a dump',                dump,                          'F is a dump, no log of commands'],
-  ['line feeds alone',      latin('*2\n$6\nSELECT\n'),     'F was written again as text (with other line ends)'],
-  ['line ends twice',       latin('*2\r\r\n$6\r\r\n'),     'F was written again as text (with other line ends)'],
+  ['a dump',                dump,                          'F is an RDB file, not an AOF'],
+  ['line feeds alone',      latin('*2\n$6\nSELECT\n'),     'F was corrupted by a text conversion (line endings changed)'],
+  ['line ends twice',       latin('*2\r\r\n$6\r\r\n'),     'F was corrupted by a text conversion (line endings changed)'],
   ['a marked manifest',     latin('\xef\xbb\xbffile a.aof'), 'F begins with a byte-order mark'],
   ['a log',                 latin('*2\r\n$6\r\nSELECT'),   null],
 ])('no log: %s', (_, head, words) => {
-  const said = describeOther('F', head, 'log');
+  const said = diagnoseFile('F', head, 'log');
   if (words === null) expect(said).toBeNull();
   else expect(said).toContain(words);
 });
 
 test('a name with an ending keeps it, and one with blanks is quoted', () => {
   const head = gzipSync(dump);
-  expect(describeOther('a.rdb.gz', head, 'rdb')).toBe('a.rdb.gz is packed with gzip. To unpack it: gunzip a.rdb.gz');
-  expect(describeOther("Jo's b", head, 'rdb')).toContain("mv 'Jo'\\''s b' 'Jo'\\''s b.gz' && gunzip");
+  expect(diagnoseFile('a.rdb.gz', head, 'rdb')).toBe(
+    'a.rdb.gz is compressed with gzip. To decompress it: gunzip a.rdb.gz',
+  );
+  expect(diagnoseFile("Jo's b", head, 'rdb')).toContain("mv 'Jo'\\''s b' 'Jo'\\''s b.gz' && gunzip");
 });
 
 describe('the log of a server', () => {
@@ -58,18 +60,22 @@ describe('the log of a server', () => {
 
   test('a dump that is packed with gzip', () => {
     const log = logOf('dump.rdb', gzipSync(dump), []);
-    expect(log).toContain('dump.rdb is packed with gzip. To unpack it: mv dump.rdb dump.rdb.gz && gunzip dump.rdb.gz');
+    expect(log).toContain(
+      'dump.rdb is compressed with gzip. To decompress it: mv dump.rdb dump.rdb.gz && gunzip dump.rdb.gz',
+    );
     expect(log).toContain('Wrong signature trying to load DB from file');
   });
 
   test('a log that is packed with gzip', () => {
-    expect(logOf('appendonly.aof', gzipSync(dump), ['appendonly yes'])).toContain('appendonly.aof is packed with gzip');
+    expect(logOf('appendonly.aof', gzipSync(dump), ['appendonly yes'])).toContain(
+      'appendonly.aof is compressed with gzip',
+    );
   });
 
   test('a sound file with a value that has no place here is not called damaged', () => {
     const log = logOf('dump.rdb', goldenFile('of-7.4-mortal.rdb').bytes, []);
-    expect(log).toContain('Fatal error loading the DB: 2 of the 4 fields of this hash expire on their own');
-    expect(log).toContain('The file is sound and stays as it is');
+    expect(log).toContain('Fatal error loading the DB: 2 of the 4 fields of this hash have a TTL');
+    expect(log).toContain('The file is valid and unchanged');
     expect(log).not.toContain('RDB ERROR DETECTED');
   });
 });

@@ -324,7 +324,7 @@ describe('the start', () => {
       'Internal error in RDB reading offset 16 -> Hash listpack integrity check failed.',
       '--- RDB ERROR DETECTED ---',
       '[offset 16] Hash listpack integrity check failed.',
-      'The file is as it was: sextet check-rdb dump.rdb tells more of it.',
+      'The file is unchanged. Run sextet check-rdb dump.rdb for details.',
       'Terminating server after rdb file reading failure.',
     ])
       expect(log).toContain(line);

@@ -18,7 +18,7 @@ import {
 } from '../../../src/keyspace/entry.js';
 import { eachKey } from '../../../src/keyspace/scan.js';
 import { encodeRequest } from '../../../src/resp/reply-reader.js';
-import { serverWithLog } from './aof/server-with-log.js';
+import { serverWithLog } from './aof/aof-server.js';
 
 interface Sample {
   /** Commands that create the key `k` with this kind. */

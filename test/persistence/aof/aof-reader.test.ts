@@ -3,13 +3,13 @@
  */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { type AofDamage, AofReader, type Damage, isRdb } from '../../../src/persistence/aof/aof-reader.js';
+import { type AofError, AofReader, type AofErrorReason, isRdb } from '../../../src/persistence/aof/aof-reader.js';
 import { aof, readAof, record } from './files.js';
 
 interface Reading {
   readonly commands: string[];
   readonly annotations: string[];
-  readonly damage: AofDamage | null;
+  readonly damage: AofError | null;
   readonly validUpTo: number;
   readonly validBeforeMulti: number;
   readonly soundUpTo: number;
@@ -28,16 +28,21 @@ function read(text: string | Buffer, piece: number, offset = 0): Reading {
       commands.push(Array.from({ length: one.argc }, (_, i) => one.text(i)).join(' '));
   }
   const damage = reader.end();
-  const { validUpTo, validBeforeMulti, soundUpTo } = reader;
-  return { commands, annotations, damage, validUpTo, validBeforeMulti, soundUpTo };
+  const { validUpTo, validBeforeMulti, okUpTo } = reader;
+  return { commands, annotations, damage, validUpTo, validBeforeMulti, soundUpTo: okUpTo };
 }
 
 const SET = aof('SET k v');
 const WHOLE = aof('#TS:1700000000', 'SELECT 0', 'SET k v', 'MULTI', 'SET a b', 'EXEC', '#TS:1700000001', 'DEL a');
 
-const NO_LINE: Damage = { why: 'truncated', missing: 'line', found: null };
-const HALF_A_LINE: Damage = { why: 'truncated', missing: 'line', found: [0, 0] };
-const short = (expected: number, got: number): Damage => ({ why: 'truncated', missing: 'bytes', expected, got });
+const NO_LINE: AofErrorReason = { why: 'truncated', missing: 'line', found: null };
+const HALF_A_LINE: AofErrorReason = { why: 'truncated', missing: 'line', found: [0, 0] };
+const short = (expected: number, got: number): AofErrorReason => ({
+  why: 'truncated',
+  missing: 'bytes',
+  expected,
+  got,
+});
 
 describe.each([1, 2, 7, 64, 10_000])('in pieces of %i bytes', (piece) => {
   test('a whole file', () => {
@@ -64,7 +69,7 @@ describe.each([1, 2, 7, 64, 10_000])('in pieces of %i bytes', (piece) => {
   });
 
   // biome-ignore format: a table
-  test.each<[string, string, number, Damage]>([
+  test.each<[string, string, number, AofErrorReason]>([
     ['no record',                     'hello\r\n',                   0,    { why: 'no-record', found: 0x68 }],
     ['an inline command',             'PING\r\n',                    0,    { why: 'no-record', found: 0x50 }],
     ['an empty line',                 '\r\n',                        0,    { why: 'no-record', found: 13 }],

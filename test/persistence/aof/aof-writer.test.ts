@@ -124,7 +124,7 @@ test('a string of a MiB goes out in pieces, and a writer takes as much as comes'
   eachKey(server.db, (e) => {
     expect(writer.isHuge(server.db, e)).toBe(true);
     const all = writer.startEntry(server.db, e);
-    while (!all.piece(1000)) pieces++;
+    while (!all.writeChunk(1000)) pieces++;
   });
   expect(pieces).toBeGreaterThan(10);
   expect(writer.pendingBytes).toBe(value.length + 78);
@@ -148,7 +148,7 @@ test('a timestamp stands in front where one is wanted', () => {
 class SmallAofWriter extends AofWriter {
   override readonly openAbove = 6;
 
-  override beside(): KeyWriter {
+  override createSideWriter(): KeyWriter {
     return new SmallAofWriter(null);
   }
 

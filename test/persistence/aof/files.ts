@@ -3,7 +3,7 @@
  * keyspace; and a server that has run one.
  */
 import { readFileSync } from 'node:fs';
-import { type AofDamage, AofReader, type OnAnnotation } from '../../../src/persistence/aof/aof-reader.js';
+import { type AofError, AofReader, type OnAnnotation } from '../../../src/persistence/aof/aof-reader.js';
 import type { Request } from '../../../src/resp/request.js';
 import type { Commander } from '../../support/commander.js';
 import { quietServer } from '../files.js';
@@ -34,7 +34,7 @@ const argumentsOf = (request: Request): Buffer[] => Array.from({ length: request
 export interface Reading {
   readonly reader: AofReader;
   readonly commands: Buffer[][];
-  readonly damage: AofDamage | null;
+  readonly damage: AofError | null;
 }
 
 /** Feeds pieces of the given sizes in turn, each spoilt afterwards: nothing of them may be looked at later. */

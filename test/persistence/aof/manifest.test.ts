@@ -4,7 +4,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
-  describeTrouble,
+  describeManifestError,
   EMPTY_MANIFEST,
   formatManifest,
   lastIncr,
@@ -15,7 +15,7 @@ import {
   withHistory,
   withNewBase,
   withNewIncr,
-  withOldFile,
+  withLegacyFile,
   withoutHistory,
 } from '../../../src/persistence/aof/manifest.js';
 
@@ -26,7 +26,7 @@ const INCR = 'file appendonly.aof.2.incr.aof seq 2 type i\n';
 
 function parsed(text: string | Buffer): Manifest {
   const result = parseManifest(Buffer.from(text as string, 'latin1'));
-  if (!result.ok) throw new Error(describeTrouble(result.trouble).join(''));
+  if (!result.ok) throw new Error(describeManifestError(result.error).join(''));
   return result.manifest;
 }
 
@@ -103,16 +103,16 @@ describe('reading', () => {
   ])('%s', (_, manifest, trouble) => {
     const result = parseManifest(Buffer.from(manifest, 'latin1'));
     if (result.ok) throw new Error('was read');
-    const { why, lineNumber, line } = result.trouble;
+    const { why, lineNumber, line } = result.error;
     expect(line === null ? why : `${why} ${lineNumber} ${line}`).toBe(trouble);
   });
 
   test('what the log says', () => {
-    expect(describeTrouble({ why: 'empty', lineNumber: 0, line: null })).toEqual([
+    expect(describeManifestError({ why: 'empty', lineNumber: 0, line: null })).toEqual([
       '\n*** FATAL AOF MANIFEST FILE ERROR ***\n',
       'Found an empty AOF manifest\n',
     ]);
-    expect(describeTrouble({ why: 'type', lineNumber: 3, line: 'file a seq 1 type x' })).toEqual([
+    expect(describeManifestError({ why: 'type', lineNumber: 3, line: 'file a seq 1 type x' })).toEqual([
       '\n*** FATAL AOF MANIFEST FILE ERROR ***\n',
       'Reading the manifest file, at line 3\n',
       ">>> 'file a seq 1 type x'\n",
@@ -163,23 +163,23 @@ describe('a life', () => {
   });
 
   test('of a file from the time before manifests', () => {
-    expect(text(withOldFile(EMPTY_MANIFEST, NAME))).toBe('file appendonly.aof seq 1 type b\n');
+    expect(text(withLegacyFile(EMPTY_MANIFEST, NAME))).toBe('file appendonly.aof seq 1 type b\n');
   });
 });
 
 describe('an old file becomes the base', () => {
-  const FAIR = { oldFile: true, folder: true, oldFileInFolder: false };
-  const HALF_WAY = withOldFile(EMPTY_MANIFEST, NAME);
+  const FAIR = { oldFile: true, dir: true, oldFileInDir: false };
+  const HALF_WAY = withLegacyFile(EMPTY_MANIFEST, NAME);
 
   // biome-ignore format: a table
   test.each<[string, Manifest, typeof FAIR, boolean]>([
     ['no manifest',                          EMPTY_MANIFEST,  FAIR,                               true],
     ['no old file',                          EMPTY_MANIFEST,  { ...FAIR, oldFile: false },        false],
-    ['no folder',                            EMPTY_MANIFEST,  { ...FAIR, folder: false },         true],
+    ['no dir',                            EMPTY_MANIFEST,  { ...FAIR, dir: false },         true],
     ['a manifest of something else',         parsed(BASE),    FAIR,                               false],
     ['a manifest without a base',            parsed(INCR),    FAIR,                               false],
     ['a crash before it was moved',          HALF_WAY,        FAIR,                               true],
-    ['a crash after it was moved, and another file', HALF_WAY, { ...FAIR, oldFileInFolder: true }, false],
+    ['a crash after it was moved, and another file', HALF_WAY, { ...FAIR, oldFileInDir: true }, false],
     ['a manifest that went on since',        withNewIncr(HALF_WAY, NAME), FAIR,                   false],
   ])('%s', (_, manifest, found, expected) => expect(needsUpgrade(manifest, NAME, found)).toBe(expected));
 });

@@ -8,7 +8,7 @@
  * exact prefix; the split does not matter; and what is left after a cut at the sound part is sound.
  */
 import { expect, test } from 'vitest';
-import { describeTrouble, formatManifest, parseManifest } from '../../../src/persistence/aof/manifest.js';
+import { describeManifestError, formatManifest, parseManifest } from '../../../src/persistence/aof/manifest.js';
 import { seeded } from '../../golden/chance.mjs';
 import { type Chance, damage, pick, upTo } from '../fuzz/mutations.js';
 import { aof, golden, readAof, record } from './files.js';
@@ -72,11 +72,11 @@ function tryLog(chance: Chance): 'whole' | 'truncated' | 'corrupt' {
   if (!hasLeadingZeros(damaged)) expect(bytes.equals(damaged.subarray(0, bytes.length))).toBe(true);
   if (same === damaged.length && trouble !== null) expect(trouble.why).toBe('truncated');
 
-  expect(reader.soundUpTo).toBeLessThanOrEqual(damaged.length);
+  expect(reader.okUpTo).toBeLessThanOrEqual(damaged.length);
   expect(reader.validBeforeMulti).toBeLessThanOrEqual(reader.validUpTo);
-  expect(reader.validBeforeMulti).toBeLessThanOrEqual(reader.soundUpTo);
-  if (trouble === null) expect(reader.soundUpTo).toBe(damaged.length);
-  const mended = readAof(damaged.subarray(0, reader.soundUpTo), sizes);
+  expect(reader.validBeforeMulti).toBeLessThanOrEqual(reader.okUpTo);
+  if (trouble === null) expect(reader.okUpTo).toBe(damaged.length);
+  const mended = readAof(damaged.subarray(0, reader.okUpTo), sizes);
   expect(mended.damage).toBeNull();
   expect(mended.reader.validUpTo).toBe(reader.validBeforeMulti);
   return trouble === null ? 'whole' : trouble.why === 'truncated' ? 'truncated' : 'corrupt';
@@ -105,7 +105,7 @@ const MANIFESTS = [
 function tryManifest(chance: Chance): 'read' | 'refused' {
   const parsed = parseManifest(damage(pick(chance, MANIFESTS), chance));
   if (!parsed.ok) {
-    expect(describeTrouble(parsed.trouble).length).toBeGreaterThan(1);
+    expect(describeManifestError(parsed.error).length).toBeGreaterThan(1);
     return 'refused';
   }
   const { base, history, incrs } = parsed.manifest;

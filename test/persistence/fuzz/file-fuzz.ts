@@ -12,7 +12,7 @@ import { RdbInspector, type Visitor } from '../../../src/persistence/inspect/ins
 import { seeded } from '../../golden/chance.mjs';
 import { Commander } from '../../support/commander.js';
 import { contentOf } from '../content.js';
-import type { Fed } from '../../../src/persistence/load-terms.js';
+import type { FeedResult } from '../../../src/persistence/load-types.js';
 import { RdbLoader } from '../../../src/persistence/rdb-reader.js';
 import { feedAll } from '../files.js';
 import { type Chance, damage, pick, upTo } from './mutations.js';
@@ -30,7 +30,7 @@ const INSPECTED_EACH = 8;
 const KEPT_BYTES = DATABASES * (1 << 18);
 
 interface Loaded {
-  readonly kind: Fed['kind'];
+  readonly kind: FeedResult['kind'];
   readonly reason: string;
   readonly content: string;
 }
@@ -123,7 +123,7 @@ const NOBODY: Visitor = {
   aux: nothing,
   database: nothing,
   key: nothing,
-  foreignKey: nothing,
+  unsupportedKey: nothing,
   emptyKey: nothing,
   extra: nothing,
 };

@@ -5,7 +5,7 @@
  */
 import { viewOf } from '../../../src/base/bytes.js';
 import { Crc64 } from '../../../src/base/crc64.js';
-import { FORM_NAMES, TYPE } from '../../../src/persistence/rdb-layout.js';
+import { RDB_TYPE_NAMES, TYPE } from '../../../src/persistence/rdb-layout.js';
 import { ziplist as ziplistOf } from '../../golden/rdb/ziplist.mjs';
 import type { Commander } from '../../support/commander.js';
 import { goldenFile, quietServer, startLoading } from '../files.js';
@@ -102,7 +102,7 @@ export function payloads(): [name: string, body: Uint8Array][] {
   ];
 }
 
-const nameOf = (type: number): string => FORM_NAMES.get(type) ?? `type ${type}`;
+const nameOf = (type: number): string => RDB_TYPE_NAMES.get(type) ?? `type ${type}`;
 
 function length(n: number): Buffer {
   return n < 64 ? Buffer.of(n) : Buffer.of(0x40 | (n >> 8), n & 255);

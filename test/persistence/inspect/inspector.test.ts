@@ -25,7 +25,7 @@ class Notes implements Visitor {
   key(found: FoundKey, _db?: Database): void {
     this.note('key', found);
   }
-  foreignKey(found: FoundKey, { type, entries }: { type: string; entries: number | null }): void {
+  unsupportedKey(found: FoundKey, { type, entries }: { type: string; entries: number | null }): void {
     this.note(`${type} of ${entries},`, found);
   }
   emptyKey(found: FoundKey): void {
@@ -157,9 +157,9 @@ describe('what was being read', () => {
   test.each(cases)('%s', (_, bytes, kind, doing, key, read) => {
     for (const size of [1, 1000]) {
       const { inspector, fed } = inspect(Buffer.concat([MAGIC, Buffer.from(bytes)]), size);
-      const at = inspector.present === null ? null : Buffer.from(inspector.present.key).toString();
+      const at = inspector.currentKey === null ? null : Buffer.from(inspector.currentKey.key).toString();
       expect([fed.kind, inspector.doing, at, inspector.bytesLoaded]).toEqual([kind, doing, key, read]);
-      if (key !== null) expect(inspector.present?.offset).toBe(9);
+      if (key !== null) expect(inspector.currentKey?.offset).toBe(9);
     }
   });
 

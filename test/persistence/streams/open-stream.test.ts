@@ -134,7 +134,7 @@ class Changer {
 }
 
 class SmallRdbWriter extends RdbWriter {
-  override beside(): RdbWriter {
+  override createSideWriter(): RdbWriter {
     return new SmallRdbWriter({ compress: true, checksum: false, usage: 'none' });
   }
   override isHuge(): boolean {

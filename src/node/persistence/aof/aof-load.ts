@@ -1,50 +1,50 @@
 /**
- * Loads the files of a manifest, one after the other, into the databases.
+ * Loads the files listed in the AOF manifest, in order (Redis: loadAppendOnlyFiles).
  *
- *   base ▸ incr ▸ incr ▸ … ▸ the last one, on which is written from now on
+ *   base ▸ incr ▸ incr ▸ … ▸ the last incr, which is then opened for appending
  *
- * A file of the time before manifests, which lies beside the folder, is moved into it first.
+ * A pre-7.0 single-file AOF is first moved into the AOF directory.
  */
-import { type ManifestPart, needsUpgrade, partsToLoad, withOldFile } from '../../../persistence/aof/manifest.js';
+import { type ManifestPart, needsUpgrade, partsToLoad, withLegacyFile } from '../../../persistence/aof/manifest.js';
 import type { Node } from '../../node.js';
 import type { Load, LoadStep } from '../load.js';
 import type { Aof } from './aof.js';
 import { FileLoad } from './file-load.js';
 
-/** `nothing`: there are no files; `empty`: there are, but there is nothing in them. */
-export type Found = { readonly load: AofLoad } | 'nothing' | 'empty' | 'failed';
+/** `nothing`: there are no files. `empty`: all files are empty. */
+export type FindResult = { readonly load: AofLoad } | 'nothing' | 'empty' | 'failed';
 
-/** Finds the files to be loaded; the log says what is wrong with them. */
-export function findLog(node: Node, aof: Aof): Found {
-  const { folder } = aof;
+/** Finds the AOF files to load, and logs any error. */
+export function findAof(node: Node, aof: Aof): FindResult {
+  const { directory } = aof;
   if (!upgrade(node, aof)) return 'failed';
-  const parts = partsToLoad(folder.manifest);
+  const parts = partsToLoad(directory.manifest);
   if (parts.length === 0) return 'nothing';
-  const total = folder.totalBytes();
+  const total = directory.totalBytes();
   if (total === null) return 'failed';
   return total === 0 ? 'empty' : { load: new AofLoad(node, aof, parts, total) };
 }
 
 /**
- * Moves a file of the time before manifests into the folder. False if it cannot be moved; then it is where it was, and
- * the next start tries again.
+ * Moves a pre-7.0 AOF into the AOF directory. On failure it returns false and leaves the file in place, so that the
+ * next start can try again.
  */
-function upgrade(node: Node, { folder }: Aof): boolean {
+function upgrade(node: Node, { directory }: Aof): boolean {
   const { config, host } = node;
   const { files } = host;
-  const name = folder.filename;
+  const name = directory.filename;
   const oldFile = files.size(name) !== null;
   const found = {
     oldFile,
-    folder: files.hasDirectory(config.appenddirname),
-    oldFileInFolder: oldFile && files.size(folder.pathOf(name)) !== null,
+    dir: files.hasDirectory(config.appenddirname),
+    oldFileInDir: oldFile && files.size(directory.pathOf(name)) !== null,
   };
-  if (!needsUpgrade(folder.manifest, name, found)) return true;
-  if (!folder.make() || !folder.adopt(withOldFile(folder.manifest, name))) return false;
-  const wrong = folder.rename(name, folder.pathOf(name));
+  if (!needsUpgrade(directory.manifest, name, found)) return true;
+  if (!directory.create() || !directory.adopt(withLegacyFile(directory.manifest, name))) return false;
+  const error = directory.rename(name, directory.pathOf(name));
   const dir = config.appenddirname;
-  if (wrong !== null) {
-    node.log('warning', `Error trying to move the old AOF file ${name} into dir ${dir}: ${wrong}`);
+  if (error !== null) {
+    node.log('warning', `Error trying to move the old AOF file ${name} into dir ${dir}: ${error}`);
     return false;
   }
   node.log('notice', `Successfully migrated an old-style AOF file (${name}) into the AOF directory (${dir}).`);
@@ -73,7 +73,7 @@ export class AofLoad implements Load {
     const { name } = this.parts[this.index] as ManifestPart;
     this.fileBegunAt = this.node.host.monotonicMs();
     const isLast = this.index === this.parts.length - 1;
-    return new FileLoad(this.node, { name, path: this.aof.folder.pathOf(name), isLast });
+    return new FileLoad(this.node, { name, path: this.aof.directory.pathOf(name), isLast });
   }
 
   private setLoading(isLoading: boolean): void {
@@ -94,7 +94,7 @@ export class AofLoad implements Load {
     const step = this.file.step(bytes);
     if (step === 'more') return 'more';
     if (step === 'failed') return 'failed';
-    this.noteFile();
+    this.logFileLoaded();
     this.doneBytes = this.loadedBytes;
     this.doneCount = this.loadedCount;
     if (++this.index < this.parts.length) {
@@ -105,12 +105,12 @@ export class AofLoad implements Load {
     return 'done';
   }
 
-  private noteFile(): void {
+  private logFileLoaded(): void {
     const { node, parts, index, file } = this;
     const part = parts[index] as ManifestPart;
-    const isBase = part === this.aof.folder.manifest.base;
+    const isBase = part === this.aof.directory.manifest.base;
     if (isBase) this.aof.rewriting.baseBytes = file.readBytes;
-    if (file.readBytes === 0) return; // an empty file is passed over in silence
+    if (file.readBytes === 0) return; // empty files are not logged
     const seconds = ((node.host.monotonicMs() - this.fileBegunAt) / 1000).toFixed(3);
     node.log('notice', `DB loaded from ${isBase ? 'base' : 'incr'} file ${part.name}: ${seconds} seconds`);
   }

@@ -1,14 +1,14 @@
 /**
- * The append-only file of a node: whether it is kept, in which files, and how it begins and ends.
+ * The AOF of a node: its state, its files, and turning it on and off.
  *
  *   off ── CONFIG SET appendonly yes ─▶ waiting ── the first rewrite is done ─▶ on
  *    ▲                                     │                                     │
- *    └───────── CONFIG SET appendonly no, a snapshot of our primary ─────────────┘
+ *    └───────── CONFIG SET appendonly no, or a full sync from the primary ───────┘
  *
- *   on       commands ─▶ AppendLog ─▶ the last incremental file of the manifest
- *   waiting  commands ─▶ AppendLog ─▶ temp-appendonly.aof.incr, which gets its name with the base that it goes on from
+ *   on       commands ─▶ AppendLog ─▶ the last incremental file in the manifest
+ *   waiting  commands ─▶ AppendLog ─▶ temp-appendonly.aof.incr, which is renamed once its base file is ready
  *
- * Bases are made by rewriting.ts; at the start loading.ts reads what is there.
+ * rewriting.ts writes base files, and loading.ts loads the AOF at startup.
  */
 import { type AppendFile, messageOf, writeDurably } from '../../../base/host.js';
 import type { AofApi, RewriteResult } from '../../../commands/server/saving.js';
@@ -16,41 +16,38 @@ import { lastIncr, tempIncrName, withNewBase, withNewIncr } from '../../../persi
 import type { Node } from '../../node.js';
 import { loadAtOnce } from '../load.js';
 import { writeAll } from '../rdb-file.js';
-import { AofFolder } from './aof-folder.js';
-import { findLog } from './aof-load.js';
+import { AofDirectory } from './aof-directory.js';
+import { findAof } from './aof-load.js';
 import { AppendLog } from './append-log.js';
-import { baseForm, baseOrder } from './base.js';
+import { baseFormat, baseFileOptions } from './base.js';
 import { Rewriting } from './rewriting.js';
 
-/** Number of tries to turn the append-only file on again after a sync, a second apart. */
-const TRIES = 10;
+/** Attempts to restart the AOF after a full sync, one second apart. */
+const MAX_RESTART_ATTEMPTS = 10;
 const SECOND_MS = 1000;
 
 export class Aof implements AofApi {
   state: 'off' | 'waiting' | 'on' = 'off';
-  /**
-   * True while the append-only file is being loaded: nothing is written to it, no client is notified, and nothing
-   * expires.
-   */
+  /** True while the AOF is being loaded. Propagation, keyspace notifications and expiry are suspended meanwhile. */
   isLoading = false;
-  readonly folder: AofFolder;
+  readonly directory: AofDirectory;
   readonly log: AppendLog;
   readonly rewriting: Rewriting;
 
   constructor(private readonly node: Node) {
-    this.folder = new AofFolder(node);
+    this.directory = new AofDirectory(node);
     this.log = new AppendLog(node, () => node.storage.saving.isBusy);
     this.rewriting = new Rewriting(node, this);
     node.config.onAct('appendonly', () => this.applyConfig());
     node.config.onAct('aof-gc', () => {
-      this.folder.removeHistory();
+      this.directory.removeHistory();
       return null;
     });
   }
 
-  /** The reason why nothing may be changed, since changes could not be kept; or null. */
-  get trouble(): string | null {
-    return this.state === 'off' ? null : this.log.trouble;
+  /** The write or fsync error for which writes are denied, or null. */
+  get error(): string | null {
+    return this.state === 'off' ? null : this.log.error;
   }
 
   private applyConfig(): string | null {
@@ -60,62 +57,62 @@ export class Aof implements AofApi {
     return null;
   }
 
-  /** Passes commands on to the log as long as that has a file. */
-  private follow(): void {
+  /** Routes propagated commands to the AOF while it has an open file. */
+  private updateSink(): void {
     this.node.dispatcher.propagation.setSink('log', this.log.isOpen ? this.log : null);
   }
 
-  // ── at the start of the server ────────────────────────────────────────────
+  // ── startup ───────────────────────────────────────────────────────────────
 
-  /** Opens the log for writing, once all is loaded. False if that fails; the log says why. */
+  /** Opens the AOF for appending after loading. Logs the error and returns false on failure. */
   openAtStart(): boolean {
-    const { folder, node } = this;
-    if (!folder.make()) return false;
-    const last = lastIncr(folder.manifest);
-    if (folder.manifest.base === null && last === null && !this.makeFirstBase()) return false;
-    const manifest = last === null ? withNewIncr(folder.manifest, folder.filename) : folder.manifest;
+    const { directory, node } = this;
+    if (!directory.create()) return false;
+    const last = lastIncr(directory.manifest);
+    if (directory.manifest.base === null && last === null && !this.createFirstBase()) return false;
+    const manifest = last === null ? withNewIncr(directory.manifest, directory.filename) : directory.manifest;
     const name = lastIncr(manifest)?.name ?? '';
-    const file = folder.open(name, 'append');
-    if (file === null || !folder.adopt(manifest)) return false;
-    this.openLog(file, folder.sizeOf(name) ?? 0);
+    const file = directory.open(name, 'append');
+    if (file === null || !directory.adopt(manifest)) return false;
+    this.openLog(file, directory.sizeOf(name) ?? 0);
     node.log('notice', `${last === null ? 'Creating' : 'Opening'} AOF incr file ${name} on server start`);
     return true;
   }
 
   private openLog(file: AppendFile, bytes: number): void {
     this.log.open(file, bytes);
-    this.follow();
+    this.updateSink();
   }
 
-  /** Writes an empty base where there is no file at all. */
-  private makeFirstBase(): boolean {
-    const { folder, node } = this;
+  /** Writes an empty base file when no AOF exists yet. */
+  private createFirstBase(): boolean {
+    const { directory, node } = this;
     const { files } = node.host;
-    const manifest = withNewBase(folder.manifest, folder.filename, baseForm(node));
+    const manifest = withNewBase(directory.manifest, directory.filename, baseFormat(node));
     const name = manifest.base?.name ?? '';
     const temp = `temp-rewriteaof-${node.host.process.pid}.aof`;
-    const order = baseOrder(node);
+    const options = baseFileOptions(node);
     try {
-      writeDurably(files, temp, (put) => writeAll(node, order.writer, order.aux(), put));
+      writeDurably(files, temp, (put) => writeAll(node, options.writer, options.aux(), put));
     } catch (error) {
       node.log('warning', `Write error writing append only file on disk: ${messageOf(error)}`);
-      folder.remove(temp);
+      directory.remove(temp);
       return false;
     }
-    const wrong = folder.rename(temp, folder.pathOf(name));
-    if (wrong !== null) {
-      node.log('warning', `Error moving temp append only file on the final destination: ${wrong}`);
-      folder.remove(temp);
+    const error = directory.rename(temp, directory.pathOf(name));
+    if (error !== null) {
+      node.log('warning', `Error moving temp append only file on the final destination: ${error}`);
+      directory.remove(temp);
       return false;
     }
-    folder.manifest = manifest; // it is written with the incremental file
+    directory.manifest = manifest; // persisted later, together with the incremental file
     node.log('notice', `Creating AOF base file ${name} on server start`);
     return true;
   }
 
-  // ── on and off while the server runs ──────────────────────────────────────
+  // ── turning the AOF on and off at runtime ─────────────────────────────────
 
-  /** Turns the append-only file on. False if it cannot be written; the log says why. */
+  /** Turns the AOF on (Redis: startAppendOnly). Logs the error and returns false on failure. */
   private begin(): boolean {
     const { node, rewriting } = this;
     this.state = 'waiting';
@@ -125,55 +122,55 @@ export class Aof implements AofApi {
       node.log('warning', `${what} Check the above logs for more info about the error.`);
       return false;
     }
-    this.log.forgive();
+    this.log.clearErrors();
     return true;
   }
 
-  /** Stops writing the append-only file; its files stay. */
+  /** Turns the AOF off and leaves its files in place. */
   stop(): void {
     if (this.state === 'off') return;
     this.log.close();
     this.state = 'off';
-    this.follow();
+    this.updateSink();
     this.rewriting.cancel();
     this.node.writeGuard.update();
   }
 
   /**
-   * Begins the append-only file again, if the configuration wants it, after the data was replaced by that of a primary,
-   * or this node became one. While keys come in there is nothing to begin with: this is called again at their end.
+   * Restarts the AOF, if it is configured, after a sync or a promotion. Does nothing while a dataset is loading,
+   * because it is called again when the load ends.
    */
-  restart(triesLeft = TRIES): void {
+  restart(attemptsLeft = MAX_RESTART_ATTEMPTS): void {
     const { node } = this;
     if (!node.config.appendonly || node.replication.loading !== null || this.state !== 'off' || this.begin()) return;
     const what = 'Failed enabling the AOF after successful master synchronization!';
     node.log('warning', `${what} Trying it again in one second.`);
-    if (triesLeft > 1) return void node.host.after(SECOND_MS, () => this.restart(triesLeft - 1));
+    if (attemptsLeft > 1) return void node.host.after(SECOND_MS, () => this.restart(attemptsLeft - 1));
     const why = "this replica instance finished the synchronization with its master, but the AOF can't be turned on.";
     node.log('warning', `FATAL: ${why} Exiting now.`);
     node.machine.exit(1);
   }
 
-  // ── around a rewrite ──────────────────────────────────────────────────────
+  // ── rewrites ──────────────────────────────────────────────────────────────
 
-  /** Opens a file of its own for the changes from here on: they are not in the base that is about to be written. */
+  /** Opens a new incremental file for the writes that the upcoming base file will not contain. */
   openNewIncr(): boolean {
-    const { folder, log, node } = this;
+    const { directory, log, node } = this;
     if (this.state === 'off') return true;
     node.dispatcher.propagation.forceSelect('log');
     this.log.flushNow();
     if (this.log.isStuck) {
-      node.log('warning', "Can't rewrite the AOF while it lacks what could not be written to it");
-      return false; // it would stand in the base and, once there is room, behind it as well
+      node.log('warning', "Can't rewrite the AOF while a failed write to it is still pending");
+      return false; // the buffered commands would end up in both the base and the new incremental file
     }
-    if (log.holes.reason !== null && log.isUntouched) return true; // from a rewrite that came to nothing
+    if (log.fsyncFailures.reason !== null && log.isUntouched) return true; // reuse the empty file of a failed rewrite
     const isFirst = this.state === 'waiting';
-    const manifest = isFirst ? folder.manifest : withNewIncr(folder.manifest, folder.filename);
-    const name = isFirst ? tempIncrName(folder.filename) : (lastIncr(manifest)?.name ?? '');
-    const file = folder.open(name, 'new');
+    const manifest = isFirst ? directory.manifest : withNewIncr(directory.manifest, directory.filename);
+    const name = isFirst ? tempIncrName(directory.filename) : (lastIncr(manifest)?.name ?? '');
+    const file = directory.open(name, 'new');
     if (file === null) return false;
-    this.log.syncNow(); // a file that is not the last one must not break off, whenever power fails
-    if (!folder.adopt(manifest)) {
+    this.log.syncNow(); // only the last file may be truncated after a power failure
+    if (!directory.adopt(manifest)) {
       file.close();
       return false;
     }
@@ -182,27 +179,29 @@ export class Aof implements AofApi {
     return true;
   }
 
-  /** Called when the new base is in place, and in the manifest. */
+  /** Called when the new base file is in place and listed in the manifest. */
   rewritten(): void {
-    const { folder, log } = this;
+    const { directory, log } = this;
     if (this.state === 'off') return;
-    log.based();
-    log.totalBytes = (folder.sizeOf(folder.manifest.base?.name ?? '') ?? 0) + log.fileBytes;
+    log.onNewBase();
+    log.totalBytes = (directory.sizeOf(directory.manifest.base?.name ?? '') ?? 0) + log.fileBytes;
     this.rewriting.baseBytes = log.totalBytes;
     this.state = 'on';
   }
 
-  /** Drops the first incremental file after its base came to nothing: its changes will be in the next base. */
+  /**
+   * Deletes the temporary incremental file after the first rewrite has failed. The next base will contain its writes.
+   */
   dropFirstIncr(): void {
     this.log.drop();
-    this.follow();
-    this.folder.removeTempIncr();
+    this.updateSink();
+    this.directory.removeTempIncr();
   }
 
-  // ── the end, and DEBUG ────────────────────────────────────────────────────
+  // ── commands and shutdown ─────────────────────────────────────────────────
 
   rewrite(inExec: boolean): RewriteResult {
-    return this.rewriting.ask(inExec);
+    return this.rewriting.request(inExec);
   }
 
   sleepBeforeWrites(micros: number): void {
@@ -217,27 +216,27 @@ export class Aof implements AofApi {
     return isLoaded;
   }
 
-  /** Replaces the data in memory by that of the files, at once. */
+  /** Synchronously replaces the dataset with the contents of the AOF. */
   private loadNow(): boolean {
-    const { folder, node } = this;
+    const { directory, node } = this;
     if (this.log.isOpen) this.log.flushNow();
     node.storage.emptyAll();
-    if (!folder.read()) return false;
-    folder.removeHistory();
-    const found = findLog(node, this);
+    if (!directory.read()) return false;
+    directory.removeHistory();
+    const found = findAof(node, this);
     if (found === 'failed' || found === 'nothing') return false;
     if (found !== 'empty' && !loadAtOnce(node, found.load)) return false;
-    node.storage.saving.settle(node.storage.saving.changes);
+    node.storage.saving.markSaved(node.storage.saving.changes);
     return true;
   }
 
-  /** At the end of the process: all is written and synced, as far as that can be. */
+  /** Flushes and fsyncs the AOF at shutdown, on a best-effort basis. */
   finish(): void {
     if (!this.log.isOpen) return;
     this.node.log('notice', 'Calling fsync() on the AOF file.');
     this.log.flushNow();
-    const wrong = this.log.syncNow();
-    if (wrong !== null) this.node.log('warning', `Fail to fsync the AOF file: ${wrong}.`);
+    const error = this.log.syncNow();
+    if (error !== null) this.node.log('warning', `Fail to fsync the AOF file: ${error}.`);
   }
 
   tick(tenths: number): void {

@@ -1,30 +1,29 @@
 /**
- * The file that is being written: what was done in a turn of the event loop goes into it by one write, ahead of the
- * replies of that turn (`Outbox.before`).
+ * Appends to the current incremental AOF file (Redis: flushAppendOnlyFile). The commands of one event-loop iteration
+ * are written with a single write, before their replies are sent (`ReplyQueue.before`).
  *
- *   append ─▶ buffer ─▶ one write ─▶ always     synced before any reply is sent; if that fails, the process ends
- *               ▲          │         everysec   synced once a second by a thread
- *               │          │         no         synced when the system likes
- *               └──────────┴ short: the file is cut back, the bytes stay here, writes are refused (MISCONF)
+ *   append ─▶ buffer ─▶ one write ─▶ always     fsync before any reply; the process exits if that fails
+ *               ▲          │         everysec   fsync once a second in the background
+ *               │          │         no         the OS decides when to flush
+ *               └──────────┴ short write: the file is truncated, the bytes stay buffered, writes get MISCONF
  *
- * A sync that fails may have left a hole in the file: see holes.ts.
+ * A failed fsync may leave a hole in the file: see fsync-failures.ts.
  *
- * With everysec a write waits while a sync runs, since the system would make it wait as well; but for no longer than
- * two seconds.
+ * With everysec, a write is postponed for up to two seconds while an fsync is running, because the OS would block it.
  *
- * HOT. `append` is called for each command that changed something. bench: SET with appendonly
+ * HOT. `append` is called for every propagated command. bench: SET with appendonly
  */
 import { copyBytes, viewOf } from '../../../base/bytes.js';
 import { FileError, type AppendFile, messageOf } from '../../../base/host.js';
 import { timestampAnnotation } from '../../../persistence/aof/aof-writer.js';
 import type { Node } from '../../node.js';
-import { Holes } from './holes.js';
+import { FsyncFailures } from './fsync-failures.js';
 
-/** Size of the buffer at first, and after it had to grow. */
+/** The initial buffer size, and the size above which an underused buffer shrinks back to it. */
 const BUFFER_BYTES = 64 * 1024;
-const KEPT_BYTES = 1024 * 1024;
+const MAX_IDLE_BYTES = 1024 * 1024;
 const POSTPONED_SECONDS = 2;
-/** Pause between log lines about a disk that stays full. */
+/** Minimum interval between log lines about write errors. */
 const SECONDS_BETWEEN_ERRORS = 30;
 const NO_SPACE = 'No space left on device';
 const SLOW =
@@ -32,31 +31,33 @@ const SLOW =
   'complete, this may slow down Redis.';
 
 export class AppendLog {
-  /** Bytes of the file, and of all files together: aof_current_size. */
+  /** The size of the current file, and of all AOF files together (aof_current_size). */
   fileBytes = 0;
   totalBytes = 0;
   /** INFO aof_delayed_fsync. */
   delayedSyncs = 0;
-  /** DEBUG AOF-FLUSH-SLEEP: the process stands still for this time before each write. */
+  /** DEBUG AOF-FLUSH-SLEEP: block for this long before each write. */
   sleepMicros = 0;
-  readonly holes = new Holes();
+  readonly fsyncFailures = new FsyncFailures();
   /** Why the last write failed. */
-  private writeTrouble: string | null = null;
+  private writeError: string | null = null;
   private file: AppendFile | null = null;
-  /** Number of the file, by which its holes are noted. */
+  /** Identifies the current file in `fsyncFailures`. */
   private number = 0;
   private buf = Buffer.allocUnsafeSlow(BUFFER_BYTES);
   private view = viewOf(this.buf);
-  private held = 0;
-  private isRoomUsed = false;
+  private buffered = 0;
+  private wasBufferUsed = false;
   private syncedBytes = 0;
   private isSyncing = false;
-  private isArmed = false;
-  /** Time of the last sync, in whole seconds of the clock that never goes back: with the wall clock, an hour back would
-   *  be an hour without a sync. */
+  private isScheduled = false;
+  /**
+   * Monotonic time of the last fsync, in seconds. With the wall clock, setting it back an hour would skip fsyncs for an
+   * hour.
+   */
   private syncedAt = 0;
   private postponedAt = 0;
-  private complainedAt = Number.NEGATIVE_INFINITY;
+  private errorLoggedAt = Number.NEGATIVE_INFINITY;
   private annotatedAt = 0;
 
   constructor(
@@ -64,13 +65,13 @@ export class AppendLog {
     private readonly isSaving: () => boolean,
   ) {}
 
-  // ── its file ──────────────────────────────────────────────────────────────
+  // ── file ──────────────────────────────────────────────────────────────────
 
   get isOpen(): boolean {
     return this.file !== null;
   }
 
-  /** Continues with this file, which has `bytes` bytes; the one before is synced and closed by a thread. */
+  /** Switches to `file`, whose size is `bytes`. The previous file is fsynced and closed in the background. */
   open(file: AppendFile, bytes: number): void {
     if (this.file !== null) {
       const { number } = this;
@@ -79,78 +80,79 @@ export class AppendLog {
       this.syncedAt = this.seconds;
     }
     this.file = file;
-    this.number = this.holes.begin();
+    this.number = this.fsyncFailures.begin();
     this.fileBytes = this.syncedBytes = bytes;
   }
 
-  /** Writes and syncs everything, as far as that can be done, and closes the file. */
+  /** Flushes and fsyncs on a best-effort basis, then closes the file. */
   close(): void {
     if (this.file === null) return;
     this.flushNow();
     this.syncNow();
     this.file.close();
     this.file = null;
-    this.held = this.fileBytes = this.syncedBytes = 0;
+    this.buffered = this.fileBytes = this.syncedBytes = 0;
     this.postponedAt = 0;
-    this.holes.begin();
+    this.fsyncFailures.begin();
   }
 
-  /** Closes the file and drops the bytes that wait: they are not needed any more. */
+  /** Closes the file and discards the buffer. */
   drop(): void {
     this.file?.close();
     this.file = null;
-    this.held = 0;
-    this.holes.begin();
-    this.based();
+    this.buffered = 0;
+    this.fsyncFailures.begin();
+    this.onNewBase();
   }
 
-  /** Bytes that wait to be written, and the memory that is kept for them. */
-  get waitingBytes(): number {
-    return this.held;
+  /** Bytes in the buffer that have not been written yet. */
+  get bufferedBytes(): number {
+    return this.buffered;
   }
   get capacity(): number {
     return this.file === null ? 0 : this.buf.length;
   }
 
-  get syncsBeside(): number {
+  get pendingFsyncs(): number {
     return this.isSyncing ? 1 : 0;
   }
 
-  // ── trouble ───────────────────────────────────────────────────────────────
+  // ── errors ────────────────────────────────────────────────────────────────
 
-  /** The reason why no data may be changed at the moment, or null. */
-  get trouble(): string | null {
-    return this.writeTrouble ?? this.holes.reason;
+  /** The write or fsync error for which writes are denied, or null. */
+  get error(): string | null {
+    return this.writeError ?? this.fsyncFailures.reason;
   }
 
-  /** True if there are changes that the file lacks, and that the disk does not take. */
+  /** True if buffered commands cannot be written because of a write error. */
   get isStuck(): boolean {
-    return this.writeTrouble !== null && this.held > 0;
+    return this.writeError !== null && this.buffered > 0;
   }
 
-  /** True if nothing was written to this file: then it can follow a base of this moment as well as a new file. */
+  /** True if nothing has been written to this file, so a rewrite can reuse it instead of opening a new one. */
   get isUntouched(): boolean {
-    return this.isOpen && this.fileBytes === 0 && this.held === 0 && !this.holes.isInCurrent;
+    return this.isOpen && this.fileBytes === 0 && this.buffered === 0 && !this.fsyncFailures.isInCurrent;
   }
 
-  /** Called when there is a base for the current file. */
-  based(): void {
-    this.holes.based();
+  /** Called when a new base file has replaced all files before the current one. */
+  onNewBase(): void {
+    this.fsyncFailures.onNewBase();
     this.node.writeGuard.update();
   }
 
-  /** Forgets earlier errors, since the log begins again. */
-  forgive(): void {
+  /** Clears earlier errors when the AOF is turned on again. */
+  clearErrors(): void {
     const { node } = this;
     this.syncedAt = this.seconds;
-    if (this.holes.reason !== null) node.log('warning', 'AOF reopen, just ignore the AOF fsync error in bio job');
-    if (this.writeTrouble !== null) node.log('warning', 'AOF reopen, just ignore the last error.');
-    this.writeTrouble = null;
-    this.based();
+    if (this.fsyncFailures.reason !== null)
+      node.log('warning', 'AOF reopen, just ignore the AOF fsync error in bio job');
+    if (this.writeError !== null) node.log('warning', 'AOF reopen, just ignore the last error.');
+    this.writeError = null;
+    this.onNewBase();
   }
 
-  private setWriteTrouble(trouble: string | null): void {
-    this.writeTrouble = trouble;
+  private setWriteError(error: string | null): void {
+    this.writeError = error;
     this.node.writeGuard.update();
   }
 
@@ -160,27 +162,27 @@ export class AppendLog {
     if (this.node.config.aofTimestampEnabled) this.annotate();
     this.add(bytes, from, to, view);
     const { replyQueue, host } = this.node;
-    replyQueue.writeAof = this.flushInTurn;
-    if (this.isArmed) return;
-    this.isArmed = true;
-    host.endOfIteration(this.endOfIteration); // there may be no reply at all
+    replyQueue.writeAof = this.flushBeforeReplies;
+    if (this.isScheduled) return;
+    this.isScheduled = true;
+    host.endOfIteration(this.endOfIteration); // flush even if no reply is sent
   }
 
   private add(bytes: Uint8Array, from: number, to: number, view: DataView): void {
     const length = to - from;
-    if (this.held + length > this.buf.length) this.resize(Math.max(this.held + length, this.buf.length * 2));
-    copyBytes(this.buf, this.view, this.held, bytes, view, from, length);
-    this.held += length;
+    if (this.buffered + length > this.buf.length) this.resize(Math.max(this.buffered + length, this.buf.length * 2));
+    copyBytes(this.buf, this.view, this.buffered, bytes, view, from, length);
+    this.buffered += length;
   }
 
   private resize(size: number): void {
     const resized = Buffer.allocUnsafeSlow(size);
-    this.buf.copy(resized, 0, 0, this.held);
+    this.buf.copy(resized, 0, 0, this.buffered);
     this.buf = resized;
     this.view = viewOf(resized);
   }
 
-  /** `#TS:` in front of the first command of a second. */
+  /** Writes a `#TS:` annotation before the first command of each second. */
   private annotate(): void {
     const seconds = Math.floor(this.node.engine.now / 1000);
     if (seconds <= this.annotatedAt) return;
@@ -190,11 +192,11 @@ export class AppendLog {
   }
 
   private readonly endOfIteration = (): void => {
-    this.isArmed = false;
+    this.isScheduled = false;
     this.node.replyQueue.prepare();
   };
 
-  private readonly flushInTurn = (): void => this.flush();
+  private readonly flushBeforeReplies = (): void => this.flush();
 
   // ── writing ───────────────────────────────────────────────────────────────
 
@@ -202,32 +204,36 @@ export class AppendLog {
     return Math.floor(this.node.host.monotonicMs() / 1000);
   }
 
-  /** Writes what waits, unless a sync is under way; and syncs what is due. */
+  /** Writes the buffer unless the write must be postponed, and fsyncs if that is due. */
   flush(): void {
     if (this.file === null) return;
-    if (this.held === 0) this.syncRest(this.file);
+    if (this.buffered === 0) this.syncRest(this.file);
     else if (!this.mustWait()) this.write(this.file);
   }
 
-  /** Writes what waits, whatever else is going on. */
+  /** Writes the buffer even if a background fsync is running. */
   flushNow(): void {
     if (this.file === null) return;
-    if (this.held === 0) this.syncRest(this.file);
+    if (this.buffered === 0) this.syncRest(this.file);
     else this.write(this.file);
   }
 
-  /** Ten times a second: writes what was put off, and syncs if no new write would cause that. A disk that was full is
-   *  asked again once a second. */
+  /**
+   * Called ten times a second to retry postponed writes and run due fsyncs. After a write error it retries once a
+   * second.
+   */
   tick(tenths: number): void {
-    if (this.writeTrouble === null || tenths % 10 === 0) this.flush();
+    if (this.writeError === null || tenths % 10 === 0) this.flush();
     if (tenths % 10 === 0) this.shrink();
   }
 
-  /** Gives up a long buffer that a second had no use for: long values would make it grow anew in each turn. */
+  /**
+   * Shrinks a large buffer only after a second of low use, so that large values do not regrow it in every iteration.
+   */
   private shrink(): void {
-    const isSpare = !this.isRoomUsed && this.held === 0 && this.buf.length > KEPT_BYTES;
-    if (isSpare) this.resize(BUFFER_BYTES);
-    this.isRoomUsed = false;
+    const isUnderused = !this.wasBufferUsed && this.buffered === 0 && this.buf.length > MAX_IDLE_BYTES;
+    if (isUnderused) this.resize(BUFFER_BYTES);
+    this.wasBufferUsed = false;
   }
 
   private mustWait(): boolean {
@@ -241,72 +247,72 @@ export class AppendLog {
   }
 
   private write(file: AppendFile): void {
-    const { node, held } = this;
+    const { node, buffered } = this;
     if (this.sleepMicros > 0) node.machine.block(this.sleepMicros / 1000);
     const since = node.host.monotonicMs();
     let written = 0;
     let error = '';
     try {
-      written = file.append(this.buf.subarray(0, held));
+      written = file.append(this.buf.subarray(0, buffered));
     } catch (thrown) {
       if (!(thrown instanceof FileError)) throw thrown;
       error = thrown.message;
     }
-    this.noteWrite(node.host.monotonicMs() - since);
+    this.recordLatency(node.host.monotonicMs() - since);
     this.postponedAt = 0;
-    if (written < held) return this.failed(file, written, error);
-    if (this.writeTrouble !== null) {
+    if (written < buffered) return this.failed(file, written, error);
+    if (this.writeError !== null) {
       node.log('warning', 'AOF write error looks solved, Redis can write again.');
-      this.setWriteTrouble(null);
+      this.setWriteError(null);
     }
-    this.took(held);
+    this.consume(buffered);
     this.syncIfDue(file);
   }
 
-  /** Notes that this many bytes are in the file. */
-  private took(count: number): void {
+  /** Removes `count` written bytes from the buffer and updates the file sizes. */
+  private consume(count: number): void {
     this.fileBytes += count;
     this.totalBytes += count;
-    this.held -= count;
-    if (this.held > 0) this.buf.copy(this.buf, 0, count, count + this.held);
-    if (count > this.buf.length / 4) this.isRoomUsed = true;
+    this.buffered -= count;
+    if (this.buffered > 0) this.buf.copy(this.buf, 0, count, count + this.buffered);
+    if (count > this.buf.length / 4) this.wasBufferUsed = true;
   }
 
   private failed(file: AppendFile, written: number, error: string): void {
     const { node } = this;
     const now = this.seconds;
-    const speaks = now - this.complainedAt > SECONDS_BETWEEN_ERRORS;
-    if (speaks) this.complainedAt = now;
-    const say = (text: string): void => {
-      if (speaks) node.log('warning', text);
+    const shouldLog = now - this.errorLoggedAt > SECONDS_BETWEEN_ERRORS;
+    if (shouldLog) this.errorLoggedAt = now;
+    const warn = (text: string): void => {
+      if (shouldLog) node.log('warning', text);
     };
     let kept = 0;
-    if (written === 0) say(`Error writing to the AOF file: ${error}`);
+    if (written === 0) warn(`Error writing to the AOF file: ${error}`);
     else {
-      say(`Short write while writing to the AOF file: (nwritten=${written}, expected=${this.held})`);
-      kept = this.cutBack(file, say) ? 0 : written;
+      warn(`Short write while writing to the AOF file: (nwritten=${written}, expected=${this.buffered})`);
+      kept = this.undoShortWrite(file, warn) ? 0 : written;
     }
     if (node.config.appendfsync === 'always') {
       node.log('warning', "Can't recover from AOF write error when the AOF fsync policy is 'always'. Exiting...");
       return node.machine.exit(1);
     }
-    this.setWriteTrouble(written === 0 ? error : NO_SPACE);
-    if (kept > 0) this.took(kept);
+    this.setWriteError(written === 0 ? error : NO_SPACE);
+    if (kept > 0) this.consume(kept);
   }
 
-  private cutBack(file: AppendFile, say: (text: string) => void): boolean {
+  private undoShortWrite(file: AppendFile, warn: (text: string) => void): boolean {
     try {
       file.truncate(this.fileBytes);
       return true;
     } catch (error) {
       if (!(error instanceof FileError)) throw error;
       const risk = 'Redis may refuse to load the AOF the next time it starts.';
-      say(`Could not remove short write from the append-only file.  ${risk}  ftruncate: ${error.message}`);
+      warn(`Could not remove short write from the append-only file.  ${risk}  ftruncate: ${error.message}`);
       return false;
     }
   }
 
-  private noteWrite(ms: number): void {
+  private recordLatency(ms: number): void {
     const { events } = this.node.diagnosis;
     if (!events.isOn) return;
     const how = this.isSyncing ? 'pending-fsync' : this.isSaving() ? 'active-child' : 'alone';
@@ -314,9 +320,9 @@ export class AppendLog {
     events.note('aof-write', ms);
   }
 
-  // ── syncing ───────────────────────────────────────────────────────────────
+  // ── fsync ─────────────────────────────────────────────────────────────────
 
-  /** Syncs written bytes if that is due, while nothing waits to be written. */
+  /** Fsyncs earlier writes if that is due. Called when the buffer is empty. */
   private syncRest(file: AppendFile): void {
     const isUnderWay = this.isSyncing && this.node.config.appendfsync === 'everysec';
     if (this.syncedBytes !== this.fileBytes && !isUnderWay) this.syncIfDue(file);
@@ -324,9 +330,9 @@ export class AppendLog {
 
   private syncIfDue(file: AppendFile): void {
     const { appendfsync, noAppendfsyncOnRewrite } = this.node.config;
-    if (this.holes.isInCurrent || (noAppendfsyncOnRewrite && this.isSaving())) return;
+    if (this.fsyncFailures.isInCurrent || (noAppendfsyncOnRewrite && this.isSaving())) return;
     if (appendfsync === 'always') this.syncBeforeReplies(file);
-    else if (appendfsync === 'everysec' && this.seconds > this.syncedAt) this.syncBeside(file);
+    else if (appendfsync === 'everysec' && this.seconds > this.syncedAt) this.syncInBackground(file);
   }
 
   private syncBeforeReplies(file: AppendFile): void {
@@ -349,9 +355,9 @@ export class AppendLog {
     this.syncedAt = this.seconds;
   }
 
-  private syncBeside(file: AppendFile): void {
+  private syncInBackground(file: AppendFile): void {
     if (this.isSyncing) {
-      this.syncedAt = this.seconds; // the next one has to wait for its second as well
+      this.syncedAt = this.seconds; // the next fsync also waits for a new second
       return;
     }
     const { number } = this;
@@ -365,16 +371,16 @@ export class AppendLog {
   }
 
   private syncEnded(number: number, error: FileError | null): void {
-    const { node, holes } = this;
-    if (error === null || !holes.found(number, error.message)) return;
+    const { node, fsyncFailures } = this;
+    if (error === null || !fsyncFailures.record(number, error.message)) return;
     node.log('warning', `Fail to fsync the AOF file: ${error.message}`);
     node.writeGuard.update();
   }
 
-  /** Syncs before it returns: at the end, or when another file begins. Null, or the error. */
+  /** Fsyncs synchronously, at shutdown or before switching files. Returns the error, or null on success. */
   syncNow(): string | null {
-    const { file, holes, number } = this;
-    if (file === null || holes.isInCurrent) return holes.reason;
+    const { file, fsyncFailures, number } = this;
+    if (file === null || fsyncFailures.isInCurrent) return fsyncFailures.reason;
     try {
       file.sync();
       this.synced();

@@ -1,42 +1,41 @@
 /**
- * Loads a file of the append-only log into the databases: an RDB, commands, or commands behind an RDB, as versions
- * before 7 wrote it.
+ * Loads one AOF file: an RDB, commands, or an RDB preamble followed by commands, as Redis wrote before 7.0.
  *
- *   bytes ─▶ REDIS…? ─▶ KeyLoad ─▶ what is left ─▶ AofReader ─▶ Replayer
- *                └ no ────────────────────────────────▲
+ *   bytes ─▶ REDIS…? ─▶ KeyLoad ─▶ remaining bytes ─▶ AofReader ─▶ Replayer
+ *                └ no ───────────────────────────────────▲
  *
- * A last file that breaks off is cut to what is whole, if aof-load-truncated allows it. Zeros at its end count as
- * missing: a file system may leave them of an append that power failed in, and no command ends with one. An RDB may,
- * and keeps its own. Anything else that is wrong ends the load, and the file stays as it is.
+ * If the last file is truncated and aof-load-truncated is set, it is cut after its last complete command. Trailing zero
+ * bytes count as truncation, because a file system can leave them after a power failure and no command ends with one.
+ * Zeros that belong to an RDB are kept. Any other error fails the load and leaves the file unchanged.
  */
 import { messageOf } from '../../../base/host.js';
 import { AofReader, isRdb } from '../../../persistence/aof/aof-reader.js';
-import { describeOther } from '../file-kinds.js';
+import { diagnoseFile } from '../file-kinds.js';
 import type { Node } from '../../node.js';
 import type { UnappliedWrite } from '../../replication/apply-guard.js';
 import { KeyLoad } from '../key-load.js';
-import { describeDamage } from '../rdb-load.js';
+import { describeRdbError } from '../rdb-load.js';
 import { Replayer } from './replayer.js';
 
 const HEAD_BYTES = 5;
-/** Bytes that are read at a time in search of the last byte that is not zero. */
+/** The read size when searching backwards for the last non-zero byte. */
 const ZEROS_BYTES = 4096;
-/** Commands between two looks at the clock. */
-const COMMANDS_AT_ONCE = 256;
+/** Commands replayed between two clock checks. */
+const BATCH_SIZE = 256;
 
 export type FileStep = 'more' | 'done' | 'failed';
 
 export class FileLoad {
   readBytes = 0;
-  /** Number of keys of an RDB and of commands, which key-load-delay counts. */
+  /** Commands replayed so far. key-load-delay applies to these as well as to RDB keys. */
   private commands = 0;
-  /** End of the file, zeros left out. */
+  /** The end of the file, excluding trailing zeros. */
   private endsAt: number;
   private fileBytes = 0;
   private rdb: KeyLoad | null = null;
   private reader: AofReader | null = null;
-  /** Description of the file if it is no log. */
-  private other: string | null = null;
+  /** A diagnosis to log if the file turns out not to be an AOF. */
+  private diagnosis: string | null = null;
   private readonly replayer: Replayer;
 
   constructor(
@@ -52,9 +51,9 @@ export class FileLoad {
     this.fileBytes = files.size(this.file.path) ?? 0;
     for (let end = this.fileBytes; end > 0; ) {
       const from = Math.max(0, end - ZEROS_BYTES);
-      const part = files.readPart(this.file.path, from, end - from);
-      let count = part.length;
-      while (count > 0 && part[count - 1] === 0) count--;
+      const chunk = files.readPart(this.file.path, from, end - from);
+      let count = chunk.length;
+      while (count > 0 && chunk[count - 1] === 0) count--;
       if (count > 0) return from + count;
       end = from;
     }
@@ -70,62 +69,61 @@ export class FileLoad {
     return 'failed';
   }
 
-  /** Runs some of what was read, or reads up to `bytes` bytes more. */
+  /** Replays a batch of buffered commands, or reads up to `bytes` more bytes. */
   step(bytes: number): FileStep {
     const { node, file, reader } = this;
     if (reader !== null) {
-      const ran = this.runSome(reader);
+      const ran = this.replayBatch(reader);
       if (ran !== 'none') return ran;
     }
-    let part: Uint8Array;
+    let chunk: Uint8Array;
     try {
       const isInRdb = this.rdb !== null && reader === null;
       const end = isInRdb ? Number.POSITIVE_INFINITY : this.endsAt;
-      const most = Math.min(Math.max(bytes, HEAD_BYTES), end - this.readBytes);
-      part = node.host.files.readPart(file.path, this.readBytes, most);
+      const maxBytes = Math.min(Math.max(bytes, HEAD_BYTES), end - this.readBytes);
+      chunk = node.host.files.readPart(file.path, this.readBytes, maxBytes);
     } catch (error) {
       return this.log(`Fatal error: can't open the append log file ${file.name} for reading: ${messageOf(error)}`);
     }
-    if (this.readBytes === 0 && part.length > 0) this.begin(part);
-    this.readBytes += part.length;
-    return part.length === 0 ? this.end() : this.take(part);
+    if (this.readBytes === 0 && chunk.length > 0) this.begin(chunk);
+    this.readBytes += chunk.length;
+    return chunk.length === 0 ? this.end() : this.take(chunk);
   }
 
   private begin(head: Uint8Array): void {
     const { node } = this;
     if (!isRdb(head)) {
-      this.other = describeOther(this.file.path, head, 'log');
+      this.diagnosis = diagnoseFile(this.file.path, head, 'log');
       this.reader = new AofReader(0);
       return;
     }
     const what = this.isOldStyle ? 'Reading RDB preamble from AOF file...' : 'Reading RDB base file on AOF loading...';
     node.log('notice', what);
-    this.rdb = new KeyLoad(node, node.engine, { isPrimary: false }); // the commands that follow tell which keys expired
+    // keep expired keys: later commands may refer to them
+    this.rdb = new KeyLoad(node, node.engine, { isPrimary: false });
   }
 
   private get isOldStyle(): boolean {
     return this.file.name === this.node.config.appendfilename;
   }
 
-  private take(part: Uint8Array): FileStep {
+  private take(chunk: Uint8Array): FileStep {
     const { rdb } = this;
     if (this.reader !== null) {
-      this.reader.feed(part);
+      this.reader.feed(chunk);
       return 'more';
     }
-    const fed = rdb?.feed(part) ?? { kind: 'more' };
+    const fed = rdb?.feed(chunk) ?? { kind: 'more' };
     if (fed.kind === 'more') return 'more';
     if (fed.kind === 'broken') return this.rdbFailed(fed.reason);
-    const wrong = rdb === null ? null : this.node.storage.libraries.join(rdb.loader.libraries, 'append');
-    if (wrong !== null) return this.rdbFailed(`Failed loading library, ${wrong}`);
+    const error = rdb === null ? null : this.node.storage.libraries.join(rdb.loader.libraries, 'append');
+    if (error !== null) return this.rdbFailed(`Failed loading library, ${error}`);
     if (this.isOldStyle) this.node.log('notice', 'Reading the remaining AOF tail...');
-    this.beginTail(part.subarray(part.length - fed.rest));
+    this.beginTail(chunk.subarray(chunk.length - fed.rest));
     return 'more';
   }
 
-  /**
-   * Begins with the commands behind a complete RDB. Zeros within the RDB belong to it, those behind it are no commands.
-   */
+  /** Starts reading the commands after an RDB preamble. Trailing zeros are ignored only after the end of the RDB. */
   private beginTail(rest: Uint8Array): void {
     const rdbEnd = this.readBytes - rest.length;
     this.endsAt = Math.max(this.endsAt, rdbEnd);
@@ -136,15 +134,15 @@ export class FileLoad {
 
   private rdbFailed(reason: string | null): 'failed' {
     const { file, rdb, node } = this;
-    const lines = describeDamage(reason, rdb?.loader ?? { bytesLoaded: 0, isForeign: false }, file.path);
+    const lines = describeRdbError(reason, rdb?.loader ?? { bytesLoaded: 0, isUnsupported: false }, file.path);
     for (const line of lines) node.log('warning', line);
     return 'failed';
   }
 
-  private runSome(reader: AofReader): FileStep | 'none' {
+  private replayBatch(reader: AofReader): FileStep | 'none' {
     const { node, replayer } = this;
     const { engine } = node;
-    const limit = node.config.keyLoadDelay > 0 ? 1 : COMMANDS_AT_ONCE;
+    const limit = node.config.keyLoadDelay > 0 ? 1 : BATCH_SIZE;
     let unknown: string | null = null;
     let n = 0;
     engine.suspendExpiry(true);
@@ -157,7 +155,7 @@ export class FileLoad {
     this.commands += n;
     if (unknown !== null) return this.unknown(unknown);
     if (replayer.guard.unapplied !== null) return this.unapplied(replayer.guard.unapplied);
-    if (reader.damage !== null) return this.badFormat();
+    if (reader.error !== null) return this.badFormat();
     return n === 0 ? 'none' : 'more';
   }
 
@@ -171,24 +169,24 @@ export class FileLoad {
   }
 
   private badFormat(): 'failed' {
-    if (this.other !== null) this.log(this.other);
+    if (this.diagnosis !== null) this.log(this.diagnosis);
     const advice = 'make a backup of your AOF file, then use ./redis-check-aof --fix <filename.manifest>';
     return this.log(`Bad file format reading the append only file ${this.file.name}: ${advice}`);
   }
 
-  // ── the end of the file ───────────────────────────────────────────────────
+  // ── end of file ───────────────────────────────────────────────────────────
 
   private end(): FileStep {
     const { reader, rdb, file } = this;
     if (rdb !== null && reader === null) return this.rdbFailed(null);
-    const damage = reader?.end() ?? null;
-    if (damage === null) return this.endsAt < this.fileBytes ? this.breaksOff(reader?.validUpTo ?? 0) : 'done';
-    if (damage.why !== 'truncated') return this.badFormat();
-    if (damage.missing === 'exec') this.log(`Revert incomplete MULTI/EXEC transaction in AOF file ${file.name}`);
-    return this.breaksOff(reader?.validBeforeMulti ?? 0);
+    const error = reader?.end() ?? null;
+    if (error === null) return this.endsAt < this.fileBytes ? this.handleTruncation(reader?.validUpTo ?? 0) : 'done';
+    if (error.why !== 'truncated') return this.badFormat();
+    if (error.missing === 'exec') this.log(`Revert incomplete MULTI/EXEC transaction in AOF file ${file.name}`);
+    return this.handleTruncation(reader?.validBeforeMulti ?? 0);
   }
 
-  private breaksOff(validUpTo: number): FileStep {
+  private handleTruncation(validUpTo: number): FileStep {
     const { node, file } = this;
     const { name } = file;
     if (!node.config.aofLoadTruncated) {

@@ -1,9 +1,10 @@
 /**
- * Runs the commands of an append-only file as those of a client that nothing holds back and that gets no answers.
+ * Replays AOF commands as a fake client whose replies are discarded.
  *
- * There are no checks and no books: what is in the file was done before. Nothing waits, nothing expires, and no client
- * is notified. A command that this server cannot run ends the load. A command that conflicts with the data is logged as
- * critical and the load continues, as in Redis: files that an operator has edited contain such commands.
+ * The usual checks and statistics are skipped, because the commands have already been executed once. No command blocks,
+ * no key expires, and no notification is sent. A command that this server cannot run fails the load. A command that
+ * conflicts with the data is logged as critical and the load continues, as in Redis, because hand-edited files contain
+ * such commands.
  */
 import type { Request } from '../../../resp/request.js';
 import { Client, NO_CONNECTION } from '../../client.js';
@@ -25,7 +26,7 @@ export class Replayer {
     this.execId = node.table.byName(Buffer.from('exec'))?.id ?? -1;
   }
 
-  /** Runs a request. Null, or the name of a command that does not exist or has too few arguments. */
+  /** Replays a request. Returns the command name if it is unknown or has the wrong arity, otherwise null. */
   run(request: Request): string | null {
     const { client, node } = this;
     const id = node.table.find(request);
@@ -42,7 +43,7 @@ export class Replayer {
     const { out } = node;
     const mark = out.mark();
     this.guard.begin();
-    client.inExec = true; // nothing waits
+    client.inExec = true; // prevents blocking
     node.dispatcher.replay(request, client);
     client.inExec = false;
     out.dropFrom(mark);
@@ -53,9 +54,9 @@ export class Replayer {
     const { node } = this;
     const text = error.startsWith('ERR ') ? error.slice('ERR '.length) : `-${error}`;
     const what = `after processing the command '${node.table.commands[id]?.name ?? '<unknown>'}'`;
-    const whom = 'sending an error to its AOF-loading-client';
-    node.log('warning', `== CRITICAL == This server is ${whom}: '${text}' ${what}`);
+    const action = 'sending an error to its AOF-loading-client';
+    node.log('warning', `== CRITICAL == This server is ${action}: '${text}' ${what}`);
     node.replication.countUnexpectedError();
-    if (node.config.propagationErrorBehavior === 'panic') node.fatal(`This server panicked ${whom} ${what}`);
+    if (node.config.propagationErrorBehavior === 'panic') node.fatal(`This server panicked ${action} ${what}`);
   }
 }

@@ -1,42 +1,43 @@
 /**
- * Rewrites the append-only file: a new base replaces all the files before it.
+ * AOF rewrites: a new base file replaces the previous base and incremental files.
  *
- *   BGREWRITEAOF ──┐   a new incr is written ─▶ SnapshotFile ─▶ the base gets its name ─▶ manifest ─▶ history removed
- *   it has grown ──┤        │                        │
- *   turned on ─────┼─▶      └── this very moment ────┘
- *   a sync failed ─┘
+ *   BGREWRITEAOF ──┐   open a new incr ─▶ SnapshotFile ─▶ rename the base ─▶ persist the manifest ─▶ delete history
+ *   AOF growth ────┤        │                  │
+ *   AOF turned on ─┼─▶      └── same instant ──┘
+ *   failed fsync ──┘
  *
- * One snapshot is taken at a time; a rewrite that has to wait for another one is scheduled. It begins only when the
- * one before has its base in place: sooner, commands between the two beginnings would count as history and be
- * deleted. One that fails leaves its incremental file behind, which is as good as any; but see rewrite-limit.ts.
+ * Only one snapshot runs at a time, so a rewrite may be scheduled for later. It must not start before the previous
+ * rewrite has installed its base, or the commands between the two starts would be deleted as history. A failed rewrite
+ * leaves a valid extra incremental file behind (see rewrite-limit.ts).
  */
 import type { RewriteResult } from '../../../commands/server/saving.js';
 import { lastIncr, tempIncrName, withHistory, withNewBase, withNewIncr } from '../../../persistence/aof/manifest.js';
 import type { Node } from '../../node.js';
-import { type FileEnd, NOT_WANTED, SnapshotFile } from '../snapshot-file.js';
+import { type SnapshotFileResult, ABORT_SIGNAL, SnapshotFile } from '../snapshot-file.js';
 import type { Aof } from './aof.js';
-import { baseForm, baseOrder } from './base.js';
+import { baseFormat, baseFileOptions } from './base.js';
 import { RewriteLimit } from './rewrite-limit.js';
 
 /**
- * Longest time that all clients may stand still when one asks for a rewrite, as in the fork of a big process; a million
- * keys take less. The client may look for the writer process at once, as the official suite does.
+ * How long a requested rewrite may block clients to clean up after an aborted snapshot. This is comparable to the fork
+ * of a large process, and enough for a million keys. Starting at once matters because a client may look for the writer
+ * process immediately, as the official test suite does.
  */
-const TIDY_MS = 250;
+const MAX_SWEEP_MS = 250;
 
-type Written = Extract<FileEnd, { kind: 'written' }>;
+type Written = Extract<SnapshotFileResult, { kind: 'written' }>;
 
 export class Rewriting {
-  /** INFO: how the last one ended, how long it took (-1: none), how many were begun. */
+  /** For INFO: the status and duration (-1 if none) of the last rewrite, and the number of rewrites started. */
   status: 'ok' | 'err' = 'ok';
   lastSeconds = -1;
   count = 0;
   isScheduled = false;
-  /** Size of the files when the last rewrite ended: aof_base_size. */
+  /** The total AOF size after the last rewrite (aof_base_size). */
   baseBytes = 0;
   readonly limit: RewriteLimit;
   private job: SnapshotFile | null = null;
-  private form: 'rdb' | 'aof' = 'rdb';
+  private format: 'rdb' | 'aof' = 'rdb';
   private startedAt = 0;
 
   constructor(
@@ -46,7 +47,7 @@ export class Rewriting {
     this.limit = new RewriteLimit((line) => node.log('warning', line));
   }
 
-  get isOn(): boolean {
+  get isRunning(): boolean {
     return this.job !== null;
   }
 
@@ -59,57 +60,54 @@ export class Rewriting {
     return Math.floor(this.node.host.monotonicMs() / 1000);
   }
 
-  /**
-   * True while another snapshot is being taken, or a base is being written: neither can be used for a rewrite that
-   * begins later.
-   */
+  /** True while a save, a full sync or another rewrite is taking a snapshot. A rewrite cannot share that snapshot. */
   private get mustWait(): boolean {
     return this.node.storage.saving.isBusy;
   }
 
   /**
-   * True while a rewrite that no client has asked for has to wait: also while a former snapshot is still being tidied
-   * up, keys are being loaded, or the log cannot be written. In the last two cases a client that asks is refused.
+   * True while an automatic or scheduled rewrite has to wait. That is also the case while an aborted snapshot is being
+   * cleaned up, the dataset is loading, or the AOF cannot be written. BGREWRITEAOF fails in the last two cases.
    */
-  private get mayWait(): boolean {
+  private get autoMustWait(): boolean {
     const { engine, replication } = this.node;
     return this.mustWait || engine.mustSweep || replication.loading !== null || this.aof.log.isStuck;
   }
 
   /**
-   * Tidies up at once for a client that asks for a rewrite, if that takes no time to speak of; false if there is more.
-   * It comes first: the moment of the snapshot is that of the new file.
+   * Cleans up after an aborted snapshot, for at most MAX_SWEEP_MS. Returns false if work remains. This must finish
+   * first, so that the snapshot starts at the same instant as the new incremental file.
    */
-  private tidyUp(): boolean {
+  private sweep(): boolean {
     const { engine, host } = this.node;
-    const until = host.monotonicMs() + TIDY_MS;
+    const until = host.monotonicMs() + MAX_SWEEP_MS;
     while (engine.mustSweep && host.monotonicMs() < until) engine.sweepSome();
     return !engine.mustSweep;
   }
 
-  // ── when ──────────────────────────────────────────────────────────────────
+  // ── triggers ──────────────────────────────────────────────────────────────
 
   /** BGREWRITEAOF. */
-  ask(inExec: boolean): RewriteResult {
-    if (this.isOn) return 'running';
-    if (!this.mustWait && !inExec && this.tidyUp()) return this.begin() ? 'started' : 'failed';
+  request(inExec: boolean): RewriteResult {
+    if (this.isRunning) return 'running';
+    if (!this.mustWait && !inExec && this.sweep()) return this.begin() ? 'started' : 'failed';
     this.isScheduled = true;
-    this.limit.failures = 0; // a client that asks does not have to wait for it
+    this.limit.failures = 0; // a manual rewrite is not rate-limited
     return 'scheduled';
   }
 
-  /** Begins the first base, when the append-only file is turned on. False if that fails. */
+  /** Starts or schedules the first rewrite after the AOF is turned on. Returns false on failure. */
   beginFirst(): boolean {
     const { node } = this;
     const isInExec = node.migration.isExecSuspended || (node.requestHandler.currentClient?.inExec ?? false);
-    if (this.mustWait && !this.isOn) return this.schedule('but there is already another background operation');
+    if (this.mustWait && !this.isRunning) return this.schedule('but there is already another background operation');
     if (isInExec) return this.schedule('during a transaction');
-    if (this.isOn) {
+    if (this.isRunning) {
       const what = 'AOF was enabled but there is already an AOF rewriting in background.';
       node.log('warning', `${what} Stopping background AOF and starting a rewrite now.`);
       this.cancel();
     }
-    return this.tidyUp() ? this.begin() : this.schedule('but there is already another background operation');
+    return this.sweep() ? this.begin() : this.schedule('but there is already another background operation');
   }
 
   private schedule(why: string): true {
@@ -119,55 +117,55 @@ export class Rewriting {
     return true;
   }
 
-  /** Ten times a second. */
+  /** Called ten times a second. */
   tick(): void {
-    if (this.mayWait) return;
-    if (this.isScheduled && !this.limit.holdsBack(this.seconds)) this.begin();
-    else if (this.aof.state === 'on') this.mend();
+    if (this.autoMustWait) return;
+    if (this.isScheduled && !this.limit.isLimited(this.seconds)) this.begin();
+    else if (this.aof.state === 'on') this.rewriteAfterFsyncFailure();
   }
 
-  /** Begins a rewrite after a failed sync: what that has lost is on the disk again with a new base. */
-  private mend(): void {
+  /** Starts a rewrite after a failed fsync, so that a new base file makes all data durable again. */
+  private rewriteAfterFsyncFailure(): void {
     const { node, aof } = this;
-    const { holes } = aof.log;
+    const { fsyncFailures } = aof.log;
     const now = node.host.monotonicMs();
-    if (!holes.isDue(now)) return;
-    node.log('notice', 'Starting automatic rewriting of AOF, as a sync of it has failed');
-    if (!this.begin()) holes.putOff(now);
+    if (!fsyncFailures.isDue(now)) return;
+    node.log('notice', 'Starting automatic rewriting of AOF after a failed fsync');
+    if (!this.begin()) fsyncFailures.backOff(now);
   }
 
-  /** Ten times a second, if no `save` point was due: begins a rewrite when the files have grown enough. */
-  tickWhenGrown(): void {
+  /** Starts a rewrite if the AOF has grown by auto-aof-rewrite-percentage. Called after the save points are checked. */
+  rewriteIfGrown(): void {
     const { aof, node } = this;
     const { autoAofRewritePercentage, autoAofRewriteMinSize } = node.config;
     const { totalBytes } = aof.log;
-    if (aof.state !== 'on' || this.mayWait || autoAofRewritePercentage === 0) return;
+    if (aof.state !== 'on' || this.autoMustWait || autoAofRewritePercentage === 0) return;
     if (totalBytes <= autoAofRewriteMinSize) return;
     const growth = Math.floor((totalBytes * 100) / (this.baseBytes || 1)) - 100;
-    if (growth < autoAofRewritePercentage || this.limit.holdsBack(this.seconds)) return;
+    if (growth < autoAofRewritePercentage || this.limit.isLimited(this.seconds)) return;
     node.log('notice', `Starting automatic rewriting of AOF on ${growth}% growth`);
     this.begin();
   }
 
-  // ── from begin to end ─────────────────────────────────────────────────────
+  // ── running a rewrite ─────────────────────────────────────────────────────
 
   private begin(): boolean {
     const { aof, node } = this;
     if (this.mustWait) return false;
-    if (!aof.folder.make() || !aof.openNewIncr()) {
+    if (!aof.directory.create() || !aof.openNewIncr()) {
       this.status = 'err';
       return false;
     }
     this.count++;
-    this.form = baseForm(node);
-    this.job = new SnapshotFile(node, baseOrder(node), (end) => this.ended(end));
+    this.format = baseFormat(node);
+    this.job = new SnapshotFile(node, baseFileOptions(node), (end) => this.ended(end));
     node.log('notice', `Background append only file rewriting started by pid ${this.job.pid}`);
     this.isScheduled = false;
     this.startedAt = this.seconds;
     return true;
   }
 
-  private ended(end: FileEnd): void {
+  private ended(end: SnapshotFileResult): void {
     const { aof, node } = this;
     this.job = null;
     if (end.kind === 'written') this.written(end);
@@ -177,10 +175,10 @@ export class Rewriting {
       this.isScheduled = true;
     }
     this.lastSeconds = this.seconds - this.startedAt;
-    node.replication.scheduler.startIfDue(); // replicas may have waited for this one to end
+    node.replication.scheduler.startIfDue(); // replicas may be waiting for a full sync
   }
 
-  private notWritten(end: Exclude<FileEnd, Written>): void {
+  private notWritten(end: Exclude<SnapshotFileResult, Written>): void {
     const { node } = this;
     if (end.kind === 'failed') {
       const opening = 'Opening the temp file for AOF rewrite in rewriteAppendOnlyFile()';
@@ -188,61 +186,61 @@ export class Rewriting {
       node.log('warning', `${what}: ${end.reason}`);
       node.log('warning', 'Background AOF rewrite terminated with error');
     } else node.log('warning', `Background AOF rewrite terminated by signal ${end.signal}`);
-    if (end.kind !== 'killed' || end.signal !== NOT_WANTED) this.failed();
+    if (end.kind !== 'killed' || end.signal !== ABORT_SIGNAL) this.failed();
   }
 
   private failed(): void {
     this.status = 'err';
     this.limit.failures++;
-    this.aof.log.holes.putOff(this.node.host.monotonicMs());
+    this.aof.log.fsyncFailures.backOff(this.node.host.monotonicMs());
   }
 
   private written({ path }: Written): void {
     const { aof, node } = this;
-    const { folder } = aof;
+    const { directory } = aof;
     node.log('notice', `Successfully created the temporary AOF base file ${path}`);
     node.log('notice', 'Background AOF rewrite terminated with success');
-    if (!this.nameFiles(path)) {
-      folder.remove(path);
+    if (!this.installFiles(path)) {
+      directory.remove(path);
       return this.failed();
     }
     aof.rewritten();
-    folder.removeHistory();
+    directory.removeHistory();
     this.status = 'ok';
     this.limit.failures = 0;
     node.log('notice', 'Background AOF rewrite finished successfully');
   }
 
-  /** Gives the files the names that the new manifest has for them; false if that cannot be put on disk. */
-  private nameFiles(path: string): boolean {
-    const { folder, state } = this.aof;
-    const based = withNewBase(folder.manifest, folder.filename, this.form);
-    const base = based.base?.name ?? '';
+  /** Renames the temporary files and persists the new manifest. Returns false on failure. */
+  private installFiles(path: string): boolean {
+    const { directory, state } = this.aof;
+    const onNewBase = withNewBase(directory.manifest, directory.filename, this.format);
+    const base = onNewBase.base?.name ?? '';
     if (!this.rename('base', path, base)) return false;
-    const manifest = state === 'waiting' ? withNewIncr(based, folder.filename) : based;
+    const manifest = state === 'waiting' ? withNewIncr(onNewBase, directory.filename) : onNewBase;
     const incr = lastIncr(manifest)?.name ?? '';
-    if (state === 'waiting' && !this.rename('incr', folder.pathOf(tempIncrName(folder.filename)), incr)) {
-      folder.remove(folder.pathOf(base));
+    if (state === 'waiting' && !this.rename('incr', directory.pathOf(tempIncrName(directory.filename)), incr)) {
+      directory.remove(directory.pathOf(base));
       return false;
     }
     const complete = withHistory(manifest, state === 'off' ? 'none' : 'last');
-    if (folder.adopt(complete)) return true;
-    folder.remove(folder.pathOf(base));
-    if (state === 'waiting') folder.remove(folder.pathOf(incr));
+    if (directory.adopt(complete)) return true;
+    directory.remove(directory.pathOf(base));
+    if (state === 'waiting') directory.remove(directory.pathOf(incr));
     return false;
   }
 
   private rename(what: 'base' | 'incr', from: string, name: string): boolean {
     const { node, aof } = this;
-    const to = aof.folder.pathOf(name);
-    const wrong = aof.folder.rename(from, to);
+    const to = aof.directory.pathOf(name);
+    const error = aof.directory.rename(from, to);
     const file = `the temporary AOF ${what} file ${from.slice(from.lastIndexOf('/') + 1)}`;
-    if (wrong === null) node.log('notice', `Successfully renamed ${file} into ${name}`);
-    else node.log('warning', `Error trying to rename ${file} into ${to}: ${wrong}`);
-    return wrong === null;
+    if (error === null) node.log('notice', `Successfully renamed ${file} into ${name}`);
+    else node.log('warning', `Error trying to rename ${file} into ${to}: ${error}`);
+    return error === null;
   }
 
-  /** Stops the rewrite, since its base is not wanted any more. */
+  /** Cancels a running or scheduled rewrite. */
   cancel(): void {
     this.isScheduled = false;
     if (this.job === null) return;

@@ -10,7 +10,7 @@ import { Disk } from '../../../../src/sim/simulation/disk.js';
 import type { TestConnection } from '../../../support/lone-node.js';
 import { tries } from '../../../support/tries.js';
 import { Life, numberAt, startsOn } from './one-life.js';
-import { type LogServer, written } from './server-with-log.js';
+import { type LogServer, written } from './aof-server.js';
 
 /** Fewer databases start faster. */
 const SMALL = ['databases 4'];

@@ -7,7 +7,7 @@ import { Random } from '../../../../src/sim/random.js';
 import { Disk } from '../../../../src/sim/simulation/disk.js';
 import { tries } from '../../../support/tries.js';
 import { Life, numberAt, startsOn } from './one-life.js';
-import type { LogServer } from './server-with-log.js';
+import type { LogServer } from './aof-server.js';
 
 const SEEDS = tries(2);
 

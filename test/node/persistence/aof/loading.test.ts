@@ -4,7 +4,7 @@
 import { describe, expect, test } from 'vitest';
 import { Random } from '../../../../src/sim/random.js';
 import { Disk } from '../../../../src/sim/simulation/disk.js';
-import { INCR, type LogServer, MANIFEST, serverWithLog, textOf, written } from './server-with-log.js';
+import { INCR, type LogServer, MANIFEST, serverWithLog, textOf, written } from './aof-server.js';
 
 const SECOND = 'appendonlydir/appendonly.aof.2.incr.aof';
 const TWO_INCRS = 'file appendonly.aof.1.incr.aof seq 1 type i\nfile appendonly.aof.2.incr.aof seq 2 type i\n';

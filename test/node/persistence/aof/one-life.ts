@@ -3,7 +3,7 @@
  */
 import { expect } from 'vitest';
 import type { Disk } from '../../../../src/sim/simulation/disk.js';
-import { type LogServer, serverWithLog } from './server-with-log.js';
+import { type LogServer, serverWithLog } from './aof-server.js';
 
 class Death extends Error {}
 

@@ -4,7 +4,7 @@
 import { describe, expect, test } from 'vitest';
 import type { FileWriter, WriterResult, WriterOptions } from '../../../../src/base/host.js';
 import { RewriteLimit } from '../../../../src/node/persistence/aof/rewrite-limit.js';
-import { INCR, type LogServer, MANIFEST, serverWithLog, textOf, written } from './server-with-log.js';
+import { INCR, type LogServer, MANIFEST, serverWithLog, textOf, written } from './aof-server.js';
 
 const FOLDER = 'appendonlydir/';
 const SECOND = `${FOLDER}appendonly.aof.2.incr.aof`;
@@ -261,7 +261,7 @@ describe('a rewrite that fails', () => {
     server.disk.room = 10;
     server.say('INCR n');
     expect(server.say('BGREWRITEAOF')).toMatch(/^-ERR Can't execute an AOF background rewriting\./);
-    expect(server.log.at(-1)).toBe("warning: Can't rewrite the AOF while it lacks what could not be written to it");
+    expect(server.log.at(-1)).toBe("warning: Can't rewrite the AOF while a failed write to it is still pending");
     expect(server.field('aof_last_bgrewrite_status')).toBe('err');
     const lines = server.log.length;
     server.pass(1000); // and nobody tries it by himself
@@ -296,11 +296,11 @@ describe('a rewrite that fails', () => {
     const lines: string[] = [];
     const limit = new RewriteLimit((line) => lines.push(line));
     limit.failures = 2;
-    expect(limit.holdsBack(0)).toBe(false);
+    expect(limit.isLimited(0)).toBe(false);
     limit.failures = 3;
     const waits: number[] = [];
     for (let now = 0, since = 0; waits.length < 8; now++) {
-      if (limit.holdsBack(now)) continue;
+      if (limit.isLimited(now)) continue;
       waits.push((now - since) / 60);
       since = now + 1; // tried at once, failed, asked again a second later
     }
@@ -309,9 +309,9 @@ describe('a rewrite that fails', () => {
       'Background AOF rewrite has repeatedly failed and triggered the limit, will retry in 1 minutes',
     );
     limit.failures = 0;
-    expect(limit.holdsBack(0)).toBe(false);
+    expect(limit.isLimited(0)).toBe(false);
     limit.failures = 3;
-    expect([limit.holdsBack(0), lines.at(-1)]).toEqual([true, lines[0]]);
+    expect([limit.isLimited(0), lines.at(-1)]).toEqual([true, lines[0]]);
   });
 });
 

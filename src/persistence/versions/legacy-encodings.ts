@@ -1,52 +1,52 @@
 /**
- * Forms of small collections that Redis wrote before version 7, turned into listpack entries.
+ * Converts the compact encodings of Redis before 7.0 (ziplist and zipmap) to listpack entries.
  *
  *   ziplist   │ bytes u32 │ offset of the last entry u32 │ count u16 │ entry … │ FF │
- *   entry     │ size of the one before: 1 byte, or FE and u32 │ kind and length │ text or integer │
- *               00xxxxxx, 01xxxxxx x, 10…… u32 big endian       text of so many bytes
+ *   entry     │ previous entry's size: 1 byte, or FE and u32 │ encoding and length │ string or integer │
+ *               00xxxxxx, 01xxxxxx x, 10…… u32 big endian       a string of this length
  *               C0 16 bits · D0 32 · E0 64 · F0 24 · FE 8       an integer, little endian
  *               F1 … FD                                         0 … 12
  *
- *   zipmap    │ count, FE = count them │ length │ field │ length │ free │ value │ so many free bytes │ … │ FF │
+ *   zipmap    │ count, FE = unknown │ length │ field │ length │ free │ value │ `free` unused bytes │ … │ FF │
  *               a length is one byte up to 253, or FE and u32
  *
- * Nothing of it is believed: whatever does not fit to the byte is refused.
+ * The input is untrusted, and any inconsistency is rejected.
  */
 import { viewOf } from '../../base/bytes.js';
 import { parseDouble } from '../../base/numbers.js';
 import { Slice } from '../../base/slice.js';
 import { ListpackValue, readEntry } from '../../keyspace/types/structures/listpack.js';
 import type { RdbInput } from '../rdb-input.js';
-import { SCORE_FORM } from '../rdb-layout.js';
+import { SCORE_ENCODING } from '../rdb-layout.js';
 
 const ZIPLIST_HEADER = 10;
 const END = 0xff;
-/** A size or length of four bytes follows. */
+/** Marks a four-byte size or length. */
 const BIG = 0xfe;
 const COUNT_UNKNOWN = 0xffff;
 const ZIP_INT_8 = 0xfe;
 const ZIP_INT_24 = 0xf0;
 const FIRST_SMALL = 0xf1;
 const LAST_SMALL = 0xfd;
-const FIRST_BYTES = 1 << 12;
-/** Room that was made for something big is given back. */
-const KEPT_BYTES = 1 << 20;
+const INITIAL_BYTES = 1 << 12;
+/** A buffer larger than this is released by `clear`. */
+const MAX_IDLE_BYTES = 1 << 20;
 
-/** A list of listpack entries that is being built: `count` entries in `u8[0..end]`. Made once, used again and again. */
+/** A reusable buffer for building listpack entries. It holds `count` entries in `u8[0..end]`. */
 export class EntryList {
-  u8 = new Uint8Array(FIRST_BYTES);
+  u8 = new Uint8Array(INITIAL_BYTES);
   view = viewOf(this.u8);
   end = 0;
   count = 0;
-  /** Bytes of the longest value. */
+  /** The length of the longest value. */
   longest = 0;
   private readonly packed = new ListpackValue();
   private readonly text = new Slice();
 
   clear(): void {
     this.end = this.count = this.longest = 0;
-    if (this.u8.length <= KEPT_BYTES) return;
-    this.u8 = new Uint8Array(FIRST_BYTES);
+    if (this.u8.length <= MAX_IDLE_BYTES) return;
+    this.u8 = new Uint8Array(INITIAL_BYTES);
     this.view = viewOf(this.u8);
   }
 
@@ -64,17 +64,17 @@ export class EntryList {
     if (value.len > this.longest) this.longest = value.len;
   }
 
-  /** Gives all entries to a taker, in order. */
-  each(take: (element: Slice) => void): void {
+  /** Calls `callback` for each entry, in order. */
+  each(callback: (element: Slice) => void): void {
     for (let p = 0; p < this.end; ) {
       p = readEntry(this.u8, this.view, p, this.text);
-      take(this.text);
+      callback(this.text);
     }
   }
 
   // ── ziplists ──────────────────────────────────────────────────────────────
 
-  /** Takes over all entries of a ziplist; false if it is broken. */
+  /** Appends all entries of a ziplist. Returns false if it is corrupt. */
   addZiplist({ u8, view, off, len: n }: Slice): boolean {
     if (n < ZIPLIST_HEADER + 1 || view.getUint32(off, true) !== n || u8[off + n - 1] !== END) return false;
     const stop = off + n - 1;
@@ -92,7 +92,10 @@ export class EntryList {
     return stated === COUNT_UNKNOWN || stated === this.count - before;
   }
 
-  /** Takes the entry at p over; returns the place behind it, or −1. `size` is that of the entry before. */
+  /**
+   * Appends the entry at `p` and returns the offset after it, or −1 if it is corrupt. `size` is the previous entry's
+   * size.
+   */
   private addZipEntry(u8: Uint8Array, view: DataView, p: number, stop: number, size: number): number {
     let q = p + (u8[p] === BIG ? 5 : 1);
     if (q >= stop || (u8[p] === BIG ? view.getUint32(p + 1, true) : u8[p]) !== size) return -1;
@@ -121,7 +124,7 @@ export class EntryList {
 
   // ── zipmaps ───────────────────────────────────────────────────────────────
 
-  /** Takes over all fields and values of a zipmap; false if it is broken or empty. */
+  /** Appends all fields and values of a zipmap. Returns false if it is corrupt or empty. */
   addZipmap({ u8, view, off, len: n }: Slice): boolean {
     if (n < 2 || u8[off + n - 1] !== END) return false;
     const stop = off + n - 1;
@@ -137,7 +140,7 @@ export class EntryList {
     return p === stop && pairs > 0 && (u8[off] === BIG || u8[off] === pairs);
   }
 
-  /** A field, or a value with the count of its free bytes; returns the place behind, or −1. */
+  /** Appends a field, or a value if `free` is 1. Returns the offset after it, or −1 if it is corrupt. */
   private addMapText(u8: Uint8Array, view: DataView, p: number, stop: number, free: number): number {
     const head = u8[p] < BIG ? 1 : 5;
     if (u8[p] > BIG || p + head + free > stop) return -1;
@@ -151,7 +154,7 @@ export class EntryList {
   }
 }
 
-/** Bytes of the content of a ziplist entry whose kind stands at q, or −1 for a kind that does not exist. */
+/** Returns the content size of the ziplist entry whose encoding byte is at `q`, or −1 for an unknown encoding. */
 function zipLength(u8: Uint8Array, view: DataView, q: number): number {
   const kind = u8[q];
   if (kind < 0x40) return kind;
@@ -171,17 +174,17 @@ const INTEGER_BYTES: ReadonlyMap<number, number> = new Map([
 
 // ── scores ────────────────────────────────────────────────────────────────────
 
-/** The length of a score in digits, with the byte that gives it. */
+/** The size of a text-encoded score, including its length byte. */
 export function oldScoreBytes(input: RdbInput): number {
   const n = input.u8[input.p];
-  return n < SCORE_FORM.NAN ? n + 1 : 1;
+  return n < SCORE_ENCODING.NAN ? n + 1 : 1;
 }
 
 export function oldScore(input: RdbInput): number {
   const n = input.byte();
-  if (n === SCORE_FORM.INFINITE) return Number.POSITIVE_INFINITY;
-  if (n === SCORE_FORM.MINUS_INFINITE) return Number.NEGATIVE_INFINITY;
-  if (n === SCORE_FORM.NAN) return Number.NaN;
+  if (n === SCORE_ENCODING.INFINITE) return Number.POSITIVE_INFINITY;
+  if (n === SCORE_ENCODING.MINUS_INFINITE) return Number.NEGATIVE_INFINITY;
+  if (n === SCORE_ENCODING.NAN) return Number.NaN;
   input.p += n;
   return parseDouble(input.u8, input.p - n, n);
 }

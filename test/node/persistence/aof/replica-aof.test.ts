@@ -6,7 +6,7 @@ import { FileError } from '../../../../src/base/host.js';
 import { field, follow, loners } from '../../../support/copies.js';
 import type { LittleNode, LittleWorld } from '../../../support/little-world.js';
 import { ServerOn } from '../server-on.js';
-import { MANIFEST, written } from './server-with-log.js';
+import { MANIFEST, written } from './aof-server.js';
 
 const text = (node: LittleNode, path: string): string =>
   Buffer.from(node.host.pages.get(path) ?? new Uint8Array(0)).toString('latin1');

@@ -6,7 +6,7 @@ import { FileError } from '../../../../src/base/host.js';
 import { Random } from '../../../../src/sim/random.js';
 import { Disk } from '../../../../src/sim/simulation/disk.js';
 import { ServerOn } from '../server-on.js';
-import { serverWithLog } from './server-with-log.js';
+import { serverWithLog } from './aof-server.js';
 
 const MISCONF = '-MISCONF Errors writing to the AOF file: Input/output error\r\n';
 const FAILED = 'warning: Fail to fsync the AOF file: Input/output error';

@@ -1,15 +1,14 @@
 /**
- * The folder of the append-only file: the files that it has according to its manifest, and the steps by which a new
- * manifest replaces the old one.
+ * The AOF directory (appenddirname): its files and the atomic replacement of its manifest.
  *
- *   temp-appendonly.aof.manifest ──▶ fsync ──▶ rename to appendonly.aof.manifest ──▶ fsync of the folder
+ *   temp-appendonly.aof.manifest ──▶ fsync ──▶ rename to appendonly.aof.manifest ──▶ fsync of the directory
  *
- * A crash between any two of these leaves the old list or the new one. New files are made before a manifest names them,
- * and removed after none does any more.
+ * A crash at any point leaves either the old or the new manifest. Files are created before a manifest lists them, and
+ * deleted only after no manifest does.
  */
 import { discardFile, type AppendFile, messageOf, writeDurably } from '../../../base/host.js';
 import {
-  describeTrouble,
+  describeManifestError,
   EMPTY_MANIFEST,
   formatManifest,
   type Manifest,
@@ -22,11 +21,11 @@ import {
 } from '../../../persistence/aof/manifest.js';
 import type { Node } from '../../node.js';
 
-const HERE = '.';
+const WORKING_DIR = '.';
 
-export class AofFolder {
+export class AofDirectory {
   manifest: Manifest = EMPTY_MANIFEST;
-  /** The manifest as it is on disk. */
+  /** The manifest that is currently on disk. */
   private persisted: Manifest = EMPTY_MANIFEST;
 
   constructor(private readonly node: Node) {}
@@ -41,7 +40,7 @@ export class AofFolder {
 
   // ── reading ───────────────────────────────────────────────────────────────
 
-  /** Reads the manifest. False if it cannot be read; the log says why. Where there is none, there are no files. */
+  /** Reads the manifest. A missing manifest counts as empty. Logs the error and returns false on failure. */
   read(): boolean {
     const { node, filename } = this;
     const path = this.pathOf(manifestName(filename));
@@ -57,11 +56,11 @@ export class AofFolder {
     if (bytes === null) return true;
     const parsed = parseManifest(bytes);
     if (parsed.ok) this.manifest = this.persisted = parsed.manifest;
-    else for (const line of describeTrouble(parsed.trouble)) node.log('warning', line);
+    else for (const line of describeManifestError(parsed.error)) node.log('warning', line);
     return parsed.ok;
   }
 
-  /** Bytes of a file, or null if that cannot be read: the log says why. */
+  /** Returns the size of a file. Logs the error and returns null on failure. */
   sizeOf(name: string): number | null {
     const { node } = this;
     const since = node.host.monotonicMs();
@@ -77,7 +76,7 @@ export class AofFolder {
     return size;
   }
 
-  /** Bytes of all files that are to be loaded; null where one is missing. */
+  /** Returns the total size of the files to load, or null if one is missing. */
   totalBytes(): number | null {
     let total = 0;
     for (const { name } of partsToLoad(this.manifest)) {
@@ -90,15 +89,15 @@ export class AofFolder {
 
   // ── writing ───────────────────────────────────────────────────────────────
 
-  /** Makes the folder where it is missing; false where that fails. */
-  make(): boolean {
+  /** Creates the directory if it does not exist. Returns false on failure. */
+  create(): boolean {
     const { node } = this;
     const { appenddirname } = node.config;
     const { files } = node.host;
     try {
       if (files.hasDirectory(appenddirname)) return true;
       files.makeDirectory(appenddirname);
-      files.syncDirectory(HERE);
+      files.syncDirectory(WORKING_DIR);
       return true;
     } catch (error) {
       node.log('warning', `Can't open or create append-only dir ${appenddirname}: ${messageOf(error)}`);
@@ -106,7 +105,7 @@ export class AofFolder {
     }
   }
 
-  /** Takes a manifest over once it is on disk; false where it could not be written, and then the old one counts. */
+  /** Persists a manifest and makes it current. Returns false on failure, and the old manifest stays current. */
   adopt(manifest: Manifest): boolean {
     if (!this.write(manifest)) return false;
     this.manifest = manifest;
@@ -119,26 +118,26 @@ export class AofFolder {
     const { files } = node.host;
     const name = manifestName(filename);
     const temp = tempManifestName(filename);
-    let complaint = (why: string): string => `Can't open the AOF manifest file ${temp}: ${why}`;
+    let describeError = (why: string): string => `Can't open the AOF manifest file ${temp}: ${why}`;
     try {
       writeDurably(files, this.pathOf(temp), (put) => {
-        complaint = (why) => `Error trying to write the temporary AOF manifest file ${temp}: ${why}`;
+        describeError = (why) => `Error trying to write the temporary AOF manifest file ${temp}: ${why}`;
         put(formatManifest(manifest));
-        complaint = (why) => `Fail to fsync the temp AOF file ${temp}: ${why}.`;
+        describeError = (why) => `Fail to fsync the temp AOF file ${temp}: ${why}.`;
       });
-      complaint = (why) => `Error trying to rename the temporary AOF manifest file ${temp} into ${name}: ${why}`;
+      describeError = (why) => `Error trying to rename the temporary AOF manifest file ${temp} into ${name}: ${why}`;
       files.rename(this.pathOf(temp), this.pathOf(name));
-      complaint = (why) => `Fail to fsync AOF directory ${this.pathOf(name)}: ${why}.`;
+      describeError = (why) => `Fail to fsync AOF directory ${this.pathOf(name)}: ${why}.`;
       files.syncDirectory(node.config.appenddirname);
     } catch (error) {
-      node.log('warning', complaint(messageOf(error)));
+      node.log('warning', describeError(messageOf(error)));
       return false;
     }
     this.persisted = manifest;
     return true;
   }
 
-  /** Opens an incremental file; null where that fails. */
+  /** Opens an incremental file. Returns null on failure. */
   open(name: string, how: 'new' | 'append'): AppendFile | null {
     try {
       return this.node.host.files.openForAppend(this.pathOf(name), how);
@@ -148,7 +147,7 @@ export class AofFolder {
     }
   }
 
-  /** Renames a file. Null, or the error. */
+  /** Renames a file. Returns the error, or null on success. */
   rename(from: string, to: string): string | null {
     const { node } = this;
     const since = node.host.monotonicMs();
@@ -161,9 +160,9 @@ export class AofFolder {
     return null;
   }
 
-  // ── what is left over ─────────────────────────────────────────────────────
+  // ── cleanup ───────────────────────────────────────────────────────────────
 
-  /** Removes files that a rewrite has replaced, unless they are to be kept (aof-disable-auto-gc). */
+  /** Deletes the files that a rewrite has replaced, unless aof-disable-auto-gc is set. */
   removeHistory(): void {
     const { manifest, node } = this;
     if (node.config.aofDisableAutoGc || manifest.history.length === 0) return;
@@ -175,7 +174,7 @@ export class AofFolder {
     this.adopt(this.manifest);
   }
 
-  /** Removes the file that was written for a rewrite which came to nothing. */
+  /** Deletes the temporary incremental file of a failed rewrite. */
   removeTempIncr(): void {
     const name = tempIncrName(this.filename);
     this.node.log('notice', `Removing the temp incr aof file ${name} in the background`);

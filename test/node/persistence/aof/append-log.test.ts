@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { FileError } from '../../../../src/base/host.js';
 import { splitArguments } from '../../../../src/base/quoting.js';
-import { INCR, noteReplies, serverWithLog, textOf, written } from './server-with-log.js';
+import { INCR, noteReplies, serverWithLog, textOf, written } from './aof-server.js';
 
 const SELECT = written('SELECT 0');
 const MISCONF = '-MISCONF Errors writing to the AOF file: No space left on device\r\n';

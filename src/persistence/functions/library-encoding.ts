@@ -1,11 +1,11 @@
 /**
- * Libraries as they stand in RDB files, and in what FUNCTION DUMP gives.
+ * The encoding of function libraries in RDB files and FUNCTION DUMP payloads.
  *
  *   FUNCTION2      │ code │                                                7.0 and later
- *   FUNCTION_PRE_GA│ name │ engine │ 0 or 1 │ description? │ code │        release candidates of 7.0: no first line yet
+ *   FUNCTION_PRE_GA│ name │ engine │ 0 or 1 │ description? │ code │        7.0 release candidates, without a shebang
  */
 import { viewOf } from '../../base/bytes.js';
-import { MORE, OK, type RdbInput, RdbText } from '../rdb-input.js';
+import { MORE, OK, type RdbInput, RdbString } from '../rdb-input.js';
 import { OPCODE } from '../rdb-layout.js';
 import type { RdbOutput } from '../rdb-output.js';
 import { Libraries } from './libraries.js';
@@ -19,35 +19,33 @@ export function writeLibrary(out: RdbOutput, code: Uint8Array): void {
   out.string(code, viewOf(code), 0, code.length);
 }
 
-/** The code of the library behind an opcode: a copy. MORE, or BAD, where it cannot be read. */
+/** Reads the library code that follows an opcode. Returns a copy, MORE or BAD. */
 export function readCode(input: RdbInput, opcode: number): Uint8Array | number {
-  return opcode === OPCODE.FUNCTION2 ? copyOfText(input) : readOldCode(input);
+  return opcode === OPCODE.FUNCTION2 ? readStringCopy(input) : readPreGaCode(input);
 }
 
-function copyOfText(input: RdbInput): Uint8Array | number {
-  const text = new RdbText();
+function readStringCopy(input: RdbInput): Uint8Array | number {
+  const text = new RdbString();
   const r = input.text(text);
   return r === OK ? text.copy() : r;
 }
 
-/**
- * Reads a library of the old form. Name and engine become its first line; the description is dropped, as Redis does.
- */
-function readOldCode(input: RdbInput): Uint8Array | number {
-  const name = copyOfText(input);
+/** Reads a pre-GA library. Its name and engine become the shebang line, and the description is dropped, as in Redis. */
+function readPreGaCode(input: RdbInput): Uint8Array | number {
+  const name = readStringCopy(input);
   if (typeof name === 'number') return name;
-  const engine = copyOfText(input);
+  const engine = readStringCopy(input);
   if (typeof engine === 'number') return engine;
   const hasDescription = input.length();
   if (hasDescription < 0) return hasDescription;
-  const description = hasDescription === 0 ? engine : copyOfText(input);
+  const description = hasDescription === 0 ? engine : readStringCopy(input);
   if (typeof description === 'number') return description;
-  const code = copyOfText(input);
+  const code = readStringCopy(input);
   if (typeof code === 'number') return code;
   return Buffer.concat([Buffer.from('#!'), engine, Buffer.from(' name='), name, Buffer.from('\n'), code]);
 }
 
-/** The libraries of a payload without its footer; a text with the reason where it has none. */
+/** Reads the libraries in a payload without its footer. Returns an error message if the payload is invalid. */
 export function readPayload(input: RdbInput): Libraries | string {
   const found = new Libraries();
   for (;;) {

@@ -1,42 +1,42 @@
 /**
- * Bytes of a file that wait for their place in it: they were written when they had to be, ahead of others.
+ * Buffers snapshot bytes that had to be produced early, until their position in the output is reached.
  *
- *   add ▸ │ passed on │ from … end │ room │ ▸ pass          a sum over all that wait tells what it costs
+ *   add ▸ │ flushed │ from … end │ free │ ▸ flushTo          a shared counter tracks the total buffered size
  */
 import type { KeyWriter } from '../key-writer.js';
 
-const FIRST_BYTES = 256;
+const INITIAL_BYTES = 256;
 const NO_BYTES = new Uint8Array(0);
 
-export class HeldSum {
+export class ByteCounter {
   bytes = 0;
 }
 
-export class HeldBytes {
+export class DeferredBytes {
   private u8 = NO_BYTES;
   private from = 0;
   private end = 0;
 
-  constructor(private readonly sum: HeldSum) {}
+  constructor(private readonly counter: ByteCounter) {}
 
   add(bytes: Uint8Array): void {
     const end = this.end + bytes.length;
     if (end > this.u8.length) {
-      const fresh = new Uint8Array(this.end === 0 ? bytes.length : Math.max(end, this.u8.length * 2, FIRST_BYTES));
+      const fresh = new Uint8Array(this.end === 0 ? bytes.length : Math.max(end, this.u8.length * 2, INITIAL_BYTES));
       fresh.set(this.u8.subarray(0, this.end));
       this.u8 = fresh;
     }
     this.u8.set(bytes, this.end);
     this.end = end;
-    this.sum.bytes += bytes.length;
+    this.counter.bytes += bytes.length;
   }
 
-  /** Gives a writer up to so many of them; true once none are left. */
-  pass(writer: KeyWriter, bytes: number): boolean {
+  /** Moves up to `bytes` bytes to `writer`. Returns true when the buffer is empty. */
+  flushTo(writer: KeyWriter, bytes: number): boolean {
     const n = Math.max(0, Math.min(bytes, this.end - this.from));
     if (n > 0) writer.append(this.u8.subarray(this.from, this.from + n));
     this.from += n;
-    this.sum.bytes -= n;
+    this.counter.bytes -= n;
     if (this.from < this.end) return false;
     this.u8 = NO_BYTES;
     this.from = this.end = 0;

@@ -1,10 +1,10 @@
 /**
- * Whether listpack entries that came from outside make a sound small collection: nothing twice, scores in order.
+ * Validates untrusted listpacks and intsets: fields must be unique, and scores and integers must be sorted.
  *
- * That the entries themselves are well formed is known by then (`checkListpack`). Fields are compared by what they say,
- * not by their bytes: a stranger may write the number 5 in four ways.
+ * `checkListpack` has already validated the encoding of the entries. Fields are compared by value, not by their bytes,
+ * because the number 5 can be encoded in several ways.
  *
- * HOT: every small hash and sorted set that is loaded passes here. Costs about 40 ns a field.
+ * HOT: runs for every small hash and sorted set that is loaded, at about 40 ns per field.
  */
 import { compareBytes } from '../base/bytes.js';
 import { parseDouble } from '../base/numbers.js';
@@ -13,61 +13,61 @@ import type { KeyHasher } from '../keyspace/hash.js';
 import { INTSET_HEADER } from '../keyspace/types/structures/intset.js';
 import { entryNumber, readEntry, skipEntry } from '../keyspace/types/structures/listpack.js';
 
-const FIRST_PLACES = 1024;
-/** Room that was made for something big is given back. */
-const KEPT_PLACES = 1 << 16;
+const INITIAL_TABLE_SIZE = 1024;
+/** A table larger than this is released at the next check. */
+const MAX_IDLE_TABLE_SIZE = 1 << 16;
 
-export class PackCheck {
-  /** Listpacks and their like that were looked into. */
-  looked = 0;
+export class ListpackValidator {
+  /** The number of listpacks, ziplists and intsets validated. */
+  validated = 0;
   private readonly field = new Slice();
   private readonly other = new Slice();
-  /** Places of fields (+ 1, 0 = free) by their hash, and the hashes beside them. */
-  private places = new Int32Array(FIRST_PLACES);
-  private hashes = new Int32Array(FIRST_PLACES);
+  /** An open-addressing table of field offsets (plus 1; 0 is empty), with their hashes in a parallel array. */
+  private offsets = new Int32Array(INITIAL_TABLE_SIZE);
+  private hashes = new Int32Array(INITIAL_TABLE_SIZE);
 
   constructor(private readonly hasher: KeyHasher) {}
 
-  /** Whether every other one of `count` entries, the first included, stands there only once. */
-  fieldsDiffer({ u8, view, off }: Slice, count: number): boolean {
+  /** Whether the fields (entries 0, 2, 4, … of `count`) are unique. */
+  hasUniqueFields({ u8, view, off }: Slice, count: number): boolean {
     const { field, hasher } = this;
     const mask = this.clear(count);
     let p = off;
     for (let n = count >> 1; n > 0; n--) {
       const next = readEntry(u8, view, p, field);
       const hash = hasher.hash(field.u8, field.view, field.off, field.len);
-      if (!this.note(u8, view, p, hash, mask)) return false;
+      if (!this.insert(u8, view, p, hash, mask)) return false;
       p = skipEntry(u8, view, next);
     }
     return true;
   }
 
-  /** Makes room for half as many fields, twice over; returns the mask of a place. */
+  /** Clears the table for `count / 2` fields at a load factor of at most 0.5. Returns the index mask. */
   private clear(count: number): number {
     let size = 16;
     while (size < count) size *= 2;
-    if (size > this.places.length || this.places.length > KEPT_PLACES) {
-      this.places = new Int32Array(Math.max(size, FIRST_PLACES));
-      this.hashes = new Int32Array(Math.max(size, FIRST_PLACES));
-    } else this.places.fill(0, 0, size);
+    if (size > this.offsets.length || this.offsets.length > MAX_IDLE_TABLE_SIZE) {
+      this.offsets = new Int32Array(Math.max(size, INITIAL_TABLE_SIZE));
+      this.hashes = new Int32Array(Math.max(size, INITIAL_TABLE_SIZE));
+    } else this.offsets.fill(0, 0, size);
     return size - 1;
   }
 
-  /** False if what `field` looks at was noted before. */
-  private note(u8: Uint8Array, view: DataView, p: number, hash: number, mask: number): boolean {
-    const { places, hashes, other } = this;
+  /** Inserts the current `field`. Returns false if it is a duplicate. */
+  private insert(u8: Uint8Array, view: DataView, p: number, hash: number, mask: number): boolean {
+    const { offsets, hashes, other } = this;
     let i = hash & mask;
-    for (; places[i] !== 0; i = (i + 1) & mask) {
+    for (; offsets[i] !== 0; i = (i + 1) & mask) {
       if (hashes[i] !== hash) continue;
-      readEntry(u8, view, places[i] - 1, other);
+      readEntry(u8, view, offsets[i] - 1, other);
       if (other.equals(this.field)) return false;
     }
-    places[i] = p + 1;
+    offsets[i] = p + 1;
     hashes[i] = hash;
     return true;
   }
 
-  /** Whether members and scores stand in the order of a sorted set, and every score is a number. */
+  /** Whether every score is a number and the pairs are in sorted-set order. */
   scoresAscend({ u8, view, off }: Slice, count: number): boolean {
     const { field, other } = this;
     let last = Number.NEGATIVE_INFINITY;
@@ -98,7 +98,7 @@ export class PackCheck {
   }
 }
 
-/** Whether the bytes are a whole intset: of a known width, in order, not empty. */
+/** Whether the bytes are a valid intset: a known width, the right size, sorted and not empty. */
 export function isIntset(view: DataView, off: number, n: number): boolean {
   if (n < INTSET_HEADER) return false;
   const width = view.getUint32(off, true);

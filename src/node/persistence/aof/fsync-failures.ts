@@ -1,0 +1,62 @@
+/**
+ * Tracks failed AOF fsyncs, each of which may have left a hole in a file.
+ *
+ * The OS reports such a failure only once. The affected bytes may be lost even though later fsyncs succeed. Only a new
+ * base file is known to be durable, so a rewrite is started and writes are denied until it completes.
+ *
+ *   fsync of file 3 fails ─▶ MISCONF ─▶ a rewrite opens file 4 ─▶ the new base replaces file 3 ─▶ writes allowed
+ *                                └───── if it fails: retry after 1, 2, 4 … 60 seconds
+ */
+const FIRST_PAUSE_MS = 1000;
+const MAX_PAUSE_MS = 60_000;
+
+export class FsyncFailures {
+  /** The error message of the first failed fsync, or null. */
+  reason: string | null = null;
+  /** The number of the current file. Files are numbered in the order in which they are opened. */
+  private current = 0;
+  /** The number of the last file whose fsync failed. */
+  private lastBad = 0;
+  /** The number of the oldest file in use. Earlier files are history. */
+  private firstInUse = 0;
+  private pauseMs = FIRST_PAUSE_MS;
+  private dueAt = 0;
+
+  /** Called when a file is opened or closed. Returns the new file number. */
+  begin(): number {
+    return ++this.current;
+  }
+
+  /** Records a failed fsync. Returns false if a failure is already recorded or the file is history. */
+  record(file: number, reason: string): boolean {
+    if (file < this.firstInUse) return false;
+    this.lastBad = Math.max(this.lastBad, file);
+    if (this.reason !== null) return false;
+    this.reason = reason;
+    this.pauseMs = FIRST_PAUSE_MS;
+    this.dueAt = 0;
+    return true;
+  }
+
+  /** True if the fsync of the current file has failed. Further fsyncs cannot repair it. */
+  get isInCurrent(): boolean {
+    return this.reason !== null && this.lastBad === this.current;
+  }
+
+  /** Called when a new base file has replaced all files before the current one. */
+  onNewBase(): void {
+    this.firstInUse = this.current;
+    if (this.lastBad < this.current) this.reason = null;
+  }
+
+  /** Whether a rewrite should start. `now` is monotonic time. */
+  isDue(now: number): boolean {
+    return this.reason !== null && now >= this.dueAt;
+  }
+
+  /** Delays the next rewrite after a failed one, with exponential back-off. */
+  backOff(now: number): void {
+    this.dueAt = now + this.pauseMs;
+    this.pauseMs = Math.min(MAX_PAUSE_MS, this.pauseMs * 2);
+  }
+}

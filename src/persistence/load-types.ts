@@ -1,0 +1,40 @@
+/** The option and result types of the RDB loader. */
+import type { Database } from '../keyspace/database.js';
+
+/** The databases that receive the keys. */
+export interface LoadTarget {
+  readonly databaseCount: number;
+  database(index: number): Database;
+}
+
+export interface LoadOptions {
+  /** rdbchecksum: whether the checksum is computed and compared. */
+  readonly checksum: boolean;
+  /** Unix time in ms. Keys with an earlier expire time count as expired. */
+  readonly now: number;
+  /** A primary drops expired keys while loading. */
+  readonly isPrimary: boolean;
+  /** If true, an existing key, or an earlier library of the same name, is replaced. Otherwise it fails the load. */
+  readonly replaces?: boolean;
+  /** Called when an empty collection is skipped. */
+  readonly skipped?: (key: Uint8Array) => void;
+  /** Called when an expired key is dropped. */
+  readonly expired?: (database: number, key: Uint8Array) => void;
+}
+
+export type FeedResult =
+  | { readonly kind: 'more' }
+  /** The file is complete. `rest` is the number of bytes in this chunk after its end. */
+  | { readonly kind: 'done'; readonly rest: number }
+  | { readonly kind: 'broken'; readonly reason: string };
+
+/**
+ * The error for a file that uses more databases than are configured. Redis has this message but crashes in cluster
+ * mode, so for that case an explanation is added.
+ */
+export function describeDatabase(index: number, databaseCount: number): string {
+  const message = `FATAL: Data file was created with a Redis server configured to handle more than ${databaseCount} databases`;
+  if (databaseCount > 1) return `${message}. Exiting`;
+  const why = `It has keys in database ${index}, and a cluster has only database 0`;
+  return `${message}. ${why}: MOVE the keys on a server without cluster mode and save again. Exiting`;
+}

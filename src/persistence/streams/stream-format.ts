@@ -1,0 +1,66 @@
+/**
+ * The parts of a serialized stream, in the order shared by RDB (rdb-stream.ts) and AOF (aof/stream-commands.ts).
+ *
+ *   begin ▸ node … ▸ metadata ▸ { group ▸ pending … ▸ consumers ▸ { consumer ▸ owned … } … } … ▸ end
+ *
+ * HOT. `e` is the entry of a key, `g` a group, `c` a consumer and `p` a pending entry. All are addresses.
+ */
+import { Slice } from '../../base/slice.js';
+import type { StreamType } from '../../keyspace/types/stream.js';
+import { PendingCursor } from '../../keyspace/types/stream-groups.js';
+import { StreamId } from '../../keyspace/types/stream-id.js';
+
+export interface StreamFormat {
+  /** Whether a consumer's pending entries must directly follow it. Otherwise they may be anywhere within the group. */
+  readonly listsPendingPerConsumer: boolean;
+  begin(e: number): void;
+  /** Writes a node: its master ID and its listpack. */
+  node(id: StreamId, listpack: Slice): void;
+  /** Writes the length, IDs and counters of the stream. */
+  metadata(e: number): void;
+  group(g: number): void;
+  pending(p: number): void;
+  /** Writes the part between a group's pending entries and its consumers. */
+  consumers(g: number): void;
+  consumer(g: number, c: number): void;
+  /** Writes a pending entry again, as part of its consumer's PEL. */
+  owned(g: number, p: number): void;
+  end(): void;
+}
+
+/** Writes a complete stream in one call. */
+export class StreamWriter {
+  private readonly id = new StreamId();
+  private readonly listpack = new Slice();
+  private readonly cursor = new PendingCursor();
+
+  constructor(
+    private readonly streams: StreamType,
+    private readonly format: StreamFormat,
+  ) {}
+
+  write(e: number): void {
+    const { format, id, listpack, streams } = this;
+    const { groups } = streams;
+    format.begin(e);
+    for (let node = streams.firstNode(e); node !== 0; node = streams.nextNode(node)) {
+      streams.nodeListpack(node, listpack);
+      format.node(streams.nodeId(node, id), listpack);
+    }
+    format.metadata(e);
+    for (let g = groups.first(e); g !== 0; g = groups.next(e, g)) this.writeGroup(g);
+    format.end();
+  }
+
+  private writeGroup(g: number): void {
+    const { cursor, format, id } = this;
+    const { groups } = this.streams;
+    format.group(g);
+    for (let p = groups.seekPending(g, id.min(), cursor); p !== 0; p = groups.nextPending(cursor)) format.pending(p);
+    format.consumers(g);
+    for (let c = groups.firstConsumer(g); c !== 0; c = groups.nextConsumer(g, c)) {
+      format.consumer(g, c);
+      for (let p = groups.seekPending(c, id.min(), cursor); p !== 0; p = groups.nextPending(cursor)) format.owned(g, p);
+    }
+  }
+}
