@@ -1,10 +1,10 @@
 /**
- * Everything that changes keys, at random: each write command of the table, and what the server does by itself.
+ * Generates random keyspace changes: every write command, plus the server's background activity.
  *
- *   anyWrite(server, { what, x, y })      three numbers are one change; fast-check draws and shrinks them
+ *   anyWrite(server, { what, x, y })      three numbers define one change; fast-check generates and shrinks them
  *
- * Keys are few, so that they meet: four of each type in the slot of {t} and elsewhere, and more in {t} alone, so that
- * its table splits and merges. A command now and then gets the key of another type.
+ * There are few keys, so that commands collide: four of each type in the slot of {t} and in other slots, and more in
+ * {t} alone so that its table splits and merges. Some commands get a key of the wrong type.
  */
 import fc from 'fast-check';
 import { NO_EXPIRY } from '../../src/keyspace/entry.js';
@@ -21,8 +21,8 @@ export interface Draw {
 }
 
 /**
- * Placeholders: s l h t z x are keys by type, x of streams, k of any; capital letters a second one. m member, n number,
- * v value, i the id of an entry.
+ * Placeholders: s, l, h, t, z and x are keys by type (x is a stream), and k is any key. A capital letter is a second
+ * key. m is a member, n a number, v a value and i a stream ID.
  */
 // biome-ignore format: a table
 export const TEMPLATES: readonly string[] = [
@@ -58,12 +58,12 @@ export const TEMPLATES: readonly string[] = [
   'GET k', 'TOUCH k', 'SCAN 0', 'RANDOMKEY', 'SET u v', 'SET u v', 'SET u v', 'SET u v', 'DEL u', 'DEL u', 'UNLINK u',
 ];
 
-/** Commands that write and are not among the templates: restored by hand below, or in need of a whole node. */
+/** Write commands without a template: RESTORE is handled below, and the others need a complete node. */
 export const ELSEWHERE: ReadonlySet<string> = new Set(
   'restore restore-asking migrate blpop brpop blmove brpoplpush blmpop bzpopmin bzpopmax bzmpop'.split(' '),
 );
 
-/** What happens beside commands. */
+/** Changes that do not come from a template. */
 const BESIDES: readonly ((server: Commander, draw: Draw) => void)[] = [
   (server, { x }) => void (server.now += x % 2000),
   (server) => new Expiry(server.engine).run(() => false),
@@ -87,7 +87,7 @@ function restore(server: Commander, { x, y }: Draw): void {
   if (reply.length > from) server.run('RESTORE', fillIn('K', x + 1, y), '0', reply.subarray(from, -2), 'REPLACE');
 }
 
-/** What a replica does with the keys of its primary: they are gathered beside the present ones. */
+/** Simulates a swapdb full sync, which loads keys into temporary databases. */
 function replaceAll({ engine }: Commander, { x, y }: Draw): void {
   const spare = engine.openTempDatabases();
   for (let i = 0; i < x % 50; i++) {
@@ -106,7 +106,7 @@ export const aDraw: fc.Arbitrary<Draw> = fc.record({
   x: fc.nat(1 << 16),
   y: fc.nat(1 << 16),
 });
-/** A change, or (null) a step of whoever reads meanwhile. */
+/** A change, or null for a step of the concurrent reader. */
 export const aTurn = fc.oneof({ weight: 4, arbitrary: aDraw }, { weight: 1, arbitrary: fc.constant(null) });
 
 export function isFlush({ what }: Draw): boolean {

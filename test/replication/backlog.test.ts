@@ -1,6 +1,4 @@
-/**
- * The backlog, compared with one long string of everything that was ever written.
- */
+/** Tests the backlog against a model: one buffer with everything that was ever appended. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Backlog } from '../../src/replication/backlog.js';
@@ -17,7 +15,7 @@ function readAll(backlog: Backlog, from: number): Buffer {
   return Buffer.concat(parts);
 }
 
-test('whatever is written and dropped, what is kept is the end of what was written', () => {
+test('the backlog always holds a suffix of the stream after any appends and trims', () => {
   const write = fc.record({ length: fc.integer({ min: 0, max: 40_000 }), lag: fc.integer({ min: 0, max: 200_000 }) });
   fc.assert(
     fc.property(fc.array(write, { maxLength: 30 }), fc.integer({ min: 1, max: 100_000 }), (writes, limit) => {
@@ -38,12 +36,12 @@ test('whatever is written and dropped, what is kept is the end of what was writt
   );
 });
 
-describe('its size', () => {
+describe('backlog size', () => {
   const fill = (backlog: Backlog, bytes: number): void => {
     for (let i = 0; i < bytes; i += 1000) backlog.append(Buffer.alloc(1000, 7), 0, 1000);
   };
 
-  test('is the limit and no more than a block beyond it', () => {
+  test('exceeds the limit by at most one block', () => {
     const backlog = new Backlog(1 << 20, 0);
     fill(backlog, 5_000_000);
     backlog.trim(backlog.end);
@@ -51,7 +49,7 @@ describe('its size', () => {
     expect(backlog.length).toBeLessThanOrEqual((1 << 20) + (1 << 16));
   });
 
-  test('grows while a replica lags, and goes back when it has read', () => {
+  test('grows while a replica lags and shrinks when it catches up', () => {
     const backlog = new Backlog(1 << 20, 0);
     fill(backlog, 5_000_000);
     backlog.trim(0);
@@ -61,7 +59,7 @@ describe('its size', () => {
   });
 });
 
-test('what was read never changes, whatever is written behind it', () => {
+test('a buffer returned by read() is not changed by later appends', () => {
   const backlog = new Backlog(1 << 20, 0);
   backlog.append(Buffer.from('abc'), 0, 3);
   const early = backlog.read(0);
@@ -73,7 +71,7 @@ test('what was read never changes, whatever is written behind it', () => {
 test.each([
   [false, 'b'],
   [true, 'a'],
-])('a dropped block is used again, unless it was handed over: %s', (isHandedOver, letter) => {
+])('a dropped block is reused unless it is pinned (pinned: %s)', (isHandedOver, letter) => {
   const backlog = new Backlog(0, 0);
   backlog.append(Buffer.from('a'), 0, 1);
   const read = backlog.read(0);

@@ -1,13 +1,11 @@
-/**
- * The snapshot over the link, in pieces of any size.
- */
+/** Parsing the RDB framing of a full sync, in chunks of any size. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { BulkReader } from '../../src/replication/bulk-reader.js';
 
 const MARK = `${'m'.repeat(39)}!`;
 
-/** What the reader says of these bytes, cut where `sizes` says; then what it left for the stream. */
+/** Feeds `text` in chunks of `sizes`. Returns the reader's events, followed by the unconsumed bytes. */
 function read(text: string, sizes: readonly number[]): string[] {
   const said: string[] = [];
   let body = '';
@@ -27,29 +25,29 @@ function read(text: string, sizes: readonly number[]): string[] {
   return rest === '' ? said : [...said, `rest ${rest}`];
 }
 
-describe('in one piece, and byte by byte', () => {
+describe('parses the same in one chunk and byte by byte', () => {
   // biome-ignore format: a table
   test.each<[string, string, string[]]>([
     ['a known size',           '$5\r\nhelloPING',               ['header 5', 'end of hello', 'rest PING']],
-    ['signs of life before',   '\n\n\n$2\r\nhi',                ['header 2', 'end of hi']],
-    ['a mark',                 `$EOF:${MARK}\r\nhello${MARK}`,  ['header null', 'end of hello']],
-    ['a mark, and nothing',    `$EOF:${MARK}\r\n${MARK}`,       ['header null', 'end of ']],
-    ['half a mark within',     `$EOF:${MARK}\r\n${'m'.repeat(60)}${MARK}`, ['header null', `end of ${'m'.repeat(60)}`]],
-    ['nothing at all',         '$0\r\nPING',                    ['header 0', 'end of ', 'rest PING']],
+    ['leading keepalives',     '\n\n\n$2\r\nhi',                ['header 2', 'end of hi']],
+    ['an EOF mark',            `$EOF:${MARK}\r\nhello${MARK}`,  ['header null', 'end of hello']],
+    ['empty, with EOF mark',   `$EOF:${MARK}\r\n${MARK}`,       ['header null', 'end of ']],
+    ['a partial EOF mark',     `$EOF:${MARK}\r\n${'m'.repeat(60)}${MARK}`, ['header null', `end of ${'m'.repeat(60)}`]],
+    ['a size of 0',            '$0\r\nPING',                    ['header 0', 'end of ', 'rest PING']],
     ['an error',               '-NOAUTH no\r\n',                ['refused: -NOAUTH no']],
-    ['something else',         'HTTP/1.1 400\r\n',              ['refused: HTTP/1.1 400']],
-    ['a size that is none',    '$x\r\n',                        ['refused: $x']],
+    ['another protocol',       'HTTP/1.1 400\r\n',              ['refused: HTTP/1.1 400']],
+    ['a non-numeric size',     '$x\r\n',                        ['refused: $x']],
   ])('%s', (_, text, expected) => {
     expect(read(text, [100_000])).toEqual(expected);
     expect(read(text, [1])).toEqual(expected);
   });
 });
 
-test('a size of 0 ends with its line, whoever speaks next', () => {
+test('a zero-length RDB ends right after its header line', () => {
   expect(read('$0\r\n', [100])).toEqual(['header 0', 'end of ']);
 });
 
-test('in any pieces', () => {
+test('the payload is the same for any chunk sizes', () => {
   const body = fc.string({ minLength: 0, maxLength: 300, unit: fc.constantFrom('m', '!', '\n', 'x') });
   const sizes = fc.array(fc.integer({ min: 1, max: 90 }), { minLength: 1 });
   fc.assert(

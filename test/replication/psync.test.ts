@@ -1,6 +1,4 @@
-/**
- * PSYNC: one fair request, and what each single change does to the verdict.
- */
+/** PSYNC decisions: a valid request, and the effect of changing one thing at a time. */
 import { describe, expect, test } from 'vitest';
 import { History, NO_ID } from '../../src/replication/history.js';
 import { describePsync, decidePsync, type BacklogRange, type PsyncRequest } from '../../src/replication/psync.js';
@@ -9,7 +7,7 @@ const OURS = 'a'.repeat(40);
 const FORMER = 'b'.repeat(40);
 const STRANGE = 'c'.repeat(40);
 
-/** We took over from FORMER at 500, have written up to 1000, and keep everything from 400 on. */
+/** A node that was promoted at offset 500 of FORMER and is now at offset 1000. */
 function ours(): History {
   const history = new History(() => OURS);
   history.id = FORMER;
@@ -20,35 +18,35 @@ function ours(): History {
 }
 const KEPT: BacklogRange = { first: 400, end: 1000 };
 
-describe('the verdict', () => {
+describe('decidePsync', () => {
   // biome-ignore format: a table
   test.each<[string, PsyncRequest, BacklogRange, string]>([
     ['our id, in the middle',                   { id: OURS, offset: 801 },    KEPT, 'from 800'],
     ['the very next byte',                      { id: OURS, offset: 1001 },   KEPT, 'from 1000'],
     ['the oldest byte',                         { id: OURS, offset: 401 },    KEPT, 'from 400'],
-    ['one older',                               { id: OURS, offset: 400 },    KEPT, 'too-old'],
-    ['one beyond',                              { id: OURS, offset: 1002 },   KEPT, 'offset-ahead'],
-    ['in capitals',                             { id: OURS.toUpperCase(), offset: 801 }, KEPT, 'from 800'],
-    ['the former id, where we left it',         { id: FORMER, offset: 501 },  KEPT, 'from 500'],
-    ['the former id, before that',              { id: FORMER, offset: 450 },  KEPT, 'from 449'],
-    ['the former id, beyond: it went its way',  { id: FORMER, offset: 502 },  KEPT, 'diverged'],
+    ['one byte before the backlog',             { id: OURS, offset: 400 },    KEPT, 'too-old'],
+    ['one byte past the end',                   { id: OURS, offset: 1002 },   KEPT, 'offset-ahead'],
+    ['an uppercase ID',                         { id: OURS.toUpperCase(), offset: 801 }, KEPT, 'from 800'],
+    ['the secondary ID, at its last offset',    { id: FORMER, offset: 501 },  KEPT, 'from 500'],
+    ['the secondary ID, at an earlier offset',  { id: FORMER, offset: 450 },  KEPT, 'from 449'],
+    ['the secondary ID, past its last offset',  { id: FORMER, offset: 502 },  KEPT, 'diverged'],
     ['an unknown id',                           { id: STRANGE, offset: 801 }, KEPT, 'id-mismatch'],
-    ['whoever has nothing',                     { id: '?', offset: -1 },      KEPT, 'requested'],
-    ['nothing kept',                            { id: OURS, offset: 801 },    null, 'no-backlog'],
-    ['nothing kept, and more than we have',     { id: OURS, offset: 1002 },   null, 'offset-ahead'],
+    ['an explicit full sync request',           { id: '?', offset: -1 },      KEPT, 'requested'],
+    ['no backlog',                              { id: OURS, offset: 801 },    null, 'no-backlog'],
+    ['no backlog, and an offset ahead',         { id: OURS, offset: 1002 },   null, 'offset-ahead'],
   ])('%s', (_, request, kept, expected) => {
     const verdict = decidePsync(request, ours(), kept);
     expect(verdict.partial ? `from ${verdict.from}` : verdict.why).toBe(expected);
   });
 
-  test('an empty backlog serves exactly who is up to date', () => {
+  test('an empty backlog accepts only a replica that is fully caught up', () => {
     const kept = { first: 1000, end: 1000 };
     expect(decidePsync({ id: OURS, offset: 1001 }, ours(), kept).partial).toBe(true);
     expect(decidePsync({ id: OURS, offset: 1000 }, ours(), kept).partial).toBe(false);
   });
 });
 
-describe('its words', () => {
+describe('describePsync returns the log lines of Redis', () => {
   const words = (request: PsyncRequest, kept: BacklogRange): string[] => {
     const verdict = decidePsync(request, ours(), kept);
     return describePsync(verdict, request, ours(), kept, '10.0.0.9:7001').map(({ level, text }) => `${level}: ${text}`);
@@ -88,13 +86,13 @@ describe('its words', () => {
   ])('%o', (request, expected) => expect(words(request, KEPT)).toEqual(expected));
 });
 
-test('a full sync leaves nothing of the former history', () => {
+test('a full sync clears the secondary replication ID', () => {
   const history = ours();
   history.adopt(STRANGE, 77);
   expect([history.id, history.offset, history.secondId, history.secondOffset]).toEqual([STRANGE, 77, NO_ID, -1]);
 });
 
-test('a primary that goes on under another id takes us along, with our past', () => {
+test('+CONTINUE with a new replication ID keeps the old one as the secondary ID', () => {
   const history = ours();
   expect(history.continueAs(OURS)).toBe(false);
   expect(history.continueAs(STRANGE)).toBe(true);

@@ -1,7 +1,7 @@
 /**
- * The handshake of a replica: what the primary says, and what we do about it.
+ * The replica state machine: the primary's replies and the resulting effects.
  *
- * A story is told in short words: `>` what we send, `<` what we hear, in between what is done.
+ * Effects are written as short strings: `>` is a command sent, `!` a warning in the log.
  */
 import { describe, expect, test } from 'vitest';
 import { type FollowEffect, type FollowEvent, Follower, type FollowerInfo } from '../../src/replication/replica.js';
@@ -26,7 +26,7 @@ class Story {
     this.follower = new Follower(() => ({ ...FACTS, ...facts }));
   }
 
-  /** What is done about an event, but for the notices of the log. */
+  /** Returns the effects of an event, without notice-level log lines. */
   on(event: FollowEvent): string[] {
     return this.follower
       .step(event, this.now)
@@ -46,7 +46,7 @@ class Story {
     return this.on({ kind: 'Follow', host: '10.0.0.1', port: 7000, isFailover: false });
   }
 
-  /** As far as PSYNC. */
+  /** Runs the handshake until PSYNC has been sent. */
   reachPsync(): this {
     this.follow();
     this.on({ kind: 'Up' });
@@ -75,7 +75,7 @@ function wordsOf(effect: FollowEffect): string[] {
 }
 
 describe('a full sync', () => {
-  test('without a password', () => {
+  test('sends PING, REPLCONF and PSYNC when no password is set', () => {
     const story = new Story();
     expect(story.follow()).toEqual(['connect 10.0.0.1:7000']);
     expect(story.on({ kind: 'Up' })).toEqual(['> PING']);
@@ -86,7 +86,7 @@ describe('a full sync', () => {
     expect(story.follower.state).toBe('connected');
   });
 
-  test('with user, password and an address of its own', () => {
+  test('also sends AUTH and ip-address when they are configured', () => {
     const story = new Story({ user: 'me', password: 'secret', announcedAddress: 'there' });
     story.follow();
     story.on({ kind: 'Up' });
@@ -100,7 +100,7 @@ describe('a full sync', () => {
     expect(story.hear('+OK')).toEqual(['> PSYNC ? -1']);
   });
 
-  test('its log is that of redis', () => {
+  test('logs the same lines as Redis', () => {
     const story = new Story();
     expect(story.log({ kind: 'Follow', host: '10.0.0.1', port: 7000, isFailover: false })).toEqual([
       'Connecting to MASTER 10.0.0.1:7000',
@@ -118,29 +118,29 @@ describe('a full sync', () => {
   });
 });
 
-describe('a partial sync', () => {
-  test('goes on with the next byte', () => {
+describe('a partial resync', () => {
+  test('resumes the stream on +CONTINUE', () => {
     const story = new Story({ resume: { id: ID, offset: 99 } });
     story.reachPsync();
     expect(story.hear('+CONTINUE')).toEqual(['resume null']);
     expect(story.follower.state).toBe('connected');
   });
 
-  test('asks for it', () => {
+  test('is requested with the replication ID and the next offset', () => {
     const story = new Story({ resume: { id: ID, offset: 99 } });
     story.follow();
     story.on({ kind: 'Up' });
     expect(story.hear('+PONG', '+OK', '+OK').at(-1)).toBe(`> PSYNC ${ID} 100`);
   });
 
-  test('under a new id', () => {
+  test('adopts the new replication ID in +CONTINUE', () => {
     expect(new Story({ resume: { id: ID, offset: 99 } }).reachPsync().hear(`+CONTINUE ${NEW_ID}`)).toEqual([
       `resume ${NEW_ID}`,
     ]);
   });
 });
 
-describe('what the primary may say instead', () => {
+describe('error replies in the handshake', () => {
   // biome-ignore format: a table
   test.each<[string, Partial<FollowerInfo>, string[], string, string]>([
 
@@ -154,12 +154,12 @@ describe('what the primary may say instead', () => {
     expect([story.follower.state, story.follower.lastError]).toEqual([state, trouble]);
   });
 
-  test('an old server is asked with SYNC', () => {
+  test('falls back to SYNC if PSYNC is not supported', () => {
     const story = new Story().reachPsync();
     expect(story.hear("-ERR unknown command 'PSYNC'")).toEqual(['> SYNC', 'transfer null 0']);
   });
 
-  test('an error to PING', () => {
+  test('an error reply to PING closes the link', () => {
     const story = new Story();
     story.follow();
     story.on({ kind: 'Up' });
@@ -172,7 +172,7 @@ describe('what the primary may say instead', () => {
 });
 
 describe('passwords', () => {
-  test('a wrong one is said loudly, and tried again with the next tick', () => {
+  test('a wrong password is logged as a warning and retried on the next tick', () => {
     const story = new Story({ password: 'wrong' });
     story.follow();
     story.on({ kind: 'Up' });
@@ -185,7 +185,7 @@ describe('passwords', () => {
     expect(story.on({ kind: 'Tick' })).toEqual(['connect 10.0.0.1:7000']);
   });
 
-  test('a missing one too', () => {
+  test('a missing masterauth is logged and recorded as the link error', () => {
     const story = new Story();
     story.follow();
     story.on({ kind: 'Up' });
@@ -196,7 +196,7 @@ describe('passwords', () => {
   });
 });
 
-describe('what stands in the way', () => {
+describe('lastError', () => {
   const asked = (): Story => {
     const story = new Story();
     story.follow();
@@ -205,14 +205,14 @@ describe('what stands in the way', () => {
     return story;
   };
 
-  test('the first word of a try counts, what follows is its consequence', () => {
+  test('keeps the first error of an attempt', () => {
     const story = asked();
     story.now += 60_001;
     story.on({ kind: 'Tick' });
     expect(story.follower.lastError).toContain('masterauth');
   });
 
-  test('it is said until the next try has a word of its own', () => {
+  test('stays set until the next attempt fails with its own error', () => {
     const story = asked();
     story.on({ kind: 'Down', reason: '' });
     story.on({ kind: 'Tick' });
@@ -222,8 +222,8 @@ describe('what stands in the way', () => {
   });
 });
 
-describe('a link that fails', () => {
-  test('before it is up: with the next tick', () => {
+describe('a lost link', () => {
+  test('is retried on the next tick if the connection was refused', () => {
     const story = new Story();
     story.follow();
     expect(story.on({ kind: 'Down', reason: 'Connection refused' })).toEqual([
@@ -232,7 +232,7 @@ describe('a link that fails', () => {
     expect(story.on({ kind: 'Tick' })).toEqual(['connect 10.0.0.1:7000']);
   });
 
-  test('in the handshake: with the next tick', () => {
+  test('is retried on the next tick during the handshake', () => {
     const story = new Story();
     story.follow();
     story.on({ kind: 'Up' });
@@ -242,7 +242,7 @@ describe('a link that fails', () => {
     expect(story.follower.state).toBe('connect');
   });
 
-  test('amid the snapshot: at once', () => {
+  test('is retried immediately during the RDB transfer', () => {
     const story = new Story().reachPsync();
     story.hear(`+FULLRESYNC ${ID} 0`);
     expect(story.on({ kind: 'Down', reason: '' })).toEqual([
@@ -251,7 +251,7 @@ describe('a link that fails', () => {
     ]);
   });
 
-  test('later: the stream is lost, our data is not, and we come back at once', () => {
+  test('is retried immediately while streaming, and the data is kept', () => {
     const story = new Story({ resume: { id: ID, offset: 5 } }).reachPsync();
     story.hear('+CONTINUE');
     expect(story.on({ kind: 'Down', reason: '' })).toEqual([
@@ -262,7 +262,7 @@ describe('a link that fails', () => {
   });
 });
 
-describe('silence', () => {
+describe('repl-timeout', () => {
   const silent = (story: Story): string[] => {
     story.now += 60_000;
     expect(story.on({ kind: 'Tick' })).toEqual([]);
@@ -270,19 +270,19 @@ describe('silence', () => {
     return story.on({ kind: 'Tick' });
   };
 
-  test('while connecting', () => {
+  test('applies while connecting', () => {
     const story = new Story();
     story.follow();
     expect(silent(story)).toEqual(['close', '! Timeout connecting to the MASTER...', 'connect 10.0.0.1:7000']);
   });
 
-  test('amid the snapshot', () => {
+  test('applies during the RDB transfer', () => {
     const story = new Story().reachPsync();
     story.hear(`+FULLRESYNC ${ID} 0`);
     expect(silent(story)[1]).toMatch(/^! Timeout receiving bulk data from MASTER\.\.\./);
   });
 
-  test('in the stream', () => {
+  test('applies while streaming', () => {
     const story = new Story().reachPsync();
     story.hear('+CONTINUE');
     expect(silent(story)).toEqual([
@@ -294,7 +294,7 @@ describe('silence', () => {
     ]);
   });
 
-  test('is broken by any byte', () => {
+  test('is reset by any received byte', () => {
     const story = new Story().reachPsync();
     story.hear('+CONTINUE');
     story.now += 59_000;
@@ -304,7 +304,7 @@ describe('silence', () => {
   });
 });
 
-describe('a handover', () => {
+describe('PSYNC FAILOVER', () => {
   const handOver = (...lines: readonly string[]): string[] => {
     const story = new Story({ resume: { id: ID, offset: 99 } });
     story.on({ kind: 'Follow', host: '10.0.0.1', port: 7000, isFailover: true });
@@ -313,16 +313,16 @@ describe('a handover', () => {
     return story.hear(...lines);
   };
 
-  test('that is accepted', () => {
+  test('reports success and resumes on +CONTINUE', () => {
     expect(handOver(`+CONTINUE ${NEW_ID}`)).toEqual(['handed over: true', `resume ${NEW_ID}`]);
   });
 
-  test('that is refused', () => {
+  test('reports failure and closes the link on an error', () => {
     expect(handOver('-ERR PSYNC FAILOVER replid must match my replid.')).toEqual(['handed over: false', 'close']);
   });
 });
 
-test('who is told to leave leaves', () => {
+test('Leave closes the link and stops reconnecting', () => {
   const story = new Story().reachPsync();
   story.hear('+CONTINUE');
   expect(story.on({ kind: 'Leave' })).toEqual(['! Connection with master lost.', 'lost', 'close']);

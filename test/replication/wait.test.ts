@@ -1,6 +1,4 @@
-/**
- * WAIT: who is told what, and when.
- */
+/** The list of clients blocked in WAIT. */
 import { expect, test } from 'vitest';
 import { WaitList } from '../../src/replication/wait.js';
 
@@ -17,7 +15,7 @@ function waiting(): WaitList<string> {
   return list;
 }
 
-test('whoever is satisfied is told how many have it, in the order of coming', () => {
+test('satisfied() returns clients with their ACK count, oldest first', () => {
   const list = waiting();
   expect(list.satisfied(acks())).toEqual([]);
   expect(list.satisfied(acks(10, 9))).toEqual([{ client: 'one at 10', replicas: 1 }]);
@@ -28,7 +26,7 @@ test('whoever is satisfied is told how many have it, in the order of coming', ()
   expect(list.size).toBe(0);
 });
 
-test('who is gone is not told', () => {
+test('satisfied() does not return a removed client', () => {
   const list = waiting();
   list.remove('one at 10');
   expect(list.satisfied(acks(10)).map(({ client }) => client)).toEqual([]);

@@ -1,4 +1,4 @@
-/** A replica's handshake, fed in chunks of every size: where a line was cut is nobody's business. */
+/** The replica's handshake with replies that are split across chunks or malformed. */
 import { describe, expect, test } from 'vitest';
 import { following } from '../../support/one-link.js';
 
@@ -6,7 +6,7 @@ const ID = 'a'.repeat(40);
 const HANDSHAKE = '+PONG\r\n+OK\r\n+OK\r\n';
 
 describe.each([1, 2, 3, 4, 5, 6, 7, 8])('chunks of %i bytes', (size) => {
-  test('PONG, the answers to REPLCONF, and signs of life in between', () => {
+  test('the handshake replies and keepalives parse without a protocol error', () => {
     const { host } = following();
     const answers = Buffer.from('+PONG\r\n+OK\r\n+OK\r\n');
     for (let at = 0; at < answers.length; at += size) host.events?.onBytes(answers.subarray(at, at + size));
@@ -18,7 +18,7 @@ describe.each([1, 2, 3, 4, 5, 6, 7, 8])('chunks of %i bytes', (size) => {
   });
 });
 
-test('a file that ends in the middle, though all of its bytes came, is asked for again', () => {
+test('a fully received but truncated RDB causes a new sync', () => {
   const { host, node } = following();
   host.hear(HANDSHAKE);
   host.events?.onBytes(Buffer.from(`+FULLRESYNC ${ID} 5\r\n$14\r\nREDIS0010\xffcut!`, 'latin1'));
@@ -35,7 +35,7 @@ test('a file that ends in the middle, though all of its bytes came, is asked for
 });
 
 test.each(['abc 5', `${ID} five`, ''])(
-  '+FULLRESYNC %s names no history: the data is taken, and not gone on with',
+  'with a malformed +FULLRESYNC %s, the RDB is loaded under a new replication ID',
   (words) => {
     const { host, node } = following();
     host.hear(HANDSHAKE);

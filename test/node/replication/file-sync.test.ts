@@ -1,6 +1,4 @@
-/**
- * A snapshot that goes by way of files, and comes to no end: what becomes of the file, and of who waits.
- */
+/** Disk-based full syncs that are slow, aborted or fail: what happens to the file and to the waiting replicas. */
 import { describe, expect, test } from 'vitest';
 import { FileError, type Files, type AppendFile } from '../../../src/base/host.js';
 import { expectSame, field, fillNextLink, follow, loners } from '../../support/copies.js';
@@ -11,7 +9,7 @@ const DISK = ['repl-diskless-sync no', 'save 3600 1'];
 
 const filesOf = (node: LittleNode): string[] => [...node.host.pages.keys()].filter((name) => name.includes('rdb'));
 
-/** The first copies itself to the second, slowly. */
+/** Starts a slow full sync from the first node to the second. */
 function copying(count: number, ...conf: readonly string[]) {
   const all = loners(count, ...DISK, ...conf);
   const [primary, replica, other] = all.nodes as [LittleNode, LittleNode, LittleNode];
@@ -24,14 +22,14 @@ function copying(count: number, ...conf: readonly string[]) {
   return { all, primary, replica, other };
 }
 
-test('what INFO says of it: nothing is known before the primary has named a size, or a mark', () => {
+test('INFO reports an unknown sync size before the RDB header arrives', () => {
   const { replica } = copying(2);
   const figures = () =>
     ['total_bytes', 'read_bytes', 'left_bytes', 'perc'].map((name) => field(replica, `master_sync_${name}`));
   expect(figures()).toEqual(['-1', '0', '-1', '-0.00']);
 });
 
-test('what INFO says of a snapshot that ends with a mark', () => {
+test('INFO reports a total size of 0 for a diskless sync', () => {
   const all = loners(2, 'repl-diskless-sync yes');
   const [primary, replica] = all.nodes as [LittleNode, LittleNode];
   for (let i = 0; i < 200; i++) primary.run('SET', `key:${i}`, 'x'.repeat(1000));
@@ -48,7 +46,7 @@ test('what INFO says of a snapshot that ends with a mark', () => {
 test.each([
   ['disabled', ['dump.rdb']],
   ['swapdb', []],
-])('other keys come: what shows the old ones is given up, repl-diskless-load %s', (mode, files) => {
+])('a primary that becomes a replica aborts the snapshot of its old data: repl-diskless-load %s', (mode, files) => {
   const { all, primary, replica, other } = copying(3, `repl-diskless-load ${mode}`);
   replica.isUp = false;
   other.run('SET', 'fresh', 'x');
@@ -62,7 +60,7 @@ test.each([
   expectSame(other, replica);
 });
 
-test('the process was to end, and did not: replicas ask again', () => {
+test('replicas sync again after a failed SHUTDOWN', () => {
   const { all, primary, replica } = copying(2);
   const { files } = primary.host;
   const { openForAppend } = files;
@@ -76,8 +74,8 @@ test('the process was to end, and did not: replicas ask again', () => {
   expectSame(primary, replica);
 });
 
-describe('while a slow replica is sent its file', () => {
-  /** The link of the first one is full: it is let go by what is returned. */
+describe('while an RDB file is being sent to a slow replica', () => {
+  /** Starts a sync whose socket is full. The returned `letGo` unblocks it. */
   function sending() {
     const all = loners(3, ...DISK);
     const [primary, slow, other] = all.nodes as [LittleNode, LittleNode, LittleNode];
@@ -96,9 +94,9 @@ describe('while a slow replica is sent its file', () => {
     expect(new ServerOn(primary.host.pages).say('EXISTS later')).toBe(':1\r\n');
   };
 
-  test('another one gets a file of its own, and need not wait', () => {
+  test('a second replica gets its own file without waiting', () => {
     const { all, primary, slow, other, letGo } = sending();
-    primary.run('CONFIG', 'SET', 'rdb-key-save-delay', '10000'); // signs of life go to the other alone meanwhile
+    primary.run('CONFIG', 'SET', 'rdb-key-save-delay', '10000'); // only the second replica gets keepalives meanwhile
     follow(other, primary);
     all.pass(3000);
     expectSame(primary, other);
@@ -109,7 +107,7 @@ describe('while a slow replica is sent its file', () => {
     expectSaved(primary);
   });
 
-  test('and another slow one: the later file becomes that of the last save', () => {
+  test('with a second slow replica, the newer file becomes dump.rdb', () => {
     const { all, primary, slow, other, letGo } = sending();
     const letOtherGo = fillNextLink(primary);
     follow(other, primary);
@@ -125,7 +123,7 @@ describe('while a slow replica is sent its file', () => {
     expectSaved(primary);
   });
 
-  test('and all are sent away: no file of theirs stays behind', () => {
+  test('aborting all syncs deletes their files', () => {
     const { all, primary, other } = sending();
     fillNextLink(primary);
     follow(other, primary);
@@ -135,7 +133,7 @@ describe('while a slow replica is sent its file', () => {
     expect(field(primary, 'connected_slaves')).toBe('0');
   });
 
-  test('a save that is begun counts no change a second time', () => {
+  test('a concurrent BGSAVE does not count changes twice', () => {
     const { all, primary, slow, letGo } = sending();
     primary.run('CONFIG', 'SET', 'rdb-key-save-delay', '1000');
     primary.run('BGSAVE');
@@ -150,8 +148,8 @@ describe('while a slow replica is sent its file', () => {
   });
 });
 
-describe('the file cannot be read', () => {
-  test.each(['size', 'readPart'] as const)('by %s: replicas ask again, and it is not kept', (call) => {
+describe('an unreadable RDB file on the primary', () => {
+  test.each(['size', 'readPart'] as const)('if %s fails, the file is deleted and the replica syncs again', (call) => {
     const { all, primary, replica } = copying(2);
     const { files } = primary.host;
     const before = files[call];
@@ -170,7 +168,7 @@ describe('the file cannot be read', () => {
   });
 });
 
-describe('at the replica a disk that fails', () => {
+describe('a disk error on the replica', () => {
   const broken = (): never => {
     throw new FileError('EIO', 'Input/output error');
   };
@@ -190,7 +188,7 @@ describe('at the replica a disk that fails', () => {
     ['synced',  `Failed trying to sync the temp DB to disk ${IN}`,
       (files) => logThat(files, { syncInBackground: syncFails })],
     ['read',    `Read error on ${ON}`,                         () => ({ readPart: broken })],
-  ])('when it is %s: the reason is said, and it is asked again', (_, text, failing) => {
+  ])('if the temp file cannot be %s, the error is reported and the sync is retried', (_, text, failing) => {
     const all = loners(2, ...DISK);
     const [primary, replica] = all.nodes as [LittleNode, LittleNode];
     primary.run('SET', 'k', 'v');
@@ -209,7 +207,7 @@ describe('at the replica a disk that fails', () => {
     expect(filesOf(replica)).toEqual(['dump.rdb']);
   });
 
-  test('when it is moved: the keys are served all the same', () => {
+  test('if the temp file cannot be renamed, the sync still succeeds', () => {
     const all = loners(2, ...DISK);
     const [primary, replica] = all.nodes as [LittleNode, LittleNode];
     primary.run('SET', 'k', 'v');

@@ -1,11 +1,9 @@
-/**
- * Who wants the snapshot alone, or a part of it: redis-cli --rdb and --functions-rdb.
- */
+/** Clients that request only the RDB or a filtered one: redis-cli --rdb and --functions-rdb. */
 import { describe, expect, test } from 'vitest';
 import { libraryOf } from '../../persistence/functions/samples.js';
 import { LoneNode, type TestConnection } from '../../support/lone-node.js';
 
-/** All that comes once the snapshot was asked for. */
+/** Returns everything that the client receives after SYNC. */
 function snapshot(...options: readonly (readonly [name: string, value: string])[]): {
   text: string;
   client: TestConnection;
@@ -23,7 +21,7 @@ function snapshot(...options: readonly (readonly [name: string, value: string])[
 }
 
 describe('REPLCONF', () => {
-  test('rdb-only: the snapshot, and the end of the link', () => {
+  test('rdb-only sends the RDB and closes the connection', () => {
     const { text, client, server } = snapshot(['capa', 'eof'], ['rdb-only', '1']);
     expect(text).toMatch(/^\$EOF:[0-9a-f]{40}\r\nREDIS0010/);
     expect(text).toContain('wanted');
@@ -33,7 +31,7 @@ describe('REPLCONF', () => {
     expect(server.log.join('\n')).toMatch(/rdb only replica \(.*\) should be disconnected asap/);
   });
 
-  test('rdb-only: no replica is let in on its snapshot, as nobody keeps the stream since then', () => {
+  test('a replica cannot attach to an rdb-only snapshot, because the backlog is not held for it', () => {
     const conf = ['repl-diskless-sync no', 'repl-backlog-size 16kb', 'rdb-key-save-delay 20000'];
     const server = new LoneNode(...conf);
     const [writer, dumper, replica] = [server.connect(), server.connect(), server.connect()];
@@ -51,7 +49,7 @@ describe('REPLCONF', () => {
     expect(server.log.filter((line) => line.includes('Starting BGSAVE for SYNC'))).toHaveLength(2);
   });
 
-  test.each(['functions', ''])('rdb-filter-only %j: a file without keys', (filter) => {
+  test.each(['functions', ''])('rdb-filter-only %j sends an RDB without keys', (filter) => {
     const { text } = snapshot(['capa', 'eof'], ['rdb-only', '1'], ['rdb-filter-only', filter]);
     expect(text).toMatch(/^\$EOF:[0-9a-f]{40}\r\nREDIS0010/);
     expect(text).toContain('redis-ver');
@@ -59,14 +57,14 @@ describe('REPLCONF', () => {
     expect(text.includes('#!lua name=mine')).toBe(filter === 'functions');
   });
 
-  test('rdb-filter-only of something else is refused', () => {
+  test('rdb-filter-only rejects an unknown filter', () => {
     const client = new LoneNode().connect();
     const ask = (filter: string): string => client.run('REPLCONF', 'rdb-filter-only', filter);
     expect(ask('functions keys')).toBe('-ERR Unsupported rdb-filter-only option: keys\r\n');
     expect(ask("'")).toBe('-ERR Missing rdb-filter-only values\r\n');
   });
 
-  test('who wants a part has to know where it ends', () => {
+  test('rdb-filter-only requires the EOF capability', () => {
     const client = new LoneNode().connect();
     client.say('REPLCONF rdb-filter-only functions');
     client.take();

@@ -16,7 +16,7 @@ const ID = 'a'.repeat(40);
 const EMPTY_RDB = Buffer.from(`REDIS0010\xff${'\0'.repeat(8)}`, 'latin1');
 const resp = (...lines: string[]): string => lines.map((line) => encodeRequest(line.split(' '))).join('');
 
-/** A replica whose primary is the test. */
+/** A replica for which the test plays the primary. */
 function replicaOfTest(...conf: string[]) {
   const { host, node } = following(...conf);
   const handshake = (): void => {
@@ -181,7 +181,7 @@ describe('back-off', () => {
   });
 
   test.each(['disabled', 'swapdb'])(
-    'snapshots that cannot be loaded keep the old data: repl-diskless-load %s',
+    'an RDB that cannot be loaded leaves the old data in place: repl-diskless-load %s',
     (mode) => {
       const { host, node, sync, waitForRetry } = replicaOfTest(`repl-diskless-load ${mode}`);
       sync(goldenFile('of-7.4.rdb').bytes);
@@ -197,7 +197,7 @@ describe('back-off', () => {
   test.each([
     ['disabled', [0, 0, 1, 2]],
     ['swapdb', [0, 0, 0, 0]],
-  ])('a primary that keeps aborting the snapshot: repl-diskless-load %s', (mode, expected) => {
+  ])('retry delays when the primary keeps aborting the transfer: repl-diskless-load %s', (mode, expected) => {
     const { host, handshake, waitForRetry } = replicaOfTest(`repl-diskless-load ${mode}`);
     const delays = Array.from({ length: 4 }, () => {
       handshake();

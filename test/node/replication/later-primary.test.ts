@@ -1,4 +1,4 @@
-/** A replica of a primary of a later version: it takes what has a place here, and names what has none. */
+/** A replica of a newer Redis or Valkey loads supported data and reports unsupported data. */
 import { expect, test } from 'vitest';
 import { goldenFile } from '../../persistence/files.js';
 import { following } from '../../support/one-link.js';
@@ -14,12 +14,12 @@ function synced(name: string) {
   return { host, node };
 }
 
-test.each(['of-7.4.rdb', 'of-valkey-9.rdb'])('the full sync is taken: %s', (name) => {
+test.each(['of-7.4.rdb', 'of-valkey-9.rdb'])('a full sync from a newer primary succeeds: %s', (name) => {
   const { node } = synced(name);
   expect([node.replication.isConnected, node.engine.size]).toEqual([true, 11]);
 });
 
-test('a hash whose fields expire ends it, and the log names the key', () => {
+test('a hash with field TTLs fails the sync, and the log names the key', () => {
   const { host, node } = synced('of-7.4-mortal.rdb');
   expect([node.replication.isConnected, node.engine.size]).toEqual([false, 0]);
   const words = /Failed trying to load the MASTER synchronization DB from disk: 2 of the 4 fields of this hash.*'big'/;

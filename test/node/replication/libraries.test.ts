@@ -1,6 +1,4 @@
-/**
- * Libraries of functions on their way to a copy, and in the stream of a primary that makes and deletes them.
- */
+/** Replication of function libraries, by full sync and in the replication stream. */
 import { describe, expect, test } from 'vitest';
 import { Libraries } from '../../../src/persistence/functions/libraries.js';
 import { FULL_SYNCS, follow, loners } from '../../support/copies.js';
@@ -27,19 +25,19 @@ function synced(...conf: readonly string[]): { all: LittleWorld; primary: Little
   return { all, primary, replica };
 }
 
-/** As a primary that runs functions says it to its replicas. */
+/** Propagates a command to the replicas without running it on the primary. */
 function say(primary: LittleNode, ...args: readonly string[]): void {
   expect(primary.run('DEBUG', 'REPLICATE', ...args)).toBe('+OK\r\n');
 }
 
 describe.each(FULL_SYNCS)('a full sync, %s', (_, conf) => {
-  test('brings those of the primary in place of what was there', () => {
+  test("replaces the replica's libraries with the primary's", () => {
     const { replica } = synced(...conf);
     expect(kept(replica)).toEqual(codes('a', 'b'));
     expect(replica.run('GET', 'k')).toBe('$1\r\nv\r\n');
   });
 
-  test('brings those of its moment, and the stream the rest', () => {
+  test('a FUNCTION DELETE during the sync arrives through the stream', () => {
     const { all, primary, replica } = synced(...conf);
     replica.run('REPLICAOF', 'NO', 'ONE');
     primary.run('SET', 'more', 'v');
@@ -52,7 +50,7 @@ describe.each(FULL_SYNCS)('a full sync, %s', (_, conf) => {
   });
 });
 
-test('one that comes to nothing takes them only where it takes the keys', () => {
+test('an aborted full sync keeps the old libraries only if it keeps the old keys', () => {
   for (const [load, left] of [
     ['swapdb', 1],
     ['on-empty-db', 0],
@@ -70,8 +68,8 @@ test('one that comes to nothing takes them only where it takes the keys', () => 
   }
 });
 
-describe('the stream', () => {
-  test('makes, replaces and deletes them', () => {
+describe('the replication stream', () => {
+  test('loads, replaces and deletes libraries', () => {
     const { all, primary, replica } = synced();
     say(primary, 'FUNCTION', 'LOAD', libraryOf('c').toString());
     say(primary, 'function', 'load', 'REPLACE', libraryOf('a', 'new').toString());
@@ -84,7 +82,7 @@ describe('the stream', () => {
     expect(replica.log.join('\n')).not.toContain('CRITICAL');
   });
 
-  test('in a transaction: at its end, and not before', () => {
+  test('applies FUNCTION LOAD in a transaction only at EXEC', () => {
     const { all, primary, replica } = synced();
     say(primary, 'MULTI');
     say(primary, 'FUNCTION', 'LOAD', libraryOf('c').toString());
@@ -97,7 +95,7 @@ describe('the stream', () => {
     expect(replica.run('GET', 'k')).toBe('$7\r\nchanged\r\n');
   });
 
-  test('RESTORE at the primary is one at the replica', () => {
+  test('propagates FUNCTION RESTORE', () => {
     const { all, primary, replica } = synced();
     const others = new Libraries();
     others.load(libraryOf('a', 'other'), 'append');
@@ -108,7 +106,7 @@ describe('the stream', () => {
     expect(kept(replica)).toEqual(kept(primary));
   });
 
-  test('is written down by a replica with a log', () => {
+  test("library changes are written to the replica's AOF", () => {
     const { all, primary, replica } = synced('appendonly yes', 'repl-diskless-sync no');
     all.pass(1500);
     say(primary, 'FUNCTION', 'LOAD', libraryOf('c').toString());
@@ -120,11 +118,11 @@ describe('the stream', () => {
   });
 });
 
-test('there and back: whoever ran them has them again, with all that changed meanwhile', () => {
+test('a former primary gets the current libraries back from the promoted replica', () => {
   const { all, primary, replica } = synced();
   say(primary, 'FUNCTION', 'LOAD', libraryOf('c').toString());
   all.pass(10);
-  librariesOf(primary).clear(); // a new machine in its place
+  librariesOf(primary).clear(); // simulates a replaced machine
   replica.run('REPLICAOF', 'NO', 'ONE');
   replica.run('SET', 'later', 'v');
   primary.run('SET', 'lost', 'v');

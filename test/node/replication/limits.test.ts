@@ -1,13 +1,11 @@
-/**
- * What a primary keeps for its replicas, and for how long; and what it shows of them.
- */
+/** Limits on what a primary buffers for its replicas, and what it reports about them. */
 import { expect, test } from 'vitest';
 import { expectSame, family, field, pair } from '../../support/copies.js';
 import type { LittleNode } from '../../support/little-world.js';
 
 const FREED = 'notice: Replication backlog freed after 3 seconds without connected replicas.';
 
-test('repl-backlog-ttl: the backlog goes some time after the last replica, and with it the history', () => {
+test('repl-backlog-ttl frees the backlog and changes the replication ID after the last replica disconnects', () => {
   const { all, primary, replica } = pair('repl-backlog-ttl 3');
   const id = field(primary, 'master_replid');
   replica.isUp = false;
@@ -25,7 +23,7 @@ test('repl-backlog-ttl: the backlog goes some time after the last replica, and w
   expectSame(primary, replica);
 });
 
-test('repl-backlog-ttl 0: it stays for good', () => {
+test('repl-backlog-ttl 0 never frees the backlog', () => {
   const { all, primary, replica } = pair('repl-backlog-ttl 0');
   replica.isUp = false;
   all.breakLinks();
@@ -34,7 +32,7 @@ test('repl-backlog-ttl 0: it stays for good', () => {
   expect(field(primary, 'repl_backlog_active')).toBe('1');
 });
 
-test('repl-backlog-ttl: the backlog of who has a replica, or is one, stays', () => {
+test('repl-backlog-ttl does not apply to a replica or to a primary with a replica', () => {
   const { all, nodes } = family(3, 'repl-backlog-ttl 3');
   const [primary, replica, other] = nodes as [LittleNode, LittleNode, LittleNode];
   other.isUp = false;
@@ -42,7 +40,7 @@ test('repl-backlog-ttl: the backlog of who has a replica, or is one, stays', () 
   for (const node of [primary, replica]) expect(field(node, 'repl_backlog_active')).toBe('1');
 });
 
-test('client-output-buffer-limit replica: who lags by more is sent away, and comes back', () => {
+test('a replica over its client-output-buffer-limit is disconnected and syncs again', () => {
   const { all, primary, replica } = pair('client-output-buffer-limit replica 2mb 0 0', 'repl-backlog-size 16kb');
   const [client] = primary.node.replication.replicas.clients;
   const isFull = 2 ** 20;
@@ -61,7 +59,7 @@ test('client-output-buffer-limit replica: who lags by more is sent away, and com
   expectSame(primary, replica);
 });
 
-test('maxmemory: what a replica that lags has still to read makes no key go', () => {
+test('the backlog held for a lagging replica does not cause evictions', () => {
   const limits = ['maxmemory 3mb', 'maxmemory-policy allkeys-random', 'client-output-buffer-limit replica 0 0 0'];
   const { all, primary } = pair('repl-backlog-size 16kb', ...limits);
   const [client] = primary.node.replication.replicas.clients;
@@ -72,7 +70,7 @@ test('maxmemory: what a replica that lags has still to read makes no key go', ()
   expect([field(primary, 'evicted_keys'), primary.run('EXISTS', 'k', 'big')]).toEqual(['0', ':2\r\n']);
 });
 
-test('replica-announce-ip, -port, replica-announced, replica-priority: what others are told of a replica', () => {
+test('INFO and ROLE report replica-announce-ip, replica-announce-port, replica-announced and replica-priority', () => {
   const announced = ['replica-announce-ip 10.9.8.7', 'replica-announce-port 7777', 'replica-announced no'];
   const { primary, replica } = pair(...announced, 'replica-priority 7');
   expect(field(primary, 'slave0')).toMatch(/^ip=10\.9\.8\.7,port=7777,state=online,/);

@@ -1,14 +1,12 @@
-/**
- * How a replica obeys: time that has run out, errors that must not be, memory, and writes of its own.
- */
+/** How a replica applies its primary's stream: expiry, errors, memory limits and local writes. */
 import { describe, expect, test } from 'vitest';
 import { viewOf } from '../../../src/base/bytes.js';
 import { expectSame, field, follow, loners, pair } from '../../support/copies.js';
 import type { LittleNode } from '../../support/little-world.js';
 import { LoneNode } from '../../support/lone-node.js';
 
-describe('time', () => {
-  test('a replica hides dead keys, removes none, and its primary finds them still', () => {
+describe('expiry on a replica', () => {
+  test("expired keys are hidden from clients but stay visible to the primary's commands", () => {
     const { all, primary, replica } = pair();
     primary.run('DEBUG', 'SET-ACTIVE-EXPIRE', '0');
     primary.run('SET', 'n', '41', 'PX', '50');
@@ -25,7 +23,7 @@ describe('time', () => {
     expect(replica.run('GET', 'n')).toBe('$2\r\n42\r\n');
   });
 
-  test('it goes when the primary says so', () => {
+  test('an expired key is deleted when the primary propagates the deletion', () => {
     const { all, primary, replica } = pair();
     primary.run('SET', 'n', '41', 'PX', '50');
     all.pass(500);
@@ -33,7 +31,7 @@ describe('time', () => {
     expect(replica.run('DEBUG', 'DIGEST')).toBe(primary.run('DEBUG', 'DIGEST'));
   });
 
-  test('a moment that has passed is kept until the DEL comes', () => {
+  test('a key given an expire time in the past is hidden but not deleted', () => {
     const { all, primary, replica } = pair();
     primary.run('DEBUG', 'REPLICATE', 'PEXPIREAT', 'k', '1000');
     all.pass(500);
@@ -42,7 +40,7 @@ describe('time', () => {
   });
 });
 
-test('a pause holds back clients, not the primary', () => {
+test("CLIENT PAUSE on a replica does not pause the primary's stream", () => {
   const { all, primary, replica } = pair();
   replica.run('CLIENT', 'PAUSE', '1000', 'WRITE');
   primary.run('SET', 'k', 'in the pause');
@@ -55,7 +53,7 @@ test('a pause holds back clients, not the primary', () => {
   expect(replica.run('GET', 'n')).toBe('$1\r\n2\r\n');
 });
 
-test('users of the replica limit clients, not the primary', () => {
+test("ACL rules on a replica do not apply to the primary's stream", () => {
   const { all, primary, replica } = pair();
   const client = replica.run('ACL', 'SETUSER', 'default', 'resetkeys', '-@all', '+get', '~k');
   primary.run('SET', 'k', 'v');
@@ -69,8 +67,8 @@ test('users of the replica limit clients, not the primary', () => {
   expect(replica.run('GET', 'n')).toMatch(/^-NOPERM/);
 });
 
-describe('a replica that takes writes', () => {
-  test('lets its own keys die, and waits with those of its primary', () => {
+describe('a writable replica', () => {
+  test("expires its own keys but not the primary's", () => {
     const { all, primary, replica } = pair('replica-read-only no');
     primary.run('DEBUG', 'SET-ACTIVE-EXPIRE', '0');
     primary.run('SET', 'theirs', 'v', 'PX', '50');
@@ -84,11 +82,11 @@ describe('a replica that takes writes', () => {
     expect(field(replica, 'slave_expires_tracked_keys')).toBe('54');
     all.pass(5000);
     expect(replica.run('EXISTS', 'own', 'other', 'kept')).toBe(':1\r\n');
-    expect(replica.run('DBSIZE')).toBe(':53\r\n'); // k, theirs, kept, and fifty that live
+    expect(replica.run('DBSIZE')).toBe(':53\r\n'); // k, theirs, kept and the fifty long-lived keys
     expect(field(replica, 'slave_expires_tracked_keys')).toBe('50');
   });
 
-  test('a write finds a dead key gone', () => {
+  test('treats an expired key as missing on a write', () => {
     const { all, primary, replica } = pair('replica-read-only no');
     primary.run('DEBUG', 'SET-ACTIVE-EXPIRE', '0');
     primary.run('SET', 'n', '41', 'PX', '50');
@@ -138,7 +136,7 @@ describe('errors on the link', () => {
     ['GET k', ["'Replica can't interact with the keyspace' after processing the command 'get'"]],
     ['RESET', ["'can only reset normal client connections' after processing the command 'reset'"]],
     ['NOSUCH', ["'unknown command 'NOSUCH', with args beginning with: ' after processing the command '<unknown>'"]],
-  ])('who asked for the stream and says %s is sent away', (command, errors) => {
+  ])('a replica that sends %s is disconnected', (command, errors) => {
     const server = new LoneNode('repl-diskless-sync-delay 100');
     const other = server.connect();
     const replica = server.connect();
@@ -158,18 +156,18 @@ describe('errors on the link', () => {
   });
 });
 
-describe('a stream that is none', () => {
+describe('a corrupt replication stream', () => {
   test.each([
-    ['words without an array', 'SET torn x\r\n'],
-    ['a length that is no number', '*2\r\n$x\r\n'],
-  ])('%s: not run, and the data is asked for anew', (_, text) => {
+    ['an inline command', 'SET torn x\r\n'],
+    ['a non-numeric length', '*2\r\n$x\r\n'],
+  ])('%s is not executed and causes a full sync', (_, text) => {
     const { all, primary, replica } = pair();
     const bytes = Buffer.from(text);
     primary.node.replication.append(bytes, 0, bytes.length, viewOf(bytes));
     primary.run('SET', 'after', 'v');
     all.pass(1);
     expect(replica.run('GET', 'torn')).toBe('$-1\r\n');
-    expect(field(replica, 'slave_repl_offset')).toBe('1'); // as redis says where nothing can be gone on with
+    expect(field(replica, 'slave_repl_offset')).toBe('1'); // Redis reports 1 when there is no cached master
     expect(replica.log.filter((line) => line.includes('Receiving inline protocol from master'))).toHaveLength(
       text.startsWith('*') ? 0 : 1,
     );
@@ -179,7 +177,7 @@ describe('a stream that is none', () => {
     expect(field(primary, 'sync_full')).toBe('2');
   });
 
-  test('line ends alone are a sign of life', () => {
+  test('bare newlines are accepted as keepalives', () => {
     const { all, primary, replica } = pair();
     const bytes = Buffer.from('\n\r\n');
     primary.node.replication.append(bytes, 0, bytes.length, viewOf(bytes));
@@ -190,7 +188,7 @@ describe('a stream that is none', () => {
   });
 });
 
-describe('a disk that takes nothing', () => {
+describe('a replica with a disk error', () => {
   test.each([
     ['no', ['Replica was unable to write command to disk.'], 0],
     ['yes', [], 1],
@@ -210,7 +208,7 @@ describe('a disk that takes nothing', () => {
   });
 });
 
-describe('a link for which little may be gathered', () => {
+describe("Nagle's algorithm on the replica's socket", () => {
   test.each(['yes', 'no'])('repl-disable-tcp-nodelay %s', (gathers) => {
     const all = loners(2, `repl-disable-tcp-nodelay ${gathers}`);
     const [primary, replica] = all.nodes as [LittleNode, LittleNode];
@@ -242,7 +240,7 @@ describe('memory', () => {
     ['a command', [['SET', 'big', VALUE]]],
     ['a command in EXEC', [['MULTI'], ['SET', 'big', VALUE], ['EXEC']]],
     ['a script of an older primary', [['EVAL', "return redis.call('SET', KEYS[1], ARGV[1])", '1', 'big', VALUE]]],
-  ])('%s that has no room at a replica ends it: it must not go on without the key', (_, commands) => {
+  ])('a replica exits instead of losing a key when %s runs out of memory', (_, commands) => {
     const { all, primary, replica } = pair();
     const fatal: string[] = [];
     replica.node.fatal = (reason) => void fatal.push(reason);

@@ -1,13 +1,11 @@
-/**
- * Roles change: who is promoted, who follows, who may do what meanwhile, and what each says of it.
- */
+/** Roles and role changes: promotion, FAILOVER, SHUTDOWN, and what each role accepts and reports. */
 import { describe, expect, test } from 'vitest';
 import { ERRORS } from '../../../src/base/errors.js';
 import { expectSame, family, field, follow, loners } from '../../support/copies.js';
 import type { LittleNode, LittleWorld } from '../../support/little-world.js';
 
 describe('a promotion', () => {
-  test('the others, and the old primary, go on with the new one without a full sync', () => {
+  test('the old primary and the other replicas resync partially with the new primary', () => {
     const { all, nodes } = family(3);
     const [old, fresh, other] = nodes as [LittleNode, LittleNode, LittleNode];
     const former = field(old, 'master_replid');
@@ -35,7 +33,7 @@ describe('a promotion', () => {
     expect(old.log).toContain(lost);
   });
 
-  test('an old primary that wrote more in vain is synced anew', () => {
+  test('an old primary with extra writes needs a full sync', () => {
     const { all, nodes } = family(2);
     const [old, fresh] = nodes as [LittleNode, LittleNode];
     fresh.run('REPLICAOF', 'NO', 'ONE');
@@ -47,7 +45,7 @@ describe('a promotion', () => {
     expectSame(fresh, old);
   });
 
-  test('replicas of the promoted one stay with it', () => {
+  test('sub-replicas of the promoted replica need no full sync', () => {
     const all = loners(3);
     const [top, middle, bottom] = all.nodes as [LittleNode, LittleNode, LittleNode];
     top.run('SET', 'k', 'v');
@@ -64,7 +62,7 @@ describe('a promotion', () => {
 });
 
 describe('a replica', () => {
-  test('takes writes from its primary only', () => {
+  test('rejects client writes with READONLY', () => {
     const { nodes } = family(2);
     expect(nodes[1]?.run('SET', 'k', 'x')).toBe("-READONLY You can't write against a read only replica.\r\n");
     nodes[1]?.run('MULTI');
@@ -73,13 +71,13 @@ describe('a replica', () => {
     expect(nodes[1]?.run('GET', 'k')).toBe('$1\r\nv\r\n');
   });
 
-  test('may be told to take them from others too', () => {
+  test('accepts client writes with replica-read-only no', () => {
     const { nodes } = family(2, 'replica-read-only no');
     expect(nodes[1]?.run('SET', 'mine', 'x')).toBe('+OK\r\n');
     expect(nodes[0]?.run('GET', 'mine')).toBe('$-1\r\n');
   });
 
-  test('says in ROLE and INFO whom it copies, and how far it is', () => {
+  test('reports its primary and offset in ROLE and INFO', () => {
     const { all, nodes } = family(2);
     const [primary, replica] = nodes as [LittleNode, LittleNode];
     all.pass(2000);
@@ -95,7 +93,7 @@ describe('a replica', () => {
     expect(replica.text('CLIENT', 'LIST', 'TYPE', 'master')).toMatch(/ flags=M /);
   });
 
-  test('says so in its configuration, as long as it is one', () => {
+  test('shows its primary in CONFIG GET replicaof until it is promoted', () => {
     const { nodes } = family(2);
     const replica = nodes[1] as LittleNode;
     expect(replica.run('CONFIG', 'GET', 'replicaof')).toContain('127.0.0.1 7000');
@@ -103,7 +101,7 @@ describe('a replica', () => {
     expect(replica.run('CONFIG', 'GET', 'replicaof')).toBe('*2\r\n$9\r\nreplicaof\r\n$0\r\n\r\n');
   });
 
-  test('without its primary serves what it has, or nothing if so configured', () => {
+  test('serves stale data while the link is down, unless replica-serve-stale-data is no', () => {
     const { all, nodes } = family(2);
     const [primary, replica] = nodes as [LittleNode, LittleNode];
     primary.isUp = false;
@@ -117,7 +115,7 @@ describe('a replica', () => {
     expect(replica.run('INFO', 'replication')).toMatch(/^\$/);
   });
 
-  test('takes a script for a command that does what the script declares', () => {
+  test('accepts or rejects a script by its declared flags', () => {
     const { all, nodes } = family(2);
     const [primary, replica] = nodes as [LittleNode, LittleNode];
     primary.isUp = false;
@@ -131,7 +129,7 @@ describe('a replica', () => {
     expect(answers()).toEqual([readOnly, down, ':1\r\n', readOnly]);
   });
 
-  test('counts the silence from the moment its link was killed, not from when the end was heard of', () => {
+  test('measures the link downtime from CLIENT KILL, not from the close event', () => {
     const { all, nodes } = family(2, 'enable-debug-command yes');
     const [primary, replica] = nodes as [LittleNode, LittleNode];
     primary.run('CLIENT', 'PAUSE', '60000');
@@ -150,7 +148,7 @@ describe('a replica', () => {
     expect(Number(field(replica, 'master_link_down_since_seconds'))).toBeGreaterThanOrEqual(20);
   });
 
-  test('notices a primary that falls silent', () => {
+  test('times out an unresponsive primary', () => {
     const { all, nodes } = family(2, 'repl-timeout 3', 'repl-ping-replica-period 1');
     const [primary, replica] = nodes as [LittleNode, LittleNode];
     all.pass(10_000);
@@ -160,7 +158,7 @@ describe('a replica', () => {
     expect(replica.log.join('\n')).toContain('MASTER timeout: no data nor PING received...');
   });
 
-  test('keeps what its primary has not buried: keys whose time has come are hidden', () => {
+  test('hides an expired key until the primary deletes it', () => {
     const { all, nodes } = family(2);
     const [primary, replica] = nodes as [LittleNode, LittleNode];
     primary.run('DEBUG', 'SET-ACTIVE-EXPIRE', '0');
@@ -186,11 +184,11 @@ describe('passwords', () => {
     return { all, primary, replica };
   }
 
-  test('the right one', () => {
+  test('a replica with the correct masterauth connects', () => {
     expect(field(guarded('secret').replica, 'master_link_status')).toBe('up');
   });
 
-  test('a wrong password is said in INFO', () => {
+  test('a wrong password is reported in INFO', () => {
     const { all, replica } = guarded('wrong');
     expect(field(replica, 'master_link_error')).toMatch(/^WRONGPASS /);
     expect(replica.log.join('\n')).toContain('warning: Unable to AUTH to MASTER: -WRONGPASS');
@@ -200,13 +198,13 @@ describe('passwords', () => {
     expect(field(replica, 'master_link_error')).toBe('');
   });
 
-  test('a missing one too', () => {
+  test('a missing masterauth is reported in INFO and the log', () => {
     const { replica } = guarded('');
     expect(field(replica, 'master_link_error')).toContain("'masterauth' is not set");
     expect(replica.log.join('\n')).toContain("'masterauth' is not set");
   });
 
-  test.each(['', 'wrong'])('it is said while the next try has said nothing yet: password "%s"', (password) => {
+  test.each(['', 'wrong'])('master_link_error stays set during retries: password "%s"', (password) => {
     const { all, replica } = guarded(password);
     const silent: number[] = [];
     for (let ms = 0; ms < 3000; ms++) {
@@ -217,8 +215,8 @@ describe('passwords', () => {
   });
 });
 
-describe('writes that need replicas', () => {
-  test('are refused from the start on, in a transaction too', () => {
+describe('min-replicas-to-write', () => {
+  test('rejects writes from startup, also in a transaction', () => {
     const server = loners(1, 'min-replicas-to-write 1').nodes[0] as LittleNode;
     expect(server.run('SET', 'k', 'x')).toBe('-NOREPLICAS Not enough good replicas to write.\r\n');
     server.run('MULTI');
@@ -228,7 +226,7 @@ describe('writes that need replicas', () => {
     expect(server.run('SET', 'k', 'x')).toBe('+OK\r\n');
   });
 
-  test('are refused while too few keep up', () => {
+  test('rejects writes while too few replicas are within the maximum lag', () => {
     const { all, nodes } = family(2);
     const [primary, replica] = nodes as [LittleNode, LittleNode];
     primary.run('CONFIG', 'SET', 'min-replicas-to-write', '1');
@@ -244,7 +242,7 @@ describe('writes that need replicas', () => {
 });
 
 describe('FAILOVER', () => {
-  test('hands the role over, and nothing is lost', () => {
+  test('swaps roles with the target without a full sync', () => {
     const { all, nodes } = family(3);
     const [old, fresh, other] = nodes as [LittleNode, LittleNode, LittleNode];
     all.pass(1100);
@@ -261,16 +259,16 @@ describe('FAILOVER', () => {
   });
 
   test.each<[string, string[], string]>([
-    ['nobody to hand it to', ['TO', '127.0.0.1', '9'], 'FAILOVER target HOST and PORT is not a replica.'],
+    ['rejects an unknown target', ['TO', '127.0.0.1', '9'], 'FAILOVER target HOST and PORT is not a replica.'],
     ['force without a target', ['FORCE'], 'FAILOVER with force option requires both a timeout and target HOST and IP.'],
-    ['a timeout of nothing', ['TIMEOUT', '0'], 'FAILOVER timeout must be greater than 0'],
+    ['rejects a timeout of 0', ['TIMEOUT', '0'], 'FAILOVER timeout must be greater than 0'],
     ['nothing to abort', ['ABORT'], 'No failover in progress.'],
     ['nonsense', ['NOW'], 'syntax error'],
   ])('%s', (_, args, text) => {
     expect(family(2).nodes[0]?.run('FAILOVER', ...args)).toBe(`-ERR ${text}\r\n`);
   });
 
-  test('hands it to nobody but the target, though others are in step before', () => {
+  test('waits for the target even if another replica is caught up', () => {
     const { all, nodes } = family(3);
     const [old, other, target] = nodes as [LittleNode, LittleNode, LittleNode];
     all.pass(1100);
@@ -284,7 +282,7 @@ describe('FAILOVER', () => {
     expect([field(other, 'role'), field(target, 'role')]).toEqual(['slave', 'master']);
   });
 
-  test('a target that does not catch up in time keeps its role', () => {
+  test('is aborted if the target does not catch up before the timeout', () => {
     const { all, nodes } = family(2);
     const [primary, replica] = nodes as [LittleNode, LittleNode];
     all.pass(1100);
@@ -313,16 +311,16 @@ describe('SHUTDOWN', () => {
     return { all, primary, replica, ends };
   }
 
-  test('waits for replicas that lag', () => {
+  test('waits for lagging replicas', () => {
     const { all, primary, replica, ends } = ending();
     expect(Number(field(primary, 'shutdown_in_milliseconds'))).toBeGreaterThan(9000);
     replica.isUp = true;
-    all.pass(1500); // the answer to GETACK does not count GETACK itself: the next ACK does
+    all.pass(1500); // the reply to GETACK excludes GETACK itself; the next ACK includes it
     expect(ends[0]).toBe(0);
     expect(primary.log.join('\n')).toContain('1 of 1 replicas are in sync when shutting down.');
   });
 
-  test('but not for ever', () => {
+  test('stops waiting after shutdown-timeout', () => {
     const { all, primary, ends } = ending();
     all.pass(11_000);
     expect(ends[0]).toBe(0);
@@ -331,7 +329,7 @@ describe('SHUTDOWN', () => {
     expect(log).toContain('0 of 1 replicas are in sync when shutting down.');
   });
 
-  test('may be taken back: writes go on', () => {
+  test('ABORT cancels the wait and resumes writes', () => {
     const { primary, ends } = ending();
     expect(primary.run('SHUTDOWN', 'ABORT')).toBe('+OK\r\n');
     expect(primary.run('SET', 'k', 'y')).toBe('+OK\r\n');
@@ -339,8 +337,8 @@ describe('SHUTDOWN', () => {
   });
 });
 
-describe('a replica that lags', () => {
-  /** Its link takes nothing, and so much is written. */
+describe('a lagging replica', () => {
+  /** Blocks the replica's socket and writes `bytes` bytes on the primary. */
   function lagging(limit: string, bytes: number): { all: LittleWorld; primary: LittleNode } {
     const { all, nodes } = family(2);
     const [primary, replica] = nodes as [LittleNode, LittleNode];
@@ -353,26 +351,26 @@ describe('a replica that lags', () => {
     return { all, primary };
   }
 
-  test('is sent away beyond its limit', () => {
+  test('is disconnected above its output buffer limit', () => {
     const { primary } = lagging('replica 3mb 0 0', 4_000_000);
     expect(field(primary, 'connected_slaves')).toBe('0');
     expect(primary.log.join('\n')).toContain('scheduled to be closed ASAP for overcoming of output buffer limits.');
   });
 
-  test('is not for what the backlog holds anyway', () => {
+  test('is not disconnected for lag within repl-backlog-size', () => {
     const { primary } = lagging('replica 100kb 0 0', 0);
     primary.run('CONFIG', 'SET', 'repl-backlog-size', '10mb');
     for (let i = 0; i < 20; i++) primary.run('SET', 'big', 'x'.repeat(100_000));
     expect(field(primary, 'connected_slaves')).toBe('1');
   });
 
-  test('holds the stream in the backlog, and nowhere else', () => {
+  test('holds the stream only in the shared backlog', () => {
     const { primary } = lagging('replica 0 0 0', 4_000_000);
     expect(Number(field(primary, 'repl_backlog_histlen'))).toBeGreaterThan(4_000_000);
     expect(Number(field(primary, 'mem_total_replication_buffers'))).toBeLessThan(5_500_000);
   });
 
-  test("is not counted twice: what waits in its link is the backlog's", () => {
+  test('does not have its queued socket bytes counted in addition to the backlog', () => {
     const { primary } = lagging('replica 0 0 0', 0);
     const buffers = Number(field(primary, 'mem_total_replication_buffers'));
     expect(Number(field(primary, 'used_memory')) - buffers).toBeLessThan(2 ** 21);

@@ -1,6 +1,6 @@
 /**
- * The loop is nobody's for long: work is counted for each turn, on a machine where a byte that is loaded or sent and a
- * command that is run have their price in time.
+ * Replication must not block the event loop for long. The tests assign a simulated cost to each byte and command and
+ * measure the work done in each iteration.
  */
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { encodeRequest } from '../../../src/resp/reply-reader.js';
@@ -12,10 +12,10 @@ import { following, type OneLinkHost } from '../../support/one-link.js';
 import type { Node } from '../../../src/node/node.js';
 
 const MOST_MS = 20;
-/** What the system hands over in one turn, if it has it: libuv reads so often before it looks at others. */
+/** The most that libuv reads from one socket in one event-loop iteration. */
 const CHUNK_BYTES = 64 * 1024;
 const CHUNKS_A_TURN = 32;
-/** A machine that is not quick: 10 MB are loaded in a second, and two hundred thousand commands run. */
+/** A slow machine that loads 10 MB or runs 200,000 commands per second. */
 const MS_A_BYTE = 0.0001;
 const MS_A_COMMAND = 0.005;
 
@@ -31,7 +31,7 @@ const populated = (keys: number): Buffer => {
   return Buffer.from(server.host.pages.get('dump.rdb') ?? []);
 };
 
-/** Feeds as libuv does, until all is taken and nothing is left to do; the longest turn, in ms of work. */
+/** Feeds bytes as libuv does until all work is done. Returns the longest iteration in simulated ms. */
 function deliver(host: OneLinkHost, bytes: Buffer, work: () => number): number {
   let longest = 0;
   let at = 0;
@@ -44,7 +44,7 @@ function deliver(host: OneLinkHost, bytes: Buffer, work: () => number): number {
       at += CHUNK_BYTES;
     }
     host.turnIsOver();
-    host.pass(1); // a file was synced, beside this
+    host.pass(1); // lets a background fsync complete
     longest = Math.max(longest, work() - before);
     idle = at === from && work() === before ? idle + 1 : 0;
   }
@@ -52,7 +52,7 @@ function deliver(host: OneLinkHost, bytes: Buffer, work: () => number): number {
   return longest;
 }
 
-/** Work makes time pass. */
+/** Advances the clock in proportion to the work done. */
 function priced(host: OneLinkHost, node: Node): () => number {
   let loaded = 0;
   const feed = RdbLoader.prototype.feed;
@@ -66,24 +66,27 @@ function priced(host: OneLinkHost, node: Node): () => number {
   return work;
 }
 
-describe('at a replica', () => {
+describe('a replica', () => {
   const file = populated(KEYS);
 
-  test.each(['disabled', 'on-empty-db', 'swapdb'])('that loads with repl-diskless-load %s', (mode) => {
-    const { host, node } = following(`repl-diskless-load ${mode}`);
-    host.countsTurns = true;
-    host.hear('+PONG\r\n');
-    host.hear('+OK\r\n+OK\r\n');
-    host.hear(`+FULLRESYNC ${'a'.repeat(40)} 0\r\n$${file.length}\r\n`);
-    const work = priced(host, node);
-    const longest = deliver(host, file, work);
-    expect(node.engine.size).toBe(KEYS);
-    expect(node.replication.isConnected).toBe(true);
-    expect(work()).toBeGreaterThan(5 * MOST_MS);
-    expect(longest).toBeLessThan(MOST_MS);
-  });
+  test.each(['disabled', 'on-empty-db', 'swapdb'])(
+    'loads the RDB in short slices with repl-diskless-load %s',
+    (mode) => {
+      const { host, node } = following(`repl-diskless-load ${mode}`);
+      host.countsTurns = true;
+      host.hear('+PONG\r\n');
+      host.hear('+OK\r\n+OK\r\n');
+      host.hear(`+FULLRESYNC ${'a'.repeat(40)} 0\r\n$${file.length}\r\n`);
+      const work = priced(host, node);
+      const longest = deliver(host, file, work);
+      expect(node.engine.size).toBe(KEYS);
+      expect(node.replication.isConnected).toBe(true);
+      expect(work()).toBeGreaterThan(5 * MOST_MS);
+      expect(longest).toBeLessThan(MOST_MS);
+    },
+  );
 
-  test('that has to load what came before it hears more, however many turns that takes', () => {
+  test('pauses reading until the received RDB is loaded', () => {
     const { host, node } = following();
     host.countsTurns = true;
     host.hear('+PONG\r\n');
@@ -92,7 +95,7 @@ describe('at a replica', () => {
     host.lookMicros = MOST_MS * 1000;
     host.hear(`+FULLRESYNC ${'a'.repeat(40)} 0\r\n$${small.length}\r\n${small.toString('latin1')}`);
     for (let turn = 0; turn < 3; turn++) {
-      host.turnIsOver(); // the file is not on disk yet
+      host.turnIsOver(); // the fsync has not completed yet
       expect([host.isPaused, node.engine.size]).toEqual([true, 0]);
     }
     host.pass(1);
@@ -100,7 +103,7 @@ describe('at a replica', () => {
     expect([host.isPaused, node.engine.size]).toEqual([false, 10]);
   });
 
-  test('that catches up with the stream', () => {
+  test('applies a long replication stream in short slices', () => {
     const { host, node } = following();
     host.countsTurns = true;
     host.hear('+PONG\r\n');
@@ -116,8 +119,8 @@ describe('at a replica', () => {
   });
 });
 
-describe('at a primary', () => {
-  test('a replica that lagged is sent a part of the backlog in each turn, be its link as quick as it may', () => {
+describe('a primary', () => {
+  test('sends a lagging replica a bounded amount per iteration, even over a fast link', () => {
     const { all, nodes } = family(2, 'repl-backlog-size 30mb', 'client-output-buffer-limit replica 0 0 0');
     const [primary] = nodes as [LittleNode, LittleNode];
     const [replica] = primary.node.replication.replicas.clients;

@@ -1,13 +1,11 @@
-/**
- * Two nodes and a link: how one comes to have the keys of the other, and keeps having them.
- */
+/** Full syncs and partial resyncs between nodes. */
 import { describe, expect, test } from 'vitest';
 import { expectSame, FULL_SYNCS, field, fillNextLink, follow, loners } from '../../support/copies.js';
 import type { LittleNode, LittleWorld } from '../../support/little-world.js';
 import { ServerOn } from '../persistence/server-on.js';
 import { some } from '../../support/tries.js';
 
-/** Keys of all types and sizes, mortal ones among them, in two databases. */
+/** Creates keys of various types and sizes in two databases, including a volatile one. */
 function fill(node: LittleNode): void {
   for (let i = 0; i < 200; i++) node.run('SET', `key:${i}`, `value ${i}`.repeat(1 + (i % 7)));
   node.run('SET', 'mortal', 'v', 'PX', '3600000');
@@ -22,7 +20,7 @@ function fill(node: LittleNode): void {
 }
 
 describe.each(FULL_SYNCS)('a full sync, %s', (_, conf) => {
-  test('brings all keys, and the stream the rest', () => {
+  test('copies all keys, and later writes arrive through the stream', () => {
     const all = loners(2, ...conf);
     const [primary, replica] = all.nodes as [LittleNode, LittleNode];
     fill(primary);
@@ -43,7 +41,7 @@ describe.each(FULL_SYNCS)('a full sync, %s', (_, conf) => {
     );
   });
 
-  test('while keys are written', () => {
+  test('stays consistent with concurrent writes', () => {
     const all = loners(2, ...conf);
     const [primary, replica] = all.nodes as [LittleNode, LittleNode];
     fill(primary);
@@ -59,7 +57,7 @@ describe.each(FULL_SYNCS)('a full sync, %s', (_, conf) => {
   });
 });
 
-test('a few keys are loaded at once, on a slow machine too: nobody is told LOADING', () => {
+test('a small RDB is loaded in one slice, so clients never see LOADING, even on a slow machine', () => {
   const all = loners(2);
   const [primary, replica] = all.nodes as [LittleNode, LittleNode];
   fill(primary);
@@ -70,7 +68,7 @@ test('a few keys are loaded at once, on a slow machine too: nobody is told LOADI
   const later = replica.host.endOfIteration.bind(replica.host);
   replica.host.endOfIteration = (run) =>
     later(() => {
-      ask(); // a client comes in wherever the node lets go
+      ask(); // a client sends a command whenever the node yields
       run();
     });
   replica.host.lookMicros = 20_000;
@@ -86,8 +84,8 @@ test('a few keys are loaded at once, on a slow machine too: nobody is told LOADI
 const filesOf = (node: LittleNode): string[] => [...node.host.pages.keys()].filter((name) => name.includes('rdb'));
 
 describe.each([
-  ['by way of a file', 'no', '1'],
-  ['straight to sockets', 'yes', '0'],
+  ['disk-based', 'no', '1'],
+  ['diskless', 'yes', '0'],
 ])('INFO during a full sync, %s', (_, diskless, saves) => {
   const figures = (node: LittleNode): readonly string[] =>
     ['bgsave_in_progress', 'current_bgsave_time_sec', 'last_bgsave_time_sec', 'saves'].map((name) =>
@@ -103,7 +101,7 @@ describe.each([
     return { all, primary, replica };
   }
 
-  test('tells for how long the snapshot is being made, and then how long it took', () => {
+  test('reports the current and then the final duration of the snapshot', () => {
     const { all, primary, replica } = slowly();
     expect(figures(primary)).toEqual(['1', '0', '-1', saves]);
     all.pass(2000);
@@ -113,7 +111,7 @@ describe.each([
     expect(figures(primary)).toEqual(['0', '-1', '3', saves]);
   });
 
-  test('so too when nobody wants it any more', () => {
+  test('reports the duration of a snapshot that is aborted', () => {
     const { all, primary, replica } = slowly();
     all.pass(2000);
     primary.run('CONFIG', 'SET', 'save', '');
@@ -123,7 +121,7 @@ describe.each([
   });
 });
 
-describe('the file of a snapshot', () => {
+describe('the RDB file of a disk-based sync', () => {
   function synced(...conf: readonly string[]): { all: LittleWorld; primary: LittleNode; replica: LittleNode } {
     const all = loners(2, 'repl-diskless-sync no', ...conf);
     const [primary, replica] = all.nodes as [LittleNode, LittleNode];
@@ -134,7 +132,7 @@ describe('the file of a snapshot', () => {
     return { all, primary, replica };
   }
 
-  test('becomes that of the last save, at both ends', () => {
+  test('becomes dump.rdb on both the primary and the replica', () => {
     const { primary, replica } = synced('save 3600 1');
     for (const node of [primary, replica]) {
       expect(filesOf(node)).toEqual(['dump.rdb']);
@@ -147,7 +145,7 @@ describe('the file of a snapshot', () => {
     expect(primary.log.filter((line) => line.includes('Background saving started'))).toHaveLength(1);
   });
 
-  test('gives way to one that was made while it was sent', () => {
+  test('does not replace a newer SAVE made during the transfer', () => {
     const { all, primary, replica } = synced('save 3600 1');
     replica.run('REPLICAOF', 'NO', 'ONE');
     replica.run('SET', 'mine', 'x');
@@ -167,13 +165,13 @@ describe('the file of a snapshot', () => {
     expect(later.say('EXISTS later')).toBe(':1\r\n');
   });
 
-  test.each(['yes', 'no'])('is removed where nothing is ever saved: rdb-del-sync-files %s', (removes) => {
+  test.each(['yes', 'no'])('is deleted if persistence is disabled: rdb-del-sync-files %s', (removes) => {
     const { primary, replica } = synced(`rdb-del-sync-files ${removes}`);
     expect(filesOf(primary)).toEqual([]);
     expect(filesOf(replica)).toEqual([]);
   });
 
-  test('is for those, too, who come while it is made, and not broken off while one of them waits', () => {
+  test('is shared with a replica that arrives during the save, and continues if the first one leaves', () => {
     const all = loners(3, 'repl-diskless-sync no', 'rdb-key-save-delay 5000');
     const [primary, one, other] = all.nodes as [LittleNode, LittleNode, LittleNode];
     fill(primary);
@@ -194,7 +192,7 @@ describe('the file of a snapshot', () => {
   test.each([
     ['made', 5000, 20],
     ['sent', 0, 20],
-  ])('does not stay behind when the process ends while it is %s', (_, delay, ms) => {
+  ])('is deleted at shutdown while it is being %s', (_, delay, ms) => {
     const all = loners(2, 'repl-diskless-sync no', `rdb-key-save-delay ${delay}`);
     const [primary, replica] = all.nodes as [LittleNode, LittleNode];
     fill(primary);
@@ -210,7 +208,7 @@ describe('the file of a snapshot', () => {
     expect(filesOf(primary)).toEqual([]);
   });
 
-  test('waits where another one is being made', () => {
+  test('is not started until a running BGSAVE ends', () => {
     const all = loners(2, 'repl-diskless-sync no', 'save 3600 1', 'rdb-key-save-delay 1000');
     const [primary, replica] = all.nodes as [LittleNode, LittleNode];
     fill(primary);
@@ -222,7 +220,7 @@ describe('the file of a snapshot', () => {
     expectSame(primary, replica);
   });
 
-  test('is not made a second time: a save of old keys ends when new ones come', () => {
+  test('aborts a BGSAVE of the old data on the replica', () => {
     const { all, primary, replica } = synced('save 3600 1');
     replica.run('REPLICAOF', 'NO', 'ONE');
     replica.run('CONFIG', 'SET', 'rdb-key-save-delay', '10000');
@@ -241,7 +239,7 @@ describe('the file of a snapshot', () => {
 const SLOW = ['repl-ping-replica-period 1', 'key-load-delay 20000'];
 
 test.each(['disabled', 'on-empty-db', 'swapdb'])(
-  'a snapshot that takes longer to load than repl-timeout is loaded all the same: repl-diskless-load %s',
+  'loading an RDB for longer than repl-timeout does not time out: repl-diskless-load %s',
   (mode) => {
     const all = loners(2, `repl-diskless-load ${mode}`, 'repl-timeout 3', ...SLOW);
     const [primary, replica] = all.nodes as [LittleNode, LittleNode];
@@ -256,7 +254,7 @@ test.each(['disabled', 'on-empty-db', 'swapdb'])(
 test.each([
   ['allkeys-lru', 'IDLETIME', 100],
   ['allkeys-lfu', 'FREQ', 10],
-])('with maxmemory-policy %s a snapshot tells how the keys were used', (policy, word, least) => {
+])('a full sync preserves the usage data of maxmemory-policy %s', (policy, word, least) => {
   const all = loners(2, `maxmemory-policy ${policy}`, 'lfu-log-factor 0');
   const [primary, replica] = all.nodes as [LittleNode, LittleNode];
   primary.run('SET', 'k', 'v');
@@ -269,7 +267,7 @@ test.each([
   expect(replica.run('OBJECT', word, 'k')).toBe(used);
 });
 
-describe('a link that breaks', () => {
+describe('a broken link', () => {
   function synced(...conf: readonly string[]): { all: LittleWorld; primary: LittleNode; replica: LittleNode } {
     const all = loners(2, ...conf);
     const [primary, replica] = all.nodes as [LittleNode, LittleNode];
@@ -280,7 +278,7 @@ describe('a link that breaks', () => {
     return { all, primary, replica };
   }
 
-  test('the stream goes on where it stopped', () => {
+  test('is followed by a partial resync', () => {
     const { all, primary, replica } = synced();
     all.breakLinks();
     primary.run('SET', 'meanwhile', 'x');
@@ -293,7 +291,7 @@ describe('a link that breaks', () => {
     expect(log).toContain('MASTER <-> REPLICA sync: Master accepted a Partial Resynchronization.');
   });
 
-  test('amid a transaction nothing of it is applied twice', () => {
+  test('does not apply any part of a transaction twice', () => {
     const { all, primary, replica } = synced();
     for (let i = 0; i < 30; i++) {
       primary.run('MULTI');
@@ -310,7 +308,7 @@ describe('a link that breaks', () => {
     expectSame(primary, replica);
   });
 
-  test('for longer than the backlog reaches: all anew', () => {
+  test('needs a full sync if the backlog has been overrun', () => {
     const { all, primary, replica } = synced('repl-backlog-size 16kb');
     replica.isUp = false;
     all.breakLinks();
@@ -318,13 +316,13 @@ describe('a link that breaks', () => {
     all.pass(5);
     replica.isUp = true;
     all.pass(50);
-    expect(field(primary, 'sync_partial_err')).toBe('2'); // once when they met
+    expect(field(primary, 'sync_partial_err')).toBe('2'); // one is from the first sync
     expect(field(primary, 'sync_full')).toBe('2');
     expectSame(primary, replica);
     expect(primary.log.join('\n')).toMatch(/Unable to partial resync with replica 127.0.0.1:7001 for lack of backlog/);
   });
 
-  test('the backlog is kept short though nobody reads it', () => {
+  test('does not let the backlog grow without replicas', () => {
     const { all, primary, replica } = synced('repl-backlog-size 16kb');
     replica.isUp = false;
     all.breakLinks();
@@ -334,7 +332,7 @@ describe('a link that breaks', () => {
     expect(Number(field(primary, 'repl_backlog_histlen'))).toBeLessThan(40_000);
   });
 
-  test.each(some(Array.from({ length: 20 }, (_, ms) => ms)))('%i ms after the first word', (ms) => {
+  test.each(some(Array.from({ length: 20 }, (_, ms) => ms)))('recovers when it breaks %i ms after REPLICAOF', (ms) => {
     const all = loners(2);
     const [primary, replica] = all.nodes as [LittleNode, LittleNode];
     fill(primary);
@@ -347,7 +345,7 @@ describe('a link that breaks', () => {
   });
 });
 
-test('replicas of a replica get the very same stream', () => {
+test('a sub-replica gets the same stream and replication ID', () => {
   const all = loners(3);
   const [top, middle, bottom] = all.nodes as [LittleNode, LittleNode, LittleNode];
   fill(top);
@@ -362,7 +360,7 @@ test('replicas of a replica get the very same stream', () => {
   expect(field(bottom, 'master_replid')).toBe(field(top, 'master_replid'));
 });
 
-test('two who ask in time share one snapshot', () => {
+test('two replicas that arrive within repl-diskless-sync-delay share one snapshot', () => {
   const all = loners(3, 'repl-diskless-sync-delay 2');
   const [primary, one, other] = all.nodes as [LittleNode, LittleNode, LittleNode];
   fill(primary);

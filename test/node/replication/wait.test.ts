@@ -1,12 +1,10 @@
-/**
- * WAIT on whole nodes: for what, and when it ends.
- */
+/** WAIT on complete nodes. */
 import { describe, expect, test } from 'vitest';
 import { family } from '../../support/copies.js';
 import type { LittleNode } from '../../support/little-world.js';
 
 describe('WAIT', () => {
-  test('is answered when the replicas have it', () => {
+  test('returns when enough replicas have acknowledged the write', () => {
     const { all, nodes } = family(3);
     const [primary] = nodes as [LittleNode];
     primary.run('SET', 'k', 'x');
@@ -16,7 +14,7 @@ describe('WAIT', () => {
     expect(primary.run('WAIT', '2', '0')).toBe(':2\r\n');
   });
 
-  test('is answered when its time is over', () => {
+  test('returns the current count at the timeout', () => {
     const { all, nodes } = family(3);
     const [primary, , other] = nodes as [LittleNode, LittleNode, LittleNode];
     other.isUp = false;
@@ -28,7 +26,7 @@ describe('WAIT', () => {
     expect(primary.take()).toBe(':1\r\n');
   });
 
-  test('who has read waits for what it may have read', () => {
+  test('after a read, waits for the writes that the client may have seen', () => {
     const { all, nodes } = family(2);
     const [primary] = nodes as [LittleNode];
     const reader = primary.connect();
@@ -45,14 +43,14 @@ describe('WAIT', () => {
     expect(reader.run('WAIT', '1', '0')).toBe(':1\r\n');
   });
 
-  test('who said nothing does not wait', () => {
+  test('returns immediately for a client that has run no command', () => {
     const { nodes } = family(2);
     nodes[0]?.run('SET', 'k', 'x');
     const reader = nodes[0]?.connect();
     expect(reader?.run('WAIT', '1', '0')).toBe(':1\r\n');
   });
 
-  test('ends with the role', () => {
+  test('is unblocked with an error when the primary becomes a replica', () => {
     const { all, nodes } = family(2);
     const [primary, replica] = nodes as [LittleNode, LittleNode];
     replica.isUp = false;
@@ -63,7 +61,7 @@ describe('WAIT', () => {
     expect(primary.take()).toMatch(/^-UNBLOCKED force unblock from blocking operation/);
   });
 
-  test('makes no sense at a replica', () => {
+  test('is rejected on a replica', () => {
     expect(family(2).nodes[1]?.run('WAIT', '1', '0')).toMatch(/^-ERR WAIT cannot be used with replica instances/);
   });
 });

@@ -1,4 +1,4 @@
-/** A change is written to the replicas before the client gets the reply, as redis-server 7.0 does it. */
+/** A write is sent to the replicas before the client gets its reply, as in Redis 7.0. */
 import { expect, test } from 'vitest';
 import { LoneNode, type TestConnection } from '../../support/lone-node.js';
 
@@ -22,7 +22,7 @@ function primaryWithReplica() {
   return { server, connect, writes };
 }
 
-test('the stream is written before the reply, also when a single client is answered at once', () => {
+test('the stream is written before the reply, even when a single client gets an immediate reply', () => {
   const { connect, writes } = primaryWithReplica();
   const client = connect('client');
   for (let i = 0; i < 100; i++) {

@@ -1,6 +1,6 @@
 /**
- * Keys as the commands that make them: to the byte as redis-server rewrites them, in pieces as in one go, and a
- * snapshot of them is that of its moment.
+ * The command-format AOF writer: its output matches redis-server, does not depend on chunking, and is a point-in-time
+ * snapshot.
  */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
@@ -25,8 +25,8 @@ function written(server: Commander): string {
   return Buffer.from(writer.take()).toString('latin1');
 }
 
-describe('what redis-server wrote', () => {
-  test('is what is written here, but for what has no order', () => {
+describe('an AOF base written by redis-server', () => {
+  test('matches the output byte for byte for ordered values', () => {
     const { engine } = goldenServer();
     const bytes = golden('base.aof');
     let compared = 0;
@@ -43,7 +43,7 @@ describe('what redis-server wrote', () => {
     expect(compared).toBe(20);
   });
 
-  test('has as many commands and bytes as what is written here', () => {
+  test('has the same commands and size as the output', () => {
     const sorted = (bytes: Uint8Array) =>
       readAof(bytes, [1000])
         .commands.map(([name, key, ...rest]) => `${name} ${key} ${rest.length}`)
@@ -53,17 +53,17 @@ describe('what redis-server wrote', () => {
     expect(ours.length).toBe(golden('base.aof').length);
   });
 
-  test('can be run', () => {
+  test('replays to the recorded digest', () => {
     expect(serverOf(golden('base.aof')).run('DEBUG', 'DIGEST')).toBe(goldenDigest('base.aof'));
     expect(serverOf(golden('first.aof')).run('DEBUG', 'DIGEST')).toBe(goldenDigest('base.aof'));
     expect(serverOf(golden('base.aof'), golden('incr.aof')).run('DEBUG', 'DIGEST')).toBe(goldenDigest('incr.aof'));
   });
 });
 
-describe('a file of all types', () => {
+describe('a dataset with all types', () => {
   const server = goldenServer();
 
-  test.each([1, 100, 1e9])('in pieces of %i bytes', (bytes) => {
+  test.each([1, 100, 1e9])('is written identically in chunks of %i bytes', (bytes) => {
     const file = writtenBy(new AofWriter(null), server, bytes);
     expect(file.equals(writtenBy(new AofWriter(null), server, 1e9))).toBe(true);
     expect(serverOf(file).run('DEBUG', 'DIGEST')).toBe(server.run('DEBUG', 'DIGEST'));
@@ -77,14 +77,14 @@ const DIES = `*3 $9 PEXPIREAT $1 k $13 ${DEATH}`;
 test.each<[string, string[], string]>([
   ['a string',             ['SET k v'],                       '*3 $3 SET $1 k $1 v'],
   ['an integer',           ['SET k 12345'],                   '*3 $3 SET $1 k $5 12345'],
-  ['one that will die',    [`SET k v PXAT ${DEATH}`],         `*3 $3 SET $1 k $1 v ${DIES}`],
+  ['a volatile string',    [`SET k v PXAT ${DEATH}`],         `*3 $3 SET $1 k $1 v ${DIES}`],
   ['a list',               ['RPUSH k a 1 b'],                 '*5 $5 RPUSH $1 k $1 a $1 1 $1 b'],
   ['a set of integers',    ['SADD k 300 -5'],                 '*4 $4 SADD $1 k $2 -5 $3 300'],
   ['a set',                ['SADD k a'],                      '*3 $4 SADD $1 k $1 a'],
   ['a hash',               ['HSET k f v g 2'],                '*6 $5 HMSET $1 k $1 f $1 v $1 g $1 2'],
   ['a sorted set',         ['ZADD k 0.5 a -inf b'],           '*6 $4 ZADD $1 k $4 -inf $1 b $3 0.5 $1 a'],
   ['an odd score',         ['ZADD k 0.1 a'],                  '*4 $4 ZADD $1 k $19 0.10000000000000001 $1 a'],
-  ['a list that will die', ['RPUSH k a', `PEXPIREAT k ${DEATH}`], `*3 $5 RPUSH $1 k $1 a ${DIES}`],
+  ['a volatile list', ['RPUSH k a', `PEXPIREAT k ${DEATH}`], `*3 $5 RPUSH $1 k $1 a ${DIES}`],
 ])('%s', (_, commands, expected) => {
   const server = quietServer();
   for (const command of commands) server.run(...command.split(' '));
@@ -96,7 +96,7 @@ test.each([
   [64, [64]],
   [65, [64, 1]],
   [200, [64, 64, 64, 8]],
-])('%i elements are so many commands', (count, expected) => {
+])('%i elements are split into commands of at most 64', (count, expected) => {
   const elements = Array.from({ length: count }, (_, i) => `e${i}`);
   const pairs = elements.flatMap((element, i) => [String(i), element]);
   for (const [width, ...command] of [
@@ -114,7 +114,7 @@ test.each([
   }
 });
 
-test('a string of a MiB goes out in pieces, and a writer takes as much as comes', () => {
+test('a 3 MiB string is written in chunks', () => {
   const server = quietServer();
   const value = 'x'.repeat(3 << 20);
   server.run('SET', 'k', value);
@@ -134,7 +134,7 @@ test('a string of a MiB goes out in pieces, and a writer takes as much as comes'
   expect(writer.pendingBytes).toBe(0);
 });
 
-test('a timestamp stands in front where one is wanted', () => {
+test('a timestamp annotation is written first if enabled', () => {
   expect(timestampAnnotation(1_700_000_000)).toBe('#TS:1700000000\r\n');
   const writer = new AofWriter(1_700_000_000);
   writer.begin();
@@ -144,7 +144,7 @@ test('a timestamp stands in front where one is wanted', () => {
 
 // ── snapshots ───────────────────────────────────────────────────────────────
 
-/** So little counts as huge here, that pieces and open values are met often. */
+/** Uses tiny thresholds, so that chunked and open values occur often. */
 class SmallAofWriter extends AofWriter {
   override readonly openAbove = 6;
 
@@ -161,13 +161,13 @@ class SmallAofWriter extends AofWriter {
 
 const DATABASES = 3;
 
-/** Commands do not say when a consumer was seen, and an entry that is gone is pending no more: so it is with Redis. */
+/** Removes what the command format cannot preserve, as in Redis: consumer seen-times and deleted pending entries. */
 function toldByCommands(keys: Map<string, string>): Map<string, string> {
   const told = (text: string): string => text.replaceAll(/(│ group \S+ \S+ \S+)[^│]*/g, '$1 ');
   return new Map([...keys].map(([key, text]) => [key, told(text)]));
 }
 
-test('a snapshot is that of its moment, whatever happens meanwhile', () => {
+test('a snapshot contains the data at its start, regardless of concurrent writes', () => {
   const runs = fc.tuple(
     fc.array(aDraw, { minLength: 20, maxLength: 300, size: 'max' }),
     fc.array(aTurn, { minLength: 20, maxLength: 200, size: 'max' }),
@@ -177,7 +177,8 @@ test('a snapshot is that of its moment, whatever happens meanwhile', () => {
     fc.property(runs, ([before, turns, bytes]) => {
       const server = new Commander(DATABASES);
       const { limits } = server.engine.values;
-      limits.hashMaxListpackEntries = limits.zsetMaxListpackEntries = limits.setMaxIntsetEntries = 4; // more tables
+      // produces more hash tables
+      limits.hashMaxListpackEntries = limits.zsetMaxListpackEntries = limits.setMaxIntsetEntries = 4;
       limits.streamNodeMaxEntries = 3;
       for (const draw of before) if (!isFlush(draw)) anyWrite(server, draw);
       const expected = contentOf(server.engine);

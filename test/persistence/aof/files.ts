@@ -1,7 +1,4 @@
-/**
- * Append-only files for tests: those that redis-server wrote (test/golden/aof), made by hand, or written from a
- * keyspace; and a server that has run one.
- */
+/** AOF test helpers: golden files from redis-server (test/golden/aof), handwritten files, and replaying them. */
 import { readFileSync } from 'node:fs';
 import { type AofError, AofReader, type OnAnnotation } from '../../../src/persistence/aof/aof-reader.js';
 import type { Request } from '../../../src/resp/request.js';
@@ -17,12 +14,12 @@ export function goldenDigest(name: string): string {
   return `+${lines.find((line) => line.startsWith(`${name} `))?.split(' ')[1]}\r\n`;
 }
 
-/** Commands and annotations as redis writes them: 'SET k v', '#TS:1700000000'. */
+/** Encodes commands and annotations such as 'SET k v' and '#TS:1700000000'. */
 export function aof(...lines: readonly string[]): string {
   return lines.map((line) => (line.startsWith('#') ? `${line}\r\n` : String(record(line.split(' '))))).join('');
 }
 
-/** A command as it stands in a log. */
+/** Encodes one command as an AOF record. */
 export function record(words: readonly (string | Uint8Array)[]): Buffer {
   const parts = words.map((word) => Buffer.from(word as string));
   const bulks = parts.flatMap((part) => [Buffer.from(`$${part.length}\r\n`), part, Buffer.from('\r\n')]);
@@ -37,7 +34,7 @@ export interface Reading {
   readonly damage: AofError | null;
 }
 
-/** Feeds pieces of the given sizes in turn, each spoilt afterwards: nothing of them may be looked at later. */
+/** Feeds chunks of the given sizes, overwriting each afterwards to check that the reader keeps no reference to it. */
 export function readAof(
   bytes: Uint8Array,
   sizes: readonly number[],
@@ -57,7 +54,7 @@ export function readAof(
   return { reader, commands, damage: reader.end() };
 }
 
-/** Runs all commands of files; what a transaction queues runs in its turn. */
+/** Replays the files on a new server. Commands in a transaction run directly. */
 export function serverOf(...files: readonly Uint8Array[]): Commander {
   const server = quietServer();
   for (const file of files) {

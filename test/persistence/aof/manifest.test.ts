@@ -1,6 +1,4 @@
-/**
- * The manifest of a multi-part AOF: read and written as redis does, and what a rewrite makes of it.
- */
+/** Parsing, formatting and updating the manifest of a multi-part AOF. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
@@ -37,8 +35,8 @@ const LONGEST = `file ${'x'.repeat(1005)} seq 1 type i\n`;
 
 const text = (manifest: Manifest): string => formatManifest(manifest).toString('latin1');
 
-describe('reading', () => {
-  test('base, history and what was written since', () => {
+describe('parseManifest', () => {
+  test('reads base, history and incremental files', () => {
     const manifest = parsed(BASE + OLD + INCR);
     expect(manifest).toEqual({
       base: { name: 'appendonly.aof.2.base.rdb', seq: 2n },
@@ -53,19 +51,19 @@ describe('reading', () => {
   // biome-ignore format: a table
   test.each<[string, string, string]>([
     ['a comment',                            `# a comment\n${INCR}`,                          INCR],
-    ['a comment without a line feed at last', `${INCR}# and that is all`,                     INCR],
+    ['a final comment without a newline', `${INCR}# and that is all`,                     INCR],
     ['nothing but a comment',                '#\n',                                           ''],
-    ['blanks around a line',                 ` \t${INCR.trim()} \r\n`,                         INCR],
+    ['whitespace around a line',             ` \t${INCR.trim()} \r\n`,                         INCR],
     ['other fields, in any order and case',  'TYPE i Seq 3 later 1 FILE x\n',                 'file x seq 3 type i\n'],
-    ['more letters of a type',               'file x seq 3 type incremental\n',               'file x seq 3 type i\n'],
-    ['more behind a number',                 'file x seq 3x type i\n',                        'file x seq 3 type i\n'],
-    ['a number with a plus and blanks',      'file x seq " +3" type i\n',                     'file x seq 3 type i\n'],
+    ['a type longer than one character',     'file x seq 3 type incremental\n',               'file x seq 3 type i\n'],
+    ['characters after a number',            'file x seq 3x type i\n',                        'file x seq 3 type i\n'],
+    ['a number with a plus and spaces',      'file x seq " +3" type i\n',                     'file x seq 3 type i\n'],
     ['a number that is too big', `file x seq ${BIG} type i\n`, 'file x seq 9223372036854775807 type i\n'],
     ['a base below zero',                    'file x seq -3 type b\n',                        'file x seq -3 type b\n'],
     ['a base far below zero', `file x seq -${BIG} type b\n`, 'file x seq -9223372036854775808 type b\n'],
     ['a name in quotes', 'file "a b\\"\\x01" seq 1 type i\n', 'file "a b\\"\\x01" seq 1 type i\n'],
     ['a name in single quotes', "file 'a b' seq 1 type i\n", 'file "a b" seq 1 type i\n'],
-    ['a name of no characters',              'file "" seq 1 type i\n',                        'file "" seq 1 type i\n'],
+    ['an empty name',                        'file "" seq 1 type i\n',                        'file "" seq 1 type i\n'],
     ['a name with a single quote',           'file "it\'s" seq 1 type i\n', 'file "it\'s" seq 1 type i\n'],
     ['a name with a zero byte',              'file "ab\\x00c" seq 1 type i\n',                'file ab seq 1 type i\n'],
     ['a name beyond ASCII', 'file \xe9 seq 1 type i\n', 'file "\\xe9" seq 1 type i\n'],
@@ -77,29 +75,29 @@ describe('reading', () => {
 
   // biome-ignore format: a table
   test.each<[string, string, string]>([
-    ['no byte at all',                '',                                             'empty'],
-    ['a line without end',            BASE.trim(),                                    'noEnd'],
+    ['an empty file',                 '',                                             'empty'],
+    ['a missing final newline',       BASE.trim(),                                    'noEnd'],
     ['a line that is too long',       `file ${'x'.repeat(1006)} seq 1 type i\n`,      'longLine'],
     ['a comment that is too long',    `#${'x'.repeat(1024)}\n`,                       'format 2 x'],
     ['a zero byte',                   'file a\0b seq 1 type i\n',                     'longLine'],
     ['an empty line',                 `${INCR}\n`,                                    'format 2 '],
-    ['a line of blanks',              ' \t \n',                                       'format 1 '],
-    ['a word that is missing',        'file a seq 1 type\n',                          'format 1 file a seq 1 type'],
+    ['a whitespace-only line',        ' \t \n',                                       'format 1 '],
+    ['a missing value',               'file a seq 1 type\n',                          'format 1 file a seq 1 type'],
     ['an odd number of words', 'file a seq 1 type i more\n', 'format 1 file a seq 1 type i more'],
     ['quotes that do not close',      'file "a seq 1 type i\n',                       'format 1 file "a seq 1 type i'],
     ['no name',                       'fiel a seq 1 type i\n',                        'format 1 fiel a seq 1 type i'],
     ['no number',                     'file a sqe 1 type i\n',                        'format 1 file a sqe 1 type i'],
-    ['a number that is none',         'file a seq x type i\n',                        'format 1 file a seq x type i'],
+    ['a non-numeric seq',             'file a seq x type i\n',                        'format 1 file a seq x type i'],
     ['number zero',                   'file a seq 0 type i\n',                        'format 1 file a seq 0 type i'],
-    ['a type of no characters',       'file a seq 1 type ""\n',                       'format 1 file a seq 1 type ""'],
+    ['an empty type',                 'file a seq 1 type ""\n',                       'format 1 file a seq 1 type ""'],
     ['a path', 'file /etc/passwd seq 1 type i\n', 'path 1 file /etc/passwd seq 1 type i'],
-    ['a path of another kind',        'file a\\b seq 1 type i\n',                     'path 1 file a\\b seq 1 type i'],
+    ['a path with a backslash',       'file a\\b seq 1 type i\n',                     'path 1 file a\\b seq 1 type i'],
     ['a path, and no number',         'file a/b what 1 type i\n',                     'path 1 file a/b what 1 type i'],
     ['two bases',                     BASE + BASE,                                    `secondBase 2 ${BASE.trim()}`],
     ['the same number twice',         INCR + INCR,                                    `order 2 ${INCR.trim()}`],
     ['a number below zero',           'file a seq -1 type i\n',                       'order 1 file a seq -1 type i'],
-    ['a lower number, behind a comment', `${INCR}#\nfile a seq 1 type i\n`,           'order 3 file a seq 1 type i'],
-    ['a type nobody knows',           'file a seq 1 type x\n',                        'type 1 file a seq 1 type x'],
+    ['a lower seq after a comment', `${INCR}#\nfile a seq 1 type i\n`,           'order 3 file a seq 1 type i'],
+    ['an unknown type',               'file a seq 1 type x\n',                        'type 1 file a seq 1 type x'],
   ])('%s', (_, manifest, trouble) => {
     const result = parseManifest(Buffer.from(manifest, 'latin1'));
     if (result.ok) throw new Error('was read');
@@ -107,7 +105,7 @@ describe('reading', () => {
     expect(line === null ? why : `${why} ${lineNumber} ${line}`).toBe(trouble);
   });
 
-  test('what the log says', () => {
+  test('describeManifestError returns the log lines of Redis', () => {
     expect(describeManifestError({ why: 'empty', lineNumber: 0, line: null })).toEqual([
       '\n*** FATAL AOF MANIFEST FILE ERROR ***\n',
       'Found an empty AOF manifest\n',
@@ -121,8 +119,8 @@ describe('reading', () => {
   });
 });
 
-describe('a life', () => {
-  test('of a file that is rewritten twice', () => {
+describe('manifest operations', () => {
+  test('a rewrite marks the old files as history', () => {
     let manifest = withNewIncr(withNewBase(EMPTY_MANIFEST, NAME, 'rdb'), NAME);
     expect(text(manifest)).toBe(
       'file appendonly.aof.1.base.rdb seq 1 type b\nfile appendonly.aof.1.incr.aof seq 1 type i\n',
@@ -141,33 +139,33 @@ describe('a life', () => {
     expect(withoutHistory(cleaned)).toBe(cleaned);
   });
 
-  test('of one whose rewrites failed: all its files become history in their order', () => {
+  test('after failed rewrites, all old incremental files become history in order', () => {
     let manifest = parsed('file b seq 1 type b\nfile x seq 1 type i\nfile y seq 2 type i\nfile z seq 3 type i\n');
     manifest = withHistory(withNewBase(manifest, NAME, 'rdb'), 'last');
     expect(manifest.history.map(({ name }) => name)).toEqual(['x', 'y', 'b']);
     expect(manifest.incrs.map(({ name }) => name)).toEqual(['z']);
   });
 
-  test('of one that is switched off: no number comes twice', () => {
+  test('sequence numbers are not reused after the AOF is turned off', () => {
     const manifest = withHistory(withNewBase(parsed(BASE + INCR), NAME, 'rdb'), 'none');
     expect(manifest.incrs).toEqual([]);
     expect(lastIncr(manifest)).toBeNull();
     expect(lastIncr(withNewIncr(manifest, NAME))?.seq).toBe(3n);
   });
 
-  test('nothing to be rewritten leaves it as it is', () => {
+  test('withHistory returns the same manifest if there is nothing to mark', () => {
     const manifest = parsed(INCR);
     expect(withHistory(manifest, 'last')).toBe(manifest);
     expect(withHistory(EMPTY_MANIFEST, 'none')).toBe(EMPTY_MANIFEST);
     expect(withHistory(EMPTY_MANIFEST, 'last')).toBe(EMPTY_MANIFEST);
   });
 
-  test('of a file from the time before manifests', () => {
+  test('withLegacyFile makes a pre-7.0 AOF the base', () => {
     expect(text(withLegacyFile(EMPTY_MANIFEST, NAME))).toBe('file appendonly.aof seq 1 type b\n');
   });
 });
 
-describe('an old file becomes the base', () => {
+describe('needsUpgrade', () => {
   const FAIR = { oldFile: true, dir: true, oldFileInDir: false };
   const HALF_WAY = withLegacyFile(EMPTY_MANIFEST, NAME);
 
@@ -180,7 +178,7 @@ describe('an old file becomes the base', () => {
     ['a manifest without a base',            parsed(INCR),    FAIR,                               false],
     ['a crash before it was moved',          HALF_WAY,        FAIR,                               true],
     ['a crash after it was moved, and another file', HALF_WAY, { ...FAIR, oldFileInDir: true }, false],
-    ['a manifest that went on since',        withNewIncr(HALF_WAY, NAME), FAIR,                   false],
+    ['a manifest with newer files',          withNewIncr(HALF_WAY, NAME), FAIR,                   false],
   ])('%s', (_, manifest, found, expected) => expect(needsUpgrade(manifest, NAME, found)).toBe(expected));
 });
 
@@ -195,7 +193,7 @@ describe('properties', () => {
     .uniqueArray(part, { selector: (one) => one.seq, maxLength: 5 })
     .map((parts) => parts.sort((a, b) => (a.seq < b.seq ? -1 : 1)));
 
-  test('what is written is read back', () => {
+  test('a formatted manifest parses back to the same value', () => {
     fc.assert(
       fc.property(fc.option(part), fc.array(part, { maxLength: 5 }), incrs, (base, history, since) => {
         const manifest = { base, history, incrs: since, lastIncrSeq: since.at(-1)?.seq ?? 0n };

@@ -1,11 +1,11 @@
 /**
- * Damaged logs and manifests, a few of them each time; as many as wanted with
+ * Fuzzes AOF files and manifests with a few mutations. For a longer run:
  *
  *   SEXTET_FUZZ=100000 npx vitest run --project unit test/persistence/aof/mutations
  *
- * A log has no checksum, so bits that turn within a value are another value. What is proved: what stands in front of
- * the damage is read as it was; what is read is what stands there, byte for byte; a file that was only cut gives an
- * exact prefix; the split does not matter; and what is left after a cut at the sound part is sound.
+ * An AOF has no checksum, so a bit flip inside a value just gives another value. The test checks that data before the
+ * corruption is read unchanged, that parsed commands match the file byte for byte, that a truncated file yields an
+ * exact prefix, that chunking does not matter, and that the file is valid after truncation to `okUpTo`.
  */
 import { expect, test } from 'vitest';
 import { describeManifestError, formatManifest, parseManifest } from '../../../src/persistence/aof/manifest.js';
@@ -16,7 +16,7 @@ import { aof, golden, readAof, record } from './files.js';
 const ROUNDS = Number(process.env.SEXTET_FUZZ ?? 150);
 const LONG = 3_600_000;
 
-// ── logs ────────────────────────────────────────────────────────────────────
+// ── AOF files ───────────────────────────────────────────────────────────────
 
 const SMALL = Buffer.from(
   aof('#TS:1700000000', 'SELECT 0', 'SET k v', 'MULTI', 'SET a 10', 'RPUSH b 1 2 3', 'EXEC') +
@@ -24,7 +24,7 @@ const SMALL = Buffer.from(
 );
 const LOGS = [SMALL, SMALL, SMALL, SMALL, golden('first.aof').subarray(0, 3000), golden('incr.aof')];
 
-/** What a reader makes of bytes, as bytes again: records and annotations in their order. */
+/** Parses the bytes and re-encodes the commands and annotations in order. */
 function readBack(bytes: Uint8Array, sizes: readonly number[]) {
   const notes: { at: number; line: string }[] = [];
   const reading = readAof(bytes, sizes, (line, at) => notes.push({ at, line }));
@@ -45,7 +45,7 @@ function readBack(bytes: Uint8Array, sizes: readonly number[]) {
   return { ...reading, bytes: Buffer.concat(parts) };
 }
 
-/** Redis reads `$03` as 3, and so do we: it cannot be told from `$3` behind it. */
+/** Like Redis, the reader parses `$03` as 3, so such a file does not re-encode to the same bytes. */
 function hasLeadingZeros(bytes: Uint8Array): boolean {
   return /[*$]-?0[0-9]|[*$]-/.test(Buffer.from(bytes).toString('latin1'));
 }
@@ -83,7 +83,7 @@ function tryLog(chance: Chance): 'whole' | 'truncated' | 'corrupt' {
 }
 
 test(
-  'logs: an exact prefix, or what is wrong is told',
+  'a mutated AOF yields an exact prefix or a reported error',
   () => {
     const tried = { whole: 0, truncated: 0, corrupt: 0 };
     for (let seed = 1; seed <= ROUNDS; seed++) tried[tryLog(seeded(seed))]++;
@@ -116,7 +116,7 @@ function tryManifest(chance: Chance): 'read' | 'refused' {
 }
 
 test(
-  'manifests: read and written back as the same, or what is wrong is told',
+  'a mutated manifest either round-trips or is rejected with an error',
   () => {
     const tried = { read: 0, refused: 0 };
     for (let seed = 1; seed <= ROUNDS; seed++) tried[tryManifest(seeded(seed))]++;
