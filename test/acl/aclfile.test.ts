@@ -1,6 +1,4 @@
-/**
- * ACL SAVE and ACL LOAD: a file as a whole or not at all, and what becomes of the connections.
- */
+/** ACL SAVE and ACL LOAD: atomic loading and the effect on connected clients. */
 import { expect, test } from 'vitest';
 import { parseCommandLine } from '../../src/node/config/command-line.js';
 import { pagesWorld } from '../../src/node/config/env.js';
@@ -24,7 +22,7 @@ function withFile(text: string | Buffer, ...lines: string[]): LoneNode {
 
 const textOf = (server: LoneNode): string => Buffer.from(server.host.pages.get('/u.acl')!).toString('latin1');
 
-test('what is saved is loaded again', () => {
+test('ACL LOAD restores the users that ACL SAVE wrote', () => {
   const server = withFile(`user joe on >a ~a* +get (~b* +@all -@dangerous)\n${OPEN}`);
   const admin = server.connect();
   expect(admin.say('ACL SETUSER zoe on nopass %R~z +config|get')).toBe('+OK\r\n');
@@ -48,7 +46,7 @@ test.each([
   ['a BOM', Buffer.from(`\ufeff${COMMENTED}`)],
   ['UTF-16', Buffer.from(`\ufeff${COMMENTED}`, 'utf16le')],
   ['Latin-1', Buffer.from(COMMENTED, 'latin1')],
-])('comment lines are skipped at the start and by ACL LOAD: %s', (_, bytes) => {
+])('comment lines are skipped at startup and by ACL LOAD: %s', (_, bytes) => {
   const server = withFile(bytes);
   const admin = server.connect();
   expect(admin.say('ACL USERS')).toBe('*2\r\n$7\r\ndefault\r\n$3\r\njoe\r\n');
@@ -77,7 +75,7 @@ test('a file with an error changes nothing', () => {
   expect([admin.say('ACL LIST'), joe.open]).toEqual([users, true]);
 });
 
-test('who is no user of the loaded file, or another one of the same name, is cut off', () => {
+test('ACL LOAD closes the clients of all users except default', () => {
   const server = withFile(`user joe on >a +@all\n${OPEN}`);
   const [admin, joe, asking] = [server.connect(), server.connect(), server.connect()];
   joe.say('AUTH joe a');
@@ -86,7 +84,7 @@ test('who is no user of the loaded file, or another one of the same name, is cut
   expect([admin.open, joe.open, asking.open]).toEqual([true, false, false]);
 });
 
-test('requirepass counts for a loaded file as for one of the start', () => {
+test('requirepass also applies after ACL LOAD', () => {
   const server = withFile(OPEN, 'requirepass secret');
   const admin = server.connect();
   admin.say('AUTH secret');
@@ -94,7 +92,7 @@ test('requirepass counts for a loaded file as for one of the start', () => {
   expect(server.connect().say('PING')).toContain('NOAUTH');
 });
 
-test('a client that has waited is asked for its rights again', () => {
+test('permissions are checked again when a blocked client is served', () => {
   const server = new LoneNode();
   const [admin, reader] = [server.connect(), server.connect()];
   admin.say('ACL SETUSER joe on nopass ~* +@all');
@@ -106,7 +104,7 @@ test('a client that has waited is asked for its rights again', () => {
   expect(admin.say('LLEN q')).toBe(':1\r\n');
 });
 
-test('the log tells of each rule that allows a first argument', () => {
+test('each rule that allows a first argument logs a deprecation warning', () => {
   const server = new LoneNode('user al +select|0');
   server.connect().say('ACL SETUSER joe +get +config|get +SET|Key (+select|1)');
   expect(
@@ -114,7 +112,7 @@ test('the log tells of each rule that allows a first argument', () => {
   ).toEqual(['(offender: +select|0)', '(offender: +SET|Key)', '(offender: +select|1)']);
 });
 
-test('a listener of RESP3 that closes its own channel is cut off', () => {
+test('a RESP3 subscriber that revokes its own channel is closed', () => {
   const server = new LoneNode();
   const [admin, listener] = [server.connect(), server.connect()];
   admin.say('ACL SETUSER joe on nopass +@all &a');

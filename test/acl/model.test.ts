@@ -1,6 +1,6 @@
 /**
- * Random users and requests against a plain model, written from the documentation of ACL: a user may do what one of its
- * selectors allows as a whole. Then the same users, made again from their own descriptions.
+ * Compares random users and requests with a model written from the ACL documentation: a request is allowed if one
+ * selector allows all of it. Each user is also recreated from its description and checked again.
  */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -12,13 +12,15 @@ import { Request } from '../../src/resp/request.js';
 import { ALL, commandNamed } from '../commands/full-table.js';
 import { tries } from '../support/tries.js';
 
-const BOOK = new CommandCatalog(
+const CATALOG = new CommandCatalog(
   () => ALL.commands,
   () => {},
 );
-const ORIGIN = { catalog: BOOK, allChannelsByDefault: false };
+const CONTEXT = { catalog: CATALOG, allChannelsByDefault: false };
 
-/** Uses of arguments: a key that is read, written or both, or only looked for; a channel, or a pattern of channels. */
+/**
+ * How an argument is used: as a key (read, written, both, or metadata only), a channel, a pattern, or none of these.
+ */
 type Use = 'r' | 'w' | 'rw' | 'any' | 'channel' | 'pattern' | '-';
 
 // biome-ignore format: a table
@@ -48,10 +50,10 @@ interface ModelSelector {
 
 const nothing = (): ModelSelector => ({ commands: new Set(), keys: [], channels: [] });
 
-/** A rule, and what the manual says that it does. */
+/** A rule and its documented effect on the model. */
 type Rule = readonly [text: string, apply: (selector: ModelSelector) => void];
 
-/** Patterns are the beginning of names, with a star behind it. */
+/** Each pattern is one of these prefixes followed by `*`. */
 const START = fc.constantFrom('', 'a', 'ab', 'b');
 const NAME = fc.constantFrom('a', 'ab', 'abc', 'b', 'c');
 
@@ -118,8 +120,8 @@ function allows(
 }
 
 function userOf(rules: readonly string[]): User {
-  const user = new User('u', ORIGIN);
-  for (const rule of rules) expect(user.apply(rule, ORIGIN)).toBeNull();
+  const user = new User('u', CONTEXT);
+  for (const rule of rules) expect(user.apply(rule, CONTEXT)).toBeNull();
   return user;
 }
 
@@ -128,7 +130,7 @@ function mayRun(user: User, command: string, args: readonly string[]): boolean {
   return user.checkRequest(createCheck(commandNamed(command), request, 0, new KeyPositions())) === null;
 }
 
-test('a user may do what the manual says, and its description makes it again', () => {
+test('permissions match the model, and survive a round trip through describe()', () => {
   const asked = fc.tuple(fc.constantFrom(...REQUESTS), fc.array(NAME, { minLength: 4, maxLength: 4 }), START);
   const run = fc.property(fc.array(RULES, { minLength: 1, maxLength: 3 }), fc.array(asked), (parts, requests) => {
     const selectors = parts.map((rules) => {
@@ -143,8 +145,8 @@ test('a user may do what the manual says, and its description makes it again', (
     for (const [row, names, start] of requests) {
       const args = row.slice(2).map((use, i) => (use === 'pattern' ? `${start}*` : names[i]!));
       const expected = selectors.some((selector) => allows(selector, row, args));
-      const told = `${row[0]} ${args.join(' ')} of ${user.describe()}`;
-      expect([mayRun(user, row[0], args), mayRun(again, row[0], args)], told).toEqual([expected, expected]);
+      const description = `${row[0]} ${args.join(' ')} of ${user.describe()}`;
+      expect([mayRun(user, row[0], args), mayRun(again, row[0], args)], description).toEqual([expected, expected]);
     }
   });
   fc.assert(run, { numRuns: tries(400) });

@@ -1,32 +1,30 @@
-/**
- * Rules that Redis takes otherwise: docs/DIFFERENCES.md has the reasons.
- */
+/** ACL rules that sextet handles differently from Redis. docs/DIFFERENCES.md gives the reasons. */
 import { expect, test } from 'vitest';
 import { LoneNode } from '../support/lone-node.js';
 
 const SYNTAX = /^-ERR Error in ACL SETUSER modifier .*: Syntax error/;
 
-test('commands are named in the order of our rows', () => {
+test('ACL LIST names commands in command table order', () => {
   const admin = new LoneNode().connect();
   admin.say('ACL SETUSER joe +select|0 +object +acl|whoami +get');
   expect(admin.say('ACL LIST')).toContain(' -@all +get +object +select|0 +acl|whoami\r\n');
 });
 
-test('a first argument with a blank is refused, and so is one with the end of a line', () => {
+test('a first argument that contains a space or a newline is rejected', () => {
   const admin = new LoneNode().connect();
   for (const rule of ['+get|a b', '+get|a\nuser eve on', '(+get|"a b")'])
     expect(admin.run('ACL', 'SETUSER', 'joe', rule)).toMatch(SYNTAX);
   expect(admin.say('ACL GETUSER joe')).toBe('$-1\r\n');
 });
 
-test('a zero byte ends no rule and no name', () => {
+test('a NUL byte does not terminate a rule or a user name', () => {
   const admin = new LoneNode().connect();
   expect(admin.run('ACL', 'SETUSER', 'joe', 'on\0x')).toMatch(SYNTAX);
   expect(admin.run('ACL', 'SETUSER', 'joe', '+get\0x')).toContain('Unknown command or category');
   expect(admin.run('ACL', 'DELUSER', 'default\0')).toBe(':0\r\n');
 });
 
-test('commands that are only here are named where a category is taken apart', () => {
+test('ACL LIST includes commands that Redis 7.0 lacks when it splits a category', () => {
   const admin = new LoneNode().connect();
   admin.say('ACL SETUSER joe +@connection -client');
   expect(admin.say('ACL LIST')).toContain(' -client|no-touch ');

@@ -1,7 +1,4 @@
-/**
- * What a configuration is to the rest of the node: fields that follow every change, changes that are whole or nothing,
- * and a start that says what is wrong.
- */
+/** The Config class: typed fields, atomic CONFIG SET, startup errors and CONFIG REWRITE. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { absolutePath, parseCommandLine } from '../../src/node/config/command-line.js';
@@ -15,7 +12,7 @@ import { tries } from '../support/tries.js';
 const RIGHTS = { isLocal: false, isLoading: false };
 const newConfig = (): Config => new Config(pagesWorld(() => null));
 
-/** A server started with this as its file, and these words behind it. */
+/** Parses a command line with this configuration file and these extra arguments. */
 function started(file: string, ...argv: string[]) {
   return parseCommandLine(
     ['/r.conf', ...argv],
@@ -36,7 +33,7 @@ function failureOf(file: string, ...argv: string[]): string {
 }
 
 describe('fields', () => {
-  test('begin with the defaults, each in its type', () => {
+  test('start with the typed default values', () => {
     const config = newConfig();
     expect(config).toMatchObject({
       port: 6379,
@@ -60,7 +57,7 @@ describe('fields', () => {
     });
   });
 
-  test('follow a change, and its undoing', () => {
+  test('are updated by CONFIG SET and restored when it fails', () => {
     const config = newConfig();
     config.change(['maxmemory', '2gb', 'maxmemory-clients', '5%', 'shutdown-on-sigterm', 'now nosave'], RIGHTS);
     expect([config.maxmemory, config.maxmemoryClients]).toEqual([2_147_483_648, -5]);
@@ -71,7 +68,7 @@ describe('fields', () => {
     expect(config.clientOutputBufferLimit.replica).toEqual({ hard: 1, soft: 2, softSeconds: 3 });
   });
 
-  test('an old name sets the field of the new one', () => {
+  test('an alias sets the same field as the current name', () => {
     const config = newConfig();
     config.change(['slave-priority', '7'], RIGHTS);
     expect(config.replicaPriority).toBe(7);
@@ -84,19 +81,19 @@ describe('fields', () => {
 
 describe('CONFIG GET', () => {
   test.each<[string, string[], string[]]>([
-    ['a pattern finds old names too', ['*list*size'], ['list-max-listpack-size', 'list-max-ziplist-size']],
-    ['hidden ones want their name', ['key-load-del*', 'rdb-key-save-delay'], ['rdb-key-save-delay']],
-    ['no name twice', ['timeout', 'TIMEOUT', 'timeou?'], ['timeout']],
-    ['case of a pattern', ['MAXMEMORY-S*'], ['maxmemory-samples']],
-    ['nothing', ['nope', 'nope*'], []],
-    ['log-format is ours', ['log*', 'log-format'], ['logfile', 'loglevel', 'log-format']],
+    ['a pattern also matches aliases', ['*list*size'], ['list-max-listpack-size', 'list-max-ziplist-size']],
+    ['hidden directives need their exact name', ['key-load-del*', 'rdb-key-save-delay'], ['rdb-key-save-delay']],
+    ['duplicates are removed', ['timeout', 'TIMEOUT', 'timeou?'], ['timeout']],
+    ['patterns are case-insensitive', ['MAXMEMORY-S*'], ['maxmemory-samples']],
+    ['unknown names match nothing', ['nope', 'nope*'], []],
+    ['the log-format extension needs its exact name', ['log*', 'log-format'], ['logfile', 'loglevel', 'log-format']],
   ])('%s', (_, patterns, names) => {
     const found = newConfig().show(patterns);
     expect(found.map(([name]) => name)).toEqual(names);
   });
 });
 
-describe('CONFIG SET and the node', () => {
+describe('CONFIG SET hooks and checks', () => {
   test('a hook runs once for several directives, and only when a value changed', () => {
     const config = newConfig();
     const seen: string[] = [];
@@ -109,7 +106,7 @@ describe('CONFIG SET and the node', () => {
     expect(seen).toEqual(['1/2']);
   });
 
-  test('fields have the new values when the hooks run, and the old ones after an undoing', () => {
+  test('hooks see the new values, and the old values again after a rollback', () => {
     const config = newConfig();
     const seen: number[] = [];
     config.onAct('maxmemory', () => {
@@ -123,16 +120,16 @@ describe('CONFIG SET and the node', () => {
     expect(config.hashMaxListpackEntries).toBe(7);
   });
 
-  test('listeners hear what changed, after success alone', () => {
+  test('listeners receive the changed names only after a successful change', () => {
     const config = newConfig();
-    const heard: (readonly string[])[] = [];
-    config.onChange((names) => heard.push(names));
+    const changes: (readonly string[])[] = [];
+    config.onChange((names) => changes.push(names));
     config.change(['timeout', '5', 'hz', '10'], RIGHTS);
     config.change(['timeout', '6', 'hz', 'x'], RIGHTS);
-    expect(heard).toEqual([['timeout']]);
+    expect(changes).toEqual([['timeout']]);
   });
 
-  test('a hook that refuses: the old values come back, and the hooks act on them', () => {
+  test('a failing hook restores the old values and runs the hooks again', () => {
     const config = newConfig();
     const seen: (string | number)[] = [];
     config.onAct('maxmemory', () => {
@@ -153,21 +150,21 @@ describe('CONFIG SET and the node', () => {
 
   test.each<[string, string, boolean, string]>([
     ['no', 'enable-protected-configs no', true, "can't set protected config"],
-    ['local, from here', 'enable-protected-configs local', true, 'OK'],
-    ['local, from afar', 'enable-protected-configs local', false, "can't set protected config"],
-    ['yes, from afar', 'enable-protected-configs yes', false, 'OK'],
-  ])('protected: %s', (_, file, isLocal, expected) => {
+    ['local, for a local client', 'enable-protected-configs local', true, 'OK'],
+    ['local, for a remote client', 'enable-protected-configs local', false, "can't set protected config"],
+    ['yes, for a remote client', 'enable-protected-configs yes', false, 'OK'],
+  ])('protected directive with enable-protected-configs %s', (_, file, isLocal, expected) => {
     const change = configOf(file).change(['dbfilename', 'x'], { isLocal, isLoading: false });
     expect(change.ok ? 'OK' : change.error).toContain(expected);
   });
 
-  test('while loading', () => {
+  test('CONFIG SET appendonly is rejected while loading', () => {
     const loading = { isLocal: true, isLoading: true };
     const change = newConfig().change(['timeout', '1', 'appendonly', 'yes'], loading);
     expect(change).toMatchObject({ ok: false, error: 'LOADING Redis is loading the dataset in memory' });
   });
 
-  test('passwords are secrets', () => {
+  test('credentials are marked as secret', () => {
     const secret = ['requirepass', 'MasterAuth', 'masteruser', 'timeout', 'nope'].filter((name) =>
       newConfig().isSecret(name),
     );
@@ -175,23 +172,23 @@ describe('CONFIG SET and the node', () => {
   });
 });
 
-describe('start', () => {
+describe('startup', () => {
   const COMMENT = 'Hint: a comment needs a line of its own; what stands behind # here is read as arguments.';
   test.each<[string, string, string[]]>([
-    ['a comment behind a value', 'protected-mode no # for us', ['at line 1', 'wrong number of arguments', COMMENT]],
-    ['a comment behind a save', 'save 900 1 # often', ['Invalid save parameters', COMMENT]],
+    ['a comment after a value', 'protected-mode no # for us', ['at line 1', 'wrong number of arguments', COMMENT]],
+    ['a comment after save', 'save 900 1 # often', ['Invalid save parameters', COMMENT]],
     [
-      'all on one line',
+      'several directives on one line',
       'port 7000 cluster-enabled yes',
       ["'cluster-enabled' looks like the beginning of the next one"],
     ],
     ['a file that includes itself', 'include /r.conf', ['include is nested too deeply']],
-    ['a file that is not there', 'include /x.conf', ["can't open config file '/x.conf': No such file or directory"]],
-  ])('%s', (_, file, parts) => {
+    ['a missing include file', 'include /x.conf', ["can't open config file '/x.conf': No such file or directory"]],
+  ])('the error explains %s', (_, file, parts) => {
     for (const part of parts) expect(failureOf(file)).toContain(part);
   });
 
-  test('no hint where there is none to give', () => {
+  test('the error has no hint for an ordinary invalid value', () => {
     expect(failureOf('timeout x')).not.toContain('Hint');
   });
 
@@ -202,7 +199,7 @@ describe('start', () => {
     ['h', ['-h'], 'Usage: sextet-server'],
     ['sentinel', ['x.conf', '--sentinel'], 'has no --sentinel mode'],
     ['memory test', ['--test-memory', '5'], 'has no --test-memory mode'],
-  ])('%s', (_, argv, text) => {
+  ])('the %s option prints a message instead of starting', (_, argv, text) => {
     const line = parseCommandLine(
       argv,
       pagesWorld(() => null),
@@ -211,7 +208,7 @@ describe('start', () => {
     expect(line).not.toHaveProperty('config');
   });
 
-  test('what is kept for others', () => {
+  test('user, loadmodule, rename-command and module settings are stored for later', () => {
     const config = configOf('user a on nopass\nloadmodule /m.so x\nrename-command GET ""\na.b 1 2\n', '--port', '1');
     expect(config.users).toEqual([['a', 'on', 'nopass']]);
     expect(config.modules).toEqual([['/m.so', 'x']]);
@@ -220,7 +217,7 @@ describe('start', () => {
     expect(config.file).toBe('/r.conf');
   });
 
-  test('text of other alphabets keeps its bytes', () => {
+  test('non-ASCII values keep their UTF-8 bytes', () => {
     const config = configOf('masterauth ünï\n', '--requirepass', 'ünï');
     expect(config.masterauth).toBe(config.requirepass);
     expect(Buffer.from(config.requirepass, 'latin1').toString()).toBe('ünï');
@@ -234,9 +231,11 @@ describe('start', () => {
     ['/x/r.conf', '/a', '/x/r.conf'],
     [' r.conf ', '/', '/r.conf'],
     ['C:\\r.conf', 'D:/a', 'C:\\r.conf'],
-  ])('%s in %s is %s', (path, folder, expected) => expect(absolutePath(path, folder)).toBe(expected));
+  ])('the path %s in directory %s resolves to %s', (path, folder, expected) =>
+    expect(absolutePath(path, folder)).toBe(expected),
+  );
 
-  test('no text throws, be it a file or a value', () => {
+  test('arbitrary text in a file or in CONFIG SET never throws', () => {
     const text = fc.string({ unit: 'binary', maxLength: 60 });
     const names = newConfig()
       .show(['*'])
@@ -258,7 +257,7 @@ describe('start', () => {
 describe('CONFIG REWRITE', () => {
   const users = ['default on nopass ~* &* +@all'];
 
-  test('again and again, nothing changes but one empty line at the end, which Redis adds as well', () => {
+  test('rewriting again only adds one empty line at the end, as in Redis', () => {
     const old = '# hello\nport 1\nsave 1 2\nslave-priority 3\nnonsense x\n';
     const once = rewriteConfig(old, configOf('port 1\nsave 1 2\nslave-priority 3\n'), { users, force: false });
     const again = rewriteConfig(once, configOf(once), { users, force: false });
@@ -266,7 +265,7 @@ describe('CONFIG REWRITE', () => {
     expect(rewriteConfig(again, configOf(again), { users, force: false })).toBe(again);
   });
 
-  test('what it writes is read back as it was', () => {
+  test('the rewritten file loads with the same values', () => {
     const config = configOf('');
     const password = 'a "b"\\ \x00\x01\xff\n#';
     config.change(['requirepass', password, 'save', '5 6', 'maxmemory-clients', '7%', 'bind', ''], RIGHTS);
@@ -274,7 +273,7 @@ describe('CONFIG REWRITE', () => {
     expect(back.show(['*'])).toEqual(config.show(['*']));
   });
 
-  test('forced, every directive has a line, but for those that have no value', () => {
+  test('a forced rewrite includes default values but omits unset directives', () => {
     const lines = rewriteConfig('', newConfig(), { users, force: true }).split('\n');
     const written = new Set(lines.map((line) => line.split(' ')[0]));
     expect(['maxmemory', 'hz', 'client-output-buffer-limit', 'user'].filter((name) => !written.has(name))).toEqual([]);
@@ -289,7 +288,7 @@ describe('CONFIG REWRITE', () => {
   });
 });
 
-describe('what ps shows', () => {
+describe('process title', () => {
   test.each([
     ['', 'sextet-server *:6379'],
     ['cluster-enabled yes\nbind 127.0.0.1\nport 7000\n', 'sextet-server 127.0.0.1:7000 [cluster]'],
@@ -297,13 +296,13 @@ describe('what ps shows', () => {
     ['proc-title-template "{{a {port} {config-file} {tls-port}{unixsocket}"\n', '{a 6379 /r.conf 0'],
   ])('%j: %s', (file, title) => expect(procTitle(configOf(file), 'sextet-server')).toBe(title));
 
-  test('a template that cannot be', () => {
+  test('an invalid template expands to null', () => {
     expect(['{', 'a{b', '{no}'].map((template) => expandTitle(template, () => null))).toEqual([null, null, null]);
   });
 });
 
-describe('what is not served yet', () => {
-  test('is named, one line each', () => {
+describe('unimplemented features', () => {
+  test('each unimplemented directive that is set gets one warning', () => {
     const names = (file: string): string[] =>
       unservedWarnings(configOf(file)).map((line) => line.split("'")[1] ?? line);
     expect(names('save ""\n')).toEqual([]);
@@ -311,7 +310,7 @@ describe('what is not served yet', () => {
     expect(names('appendonly yes\nsave ""\nio-threads 4\nactivedefrag yes\n')).toEqual(['activedefrag', 'io-threads']);
   });
 
-  test('modules stop the start', () => {
+  test('module directives prevent startup', () => {
     expect(startRefusal(configOf(''))).toBe(null);
     expect(startRefusal(configOf('loadmodule /m.so\n'))).toEqual(["Can't load module from /m.so: server aborting"]);
     expect(startRefusal(configOf('a.b c\n'))?.[0]).toContain('Module Configuration detected');

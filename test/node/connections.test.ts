@@ -1,25 +1,23 @@
-/**
- * Who may come in, who must go, and what is left of them: on a whole node, in virtual time.
- */
+/** Client admission, limits, timeouts and logging, on a node in virtual time. */
 import { describe, expect, test } from 'vitest';
 import { LoneNode, type TestConnection } from '../support/lone-node.js';
 import { readStreams } from '../support/streams-file.js';
 
 const inline = (line: string): Buffer => Buffer.from(`${line}\r\n`, 'latin1');
 
-/** A field of INFO. */
+/** Returns the value of an INFO field. */
 function info(client: TestConnection, field: string): string {
   return new RegExp(`^${field}:(.*)\r$`, 'm').exec(client.run('INFO', 'everything'))?.[1] ?? 'none';
 }
 
-/** The lines of the log of one level since the last look. */
+/** Returns the log lines of one level since the last call. */
 function logged(server: LoneNode, level: string): string[] {
   const lines = server.log.splice(0).filter((line) => line.startsWith(`${level}: `));
   return lines.map((line) => line.slice(level.length + 2));
 }
 
 describe('maxclients', () => {
-  test('one too many is told so', () => {
+  test('a connection over the limit gets an error and is closed', () => {
     const server = new LoneNode('maxclients 2');
     const [a, b, c] = [server.connect(), server.connect(), server.connect()];
     expect([a.open, b.open, c.open]).toEqual([true, true, false]);
@@ -28,7 +26,7 @@ describe('maxclients', () => {
     expect(info(a, 'total_connections_received')).toBe('2');
   });
 
-  test('who leaves makes room', () => {
+  test('a disconnect frees a slot, and CONFIG SET lowers the limit', () => {
     const server = new LoneNode('maxclients 2');
     const [a, b] = [server.connect(), server.connect()];
     b.close();
@@ -38,7 +36,7 @@ describe('maxclients', () => {
     expect(server.connect().open).toBe(false);
   });
 
-  test('in a cluster the text counts its connections, too', () => {
+  test('in cluster mode the error mentions cluster connections', () => {
     const server = new LoneNode('maxclients 1', 'cluster-enabled yes');
     server.connect();
     expect(server.connect().take()).toBe('-ERR max number of clients + cluster connections reached\r\n');
@@ -47,9 +45,9 @@ describe('maxclients', () => {
 
 describe('QUIT', () => {
   test.each([
-    ['has read the answer is gone', false, '1'],
-    ['reads nothing is there until then', true, '2'],
-  ])('who %s, though the connection takes its time to end', (_, isDeaf, left) => {
+    ['has read the reply is removed', false, '1'],
+    ['has not read the reply is kept', true, '2'],
+  ])('a client that %s, while the socket is still closing', (_, isDeaf, left) => {
     const server = new LoneNode();
     const [a, b] = [server.connect(), server.connect()];
     b.end = () => {};
@@ -65,22 +63,22 @@ describe('protected mode', () => {
   // biome-ignore format: a table
   test.each<[string, string, string[], boolean]>([
     // from                  address                configuration             served
-    ['this machine',         '127.0.0.1:5000',      [],                       true],
-    ['this machine, IPv6',   '[::1]:5000',          [],                       true],
-    ['another of 127/8',     '127.0.0.2:5000',      [],                       false],
-    ['the network',          '10.0.0.9:5000',       [],                       false],
-    ['the network, IPv6',    '[fd00::9]:5000',      [],                       false],
-    ['what looks like us',   '127.0.0.11:5000',     [],                       false],
-    ['nobody knows where',   '?:0',                 [],                       false],
-    ['the network',          '10.0.0.9:5000',       ['protected-mode no'],    true],
-    ['the network',          '10.0.0.9:5000',       ['requirepass secret'],   true],
-    ['the network',          '10.0.0.9:5000',       ['bind 10.0.0.1'],        false],
+    ['loopback',             '127.0.0.1:5000',      [],                       true],
+    ['IPv6 loopback',        '[::1]:5000',          [],                       true],
+    ['other 127/8 address',  '127.0.0.2:5000',      [],                       false],
+    ['remote',               '10.0.0.9:5000',       [],                       false],
+    ['remote IPv6',          '[fd00::9]:5000',      [],                       false],
+    ['loopback prefix',      '127.0.0.11:5000',     [],                       false],
+    ['unknown address',      '?:0',                 [],                       false],
+    ['remote',               '10.0.0.9:5000',       ['protected-mode no'],    true],
+    ['remote',               '10.0.0.9:5000',       ['requirepass secret'],   true],
+    ['remote',               '10.0.0.9:5000',       ['bind 10.0.0.1'],        false],
   ])('%s (%s) with %j', (_, address, conf, served) => {
-    const guest = new LoneNode(...conf).connect(address);
-    expect({ open: guest.open, heard: guest.take() }).toEqual({ open: served, heard: served ? '' : denied?.answer });
+    const client = new LoneNode(...conf).connect(address);
+    expect({ open: client.open, heard: client.take() }).toEqual({ open: served, heard: served ? '' : denied?.answer });
   });
 
-  test('who is turned away counts as rejected, not as received', () => {
+  test('a denied connection counts as rejected, not as received', () => {
     const server = new LoneNode();
     const local = server.connect();
     server.connect('10.0.0.9:5000');
@@ -89,7 +87,7 @@ describe('protected mode', () => {
 });
 
 describe('requirepass', () => {
-  test('changes for who comes, not for who is there; without one nobody needs it', () => {
+  test('a new password does not affect authenticated clients, and removing it admits all clients', () => {
     const server = new LoneNode('requirepass one');
     const [a, b] = [server.connect(), server.connect()];
     expect(a.say('AUTH one')).toBe('+OK\r\n');
@@ -99,7 +97,7 @@ describe('requirepass', () => {
     expect([a.say('PING'), b.say('PING')]).toEqual(['+PONG\r\n', '+PONG\r\n']);
   });
 
-  test('without it, no more than 16 KiB of replies', () => {
+  test('an unauthenticated client is closed when one read produces more than 16 KiB of replies', () => {
     const server = new LoneNode('requirepass secret', 'loglevel verbose');
     const [few, many, known] = [server.connect(), server.connect(), server.connect()];
     few.send(inline(`${'PING\r\n'.repeat(480)}PING`));
@@ -113,32 +111,32 @@ describe('requirepass', () => {
     expect(known.take()).toBe(`+OK\r\n${'+PONG\r\n'.repeat(4000)}`);
   });
 
-  test('without it, no backlog', () => {
+  test('an unauthenticated client that does not read its replies is closed', () => {
     const server = new LoneNode('requirepass secret');
-    const guest = server.connect();
-    guest.isDeaf = true;
-    for (let i = 0; i < 10 && guest.open; i++) guest.send(inline('PING\r\n'.repeat(100)));
-    expect(guest.open).toBe(false);
+    const client = server.connect();
+    client.isDeaf = true;
+    for (let i = 0; i < 10 && client.open; i++) client.send(inline('PING\r\n'.repeat(100)));
+    expect(client.open).toBe(false);
   });
 });
 
 describe('timeout', () => {
-  test('who is silent for longer goes, but not who waits or watches', () => {
+  test('idle clients are closed, but paused clients and monitors are not', () => {
     const server = new LoneNode('timeout 10', 'loglevel verbose');
-    const [silent, talking, waiting, watching] = Array.from({ length: 4 }, () => server.connect());
-    watching?.say('MONITOR');
-    talking?.say('CLIENT PAUSE 60000 WRITE');
+    const [silent, active, waiting, monitor] = Array.from({ length: 4 }, () => server.connect());
+    monitor?.say('MONITOR');
+    active?.say('CLIENT PAUSE 60000 WRITE');
     waiting?.send(inline('SET k v'));
     server.pass(9000);
-    talking?.say('PING');
-    expect([silent?.open, talking?.open]).toEqual([true, true]);
+    active?.say('PING');
+    expect([silent?.open, active?.open]).toEqual([true, true]);
     server.pass(3000);
-    expect([silent, talking, waiting, watching].map((client) => client?.open)).toEqual([false, true, true, true]);
+    expect([silent, active, waiting, monitor].map((client) => client?.open)).toEqual([false, true, true, true]);
     expect(logged(server, 'verbose').filter((line) => !line.startsWith('Accepted'))).toEqual(['Closing idle client']);
   });
 });
 
-test('timeout: who reads a long reply, be it slowly, is not idle; who does not read at all is', () => {
+test('the idle timeout spares a client that reads slowly and closes one that stops reading', () => {
   const server = new LoneNode('timeout 10');
   const client = server.connect();
   client.isDeaf = true;
@@ -155,16 +153,16 @@ test('timeout: who reads a long reply, be it slowly, is not idle; who does not r
 describe('client-output-buffer-limit', () => {
   const SLOW = ['client-output-buffer-limit normal 1mb 200kb 5'];
 
-  function deaf(server: LoneNode): TestConnection {
+  function stalledClient(server: LoneNode): TestConnection {
     const client = server.connect();
     client.run('SET', 'big', 'x'.repeat(100_000));
     client.isDeaf = true;
     return client;
   }
 
-  test('hard: at once', () => {
+  test('the hard limit closes the client immediately', () => {
     const server = new LoneNode(...SLOW);
-    const client = deaf(server);
+    const client = stalledClient(server);
     for (let i = 0; i < 9; i++) client.say('GET big');
     expect(client.open).toBe(true);
     for (let i = 0; i < 2; i++) client.send(inline('GET big'));
@@ -177,15 +175,15 @@ describe('client-output-buffer-limit', () => {
   test.each([
     [20_504, false],
     [20_505, true],
-  ])('hard, with as much as one block of replies takes: %i', (limit, isOpen) => {
-    const client = deaf(new LoneNode(`client-output-buffer-limit normal ${limit} 0 0`));
+  ])('the hard limit counts whole reply blocks: limit %i', (limit, isOpen) => {
+    const client = stalledClient(new LoneNode(`client-output-buffer-limit normal ${limit} 0 0`));
     client.say('GETRANGE big 0 17000');
     expect(client.open).toBe(isOpen);
   });
 
-  test('soft: only after its seconds, even if nothing more is written', () => {
+  test('the soft limit closes the client after its duration, even without further replies', () => {
     const server = new LoneNode(...SLOW);
-    const client = deaf(server);
+    const client = stalledClient(server);
     for (let i = 0; i < 3; i++) client.say('GET big');
     server.pass(5000);
     expect(client.open).toBe(true);
@@ -194,9 +192,9 @@ describe('client-output-buffer-limit', () => {
     expect(logged(server, 'warning')[0]).toMatch(/^Client id=1 .* closed for overcoming of output buffer limits\.$/);
   });
 
-  test('soft: who catches up in time starts anew', () => {
+  test('the soft limit timer restarts when the client catches up', () => {
     const server = new LoneNode(...SLOW);
-    const client = deaf(server);
+    const client = stalledClient(server);
     for (let i = 0; i < 3; i++) client.say('GET big');
     server.pass(4000);
     client.listenAgain();
@@ -209,7 +207,7 @@ describe('client-output-buffer-limit', () => {
     expect(client.open).toBe(false);
   });
 
-  test('a reply that passes it is not sent at all, and not even built', () => {
+  test('a reply over the hard limit is abandoned and nothing is sent', () => {
     const server = new LoneNode(...SLOW);
     const [client, other] = [server.connect(), server.connect()];
     other.run('SET', 'big', 'x'.repeat(900_000));
@@ -222,7 +220,7 @@ describe('client-output-buffer-limit', () => {
     expect(other.run('PING')).toBe('+PONG\r\n');
   });
 
-  test('a transaction runs to its end all the same', () => {
+  test('a transaction completes even if its reply exceeds the limit', () => {
     const server = new LoneNode(...SLOW);
     const [client, other] = [server.connect(), server.connect()];
     other.run('SET', 'big', 'x'.repeat(900_000));
@@ -231,9 +229,9 @@ describe('client-output-buffer-limit', () => {
     expect(other.run('MGET', 'a', 'b', 'c')).toBe('*3\r\n$1\r\n1\r\n$1\r\n2\r\n$-1\r\n');
   });
 
-  test('without it a client that never reads keeps everything, in order', () => {
+  test('without a limit, all unread replies are kept in order', () => {
     const server = new LoneNode();
-    const client = deaf(server);
+    const client = stalledClient(server);
     for (let i = 0; i < 50; i++) client.send(inline(`ECHO ${i}\r\nGET big`));
     client.listenAgain();
     const echoes = client.take().match(/\$\d\r\n\d+\r\n/g);
@@ -242,7 +240,7 @@ describe('client-output-buffer-limit', () => {
 });
 
 describe('client-query-buffer-limit', () => {
-  test('what is not yet an argument counts', () => {
+  test('only unparsed bytes count towards the limit', () => {
     const server = new LoneNode('client-query-buffer-limit 1mb');
     const client = server.connect();
     const value = 'v'.repeat(900_000);
@@ -255,7 +253,7 @@ describe('client-query-buffer-limit', () => {
     );
   });
 
-  test('also of a client that waits', () => {
+  test('the limit also applies to a paused client', () => {
     const server = new LoneNode('client-query-buffer-limit 1mb');
     const client = server.connect();
     server.connect().say('CLIENT PAUSE 1000');
@@ -266,8 +264,8 @@ describe('client-query-buffer-limit', () => {
   });
 });
 
-describe('clients that wait', () => {
-  test('are served in order when the pause is over, whatever they sent meanwhile and however it was cut', () => {
+describe('paused clients', () => {
+  test('requests sent byte by byte during a pause run in order afterwards', () => {
     const server = new LoneNode();
     const [pausing, client] = [server.connect(), server.connect()];
     pausing.say('CLIENT PAUSE 5000');
@@ -280,7 +278,7 @@ describe('clients that wait', () => {
     expect(client.take()).toBe('+OK\r\n$4\r\naA b\r\n:5\r\n$5\r\naA bc\r\n');
   });
 
-  test('are not answered amid the replies of who lets them go on', () => {
+  test('their replies are not mixed with those of the client that unpauses', () => {
     const server = new LoneNode();
     const [pausing, client] = [server.connect(), server.connect()];
     pausing.say('CLIENT PAUSE 5000 WRITE');
@@ -290,7 +288,7 @@ describe('clients that wait', () => {
     expect(client.take()).toBe(':1\r\n+PONG\r\n');
   });
 
-  test('may leave, and nothing of theirs runs then', () => {
+  test('a postponed command does not run if the client disconnects', () => {
     const server = new LoneNode();
     const [pausing, client] = [server.connect(), server.connect()];
     pausing.say('CLIENT PAUSE 5000 WRITE');
@@ -301,7 +299,7 @@ describe('clients that wait', () => {
     expect(info(pausing, 'connected_clients')).toBe('1');
   });
 
-  test('may come to wait again', () => {
+  test('a resumed client can be paused again', () => {
     const server = new LoneNode();
     const [pausing, client] = [server.connect(), server.connect()];
     pausing.say('CLIENT PAUSE 1000');
@@ -313,8 +311,8 @@ describe('clients that wait', () => {
   });
 });
 
-describe('what is logged', () => {
-  test('an attack once a minute', () => {
+describe('log', () => {
+  test('the warning about HTTP requests is logged at most once a minute', () => {
     const server = new LoneNode();
     const attack = (): string[] => {
       server.connect().send(inline('POST / HTTP/1.1\r\nHost: x'));
@@ -329,7 +327,7 @@ describe('what is logged', () => {
     expect(attack()).toEqual([line]);
   });
 
-  test('at verbose, who comes, what was wrong with the protocol, who goes', () => {
+  test('the verbose level logs connects, protocol errors and disconnects', () => {
     const server = new LoneNode('loglevel verbose');
     const client = server.connect('127.0.0.1:5000');
     client.send(Buffer.from('*1\r\n$4\r\nPING\r\n*1\r\n!x\r\n\x01'));
@@ -345,7 +343,7 @@ describe('what is logged', () => {
     expect(lines[3]).toMatch(/^Client closed connection id=2 addr=\[::1\]:5001 .*/);
   });
 
-  test('of a long broken request, both ends', () => {
+  test('a long invalid request is logged with its first and last bytes', () => {
     const server = new LoneNode('loglevel verbose');
     server.connect().send(inline(`*1\r\n!${'a'.repeat(100)}${'b'.repeat(100)}`));
     const sample = logged(server, 'verbose')[1]?.split('. Query')[1];
@@ -355,7 +353,7 @@ describe('what is logged', () => {
   });
 });
 
-test('a client that goes amid its own pipeline leaves nothing to the next one', () => {
+test('a client that kills itself in a pipeline does not affect the next client', () => {
   const server = new LoneNode();
   const [first, second] = [server.connect(), server.connect()];
   first.send(inline(`PING\r\nCLIENT KILL ID ${first.client?.id} SKIPME no\r\nPING`));
@@ -364,7 +362,7 @@ test('a client that goes amid its own pipeline leaves nothing to the next one', 
   expect(second.take()).toBe('$4\r\nmine\r\n');
 });
 
-test('a client has no buffer of its own until a request is cut', () => {
+test('a client has no query buffer until a request is split across reads', () => {
   const server = new LoneNode();
   const [client, other] = [server.connect(), server.connect()];
   client.say('CLIENT SETNAME it');

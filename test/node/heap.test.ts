@@ -21,7 +21,7 @@ test.each([
   ['ACL', 'SETUSER', 'u'],
   ['SCRIPT', 'LOAD', 'return 1'],
   ['EVAL', 'return 1', '0'],
-])('%s is refused until the heap has room', (...command) => {
+])('%s is rejected until the heap has free space', (...command) => {
   const server = new LoneNode();
   const client = server.connect();
   fillHeap(server);
@@ -39,7 +39,7 @@ test('commands that need no heap, or free some, still run', () => {
   expect(client.say('ACL DELUSER u')).toBe(':0\r\n');
 });
 
-test('a command inside EXEC is refused, too', () => {
+test('a command inside EXEC is also rejected', () => {
   const server = new LoneNode();
   const client = server.connect();
   for (const command of ['MULTI', 'ACL SETUSER u', 'PING']) client.say(command);
@@ -81,9 +81,9 @@ test.each(['ON', 'ON BCAST'])('CLIENT TRACKING %s invalidates everything if the 
   client.say(`CLIENT TRACKING ${mode}`);
   client.run('MGET', ...MANY);
   server.host.heapIsShort = true;
-  const heard = client.run('MSET', ...MANY.flatMap((key) => [key, 'v']));
-  expect(heard).toContain('invalidate\r\n_\r\n');
-  expect(heard).not.toContain('key:0\r\n');
+  const received = client.run('MSET', ...MANY.flatMap((key) => [key, 'v']));
+  expect(received).toContain('invalidate\r\n_\r\n');
+  expect(received).not.toContain('key:0\r\n');
 });
 
 test('INFO errorstats keeps 128 error codes', () => {

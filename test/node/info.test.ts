@@ -1,6 +1,4 @@
-/**
- * INFO: the sections and names of 7.0.15, and whether the figures are true.
- */
+/** INFO: sections and field names compared with Redis 7.0.15, and the correctness of the values. */
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
@@ -12,7 +10,7 @@ import { field, pair } from '../support/copies.js';
 import { type LittleNode, LittleWorld } from '../support/little-world.js';
 import { LoneNode } from '../support/lone-node.js';
 
-const OURS = ['server_name', 'sextet_version'];
+const SEXTET_FIELDS = ['server_name', 'sextet_version'];
 
 function golden(name: string): string[] {
   return readFileSync(new URL(`../golden/info/${name}`, import.meta.url), 'utf8')
@@ -20,7 +18,7 @@ function golden(name: string): string[] {
     .slice(0, -1);
 }
 
-/** The text of a bulk string. */
+/** Returns the payload of a bulk string. */
 function textOf(reply: string): string {
   return reply.slice(reply.indexOf('\r\n') + 2, -2);
 }
@@ -36,10 +34,10 @@ function fieldOf(server: LoneNode, name: string): string | undefined {
   return line?.slice(name.length + 1);
 }
 
-/** Titles and names, as the golden files have them. */
+/** Returns the section titles and field names, in the format of the golden files. */
 function namesIn(text: string): string[] {
   const lines = text.split('\r\n').slice(0, -1);
-  return lines.map((line) => line.split(':', 1)[0] ?? '').filter((name) => !OURS.includes(name));
+  return lines.map((line) => line.split(':', 1)[0] ?? '').filter((name) => !SEXTET_FIELDS.includes(name));
 }
 
 function titlesIn(text: string): string {
@@ -49,51 +47,51 @@ function titlesIn(text: string): string {
     .join(' ');
 }
 
-const USUAL = 'Server Clients Memory Persistence Stats Replication CPU Modules Errorstats Cluster Keyspace';
+const DEFAULT_SECTIONS = 'Server Clients Memory Persistence Stats Replication CPU Modules Errorstats Cluster Keyspace';
 const ALL =
   'Server Clients Memory Persistence Stats Replication CPU Modules Commandstats Errorstats Latencystats Cluster Keyspace';
 
 describe('sections', () => {
-  test('have the fields of 7.0.15 in their order', () => {
+  test('have the same fields in the same order as Redis 7.0.15', () => {
     expect(namesIn(infoOf(new LoneNode(), 'all'))).toEqual(golden('all-7.0.15.txt'));
   });
 
   // biome-ignore format: a table
   test.each<[asked: string[], titles: string]>([
-    [[],                          USUAL],
-    [['default'],                 USUAL],
+    [[],                          DEFAULT_SECTIONS],
+    [['default'],                 DEFAULT_SECTIONS],
     [['all'],                     ALL],
     [['EVERYTHING'],              ALL],
     [['cpu'],                     'CPU'],
     [['keyspace', 'Cpu', 'cpu'],  'CPU Keyspace'],
-    [['cpu', 'default'],          USUAL],
+    [['cpu', 'default'],          DEFAULT_SECTIONS],
     [['cpu', 'all'],              ALL],
     [['commandSTATS'],            'Commandstats'],
-    [['latencystats', 'default'], USUAL.replace('Errorstats', 'Errorstats Latencystats')],
+    [['latencystats', 'default'], DEFAULT_SECTIONS.replace('Errorstats', 'Errorstats Latencystats')],
     [['modules'],                 'Modules'],
     [['module_list'],             'Modules'],
     [['nosuch'],                  ''],
     [['nosuch', 'cluster'],       'Cluster'],
-  ])('%j', (asked, titles) => expect(titlesIn(infoOf(new LoneNode(), ...asked))).toBe(titles));
+  ])('INFO %j selects the expected sections', (asked, titles) => expect(titlesIn(infoOf(new LoneNode(), ...asked))).toBe(titles));
 
-  test('are parted by an empty line', () => {
+  test('are separated by an empty line', () => {
     expect(infoOf(new LoneNode(), 'cluster', 'keyspace')).toBe('# Cluster\r\ncluster_enabled:0\r\n\r\n# Keyspace\r\n');
   });
 
-  test('are a text for people in RESP3', () => {
+  test('are sent as a verbatim string in RESP3', () => {
     const client = new LoneNode().connect();
     client.say('HELLO 3');
     expect(client.say('INFO cluster')).toBe('=34\r\ntxt:# Cluster\r\ncluster_enabled:0\r\n\r\n');
   });
 });
 
-describe('figures', () => {
-  test('the version is that of the package', () => {
+describe('values', () => {
+  test('the sextet version matches package.json', () => {
     const { version } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8'));
     expect(SEXTET_VERSION).toBe(version);
   });
 
-  test('keyspace counts keys and mortal keys', () => {
+  test('the keyspace section counts keys and volatile keys', () => {
     const server = new LoneNode();
     const client = server.connect();
     for (const line of ['SET a 1', 'SET b 1 EX 100', 'SELECT 3', 'SET c 1']) client.say(line);
@@ -117,41 +115,41 @@ describe('figures', () => {
     ['maxmemory_human',             ['CONFIG SET maxmemory 10mb'],  '10.00M'],
     ['role',                        [],                             'master'],
     ['cluster_enabled',             [],                             '0'],
-  ])('%s after %j', (name, said, value) => {
+  ])('%s after %j', (name, command, value) => {
     const server = new LoneNode();
     const client = server.connect();
-    for (const line of said) client.say(line);
+    for (const line of command) client.say(line);
     expect(fieldOf(server, name)).toBe(value);
   });
 
-  test('memory beside the keys is named by whose it is, and MEMORY STATS says the same', () => {
+  test('INFO and MEMORY STATS agree on the memory of the backlog, replicas and AOF buffer', () => {
     const { all, primary } = pair('appendonly yes', 'client-output-buffer-limit replica 0 0 0');
-    const figures = (): Record<string, number> => {
+    const readStats = (): Record<string, number> => {
       const stats = primary.run('MEMORY', 'STATS');
-      const told = (name: string): number => Number(new RegExp(`${name}\r\n:(\\d+)`).exec(stats)?.[1]);
+      const statOf = (name: string): number => Number(new RegExp(`${name}\r\n:(\\d+)`).exec(stats)?.[1]);
       const names = ['replication_backlog', 'clients_slaves', 'cluster_links', 'aof_buffer'];
-      const found = names.map((name) => [name, told(name.replace('_', '.'))] as const);
+      const found = names.map((name) => [name, statOf(name.replace('_', '.'))] as const);
       for (const [name, bytes] of found) expect([name, Number(field(primary, `mem_${name}`))]).toEqual([name, bytes]);
-      expect(told('overhead.total') + told('dataset.bytes')).toBe(told('total.allocated'));
-      return { ...Object.fromEntries(found), dataset: told('dataset.bytes'), scripts: told('lua.caches') };
+      expect(statOf('overhead.total') + statOf('dataset.bytes')).toBe(statOf('total.allocated'));
+      return { ...Object.fromEntries(found), dataset: statOf('dataset.bytes'), scripts: statOf('lua.caches') };
     };
     primary.run('SET', 'k', 'v');
     primary.run('EVAL', 'return 1', '0');
-    const before = figures();
+    const before = readStats();
     expect(before).toMatchObject({ clients_slaves: 0, cluster_links: 0 });
     for (const name of ['replication_backlog', 'aof_buffer', 'scripts']) expect(before[name]).toBeGreaterThan(0);
     const [replica] = primary.node.replication.replicas.clients;
     Object.assign(replica?.link ?? {}, { queuedBytes: () => 2 ** 20 });
     for (let i = 0; i < 50; i++) primary.run('SET', 'k', 'x'.repeat(100_000));
     all.pass(5);
-    const after = figures();
+    const after = readStats();
     expect(after.clients_slaves).toBeGreaterThan(3_900_000);
     expect(after.replication_backlog).toBe(2 ** 20);
     expect(after.dataset).toBeLessThan(200_000);
     expect(Number(field(primary, 'mem_not_counted_for_evict'))).toBeGreaterThan(after.clients_slaves ?? 0);
   });
 
-  test('links of the bus have their memory', () => {
+  test('mem_cluster_links counts the memory of bus links', () => {
     const sim = new LittleWorld(2, 1);
     const [a, b] = sim.nodes as [LittleNode, LittleNode];
     expect(field(a, 'mem_cluster_links')).toBe('0');
@@ -160,7 +158,7 @@ describe('figures', () => {
     expect(Number(field(a, 'mem_cluster_links'))).toBeGreaterThan(0);
   });
 
-  test('for how long more was used than maxmemory allows', () => {
+  test('the eviction_exceeded_time fields measure the time above maxmemory', () => {
     const server = new LoneNode('maxmemory-policy noeviction');
     const client = server.connect();
     const exceeded = (): (string | undefined)[] =>
@@ -179,7 +177,7 @@ describe('figures', () => {
     expect(exceeded()).toEqual(['0', '0']);
   });
 
-  test('packs that came with RESTORE, or from a file, count as sanitized where that was asked for', () => {
+  test('dump_payload_sanitizations counts compact values loaded with sanitization enabled', () => {
     const server = new LoneNode('enable-debug-command yes');
     const client = server.connect();
     for (const line of ['HSET h a b', 'SADD s 1 2', 'RPUSH l a b', 'SET k v']) client.say(line);
@@ -197,24 +195,25 @@ describe('figures', () => {
     expect(fieldOf(server, 'dump_payload_sanitizations')).toBe('3');
   });
 
-  test('a command counts as soon as it is over', () => {
+  test('total_commands_processed counts a command when it completes', () => {
     const client = new LoneNode().connect();
-    const counted = (said: string): string | undefined => /total_commands_processed:(\d+)/.exec(client.say(said))?.[1];
+    const counted = (command: string): string | undefined =>
+      /total_commands_processed:(\d+)/.exec(client.say(command))?.[1];
     expect(counted('INFO stats')).toBe('0');
-    for (const said of ['PING', 'NOSUCH', 'GET', 'MULTI', 'PING', 'INFO stats']) client.say(said);
+    for (const command of ['PING', 'NOSUCH', 'GET', 'MULTI', 'PING', 'INFO stats']) client.say(command);
     expect(counted('EXEC')).toBe('4'); // INFO, PING, MULTI, and PING in EXEC
     expect(counted('INFO stats')).toBe('6');
     client.say('CONFIG RESETSTAT');
     expect(counted('INFO stats')).toBe('1');
   });
 
-  test('an error of the protocol is one among errors, heard or not', () => {
+  test('a protocol error is counted even with CLIENT REPLY OFF', () => {
     const server = new LoneNode();
-    for (const said of ['*x\r\n', 'CLIENT REPLY OFF\r\n*1\r\nPING\r\n']) server.connect().send(Buffer.from(said));
+    for (const command of ['*x\r\n', 'CLIENT REPLY OFF\r\n*1\r\nPING\r\n']) server.connect().send(Buffer.from(command));
     expect([fieldOf(server, 'errorstat_ERR'), fieldOf(server, 'total_error_replies')]).toEqual(['count=2', '2']);
   });
 
-  test('commandstats tells calls, refusals and failures', () => {
+  test('commandstats reports calls, rejected calls and failed calls', () => {
     const server = new LoneNode();
     const client = server.connect();
     for (const line of ['SET k v', 'GET k', 'GET k', 'GET', 'INCR k', 'CONFIG GET port']) client.say(line);
@@ -224,7 +223,7 @@ describe('figures', () => {
     expect(stats).toContain('cmdstat_config|get:calls=1,');
   });
 
-  test('latencystats follows the configuration', () => {
+  test('latencystats uses the configured percentiles and can be disabled', () => {
     const server = new LoneNode();
     const client = server.connect();
     client.say('GET k');
@@ -241,7 +240,7 @@ describe('figures', () => {
     'total_net_output_bytes', 'total_writes_processed', 'total_reads_processed', 'total_connections_received',
   ];
 
-  test('CONFIG RESETSTAT sets counters back', () => {
+  test('CONFIG RESETSTAT resets the counters', () => {
     const server = new LoneNode('maxmemory-policy allkeys-lru', 'appendonly no');
     const client = server.connect();
     const counted = (): string[] => COUNTERS.filter((name) => Number(fieldOf(server, name)) > 10);
@@ -260,7 +259,7 @@ describe('figures', () => {
     expect(info).not.toContain('errorstat_');
   });
 
-  test('used memory grows with the data and is back after a flush', () => {
+  test('used_memory grows with the data and drops after FLUSHALL', () => {
     const server = new LoneNode();
     const client = server.connect();
     const used = (): number => Number(fieldOf(server, 'used_memory'));
@@ -273,7 +272,7 @@ describe('figures', () => {
 });
 
 describe('Histogram', () => {
-  test('has the borders of 7.0.15', () => {
+  test('has the same bucket bounds as Redis 7.0.15', () => {
     const histogram = new Histogram();
     for (let bits = 0; bits < 20; bits++) histogram.record(2 ** bits * 1.02, 1);
     expect(histogram.sums().map(({ upTo }) => upTo)).toEqual([
@@ -290,13 +289,13 @@ describe('Histogram', () => {
     [[3, 3, 57],     99,  57087],
     [[3, 57],        0,   2992],
     [[2_000_000],    100, 1002438655],
-  ])('of %j has %f%% up to %i ns', (micros, percent, ns) => {
+  ])('for %j, percentile %f is %i ns', (micros, percent, ns) => {
     const histogram = new Histogram();
     for (const each of micros) histogram.record(each, 1);
     expect(histogram.atPercentile(percent)).toBe(ns);
   });
 
-  test('tells the time of any rank to one part in 128', () => {
+  test('any percentile is accurate to within 1/128', () => {
     const calls = fc.array(fc.double({ min: 0, max: 900_000, noNaN: true }), { minLength: 1, maxLength: 50 });
     fc.assert(
       fc.property(calls, fc.integer({ min: 1, max: 100 }), (micros, percent) => {
@@ -311,7 +310,7 @@ describe('Histogram', () => {
     );
   });
 
-  test('sums count all that is not longer', () => {
+  test('sums are cumulative', () => {
     const histogram = new Histogram();
     for (const micros of [0.5, 1, 1.5, 100, 1_000_000]) histogram.record(micros, 1);
     expect(histogram.sums()).toEqual([
@@ -329,7 +328,7 @@ test.each([
   [1024, '1.00K'],
   [1_138_576, '1.09M'],
   [25_276_510_208, '23.54G'],
-])('%i bytes are %s', (bytes, text) => expect(humanBytes(bytes)).toBe(text));
+])('%i bytes are formatted as %s', (bytes, text) => expect(humanBytes(bytes)).toBe(text));
 
 test('a rate is the mean of sixteen samples', () => {
   const rate = new Rate();
@@ -339,29 +338,29 @@ test('a rate is the mean of sixteen samples', () => {
   expect(rate.perSecond()).toBe(500);
 });
 
-describe('in a cluster', () => {
+describe('in cluster mode', () => {
   function primaryAndReplica(): LittleWorld {
     const sim = new LittleWorld(2, 1);
     sim.node(0).run('CLUSTER', 'ADDSLOTSRANGE', '0', '16383');
     sim.node(1).run('CLUSTER', 'MEET', '127.0.0.1', '7000');
     sim.pass(3000);
     const id = textOf(sim.node(0).run('CLUSTER', 'MYID'));
-    sim.node(0).isUp = false; // its client port is closed, so it is looked for in vain
+    sim.node(0).isUp = false; // the replica's connection attempts now fail
     expect(sim.node(1).run('CLUSTER', 'REPLICATE', id)).toBe('+OK\r\n');
     return sim;
   }
 
-  test('a replica has the fields of 7.0.15, and names its primary', () => {
+  test('a replica reports its primary and the same fields as Redis 7.0.15', () => {
     const sim = primaryAndReplica();
     sim.pass(100);
     const text = textOf(sim.node(1).run('INFO', 'replication'));
-    const names = namesIn(text).filter((name) => name !== 'master_link_error'); // ours
+    const names = namesIn(text).filter((name) => name !== 'master_link_error'); // a sextet extension
     expect(names).toEqual(golden('replica-7.0.15.txt'));
     expect(text).toContain('role:slave\r\nmaster_host:127.0.0.1\r\nmaster_port:7000\r\nmaster_link_status:down\r\n');
     expect(sim.node(1).run('ROLE')).toBe('*5\r\n$5\r\nslave\r\n$9\r\n127.0.0.1\r\n:7000\r\n$7\r\nconnect\r\n:-1\r\n');
   });
 
-  test('a primary says so, and counts its links', () => {
+  test('a primary reports its role and its cluster connections', () => {
     const sim = primaryAndReplica();
     expect(sim.node(0).run('ROLE')).toBe('*3\r\n$6\r\nmaster\r\n:0\r\n*0\r\n');
     const text = textOf(sim.node(0).run('INFO'));
@@ -371,7 +370,7 @@ describe('in a cluster', () => {
   });
 });
 
-test('a snapshot that is taken', () => {
+test('INFO reports the progress and memory of a running BGSAVE', () => {
   const server = new LoneNode('rdb-key-save-delay 1000000');
   const client = server.connect();
   for (let i = 0; i < 100; i++) client.say(`SET k${i} v`);

@@ -1,13 +1,13 @@
 /**
- * maxmemory on a whole node: what is refused, what is evicted, and what clients see of it.
+ * maxmemory on a node: which commands are rejected, which keys are evicted, and what clients observe.
  *
- * Which key goes is a matter of test/keyspace/.
+ * test/keyspace/ covers the sampling algorithm.
  */
 import { describe, expect, test } from 'vitest';
 import { LoneNode, type TestConnection } from '../support/lone-node.js';
 
 const OOM = "-OOM command not allowed when used memory > 'maxmemory'.\r\n";
-/** A server without keys takes 1 MB by its own account, and the slots of a database 256 KB. */
+/** An empty server reports 1 MB, and the slot directory of a database takes 256 KB. */
 const LIMIT = 2 * 1024 * 1024;
 const VALUE = 'v'.repeat(1000);
 
@@ -20,14 +20,14 @@ function used(client: TestConnection): number {
   return Number(/used_memory:(\d+)/.exec(client.say('INFO memory'))?.[1]);
 }
 
-/** Writes until nothing more is taken, or 2000 keys were written. How many that were. */
+/** Writes up to 2000 keys, stopping at the first OOM error. Returns the number written. */
 function fill(client: TestConnection, ...how: readonly string[]): number {
   for (let i = 0; i < 2000; i++) if (client.run('SET', `key:${i}`, VALUE, ...how) === OOM) return i;
   return 2000;
 }
 
 describe('noeviction', () => {
-  test('refuses what needs memory, and nothing else', () => {
+  test('rejects only the commands that need memory', () => {
     const { client } = serverOf('noeviction');
     expect(fill(client)).toBeLessThan(1000);
     expect(client.say('LPUSH l a')).toBe(OOM);
@@ -48,18 +48,18 @@ describe('noeviction', () => {
     ['DISCARD', '+OK\r\n'],
     ['RESET',   '+RESET\r\n'],
     ['QUIT',    '+OK\r\n'],
-  ])('keeps a queue from growing: %s', (said, answer) => {
+  ])('inside MULTI, only commands that end the transaction are accepted: %s', (command, reply) => {
     const { server, client } = serverOf('noeviction');
     const other = server.connect();
     other.say('MULTI');
     expect(other.say('PING')).toBe('+QUEUED\r\n');
     fill(client);
-    expect(other.say(said)).toBe(answer);
+    expect(other.say(command)).toBe(reply);
   });
 });
 
 describe('eviction', () => {
-  test.each(['allkeys-lru', 'allkeys-lfu', 'allkeys-random'])('%s keeps to the limit', (policy) => {
+  test.each(['allkeys-lru', 'allkeys-lfu', 'allkeys-random'])('%s keeps memory usage within the limit', (policy) => {
     const { client } = serverOf(policy);
     expect(fill(client)).toBe(2000);
     expect(used(client)).toBeLessThan(LIMIT + 4096);
@@ -67,7 +67,7 @@ describe('eviction', () => {
   });
 
   test.each(['volatile-lru', 'volatile-lfu', 'volatile-random', 'volatile-ttl'])(
-    '%s takes keys that die anyway, and refuses when there are none',
+    '%s evicts only volatile keys, and rejects writes when there are none',
     (policy) => {
       const { client } = serverOf(policy);
       client.say('SET immortal v');
@@ -80,27 +80,27 @@ describe('eviction', () => {
   );
 });
 
-describe('a huge value is freed bit by bit, and nobody can tell', () => {
+describe('a huge value that is freed incrementally counts as freed immediately', () => {
   const members = Array.from({ length: 20_000 }, (_, i) => `member:${i}`);
 
-  test.each(['DEL huge', 'PEXPIRE huge -1', 'XTRIM log MAXLEN 0'])('%s', (said) => {
+  test.each(['DEL huge', 'PEXPIRE huge -1', 'XTRIM log MAXLEN 0'])('%s', (command) => {
     const client = new LoneNode('maxmemory-policy noeviction', 'stream-node-max-entries 1').connect();
     client.run('SET', 'key', VALUE);
     client.say('XGROUP CREATE log readers $ MKSTREAM');
     const before = used(client);
-    if (said.includes('log')) for (const value of members) client.run('XADD', 'log', '*', 'f', value);
+    if (command.includes('log')) for (const value of members) client.run('XADD', 'log', '*', 'f', value);
     else client.run('SADD', 'huge', ...members);
     client.say(`CONFIG SET maxmemory ${used(client)}`);
     expect(client.say('SETRANGE other 99999 v')).toBe(':100000\r\n');
     expect(client.say('SET more v')).toBe(OOM);
-    client.say(said);
+    client.say(command);
     expect(client.say('SET more v')).toBe('+OK\r\n');
     client.say('DEL other more');
     expect(used(client) - before).toBeLessThan(1000);
     expect(client.say('INFO memory')).toMatch(/lazyfree_pending_objects:0\r\nlazyfreed_objects:0/);
   });
 
-  test('also where it is evicted: no other key has to go', () => {
+  test('evicting it causes no further evictions', () => {
     const client = new LoneNode('maxmemory-policy allkeys-random').connect();
     client.run('SADD', 'huge', ...members);
     client.say(`CONFIG SET maxmemory ${used(client) - 1000}`);
@@ -109,8 +109,8 @@ describe('a huge value is freed bit by bit, and nobody can tell', () => {
   });
 });
 
-describe('which key goes', () => {
-  /** Two keys that nobody has used for long, and one that dies soon. */
+describe('choice of the evicted key', () => {
+  /** Creates two keys with a long idle time and one with a short TTL. */
   const filled = (policy: string) => {
     const server = new LoneNode(`maxmemory-policy ${policy}`, 'maxmemory-samples 20');
     const client = server.connect();
@@ -122,31 +122,32 @@ describe('which key goes', () => {
       client.say(`CONFIG SET maxmemory ${used(client) - 100_000}`);
       client.say('CONFIG SET maxmemory 0');
     };
-    const left = (): string[] => ['old', 'older', 'mayfly'].filter((key) => client.say(`EXISTS ${key}`) === ':1\r\n');
-    return { client, evictOne, left };
+    const remaining = (): string[] =>
+      ['old', 'older', 'mayfly'].filter((key) => client.say(`EXISTS ${key}`) === ':1\r\n');
+    return { client, evictOne, left: remaining };
   };
 
-  test('is for the present policy to say, whatever another one had in mind', () => {
-    const { client, evictOne, left } = filled('volatile-lru');
+  test('a policy change discards the candidates of the previous policy', () => {
+    const { client, evictOne, left: remaining } = filled('volatile-lru');
     evictOne();
-    expect(left()).toContain('mayfly');
-    expect(left()).toHaveLength(2);
+    expect(remaining()).toContain('mayfly');
+    expect(remaining()).toHaveLength(2);
     client.say('CONFIG SET maxmemory-policy volatile-ttl');
     evictOne();
-    expect(left()).toHaveLength(1);
-    expect(left()).not.toContain('mayfly');
+    expect(remaining()).toHaveLength(1);
+    expect(remaining()).not.toContain('mayfly');
   });
 
-  test('also where the samples of the new policy do not meet those of the old one', () => {
-    const { client, evictOne, left } = filled('volatile-lru');
+  test('old candidates are discarded even if the new policy does not sample them', () => {
+    const { client, evictOne, left: remaining } = filled('volatile-lru');
     evictOne();
     for (let i = 0; i < 1000; i++) client.run('SET', `brief:${i}`, VALUE.repeat(60), 'EX', '10');
     client.say('CONFIG SET maxmemory-policy volatile-ttl maxmemory-samples 3');
     evictOne();
-    expect(left()).toHaveLength(2);
+    expect(remaining()).toHaveLength(2);
   });
 
-  test('is none that was made again, for ever, at the address of a mortal one', () => {
+  test('a persistent key that reuses the address of a volatile candidate is not evicted', () => {
     const client = new LoneNode('maxmemory-policy volatile-ttl').connect();
     client.run('SET', 'first', VALUE.repeat(200), 'EX', '10');
     client.run('SET', 'again', VALUE, 'EX', '20');
@@ -158,23 +159,23 @@ describe('which key goes', () => {
     expect(client.say('KEYS *')).toBe('*1\r\n$5\r\nagain\r\n');
   });
 
-  test('is none that lives for ever by now, with a volatile policy', () => {
-    const { client, evictOne, left } = filled('volatile-lru');
+  test('a volatile policy does not evict a candidate after PERSIST', () => {
+    const { client, evictOne, left: remaining } = filled('volatile-lru');
     evictOne();
-    const [old = ''] = left();
+    const [old = ''] = remaining();
     client.say(`PERSIST ${old}`);
     evictOne();
-    expect(left()).toEqual([old]);
+    expect(remaining()).toEqual([old]);
   });
 });
 
-test('what the slots of a database took comes back within two minutes after its last key has gone', () => {
+test('the slot directory of an empty database is freed within two minutes', () => {
   const server = new LoneNode();
   const client = server.connect();
   client.say('SET k v');
   const before = used(client);
   client.say('SELECT 1');
-  for (const said of ['SET k v', 'DEL k']) client.say(said);
+  for (const command of ['SET k v', 'DEL k']) client.say(command);
   expect(used(client)).toBeGreaterThan(before + 200_000);
   server.pass(120_000);
   expect(used(client)).toBe(before);
@@ -188,14 +189,14 @@ describe('small integers', () => {
     ['1gb', 'volatile-ttl', 2147483647],
     ['1gb', 'allkeys-lru', 1],
     ['1gb', 'volatile-lfu', 1],
-  ])('with maxmemory %s and %s are shared or not', (maxmemory, policy, count) => {
+  ])('with maxmemory %s and %s, OBJECT REFCOUNT is %i', (maxmemory, policy, count) => {
     const client = new LoneNode(`maxmemory ${maxmemory}`, `maxmemory-policy ${policy}`).connect();
     client.say('SET a 1');
     expect(client.say('OBJECT REFCOUNT a')).toBe(`:${count}\r\n`);
   });
 });
 
-test('a limit that is lowered amid an EXEC evicts behind it, with no further command', () => {
+test('lowering maxmemory inside EXEC evicts keys afterwards, without a further command', () => {
   const { server, client } = serverOf('allkeys-random');
   for (const line of ['MULTI', 'SET a 1', 'CONFIG SET maxmemory 1', 'GET a']) client.say(line);
   expect(client.say('EXEC')).toBe('*3\r\n+OK\r\n+OK\r\n$1\r\n1\r\n');
@@ -203,13 +204,13 @@ test('a limit that is lowered amid an EXEC evicts behind it, with no further com
   expect(server.node.engine.database(0).size).toBe(0);
 });
 
-describe.each(['allkeys-lru', 'volatile-lru', 'volatile-ttl'])('%s takes the older half first', (policy) => {
+describe.each(['allkeys-lru', 'volatile-lru', 'volatile-ttl'])('%s evicts the older keys first', (policy) => {
   test.each([
     ['in all slots', 'old', 'new'],
     ['in one slot', '{a}old', '{a}new'],
     ['the old ones in one slot', '{a}old', 'new'],
     ['the new ones in one slot', 'old', '{a}new'],
-  ])('of keys %s', (_, old, fresh) => {
+  ])('with keys %s', (_, old, fresh) => {
     const server = new LoneNode(`maxmemory-policy ${policy}`);
     const client = server.connect();
     const keysOf = (prefix: string) => Array.from({ length: 500 }, (_, i) => `${prefix}:${i}`);
@@ -224,14 +225,17 @@ describe.each(['allkeys-lru', 'volatile-lru', 'volatile-ttl'])('%s takes the old
   });
 });
 
-test.each(['allkeys-lru', 'allkeys-random'])('%s: a dead key for which somebody waits goes once', (policy) => {
-  const server = new LoneNode(`maxmemory-policy ${policy}`, 'enable-debug-command yes');
-  const [client, reader] = [server.connect(), server.connect()];
-  for (const line of ['DEBUG SET-ACTIVE-EXPIRE 0', 'XGROUP CREATE x g 0 MKSTREAM', 'PEXPIRE x 5']) client.say(line);
-  reader.say('XREADGROUP GROUP g c BLOCK 0 STREAMS x >');
-  server.pass(10);
-  client.say('CONFIG SET maxmemory 1');
-  expect(client.say('DBSIZE')).toBe(':0\r\n');
-  expect(client.say('INFO stats').match(/(expired|evicted)_keys:\d+/g)).toEqual(['expired_keys:1', 'evicted_keys:0']);
-  expect(reader.take()).toMatch(/^-UNBLOCKED/);
-});
+test.each(['allkeys-lru', 'allkeys-random'])(
+  '%s: an expired key with a blocked client counts as expired, not evicted',
+  (policy) => {
+    const server = new LoneNode(`maxmemory-policy ${policy}`, 'enable-debug-command yes');
+    const [client, reader] = [server.connect(), server.connect()];
+    for (const line of ['DEBUG SET-ACTIVE-EXPIRE 0', 'XGROUP CREATE x g 0 MKSTREAM', 'PEXPIRE x 5']) client.say(line);
+    reader.say('XREADGROUP GROUP g c BLOCK 0 STREAMS x >');
+    server.pass(10);
+    client.say('CONFIG SET maxmemory 1');
+    expect(client.say('DBSIZE')).toBe(':0\r\n');
+    expect(client.say('INFO stats').match(/(expired|evicted)_keys:\d+/g)).toEqual(['expired_keys:1', 'evicted_keys:0']);
+    expect(reader.take()).toMatch(/^-UNBLOCKED/);
+  },
+);

@@ -1,7 +1,7 @@
 /**
- * Whole requests against whole nodes: where redis-server 7.0.15 serves, redirects and refuses, so do we.
+ * Checks that a cluster node serves, redirects and rejects the same requests as redis-server 7.0.15.
  *
- * Both were started with the same nodes.conf and given the same requests, see test/golden/cluster/README.md.
+ * Both were started with the same nodes.conf and given the same requests. See test/golden/cluster/README.md.
  */
 
 import { readFileSync } from 'node:fs';
@@ -14,7 +14,7 @@ const golden = (file: string): string => {
   return readFileSync(new URL(`../golden/cluster/${file}`, import.meta.url), 'latin1');
 };
 
-/** Nobody answers, and nobody is suspected within an hour. */
+/** A bus link that never replies. The one-hour node timeout keeps peers from being marked as failing. */
 const SILENT: ByteLink = {
   write() {},
   close() {},
@@ -27,24 +27,24 @@ const SILENT: ByteLink = {
   localPort: 0,
 };
 
-function member(nodesConf: string): LoneNode {
+function clusterNode(nodesConf: string): LoneNode {
   const announced = ['ip 127.0.0.1', 'port 7000', 'bus-port 17000'].map((words) => `cluster-announce-${words}`);
   const server = new LoneNode('cluster-enabled yes', 'cluster-node-timeout 3600000', 'save ""', ...announced);
   Object.assign(server.host, { connect: () => SILENT });
   server.host.pages.set('nodes.conf', Buffer.from(nodesConf, 'latin1'));
   expect(server.node.join()).toBeNull();
-  server.pass(8000); // it may serve again
+  server.pass(8000); // wait until the cluster state is ok
   return server;
 }
 
-/** As an inline request: with quotes. */
-function answerInline(server: LoneNode, client: TestConnection, request: string): string {
+/** Sends an inline request, which may contain quotes, and returns the formatted reply. */
+function runInline(server: LoneNode, client: TestConnection, request: string): string {
   client.send(Buffer.from(`${request}\r\n`, 'latin1'));
-  server.pass(0); // a new epoch is on disk before it is told
+  server.pass(0); // the reply waits until a new epoch is persisted
   return printRawReply(readRawReply(Buffer.from(client.take(), 'latin1')));
 }
 
-function answer(client: TestConnection, request: string): string {
+function run(client: TestConnection, request: string): string {
   return printRawReply(readRawReply(Buffer.from(client.say(request), 'latin1')));
 }
 
@@ -53,41 +53,41 @@ test.each([
   ['moving.asking.txt', 'moving.conf'],
   ['following.redirects.txt', 'following.conf'],
 ])('%s, with %s', (file, conf) => {
-  const client = member(golden(conf)).connect();
+  const client = clusterNode(golden(conf)).connect();
   const rows = golden(file).trimEnd().split('\n');
-  const ours = rows.map((row) => row.split(' -> ')[0]!).map((request) => `${request} -> ${answer(client, request)}`);
-  expect(ours).toEqual(rows);
+  const actual = rows.map((row) => row.split(' -> ')[0]!).map((request) => `${request} -> ${run(client, request)}`);
+  expect(actual).toEqual(rows);
 });
 
 test('moving.migrate.txt, with moving.conf', () => {
-  const server = member(golden('moving.conf'));
+  const server = clusterNode(golden('moving.conf'));
   const client = server.connect();
   const rows = golden('moving.migrate.txt').trimEnd().split('\n');
   const requests = rows.map((row) => row.split(' -> ')[0] ?? '');
-  expect(requests.map((request) => `${request} -> ${answerInline(server, client, request)}`)).toEqual(rows);
+  expect(requests.map((request) => `${request} -> ${runInline(server, client, request)}`)).toEqual(rows);
 });
 
 test.each([
   ['moving.channels.txt', 'moving.conf'],
   ['following.channels.txt', 'following.conf'],
 ])('%s, with %s', (file, conf) => {
-  const server = member(golden(conf));
+  const server = clusterNode(golden(conf));
   const client = server.connect();
   client.say('HELLO 3');
   const rows = golden(file).trimEnd().split('\n');
   const requests = rows.map((row) => row.split(' -> ')[0] ?? '');
-  const ours = requests.map((request) => {
+  const actual = requests.map((request) => {
     let text = client.say(request);
-    server.pass(0); // a new epoch is on disk before it is told
+    server.pass(0); // the reply waits until a new epoch is persisted
     text += client.take();
-    const heard = readAllRaw(Buffer.from(text, 'latin1'));
-    return `${request} -> ${heard.map(printRawReply).join(' ')}`;
+    const replies = readAllRaw(Buffer.from(text, 'latin1'));
+    return `${request} -> ${replies.map(printRawReply).join(' ')}`;
   });
-  expect(ours).toEqual(rows);
+  expect(actual).toEqual(rows);
 });
 
-test('a pipeline of requests, some served here and some elsewhere, is answered one by one', () => {
-  const client = member(golden('moving.conf')).connect();
+test('each request in a pipeline is served or redirected individually', () => {
+  const client = clusterNode(golden('moving.conf')).connect();
   const requests = ['SET {b}a 1', 'GET foo', 'GET {b}a', 'GET bar', 'PING', 'MGET foo bar'];
   client.send(Buffer.from(requests.map((request) => `${request}\r\n`).join(''), 'latin1'));
   expect(client.take().trimEnd().split('\r\n')).toEqual([
@@ -106,12 +106,12 @@ test.each([
   ['ZUNIONSTORE {b}a 1 foo', '-CLUSTERDOWN Hash slot not served'],
   ['ZDIFFSTORE {b}a 2 {b}a foo', "-CROSSSLOT Keys in request don't hash to the same slot"],
   ['SUNIONSTORE foo {b}a', '-CLUSTERDOWN Hash slot not served'],
-])('the first key says where to go, and a destination in front of a count is the last: %s', (request, expected) => {
-  const client = member(golden('moving.conf').replace('8192-16383', '8192-12000')).connect();
-  expect(answer(client, request)).toBe(expected);
+])('the first key decides the redirection, and a destination before numkeys counts last: %s', (request, expected) => {
+  const client = clusterNode(golden('moving.conf').replace('8192-16383', '8192-12000')).connect();
+  expect(run(client, request)).toBe(expected);
 });
 
-// Asked of redis-server 7.0.15: numkeys is read as by C's atoi, and COPY knows the databases that nobody can select.
+// Observed on redis-server 7.0.15: numkeys is parsed like C's atoi, and COPY checks the configured database count.
 test.each([
   ['ZUNIONSTORE foo " 1" bar', "-CROSSSLOT Keys in request don't hash to the same slot"],
   ['ZUNIONSTORE foo +1 bar', "-CROSSSLOT Keys in request don't hash to the same slot"],
@@ -125,20 +125,20 @@ test.each([
   ['CLUSTER MEET 127.0.0.1 "a\\r\\n"', '-ERR Invalid TCP base port specified: a'],
   ['COPY {b}a {b}a DB 0', '-ERR source and destination objects are the same'],
 ])('%s', (request, expected) => {
-  const client = member(golden('moving.conf')).connect();
+  const client = clusterNode(golden('moving.conf')).connect();
   client.send(Buffer.from(`${request}\r\n`, 'latin1'));
   expect(client.take()).toBe(`${expected}\r\n`);
 });
 
-test('a transaction that will not run keeps no commands, so none can be elsewhere', () => {
-  const client = member(golden('moving.conf')).connect();
+test('a transaction with a modified watched key queues nothing, so EXEC is not redirected', () => {
+  const client = clusterNode(golden('moving.conf')).connect();
   const requests = ['WATCH {b}a', 'SET {b}a 1', 'MULTI', 'MGET {b}a', 'ZUNIONSTORE {b}z 1 {b}y', 'GET {b}a', 'EXEC'];
   client.send(Buffer.from(requests.map((request) => `${request}\r\n`).join(''), 'latin1'));
   expect(client.take().trimEnd().split('\r\n')).toEqual(['+OK', '+OK', '+OK', '+QUEUED', '+QUEUED', '+QUEUED', '*-1']);
 });
 
-test('a replica runs a script that says it only reads; one that may write belongs to the primary', () => {
-  const client = member(golden('following.conf')).connect();
+test('a replica runs a no-writes script and redirects a script that may write', () => {
+  const client = clusterNode(golden('following.conf')).connect();
   expect(client.run('READONLY')).toBe('+OK\r\n');
   expect(client.run('EVAL', "#!lua flags=no-writes\nreturn redis.call('get', KEYS[1])", '1', 'k')).toBe('$-1\r\n');
   expect(client.run('EVAL', "#!lua\nreturn redis.call('get', KEYS[1])", '1', 'k')).toMatch(/^-MOVED /);

@@ -1,6 +1,4 @@
-/**
- * How a node ends: by command and by signal, with the lines that Redis logs.
- */
+/** Shutdown by command and by signal, with the same log lines as Redis. */
 import { describe, expect, test } from 'vitest';
 import { FileError } from '../../src/base/host.js';
 import { follow, loners } from '../support/copies.js';
@@ -10,22 +8,22 @@ import { LoneNode } from '../support/lone-node.js';
 const ASKED = 'warning: User requested shutdown...';
 const BYE = 'warning: Redis is now ready to exit, bye bye...';
 
-/** A server whose end is noted instead of carried out. */
-function mortal(...conf: string[]): { server: LoneNode; ends: (string | number)[] } {
+/** Creates a server that records its exit instead of ending the process. */
+function recordingExit(...conf: string[]): { server: LoneNode; ends: (string | number)[] } {
   const server = new LoneNode(...conf);
   const ends: (string | number)[] = [];
   server.node.machine = {
     block: () => {},
     crash: (what) => ends.push(what),
-    cleanUp: () => ends.push('tidy'),
+    cleanUp: () => ends.push('cleanUp'),
     exit: (code) => ends.push(code),
   };
   return { server, ends };
 }
 
-/** The disk is full. */
-function unsavable(): ReturnType<typeof mortal> {
-  const one = mortal();
+/** Creates a server whose disk is full. */
+function unsavable(): ReturnType<typeof recordingExit> {
+  const one = recordingExit();
   one.server.host.files.sync = () => {
     throw new FileError('ENOSPC', 'No space left on device');
   };
@@ -41,10 +39,10 @@ describe('SHUTDOWN', () => {
     ['SHUTDOWN SAVE'],
     ['SHUTDOWN SAVE FORCE'],
     ['SHUTDOWN NOW NOW'],
-  ])('%s ends the process without an answer', (words) => {
-    const { server, ends } = mortal();
-    expect(server.connect().say(words)).toBe('');
-    expect(ends).toEqual(['tidy', 0]);
+  ])('%s exits without a reply', (command) => {
+    const { server, ends } = recordingExit();
+    expect(server.connect().say(command)).toBe('');
+    expect(ends).toEqual(['cleanUp', 0]);
     expect(server.log[0]).toBe(ASKED);
     expect(server.log.at(-1)).toBe(BYE);
   });
@@ -57,13 +55,13 @@ describe('SHUTDOWN', () => {
     ['SHUTDOWN ABORT NOW',    '-ERR syntax error\r\n'],
     ['SHUTDOWN NOW ABORT',    '-ERR syntax error\r\n'],
     ['SHUTDOWN ABORT',        '-ERR No shutdown in progress.\r\n'],
-  ])('%s is refused', (words, answer) => {
-    const { server, ends } = mortal();
-    expect(server.connect().say(words)).toBe(answer);
+  ])('%s is rejected', (command, reply) => {
+    const { server, ends } = recordingExit();
+    expect(server.connect().say(command)).toBe(reply);
     expect(ends).toEqual([]);
   });
 
-  test('is refused where the keys cannot be saved, and says why', () => {
+  test('fails and logs the reason if the RDB file cannot be saved', () => {
     const { server, ends } = unsavable();
     expect(server.connect().say('SHUTDOWN')).toBe('-ERR Errors trying to SHUTDOWN. Check logs.\r\n');
     expect(ends).toEqual([]);
@@ -76,21 +74,21 @@ describe('SHUTDOWN', () => {
     ]);
   });
 
-  test('FORCE ends without the keys', () => {
+  test('FORCE exits even if saving fails', () => {
     const { server, ends } = unsavable();
     expect(server.connect().say('SHUTDOWN FORCE')).toBe('');
-    expect(ends).toEqual(['tidy', 0]);
+    expect(ends).toEqual(['cleanUp', 0]);
     expect(server.log).toContain('warning: Error trying to save the DB. Exit anyway.');
   });
 });
 
-describe('a signal', () => {
-  test('ends the process at the next tick', () => {
-    const { server, ends } = mortal();
+describe('signals', () => {
+  test('SIGTERM shuts down at the next tick', () => {
+    const { server, ends } = recordingExit();
     server.node.server.shutdown.signal('SIGTERM');
     expect(ends).toEqual([]);
     server.pass(100);
-    expect(ends).toEqual(['tidy', 0]);
+    expect(ends).toEqual(['cleanUp', 0]);
     expect(server.log.filter((line) => !line.startsWith('notice'))).toEqual([
       'warning: Received SIGTERM scheduling shutdown...',
       ASKED,
@@ -99,8 +97,8 @@ describe('a signal', () => {
     expect(server.log).toContain('notice: DB saved on disk');
   });
 
-  test('can be taken back', () => {
-    const { server, ends } = mortal();
+  test('SHUTDOWN ABORT cancels a scheduled shutdown', () => {
+    const { server, ends } = recordingExit();
     server.node.server.shutdown.signal('SIGTERM');
     expect(server.connect().say('SHUTDOWN ABORT')).toBe('+OK\r\n');
     server.pass(1000);
@@ -108,32 +106,32 @@ describe('a signal', () => {
     expect(server.log.at(-1)).toBe('notice: Shutdown manually aborted.');
   });
 
-  test('SIGINT twice is meant', () => {
-    const { server, ends } = mortal();
+  test('a second SIGINT exits immediately', () => {
+    const { server, ends } = recordingExit();
     server.node.server.shutdown.signal('SIGINT');
     server.node.server.shutdown.signal('SIGINT');
     expect(ends).toEqual([1]);
     expect(server.log.at(-1)).toBe('warning: You insist... exiting now.');
   });
 
-  test('does as configured', () => {
-    for (const [word, isSaved] of [
+  test('shutdown-on-sigterm controls whether the data is saved', () => {
+    for (const [mode, isSaved] of [
       ['save', true],
       ['nosave', false],
     ] as const) {
-      const { server, ends } = mortal(`shutdown-on-sigterm ${word}`, 'save ""');
+      const { server, ends } = recordingExit(`shutdown-on-sigterm ${mode}`, 'save ""');
       server.node.server.shutdown.signal('SIGTERM');
       server.pass(100);
-      expect(ends).toEqual(['tidy', 0]);
+      expect(ends).toEqual(['cleanUp', 0]);
       expect(server.host.pages.has('dump.rdb')).toBe(isSaved);
     }
   });
 });
 
-describe('while the keys of a primary are being loaded', () => {
+describe('while a replica loads data from its primary', () => {
   const SCHEDULED = 'Received shutdown signal during loading, scheduling shutdown.';
 
-  /** Some of them are there. */
+  /** Returns a replica that has loaded some of the keys. */
   function loading(): { replica: LittleNode; ends: number[]; pass(ms: number): void } {
     const all = loners(2, 'repl-diskless-load on-empty-db', 'key-load-delay 50000', 'save 3600 1');
     const [primary, replica] = all.nodes as [LittleNode, LittleNode];
@@ -148,14 +146,14 @@ describe('while the keys of a primary are being loaded', () => {
     return { replica, ends, pass: (ms) => all.pass(ms) };
   }
 
-  test.each(['SHUTDOWN', 'SHUTDOWN SAVE'])('%s saves nothing', (words) => {
+  test.each(['SHUTDOWN', 'SHUTDOWN SAVE'])('%s saves nothing', (command) => {
     const { replica, ends } = loading();
-    replica.run(...words.split(' '));
+    replica.run(...command.split(' '));
     expect(ends).toEqual([0]);
     expect([...replica.host.pages.keys()].filter((path) => path.endsWith('dump.rdb'))).toEqual([]);
   });
 
-  test('so does a signal, which is told in other words', () => {
+  test('SIGTERM saves nothing and logs the message for loading', () => {
     const { replica, ends, pass } = loading();
     replica.node.server.shutdown.signal('SIGTERM');
     expect(replica.log.at(-1)).toBe(`warning: ${SCHEDULED}`);

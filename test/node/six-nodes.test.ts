@@ -1,6 +1,4 @@
-/**
- * Six whole nodes in one process, on a network in memory and in virtual time: they form a cluster and serve it.
- */
+/** Six nodes in one process, on an in-memory network and in virtual time, form a cluster and serve requests. */
 import { describe, expect, test } from 'vitest';
 import { seeds } from '../support/tries.js';
 import { sixNodes } from '../support/six-nodes.js';
@@ -18,7 +16,7 @@ describe.each(seeds(5))('seed %i', (seed) => {
     expect(sim.node(2).run('MSET', 'foo', '1', 'bar', '2')).toMatch(/^-CROSSSLOT /);
   });
 
-  test('a primary that dies is found out by all', () => {
+  test('all nodes mark a crashed primary as failed', () => {
     const sim = sixNodes(seed);
     sim.node(1).isUp = false;
     sim.pass(8000);

@@ -1,8 +1,8 @@
-/** The moment that commands live in: that of their turn, moved on by whoever takes long, and one for a whole EXEC. */
+/** The time that commands see: it is cached per read, updated after a slow command, and frozen during EXEC. */
 import { describe, expect, test } from 'vitest';
 import { LoneNode } from '../support/lone-node.js';
 
-/** Where DEBUG SLEEP lets time pass. */
+/** Creates a server on which DEBUG SLEEP advances the virtual clock. */
 function newServer(): LoneNode {
   const server = new LoneNode('enable-debug-command yes');
   const { machine } = server.node;
@@ -13,14 +13,14 @@ function newServer(): LoneNode {
   return server;
 }
 
-test('a key dies behind a command that took long, in the same turn', () => {
+test('a key expires after a slow command in the same pipeline', () => {
   const client = newServer().connect();
   client.run('SET', 'k', 'v', 'PX', '50');
   client.send(Buffer.from('DEBUG SLEEP 0.2\r\nGET k\r\n'));
   expect(client.take()).toBe('+OK\r\n$-1\r\n');
 });
 
-test('within EXEC it does not, however long that takes, and behind it it does (observed on 7.0.15)', () => {
+test('a key does not expire during a slow EXEC, only after it (as in Redis 7.0.15)', () => {
   const client = newServer().connect();
   client.run('MULTI');
   client.run('SET', 'k', 'v', 'PX', '50');
@@ -32,7 +32,7 @@ test('within EXEC it does not, however long that takes, and behind it it does (o
   expect(client.run('GET', 'k')).toBe('$-1\r\n');
 });
 
-test('nor of somebody who looks among the dead meanwhile', () => {
+test('MEMORY USAGE and DEBUG OBJECT inside EXEC do not expire the key either', () => {
   const client = newServer().connect();
   client.run('MULTI');
   client.run('SET', 'k', 'v', 'PX', '50');
@@ -43,7 +43,7 @@ test('nor of somebody who looks among the dead meanwhile', () => {
   expect(client.run('EXEC')).toContain('\r\n$1\r\nv\r\n');
 });
 
-/** What a server calls now, in seconds, wherever it says so. */
+/** Returns the current time in seconds, as each command reports it. */
 function times(server: LoneNode): Record<string, number> {
   const client = server.connect();
   const monitor = server.connect();
@@ -51,7 +51,7 @@ function times(server: LoneNode): Record<string, number> {
   monitor.say('MONITOR');
   client.say('CONFIG SET slowlog-log-slower-than 0');
   client.say('SAVE');
-  const told = {
+  const reported = {
     TIME: numberIn(client.say('TIME'), /\r\n(\d{10})\r\n/),
     MONITOR: numberIn(monitor.take(), /\+(\d+)\.\d{6} \[0 \S+\] "TIME"/),
     INFO: Math.floor(numberIn(client.say('INFO server'), /server_time_usec:(\d+)/) / 1_000_000),
@@ -59,12 +59,12 @@ function times(server: LoneNode): Record<string, number> {
     SLOWLOG: numberIn(client.say('SLOWLOG GET 1'), /:(\d{10})\r\n/),
   };
   client.say(`SET k v`);
-  client.say(`EXPIREAT k ${told.TIME + 100}`);
-  return { ...told, EXPIREAT: told.TIME + 100 - numberIn(client.say('TTL k'), /:(-?\d+)/) };
+  client.say(`EXPIREAT k ${reported.TIME + 100}`);
+  return { ...reported, EXPIREAT: reported.TIME + 100 - numberIn(client.say('TTL k'), /:(-?\d+)/) };
 }
 
-describe('a wall clock that is set, or went on while the machine slept', () => {
-  test.each([3_600_000, -3_600_000])('is followed by all: %d ms', (byMs) => {
+describe('a wall clock jump', () => {
+  test.each([3_600_000, -3_600_000])('is reflected by all commands: %d ms', (byMs) => {
     const server = new LoneNode();
     server.pass(5000);
     const before = times(server);
@@ -75,7 +75,7 @@ describe('a wall clock that is set, or went on while the machine slept', () => {
     expect(Object.values(times(server))).toEqual(Object.values(before).fill(now));
   });
 
-  test('nothing is served that has died meanwhile', () => {
+  test('forwards expires keys immediately', () => {
     const server = new LoneNode();
     const client = server.connect();
     client.say('SET k v PX 60000');
@@ -84,7 +84,7 @@ describe('a wall clock that is set, or went on while the machine slept', () => {
     expect(client.say('GET k')).toBe('$-1\r\n');
   });
 
-  test('save points come when they are due, though it was set back', () => {
+  test('backwards does not delay save points', () => {
     const server = new LoneNode('save 10 1');
     server.host.wallErrorMs = -3_600_000;
     server.connect().say('SET k v');

@@ -1,4 +1,4 @@
-/** Buffers that are used again: by one at a time, and only so many are kept. */
+/** The buffer pool reuses a buffer for one caller at a time and has a size limit. */
 import { expect, test } from 'vitest';
 import { BufferPool } from '../../src/resp/buffer-pool.js';
 
@@ -10,11 +10,11 @@ test.each([
   [100_000, 65_536, false],
   [100_000, 131_073, false],
   [5 * MIB, 5 * MIB, false],
-])('one of %i bytes serves for %i: %s', (given, wanted, serves) => {
-  const spares = new BufferPool();
-  const first = spares.take(given);
-  spares.release(first);
-  const [second, third] = [spares.take(wanted), spares.take(wanted)];
+])('a released buffer of %i bytes is reused for %i bytes: %s', (given, wanted, serves) => {
+  const pool = new BufferPool();
+  const first = pool.take(given);
+  pool.release(first);
+  const [second, third] = [pool.take(wanted), pool.take(wanted)];
   expect([second.length, second.buffer === first.buffer, third.buffer === first.buffer]).toEqual([
     wanted,
     serves,
@@ -22,11 +22,11 @@ test.each([
   ]);
 });
 
-test('no more than 16 MiB stay, and those that came last', () => {
-  const spares = new BufferPool();
-  const twenty = () => Array.from({ length: 20 }, () => spares.take(MIB));
+test('the pool keeps at most 16 MiB, and the most recently released buffers', () => {
+  const pool = new BufferPool();
+  const twenty = () => Array.from({ length: 20 }, () => pool.take(MIB));
   const given = twenty();
-  for (const each of given) spares.release(each);
-  const places = twenty().map(({ buffer }) => given.findIndex((each) => each.buffer === buffer));
-  expect(places.filter((place) => place >= 0)).toEqual([19, 18, 17, 16]);
+  for (const each of given) pool.release(each);
+  const positions = twenty().map(({ buffer }) => given.findIndex((each) => each.buffer === buffer));
+  expect(positions.filter((position) => position >= 0)).toEqual([19, 18, 17, 16]);
 });

@@ -1,4 +1,4 @@
-/** Requests that are gathered: the bytes are those of each by itself, in few writes. */
+/** Pipeline produces the same bytes as encoding each request separately, in few writes. */
 import { expect, test } from 'vitest';
 import { Pipeline } from '../../src/resp/pipeline.js';
 import { encodeRequest } from '../../src/resp/reply-reader.js';
@@ -16,12 +16,12 @@ test.each([
   [0, 0],
   [10, 1],
   [1000, 2],
-])('%i requests of some hundred bytes take %i writes', (count, writes) => {
+])('%i requests of about 100 bytes take %i writes', (count, writes) => {
   const requests = Array.from({ length: count }, (_, i) => ['SET', `key:${i}`, Buffer.alloc(80, i)]);
   expect(writesOf(requests)).toHaveLength(writes);
 });
 
-test('a long argument is sent as it is, not copied', () => {
+test('a long argument is written without being copied', () => {
   const long = Buffer.alloc(100_000, 'x');
   expect(writesOf([['SET', 'k', long, 'y'.repeat(70_000), '5']])[1]).toBe(long);
 });

@@ -6,20 +6,20 @@ import { tries } from '../support/tries.js';
 
 const LIMITS = { protoMaxBulkLen: 512 * 1024 * 1024 };
 
-/** What a reader makes of a stream: each request as its arguments in latin1, and how it ended. */
+/** The result of parsing a stream: the requests as latin1 arguments, and the protocol error if any. */
 interface Reading {
   readonly requests: string[][];
   error: string;
 }
 
-/** A client's side of node/connections/request-handler.ts: the shared parser, and a parser of its own while a request is incomplete. */
+/** Mimics RequestHandler for one client: a shared parser, and a private one while a request is incomplete. */
 class Client {
   readonly reading: Reading = { requests: [], error: '' };
   private readonly shared: RequestParser;
   private readonly buf = Buffer.alloc(4096);
   private own: RequestParser | null = null;
 
-  /** `pauses`: before which request (by number) the client is made to wait for the next chunk. */
+  /** `pauses` holds the indexes of the requests before which the client blocks until the next chunk. */
   constructor(private readonly pauses: ReadonlySet<number> = new Set()) {
     this.shared = new RequestParser(this.buf, LIMITS);
   }
@@ -31,12 +31,12 @@ class Client {
       const parser = this.own ?? this.shared;
       if (this.own === null) this.shared.feed(length);
       else expect(this.own.append(this.buf, length)).toBe(true);
-      this.buf.fill(0xee, length); // what was there before must not matter
+      this.buf.fill(0xee, length); // stale bytes must not matter
       this.serve(parser, true);
     }
   }
 
-  /** Nothing holds the client any longer. */
+  /** Unblocks the client. */
   resume(): void {
     if (this.own !== null && this.reading.error === '') this.serve(this.own, false);
   }
@@ -48,7 +48,7 @@ class Client {
     else if (parser.idle) this.own = null;
   }
 
-  /** False if the client has to wait. */
+  /** Returns false if the client blocks. */
   private runAll(parser: RequestParser, mayPause: boolean): boolean {
     do {
       const n = parser.batch();
@@ -74,26 +74,26 @@ function read(chunks: readonly Buffer[], pauses?: ReadonlySet<number>): Reading 
   return client.reading;
 }
 
-/** The stream cut at these places, as parts of a thousand. */
-function cut(stream: Buffer, places: readonly number[]): Buffer[] {
-  const ends = [...places.map((place) => Math.floor((place * stream.length) / 1000)), stream.length];
+/** Splits a stream at positions given in thousandths of its length. */
+function cut(stream: Buffer, positions: readonly number[]): Buffer[] {
+  const ends = [...positions.map((position) => Math.floor((position * stream.length) / 1000)), stream.length];
   ends.sort((a, b) => a - b);
   return ends.map((end, i) => stream.subarray(ends[i - 1] ?? 0, end)).filter((chunk) => chunk.length > 0);
 }
 
-const places = fc.array(fc.nat(1000), { maxLength: 12 });
+const positions = fc.array(fc.nat(1000), { maxLength: 12 });
 const word = fc.oneof(fc.uint8Array({ minLength: 1, maxLength: 12 }), fc.uint8Array({ minLength: 1, maxLength: 300 }));
 
-/** A request of bytes in any of the forms that it can be written in, and what it says. */
+/** An encoded request in any valid form, and its arguments. */
 interface Written {
   readonly bytes: Buffer;
-  readonly says: string[] | null;
+  readonly expected: string[] | null;
 }
 
 const bulks = fc.array(fc.oneof(word, fc.constant(new Uint8Array())), { minLength: 1, maxLength: 6 }).map(
   (args): Written => ({
     bytes: encodeRequest(args),
-    says: args.map((arg) => Buffer.from(arg).toString('latin1')),
+    expected: args.map((arg) => Buffer.from(arg).toString('latin1')),
   }),
 );
 
@@ -114,24 +114,25 @@ const inline = fc
   .map(
     ([args, end, blank]): Written => ({
       bytes: Buffer.from(args.map(quoted).join(blank) + end, 'latin1'),
-      says: args.map((arg) => Buffer.from(arg).toString('latin1')),
+      expected: args.map((arg) => Buffer.from(arg).toString('latin1')),
     }),
   );
 
 const nothing = fc
   .constantFrom('\r\n', '\n', '  \r\n', '*0\r\n', '*-1\r\n', '*-9223372036854775808\r\n')
-  .map((text): Written => ({ bytes: Buffer.from(text), says: null }));
+  .map((text): Written => ({ bytes: Buffer.from(text), expected: null }));
 
 const streams = fc.array(fc.oneof({ weight: 4, arbitrary: bulks }, inline, nothing), { maxLength: 60 });
 
 const bytesOf = (stream: readonly Written[]): Buffer => Buffer.concat(stream.map(({ bytes }) => bytes));
-const saidIn = (stream: readonly Written[]): string[][] => stream.flatMap(({ says }) => (says === null ? [] : [says]));
+const requestsIn = (stream: readonly Written[]): string[][] =>
+  stream.flatMap(({ expected }) => (expected === null ? [] : [expected]));
 
 describe('any split of any stream gives the same requests', () => {
   test('in a few chunks', () => {
     fc.assert(
-      fc.property(streams, places, (stream, ends) => {
-        expect(read(cut(bytesOf(stream), ends))).toEqual({ requests: saidIn(stream), error: '' });
+      fc.property(streams, positions, (stream, ends) => {
+        expect(read(cut(bytesOf(stream), ends))).toEqual({ requests: requestsIn(stream), error: '' });
       }),
     );
   });
@@ -141,21 +142,21 @@ describe('any split of any stream gives the same requests', () => {
       fc.property(streams, (stream) => {
         const bytes = bytesOf(stream);
         const chunks = Array.from(bytes, (_, i) => bytes.subarray(i, i + 1));
-        expect(read(chunks)).toEqual({ requests: saidIn(stream), error: '' });
+        expect(read(chunks)).toEqual({ requests: requestsIn(stream), error: '' });
       }),
       { numRuns: tries(50) },
     );
   });
 
-  test('whoever has to wait in between goes on where he was', () => {
+  test('with the client blocking between requests', () => {
     fc.assert(
-      fc.property(streams, places, fc.array(fc.nat(70), { maxLength: 6 }), (stream, ends, pauses) => {
-        expect(read(cut(bytesOf(stream), ends), new Set(pauses))).toEqual({ requests: saidIn(stream), error: '' });
+      fc.property(streams, positions, fc.array(fc.nat(70), { maxLength: 6 }), (stream, ends, pauses) => {
+        expect(read(cut(bytesOf(stream), ends), new Set(pauses))).toEqual({ requests: requestsIn(stream), error: '' });
       }),
     );
   });
 
-  test('bytes that make no sense end the same way, too, and none of them throws', () => {
+  test('invalid input gives the same error for any split, and never throws', () => {
     const letters = fc.constantFrom(
       ...'*$-0123459 \r\n"\'\\xq\0P',
       '\r\n',
@@ -165,7 +166,7 @@ describe('any split of any stream gives the same requests', () => {
     );
     const noise = fc.array(letters, { maxLength: 80 }).map((parts) => Buffer.from(parts.join(''), 'latin1'));
     fc.assert(
-      fc.property(noise, places, fc.array(fc.nat(20), { maxLength: 3 }), (bytes, ends, pauses) => {
+      fc.property(noise, positions, fc.array(fc.nat(20), { maxLength: 3 }), (bytes, ends, pauses) => {
         const whole = read([bytes]);
         expect(read(cut(bytes, ends))).toEqual(whole);
         expect(read(cut(bytes, ends), new Set(pauses))).toEqual(whole);
@@ -176,30 +177,34 @@ describe('any split of any stream gives the same requests', () => {
 
   test('random bytes do not throw', () => {
     fc.assert(
-      fc.property(fc.uint8Array({ maxLength: 400 }), places, (bytes, ends) => void read(cut(Buffer.from(bytes), ends))),
+      fc.property(
+        fc.uint8Array({ maxLength: 400 }),
+        positions,
+        (bytes, ends) => void read(cut(Buffer.from(bytes), ends)),
+      ),
     );
   });
 });
 
 describe('long requests', () => {
-  test('more commands than fit one batch', () => {
+  test('a pipeline longer than one batch is parsed completely', () => {
     const stream = Array.from({ length: 10_000 }, (_, i) => ['ECHO', String(i)]);
     expect(read([Buffer.concat(stream.map(encodeRequest))]).requests).toEqual(stream);
   });
 
-  test('more arguments than the request has room for at first', () => {
+  test('a request can have more arguments than the initial capacity', () => {
     const args = Array.from({ length: 5000 }, (_, i) => `argument ${i}`);
     expect(read(cut(encodeRequest(args), [3, 500, 999])).requests).toEqual([args]);
   });
 
-  test('a value of 20 MB, and what follows it', () => {
+  test('a 20 MB value and the following request are parsed', () => {
     const value = 'v'.repeat(20_000_000);
     const [first, second] = read([encodeRequest(['SET', 'k', value]), encodeRequest(['PING'])]).requests;
     expect(first?.[2] === value).toBe(true);
     expect(second).toEqual(['PING']);
   });
 
-  test('no buffer grows beyond what offsets can say', () => {
+  test('append rejects a buffer larger than 32-bit offsets allow', () => {
     const parser = new RequestParser(Buffer.alloc(16), LIMITS);
     const chunk = Buffer.alloc(16);
     parser.feed(1);
@@ -209,7 +214,7 @@ describe('long requests', () => {
   });
 });
 
-describe('what a parser tells of itself', () => {
+describe('parser state', () => {
   function partial(text: string): RequestParser {
     const buf = Buffer.from(text);
     const parser = new RequestParser(buf, LIMITS);
@@ -218,14 +223,14 @@ describe('what a parser tells of itself', () => {
     return parser;
   }
 
-  test('whole arguments no longer count as unparsed', () => {
+  test('complete arguments do not count as unparsed', () => {
     const parser = partial('*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$100\r\nhello');
     expect(parser.pendingBytes).toBe(31);
     expect(parser.unparsedBytes).toBe(5);
     expect(parser.unparsed(3).toString()).toBe('hel');
   });
 
-  test('idle is who has nothing left, not even a request that was taken back', () => {
+  test('a parser is not idle while it holds a partial or rewound request', () => {
     expect(partial('PING\r\n').idle).toBe(true);
     expect(partial('PING').idle).toBe(false);
     const waiting = partial('PING\r\n');
@@ -234,7 +239,7 @@ describe('what a parser tells of itself', () => {
     expect(waiting.carryOver().idle).toBe(false);
   });
 
-  test('strangers get one request at a time, so that a password counts for the next one', () => {
+  test('unauthenticated clients get batches of one, so AUTH applies to the next request', () => {
     const buf = Buffer.from('PING\r\n'.repeat(2) + '*1\r\n$4\r\nPING\r\n'.repeat(2));
     const parser = new RequestParser(buf, LIMITS);
     parser.unauthenticated = true;

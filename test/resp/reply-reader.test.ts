@@ -1,45 +1,45 @@
-/** Replies as values: a table of what comes out, and that it comes out the same however the bytes are cut. */
+/** ReplyReader decodes RESP2 replies to the same values however the input is split. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { encodeRequest, type Reply, ReplyError, ReplyReader } from '../../src/resp/reply-reader.js';
 
-interface Heard {
+interface Result {
   replies: Reply[];
-  garbage: string[];
+  errors: string[];
 }
 
-function read(...chunks: Buffer[]): Heard {
-  const heard: Heard = { replies: [], garbage: [] };
+function read(...chunks: Buffer[]): Result {
+  const result: Result = { replies: [], errors: [] };
   const reader = new ReplyReader({
-    onReply: (reply) => heard.replies.push(reply),
-    onProtocolError: (reason) => heard.garbage.push(reason),
+    onReply: (reply) => result.replies.push(reply),
+    onProtocolError: (reason) => result.errors.push(reason),
   });
   for (const chunk of chunks) reader.feed(chunk);
-  return heard;
+  return result;
 }
 
 const bytes = (text: string) => Buffer.from(text, 'latin1');
 
-describe('what comes out', () => {
+describe('decoding', () => {
   test.each<[string, string, Reply[]]>([
-    ['a status', '+OK\r\n', [bytes('OK')]],
-    ['bulk text', '$5\r\nhello\r\n', [bytes('hello')]],
-    ['an empty text', '$0\r\n\r\n', [bytes('')]],
-    ['line ends inside a text', '$4\r\n\r\n\r\n\r\n', [bytes('\r\n\r\n')]],
-    ['bytes that are no UTF-8', '$3\r\n\x00\xff\x80\r\n', [Buffer.from([0, 255, 128])]],
-    ['no text', '$-1\r\n', [null]],
-    ['no array', '*-1\r\n', [null]],
+    ['a simple string', '+OK\r\n', [bytes('OK')]],
+    ['a bulk string', '$5\r\nhello\r\n', [bytes('hello')]],
+    ['an empty bulk string', '$0\r\n\r\n', [bytes('')]],
+    ['CRLF inside a bulk string', '$4\r\n\r\n\r\n\r\n', [bytes('\r\n\r\n')]],
+    ['bytes that are not UTF-8', '$3\r\n\x00\xff\x80\r\n', [Buffer.from([0, 255, 128])]],
+    ['a null bulk string', '$-1\r\n', [null]],
+    ['a null array', '*-1\r\n', [null]],
     ['an empty array', '*0\r\n', [[]]],
-    ['numbers', ':0\r\n:100\r\n:-7\r\n', [0, 100, -7]],
-    ['the largest number of a server', ':9223372036854775807\r\n', [9223372036854775807n]],
-    ['the smallest number of a server', ':-9223372036854775808\r\n', [-9223372036854775808n]],
+    ['integers', ':0\r\n:100\r\n:-7\r\n', [0, 100, -7]],
+    ['the largest 64-bit integer', ':9223372036854775807\r\n', [9223372036854775807n]],
+    ['the smallest 64-bit integer', ':-9223372036854775808\r\n', [-9223372036854775808n]],
     ['an error', '-MOVED 12182 127.0.0.1:7002\r\n', [new ReplyError('MOVED 12182 127.0.0.1:7002')]],
     ['an error in an array', '*2\r\n:1\r\n-ERR no\r\n', [[1, new ReplyError('ERR no')]]],
-    ['arrays in arrays', '*2\r\n*1\r\n:1\r\n*1\r\n$1\r\na\r\n', [[[1], [bytes('a')]]]],
-    ['replies in a row', '+A\r\n:1\r\n', [bytes('A'), 1]],
+    ['nested arrays', '*2\r\n*1\r\n:1\r\n*1\r\n$1\r\na\r\n', [[[1], [bytes('a')]]]],
+    ['consecutive replies', '+A\r\n:1\r\n', [bytes('A'), 1]],
   ])('%s', (_, wire, expected) => {
-    expect(read(bytes(wire))).toEqual({ replies: expected, garbage: [] });
-    expect(read(...[...bytes(wire)].map((byte) => Buffer.from([byte])))).toEqual({ replies: expected, garbage: [] });
+    expect(read(bytes(wire))).toEqual({ replies: expected, errors: [] });
+    expect(read(...[...bytes(wire)].map((byte) => Buffer.from([byte])))).toEqual({ replies: expected, errors: [] });
   });
 
   test('the code of an error is its first word', () => {
@@ -48,37 +48,37 @@ describe('what comes out', () => {
   });
 });
 
-describe('what is no RESP2', () => {
-  test('what came before it is delivered, what comes after it is not', () => {
-    const heard = read(bytes('+A\r\nHTTP/1.1 400\r\n'), bytes('+B\r\n'));
-    expect(heard.replies).toEqual([bytes('A')]);
-    expect(heard.garbage).toEqual(['Protocol error, got "H" as reply type byte']);
+describe('invalid input', () => {
+  test('replies before a protocol error are delivered, and later ones are not', () => {
+    const result = read(bytes('+A\r\nHTTP/1.1 400\r\n'), bytes('+B\r\n'));
+    expect(result.replies).toEqual([bytes('A')]);
+    expect(result.errors).toEqual(['Protocol error, got "H" as reply type byte']);
   });
 
-  test('an array of impossible length', () => {
-    expect(read(bytes('*99999999999\r\n')).garbage).toHaveLength(1);
+  test('an impossible array length is a protocol error', () => {
+    expect(read(bytes('*99999999999\r\n')).errors).toHaveLength(1);
   });
 
-  test('arrays nested beyond the stack', () => {
-    expect(read(bytes('*1\r\n'.repeat(200_000))).garbage).toHaveLength(1);
+  test('excessive nesting is a protocol error', () => {
+    expect(read(bytes('*1\r\n'.repeat(200_000))).errors).toHaveLength(1);
   });
 
-  test('an integer of other bytes than digits does not make it throw', () => {
+  test('an integer with non-digit bytes does not throw', () => {
     const junk = Array.from({ length: 40 }, (_, i) => Buffer.from([58, 255 - i, 255, 250, 255, 240, 255, 255, 13, 10]));
     expect(() => read(...junk)).not.toThrow();
     expect(() => read(Buffer.from(`:${'\xff'.repeat(60)}\r\n`, 'latin1'))).not.toThrow();
   });
 
-  test('no bytes make it throw', () => {
+  test('random bytes never throw and report at most one error', () => {
     fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 40 })), (chunks) => {
-        expect(read(...chunks.map((chunk) => Buffer.from(chunk))).garbage.length).toBeLessThanOrEqual(1);
+        expect(read(...chunks.map((chunk) => Buffer.from(chunk))).errors.length).toBeLessThanOrEqual(1);
       }),
     );
   });
 });
 
-test('a request is counted in bytes, not in letters', () => {
+test('encodeRequest counts lengths in bytes, not characters', () => {
   expect(encodeRequest(['SET', 'ä', Buffer.from([0, 255])]).toString('latin1')).toBe(
     '*3\r\n$3\r\nSET\r\n$2\r\n\xc3\xa4\r\n$2\r\n\x00\xff\r\n',
   );

@@ -5,10 +5,10 @@ import { type GoldenStream, readStreams } from '../support/streams-file.js';
 /** Longer streams are not fed byte by byte. */
 const SHORT = 400;
 
-/** Where nothing is to be sent redis-server never closes such a connection, and never reads from it again. */
+/** With no reply to send, redis-server neither closes nor reads from these connections. sextet closes them. */
 const CLOSED_BY_US = new Set(['CLIENT REPLY OFF and an error of the protocol', 'CLIENT REPLY SKIP and QUIT']);
 
-/** An empty line counts as the request whose answer is skipped. For us it is nothing. */
+/** Redis counts an empty line as the request whose reply is skipped. sextet ignores the line. */
 const SKIPPED_BY_US = 'CLIENT REPLY SKIP and nothing at all';
 
 const GROUPS: readonly (readonly [string, readonly string[]])[] = [
@@ -16,7 +16,7 @@ const GROUPS: readonly (readonly [string, readonly string[]])[] = [
   ['password', ['requirepass secret']],
 ];
 
-describe.each(GROUPS)('streams of bytes as redis-server answers them: %s', (name, conf) => {
+describe.each(GROUPS)('raw byte streams get the same replies as from redis-server: %s', (name, conf) => {
   const streams = readStreams(name);
   test.each(streams.map((stream) => [stream.title, stream] as const))('%s', (title, stream) => {
     if (title === SKIPPED_BY_US) return expect(converse(conf, stream, 65_536)).toEqual({ answer: '', closes: false });
@@ -42,7 +42,7 @@ function converse(conf: readonly string[], stream: GoldenStream, chunk: number):
   return { answer: withoutId(connection.take()), closes: !connection.open };
 }
 
-/** HELLO tells the id of the connection. */
+/** Masks the client ID in a HELLO reply. */
 function withoutId(reply: string): string {
   return reply.replace(/\r\nid\r\n:\d+/g, '\r\nid\r\n:0');
 }

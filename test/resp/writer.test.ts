@@ -13,8 +13,8 @@ function written(write: (reply: ReplyWriter) => void, resp: 2 | 3): string {
 
 type Write = (reply: ReplyWriter) => void;
 
-/** Written with everything in place, as most replies are: nothing was set aside. */
-function plain(write: Write, resp: 2 | 3): string {
+/** Returns the output from the main buffer only, for replies that do not spill. */
+function unspilled(write: Write, resp: 2 | 3): string {
   const reply = new ReplyWriter();
   reply.resp = resp;
   write(reply);
@@ -23,15 +23,15 @@ function plain(write: Write, resp: 2 | 3): string {
 
 // biome-ignore format: a table
 test.each<[string, Write, string, string]>([
-  // what                 written by                                  in RESP2                      in RESP3
+  // title                call                                        RESP2                         RESP3
   ['OK',                  (r) => r.ok(),                              '+OK\r\n',                    '+OK\r\n'],
   ['a status',            (r) => r.simple('PONG'),                    '+PONG\r\n',                  '+PONG\r\n'],
-  ['a forged status',     (r) => r.simple('a\r\n+b'),                 '+a  +b\r\n',                 '+a  +b\r\n'],
+  ['a status with CRLF',  (r) => r.simple('a\r\n+b'),                 '+a  +b\r\n',                 '+a  +b\r\n'],
   ['an error',            (r) => r.error('ERR no'),                   '-ERR no\r\n',                '-ERR no\r\n'],
-  ['no value',            (r) => r.nil(),                             '$-1\r\n',                    '_\r\n'],
-  ['no array',            (r) => r.nilArray(),                        '*-1\r\n',                    '_\r\n'],
-  ['yes',                 (r) => r.boolean(true),                     ':1\r\n',                     '#t\r\n'],
-  ['no',                  (r) => r.boolean(false),                    ':0\r\n',                     '#f\r\n'],
+  ['null bulk string',    (r) => r.nil(),                             '$-1\r\n',                    '_\r\n'],
+  ['null array',          (r) => r.nilArray(),                        '*-1\r\n',                    '_\r\n'],
+  ['true',                (r) => r.boolean(true),                     ':1\r\n',                     '#t\r\n'],
+  ['false',               (r) => r.boolean(false),                    ':0\r\n',                     '#f\r\n'],
   ['0',                   (r) => r.integer(0),                        ':0\r\n',                     ':0\r\n'],
   ['9',                   (r) => r.integer(9),                        ':9\r\n',                     ':9\r\n'],
   ['10',                  (r) => r.integer(10),                       ':10\r\n',                    ':10\r\n'],
@@ -48,19 +48,19 @@ test.each<[string, Write, string, string]>([
   ['a string',            (r) => r.bulkText('hello'),                 '$5\r\nhello\r\n',            '$5\r\nhello\r\n'],
   ['bytes',               (r) => r.bulkBytes(Buffer.from([0, 255])),  '$2\r\n\0\xff\r\n',           '$2\r\n\0\xff\r\n'],
   ['digits',              (r) => r.bulkInteger(-120),                 '$4\r\n-120\r\n',             '$4\r\n-120\r\n'],
-  ['a text for people', (r) => r.verbatim('hello'), '$5\r\nhello\r\n', '=9\r\ntxt:hello\r\n'],
-  ['a whole score',       (r) => r.double(3),                         '$1\r\n3\r\n',                ',3\r\n'],
+  ['a verbatim string', (r) => r.verbatim('hello'), '$5\r\nhello\r\n', '=9\r\ntxt:hello\r\n'],
+  ['an integer score',    (r) => r.double(3),                         '$1\r\n3\r\n',                ',3\r\n'],
   ['a score',             (r) => r.double(0.5),                       '$3\r\n0.5\r\n',              ',0.5\r\n'],
-  ['an odd score', (r) => r.double(0.1), '$19\r\n0.10000000000000001\r\n', ',0.10000000000000001\r\n'],
+  ['an inexact score', (r) => r.double(0.1), '$19\r\n0.10000000000000001\r\n', ',0.10000000000000001\r\n'],
   ['minus zero',          (r) => r.double(-0),                        '$2\r\n-0\r\n',               ',-0\r\n'],
   ['infinity',            (r) => r.double(-Infinity),                 '$4\r\n-inf\r\n',             ',-inf\r\n'],
   ['a help text', (r) => r.lines(['a', 'b']), '*2\r\n+a\r\n+b\r\n', '*2\r\n+a\r\n+b\r\n'],
-  ['an array, at last', (r) => headerLast(r, (at) => r.arrayAt(at, 1)), 'x*1\r\n$1\r\na\r\n', 'x*1\r\n$1\r\na\r\n'],
-  ['a map, at last', (r) => headerLast(r, (at) => r.mapAt(at, 1)), 'x*2\r\n$1\r\na\r\n', 'x%1\r\n$1\r\na\r\n'],
-  ['a set, at last', (r) => headerLast(r, (at) => r.setAt(at, 12)), 'x*12\r\n$1\r\na\r\n', 'x~12\r\n$1\r\na\r\n'],
+  ['a deferred array', (r) => headerLast(r, (at) => r.arrayAt(at, 1)), 'x*1\r\n$1\r\na\r\n', 'x*1\r\n$1\r\na\r\n'],
+  ['a deferred map', (r) => headerLast(r, (at) => r.mapAt(at, 1)), 'x*2\r\n$1\r\na\r\n', 'x%1\r\n$1\r\na\r\n'],
+  ['a deferred set', (r) => headerLast(r, (at) => r.setAt(at, 12)), 'x*12\r\n$1\r\na\r\n', 'x~12\r\n$1\r\na\r\n'],
 ])('%s', (_, write, resp2, resp3) => {
-  expect(plain(write, 2)).toBe(resp2);
-  expect(plain(write, 3)).toBe(resp3);
+  expect(unspilled(write, 2)).toBe(resp2);
+  expect(unspilled(write, 3)).toBe(resp3);
   expect(written(write, 3)).toBe(resp3);
 });
 
@@ -71,14 +71,14 @@ function headerLast(reply: ReplyWriter, put: (mark: number) => void): void {
   put(mark);
 }
 
-test('any slice of any buffer is copied as it is', () => {
+test('bulk copies any slice of a buffer unchanged', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 700 }), fc.nat(700), fc.nat(700), (bytes, a, b) => {
       const [from, to] = [Math.min(a, b, bytes.length), Math.min(Math.max(a, b), bytes.length)];
       const reply = new ReplyWriter();
       reply.bulk(bytes, viewOf(bytes), from, to - from);
-      const said = Buffer.from(bytes.subarray(from, to)).toString('latin1');
-      expect(reply.buf.toString('latin1', 0, reply.pos)).toBe(`$${said.length}\r\n${said}\r\n`);
+      const payload = Buffer.from(bytes.subarray(from, to)).toString('latin1');
+      expect(reply.buf.toString('latin1', 0, reply.pos)).toBe(`$${payload.length}\r\n${payload}\r\n`);
     }),
   );
 });
@@ -86,7 +86,7 @@ test('any slice of any buffer is copied as it is', () => {
 describe('replies that outgrow the buffer', () => {
   const BIG = 300_000;
 
-  /** One step of a handler that writes a lot; marks are remembered, headers and drops refer to one of them. */
+  /** One operation of a handler with a large reply. Headers and drops refer to an earlier mark. */
   type Step =
     | { kind: 'bulk'; size: number; letter: string }
     | { kind: 'mark' }
@@ -107,11 +107,11 @@ describe('replies that outgrow the buffer', () => {
     fc.record({ kind: fc.constant('drop' as const), which: fc.nat(9) }),
   );
 
-  test('are the same bytes, with headers put in front and parts dropped anywhere', () => {
+  test('match a string model when headers are inserted and parts are dropped', () => {
     fc.assert(
       fc.property(fc.nat(70_000), fc.array(step, { maxLength: 40 }), (queued, steps) => {
         const reply = new ReplyWriter();
-        reply.rawBytes(Buffer.alloc(queued, 'q')); // another client's replies, complete
+        reply.rawBytes(Buffer.alloc(queued, 'q')); // another client's queued replies
         reply.from = reply.pos;
         const model = play(steps, reply);
         expect(reply.mark()).toBe(model.length);
@@ -135,7 +135,7 @@ describe('replies that outgrow the buffer', () => {
       } else if (s.kind === 'mark') marks.push(reply.mark());
       else {
         const mark = marks[s.which % marks.length] ?? 0;
-        marks = marks.filter((other) => other <= mark); // as with nested arrays: the inner ones are complete
+        marks = marks.filter((other) => other <= mark); // as with nested arrays, the inner marks are finished
         if (s.kind === 'drop') reply.dropFrom(mark);
         else reply.arrayAt(mark, s.n);
         model = s.kind === 'drop' ? model.slice(0, mark) : `${model.slice(0, mark)}*${s.n}\r\n${model.slice(mark)}`;
@@ -144,7 +144,7 @@ describe('replies that outgrow the buffer', () => {
     return model;
   }
 
-  test('leave in parts, each copied once, and the buffer is small again', () => {
+  test('are returned in chunks, and the buffer shrinks afterwards', () => {
     const reply = new ReplyWriter();
     const value = Buffer.alloc(5_000_000, 'v');
     reply.arrayHeader(3);
@@ -156,7 +156,7 @@ describe('replies that outgrow the buffer', () => {
     expect(reply.buf.length).toBeLessThan(500_000);
   });
 
-  test('are dropped as they come where they are too much for the client', () => {
+  test('are discarded while being written if they exceed the output limit', () => {
     const reply = new ReplyWriter();
     const asked: number[] = [];
     reply.maySpill = (bytes) => {
@@ -165,7 +165,7 @@ describe('replies that outgrow the buffer', () => {
     };
     const mark = reply.mark();
     for (let i = 0; i < 20; i++) reply.bulkBytes(Buffer.alloc(500_000));
-    reply.arrayAt(mark + 9_000_000, 20); // a mark that is no more
+    reply.arrayAt(mark + 9_000_000, 20); // this mark was discarded
     reply.dropFrom(mark + 9_000_000);
     expect(Math.max(...asked)).toBeLessThan(3_500_000);
     expect(reply.mark()).toBeLessThan(3_500_000);
@@ -174,12 +174,12 @@ describe('replies that outgrow the buffer', () => {
   });
 });
 
-test.each([0, 1, 127, 128, 5000])('latin1 text of %i letters stands between its neighbours', (length) => {
+test.each([0, 1, 127, 128, 5000])('raw writes %i latin1 characters without touching adjacent bytes', (length) => {
   const text = Array.from({ length }, (_, i) => String.fromCharCode((i * 7) % 256)).join('');
   const write: Write = (r) => {
     r.raw('<');
     r.raw(text);
     r.raw('>');
   };
-  expect(plain(write, 2)).toBe(`<${text}>`);
+  expect(unspilled(write, 2)).toBe(`<${text}>`);
 });

@@ -2,7 +2,7 @@
  * Scripts on this node: the Lua that runs them, made at the first one, and the one that is running.
  *
  *   EVAL ─▶ may it run? ─▶ go ─┬─ over, failed ─▶ its answer
- *                              └─ stopped ─▶ it stands still as an EXEC does in which MIGRATE waits (held-exec.ts)
+ *                              └─ stopped ─▶ it stands still as an EXEC does in which MIGRATE waits (suspended-exec.ts)
  *                                    ▲              │ gossip and clocks go on; clients wait, and after
  *                                    └── go again ◀─┘ busy-reply-threshold they hear BUSY
  *

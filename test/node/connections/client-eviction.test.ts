@@ -1,13 +1,11 @@
-/**
- * maxmemory-clients: who has to go when all clients together hold too much, and who may stay.
- */
+/** maxmemory-clients: which clients are evicted when all clients together use too much memory. */
 import { describe, expect, test } from 'vitest';
 import { LoneNode, type TestConnection } from '../../support/lone-node.js';
 
 const KB = 1024;
 const MB = 1024 * KB;
 
-/** Begins an argument of so many bytes, and does not end it. */
+/** Sends most of an argument of this size, so that the client keeps it buffered. */
 function hold(client: TestConnection, bytes: number): TestConnection {
   client.send(Buffer.from(`*1\r\n$${bytes}\r\n${'v'.repeat(bytes - 10)}`));
   return client;
@@ -17,22 +15,22 @@ function evictedBy(client: TestConnection): number {
   return Number(/evicted_clients:(\d+)/.exec(client.say('INFO stats'))?.[1]);
 }
 
-/** Clients that hold so much, by size in KB, and one that looks at them. */
-function crowd(sizes: readonly number[], ...conf: readonly string[]) {
+/** Creates clients that buffer the given sizes in KB, and one more client for inspecting the server. */
+function withClients(sizes: readonly number[], ...conf: readonly string[]) {
   const server = new LoneNode(...conf);
   const holders = sizes.map((kb) => hold(server.connect(), kb * KB));
   const watcher = server.connect();
   return { server, watcher, holders, open: () => holders.map((holder) => holder.open) };
 }
 
-describe('who goes', () => {
-  test('nobody, without a limit', () => {
-    const { open } = crowd([4000, 4000]);
+describe('evicted clients', () => {
+  test('no client is evicted without a limit', () => {
+    const { open } = withClients([4000, 4000]);
     expect(open()).toEqual([true, true]);
   });
 
-  test('the one that passes the limit alone', () => {
-    const { server, open, watcher } = crowd([500, 3000], 'maxmemory-clients 2mb');
+  test('a client that exceeds the limit by itself is evicted', () => {
+    const { server, open, watcher } = withClients([500, 3000], 'maxmemory-clients 2mb');
     expect(open()).toEqual([true, false]);
     expect(evictedBy(watcher)).toBe(1);
     expect(server.log.find((line) => line.includes('Evicting'))).toMatch(
@@ -42,30 +40,30 @@ describe('who goes', () => {
     expect(evictedBy(watcher)).toBe(0);
   });
 
-  test('the biggest first, until the rest fits', () => {
-    const { open, watcher } = crowd([200, 1600, 400, 800]);
+  test('the largest clients are evicted first, until the rest fit', () => {
+    const { open, watcher } = withClients([200, 1600, 400, 800]);
     expect(watcher.say('CONFIG SET maxmemory-clients 2mb')).toBe('+OK\r\n');
     expect(open()).toEqual([true, false, true, true]);
     watcher.say('CONFIG SET maxmemory-clients 600kb');
     expect(open()).toEqual([true, false, false, false]);
   });
 
-  test('a percentage of maxmemory is a limit as well', () => {
-    const { open, watcher } = crowd([300, 300]);
+  test('the limit can be a percentage of maxmemory', () => {
+    const { open, watcher } = withClients([300, 300]);
     watcher.say('CONFIG SET maxmemory-clients 5%');
-    expect(open()).toEqual([true, true]); // of no maxmemory
+    expect(open()).toEqual([true, true]); // maxmemory is not set yet
     watcher.say('CONFIG SET maxmemory 10mb');
     expect(open().filter((isOpen) => isOpen)).toHaveLength(1);
   });
 
-  test('no limit is so small that nobody could say anything', () => {
-    const { watcher, open } = crowd([20], 'maxmemory-clients 1');
+  test('a tiny limit is raised so that clients can still send commands', () => {
+    const { watcher, open } = withClients([20], 'maxmemory-clients 1');
     expect(watcher.say('PING')).toBe('+PONG\r\n');
     expect(open()).toEqual([true]);
   });
 });
 
-describe('what counts', () => {
+describe('counted memory', () => {
   test.each<[string, (client: TestConnection) => void]>([
     [
       'queued commands',
@@ -80,14 +78,14 @@ describe('what counts', () => {
         for (let i = 0; i < 3000 && client.open; i++) client.say(`WATCH ${i}`);
       },
     ],
-  ])('%s', (_, fill) => {
+  ])('%s count towards the limit', (_, fill) => {
     const server = new LoneNode('maxmemory-clients 200kb');
     const client = server.connect();
     fill(client);
     expect(client.open).toBe(false);
   });
 
-  test('not what was held once and is no more', () => {
+  test('buffers of completed requests do not count', () => {
     const server = new LoneNode('maxmemory-clients 1mb');
     const client = server.connect();
     for (let i = 0; i < 20; i++) expect(client.run('SET', 'k', 'v'.repeat(300 * KB))).toBe('+OK\r\n');
@@ -95,8 +93,8 @@ describe('what counts', () => {
   });
 });
 
-describe('who stays', () => {
-  test('a client that said NO-EVICT, and the log says what is left to be done', () => {
+describe('exemptions', () => {
+  test('a NO-EVICT client is kept, and the warning is logged once', () => {
     const server = new LoneNode('maxmemory-clients 1mb');
     const client = server.connect();
     client.say('CLIENT NO-EVICT ON');
@@ -107,7 +105,7 @@ describe('who stays', () => {
     expect(server.log.filter((line) => line === complaint)).toHaveLength(1);
   });
 
-  test('keys, as long as clients can go', () => {
+  test('clients are evicted before keys', () => {
     const server = new LoneNode('maxmemory 10mb', 'maxmemory-policy allkeys-lru', 'maxmemory-clients 4mb');
     const watcher = server.connect();
     for (let i = 0; i < 50; i++) watcher.run('SET', `${i}`, 'v'.repeat(100 * KB));
@@ -123,8 +121,8 @@ describe('the JavaScript heap is nearly full', () => {
     ['PING', 'SUBSCRIBE channel'],
     ['PING', 'PSUBSCRIBE pattern'],
     ['PING', 'WATCH key'],
-  ])('who fills it goes, whatever the limit: %s, %s', (first, line) => {
-    const { server, open, watcher } = crowd([4000]);
+  ])('the client that fills it is closed even without a limit: %s, %s', (first, line) => {
+    const { server, open, watcher } = withClients([4000]);
     const filler = server.connect();
     filler.say(first);
     const requests = Array.from({ length: 20_000 }, (_, i) =>
@@ -138,7 +136,7 @@ describe('the JavaScript heap is nearly full', () => {
   });
 });
 
-test('prefixes that a client tracks are its memory, until it ends that', () => {
+test('tracking prefixes count as client memory until tracking is turned off', () => {
   const client = new LoneNode('maxmemory-clients 200kb').connect();
   const track = (letter: string) => client.run('CLIENT', 'TRACKING', 'ON', 'BCAST', 'PREFIX', letter.repeat(30 * KB));
   for (const letter of 'abc') track(letter);

@@ -4,7 +4,7 @@ import { type Recipient, ReplyQueue, type ReplyLink } from '../../../src/node/co
 import { BASE_SIZE, ReplyWriter } from '../../../src/resp/writer.js';
 import { tries } from '../../support/tries.js';
 
-/** A connection whose system takes what it is told to take, and shows whether a buffer changed before it was taken. */
+/** A fake connection that can be slow. It verifies that queued buffers are not modified before they are sent. */
 class Peer implements Recipient, ReplyLink {
   readonly link = this;
   readonly closing = false;
@@ -31,7 +31,7 @@ class Peer implements Recipient, ReplyLink {
   end(): void {}
   close(): void {}
 
-  /** All that has arrived in the end. */
+  /** Drains the queue and returns everything received so far. */
   readAll(): string {
     for (const { bytes, was } of this.waiting.splice(0)) {
       expect(bytes.equals(was)).toBe(true);
@@ -41,10 +41,10 @@ class Peer implements Recipient, ReplyLink {
   }
 }
 
-class Turns {
+class EventLoop {
   private waiting: (() => void)[] = [];
   readonly out = new ReplyWriter();
-  readonly outbox = new ReplyQueue(this.out, { endOfIteration: (run) => void this.waiting.push(run) });
+  readonly queue = new ReplyQueue(this.out, { endOfIteration: (run) => void this.waiting.push(run) });
 
   end(): void {
     for (const run of this.waiting.splice(0)) run();
@@ -52,75 +52,75 @@ class Turns {
 
   reply(to: Peer, text: string): void {
     this.out.raw(text);
-    this.outbox.flush(to);
+    this.queue.flush(to);
   }
 }
 
 describe('replies', () => {
-  test('leave at the end of the turn, and each to its own', () => {
-    const [turns, a, b] = [new Turns(), new Peer(), new Peer()];
-    turns.reply(a, '+1\r\n');
-    turns.reply(b, '+2\r\n');
-    turns.reply(a, '+3\r\n');
+  test('are sent to their clients at the end of the iteration', () => {
+    const [loop, a, b] = [new EventLoop(), new Peer(), new Peer()];
+    loop.reply(a, '+1\r\n');
+    loop.reply(b, '+2\r\n');
+    loop.reply(a, '+3\r\n');
     expect(a.readAll() + b.readAll()).toBe('');
-    turns.end();
+    loop.end();
     expect([a.readAll(), b.readAll()]).toEqual(['+1\r\n+3\r\n', '+2\r\n']);
   });
 
-  test('leave at once while one client comes per turn, until a second one does', () => {
-    const [turns, a, b] = [new Turns(), new Peer(), new Peer()];
+  test('are sent immediately with one client per iteration, until a second client appears', () => {
+    const [loop, a, b] = [new EventLoop(), new Peer(), new Peer()];
     for (let i = 0; i < 20; i++) {
-      turns.reply(a, '.');
-      turns.end();
+      loop.reply(a, '.');
+      loop.end();
     }
-    turns.reply(a, 'x');
+    loop.reply(a, 'x');
     expect(a.readAll()).toBe(`${'.'.repeat(20)}x`);
-    for (let i = 0; i < 70; i++) turns.reply(i % 2 === 0 ? a : b, '-');
-    turns.end();
-    turns.reply(a, 'y');
+    for (let i = 0; i < 70; i++) loop.reply(i % 2 === 0 ? a : b, '-');
+    loop.end();
+    loop.reply(a, 'y');
     expect(a.readAll().endsWith('y')).toBe(false);
   });
 
-  test('to a slow client are never written over', () => {
-    const [turns, slow, quick] = [new Turns(), new Peer(), new Peer()];
+  test('queued for a slow client are never overwritten', () => {
+    const [loop, slow, quick] = [new EventLoop(), new Peer(), new Peer()];
     slow.isSlow = true;
     let sent = '';
     for (let i = 0; i < 50; i++) {
       const text = `reply ${i}\r\n`;
-      turns.reply(slow, text);
-      turns.reply(quick, 'other\r\n');
+      loop.reply(slow, text);
+      loop.reply(quick, 'other\r\n');
       sent += text;
-      turns.end();
+      loop.end();
     }
     expect(slow.backlogs.at(-1)).toBe(sent.length);
     expect(slow.readAll()).toBe(sent);
     expect(quick.readAll()).toBe('other\r\n'.repeat(50));
   });
 
-  test('of a megabyte leave in parts, behind what is complete', () => {
-    const [turns, a, b] = [new Turns(), new Peer(), new Peer()];
-    turns.reply(a, 'first');
-    turns.reply(b, 'second');
+  test('of several megabytes are sent in chunks, after the queued replies', () => {
+    const [loop, a, b] = [new EventLoop(), new Peer(), new Peer()];
+    loop.reply(a, 'first');
+    loop.reply(b, 'second');
     const long = 'v'.repeat(900_000);
-    for (let i = 0; i < 4; i++) turns.out.raw(long);
-    turns.outbox.flush(a);
-    turns.reply(b, 'third');
-    turns.end();
+    for (let i = 0; i < 4; i++) loop.out.raw(long);
+    loop.queue.flush(a);
+    loop.reply(b, 'third');
+    loop.end();
     expect(a.readAll()).toBe(`first${long.repeat(4)}`);
     expect(b.readAll()).toBe('secondthird');
-    expect(turns.out.buf.length).toBe(BASE_SIZE);
+    expect(loop.out.buf.length).toBe(BASE_SIZE);
   });
 
-  test('what is pushed comes behind the replies', () => {
-    const [turns, a] = [new Turns(), new Peer()];
-    turns.outbox.push(a, Buffer.from('>'));
-    turns.reply(a, '+OK\r\n');
-    turns.end();
+  test('are sent before push messages', () => {
+    const [loop, a] = [new EventLoop(), new Peer()];
+    loop.queue.push(a, Buffer.from('>'));
+    loop.reply(a, '+OK\r\n');
+    loop.end();
     expect(a.readAll()).toBe('+OK\r\n>');
   });
 });
 
-test('any clients, quick or slow, with replies of any length, in any turns: each reads its own in order', () => {
+test('each client receives its own replies in order, for any mix of sizes and speeds', () => {
   const step = fc.record({
     who: fc.nat(4),
     length: fc.oneof({ weight: 5, arbitrary: fc.nat(200) }, fc.nat(100_000), fc.nat(1_500_000)),
@@ -128,26 +128,26 @@ test('any clients, quick or slow, with replies of any length, in any turns: each
   });
   fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
-      const turns = new Turns();
+      const loop = new EventLoop();
       const peers = Array.from({ length: 5 }, () => new Peer());
       const sent = peers.map(() => '');
-      for (const { who, length, how } of steps) {
-        const peer = peers[who] as Peer;
-        if (how === 'slows') peer.isSlow = true;
-        else if (how === 'reads') {
+      for (const { who: index, length, how: action } of steps) {
+        const peer = peers[index] as Peer;
+        if (action === 'slows') peer.isSlow = true;
+        else if (action === 'reads') {
           peer.isSlow = false;
           peer.readAll();
-        } else if (how === 'end of turn') turns.end();
+        } else if (action === 'end of turn') loop.end();
         const text = String.fromCharCode(97 + (length % 26)).repeat(length);
-        turns.out.raw(text);
-        if (how === 'now in between') {
-          turns.outbox.sendNow(peer);
-          turns.out.raw('-');
+        loop.out.raw(text);
+        if (action === 'now in between') {
+          loop.queue.sendNow(peer);
+          loop.out.raw('-');
         }
-        turns.outbox.flush(peer);
-        sent[who] += how === 'now in between' ? `${text}-` : text;
+        loop.queue.flush(peer);
+        sent[index] += action === 'now in between' ? `${text}-` : text;
       }
-      turns.end();
+      loop.end();
       for (const [i, peer] of peers.entries()) expect(peer.readAll() === sent[i]).toBe(true);
     }),
     { numRuns: tries(60) },
@@ -155,11 +155,11 @@ test('any clients, quick or slow, with replies of any length, in any turns: each
 });
 
 test('many pushed messages are kept in few buffers, and arrive in order', () => {
-  const outbox = new ReplyQueue(new ReplyWriter(), { endOfIteration: () => {} });
+  const queue = new ReplyQueue(new ReplyWriter(), { endOfIteration: () => {} });
   const peer = new Peer();
   const messages = Array.from({ length: 10_300 }, (_, i) => `:${i}\r\n`);
-  for (const message of messages) outbox.push(peer, Buffer.from(message));
+  for (const message of messages) queue.push(peer, Buffer.from(message));
   expect(peer.pushed?.length).toBeLessThan(100);
-  outbox.sendAll();
+  queue.sendAll();
   expect(peer.readAll()).toBe(messages.join(''));
 });

@@ -1,18 +1,18 @@
 /**
- * MIGRATE between two nodes: what the client hears, where the keys are then, and what a network does to it. The texts
- * are those of redis-server 7.0.15 in the same situations.
+ * MIGRATE between two nodes: replies, resulting keys and network faults. The error messages are those of redis-server
+ * 7.0.15 in the same situations.
  */
 import { describe, expect, test } from 'vitest';
 import type { ChangeSink } from '../../../src/commands/propagation-targets.js';
 import type { Node } from '../../../src/node/node.js';
-import { Pair, THERE } from './pair.js';
+import { Pair, TARGET_ADDRESS } from './pair.js';
 
 const OK = '+OK\r\n';
 const CONNECTING = '-IOERR error or timeout connecting to the client\r\n';
 const WRITING = '-IOERR error or timeout writing to target instance\r\n';
 const READING = '-IOERR error or timeout reading to target instance\r\n';
 
-function said(text: string): string {
+function targetError(text: string): string {
   return `-ERR Target instance replied with error: ${text}\r\n`;
 }
 
@@ -23,24 +23,24 @@ function withKeys(...keys: readonly string[]): Pair {
 }
 
 // biome-ignore format: a table
-describe('what is asked, what is heard, and where the keys are then', () => {
+describe('replies and resulting keys', () => {
   test.each<[string, string, string, string]>([
-    // what                            here, there        request                          heard and kept
+    // title                           source|target      arguments                        reply and keys
     ['one key',                        'a b|',            'a',                             `${OK}b | a`],
-    ['a key that is not here',         'a|',              'x',                             '+NOKEY\r\na | '],
+    ['a missing key',                  'a|',              'x',                             '+NOKEY\r\na | '],
     ['several keys',                   'a b c|',          '"" KEYS a c x',                 `${OK}b | a c`],
     ['the same key twice',             'a|',              '"" REPLACE KEYS a a',           `${OK} | a`],
-    ['a copy',                         'a|',              'a COPY',                        `${OK}a | a`],
-    ['a key that is there',            'a|a',             'a',                             `${said('BUSYKEY Target key name already exists.')}a | a`],
-    ['the same, to be replaced',       'a|a',             'a REPLACE',                     `${OK} | a`],
-    ['one of three is there',          'a b c|b',         '"" KEYS a b c',                 `${said('BUSYKEY Target key name already exists.')}b | a b c`],
-    ['a password nobody asked for',    'a|',              'a AUTH x',                      `${said('ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?')}a | `],
-    ['a user nobody knows',            'a|',              'a AUTH2 x y',                   `${said('WRONGPASS invalid username-password pair or user is disabled.')}a | `],
-    ['an option that is none',         'a|',              'a NOW',                         '-ERR syntax error\r\na | '],
+    ['COPY',                           'a|',              'a COPY',                        `${OK}a | a`],
+    ['a key that exists on the target', 'a|a',             'a',                             `${targetError('BUSYKEY Target key name already exists.')}a | a`],
+    ['an existing key with REPLACE',   'a|a',             'a REPLACE',                     `${OK} | a`],
+    ['one of three keys exists',       'a b c|b',         '"" KEYS a b c',                 `${targetError('BUSYKEY Target key name already exists.')}b | a b c`],
+    ['an unexpected password',         'a|',              'a AUTH x',                      `${targetError('ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?')}a | `],
+    ['an unknown user',                'a|',              'a AUTH2 x y',                   `${targetError('WRONGPASS invalid username-password pair or user is disabled.')}a | `],
+    ['an unknown option',              'a|',              'a NOW',                         '-ERR syntax error\r\na | '],
     ['AUTH without a password',        'a|',              'a AUTH',                        '-ERR syntax error\r\na | '],
     ['AUTH2 without a password',       'a|',              'a AUTH2 x',                     '-ERR syntax error\r\na | '],
-    ['KEYS beside a key',              'a|',              'a KEYS a',                      '-ERR When using MIGRATE KEYS option, the key argument must be set to the empty string\r\na | '],
-    ['KEYS of none',                   'a|',              '"" KEYS',                       '+NOKEY\r\na | '],
+    ['KEYS with a key argument',       'a|',              'a KEYS a',                      '-ERR When using MIGRATE KEYS option, the key argument must be set to the empty string\r\na | '],
+    ['an empty KEYS list',             'a|',              '"" KEYS',                       '+NOKEY\r\na | '],
   ])('%s', (_, keys, request, expected) => {
     const pair = new Pair();
     const [here, there] = keys.split('|').map((side) => side.split(' ').filter((key) => key !== ''));
@@ -51,43 +51,43 @@ describe('what is asked, what is heard, and where the keys are then', () => {
 });
 
 test.each<[string, string, string, string]>([
-  ['a timeout that is no number', '0', 'x', '-ERR value is not an integer or out of range\r\n'],
-  ['a database that is no number', 'x', '10', '-ERR value is not an integer or out of range\r\n'],
-  ['a database that is not there', '99', '10', said('ERR DB index is out of range')],
-  ['another database', '3', '10', OK],
-  ['no time at all is a second', '0', '0', OK],
+  ['MIGRATE rejects a non-numeric timeout', '0', 'x', '-ERR value is not an integer or out of range\r\n'],
+  ['MIGRATE rejects a non-numeric database', 'x', '10', '-ERR value is not an integer or out of range\r\n'],
+  ['MIGRATE reports an out-of-range database', '99', '10', targetError('ERR DB index is out of range')],
+  ['MIGRATE restores into another database', '3', '10', OK],
+  ['MIGRATE treats timeout 0 as one second', '0', '0', OK],
 ])('%s', (_, database, timeout, expected) => {
   const pair = withKeys('a');
-  pair.a.tell(['MIGRATE', ...THERE, 'a', database, timeout]);
+  pair.a.tell(['MIGRATE', ...TARGET_ADDRESS, 'a', database, timeout]);
   pair.pass(100);
   expect(pair.a.take()).toBe(expected);
   if (database === '3') expect(pair.b.say('SELECT 3') + pair.b.say('GET a')).toBe(`${OK}$4\r\nhere\r\n`);
 });
 
-test('a key in its last moment does not live for ever at the other end', () => {
-  for (const life of ['1', '2', '3', '4']) {
+test('a key that is about to expire does not become persistent on the target', () => {
+  for (const ttl of ['1', '2', '3', '4']) {
     const pair = new Pair();
-    pair.a.say(`SET a here PX ${life}`);
+    pair.a.say(`SET a here PX ${ttl}`);
     pair.migrate('a');
     expect(pair.b.say('PTTL a')).not.toBe(':-1\r\n');
   }
 });
 
-test('what AUTH or SELECT is refused for is not there after all', () => {
+test('no key is restored if AUTH or SELECT fails', () => {
   const pair = withKeys('a');
-  for (const words of ['a AUTH x', 'a AUTH2 x y']) expect(pair.migrate(words)).toContain('-ERR Target');
-  pair.a.tell(['MIGRATE', ...THERE, 'a', '99', '1000']);
+  for (const args of ['a AUTH x', 'a AUTH2 x y']) expect(pair.migrate(args)).toContain('-ERR Target');
+  pair.a.tell(['MIGRATE', ...TARGET_ADDRESS, 'a', '99', '1000']);
   pair.pass(20);
-  expect(pair.a.take() + pair.keys()).toBe(`${said('ERR DB index is out of range')}a | `);
+  expect(pair.a.take() + pair.keys()).toBe(`${targetError('ERR DB index is out of range')}a | `);
 });
 
-describe('with a password there', () => {
+describe('with a password on the target', () => {
   test.each<[string, string]>([
-    ['', `${said('NOAUTH Authentication required.')}`],
-    ['AUTH wrong', said('WRONGPASS invalid username-password pair or user is disabled.')],
+    ['', `${targetError('NOAUTH Authentication required.')}`],
+    ['AUTH wrong', targetError('WRONGPASS invalid username-password pair or user is disabled.')],
     ['AUTH secret', OK],
     ['AUTH2 default secret', OK],
-  ])('"%s"', (login, expected) => {
+  ])('MIGRATE with the options "%s"', (login, expected) => {
     const pair = new Pair(['requirepass secret']);
     pair.a.say('SET a here');
     expect(pair.migrate('a', login)).toBe(expected);
@@ -95,7 +95,7 @@ describe('with a password there', () => {
   });
 });
 
-test('a password that was changed there is asked for again, on the same connection', () => {
+test('AUTH is sent again on a cached connection, so a changed password is detected', () => {
   const pair = new Pair(['requirepass secret']);
   pair.a.say('SET a here');
   expect(pair.migrate('a', 'AUTH secret')).toBe(OK);
@@ -106,7 +106,7 @@ test('a password that was changed there is asked for again, on the same connecti
   expect(pair.network.opened).toBe(1);
 });
 
-test('values and times of death go along', () => {
+test('the value and the TTL are transferred', () => {
   const pair = new Pair();
   pair.a.say('RPUSH l 1 2 3');
   pair.a.say('PEXPIRE l 5000');
@@ -117,14 +117,14 @@ test('values and times of death go along', () => {
   expect(left).toBeLessThanOrEqual(5000);
 });
 
-describe('what a network does', () => {
-  test('nobody listens there', () => {
+describe('network faults', () => {
+  test('a refused connection gives a write error', () => {
     const pair = withKeys('a');
-    pair.there.isUp = false;
+    pair.target.isUp = false;
     expect(pair.migrate('a') + pair.keys()).toBe(`${WRITING}a | `);
   });
 
-  test('nobody answers there: after the time that was given', () => {
+  test('an unresponsive host gives a connect error after the timeout', () => {
     const pair = withKeys('a');
     pair.network.silent.add('10.0.0.9');
     pair.a.tell(['MIGRATE', '10.0.0.9', '7001', 'a', '0', '50']);
@@ -134,48 +134,48 @@ describe('what a network does', () => {
     expect(pair.a.take() + pair.keys()).toBe(`${CONNECTING}a | `);
   });
 
-  test('a port beyond all ports', () => {
+  test('an out-of-range port gives a connect error', () => {
     const pair = withKeys('a');
     pair.a.tell(['MIGRATE', '127.0.0.1', '70000', 'a', '0', '50']);
     pair.pass(10);
     expect(pair.a.take() + pair.keys()).toBe(`${CONNECTING}a | `);
   });
 
-  test('nothing is taken', () => {
+  test('a target that does not read gives a write error', () => {
     const pair = withKeys('a');
-    pair.network.isClogged = true;
+    pair.network.blocksWrites = true;
     expect(pair.migrate('a') + pair.keys()).toBe(`${WRITING}a | `);
   });
 
-  test('nothing comes back: the key is in both places, in none never', () => {
+  test('lost replies leave the key on both servers', () => {
     const pair = withKeys('a', 'b');
     pair.migrate('b');
-    pair.network.isMute = true;
+    pair.network.dropsReplies = true;
     expect(pair.migrate('a') + pair.keys()).toBe(`${READING}a | a b`);
   });
 
   test.each<[number, string]>([
-    [0, `${READING}a b c | `], // SELECT is not answered; tried once more, and cut again
+    [0, `${READING}a b c | `], // no reply to SELECT, and the retry is cut too
     [1, `${READING}a b c | a b c`],
     [2, `${READING}b c | a b c`],
     [3, `${READING}c | a b c`],
-  ])('it breaks behind %i replies: what was acknowledged has left, what was not stays', (cutAfter, expected) => {
+  ])('if the connection breaks after %i replies, only acknowledged keys are deleted', (cutAfter, expected) => {
     const pair = withKeys('a', 'b', 'c');
     pair.network.cutAfter = cutAfter;
     expect(pair.migrate('"" REPLACE KEYS a b c') + pair.keys()).toBe(expected);
   });
 
-  test('it breaks behind an error: the error is what counts', () => {
+  test('an error reply takes precedence over a later disconnect', () => {
     const pair = withKeys('a', 'b');
     pair.b.say('SET a there');
     pair.network.cutAfter = 2;
-    expect(pair.migrate('"" KEYS a b')).toBe(said('BUSYKEY Target key name already exists.'));
+    expect(pair.migrate('"" KEYS a b')).toBe(targetError('BUSYKEY Target key name already exists.'));
   });
 
-  test('it breaks once: the second attempt brings the keys', () => {
+  test('a single disconnect is retried', () => {
     const pair = withKeys('a');
     pair.network.cutAfter = 0;
-    pair.a.tell(['MIGRATE', ...THERE, 'a', '0', '1000', 'REPLACE']);
+    pair.a.tell(['MIGRATE', ...TARGET_ADDRESS, 'a', '0', '1000', 'REPLACE']);
     pair.pass(3);
     pair.network.cutAfter = null;
     pair.pass(50);
@@ -184,24 +184,24 @@ describe('what a network does', () => {
   });
 });
 
-test('all of its time, and its failure, are its own in the statistics', () => {
+test('commandstats and the slow log include the waiting time and failures', () => {
   const pair = withKeys('a', 'b');
   pair.b.say('SET b there');
   pair.a.say('CONFIG RESETSTAT');
   pair.migrate('a');
   pair.migrate('b');
-  const told = /cmdstat_migrate:calls=2,usec=(\d+),.*failed_calls=(\d+)/.exec(pair.a.say('INFO commandstats'));
-  expect(Number(told?.[1])).toBeGreaterThan(2000); // a millisecond each way, twice at least
-  expect(told?.[2]).toBe('1');
-  pair.network.isMute = true;
+  const stats = /cmdstat_migrate:calls=2,usec=(\d+),.*failed_calls=(\d+)/.exec(pair.a.say('INFO commandstats'));
+  expect(Number(stats?.[1])).toBeGreaterThan(2000); // at least two round trips of 2 ms
+  expect(stats?.[2]).toBe('1');
+  pair.network.dropsReplies = true;
   pair.a.say('CONFIG SET slowlog-log-slower-than 500000');
   expect(pair.migrate('b REPLACE')).toBe(READING);
   expect(pair.a.say('SLOWLOG LEN')).toBe(':1\r\n');
   expect(pair.a.say('SLOWLOG GET')).toContain('MIGRATE\r\n');
 });
 
-describe('connections', () => {
-  test('are kept for ten seconds after their last use', () => {
+describe('cached connections', () => {
+  test('are closed ten seconds after their last use', () => {
     const pair = withKeys('a', 'b', 'c');
     pair.migrate('a');
     pair.pass(7000);
@@ -210,23 +210,23 @@ describe('connections', () => {
     pair.pass(8000);
     expect(pair.a.say('INFO stats')).toContain('\r\nmigrate_cached_sockets:1\r\n');
     pair.pass(1500);
-    expect(pair.here.node.migration.targets.count).toBe(0);
+    expect(pair.source.node.migration.targets.count).toBe(0);
     expect(pair.migrate('c')).toBe(OK);
     expect(pair.network.opened).toBe(2);
   });
 
-  test('are no more than 64', () => {
+  test('are limited to 64', () => {
     const pair = withKeys(...Array.from({ length: 70 }, (_, i) => `k${i}`));
     for (let i = 0; i < 70; i++) {
-      pair.network.servers.set(8000 + i, pair.there);
+      pair.network.servers.set(8000 + i, pair.target);
       pair.a.tell(['MIGRATE', '127.0.0.1', `${8000 + i}`, `k${i}`, '0', '1000']);
       pair.pass(10);
       expect(pair.a.take()).toBe(OK);
     }
-    expect(pair.here.node.migration.targets.count).toBe(64);
+    expect(pair.source.node.migration.targets.count).toBe(64);
   });
 
-  test('know which database is selected there, and forget it after an error', () => {
+  test('remember the selected database until an error occurs', () => {
     const pair = withKeys('a', 'b', 'c', 'd');
     const ran = (): string => /cmdstat_select:calls=(\d+)/.exec(pair.b.say('INFO commandstats'))?.[1] ?? '0';
     pair.migrate('a');
@@ -239,11 +239,11 @@ describe('connections', () => {
   });
 });
 
-describe('while keys are on their way', () => {
-  test('others wait, and see them gone', () => {
+describe('during a transfer', () => {
+  test('other clients wait and then see the key deleted', () => {
     const pair = withKeys('a');
-    const other = pair.here.connect();
-    pair.a.tell(['MIGRATE', ...THERE, 'a', '0', '1000']);
+    const other = pair.source.connect();
+    pair.a.tell(['MIGRATE', ...TARGET_ADDRESS, 'a', '0', '1000']);
     other.tell(['GET', 'a']);
     expect(other.take()).toBe('');
     pair.pass(20);
@@ -251,23 +251,23 @@ describe('while keys are on their way', () => {
     expect(pair.a.take()).toBe(OK);
   });
 
-  test('two MIGRATE of two clients follow one another', () => {
+  test('MIGRATE commands from two clients run one after the other', () => {
     const pair = withKeys('a', 'b');
-    const other = pair.here.connect();
-    pair.a.tell(['MIGRATE', ...THERE, 'a', '0', '1000']);
-    other.tell(['MIGRATE', ...THERE, 'b', '0', '1000']);
+    const other = pair.source.connect();
+    pair.a.tell(['MIGRATE', ...TARGET_ADDRESS, 'a', '0', '1000']);
+    other.tell(['MIGRATE', ...TARGET_ADDRESS, 'b', '0', '1000']);
     pair.pass(50);
     expect(pair.a.take() + other.take() + pair.keys()).toBe(`${OK}${OK} | a b`);
   });
 
-  test('what its client sends behind it waits for its answer', () => {
+  test('pipelined requests wait for the MIGRATE reply', () => {
     const pair = withKeys('a');
-    pair.a.send(Buffer.from(`MIGRATE ${THERE.join(' ')} a 0 1000\r\nEXISTS a\r\nPING\r\n`));
+    pair.a.send(Buffer.from(`MIGRATE ${TARGET_ADDRESS.join(' ')} a 0 1000\r\nEXISTS a\r\nPING\r\n`));
     pair.pass(20);
     expect(pair.a.take()).toBe(`${OK}:0\r\n+PONG\r\n`);
   });
 
-  test('a node that moves keys to itself waits for itself, as long as it was told to', () => {
+  test('a node that migrates to itself times out and keeps the key', () => {
     const pair = withKeys('a');
     pair.a.tell(['MIGRATE', '127.0.0.1', '7000', 'a', '0', '200']);
     pair.pass(500);
@@ -275,50 +275,50 @@ describe('while keys are on their way', () => {
     expect(pair.a.say('EXISTS a')).toBe(':1\r\n');
   });
 
-  test('its client may leave: the keys go all the same', () => {
+  test('the transfer completes even if the client disconnects', () => {
     const pair = withKeys('a');
-    pair.a.tell(['MIGRATE', ...THERE, 'a', '0', '1000']);
+    pair.a.tell(['MIGRATE', ...TARGET_ADDRESS, 'a', '0', '1000']);
     pair.a.close();
     pair.pass(50);
-    expect(pair.here.connect().say('EXISTS a') + pair.b.say('EXISTS a')).toBe(':0\r\n:1\r\n');
+    expect(pair.source.connect().say('EXISTS a') + pair.b.say('EXISTS a')).toBe(':0\r\n:1\r\n');
   });
 
-  test('a key does not die: it goes with what it has left', () => {
+  test('a key expires only after the transfer has ended', () => {
     const pair = new Pair();
     pair.a.say('SET a here PX 30');
-    pair.network.isMute = true;
-    pair.a.tell(['MIGRATE', ...THERE, 'a', '0', '100']);
+    pair.network.dropsReplies = true;
+    pair.a.tell(['MIGRATE', ...TARGET_ADDRESS, 'a', '0', '100']);
     pair.pass(20);
-    expect(pair.here.node.engine.expiredKeys).toBe(0);
+    expect(pair.source.node.engine.expiredKeys).toBe(0);
     pair.pass(200);
     expect(pair.a.take()).toBe(READING);
     expect(pair.a.say('EXISTS a')).toBe(':0\r\n');
   });
 
   test.each<[string, (node: Node) => void, string]>([
-    ['a change of role ends it', (node) => node.migration.abort(), READING],
-    ['so does a failover by hand: replicas would not hear of its DEL', (node) => node.writesPaused(1), READING],
-    ['slots that go do not', (node) => node.slotsLost([0]), ''],
+    ['a role change aborts it', (node) => node.migration.abort(), READING],
+    ['a manual failover aborts it, because its DEL could not be replicated', (node) => node.writesPaused(1), READING],
+    ['losing slots does not abort it', (node) => node.slotsLost([0]), ''],
   ])('%s', (_, change, expected) => {
     const pair = withKeys('a');
-    pair.network.isMute = true;
-    pair.a.tell(['MIGRATE', ...THERE, 'a', '0', '1000']);
+    pair.network.dropsReplies = true;
+    pair.a.tell(['MIGRATE', ...TARGET_ADDRESS, 'a', '0', '1000']);
     pair.pass(20);
-    change(pair.here.node);
+    change(pair.source.node);
     pair.pass(5);
     expect(pair.a.take()).toBe(expected);
   });
 });
 
-test('CLIENT REPLY SKIP skips its answer, and no other one', () => {
+test('CLIENT REPLY SKIP skips only the MIGRATE reply', () => {
   const pair = withKeys('a');
   pair.a.say('CLIENT REPLY SKIP');
-  pair.a.send(Buffer.from(`MIGRATE ${THERE.join(' ')} a 0 1000\r\nPING\r\n`));
+  pair.a.send(Buffer.from(`MIGRATE ${TARGET_ADDRESS.join(' ')} a 0 1000\r\nPING\r\n`));
   pair.pass(20);
   expect(pair.a.take()).toBe('+PONG\r\n');
 });
 
-test('a big value that went is freed lazily', () => {
+test('a large migrated value is freed lazily', () => {
   const pair = new Pair();
   pair.a.say(`SADD s ${Array.from({ length: 1000 }, (_, i) => `member:${i}`).join(' ')}`);
   expect(pair.migrate('s')).toBe(OK);
@@ -326,23 +326,23 @@ test('a big value that went is freed lazily', () => {
   expect(pair.a.say('INFO memory')).toContain('lazyfreed_objects:1\r\n');
 });
 
-test('replicas are told of the keys that went, in one DEL', () => {
+test('the migrated keys are propagated as one DEL', () => {
   const pair = withKeys('a', 'b', 'c');
   const stream: string[] = [];
   const sink: ChangeSink = {
     append: (bytes, from, to) => void stream.push(Buffer.from(bytes.subarray(from, to)).toString()),
   };
-  pair.here.node.dispatcher.propagation.setSink('stream', sink);
+  pair.source.node.dispatcher.propagation.setSink('stream', sink);
   pair.b.say('SET b there');
   pair.migrate('"" KEYS a b c');
   pair.a.say('SET d 1');
   expect(stream.join('').replaceAll('\r\n', ' ')).toBe('*2 $6 SELECT $1 0 *3 $3 DEL $1 a $1 c *3 $3 SET $1 d $1 1 ');
 });
 
-test('a key that is watched is gone for EXEC, and events tell of it', () => {
+test('MIGRATE invalidates WATCH and publishes a del notification', () => {
   const pair = withKeys('a');
-  const watcher = pair.here.connect();
-  const listener = pair.here.connect();
+  const watcher = pair.source.connect();
+  const listener = pair.source.connect();
   pair.a.say('CONFIG SET notify-keyspace-events Kg');
   listener.say('PSUBSCRIBE *');
   watcher.say('WATCH a');

@@ -1,26 +1,26 @@
 /**
- * Lone nodes with a network between their client ports, for MIGRATE: virtual time, and a network that a test may break.
+ * Two nodes connected by a fault-injecting network in virtual time, for MIGRATE tests.
  *
- *   const pair = new Pair();             pair.here and pair.there, reached as 127.0.0.1:7001
- *   pair.network.cutAfter = 2            the link breaks behind the second reply
+ *   const pair = new Pair();             pair.source and pair.target; the target is 127.0.0.1:7001
+ *   pair.network.cutAfter = 2            the link breaks after the second reply
  */
 import type { ByteLink, LinkEvents, StreamAddress } from '../../../src/base/host.js';
 import type { Node } from '../../../src/node/node.js';
 import { nodeOn, TestConnection, TestHost } from '../../support/lone-node.js';
 
-export const THERE = ['127.0.0.1', '7001'] as const;
+export const TARGET_ADDRESS = ['127.0.0.1', '7001'] as const;
 
-/** What the network does to links that are opened from now on, and to replies on any. */
+/** The network faults to inject. */
 export class Network {
-  /** Nobody answers at these ports. */
+  /** Connection attempts to these hosts hang. */
   readonly silent = new Set<string>();
-  /** Replies still to come through before the links break; null: all. */
+  /** The number of replies to deliver before links break, or null for no limit. */
   cutAfter: number | null = null;
-  /** Nothing that is written is taken. */
-  isClogged = false;
-  /** Replies get lost on the way, and the link stands. */
-  isMute = false;
-  /** Links opened so far. */
+  /** If true, written bytes stay in the send queue. */
+  blocksWrites = false;
+  /** If true, replies are dropped while the link stays open. */
+  dropsReplies = false;
+  /** The number of links opened so far. */
   opened = 0;
   readonly servers = new Map<number, Server>();
 }
@@ -41,7 +41,7 @@ class NetHost extends TestHost {
   }
 }
 
-/** Our end of a link; the other one is a client of its server. */
+/** The source's end of a link. The other end is a client connection of the target. */
 class NetLink implements ByteLink {
   readonly remoteHost = '127.0.0.1';
   readonly remotePort = 0;
@@ -59,20 +59,20 @@ class NetLink implements ByteLink {
 
   up(server: Server): void {
     if (!this.isOpen) return;
-    this.far = new FarEnd(server, (bytes) => this.hear(bytes));
+    this.far = new FarEnd(server, (bytes) => this.receive(bytes));
     this.far.client = server.node.accept(this.far);
     this.events.onUp();
   }
 
   write(bytes: Uint8Array): void {
     if (!this.isOpen) return;
-    if (this.network.isClogged) this.unsent.push(Buffer.from(bytes));
+    if (this.network.blocksWrites) this.unsent.push(Buffer.from(bytes));
     else this.host.after(1, () => this.isOpen && this.far?.send(Buffer.from(bytes)));
   }
 
-  /** In pieces of three bytes; the network may break them off between two replies. */
-  private hear(bytes: Buffer): void {
-    if (this.network.isMute) return;
+  /** Delivers replies in chunks of three bytes. The link may break between two replies. */
+  private receive(bytes: Buffer): void {
+    if (this.network.dropsReplies) return;
     const replies = bytes.toString('latin1').split(/(?<=\r\n)/);
     for (const reply of replies) {
       if (this.network.cutAfter === 0) return this.end('Connection reset by peer');
@@ -139,43 +139,43 @@ export class Server {
 
 export class Pair {
   readonly network = new Network();
-  readonly here: Server;
-  readonly there: Server;
-  /** A client of each. */
+  readonly source: Server;
+  readonly target: Server;
+  /** Clients of the source and of the target. */
   readonly a: TestConnection;
   readonly b: TestConnection;
 
-  constructor(thereConf: readonly string[] = [], hereConf: readonly string[] = []) {
-    this.here = new Server(this.network, 7000, hereConf);
-    this.there = new Server(this.network, 7001, thereConf);
-    this.a = this.here.connect();
-    this.b = this.there.connect();
+  constructor(targetConf: readonly string[] = [], sourceConf: readonly string[] = []) {
+    this.source = new Server(this.network, 7000, sourceConf);
+    this.target = new Server(this.network, 7001, targetConf);
+    this.a = this.source.connect();
+    this.b = this.target.connect();
   }
 
   pass(ms: number): void {
     for (let i = 0; i < ms; i++) {
-      this.here.host.pass(1);
-      this.there.host.pass(1);
+      this.source.host.pass(1);
+      this.target.host.pass(1);
     }
   }
 
-  /** What `a` hears of MIGRATE with these words behind host and port, within a second and a half. */
-  migrate(words: string, login = ''): string {
-    const [key, ...rest] = words.split(' ').map((word) => (word === '""' ? '' : word));
+  /** Runs MIGRATE with a key and options, waits 1.5 seconds, and returns the reply. */
+  migrate(args: string, auth = ''): string {
+    const [key, ...rest] = args.split(' ').map((arg) => (arg === '""' ? '' : arg));
     this.a.tell([
       'MIGRATE',
-      ...THERE,
+      ...TARGET_ADDRESS,
       key ?? '',
       '0',
       '1000',
       ...rest,
-      ...login.split(' ').filter((word) => word !== ''),
+      ...auth.split(' ').filter((arg) => arg !== ''),
     ]);
     this.pass(1500);
     return this.a.take();
   }
 
-  /** The keys here and there, sorted. */
+  /** Returns the sorted keys as `source | target`. */
   keys(): string {
     const of = (client: TestConnection): string =>
       client

@@ -1,6 +1,4 @@
-/**
- * Pub/sub and keyspace notifications as several clients of one server hear them, recorded from redis-server 7.0.15.
- */
+/** Pub/Sub and keyspace notifications with several clients, compared with recordings of redis-server 7.0.15. */
 import { playDialogues } from '../../support/play-dialogues.js';
 
 playDialogues('pubsub');

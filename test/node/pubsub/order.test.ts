@@ -1,6 +1,4 @@
-/**
- * Where messages stand among the replies of whoever hears them, and what becomes of those who do not read.
- */
+/** The order of Pub/Sub messages relative to a subscriber's replies. */
 import { describe, expect, test } from 'vitest';
 import { LoneNode, type TestConnection } from '../../support/lone-node.js';
 import { readAllRaw } from '../../commands/raw-reply.js';
@@ -15,10 +13,10 @@ function request(...args: readonly string[]): string {
 
 const message = (channel: string, text: string): string => `*3\r\n${bulks('message', channel, text)}`;
 
-/** What two clients sent stands in their sockets when the turn begins: it is read one after the other. */
-function inOneTurn(server: LoneNode, ...said: readonly (readonly [TestConnection, string])[]): void {
+/** Delivers the reads of several clients, in order, within one event-loop iteration. */
+function inOneIteration(server: LoneNode, ...messagesOf: readonly (readonly [TestConnection, string])[]): void {
   const { node } = server;
-  for (const [{ client }, text] of said) {
+  for (const [{ client }, text] of messagesOf) {
     const bytes = Buffer.from(text, 'latin1');
     bytes.copy(node.requestHandler.readBuffer);
     if (client !== null) node.received(client, bytes.length);
@@ -26,7 +24,7 @@ function inOneTurn(server: LoneNode, ...said: readonly (readonly [TestConnection
   server.host.finishTurn();
 }
 
-describe('within one turn', () => {
+describe('within one event-loop iteration', () => {
   const open = () => {
     const server = new LoneNode('save ""');
     const [a, b] = [server.connect(), server.connect()];
@@ -34,28 +32,28 @@ describe('within one turn', () => {
     return { server, a, b };
   };
 
-  test('a message stands in front of the replies to what is read behind it', () => {
+  test('a message precedes the replies to later reads', () => {
     const { server, a, b } = open();
-    inOneTurn(server, [b, request('PUBLISH', 'c', '1')], [a, request('UNSUBSCRIBE', 'c')]);
+    inOneIteration(server, [b, request('PUBLISH', 'c', '1')], [a, request('UNSUBSCRIBE', 'c')]);
     expect(a.take()).toBe(`${message('c', '1')}*3\r\n${bulks('unsubscribe', 'c')}:0\r\n`);
   });
 
-  test('so do several, in the order in which they were published', () => {
+  test('several messages arrive in publication order, before later replies', () => {
     const { server, a, b } = open();
     const published = ['1', '2', '3'].map((text) => request('PUBLISH', 'c', text)).join('');
-    inOneTurn(server, [b, published], [a, request('PING')]);
+    inOneIteration(server, [b, published], [a, request('PING')]);
     expect(a.take()).toBe(`${message('c', '1')}${message('c', '2')}${message('c', '3')}*2\r\n${bulks('pong', '')}`);
   });
 
-  test('and behind the replies to what was read before', () => {
+  test('a message follows the replies to earlier reads', () => {
     const { server, a, b } = open();
-    inOneTurn(server, [a, request('PING')], [b, request('PUBLISH', 'c', '1')]);
+    inOneIteration(server, [a, request('PING')], [b, request('PUBLISH', 'c', '1')]);
     expect(a.take()).toBe(`*2\r\n${bulks('pong', '')}${message('c', '1')}`);
   });
 
-  test('whoever has gone hears nothing, and is not counted', () => {
+  test('an unsubscribed client gets no further messages and is not counted', () => {
     const { server, a, b } = open();
-    inOneTurn(
+    inOneIteration(
       server,
       [b, request('PUBLISH', 'c', '1')],
       [a, request('UNSUBSCRIBE')],
@@ -65,10 +63,10 @@ describe('within one turn', () => {
     expect(b.take()).toBe(':1\r\n:0\r\n');
   });
 
-  test('replies and messages of several turns keep their order', () => {
+  test('interleaved replies and messages keep their order', () => {
     const { server, a, b } = open();
     const ping = request('PING', 'x');
-    inOneTurn(
+    inOneIteration(
       server,
       [a, ping],
       [b, request('PUBLISH', 'c', '1')],
@@ -81,22 +79,22 @@ describe('within one turn', () => {
   });
 });
 
-describe('a client of RESP3 that hears of its own changes', () => {
+describe('a RESP3 client subscribed to notifications about its own writes', () => {
   const PREPARED = ['RPUSH l a b c d', 'SADD s a b', 'ZADD z 1 a 2 b', 'HSET h f v g w', 'SET k v'];
-  const SAID = (
+  const COMMANDS = (
     'SET k w|LPOP l|LPOP l 2|LMPOP 1 l LEFT|SPOP s|SPOP s 2|ZPOPMIN z|ZPOPMAX z 2|HDEL h f|GETDEL k|MSET a 1 b 2|' +
     'RENAME a c|COPY b d|RPUSH l x y|LMOVE l m LEFT RIGHT|SADD s q|SMOVE s t q|ZADD z 3 c|ZMPOP 1 z MIN|DEL c b d'
   ).split('|');
 
-  test.each(SAID.map((line, i) => [line, i] as const))('%s: the reply is in one piece', (line, i) => {
+  test.each(COMMANDS.map((line, i) => [line, i] as const))('%s: notifications do not split the reply', (line, i) => {
     const server = new LoneNode('save ""', 'notify-keyspace-events KEA');
     const client = server.connect();
-    for (const before of [...PREPARED, ...SAID.slice(0, i)]) client.say(before);
+    for (const before of [...PREPARED, ...COMMANDS.slice(0, i)]) client.say(before);
     client.say('HELLO 3');
     client.say('PSUBSCRIBE *');
-    const heard = readAllRaw(Buffer.from(client.say(line), 'latin1'));
-    expect(heard.filter(({ head }) => head !== '>4').length).toBe(1);
-    expect(heard.length).toBeGreaterThan(1);
-    expect(heard.every(({ head, parts }) => head !== '>4' || parts[0]?.text === 'pmessage')).toBe(true);
+    const frames = readAllRaw(Buffer.from(client.say(line), 'latin1'));
+    expect(frames.filter(({ head }) => head !== '>4').length).toBe(1);
+    expect(frames.length).toBeGreaterThan(1);
+    expect(frames.every(({ head, parts }) => head !== '>4' || parts[0]?.text === 'pmessage')).toBe(true);
   });
 });

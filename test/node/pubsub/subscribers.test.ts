@@ -1,6 +1,4 @@
-/**
- * Those who listen, as the rest of the node sees them: a class of their own, with limits of their own.
- */
+/** Subscribed clients: statistics, output limits, keyspace notifications and replication of messages. */
 import { describe, expect, test } from 'vitest';
 import { LoneNode, type TestConnection } from '../../support/lone-node.js';
 
@@ -8,13 +6,13 @@ function field(text: string, name: string): string {
   return new RegExp(`(?:^|[ \\n])${name}[=:]([^ \\r\\n]*)`).exec(text)?.[1] ?? `no ${name}`;
 }
 
-function listening(server: LoneNode, ...subscribe: readonly string[]): TestConnection {
+function subscribedClient(server: LoneNode, ...subscribe: readonly string[]): TestConnection {
   const client = server.connect();
   client.run(...subscribe);
   return client;
 }
 
-describe('in lists and figures', () => {
+describe('statistics', () => {
   const open = () => {
     const server = new LoneNode('save ""');
     const admin = server.connect();
@@ -23,7 +21,7 @@ describe('in lists and figures', () => {
 
   test('CLIENT LIST counts channels, patterns and shard channels', () => {
     const { server, admin } = open();
-    const client = listening(server, 'SUBSCRIBE', 'a', 'b', 'c');
+    const client = subscribedClient(server, 'SUBSCRIBE', 'a', 'b', 'c');
     client.run('PSUBSCRIBE', 'p', 'q');
     client.run('SSUBSCRIBE', 's');
     const line = admin.run('CLIENT', 'LIST', 'TYPE', 'pubsub');
@@ -36,39 +34,39 @@ describe('in lists and figures', () => {
     ['SUBSCRIBE', 'UNSUBSCRIBE'],
     ['PSUBSCRIBE', 'PUNSUBSCRIBE'],
     ['SSUBSCRIBE', 'SUNSUBSCRIBE'],
-  ])('%s makes a listener, %s an ordinary client again', (begin, end) => {
+  ])('%s makes a client a pubsub client, and %s makes it normal again', (begin, end) => {
     const { server, admin } = open();
-    const client = listening(server, begin, 'x');
+    const client = subscribedClient(server, begin, 'x');
     expect(admin.run('CLIENT', 'LIST', 'TYPE', 'normal').match(/id=/g)).toHaveLength(1);
     client.run(end);
     expect(admin.run('CLIENT', 'LIST', 'TYPE', 'normal').match(/id=/g)).toHaveLength(2);
   });
 
-  test('INFO counts topics, not listeners', () => {
+  test('INFO counts channels and patterns, not subscribers', () => {
     const { server, admin } = open();
-    const figures = (): string[] =>
+    const readStats = (): string[] =>
       ['pubsub_channels', 'pubsub_patterns', 'pubsubshard_channels'].map((name) =>
         field(admin.run('INFO', 'stats'), name),
       );
-    expect(figures()).toEqual(['0', '0', '0']);
-    listening(server, 'SUBSCRIBE', 'a', 'b');
-    const client = listening(server, 'SUBSCRIBE', 'a');
+    expect(readStats()).toEqual(['0', '0', '0']);
+    subscribedClient(server, 'SUBSCRIBE', 'a', 'b');
+    const client = subscribedClient(server, 'SUBSCRIBE', 'a');
     client.run('PSUBSCRIBE', 'p');
     client.run('SSUBSCRIBE', 's', 't', 'u');
-    expect(figures()).toEqual(['2', '1', '3']);
+    expect(readStats()).toEqual(['2', '1', '3']);
     client.close();
     server.host.finishTurn();
-    expect(figures()).toEqual(['2', '0', '0']);
+    expect(readStats()).toEqual(['2', '0', '0']);
   });
 
-  test('what is unsubscribed from, and PUBSUB, come in the order of the subscriptions', () => {
+  test('PUBSUB CHANNELS and UNSUBSCRIBE list channels in subscription order', () => {
     const { server, admin } = open();
-    const client = listening(server, 'SUBSCRIBE', 'z', 'a', 'm');
+    const client = subscribedClient(server, 'SUBSCRIBE', 'z', 'a', 'm');
     expect(admin.run('PUBSUB', 'CHANNELS')).toBe('*3\r\n$1\r\nz\r\n$1\r\na\r\n$1\r\nm\r\n');
     expect([...client.run('UNSUBSCRIBE').matchAll(/\r\n(\w)\r\n:/g)].map(([, name]) => name)).toEqual(['z', 'a', 'm']);
   });
 
-  test('subscriptions take memory, which is given back', () => {
+  test('subscriptions count as client memory until they are removed', () => {
     const { server, admin } = open();
     const client = server.connect();
     const total = (): number => Number(field(admin.run('CLIENT', 'LIST', 'ID', '2'), 'tot-mem'));
@@ -87,64 +85,64 @@ describe('limits', () => {
   const LIMITS = 'client-output-buffer-limit pubsub 100kb 50kb 2';
   const message = 'x'.repeat(10_000);
 
-  test('who does not read is closed when the hard limit is passed, and not before', () => {
+  test('a subscriber that does not read is closed when it exceeds the hard limit', () => {
     const server = new LoneNode('save ""', LIMITS);
-    const [deaf, speaker] = [listening(server, 'SUBSCRIBE', 'c'), server.connect()];
-    deaf.isDeaf = true;
-    for (let i = 0; i < 9; i++) expect(speaker.run('PUBLISH', 'c', message)).toBe(':1\r\n');
-    expect(deaf.open).toBe(true);
-    speaker.run('PUBLISH', 'c', message);
-    expect(deaf.open).toBe(false);
-    expect(speaker.run('PUBLISH', 'c', message)).toBe(':0\r\n');
+    const [stalled, publisher] = [subscribedClient(server, 'SUBSCRIBE', 'c'), server.connect()];
+    stalled.isDeaf = true;
+    for (let i = 0; i < 9; i++) expect(publisher.run('PUBLISH', 'c', message)).toBe(':1\r\n');
+    expect(stalled.open).toBe(true);
+    publisher.run('PUBLISH', 'c', message);
+    expect(stalled.open).toBe(false);
+    expect(publisher.run('PUBLISH', 'c', message)).toBe(':0\r\n');
     expect(server.log.at(-1)).toMatch(
       /^warning: Client id=1 .* scheduled to be closed ASAP for overcoming of output buffer limits\.$/,
     );
   });
 
-  test('also amid a transaction that says too much at once', () => {
+  test('the hard limit also applies while a transaction publishes', () => {
     const server = new LoneNode('save ""', LIMITS);
-    const [client, other, speaker] = [
-      listening(server, 'SUBSCRIBE', 'c'),
-      listening(server, 'SUBSCRIBE', 'c'),
+    const [client, other, publisher] = [
+      subscribedClient(server, 'SUBSCRIBE', 'c'),
+      subscribedClient(server, 'SUBSCRIBE', 'c'),
       server.connect(),
     ];
-    speaker.run('MULTI');
-    for (let i = 0; i < 20; i++) speaker.run('PUBLISH', 'c', message);
-    expect(speaker.run('EXEC')).toMatch(/^\*20\r\n:2\r\n.*:0\r\n$/s);
-    expect([client.open, other.open, speaker.open]).toEqual([false, false, true]);
+    publisher.run('MULTI');
+    for (let i = 0; i < 20; i++) publisher.run('PUBLISH', 'c', message);
+    expect(publisher.run('EXEC')).toMatch(/^\*20\r\n:2\r\n.*:0\r\n$/s);
+    expect([client.open, other.open, publisher.open]).toEqual([false, false, true]);
   });
 
-  test('and after a while above the soft limit', () => {
+  test('a subscriber is closed after exceeding the soft limit for too long', () => {
     const server = new LoneNode('save ""', LIMITS);
-    const [deaf, speaker] = [listening(server, 'SUBSCRIBE', 'c'), server.connect()];
-    deaf.isDeaf = true;
-    for (let i = 0; i < 9; i++) speaker.run('PUBLISH', 'c', message);
+    const [stalled, publisher] = [subscribedClient(server, 'SUBSCRIBE', 'c'), server.connect()];
+    stalled.isDeaf = true;
+    for (let i = 0; i < 9; i++) publisher.run('PUBLISH', 'c', message);
     server.pass(2000);
-    expect(deaf.open).toBe(true);
+    expect(stalled.open).toBe(true);
     server.pass(2000);
-    expect(deaf.open).toBe(false);
+    expect(stalled.open).toBe(false);
   });
 
-  test('are those of the class: an ordinary client that does not read has none', () => {
+  test('the pubsub limits do not apply to normal clients', () => {
     const server = new LoneNode('save ""', LIMITS);
-    const [deaf, speaker] = [server.connect(), server.connect()];
-    speaker.run('SET', 'k', message);
-    deaf.isDeaf = true;
-    for (let i = 0; i < 20; i++) deaf.run('GET', 'k');
+    const [stalled, publisher] = [server.connect(), server.connect()];
+    publisher.run('SET', 'k', message);
+    stalled.isDeaf = true;
+    for (let i = 0; i < 20; i++) stalled.run('GET', 'k');
     server.pass(5000);
-    expect(deaf.open).toBe(true);
+    expect(stalled.open).toBe(true);
   });
 
-  test('who listens is not idle', () => {
+  test('the idle timeout does not close subscribed clients', () => {
     const server = new LoneNode('save ""', 'timeout 2');
-    const [client, ordinary] = [listening(server, 'SUBSCRIBE', 'c'), server.connect()];
+    const [client, ordinary] = [subscribedClient(server, 'SUBSCRIBE', 'c'), server.connect()];
     server.pass(5000);
     expect([client.open, ordinary.open]).toEqual([true, false]);
   });
 
-  test('maxmemory-clients counts what waits and what is subscribed to', () => {
+  test('maxmemory-clients counts subscriptions', () => {
     const server = new LoneNode('save ""', 'maxmemory-clients 200kb');
-    const [greedy, modest] = [server.connect(), listening(server, 'SUBSCRIBE', 'c')];
+    const [greedy, modest] = [server.connect(), subscribedClient(server, 'SUBSCRIBE', 'c')];
     greedy.run('SUBSCRIBE', ...Array.from({ length: 3000 }, (_, i) => `channel:${i}`));
     server.pass(200);
     expect([greedy.open, modest.open]).toEqual([false, true]);
@@ -153,7 +151,7 @@ describe('limits', () => {
 });
 
 describe('notify-keyspace-events', () => {
-  test('costs nothing while it is off: the engine asks nobody', () => {
+  test('the engine has no observer while notifications are disabled', () => {
     const server = new LoneNode('save ""');
     const client = server.connect();
     const { engine } = server.node;
@@ -166,40 +164,40 @@ describe('notify-keyspace-events', () => {
     expect(engine.observer).toBeNull();
   });
 
-  test('and WATCH ask the engine side by side', () => {
+  test('WATCH keeps working when notifications are turned off', () => {
     const server = new LoneNode('save ""', 'notify-keyspace-events KEA');
     const [client, other] = [server.connect(), server.connect()];
-    const listener = listening(server, 'SUBSCRIBE', '__keyevent@0__:set');
+    const subscriber = subscribedClient(server, 'SUBSCRIBE', '__keyevent@0__:set');
     client.run('WATCH', 'k');
     client.run('CONFIG', 'SET', 'notify-keyspace-events', '');
     client.run('MULTI');
     other.run('SET', 'k', 'v');
     expect(client.run('EXEC')).toBe('*-1\r\n');
-    expect(listener.take()).toBe('');
+    expect(subscriber.take()).toBe('');
     client.run('CONFIG', 'SET', 'notify-keyspace-events', 'E$');
     other.run('SET', 'k', 'v');
-    expect(listener.take()).toContain('__keyevent@0__:set');
+    expect(subscriber.take()).toContain('__keyevent@0__:set');
   });
 
-  test('tells of keys that are evicted', () => {
+  test('evicted keys are published', () => {
     const server = new LoneNode('save ""', 'notify-keyspace-events Ee', 'maxmemory-policy allkeys-lru');
-    const [client, listener] = [server.connect(), listening(server, 'SUBSCRIBE', '__keyevent@0__:evicted')];
+    const [client, subscriber] = [server.connect(), subscribedClient(server, 'SUBSCRIBE', '__keyevent@0__:evicted')];
     client.run('SET', 'k', 'x'.repeat(100_000));
     client.run('CONFIG', 'SET', 'maxmemory', '1');
     client.run('PING');
-    expect(listener.take()).toBe('*3\r\n$7\r\nmessage\r\n$22\r\n__keyevent@0__:evicted\r\n$1\r\nk\r\n');
+    expect(subscriber.take()).toBe('*3\r\n$7\r\nmessage\r\n$22\r\n__keyevent@0__:evicted\r\n$1\r\nk\r\n');
   });
 
-  test('tells of keys that expire while nobody asks for them', () => {
+  test('keys removed by active expiry are published', () => {
     const server = new LoneNode('save ""', 'notify-keyspace-events Ex');
-    const [client, listener] = [server.connect(), listening(server, 'SUBSCRIBE', '__keyevent@0__:expired')];
+    const [client, subscriber] = [server.connect(), subscribedClient(server, 'SUBSCRIBE', '__keyevent@0__:expired')];
     client.run('SET', 'k', 'v', 'PX', '50');
     server.pass(400);
-    expect(listener.take()).toBe('*3\r\n$7\r\nmessage\r\n$22\r\n__keyevent@0__:expired\r\n$1\r\nk\r\n');
+    expect(subscriber.take()).toBe('*3\r\n$7\r\nmessage\r\n$22\r\n__keyevent@0__:expired\r\n$1\r\nk\r\n');
   });
 });
 
-describe('replicas hear what was published', () => {
+describe('propagation to replicas', () => {
   const streamOf = (server: LoneNode): string[] => {
     const parts: string[] = [];
     server.node.dispatcher.propagation.setSink('stream', {
@@ -207,28 +205,28 @@ describe('replicas hear what was published', () => {
     });
     return parts;
   };
-  const request = (...words: readonly string[]): string =>
-    `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`;
+  const request = (...args: readonly string[]): string =>
+    `*${args.length}\r\n${args.map((arg) => `$${arg.length}\r\n${arg}\r\n`).join('')}`;
 
-  test.each(['PUBLISH', 'SPUBLISH'])('%s is in the stream, whether anybody listens here or not', (command) => {
+  test.each(['PUBLISH', 'SPUBLISH'])('%s is propagated even without local subscribers', (command) => {
     const server = new LoneNode('save ""');
     const stream = streamOf(server);
     server.connect().run(command, 'c', 'm');
     expect(stream.join('')).toBe(request('SELECT', '0') + request(command, 'c', 'm'));
   });
 
-  test('within its transaction', () => {
+  test('PUBLISH is propagated inside its transaction', () => {
     const server = new LoneNode('save ""');
     const stream = streamOf(server);
     const client = server.connect();
     for (const line of ['MULTI', 'SET k v', 'PUBLISH c m', 'EXEC']) client.say(line);
     const commands = [['SELECT', '0'], ['MULTI'], ['SET', 'k', 'v'], ['PUBLISH', 'c', 'm'], ['EXEC']];
-    expect(stream.join('')).toBe(commands.map((words) => request(...words)).join(''));
+    expect(stream.join('')).toBe(commands.map((args) => request(...args)).join(''));
   });
 
-  test('but not what is published of keys: a replica publishes that itself', () => {
+  test('keyspace notifications are not propagated, because replicas generate their own', () => {
     const server = new LoneNode('save ""', 'notify-keyspace-events KEA');
-    listening(server, 'PSUBSCRIBE', '*');
+    subscribedClient(server, 'PSUBSCRIBE', '*');
     const stream = streamOf(server);
     server.connect().say('SET k v');
     expect(stream.join('')).toBe(request('SELECT', '0') + request('SET', 'k', 'v'));

@@ -1,6 +1,4 @@
-/**
- * What ACL LOG keeps of a refusal is little, whatever was refused.
- */
+/** ACL LOG entries stay small, however long the denied names are. */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, test } from 'vitest';
@@ -9,7 +7,7 @@ import { LoneNode } from '../support/lone-node.js';
 
 const MEGABYTE = 1 << 20;
 
-/** Bytes that are still in use. */
+/** Returns the memory in use after a garbage collection. */
 function heldBytes(): number {
   setFlagsFromString('--expose-gc');
   runInNewContext('gc')();
@@ -17,7 +15,7 @@ function heldBytes(): number {
   return heapUsed + external;
 }
 
-test('a long name is gone but for its beginning', () => {
+test('only the prefix of a long name is retained in memory', () => {
   const denials = new AclLog(new LoneNode().node.config);
   const long = Buffer.alloc(4 * MEGABYTE, 'k');
   const before = heldBytes();
@@ -28,10 +26,10 @@ test('a long name is gone but for its beginning', () => {
   expect(denials.all.map(({ object, user, client }) => [object.length, user.length, client.length])).toEqual(
     Array.from({ length: 10 }, () => [1024, 1024, 1024]),
   );
-  expect(heldBytes() - before).toBeLessThan(40 * MEGABYTE); // 120 were refused
+  expect(heldBytes() - before).toBeLessThan(40 * MEGABYTE); // the names total 120 MB
 });
 
-test('ACL LOG keeps the beginning of a long name', () => {
+test('ACL LOG truncates a long key name to 1024 bytes', () => {
   const client = new LoneNode().connect();
   client.say('ACL SETUSER default resetkeys');
   client.run('GET', 'k'.repeat(100_000));

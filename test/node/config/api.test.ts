@@ -1,9 +1,9 @@
-/** CONFIG SET of what is not served yet: the log says so once, as at the start. */
+/** CONFIG SET warnings for unimplemented directives, and CONFIG REWRITE on a failing disk. */
 import { expect, test } from 'vitest';
-import { FileError } from '../../src/base/host.js';
-import { LoneNode } from '../support/lone-node.js';
+import { FileError } from '../../../src/base/host.js';
+import { LoneNode } from '../../support/lone-node.js';
 
-test('a directive that nothing acts on yet is announced where it is set, and not again', () => {
+test('CONFIG SET warns once about a directive that has no effect yet', () => {
   const server = new LoneNode('save ""');
   const warnings = (): string[] => server.log.filter((line) => line.includes('not yet served'));
   const client = server.connect();
@@ -16,7 +16,7 @@ test('a directive that nothing acts on yet is announced where it is set, and not
   expect(warnings()).toHaveLength(1);
 });
 
-test('CONFIG REWRITE on a disk that fails to sync leaves the file as it was, and nothing beside it', () => {
+test('CONFIG REWRITE reports an fsync error and leaves no file behind', () => {
   const server = new LoneNode('save ""');
   const { files, pages } = server.host;
   const { openForAppend } = files;
