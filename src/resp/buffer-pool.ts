@@ -25,9 +25,7 @@ export class BufferPool {
     return Buffer.from(spare ?? Buffer.allocUnsafeSlow(size).buffer, 0, length);
   }
 
-  /**
-   * Returns a buffer that is no longer referenced. A full pool is emptied, because it evidently holds the wrong sizes.
-   */
+  /** Puts an unused buffer back. A full pool is emptied first, because it holds sizes that are not in demand. */
   release({ buffer }: Buffer): void {
     const size = buffer.byteLength;
     if (size > MAX_POOLED_BYTES) return;

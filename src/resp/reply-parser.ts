@@ -1,6 +1,6 @@
 /**
- * An incremental parser for the replies of another server. RESP3 types are converted to the value that the same command
- * returns in RESP2, so callers do not depend on the protocol version.
+ * An incremental parser for the replies of another server. Each RESP3 type is converted to its RESP2 equivalent, as
+ * Redis does for RESP2 clients, so callers need only one set of value types.
  *
  *   + $ = , (  ─▶ Buffer                           - !          ─▶ ReplyError
  *   :          ─▶ number, or bigint beyond 2⁵³     #            ─▶ 1 or 0

@@ -102,7 +102,7 @@ export const FAULTS = [
   ['writers-need-not-write',         'acl/selector.ts',                        '(keyFlags & WRITING) !== 0 ? WRITES',                          '(keyFlags & WRITING) !== 0 ? READS',       'acl/'],
   ['selectors-add-up-to-nothing',    'acl/user.ts',                            'denied !== null && i < this.others.length',                      'denied === null && i < this.others.length',  'acl/'],
   ['sub-commands-stay-allowed',      'acl/allowed-commands.ts',                'for (const { id } of command.subcommands) bits[id] = bit;',     '',                                         'acl/'],
-  ['exec-asks-nobody',               'node/acl/access.ts',                  "client.isUnrestricted ? null : this.lackOf(request, client, 'multi')",'null',                                     'acl/'],
+  ['exec-asks-nobody',               'node/client.ts',                         'this.isUnrestricted ? null : access.checkQueued(request, this)', 'null',                                     'acl/'],
   ['listeners-stay',                 'node/acl/user-list.ts',               'if (before !== null) this.closeForbiddenSubscribers(before, draft);',    '',                                         'acl/'],
   ['old-rights-last',                'node/acl/user-list.ts',               'users.commit(draft);\n    this.node.clients.updateAccess();',    'users.commit(draft);',                       'acl/'],
   ['waiters-keep-their-rights',      'node/blocking/blocking.ts',              'client.isUnrestricted ? null : access.check(request, client)',   'null',                                     'acl/'],

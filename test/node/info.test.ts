@@ -72,7 +72,9 @@ describe('sections', () => {
     [['module_list'],             'Modules'],
     [['nosuch'],                  ''],
     [['nosuch', 'cluster'],       'Cluster'],
-  ])('INFO %j selects the expected sections', (asked, titles) => expect(titlesIn(infoOf(new LoneNode(), ...asked))).toBe(titles));
+  ])('INFO %j selects the expected sections', (asked, titles) => {
+    expect(titlesIn(infoOf(new LoneNode(), ...asked))).toBe(titles);
+  });
 
   test('are separated by an empty line', () => {
     expect(infoOf(new LoneNode(), 'cluster', 'keyspace')).toBe('# Cluster\r\ncluster_enabled:0\r\n\r\n# Keyspace\r\n');

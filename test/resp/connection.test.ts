@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { ByteLink, LinkEvents, StreamAddress } from '../../src/base/host.js';
 import { ConnectionError, RespConnection, type RespConnectionOptions } from '../../src/resp/connection.js';
 import { type Reply, ReplyError } from '../../src/resp/reply-parser.js';
-import { TestHost } from '../support/lone-node.js';
+import { LoneNode, TestHost } from '../support/lone-node.js';
 
 const ADDRESS = { host: 'peer.test', port: 6379, isSecure: true };
 const bytes = (text: string): Buffer => Buffer.from(text, 'latin1');
@@ -143,6 +143,23 @@ describe.each([1, 3, 1000])('with reads of %i bytes', (size) => {
     expect([results, rest]).toEqual([[bytes('CONTINUE')], 'not a reply']);
   });
 });
+
+test.each('string integer double bignum null array set map attrib verbatim true false'.split(' '))(
+  'DEBUG PROTOCOL %s decodes to the same value in RESP2 and RESP3',
+  (type) => {
+    const [resp2, resp3] = [2, 3].map((version) => {
+      const client = new LoneNode('enable-debug-command yes').connect();
+      client.run('HELLO', String(version));
+      const { peer, results, closes, request } = open({ resp3: version === 3 });
+      request('X');
+      peer.reply(client.run('DEBUG', 'PROTOCOL', type), 1);
+      expect([results.length, closes]).toEqual([1, []]);
+      expect(results[0]).not.toBeInstanceOf(ReplyError);
+      return results[0];
+    });
+    expect(resp3).toEqual(resp2);
+  },
+);
 
 test('the size limit applies to each reply, not to the stream', () => {
   const { peer, results, request } = open({ maxReplyBytes: 4 });

@@ -63,7 +63,7 @@ export class Access implements AuthApi {
       },
     };
     this.aclLog = new AclLog(config);
-    const { users, refusal: startupErrors, notes: startupLog } = loadUsers(config, host.files, this.aclContext);
+    const { users, startupErrors, startupLog } = loadUsers(config, host.files, this.aclContext);
     this.users = users;
     this.startupErrors = startupErrors;
     this.startupLog = startupLog;

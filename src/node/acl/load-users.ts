@@ -17,18 +17,18 @@ export type AclConfig = Pick<Config, 'users' | 'aclfile' | 'requirepass'>;
 
 type LogLine = readonly [level: LogLevel, text: string];
 
-/** If `refusal` is not null, the server logs it and exits. `notes` are logged at startup. */
+/** If `startupErrors` is not null, the server logs it and exits. `startupLog` is logged otherwise. */
 export interface LoadedUsers {
   readonly users: Users;
-  readonly refusal: readonly string[] | null;
-  readonly notes: readonly LogLine[];
+  readonly startupErrors: readonly string[] | null;
+  readonly startupLog: readonly LogLine[];
 }
 
 // ── user directives ─────────────────────────────────────────────────────────
 
 function fromDirectives(config: AclConfig, aclContext: AclContext): LoadedUsers {
   const users: User[] = [];
-  const notes: LogLine[] = [];
+  const startupLog: LogLine[] = [];
   for (const [name, ...args] of config.users) {
     const user = new User(name!, aclContext);
     if (name === DEFAULT) user.apply('reset', aclContext);
@@ -38,9 +38,9 @@ function fromDirectives(config: AclConfig, aclContext: AclContext): LoadedUsers 
       return failed(aclContext, `Error loading ACL rule '${rule}' for the user named '${name}': ${error}`, LOAD_FAILED);
     }
     users.push(user);
-    if (!user.enabled) notes.push(['notice', `The user '${name}' is disabled ${NO_ON}`]);
+    if (!user.enabled) startupLog.push(['notice', `The user '${name}' is disabled ${NO_ON}`]);
   }
-  return finishLoading(config, new Users(aclContext, users), notes);
+  return finishLoading(config, new Users(aclContext, users), startupLog);
 }
 
 const LOAD_FAILED = 'Critical error while loading ACLs. Exiting.';
@@ -61,8 +61,8 @@ const USERS_TWICE =
   'This setup is very likely to lead to configuration errors and security holes, please define either an ACL ' +
   'file or declare users directly in your redis.conf, but not both.';
 
-function failed(aclContext: AclContext, ...refusal: string[]): LoadedUsers {
-  return { users: new Users(aclContext, [new User(DEFAULT, aclContext)]), refusal, notes: [] };
+function failed(aclContext: AclContext, ...startupErrors: string[]): LoadedUsers {
+  return { users: new Users(aclContext, [new User(DEFAULT, aclContext)]), startupErrors, startupLog: [] };
 }
 
 /** Returns the users in the ACL file, or a message that lists its errors. */
@@ -89,11 +89,14 @@ export function applyRequirePass({ requirepass }: AclConfig, users: Users): stri
   return "WARNING: requirepass overrides the 'nopass' rule of the user 'default'.";
 }
 
-function finishLoading(config: AclConfig, users: Users, notes: LogLine[]): LoadedUsers {
+function finishLoading(config: AclConfig, users: Users, startupLog: LogLine[]): LoadedUsers {
   const hasDefaultRules = config.aclfile !== '' || config.users.some(([name]) => name === DEFAULT);
   const note = applyRequirePass(config, users);
-  if (note !== null && hasDefaultRules) notes.push(['warning', note]);
+  if (note !== null && hasDefaultRules) startupLog.push(['warning', note]);
   if (!users.all().some((user) => user.enabled && (user.noPassword || user.digests.size > 0)))
-    notes.push(['warning', 'WARNING: no client can authenticate, because every user is disabled or has no password.']);
-  return { users, refusal: null, notes };
+    startupLog.push([
+      'warning',
+      'WARNING: no client can authenticate, because every user is disabled or has no password.',
+    ]);
+  return { users, startupErrors: null, startupLog };
 }

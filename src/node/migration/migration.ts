@@ -63,12 +63,12 @@ export class Migration implements MigrationApi {
     const began = node.host.monotonicMs();
     client.waiting = true;
     node.pause('migrate', 'all', Number.POSITIVE_INFINITY);
-    this.transfer = new Transfer(node, this.targets, options, requestCopy, client, (answer) => {
+    this.transfer = new Transfer(node, this.targets, options, requestCopy, client, (error) => {
       this.transfer = null;
       node.unpause('migrate');
-      this.recordStats(requestCopy, client, (node.host.monotonicMs() - began) * 1000, answer !== null);
+      this.recordStats(requestCopy, client, (node.host.monotonicMs() - began) * 1000, error !== null);
       // Reply later. If the transfer ends synchronously, the reply would otherwise overtake earlier replies.
-      node.host.endOfIteration(() => this.answer(client, answer, wantsReply));
+      node.host.endOfIteration(() => this.reply(client, error, wantsReply));
     });
     this.transfer.attempt();
   }
@@ -118,7 +118,7 @@ export class Migration implements MigrationApi {
     suspended.resume();
   }
 
-  private answer(client: Client, error: string | null, wantsReply: boolean): void {
+  private reply(client: Client, error: string | null, wantsReply: boolean): void {
     const { node } = this;
     if (error !== null) node.dispatcher.stats.recordError(error);
     node.replyToBlocked(client, (reply) => {
