@@ -116,10 +116,10 @@ export function isFlush({ what }: Draw): boolean {
 export function anyWrite(server: Commander, draw: Draw): void {
   const template = TEMPLATES[draw.what % DRAWS];
   if (template === undefined) BESIDES[(draw.what % DRAWS) - TEMPLATES.length]!(server, draw);
-  else server.run(...wordsOf(template, draw));
+  else server.run(...argsOf(template, draw));
 }
 
-function wordsOf(template: string, { x, y }: Draw): string[] {
+function argsOf(template: string, { x, y }: Draw): string[] {
   const [name, ...rest] = template.split(' ');
   return [name!, ...rest.map((word, i) => fillIn(word, x + i * 7, y + i * 11))];
 }

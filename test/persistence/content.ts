@@ -1,7 +1,7 @@
 /**
- * Databases as plain Maps: key → what it holds, as one text. Equal texts are equal keys, whatever their encoding.
+ * Converts databases to plain Maps from key to a string that describes the value, independent of its encoding.
  *
- *   contentOf(engine)   → [Map { 'k' → 'hash 1700000000500 a=1 b=2' }, …], one for each database, dead keys included
+ *   contentOf(engine)   → [Map { 'k' → 'hash 1700000000500 a=1 b=2' }, …], one per database, expired keys included
  */
 import type { Slice } from '../../src/base/slice.js';
 import { SLOT_COUNT } from '../../src/slots/slot-set.js';
@@ -25,8 +25,8 @@ function keysOf(db: Database): Map<string, string> {
   for (let slot = 0; slot < SLOT_COUNT; slot++) {
     if (db.keysInSlot(slot) === 0) continue;
     db.engine.tables.each(db.slotTable(slot), (e) => {
-      if (keys.has(keyOf(db, e))) throw new Error(`twice in its table: ${keyOf(db, e)}`);
-      keys.set(keyOf(db, e), holdingOf(db, e));
+      if (keys.has(keyOf(db, e))) throw new Error(`duplicate key in a table: ${keyOf(db, e)}`);
+      keys.set(keyOf(db, e), describeValue(db, e));
     });
   }
   return keys;
@@ -36,7 +36,7 @@ export function keyOf(db: Database, e: number): string {
   return latin1(db.bytes(e), db.keyOffset(e), db.keyLength(e));
 }
 
-export function holdingOf(db: Database, e: number): string {
+export function describeValue(db: Database, e: number): string {
   const type = db.type(e);
   const value =
     db.kind(e) <= STRING_EMBSTR ? latin1(db.bytes(e), db.valueOffset(e), db.valueLength(e)) : elements(db, e);

@@ -1,6 +1,6 @@
 /**
- * Payloads of single values: what goes out comes in again, whatever the encoding; and what is broken on the way is
- * refused, or is sound. That the bytes are those of redis-server show the golden replies (test/commands/dump.test.ts).
+ * DUMP payloads round-trip in every encoding, and a corrupted payload is either rejected or yields a valid value. The
+ * golden replies in test/commands/dump.test.ts compare the bytes with redis-server.
  */
 import fc from 'fast-check';
 import { describe, expect, test, vi } from 'vitest';
@@ -9,7 +9,7 @@ import { Crc64 } from '../../src/base/crc64.js';
 import { Slice } from '../../src/base/slice.js';
 import { NO_EXPIRY, NONE } from '../../src/keyspace/entry.js';
 import { CHECKSUM_BYTES } from '../../src/persistence/rdb-layout.js';
-import { holdingOf } from './content.js';
+import { describeValue } from './content.js';
 import { payloads, sealed, smallServer } from './fuzz/payloads.js';
 import { tries } from '../support/tries.js';
 
@@ -23,7 +23,7 @@ const score = fc.double({ noNaN: true }).map((x) => (Number.isFinite(x) ? String
 const some = <T>(one: fc.Arbitrary<T>) => fc.array(one, { minLength: 1, maxLength: 12 });
 const integer = fc.integer({ min: -100_000, max: 100_000 }).map((n) => Buffer.from(String(n)));
 
-/** A command that makes the key k. */
+/** A command that creates the key k. */
 const command: fc.Arbitrary<(string | Buffer)[]> = fc.oneof(
   text.map((value) => ['SET', 'k', value]),
   some(text).map((values) => ['RPUSH', 'k', ...values]),
@@ -33,7 +33,7 @@ const command: fc.Arbitrary<(string | Buffer)[]> = fc.oneof(
   some(fc.tuple(score, text)).map((members) => ['ZADD', 'k', ...members.flat()]),
 );
 
-const server = smallServer(); // every encoding comes up
+const server = smallServer(); // small limits produce every encoding
 const { engine } = server;
 const db = engine.database(0);
 const dumps = server.session.node.dumps;
@@ -43,7 +43,7 @@ function entryOf(key: string): number {
   return db.peekBytes(bytes, viewOf(bytes), 0, bytes.length);
 }
 
-/** Hangs the value of a payload under the key r; false if it was refused. */
+/** Restores a payload to the key r. Returns false if it is rejected. */
 function restore(payload: Uint8Array): boolean {
   const e = dumps.build(Slice.of(payload), Slice.of('r'), NO_EXPIRY);
   if (e === NONE) return false;
@@ -52,13 +52,14 @@ function restore(payload: Uint8Array): boolean {
   return db.insert(e);
 }
 
-const describeKey = (key: string): string => `${holdingOf(db, entryOf(key))} ${server.run('OBJECT', 'ENCODING', key)}`;
+const describeKey = (key: string): string =>
+  `${describeValue(db, entryOf(key))} ${server.run('OBJECT', 'ENCODING', key)}`;
 
 function payloadOf(key: string): Uint8Array {
   return dumps.payload(db, entryOf(key));
 }
 
-test('each byte of a payload goes into its checksum once', () => {
+test('each byte of a payload is checksummed exactly once', () => {
   server.run('SET', 'k', 'x'.repeat(100_000));
   const summed = vi.spyOn(Crc64.prototype, 'update');
   const payload = payloadOf('k');
@@ -66,10 +67,10 @@ test('each byte of a payload goes into its checksum once', () => {
   summed.mockRestore();
 });
 
-describe('MIGRATE does not pack', () => {
+describe('the MIGRATE payload', () => {
   const quickPayloadOf = (key: string, most?: number): Uint8Array => dumps.quickPayload(db, entryOf(key), most);
 
-  test('a huge value, and it arrives as it was', () => {
+  test('of a huge value is uncompressed and restores correctly', () => {
     server.run('DEL', 'k');
     for (let i = 1; i < 100; i++) server.run('XADD', 'k', `${i}-1`, 'field', 'x'.repeat(4000), 'n', String(i * 300));
     const payload = quickPayloadOf('k');
@@ -77,16 +78,16 @@ describe('MIGRATE does not pack', () => {
     expect(dumps.verify(Slice.of(payload))).toBe(true);
     expect(restore(payload)).toBe(true);
     expect(describeKey('r')).toBe(describeKey('k'));
-    expect(quickPayloadOf('k', payload.length - 1)).toEqual(payloadOf('k')); // too long for the other end
+    expect(quickPayloadOf('k', payload.length - 1)).toEqual(payloadOf('k')); // compressed if it would exceed the limit
   });
 
-  test('what is small is the payload of DUMP', () => {
+  test('of a small value equals its DUMP payload', () => {
     server.run('SET', 'k', 'x'.repeat(1000));
     expect(quickPayloadOf('k')).toEqual(payloadOf('k'));
   });
 });
 
-test('there and back', () => {
+test('any value survives DUMP and RESTORE with its encoding', () => {
   fc.assert(
     fc.property(command, (args) => {
       server.run('DEL', 'k');
@@ -100,20 +101,20 @@ test('there and back', () => {
   );
 });
 
-describe('a payload that was changed on the way', () => {
-  test('is noticed', () => {
+describe('a corrupted payload', () => {
+  test('fails verification after any bit flip or truncation', () => {
     server.run('DEL', 'k');
     server.run('RPUSH', 'k', 'a', 'b', 'c');
     const payload = payloadOf('k');
     for (let bit = 0; bit < payload.length * 8; bit++) {
-      const spoilt = Uint8Array.from(payload);
-      spoilt[bit >> 3] = (spoilt[bit >> 3] ?? 0) ^ (1 << (bit & 7));
-      expect(dumps.verify(Slice.of(spoilt)), `bit ${bit}`).toBe(false);
+      const corrupted = Uint8Array.from(payload);
+      corrupted[bit >> 3] = (corrupted[bit >> 3] ?? 0) ^ (1 << (bit & 7));
+      expect(dumps.verify(Slice.of(corrupted)), `bit ${bit}`).toBe(false);
     }
     for (let n = 0; n < payload.length; n++) expect(dumps.verify(Slice.of(payload.subarray(0, n)))).toBe(false);
   });
 
-  test('is refused or sound, whatever was changed, and nothing is lost or left behind', () => {
+  test('with a valid checksum is rejected or yields a valid value, without leaking memory', () => {
     server.run('FLUSHALL');
     server.run('SET', 'stays', 'v');
     let refused = 0;
@@ -123,11 +124,11 @@ describe('a payload that was changed on the way', () => {
       fc.property(command, fc.array(change, { minLength: 1, maxLength: 3 }), (args, changes) => {
         const { used } = engine.arena;
         server.run(...args);
-        const payload = spoil(payloadOf('k'), changes);
+        const payload = corrupt(payloadOf('k'), changes);
         server.run('DEL', 'k');
         if (restore(payload)) {
           taken++;
-          expectSound();
+          expectValid();
           server.run('DEL', 'r');
         } else refused++;
         expect(engine.arena.used).toBe(used);
@@ -138,7 +139,7 @@ describe('a payload that was changed on the way', () => {
   });
 });
 
-function spoil(payload: Uint8Array, changes: readonly [number, number, string][]): Uint8Array {
+function corrupt(payload: Uint8Array, changes: readonly [number, number, string][]): Uint8Array {
   const body = [...payload.subarray(0, -10)];
   for (const [where, value, how] of changes) {
     const at = where % (body.length + 1);
@@ -149,8 +150,8 @@ function spoil(payload: Uint8Array, changes: readonly [number, number, string][]
   return sealed(Uint8Array.from(body));
 }
 
-/** What can be done with a value: walk it, write it and read that again, change it from both ends. */
-function expectSound(): void {
+/** Checks that the value can be iterated, dumped, restored and modified. */
+function expectValid(): void {
   const before = describeKey('r');
   expect(restore(payloadOf('r'))).toBe(true);
   expect(describeKey('r')).toBe(before);
@@ -184,7 +185,7 @@ function expectSound(): void {
   if (entryOf('r') !== NONE) expect(describeKey('r')).toContain(type);
 }
 
-test('a zipmap that states another count than it has is refused, as redis does', () => {
+test('a zipmap with a wrong count is rejected, as in Redis', () => {
   const zipmap = (count: string): Buffer =>
     Buffer.from(`091a${count}0161010061013701003702626302006263022d3302002d33ff`, 'hex');
   const replies = ['04', 'fe', 'ff', '05'].map((count) =>
@@ -193,13 +194,16 @@ test('a zipmap that states another count than it has is refused, as redis does',
   expect(replies).toEqual(['+OK\r\n', '+OK\r\n', '-ERR Bad data format\r\n', '-ERR Bad data format\r\n']);
 });
 
-test.each([11, 12, 80])('a payload of version %i is refused, as redis does, though files of it are read', (version) => {
-  const payload = sealed(Buffer.of(0, 1, 120), [version, 0]);
-  const reply = '-ERR DUMP payload version or checksum are wrong\r\n';
-  expect(server.run('RESTORE', 'r', '0', payload, 'REPLACE')).toBe(reply);
-});
+test.each([11, 12, 80])(
+  'a payload of RDB version %i is rejected, as in Redis, although such files can be loaded',
+  (version) => {
+    const payload = sealed(Buffer.of(0, 1, 120), [version, 0]);
+    const reply = '-ERR DUMP payload version or checksum are wrong\r\n';
+    expect(server.run('RESTORE', 'r', '0', payload, 'REPLACE')).toBe(reply);
+  },
+);
 
-test('a form of Redis 7.2 is taken from its files, not from payloads, as with redis', () => {
+test('a Redis 7.2 encoding is rejected in a payload, as in Redis 7.0', () => {
   const [, body] = payloads().find(([name]) => name === 'set-listpack') ?? [];
   expect(server.run('RESTORE', 'r', '0', sealed(body ?? Buffer.of(0)), 'REPLACE')).toBe('-ERR Bad data format\r\n');
   expect(dumps.reason).toBe('Unknown RDB encoding type 20');
@@ -207,13 +211,13 @@ test('a form of Redis 7.2 is taken from its files, not from payloads, as with re
 
 // biome-ignore format: a table
 test.each([
-  ['a value that reads on into the footer',        '0005680a002e51822c78f04555'],
-  ['digits of an old score, and something behind', '0305016103302e35013703312e3502626303322e35022d3303332e80016eff0a00fbcd939b98ccd3e6'],
-  ['a small sorted set whose score is no number',  '0c1f1f0000001a00000006000001e003feff03f8020332803505016303c02c01ff0a0015674d90b72f89f0'],
-  ['a zipmap with bytes behind its end',           '091a040161010095013701003702626302006263022d330000ffffff0a006e9d393b552b60e0'],
-  ['what unpacks to nothing, and is broken',       '00c30d4000c805616263946261e0b7040161620a009ed8681a31490399'],
-  ['the form of an integer as a length',           '02c100300a005accf660a1de37f8'],
-  ['a backward length of too many bytes',          '12030216160000000500816102070182626303dffd02c12c02ff02232300000005008081f270110104f2c063ff04f38096980005f4351cdcdf0200000009ff02c31c418008800100000200e04678e03c000348e12c79e0ff00e01a000202aeff0a00fc2655aabbfff211'],
-])('what redis lets pass is refused: %s', (_, payload) => {
+  ['a value that extends into the footer',         '0005680a002e51822c78f04555'],
+  ['a text score with trailing bytes', '0305016103302e35013703312e3502626303322e35022d3303332e80016eff0a00fbcd939b98ccd3e6'],
+  ['a non-numeric listpack score',                 '0c1f1f0000001a00000006000001e003feff03f8020332803505016303c02c01ff0a0015674d90b72f89f0'],
+  ['a zipmap with trailing bytes',                 '091a040161010095013701003702626302006263022d330000ffffff0a006e9d393b552b60e0'],
+  ['corrupt LZF of length 0',                      '00c30d4000c805616263946261e0b7040161620a009ed8681a31490399'],
+  ['an integer encoding as a length',              '02c100300a005accf660a1de37f8'],
+  ['an oversized listpack back-length',            '12030216160000000500816102070182626303dffd02c12c02ff02232300000005008081f270110104f2c063ff04f38096980005f4351cdcdf0200000009ff02c31c418008800100000200e04678e03c000348e12c79e0ff00e01a000202aeff0a00fc2655aabbfff211'],
+])('rejects a corrupt payload that Redis accepts: %s', (_, payload) => {
   expect(server.run('RESTORE', 'r', '0', Buffer.from(payload, 'hex'), 'REPLACE')).toBe('-ERR Bad data format\r\n');
 });

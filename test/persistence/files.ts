@@ -1,6 +1,4 @@
-/**
- * RDB files for tests: those that redis-server wrote (test/golden/rdb), made by hand, or written from a keyspace.
- */
+/** RDB test helpers: golden files from redis-server (test/golden/rdb), handwritten files, and saving a keyspace. */
 import { readFileSync } from 'node:fs';
 import { splitArguments } from '../../src/base/quoting.js';
 import { eachKey } from '../../src/keyspace/scan.js';
@@ -20,7 +18,7 @@ export function goldenFile(name: string): { bytes: Buffer; digest: string } {
   return { bytes: golden(name), digest: `+${digest}\r\n` };
 }
 
-/** A server that ran what the golden files were recorded after. */
+/** A server that has run the commands from which the golden files were recorded. */
 export function goldenServer(): Commander {
   const server = quietServer();
   for (const line of golden('commands.txt').toString().split('\n')) {
@@ -40,13 +38,13 @@ export interface Loading {
   readonly loader: RdbLoader;
 }
 
-/** Into an empty server: a new one, or one that is given and emptied first. */
+/** Creates a loader for a new server, or for the given one after flushing it. */
 export function startLoading(options: Partial<LoadOptions> = {}, server = quietServer()): Loading {
   server.run('FLUSHALL');
   return { server, loader: new RdbLoader(server.engine, { checksum: true, isPrimary: true, now: NOW, ...options }) };
 }
 
-/** Feeds pieces of a size, each spoilt afterwards: nothing of them may be looked at later. */
+/** Feeds chunks of `size` bytes, overwriting each afterwards to check that the loader keeps no reference to it. */
 export function feedAll(loader: RdbLoader, bytes: Uint8Array, size: number): FeedResult {
   let fed: FeedResult = { kind: 'more' };
   for (let at = 0; at < bytes.length && fed.kind === 'more'; at += size) {
@@ -57,19 +55,19 @@ export function feedAll(loader: RdbLoader, bytes: Uint8Array, size: number): Fee
   return fed;
 }
 
-/** A file of version 10 around some bytes, without a checksum. */
+/** Wraps bytes in a version 10 RDB file without a checksum. */
 export function handMade(...parts: (string | number[])[]): Buffer {
   const bytes = parts.map((part) => Buffer.from(part as string, 'latin1'));
   return Buffer.concat([Buffer.from('REDIS0010'), ...bytes, Buffer.from([255, 0, 0, 0, 0, 0, 0, 0, 0])]);
 }
 
-/** Everything a server holds, as a file. */
+/** Serializes a server's dataset as an RDB file. */
 export function fileOf(server: Commander, pieceBytes: number): Uint8Array {
   const writer = new RdbWriter({ compress: true, checksum: true, usage: 'none' });
   return writtenBy(writer, server, pieceBytes, [['redis-ver', '7.0.15']]);
 }
 
-/** The same by any writer. */
+/** Serializes a server's dataset with the given writer. */
 export function writtenBy(
   writer: KeyWriter,
   { engine }: Commander,

@@ -1,25 +1,24 @@
 /**
- * Files of later versions, as Redis 7.4 and Valkey 9 wrote them: what has a place here is loaded, and what has none is
- * refused by its name, with what to do about it.
+ * RDB files from Redis 7.4 and Valkey 9: supported data loads, and unsupported data is rejected with a specific error.
  */
 import { describe, expect, test } from 'vitest';
 import { RdbLoader } from '../../src/persistence/rdb-reader.js';
 import { isTooNew, readHeader } from '../../src/persistence/versions/rdb-versions.js';
 import { feedAll, goldenFile, handMade, NOW, quietServer, startLoading } from './files.js';
 
-/** A moment behind that at which all fields of the golden files expire. */
+/** A time after all field TTLs in the golden files have expired. */
 const LATER = 4_102_444_900_000;
 
 describe.each(['of-7.4', 'of-valkey-9'])('%s', (name) => {
   const { bytes, digest } = goldenFile(`${name}.rdb`);
 
-  test.each([1, 7, 1 << 20])('is loaded whole, fed by %i bytes', (size) => {
+  test.each([1, 7, 1 << 20])('loads completely in chunks of %i bytes', (size) => {
     const { server, loader } = startLoading();
     expect(feedAll(loader, bytes, size)).toEqual({ kind: 'done', rest: 0 });
     expect([loader.keysLoaded, server.run('DEBUG', 'DIGEST')]).toEqual([11, digest]);
   });
 
-  test('a hash whose fields expire is refused: its fields would live for ever', () => {
+  test('a hash with unexpired field TTLs is rejected', () => {
     for (const size of [1, 1 << 20]) {
       const { loader } = startLoading();
       const fed = feedAll(loader, goldenFile(`${name}-mortal.rdb`).bytes, size);
@@ -29,7 +28,7 @@ describe.each(['of-7.4', 'of-valkey-9'])('%s', (name) => {
     }
   });
 
-  test('fields whose time has come are left out, and the hash is like others', () => {
+  test('a hash whose field TTLs have all expired loads without those fields', () => {
     const { server, loader } = startLoading({ now: LATER });
     expect(feedAll(loader, goldenFile(`${name}-mortal.rdb`).bytes, 7).kind).toBe('done');
     expect(server.run('HGETALL', 'small')).toBe('*4\r\n$1\r\na\r\n$1\r\n1\r\n$1\r\nc\r\n$1\r\n3\r\n');
@@ -37,9 +36,9 @@ describe.each(['of-7.4', 'of-valkey-9'])('%s', (name) => {
   });
 });
 
-/** Forms that only candidates for 7.4 wrote: the moment stands at each field as it is. */
-describe('hashes of the candidates for 7.4', () => {
-  const moment = 2; // long past
+/** The 7.4 release candidates store an absolute expire time with each field. */
+describe('hashes from the Redis 7.4 release candidates', () => {
+  const moment = 2; // long expired
   const table = [22, 1, 104, 2, moment, 1, 97, 1, 120, 0, 1, 98, 1, 121];
   const entries = [0x81, 97, 2, 0x81, 120, 2, moment, 1, 0x81, 98, 2, 0x81, 121, 2, 0, 1];
   const pack = [23, 1, 104, entries.length + 7, entries.length + 7, 0, 0, 0, 6, 0, ...entries, 255];
@@ -47,22 +46,22 @@ describe('hashes of the candidates for 7.4', () => {
   test.each([
     ['table', table],
     ['listpack', pack],
-  ])('a %s', (_, bytes) => {
+  ])('a %s loads without its expired fields', (_, bytes) => {
     const { server, loader } = startLoading();
     expect(loader.feed(handMade(bytes)).kind).toBe('done');
     expect(server.run('HGETALL', 'h')).toBe('*2\r\n$1\r\nb\r\n$1\r\ny\r\n');
   });
 
-  test('none but dead fields: there is no such key', () => {
+  test('a hash with only expired fields is skipped', () => {
     const { server, loader } = startLoading();
     expect(loader.feed(handMade([22, 1, 104, 1, moment, 1, 97, 1, 120])).kind).toBe('done');
     expect([server.run('DBSIZE'), loader.emptyKeysSkipped]).toEqual([':0\r\n', 1]);
   });
 
   test.each<[string, number[]]>([
-    ['a listpack without moments', [23, 1, 104, 13, 13, 0, 0, 0, 2, 0, 0x81, 97, 2, 0x81, 120, 2, 255]],
+    ['a listpack without expire times', [23, 1, 104, 13, 13, 0, 0, 0, 2, 0, 0x81, 97, 2, 0x81, 120, 2, 255]],
     ['a field twice', [22, 1, 104, 2, 0, 1, 97, 1, 120, 0, 1, 97, 1, 121]],
-  ])('%s is damage', (_, bytes) => {
+  ])('%s is reported as corrupt', (_, bytes) => {
     const { loader } = startLoading();
     expect([loader.feed(handMade(bytes)).kind, loader.isUnsupported]).toEqual(['broken', false]);
   });
@@ -74,7 +73,7 @@ test.each<[string, number[], string]>([
   ['REDIS0013', [243, 1], 'The file contains module key metadata (since Redis 8.6), which'],
   ['VALKEY081', [23, 1, 97], 'Values of type 23 (path hash, since Valkey 9.2) cannot be loaded.'],
   ['VALKEY080', [243, 1], 'The file contains an unfinished slot import (since Valkey 9.0), which'],
-])('%s names what has no place here: %j', (magic, bytes, words) => {
+])('the error for %s names the unsupported data: %j', (magic, bytes, words) => {
   const { loader } = startLoading();
   const fed = loader.feed(Buffer.concat([Buffer.from(magic), Buffer.from(bytes)]));
   expect(fed).toEqual({ kind: 'broken', reason: expect.stringContaining(words) });
@@ -91,12 +90,12 @@ test.each([
   ['VALKEY079', false, false],
   ['VALKEY083', false, true],
   ['REDIS001\xb0', false, false],
-])('%s: read %s, too new %s', (magic, isRead, isNew) => {
+])('header %s: readable %s, too new %s', (magic, isRead, isNew) => {
   const bytes = Buffer.from(magic, 'latin1').subarray(0, 9);
   expect([typeof readHeader(bytes) !== 'string', isTooNew(bytes)]).toEqual([isRead, isNew]);
 });
 
-test('keys of another database in a cluster: Redis breaks down there, here it is said', () => {
+test('a key outside database 0 in cluster mode gives an explanatory error', () => {
   const { engine } = quietServer();
   const target = { databaseCount: 1, database: () => engine.database(0) };
   const loader = new RdbLoader(target, { checksum: true, isPrimary: true, now: NOW });

@@ -1,6 +1,4 @@
-/**
- * Whether there is any key in an RDB file: asked of its first bytes.
- */
+/** `peek` decides from the start of an RDB file whether it contains keys. */
 import { expect, test } from 'vitest';
 import { type RdbContent, peek } from '../../src/persistence/rdb-peek.js';
 import { RdbWriter } from '../../src/persistence/rdb-writer.js';
@@ -27,23 +25,23 @@ function fileOf(...keys: readonly string[]): Uint8Array {
   return writer.take();
 }
 
-test('a file without a key', () => expect(contentOf(fileOf())).toBe('none'));
+test('peek reports none for a file without keys', () => expect(contentOf(fileOf())).toBe('none'));
 
-test('what it says of itself', () => expect([...peek(fileOf()).aux]).toEqual(AUX));
+test('peek returns the aux fields', () => expect([...peek(fileOf()).aux]).toEqual(AUX));
 
-test('a file with one', () => expect(contentOf(fileOf('k'))).toBe('keys'));
+test('peek reports keys for a file with a key', () => expect(contentOf(fileOf('k'))).toBe('keys'));
 
 test.each([
-  ['of today', [245, 5, ...Buffer.from('#!lua')]],
-  ['of a release candidate', [246, 1, 97, 3, ...Buffer.from('lua'), 0, 1, 120]],
-])('libraries of functions %s are no keys', (_, library) => {
+  ['in the current format', [245, 5, ...Buffer.from('#!lua')]],
+  ['in the pre-GA format', [246, 1, 97, 3, ...Buffer.from('lua'), 0, 1, 120]],
+])('function libraries %s do not count as keys', (_, library) => {
   const head = Buffer.from([...Buffer.from('REDIS0010', 'latin1'), ...library]);
   expect(contentOf(Buffer.concat([head, Buffer.from([255])]))).toBe('none');
   expect(contentOf(Buffer.concat([head, Buffer.from([0])]))).toBe('keys');
   for (let n = 10; n <= head.length; n++) expect(contentOf(head.subarray(0, n))).toBe('not-known-yet');
 });
 
-test('whoever has too little of it cannot say', () => {
+test('peek reports not-known-yet until it has enough bytes', () => {
   for (const keys of [[], ['k']]) {
     const file = fileOf(...keys);
     const answers = Array.from(file, (_, n) => contentOf(file.subarray(0, n)));

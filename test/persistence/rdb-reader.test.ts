@@ -1,32 +1,30 @@
-/**
- * Loading RDB files: those of redis-server in any split, what is refused and in which words, and broken bytes.
- */
+/** The RDB loader: files from redis-server in any chunking, error messages, and corrupt input. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { eachKey } from '../../src/keyspace/scan.js';
-import { holdingOf } from './content.js';
+import { describeValue } from './content.js';
 import { feedAll, fileOf, goldenFile, handMade, NOW, quietServer, startLoading } from './files.js';
 import { sealed } from './fuzz/payloads.js';
 import { tries } from '../support/tries.js';
 
-const KEY_A = [0, 1, 97, 1, 120]; // the string x under the key a
+const KEY_A = [0, 1, 97, 1, 120]; // key a with the string value x
 
-describe('a file of redis-server 7.0.15', () => {
+describe('an RDB file from redis-server 7.0.15', () => {
   const { bytes, digest } = goldenFile('seven.rdb');
 
-  test.each([1, 2, 7, 64, 1000, 1 << 20])('fed by %i bytes', (size) => {
+  test.each([1, 2, 7, 64, 1000, 1 << 20])('loads in chunks of %i bytes', (size) => {
     const { server, loader } = startLoading();
     expect(feedAll(loader, bytes, size)).toEqual({ kind: 'done', rest: 0 });
     expect(server.run('DEBUG', 'DIGEST')).toBe(digest);
     expect([loader.keysLoaded, loader.bytesLoaded, loader.aux.get('redis-ver')]).toEqual([26, bytes.length, '7.0.15']);
   });
 
-  test('says how many bytes are behind it', () => {
+  test('is followed by bytes that are reported as `rest`', () => {
     const { loader } = startLoading();
     expect(loader.feed(Buffer.concat([bytes, Buffer.from('PING\r\n')]))).toEqual({ kind: 'done', rest: 6 });
   });
 
-  test('cut off anywhere it is not complete, and what waits is let go', () => {
+  test('is incomplete when truncated anywhere, and the load can be aborted', () => {
     const server = quietServer();
     for (let end = 0; end < bytes.length; end += 997) {
       const { loader } = startLoading({}, server);
@@ -36,35 +34,35 @@ describe('a file of redis-server 7.0.15', () => {
     }
   });
 
-  test('one bit turned, and the checksum or something before it says so', () => {
+  test('never loads after a single bit flip', () => {
     const server = quietServer();
     for (let at = 0; at < bytes.length; at += 487) {
-      const spoilt = Buffer.from(bytes);
-      spoilt[at] = (spoilt[at] ?? 0) ^ (1 << (at % 8));
-      expect(feedAll(startLoading({}, server).loader, spoilt, 100_000).kind, `byte ${at}`).not.toBe('done');
+      const corrupted = Buffer.from(bytes);
+      corrupted[at] = (corrupted[at] ?? 0) ^ (1 << (at % 8));
+      expect(feedAll(startLoading({}, server).loader, corrupted, 100_000).kind, `byte ${at}`).not.toBe('done');
     }
   });
 
-  test('any bytes turned, without a checksum: nothing is thrown, and what was loaded can be walked', () => {
+  test('does not throw on changed bytes with checksums off, and the loaded keys are readable', () => {
     const byte = fc.nat(bytes.length - 1);
     const server = quietServer();
     fc.assert(
       fc.property(fc.array(fc.tuple(byte, fc.nat(255)), { minLength: 1, maxLength: 4 }), (turns) => {
-        const spoilt = Buffer.from(bytes);
-        for (const [at, value] of turns) spoilt[at] = value;
+        const corrupted = Buffer.from(bytes);
+        for (const [at, value] of turns) corrupted[at] = value;
         const { loader } = startLoading({ checksum: false }, server);
-        feedAll(loader, spoilt, 5000);
+        feedAll(loader, corrupted, 5000);
         loader.abandon();
         for (const index of [0, 9]) {
           const db = server.engine.database(index);
-          eachKey(db, (e) => expect(holdingOf(db, e)).toContain(' '));
+          eachKey(db, (e) => expect(describeValue(db, e)).toContain(' '));
         }
       }),
       { numRuns: tries(80) },
     );
   });
 
-  test('how often keys were used comes with them', () => {
+  test('restores LFU counters', () => {
     const { server, loader } = startLoading();
     server.engine.usage = 'lfu';
     expect(feedAll(loader, goldenFile('lfu.rdb').bytes, 999).kind).toBe('done');
@@ -73,20 +71,23 @@ describe('a file of redis-server 7.0.15', () => {
   });
 });
 
-/** Each form that 2.6 to 6.2 gave a value and 7.0 does not: made byte by byte, the digest is redis-server's. */
+/**
+ * The encodings of Redis 2.6 to 6.2 that 7.0 no longer writes. The files are handmade; the digests come from
+ * redis-server.
+ */
 describe.each([
   ['of-2.6.rdb', 21],
   ['of-3.2.rdb', 2],
 ])('a file of an older version: %s', (name, keys) => {
   const { bytes, digest } = goldenFile(name);
 
-  test.each([1, 7, 1000, 1 << 20])('fed by %i bytes', (size) => {
+  test.each([1, 7, 1000, 1 << 20])('loads in chunks of %i bytes', (size) => {
     const { server, loader } = startLoading();
     expect(feedAll(loader, bytes, size)).toEqual({ kind: 'done', rest: 0 });
     expect([loader.keysLoaded, server.run('DEBUG', 'DIGEST')]).toEqual([keys, digest]);
   });
 
-  test('cut off anywhere it is not complete', () => {
+  test('is incomplete when truncated anywhere', () => {
     const server = quietServer();
     for (let end = 0; end < bytes.length; end += bytes.length > 1000 ? 97 : 1) {
       const { loader } = startLoading({}, server);
@@ -96,35 +97,35 @@ describe.each([
   });
 });
 
-describe('keys whose time has come', () => {
+describe('expire times', () => {
   const file = handMade([252, ...moment(NOW - 1), ...KEY_A], [252, ...moment(NOW)], [0, 1, 98, 1, 120]);
 
-  test('are dropped by a primary; the present moment is still theirs', () => {
+  test('a primary drops expired keys but keeps one that expires exactly now', () => {
     const { server, loader } = startLoading();
     expect(loader.feed(file).kind).toBe('done');
     expect([loader.keysLoaded, loader.keysExpired, server.run('DBSIZE')]).toEqual([1, 1, ':1\r\n']);
   });
 
-  test('are kept by a replica', () => {
+  test('a replica keeps expired keys', () => {
     const { server, loader } = startLoading({ isPrimary: false });
     loader.feed(file);
     expect([loader.keysLoaded, loader.keysExpired, server.run('DBSIZE')]).toEqual([2, 0, ':2\r\n']);
   });
 
-  test('is none where the file says -1', () => {
+  test('an expire time of -1 means no TTL', () => {
     const { server, loader } = startLoading();
     loader.feed(handMade([252, ...moment(-1), ...KEY_A]));
     expect(server.run('PEXPIRETIME', 'a')).toBe(':-1\r\n');
   });
 
-  test('in seconds, as Redis 2.4 wrote them', () => {
+  test('an expire time in seconds, as written by Redis 2.4, is converted', () => {
     const { server, loader } = startLoading();
     loader.feed(handMade([253, 0, 0, 0, 0x70, ...KEY_A]));
     expect(server.run('PEXPIRETIME', 'a')).toBe(`:${0x70000000 * 1000}\r\n`);
   });
 });
 
-/** A set in the form of a listpack, under the key s. */
+/** A file with a listpack-encoded set under the key s. */
 function smallSet(...members: string[]): Buffer {
   const entries = members.flatMap((text) => [0x80 + text.length, ...Buffer.from(text), text.length + 1]);
   const size = entries.length + 7;
@@ -141,11 +142,11 @@ function moment(ms: number): number[] {
   return [...bytes];
 }
 
-describe('refuses', () => {
+describe('the loader rejects', () => {
   const cases: [string, Buffer, string][] = [
     ['no RDB file', Buffer.from('RUBIS0010'), 'Wrong signature trying to load DB from file'],
     ['a later version', Buffer.from('REDIS0099'), "Can't handle RDB format version 99"],
-    ['a version with a turned bit', Buffer.from('REDIS001\xb0', 'latin1'), "Can't handle RDB format version 1"],
+    ['a version with a flipped bit', Buffer.from('REDIS001\xb0', 'latin1'), "Can't handle RDB format version 1"],
     ['no version', Buffer.from('REDISabcd'), "Can't handle RDB format version 0"],
     ['a key twice', handMade(KEY_A, KEY_A), "RDB has duplicated key 'a' in DB 0"],
     ['an encoded length', handMade([254, 0xc0, 1]), 'Invalid length.'],
@@ -166,10 +167,10 @@ describe('refuses', () => {
     ['a broken small set', handMade([20, 1, 97, 1, 2]), 'Set listpack integrity check failed.'],
     ['a broken list', handMade([18, 1, 97, 1, 2, 1, 120]), 'Listpack integrity check failed.'],
     ['a broken list, in another database', handMade([254, 3, 18, 1, 97, 1, 2, 1, 120]), "(key 'a' in DB 3, type 18)"],
-    ['a string that unpacks to less', handMade([0, 1, 97, 0xc3, 2, 4, 0, 97]), 'Invalid length or string.'],
+    ['a string that decompresses too short', handMade([0, 1, 97, 0xc3, 2, 4, 0, 97]), 'Invalid length or string.'],
     ['a string that cannot be so long', handMade([0, 1, 97, 0xc3, 1, 0x44, 0]), 'Invalid length or string.'],
     ['a string of an unknown form', handMade([0, 1, 97, 0xff]), 'Invalid length or string.'],
-    ['a string beyond all bounds', handMade([0, 1, 97, 0x81, 1, 0, 0, 0, 0, 0, 0, 0]), 'Invalid length or string.'],
+    ['an oversized string', handMade([0, 1, 97, 0x81, 1, 0, 0, 0, 0, 0, 0, 0]), 'Invalid length or string.'],
     [
       'a long key with odd bytes',
       handMade([33, 0x40, 200, 10, ...'a'.repeat(199)].map(codeOf)),
@@ -188,7 +189,7 @@ describe('refuses', () => {
   });
 });
 
-test('a small set as Redis 7.2 writes it', () => {
+test('a listpack-encoded set from Redis 7.2 loads', () => {
   const { server, loader } = startLoading();
   const file = smallSet('a', '12', 'bc');
   file.write('0011', 5);
@@ -205,13 +206,13 @@ test('an empty collection is skipped and counted', () => {
   expect([loader.emptyKeysSkipped, loader.keysLoaded, server.run('DBSIZE')]).toEqual([1, 1, ':1\r\n']);
 });
 
-test('a file without a checksum is taken, and says so', () => {
+test('a file without a checksum loads and sets checksumMissing', () => {
   const { loader } = startLoading();
   expect(loader.feed(handMade(KEY_A)).kind).toBe('done');
   expect(loader.checksumMissing).toBe(true);
 });
 
-test('a long string is taken over as it arrives', () => {
+test('a long string is loaded incrementally, and freed if the load is aborted', () => {
   const from = quietServer();
   const value = Buffer.from(Array.from({ length: (1 << 20) + 5 }, (_, i) => (i * 7919) & 255));
   from.run('SET', 'before', 'x');
@@ -231,7 +232,7 @@ test('a long string is taken over as it arrives', () => {
   expect(server.engine.arena.used - used).toBeLessThan(1 << 19);
 });
 
-test('what bytes promise is not reserved: a key of a GiB, a set of 2^60 members', () => {
+test('a huge declared length allocates no memory before the data arrives', () => {
   const promises: number[][] = [
     [0, 0x80, 0x40, 0, 0, 0, 97],
     [2, 1, 97, 0x81, 16, 0, 0, 0, 0, 0, 0, 0, 1, 120],
@@ -247,7 +248,7 @@ test('what bytes promise is not reserved: a key of a GiB, a set of 2^60 members'
 
 const SET_OF_X = Buffer.from(sealed(Uint8Array.of(2, 1, 1, 120)));
 
-test('a sorted set that arrives in parts is whole, whatever is restored meanwhile', () => {
+test('a sorted set loaded in chunks is not affected by a RESTORE between them', () => {
   const maker = quietServer();
   maker.run('ZADD', 'big', ...Array.from({ length: 500 }, (_, i) => [String(i), `member ${i}`]).flat());
   const file = fileOf(maker, 1 << 20);

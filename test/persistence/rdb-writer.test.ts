@@ -1,6 +1,4 @@
-/**
- * Writing RDB files: what redis-server wrote is written to the byte, in pieces as in one go, and can be loaded again.
- */
+/** The RDB writer: its output matches redis-server, does not depend on chunking, and can be loaded again. */
 import { describe, expect, test } from 'vitest';
 import { HASH_TABLE, SET_TABLE } from '../../src/keyspace/entry.js';
 import { eachKey } from '../../src/keyspace/scan.js';
@@ -10,7 +8,7 @@ import { feedAll, fileOf, goldenFile, goldenServer, quietServer, startLoading } 
 
 const PLAIN = { compress: true, checksum: true, usage: 'none' } as const;
 
-test('each key stands in the file of redis-server as it is written here, but for what has no order', () => {
+test('ordered values are encoded byte for byte as by redis-server', () => {
   const server = goldenServer();
   const { bytes } = goldenFile('seven.rdb');
   let compared = 0;
@@ -18,7 +16,7 @@ test('each key stands in the file of redis-server as it is written here, but for
     const db = server.engine.database(index);
     eachKey(db, (e) => {
       if (db.kind(e) === SET_TABLE || db.kind(e) === HASH_TABLE) return;
-      if (keyOf(db, e) === 'longlist') return; // our nodes are a few bytes shorter: DIFFERENCES.md
+      if (keyOf(db, e) === 'longlist') return; // our list nodes are a few bytes shorter (DIFFERENCES.md)
       const writer = new RdbWriter(PLAIN);
       writer.entry(db, e);
       expect(bytes.includes(Buffer.from(writer.take())), keyOf(db, e)).toBe(true);
@@ -28,11 +26,11 @@ test('each key stands in the file of redis-server as it is written here, but for
   expect(compared).toBe(21);
 });
 
-describe('a file of all types', () => {
+describe('a dataset with all types', () => {
   const server = goldenServer();
   const { digest } = goldenFile('seven.rdb');
 
-  test.each([1, 100, 1e9])('in pieces of %i bytes', (bytes) => {
+  test.each([1, 100, 1e9])('is written identically in chunks of %i bytes and loads again', (bytes) => {
     const file = fileOf(server, bytes);
     expect(file).toEqual(fileOf(server, 1e9));
     const { server: other, loader } = startLoading();
@@ -41,7 +39,7 @@ describe('a file of all types', () => {
   });
 });
 
-test('aux fields, databases and the end are written as redis does', () => {
+test('aux fields, SELECTDB and EOF are encoded as in Redis', () => {
   const writer = new RdbWriter(PLAIN);
   writer.begin([
     ['redis-ver', '7.0.15'],
@@ -56,14 +54,14 @@ test('aux fields, databases and the end are written as redis does', () => {
   );
 });
 
-test('without a checksum the file ends in zeros', () => {
+test('with checksums off the file ends with eight zero bytes', () => {
   const writer = new RdbWriter({ ...PLAIN, checksum: false });
   writer.begin([]);
   writer.end();
   expect(Buffer.from(writer.take()).toString('latin1')).toBe(`REDIS0010\xff${'\0'.repeat(8)}`);
 });
 
-test('how often, or when, a key was used goes in front of it', () => {
+test('the LRU idle time or LFU counter is written before the key', () => {
   const server = quietServer();
   server.run('SET', 'k', 'v');
   server.now += 5000;
@@ -84,7 +82,7 @@ function payloadOf(server: ReturnType<typeof quietServer>): Buffer {
   return reply.subarray(reply.indexOf('\r\n') + 2, reply.length - 2);
 }
 
-test('a string of 3 MiB goes out in pieces, as it is', () => {
+test('a 3 MiB string is written uncompressed and in chunks', () => {
   const server = quietServer();
   server.run('SET', 'k', Buffer.alloc(3 << 20, 'ab'));
   const db = server.engine.database(0);

@@ -1,6 +1,6 @@
 /**
- * A writer that also keeps, as plain texts, what it was given and under which database: what a snapshot emits, and
- * that it emits nothing twice, nor a huge value that changes between two pieces.
+ * An RDB writer that records each key and its database. It throws if a snapshot emits a key twice, or if a value
+ * changes between two chunks.
  */
 import type { Engine } from '../../src/keyspace/engine.js';
 import { STRING_EMBSTR } from '../../src/keyspace/entry.js';
@@ -8,20 +8,20 @@ import type { Database } from '../../src/keyspace/database.js';
 import type { ChunkedEntry } from '../../src/persistence/key-writer.js';
 import { RdbWriter } from '../../src/persistence/rdb-writer.js';
 import type { StreamFormat } from '../../src/persistence/streams/stream-format.js';
-import { type Content, keyOf, holdingOf } from './content.js';
+import { type Content, keyOf, describeValue } from './content.js';
 
-/** So little counts as huge here, that pieces are met often. */
+/** Tiny thresholds, so that chunked and open values occur often. */
 const HUGE_ELEMENTS = 3;
 const OPEN_ELEMENTS = 6;
 const HUGE_BYTES = 40;
 const OPTIONS = { compress: true, checksum: true, usage: 'none' } as const;
 
-/** What is selected behind bytes that were lent. Parts of a stream, which are held until their turn, are not here. */
+/** The database selected at the end of each lent buffer. Deferred stream parts are not tracked. */
 const SELECTED = new WeakMap<Uint8Array, number>();
 
 export class Recorder extends RdbWriter {
   override readonly openAbove = OPEN_ELEMENTS;
-  /** How many huge values were begun. */
+  /** The number of chunked values started. */
   begun = 0;
   private database = -1;
 
@@ -37,9 +37,9 @@ export class Recorder extends RdbWriter {
     return new Recorder(this.content);
   }
 
-  override selectDatabase(index: number, keys: number, mortals: number): void {
+  override selectDatabase(index: number, keys: number, volatileKeys: number): void {
     this.database = index;
-    super.selectDatabase(index, keys, mortals);
+    super.selectDatabase(index, keys, volatileKeys);
   }
 
   override isHuge(db: Database, e: number): boolean {
@@ -49,30 +49,30 @@ export class Recorder extends RdbWriter {
   }
 
   override entry(db: Database, e: number): void {
-    this.record(keyOf(db, e), holdingOf(db, e));
+    this.record(keyOf(db, e), describeValue(db, e));
     super.entry(db, e);
   }
 
   override startEntry(db: Database, e: number): ChunkedEntry {
-    const value = holdingOf(db, e);
+    const value = describeValue(db, e);
     const pieces = super.startEntry(db, e);
     this.begun++;
     this.record(keyOf(db, e), value);
     return {
       writeChunk(bytes: number): boolean {
-        if (holdingOf(db, e) !== value) throw new Error('changed while it was written');
+        if (describeValue(db, e) !== value) throw new Error('the value changed between two chunks');
         return pieces.writeChunk(bytes);
       },
     };
   }
 
   override startMembers(db: Database, e: number): void {
-    this.record(keyOf(db, e), holdingOf(db, e));
+    this.record(keyOf(db, e), describeValue(db, e));
     super.startMembers(db, e);
   }
 
   override startStream(db: Database, e: number): StreamFormat {
-    this.record(keyOf(db, e), holdingOf(db, e));
+    this.record(keyOf(db, e), describeValue(db, e));
     return super.startStream(db, e);
   }
 

@@ -1,4 +1,4 @@
-/** A snapshot is what was there when it began, whatever happens until it is done. */
+/** A snapshot contains the data as of its start, regardless of concurrent writes. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { GROUPS } from '../../src/commands/groups.js';
@@ -18,13 +18,14 @@ const DATABASES = 3;
 function filled(draws: readonly Draw[]): Commander {
   const server = new Commander(DATABASES);
   const { limits } = server.engine.values;
-  limits.hashMaxListpackEntries = limits.zsetMaxListpackEntries = limits.setMaxIntsetEntries = 4; // more tables
+  // produces more hash tables
+  limits.hashMaxListpackEntries = limits.zsetMaxListpackEntries = limits.setMaxIntsetEntries = 4;
   limits.streamNodeMaxEntries = 3;
   for (const draw of draws) if (!isFlush(draw)) anyWrite(server, draw);
   return server;
 }
 
-/** Lets the snapshot end, with changes in between: what it emitted, and what a loader makes of its bytes. */
+/** Runs a snapshot with interleaved writes. Returns the emitted keys and the result of loading the file. */
 function taken(
   server: Commander,
   turns: readonly (Draw | null)[],
@@ -48,7 +49,7 @@ function begun({ engine }: Commander): { recorder: Recorder; snapshot: Snapshot 
   return { recorder, snapshot: new Snapshot(engine, recorder, [['redis-ver', '7.0.15']]) };
 }
 
-/** Lets the snapshot end, in steps of so many bytes. */
+/** Finishes the snapshot in steps of `bytes`. */
 function restOf(snapshot: Snapshot, recorder: Recorder, bytes: number): Uint8Array[] {
   const file: Uint8Array[] = [];
   while (snapshot.step(bytes) === 'more') file.push(recorder.take());
@@ -63,35 +64,35 @@ function loadedFrom(file: readonly Uint8Array[]): Content {
   return contentOf(engine);
 }
 
-/** Bytes of the arena that nobody gives back once all keys are dropped. */
-function leftWhenAllIsGone({ engine }: Commander): number {
-  engine.openTempDatabases(); // so that the arena is not forgotten as a whole
+/** Returns the arena bytes still in use after all keys have been deleted, which indicates a leak. */
+function leakedBytes({ engine }: Commander): number {
+  engine.openTempDatabases(); // keeps the flush from releasing the whole arena
   engine.flushAll();
   engine.dropTempDatabases();
   while (engine.lazyFree.work(() => false));
   return engine.arena.used;
 }
 
-describe('whatever happens meanwhile', () => {
+describe('with random concurrent writes', () => {
   const runs = fc.tuple(
     fc.array(aDraw, { minLength: 20, maxLength: 300, size: 'max' }),
     fc.array(aTurn, { minLength: 20, maxLength: 200, size: 'max' }),
     fc.integer({ min: 1, max: 100 }),
   );
 
-  test('the moment is kept', () => {
+  test('the snapshot equals the data at its start', () => {
     fc.assert(
       fc.property(runs, ([before, turns, bytes]) => {
         const server = filled(before);
         const moment = contentOf(server.engine);
         expect(taken(server, turns, bytes)).toEqual({ emitted: moment, loaded: moment });
-        expect(leftWhenAllIsGone(server)).toBe(0);
+        expect(leakedBytes(server)).toBe(0);
       }),
       { numRuns: tries(25) },
     );
   });
 
-  test('and so is the next one, also behind one that was broken off', () => {
+  test('later snapshots are correct after an aborted one', () => {
     fc.assert(
       fc.property(runs, fc.nat(300), ([before, turns, bytes], brokenAt) => {
         const server = filled(before);
@@ -103,16 +104,16 @@ describe('whatever happens meanwhile', () => {
           const moment = contentOf(server.engine);
           expect(taken(server, turns, bytes)).toEqual({ emitted: moment, loaded: moment });
         }
-        expect(leftWhenAllIsGone(server)).toBe(0);
+        expect(leakedBytes(server)).toBe(0);
       }),
       { numRuns: tries(10) },
     );
   });
 });
 
-describe('a very big value that is changed while it is written', () => {
+describe('a very large value that changes during the snapshot is written as it was', () => {
   const MEMBERS = 300;
-  /** m is one of its members, n a new one, v a value. */
+  /** m is an existing member, n a new one, and v a value. */
   const CHANGES: Record<string, readonly string[]> = {
     set: ['SREM k m', 'SADD k n', 'SPOP k', 'SPOP k 120', 'SMOVE k other m', 'SINTERSTORE k k other'],
     hash: ['HSET k m v', 'HSET k n v', 'HDEL k m', 'HINCRBY k m 1', 'HINCRBY k n 1', 'HSETNX k n v'],
@@ -142,7 +143,7 @@ describe('a very big value that is changed while it is written', () => {
         const made = new Commander(DATABASES);
         made.run('SADD', 'other', '1', '2', '3', 'x');
         for (let i = 0; i < MEMBERS; i++) made.run(...words(fill, i, `${i}`));
-        if (type === 'hash') made.run('HSET', 'k', '7', 'long'.repeat(50)); // a table it is
+        if (type === 'hash') made.run('HSET', 'k', '7', 'long'.repeat(50)); // forces the hashtable encoding
         if (type === 'set') made.run('SADD', 'k', 'text');
         if (type === 'zset') made.run('ZADD', 'k', '1', 'long'.repeat(50));
         const moment = contentOf(made.engine);
@@ -156,13 +157,13 @@ describe('a very big value that is changed while it is written', () => {
         file.push(...restOf(snapshot, recorder, 200));
         expect(loadedFrom(file)).toEqual(moment);
         expect([snapshot.heldBytes, made.engine.values.members.guard]).toEqual([0, null]);
-        expect(leftWhenAllIsGone(made)).toBe(0);
+        expect(leakedBytes(made)).toBe(0);
       }),
       { numRuns: tries(15) },
     );
   });
 
-  test('nobody waits for it, and what is broken off leaves nothing behind', () => {
+  test('a write does not serialize the whole value, and an abort leaks nothing', () => {
     const made = new Commander(DATABASES);
     made.run('SADD', 'k', ...Array.from({ length: 20_000 }, (_, i) => `m${i}`));
     const recorder = new RdbWriter({ compress: true, checksum: true, usage: 'none' });
@@ -172,21 +173,21 @@ describe('a very big value that is changed while it is written', () => {
     expect(snapshot.heldBytes).toBeLessThan(100);
     made.run('UNLINK', 'k');
     expect(snapshot.heldBytes).toBeLessThan(100);
-    expect(made.engine.lazyFree.pending).toBe(0); // it is needed yet
+    expect(made.engine.lazyFree.pending).toBe(0); // the snapshot still needs it
     snapshot.cancel();
     expect([made.engine.lazyFree.pending, made.engine.values.members.guard]).toEqual([1, null]);
-    expect(leftWhenAllIsGone(made)).toBe(0);
+    expect(leakedBytes(made)).toBe(0);
   });
 });
 
-describe('step by step', () => {
+describe('snapshot steps', () => {
   const server = (keys: number): Commander => {
     const made = new Commander(DATABASES);
     for (let i = 0; i < keys; i++) made.run('SET', `k${i}`, 'v'.repeat(50));
     return made;
   };
 
-  test('one at a time', () => {
+  test('only one snapshot can run at a time', () => {
     const { engine } = server(1);
     const snapshot = new Snapshot(engine, Recorder.of(engine), []);
     expect(() => new Snapshot(engine, Recorder.of(engine), [])).toThrow('a snapshot is already in progress');
@@ -196,7 +197,7 @@ describe('step by step', () => {
     expect(() => new Snapshot(engine, Recorder.of(engine), [])).not.toThrow();
   });
 
-  test('a step ends when so many bytes wait, and writes nothing while they do', () => {
+  test('a step stops at the byte limit and writes nothing until the output is taken', () => {
     const { engine } = server(200);
     const recorder = Recorder.of(engine);
     const snapshot = new Snapshot(engine, recorder, []);
@@ -207,7 +208,7 @@ describe('step by step', () => {
     expect([snapshot.step(1000), recorder.pendingBytes]).toEqual(['more', waiting]);
   });
 
-  test('a table of many stretches that grows and shrinks meanwhile gives each key once', () => {
+  test('each key is emitted once while its table grows and shrinks', () => {
     const made = server(0);
     const each = (command: string, from: number, to: number, ...rest: string[]): void => {
       for (let i = from; i < to; i++) made.run(command, `{one}${i}`, ...rest);
@@ -225,7 +226,7 @@ describe('step by step', () => {
     expect([snapshot.progress.keys, loadedFrom(file)]).toEqual([3000, moment]);
   });
 
-  test('little is made between two looks at the clock', () => {
+  test('run() checks the clock every few kilobytes', () => {
     const { recorder, snapshot } = begun(server(5000));
     let [before, most, looks] = [recorder.pendingBytes, 0, 0];
     const state = snapshot.run(100_000, () => {
@@ -237,7 +238,7 @@ describe('step by step', () => {
     expect(most).toBeLessThan(6000);
   });
 
-  test('a huge value goes out in pieces, and what is changed meanwhile goes behind it', () => {
+  test('a huge value is written in chunks, and keys changed meanwhile follow it', () => {
     const made = server(0);
     made.run('RPUSH', 'big', ...Array.from({ length: 30_000 }, (_, i) => `element ${i}`));
     made.run('SET', 'small', 'before');
@@ -249,14 +250,14 @@ describe('step by step', () => {
     expect(snapshot.step(20_000)).toBe('more');
     expect(recorder.pendingBytes).toBeLessThan(60_000);
     expect(held).toBeGreaterThan(0);
-    made.run('RPUSH', 'big', 'one more'); // now it is written to its end
+    made.run('RPUSH', 'big', 'one more'); // forces the rest of the list to be written
     expect(recorder.pendingBytes).toBeGreaterThan(100_000);
     expect(snapshot.progress).toMatchObject({ keys: 2, keysAtBegin: 2, keysAhead: 1 });
     restOf(snapshot, recorder, 20_000);
     expect(recorder.content[0]?.get('small')).toBe('string Infinity before');
   });
 
-  test('where all is emitted already, a step ends after so many buckets', () => {
+  test('a step stops at the bucket limit when all keys are already written', () => {
     const made = server(3000);
     const { recorder, snapshot } = begun(made);
     for (let i = 0; i < 3000; i++) made.run('APPEND', `k${i}`, 'x');
@@ -267,7 +268,7 @@ describe('step by step', () => {
     expect(steps).toBeGreaterThan(10);
   });
 
-  test('behind one that was broken off, marks are tidied up in slices', () => {
+  test('the marks of an aborted snapshot are cleared in slices', () => {
     const made = server(5000);
     const snapshot = new Snapshot(made.engine, Recorder.of(made.engine), []);
     snapshot.step(1000);
@@ -279,7 +280,7 @@ describe('step by step', () => {
     expect(taken(made, [], 1000)).toEqual({ emitted: moment, loaded: moment });
   });
 
-  test('keys that are flushed go out all the same, and are freed then', () => {
+  test('flushed keys are still written, and are freed afterwards', () => {
     const made = server(1000);
     const [moment, before] = [contentOf(made.engine), made.engine.arena.used];
     const { recorder, snapshot } = begun(made);
@@ -296,7 +297,7 @@ describe('step by step', () => {
     expect([made.engine.lazyFree.pending, made.run('GET', 'k1')]).toEqual([0, '$3\r\nnew\r\n']);
   });
 
-  test('a key whose time has come is written, as long as nobody met it', () => {
+  test('an expired key that has not been deleted yet is written', () => {
     const made = server(0);
     made.run('SET', 'k', 'v', 'PX', '10');
     made.now += 100;
@@ -304,14 +305,14 @@ describe('step by step', () => {
   });
 });
 
-test('any write means any', () => {
+test('anyWrite covers every write command', () => {
   const known = new Set(TEMPLATES.map((template) => template.split(' ')[0]?.toLowerCase()));
   const isKnown = (name: string): boolean => known.has(name) || ELSEWHERE.has(name) || name.includes('|');
   const writing = new CommandTable(GROUPS).commands.filter(({ flags }) => (flags & FLAG.WRITE) !== 0);
   expect(writing.map(({ name }) => name).filter((name) => !isKnown(name))).toEqual([]);
 });
 
-test('keys that have waited behind a very big value go out in small steps, while more of them change', () => {
+test('keys deferred behind a very large value are output in small steps', () => {
   const server = new Commander(DATABASES);
   const value = (i: number) => `${i}`.padEnd(200, '.');
   for (let i = 0; i < 17_000; i++) server.run('SADD', 'big', `member ${i}`);

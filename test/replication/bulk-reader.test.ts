@@ -7,13 +7,13 @@ const MARK = `${'m'.repeat(39)}!`;
 
 /** Feeds `text` in chunks of `sizes`. Returns the reader's events, followed by the unconsumed bytes. */
 function read(text: string, sizes: readonly number[]): string[] {
-  const said: string[] = [];
+  const actual: string[] = [];
   let body = '';
   const reader = new BulkReader({
-    onHeader: (size) => said.push(`header ${size}`),
+    onHeader: (size) => actual.push(`header ${size}`),
     onBody: (bytes) => (body += bytes.toString('latin1')),
-    onEnd: () => said.push(`end of ${body}`),
-    onRefused: (line) => said.push(`refused: ${line}`),
+    onEnd: () => actual.push(`end of ${body}`),
+    onRefused: (line) => actual.push(`refused: ${line}`),
   });
   const bytes = Buffer.from(text, 'latin1');
   let rest = '';
@@ -22,7 +22,7 @@ function read(text: string, sizes: readonly number[]): string[] {
     at += chunk.length;
     rest += chunk.subarray(reader.feed(chunk)).toString('latin1');
   }
-  return rest === '' ? said : [...said, `rest ${rest}`];
+  return rest === '' ? actual : [...actual, `rest ${rest}`];
 }
 
 describe('parses the same in one chunk and byte by byte', () => {

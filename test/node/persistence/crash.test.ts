@@ -1,7 +1,4 @@
-/**
- * A disk that loses power at each I/O step of a save: what is left loads to what was saved before or to what was
- * being saved, never to anything else.
- */
+/** Cuts the power at each I/O step of a save. A restart must load either the previous or the new dataset. */
 import { describe, expect, test } from 'vitest';
 import { Random } from '../../../src/sim/random.js';
 import { Disk, DiskFiles } from '../../../src/sim/simulation/disk.js';
@@ -12,7 +9,7 @@ const NOTHING: Pages = new Map();
 
 class PowerCut extends Error {}
 
-/** A server on a disk, which stops in front of the step that `crashIn` counts down to. */
+/** A server that crashes just before the disk step that `crashIn` counts down to. */
 function serverOn(disk: Disk): ServerOn {
   const step = (): void => {
     disk.steps++;
@@ -39,7 +36,7 @@ function dies(run: () => void): void {
   }
 }
 
-/** The digests before and after a change, which `save` writes, and what a start finds when power fails at a step. */
+/** Returns the digests before a change, after it, and after a power failure during `save` and a restart. */
 function crash(save: string, stepsUntil: number, seed: number): { old: string; fresh: string; found: string } {
   const disk = new Disk(new Random(seed, 1));
   const server = serverOn(disk);
@@ -63,14 +60,14 @@ function crash(save: string, stepsUntil: number, seed: number): { old: string; f
 }
 
 describe.each(['SAVE', 'BGSAVE'])('%s', (save) => {
-  test.each([1, 2, 3, 4, 5, 6, 7])('power fails at step %i', (step) => {
+  test.each([1, 2, 3, 4, 5, 6, 7])('leaves the old or the new data after a power failure at step %i', (step) => {
     for (let seed = 0; seed < tries(20, 3); seed++) {
       const { old, fresh, found } = crash(save, step, seed);
       expect([old, fresh]).toContain(found);
     }
   });
 
-  test('that was completed is there whatever happens', () => {
+  test('survives a power failure once it has completed', () => {
     for (let seed = 0; seed < tries(20, 3); seed++) {
       const { fresh, found } = crash(save, 1000, seed);
       expect(found).toBe(fresh);

@@ -1,4 +1,4 @@
-/** Files that were taken for a dump or a log: what they are is said by their first bytes, in the log too. */
+/** Diagnosing files that are not the expected RDB or AOF, and the resulting server log. */
 import { gzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
 import { diagnoseFile } from '../../../src/node/persistence/file-kinds.js';
@@ -20,14 +20,14 @@ test.each<[string, Buffer, string | null]>([
   ['UTF-8',            Buffer.from(dump.toString('latin1')), 'F was corrupted by a text conversion (UTF-8)'],
   ['UTF-8, replaced',  Buffer.from(dump.toString('utf8')),   'F was corrupted by a text conversion (UTF-8)'],
   ['line ends of FTP', latin(dump.toString('latin1').replaceAll('\n', '\r\n')), 'text conversion (line'],
-  ['packed by Valkey', latin('VCS\x01\x01\x00\x01'),      'F uses Valkey\'s whole-file LZ4'],
+  ['Valkey LZ4', latin('VCS\x01\x01\x00\x01'),      'F uses Valkey\'s whole-file LZ4'],
   ['a later version',  latin('REDIS0099\xfa'),            'F has a newer RDB version than sextet supports'],
   ['a dump',           dump,                              null],
   ['anything',         latin('GIF89a'),                   null],
-])('%s', (_, head, words) => {
-  const said = diagnoseFile('F', head, 'rdb');
-  if (words === null) expect(said).toBeNull();
-  else expect(said).toContain(words);
+])('diagnoseFile, expecting an RDB: %s', (_, head, words) => {
+  const actual = diagnoseFile('F', head, 'rdb');
+  if (words === null) expect(actual).toBeNull();
+  else expect(actual).toContain(words);
 });
 
 // biome-ignore format: a table
@@ -37,13 +37,13 @@ test.each<[string, Buffer, string | null]>([
   ['line ends twice',       latin('*2\r\r\n$6\r\r\n'),     'F was corrupted by a text conversion (line endings changed)'],
   ['a marked manifest',     latin('\xef\xbb\xbffile a.aof'), 'F begins with a byte-order mark'],
   ['a log',                 latin('*2\r\n$6\r\nSELECT'),   null],
-])('no log: %s', (_, head, words) => {
-  const said = diagnoseFile('F', head, 'log');
-  if (words === null) expect(said).toBeNull();
-  else expect(said).toContain(words);
+])('diagnoseFile, expecting an AOF: %s', (_, head, words) => {
+  const actual = diagnoseFile('F', head, 'log');
+  if (words === null) expect(actual).toBeNull();
+  else expect(actual).toContain(words);
 });
 
-test('a name with an ending keeps it, and one with blanks is quoted', () => {
+test('the suggested command keeps an existing extension and quotes special characters', () => {
   const head = gzipSync(dump);
   expect(diagnoseFile('a.rdb.gz', head, 'rdb')).toBe(
     'a.rdb.gz is compressed with gzip. To decompress it: gunzip a.rdb.gz',
@@ -51,14 +51,14 @@ test('a name with an ending keeps it, and one with blanks is quoted', () => {
   expect(diagnoseFile("Jo's b", head, 'rdb')).toContain("mv 'Jo'\\''s b' 'Jo'\\''s b.gz' && gunzip");
 });
 
-describe('the log of a server', () => {
+describe('the server log', () => {
   const logOf = (name: string, bytes: Uint8Array, conf: string[]): string => {
     const server = new ServerOn(new Map([[name, Buffer.from(bytes)]]), { conf });
     server.pass(1);
     return server.log.join('\n');
   };
 
-  test('a dump that is packed with gzip', () => {
+  test('identifies a gzip-compressed RDB file', () => {
     const log = logOf('dump.rdb', gzipSync(dump), []);
     expect(log).toContain(
       'dump.rdb is compressed with gzip. To decompress it: mv dump.rdb dump.rdb.gz && gunzip dump.rdb.gz',
@@ -66,13 +66,13 @@ describe('the log of a server', () => {
     expect(log).toContain('Wrong signature trying to load DB from file');
   });
 
-  test('a log that is packed with gzip', () => {
+  test('identifies a gzip-compressed AOF', () => {
     expect(logOf('appendonly.aof', gzipSync(dump), ['appendonly yes'])).toContain(
       'appendonly.aof is compressed with gzip',
     );
   });
 
-  test('a sound file with a value that has no place here is not called damaged', () => {
+  test('does not call a valid file with an unsupported value corrupt', () => {
     const log = logOf('dump.rdb', goldenFile('of-7.4-mortal.rdb').bytes, []);
     expect(log).toContain('Fatal error loading the DB: 2 of the 4 fields of this hash have a TTL');
     expect(log).toContain('The file is valid and unchanged');

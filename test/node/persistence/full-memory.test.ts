@@ -1,4 +1,6 @@
-/** More keys on the disk, or at the primary, than there is memory for: the log says so, and nobody serves a part. */
+/**
+ * A dataset on disk or on the primary that does not fit in memory: the error is logged and no partial data is served.
+ */
 import { expect, test } from 'vitest';
 import { expectSame, FULL_SYNCS, follow, loners } from '../../support/copies.js';
 import { LoneNode, nodeOn, TestHost } from '../../support/lone-node.js';
@@ -6,10 +8,10 @@ import type { LittleNode } from '../../support/little-world.js';
 
 const CAUSE = /out of memory after \d+ MiB of keys: the operating system refused to allocate more memory/;
 const VALUE = 'v'.repeat(100_000);
-/** More than the first segment takes. */
+/** Enough keys to exceed the first arena segment. */
 const KEYS = 9;
 
-test.each([['save 3600 1'], ['appendonly yes']])('a start with %s ends with the cause', (conf) => {
+test.each([['save 3600 1'], ['appendonly yes']])('startup with %s logs the out-of-memory error and exits', (conf) => {
   const before = new LoneNode(conf);
   const client = before.connect();
   for (let i = 0; i < KEYS; i++) client.run('SET', `k${i}`, VALUE);
@@ -27,7 +29,7 @@ test.each([['save 3600 1'], ['appendonly yes']])('a start with %s ends with the 
   expect(host.lines.filter((line) => CAUSE.test(line))).toHaveLength(1);
 });
 
-test.each([FULL_SYNCS[1], FULL_SYNCS[3]])('a sync %s fails with the cause, and is tried again', (_, conf) => {
+test.each([FULL_SYNCS[1], FULL_SYNCS[3]])('a full sync (%s) logs the out-of-memory error and is retried', (_, conf) => {
   const all = loners(2, ...conf);
   const [primary, replica] = all.nodes as [LittleNode, LittleNode];
   for (let i = 0; i < KEYS; i++) primary.run('SET', `k${i}`, VALUE);

@@ -1,6 +1,4 @@
-/**
- * Libraries of functions in the files of a server: written, loaded, and there again after a restart.
- */
+/** Function libraries are saved, loaded and kept across restarts. */
 import { describe, expect, test } from 'vitest';
 import { handMade } from '../../persistence/files.js';
 import { libraryOf } from '../../persistence/functions/samples.js';
@@ -28,7 +26,7 @@ function having(names: readonly string[], ...conf: readonly string[]): ServerOn 
   return server;
 }
 
-/** What the files of a server say, and that they can be written: a server in its place. */
+/** Starts a new server on the same files. */
 function restarted(server: ServerOn, ...conf: readonly string[]): ServerOn {
   const next = new ServerOn(server.pages, { conf: ['save ""', ...conf] });
   next.pass(10);
@@ -37,8 +35,8 @@ function restarted(server: ServerOn, ...conf: readonly string[]): ServerOn {
   return next;
 }
 
-describe('the file of a save', () => {
-  test('has them in order', () => {
+describe('the RDB file', () => {
+  test('preserves the libraries and their order', () => {
     const server = having(['b', 'a', 'c']);
     expect(server.say('SAVE')).toBe(OK);
     const next = restarted(server);
@@ -48,7 +46,7 @@ describe('the file of a save', () => {
     expect(kept(restarted(next))).toEqual(['b', 'a', 'c']);
   });
 
-  test('has those of the moment of BGSAVE', () => {
+  test('contains the libraries as of the start of BGSAVE', () => {
     const server = having(['a', 'b']);
     server.say('BGSAVE');
     server.say('FUNCTION FLUSH');
@@ -75,7 +73,7 @@ describe('the file of a save', () => {
     );
   });
 
-  test('with one that cannot be kept ends the process, and stays as it is', () => {
+  test('fails startup and stays unchanged if it has an invalid library', () => {
     const server = new ServerOn(new Map([['dump.rdb', handMade([245, 1, 120])]]));
     server.pass(1);
     expect(server.exits).toEqual([1]);
@@ -84,7 +82,7 @@ describe('the file of a save', () => {
   });
 });
 
-describe.each(['yes', 'no'])('the append-only file, aof-use-rdb-preamble %s', (preamble) => {
+describe.each(['yes', 'no'])('the AOF with aof-use-rdb-preamble %s', (preamble) => {
   const conf = ['appendonly yes', `aof-use-rdb-preamble ${preamble}`];
 
   function rewritten(): ServerOn {
@@ -95,7 +93,7 @@ describe.each(['yes', 'no'])('the append-only file, aof-use-rdb-preamble %s', (p
     return server;
   }
 
-  test('has them in its base, and what became of them behind it', () => {
+  test('has the libraries in its base and later changes in its incremental file', () => {
     const server = rewritten();
     const base = server.pages.get(`${BASE}.${preamble === 'yes' ? 'rdb' : 'aof'}`) ?? Buffer.alloc(0);
     expect(Buffer.from(base).toString('latin1')).toContain('#!lua name=a');
@@ -103,7 +101,7 @@ describe.each(['yes', 'no'])('the append-only file, aof-use-rdb-preamble %s', (p
     expect(kept(restarted(server, ...conf))).toEqual(['b']);
   });
 
-  test('DEBUG LOADAOF goes back to it', () => {
+  test('restores the libraries on DEBUG LOADAOF', () => {
     const server = rewritten();
     keep(server, 'unheard_of');
     expect(server.say('DEBUG LOADAOF')).toBe(OK);
@@ -111,7 +109,7 @@ describe.each(['yes', 'no'])('the append-only file, aof-use-rdb-preamble %s', (p
   });
 });
 
-describe('an append-only file of a server that runs functions', () => {
+describe('FUNCTION commands in an AOF', () => {
   function loaded(...commands: readonly (readonly string[])[]): ServerOn {
     const words = (args: readonly string[]): string =>
       `*${args.length}\r\n${args.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`;
@@ -123,7 +121,7 @@ describe('an append-only file of a server that runs functions', () => {
 
   const load = (name: string): string[] => ['FUNCTION', 'LOAD', libraryOf(name).toString()];
 
-  test('brings them by LOAD, DELETE and FLUSH, in a transaction or alone', () => {
+  test('LOAD, DELETE and FLUSH are replayed, also in a transaction', () => {
     const replaced = ['function', 'load', 'replace', libraryOf('b').toString()];
     const server = loaded(load('z'), ['FUNCTION', 'FLUSH'], load('a'), load('b'), ['MULTI'], replaced, load('c'), [
       'EXEC',
@@ -132,13 +130,13 @@ describe('an append-only file of a server that runs functions', () => {
     expect(kept(loaded(load('a'), load('b'), ['FUNCTION', 'DELETE', 'a'], ['FUNCTION', 'FLUSH', 'ASYNC']))).toEqual([]);
   });
 
-  test('a transaction that breaks off brings none', () => {
+  test('a LOAD in a truncated transaction is discarded', () => {
     const server = loaded(load('a'), ['MULTI'], load('b'));
     expect(server.log.join('\n')).toContain('Revert incomplete MULTI/EXEC transaction');
     expect(kept(server)).toEqual(['a']);
   });
 
-  test('one that is there already is told as critical, as with redis', () => {
+  test('a duplicate LOAD is logged as critical, as in Redis', () => {
     expect(loaded(load('a'), load('a')).log.join('\n')).toContain(
       "== CRITICAL == This server is sending an error to its AOF-loading-client: 'Library 'a' already exists' " +
         "after processing the command 'function|load'",
@@ -146,7 +144,7 @@ describe('an append-only file of a server that runs functions', () => {
   });
 });
 
-test('a member of a cluster that begins anew forgets them, FLUSHALL does not', () => {
+test('libraries survive FLUSHALL but not a cluster node discarding its outdated data', () => {
   const server = having(['a']);
   server.say('FLUSHALL');
   expect(kept(server)).toEqual(['a']);

@@ -1,6 +1,4 @@
-/**
- * Saving and loading as a client, an operator and the next start see it, in virtual time.
- */
+/** Saving and loading RDB files, in virtual time. */
 import { describe, expect, test } from 'vitest';
 import { FileError } from '../../../src/base/host.js';
 import { type Pages, ServerOn } from './server-on.js';
@@ -21,7 +19,7 @@ function loggedBy(server: ServerOn): string {
 }
 
 describe('SAVE', () => {
-  test('writes what the next start loads', () => {
+  test('writes a file that the next start loads', () => {
     const server = filled();
     const digest = server.say('DEBUG DIGEST');
     expect(server.say('SAVE')).toBe(OK);
@@ -40,7 +38,7 @@ describe('SAVE', () => {
     expect(next.field('rdb_last_load_keys_loaded')).toBe('6');
   });
 
-  test('keeps keys whose time has come, and a primary drops them when it loads', () => {
+  test('writes expired keys, which a primary drops when loading', () => {
     const server = new ServerOn(NOTHING);
     server.say('DEBUG SET-ACTIVE-EXPIRE 0');
     server.say('SET mortal 1 PX 10');
@@ -63,7 +61,7 @@ describe('SAVE', () => {
       `Error moving temp DB file ${TEMP} on the final destination dump.rdb (in server root dir /): No`,
     ],
     ['sync folder .', 'Write error saving DB on disk(fsyncFileDir): No space left'],
-  ])('fails at "%s" with its reason', (step, line) => {
+  ])('logs the reason when "%s" fails', (step, line) => {
     const error = new FileError('ENOSPC', 'No space left on device');
     const server = new ServerOn(NOTHING, { fails: (each) => each === step, error });
     server.say('SET k v');
@@ -75,7 +73,7 @@ describe('SAVE', () => {
 });
 
 describe('BGSAVE', () => {
-  test('is a moment: what is changed while it runs is not in it', () => {
+  test('does not include writes made while it runs', () => {
     const server = filled(['rdb-key-save-delay 1000']);
     const client = server.connect();
     const digest = client.say('DEBUG DIGEST');
@@ -95,7 +93,7 @@ describe('BGSAVE', () => {
     expect(next.say('DEBUG DIGEST')).toBe(digest);
   });
 
-  test('in EXEC is put off', () => {
+  test('is scheduled inside a transaction', () => {
     const server = filled();
     const client = server.connect();
     client.say('MULTI');
@@ -106,7 +104,7 @@ describe('BGSAVE', () => {
     expect(server.pages.has('dump.rdb')).toBe(true);
   });
 
-  test('that fails keeps clients from writing until one succeeds', () => {
+  test('causes MISCONF after a failure until a save succeeds', () => {
     const error = new FileError('ENOSPC', 'No space left on device');
     let isFull = true;
     const fails = (step: string): boolean => isFull && step.startsWith('append');
@@ -129,7 +127,7 @@ describe('BGSAVE', () => {
   test.each([
     [`append ${TEMP}`, 'rdbSaveRio'],
     [`sync ${TEMP}`, 'fsync'],
-  ])('that fails at "%s" names the step: %s', (step, name) => {
+  ])('logs the step when "%s" fails: %s', (step, name) => {
     const error = new FileError('EIO', 'Input/output error');
     const server = new ServerOn(NOTHING, { fails: (each) => each === step, error });
     server.say('SET k v');
@@ -139,7 +137,7 @@ describe('BGSAVE', () => {
     expect(server.pages.has(TEMP)).toBe(false);
   });
 
-  test('is broken off by FLUSHALL, which leaves a file without keys where there are save points', () => {
+  test('is aborted by FLUSHALL, which saves an empty file if save points are set', () => {
     const server = filled(['rdb-key-save-delay 1000000']);
     server.say('BGSAVE');
     server.say('FLUSHALL');
@@ -152,12 +150,12 @@ describe('BGSAVE', () => {
     expect(next.field('rdb_last_load_keys_loaded')).toBe('0');
   });
 
-  test('of words that it does not know', () => {
+  test('rejects an unknown option', () => {
     expect(new ServerOn(NOTHING).say('BGSAVE soon')).toBe('-ERR syntax error\r\n');
   });
 });
 
-describe('a place in the stream of changes', () => {
+describe('the replication ID and offset in an RDB file', () => {
   function fedBy(...lines: string[]): ServerOn {
     const server = new ServerOn(NOTHING);
     server.say('DEBUG SET-ACTIVE-EXPIRE 0');
@@ -167,7 +165,7 @@ describe('a place in the stream of changes', () => {
     return server;
   }
 
-  test('is known to a primary after a restart, so that its replicas may go on', () => {
+  test('become the secondary ID of a restarted primary, for partial resyncs', () => {
     const { history } = fedBy('SET k v').node.replication;
     const { id, offset } = history;
     const server = fedBy('SET k v');
@@ -180,7 +178,7 @@ describe('a place in the stream of changes', () => {
     expect(after.backlog).toMatchObject({ first: offset, end: offset });
   });
 
-  test('moves on by a DEL for each key whose time has come', () => {
+  test('advance by a DEL for each key that expired before loading', () => {
     const server = fedBy('SET mortal v PX 10');
     const { offset } = server.node.replication.history;
     const { replication } = new ServerOn(server.pages, { startMs: 1000 }).node;
@@ -190,7 +188,7 @@ describe('a place in the stream of changes', () => {
     expect(String(stream)).toContain('DEL\r\n$6\r\nmortal\r\n');
   });
 
-  test('is that of its primary at a replica, which asks for what is missing', () => {
+  test('let a restarted replica request a partial resync', () => {
     const server = fedBy('SET k v');
     const { id, offset } = server.node.replication.history;
     const next = new ServerOn(server.pages, { conf: ['replicaof 127.0.0.1 6380'] });
@@ -198,7 +196,7 @@ describe('a place in the stream of changes', () => {
     expect(next.node.replication.primaryLink.canResume).toBe(true);
   });
 
-  test('is not in a file without one', () => {
+  test('are absent if the server had no backlog', () => {
     const server = filled();
     server.say('SAVE');
     const next = new ServerOn(server.pages);
@@ -222,7 +220,7 @@ describe('save points', () => {
   });
 });
 
-describe('the end', () => {
+describe('SHUTDOWN saves according to its options and the save points', () => {
   test.each([
     [['save 10 3'], 'SHUTDOWN', true],
     [['save 10 3'], 'SHUTDOWN NOSAVE', false],
@@ -236,7 +234,7 @@ describe('the end', () => {
   });
 });
 
-test('a save that the end of the server meets is broken off, and told once', () => {
+test('SHUTDOWN aborts a running BGSAVE and logs it once', () => {
   const server = filled();
   server.say('CONFIG SET rdb-key-save-delay 1000000');
   expect(server.say('BGSAVE')).toBe('+Background saving started\r\n');
@@ -251,14 +249,14 @@ test('a save that the end of the server meets is broken off, and told once', () 
 });
 
 describe('DEBUG RELOAD', () => {
-  test('gives the same keys back', () => {
+  test('preserves the dataset', () => {
     const server = filled();
     const digest = server.say('DEBUG DIGEST');
     expect(server.say('DEBUG RELOAD')).toBe(OK);
     expect(server.say('DEBUG DIGEST')).toBe(digest);
   });
 
-  test('breaks a save off, and its own file stays', () => {
+  test('aborts a running BGSAVE, which does not overwrite the new file', () => {
     const server = filled(['rdb-key-save-delay 1000000']);
     server.say('BGSAVE');
     server.say('SET s later');
@@ -270,7 +268,7 @@ describe('DEBUG RELOAD', () => {
     expect(server.say('DEBUG RELOAD NOSAVE') + server.say('GET s')).toBe(`${OK}$5\r\nlater\r\n`);
   });
 
-  test('NOSAVE goes back to the file, NOFLUSH MERGE puts it over what is there', () => {
+  test('NOSAVE loads the existing file, and NOFLUSH MERGE merges it into the dataset', () => {
     const server = filled();
     server.say('SAVE');
     server.say('SET s 2');
@@ -286,7 +284,7 @@ describe('DEBUG RELOAD', () => {
   });
 });
 
-describe('the start', () => {
+describe('startup', () => {
   function saved(): Buffer {
     const server = filled();
     server.say('SAVE');
@@ -300,13 +298,17 @@ describe('the start', () => {
       'RDB CRC error',
     ],
     ['a file cut short', (file) => file.subarray(0, file.length - 20), 'Unexpected EOF reading RDB file'],
-    ['no file of ours', () => Buffer.from('HELLO WORLD, how are you'), 'Fatal error loading the DB: Invalid argument.'],
     [
-      'a file of the future',
+      'a wrong signature',
+      () => Buffer.from('HELLO WORLD, how are you'),
+      'Fatal error loading the DB: Invalid argument.',
+    ],
+    [
+      'a newer RDB version',
       (file) => Buffer.concat([Buffer.from('REDIS9999'), file.subarray(9)]),
       "Can't handle RDB format version 9999",
     ],
-  ])('ends at %s, and the file stays as it is', (_, damage, line) => {
+  ])('fails on %s and leaves the file unchanged', (_, damage, line) => {
     const file = damage(saved());
     const server = new ServerOn(new Map([['dump.rdb', file]]));
     server.pass(1);
@@ -316,7 +318,7 @@ describe('the start', () => {
     expect(server.pages.get('dump.rdb')).toBe(file);
   });
 
-  test('says where the damage is and which tool tells more, in the words of redis', () => {
+  test("logs the offset of the corruption in Redis' format and suggests check-rdb", () => {
     const server = new ServerOn(new Map([['dump.rdb', Buffer.from('REDIS0010\x10\x01a\x03bad')]]));
     server.pass(1);
     const log = loggedBy(server);
@@ -332,8 +334,8 @@ describe('the start', () => {
 
   test.each([
     ['without a checksum', 'yes', true],
-    ['without a checksum, which nobody asks for', 'no', false],
-  ])('takes a file %s', (_, rdbchecksum, isTold) => {
+    ['without a checksum silently if rdbchecksum is no', 'no', false],
+  ])('loads a file %s', (_, rdbchecksum, isTold) => {
     const maker = new ServerOn(NOTHING, { conf: ['rdbchecksum no'] });
     maker.say('SET a 1');
     maker.say('SAVE');
@@ -344,7 +346,7 @@ describe('the start', () => {
     expect(server.log.includes(line)).toBe(isTold);
   });
 
-  test('answers LOADING while it lasts, and INFO tells how far it is', () => {
+  test('replies LOADING during the load, and INFO reports the progress', () => {
     const conf = ['key-load-delay 100000', 'loading-process-events-interval-bytes 1024', 'rdbcompression no'];
     const big = new ServerOn(NOTHING);
     big.say('DEBUG POPULATE 100 key 1000');
@@ -356,14 +358,14 @@ describe('the start', () => {
     expect(server.field('loading')).toBe('1');
     expect(Number(server.field('loading_loaded_bytes'))).toBeGreaterThan(1000);
     expect(server.field('loading_total_bytes')).toBe(String(big.pages.get('dump.rdb')?.length));
-    expect(Number(server.field('loading_rdb_used_mem'))).toBeGreaterThan(100_000); // as the file says of its maker
+    expect(Number(server.field('loading_rdb_used_mem'))).toBeGreaterThan(100_000); // from the used-mem aux field
     server.pass(20_000);
     expect(server.isReady).toBe(true);
     expect(server.say('DBSIZE')).toBe(':100\r\n');
   });
 });
 
-test('a replica of a cluster keeps keys that died while it was away: its primary says when they go', () => {
+test('a cluster replica keeps keys that expired while it was down', () => {
   const [me, primary] = ['1'.repeat(40), '2'.repeat(40)];
   const server = new ServerOn(new Map(), { conf: ['save ""'] });
   server.say('SET mortal v PX 10');

@@ -1,6 +1,4 @@
-/**
- * A lone node on files that are there already: what a restart finds.
- */
+/** Starts a standalone node on existing files, to simulate a restart. */
 import { DEAD_LINK } from '../../../src/embed/in-process/host.js';
 import { FileError, type Files, type AppendFile } from '../../../src/base/host.js';
 import type { Node } from '../../../src/node/node.js';
@@ -8,7 +6,7 @@ import { nodeOn, TestConnection, TestHost } from '../../support/lone-node.js';
 
 export type Pages = ReadonlyMap<string, Uint8Array>;
 
-/** Files of which one kind of step fails: `sync temp-4711.rdb`. */
+/** Wraps `files` so that selected steps fail, for example `sync temp-4711.rdb`. */
 function failing(files: Files, fails: (step: string) => boolean, error: Error): Files {
   const step = (name: string, run: () => void): void => {
     if (fails(name)) throw error;
@@ -59,9 +57,9 @@ export interface ServerOptions {
   readonly conf?: readonly string[];
   readonly fails?: (step: string) => boolean;
   readonly error?: Error;
-  /** Other files than those in memory. */
+  /** Replaces the in-memory files. */
   readonly files?: Files;
-  /** How late it starts. */
+  /** The virtual time at startup. */
   readonly startMs?: number;
 }
 
@@ -102,12 +100,12 @@ export class ServerOn {
     return connection;
   }
 
-  /** One command in words. */
+  /** Runs one inline command on a new connection. */
   say(line: string): string {
     return this.connect().say(line);
   }
 
-  /** A figure of INFO. */
+  /** Returns one INFO field. */
   field(name: string): string | undefined {
     const line = this.say('INFO everything')
       .split('\r\n')

@@ -1,7 +1,4 @@
-/**
- * The slices of a snapshot: how long each is, and when the next one comes.
- * The clock is the test's own.
- */
+/** The length and scheduling of snapshot slices, on a fake clock. */
 import { expect, test } from 'vitest';
 import { TimeShare } from '../../../src/node/persistence/time-share.js';
 
@@ -17,7 +14,7 @@ function sharing() {
     },
   };
   const share = new TimeShare(host, commands);
-  /** Pauses, lets so many commands run meanwhile, and works through a slice. */
+  /** Simulates a pause in which `ran` commands run, then runs one slice. */
   return (pauseMs: number, ran: number) => {
     seen.now += pauseMs;
     commands.processed += ran;
@@ -28,7 +25,7 @@ function sharing() {
   };
 }
 
-test('without clients one slice follows the other, each under a millisecond', () => {
+test('without clients, slices run back to back and each takes under a millisecond', () => {
   const slice = sharing();
   for (let i = 0; i < 3; i++) expect(slice(0, 0)).toEqual({ ms: 0.8, next: 'in this turn', hasTimer: false });
 });
@@ -40,13 +37,13 @@ test.each([
   [0.5,      0.25],
   [1,        0.5],
   [50,       0.8],
-])('clients that had %d ms wait for %d ms', (pauseMs, ms) => {
+])('after a pause of %d ms, the slice takes %d ms', (pauseMs, ms) => {
   const slice = sharing();
   slice(0, 1);
   expect(slice(pauseMs, 30)).toEqual({ ms, next: 'after 1 ms', hasTimer: true });
 });
 
-test('the pauses end with the last command', () => {
+test('the pauses stop when no more commands arrive', () => {
   const slice = sharing();
   const nexts = [slice(0, 1), slice(1, 1), slice(1, 0), slice(0, 0)].map(({ next }) => next);
   expect(nexts).toEqual(['after 1 ms', 'after 1 ms', 'in this turn', 'in this turn']);

@@ -18,7 +18,7 @@ import {
 } from '../../../src/keyspace/entry.js';
 import { eachKey } from '../../../src/keyspace/scan.js';
 import { encodeRequest } from '../../../src/resp/reply-reader.js';
-import { serverWithLog } from './aof/aof-server.js';
+import { serverWithAof } from './aof/aof-server.js';
 
 interface Sample {
   /** Commands that create the key `k` with this kind. */
@@ -68,10 +68,10 @@ const kinds = (Object.keys(KINDS).map(Number) as Kind[]).map((kind) => ({
 
 describe.each(kinds)('kind $kind: $type as $encoding', ({ kind, type }) => {
   const { create, read, change } = SAMPLES[kind];
-  type Server = ReturnType<typeof serverWithLog>;
+  type Server = ReturnType<typeof serverWithAof>;
 
   function serverWithKey(...config: string[]): Server {
-    const server = serverWithLog(['enable-debug-command yes', ...config]);
+    const server = serverWithAof(['enable-debug-command yes', ...config]);
     for (const command of [...create, `PEXPIREAT k ${EXPIRE_AT}`]) expect(server.say(command)).not.toMatch(/^-/);
     return server;
   }
@@ -114,7 +114,7 @@ describe.each(kinds)('kind $kind: $type as $encoding', ({ kind, type }) => {
     server.say('BGREWRITEAOF');
     server.pass(200);
     expect(server.say('INFO persistence')).toMatch(/aof_rewrite_in_progress:0.*aof_rewrites:1/s);
-    const restarted = serverWithLog(['enable-debug-command yes'], server.disk);
+    const restarted = serverWithAof(['enable-debug-command yes'], server.disk);
     // The restarted server has its own virtual clock, to which XCLAIM clamps the delivery times in a stream.
     const stable = (state: string[]) => state.map((text) => text.replace(/:170000000000\d/g, ':now'));
     expect(stable(stateOf(restarted))).toEqual(stable(before));

@@ -24,9 +24,9 @@ function copying(count: number, ...conf: readonly string[]) {
 
 test('INFO reports an unknown sync size before the RDB header arrives', () => {
   const { replica } = copying(2);
-  const figures = () =>
+  const stats = () =>
     ['total_bytes', 'read_bytes', 'left_bytes', 'perc'].map((name) => field(replica, `master_sync_${name}`));
-  expect(figures()).toEqual(['-1', '0', '-1', '-0.00']);
+  expect(stats()).toEqual(['-1', '0', '-1', '-0.00']);
 });
 
 test('INFO reports a total size of 0 for a diskless sync', () => {
@@ -75,17 +75,17 @@ test('replicas sync again after a failed SHUTDOWN', () => {
 });
 
 describe('while an RDB file is being sent to a slow replica', () => {
-  /** Starts a sync whose socket is full. The returned `letGo` unblocks it. */
+  /** Starts a sync whose socket is full. The returned `unblock` releases it. */
   function sending() {
     const all = loners(3, ...DISK);
     const [primary, slow, other] = all.nodes as [LittleNode, LittleNode, LittleNode];
     for (let i = 0; i < 200; i++) primary.run('SET', `key:${i}`, 'x'.repeat(i));
-    const letGo = fillNextLink(primary);
+    const unblock = fillNextLink(primary);
     follow(slow, primary);
     all.pass(20);
     expect(field(primary, 'slave0')).toContain('state=send_bulk');
     primary.run('SET', 'later', 'x');
-    return { all, primary, slow, other, letGo };
+    return { all, primary, slow, other, letGo: unblock };
   }
 
   const expectSaved = (primary: LittleNode): void => {
@@ -95,29 +95,29 @@ describe('while an RDB file is being sent to a slow replica', () => {
   };
 
   test('a second replica gets its own file without waiting', () => {
-    const { all, primary, slow, other, letGo } = sending();
+    const { all, primary, slow, other, letGo: unblock } = sending();
     primary.run('CONFIG', 'SET', 'rdb-key-save-delay', '10000'); // only the second replica gets keepalives meanwhile
     follow(other, primary);
     all.pass(3000);
     expectSame(primary, other);
     expect(field(primary, 'slave0')).toContain('state=send_bulk');
-    letGo();
+    unblock();
     all.pass(50);
     expectSame(primary, slow);
     expectSaved(primary);
   });
 
   test('with a second slow replica, the newer file becomes dump.rdb', () => {
-    const { all, primary, slow, other, letGo } = sending();
-    const letOtherGo = fillNextLink(primary);
+    const { all, primary, slow, other, letGo: unblock } = sending();
+    const unblockOther = fillNextLink(primary);
     follow(other, primary);
     all.pass(50);
     expect(filesOf(primary)).toHaveLength(2);
-    letGo();
+    unblock();
     all.pass(50);
     expectSame(primary, slow);
     expect(field(primary, 'rdb_changes_since_last_save')).toBe('1');
-    letOtherGo();
+    unblockOther();
     all.pass(50);
     expectSame(primary, other);
     expectSaved(primary);
@@ -134,10 +134,10 @@ describe('while an RDB file is being sent to a slow replica', () => {
   });
 
   test('a concurrent BGSAVE does not count changes twice', () => {
-    const { all, primary, slow, letGo } = sending();
+    const { all, primary, slow, letGo: unblock } = sending();
     primary.run('CONFIG', 'SET', 'rdb-key-save-delay', '1000');
     primary.run('BGSAVE');
-    letGo();
+    unblock();
     all.pass(50);
     expectSame(primary, slow);
     expect(field(primary, 'rdb_bgsave_in_progress')).toBe('1');

@@ -49,11 +49,11 @@ test('a replica over its client-output-buffer-limit is disconnected and syncs ag
     for (let i = 0; i < 8; i++) primary.run('SET', 'big', 'x'.repeat(100_000));
     all.pass(5);
   };
-  const sentAway = (): string[] => primary.log.filter((line) => line.includes('overcoming of output buffer limits'));
+  const disconnects = (): string[] => primary.log.filter((line) => line.includes('overcoming of output buffer limits'));
   write();
-  expect(sentAway()).toEqual([]);
+  expect(disconnects()).toEqual([]);
   write();
-  expect(sentAway()).toHaveLength(1);
+  expect(disconnects()).toHaveLength(1);
   all.pass(1500);
   expect(field(primary, 'connected_slaves')).toBe('1');
   expectSame(primary, replica);

@@ -11,7 +11,7 @@ import { LoneNode } from '../../support/lone-node.js';
 import { following, type OneLinkHost } from '../../support/one-link.js';
 import type { Node } from '../../../src/node/node.js';
 
-const MOST_MS = 20;
+const MAX_MS = 20;
 /** The most that libuv reads from one socket in one event-loop iteration. */
 const CHUNK_BYTES = 64 * 1024;
 const CHUNKS_A_TURN = 32;
@@ -81,8 +81,8 @@ describe('a replica', () => {
       const longest = deliver(host, file, work);
       expect(node.engine.size).toBe(KEYS);
       expect(node.replication.isConnected).toBe(true);
-      expect(work()).toBeGreaterThan(5 * MOST_MS);
-      expect(longest).toBeLessThan(MOST_MS);
+      expect(work()).toBeGreaterThan(5 * MAX_MS);
+      expect(longest).toBeLessThan(MAX_MS);
     },
   );
 
@@ -92,7 +92,7 @@ describe('a replica', () => {
     host.hear('+PONG\r\n');
     host.hear('+OK\r\n+OK\r\n');
     const small = populated(10);
-    host.lookMicros = MOST_MS * 1000;
+    host.lookMicros = MAX_MS * 1000;
     host.hear(`+FULLRESYNC ${'a'.repeat(40)} 0\r\n$${small.length}\r\n${small.toString('latin1')}`);
     for (let turn = 0; turn < 3; turn++) {
       host.turnIsOver(); // the fsync has not completed yet
@@ -114,8 +114,8 @@ describe('a replica', () => {
     const work = priced(host, node);
     const longest = deliver(host, Buffer.concat([empty, ...sets]), work);
     expect(node.engine.size).toBe(KEYS);
-    expect(work()).toBeGreaterThan(5 * MOST_MS);
-    expect(longest).toBeLessThan(MOST_MS);
+    expect(work()).toBeGreaterThan(5 * MAX_MS);
+    expect(longest).toBeLessThan(MAX_MS);
   });
 });
 

@@ -61,9 +61,9 @@ test('a small RDB is loaded in one slice, so clients never see LOADING, even on 
   const all = loners(2);
   const [primary, replica] = all.nodes as [LittleNode, LittleNode];
   fill(primary);
-  let heard = '';
+  let received = '';
   const client = replica.connect();
-  const ask = (): unknown => (heard += client.say('GET mortal'));
+  const ask = (): unknown => (received += client.say('GET mortal'));
   follow(replica, primary);
   const later = replica.host.endOfIteration.bind(replica.host);
   replica.host.endOfIteration = (run) =>
@@ -77,8 +77,8 @@ test('a small RDB is loaded in one slice, so clients never see LOADING, even on 
     ask();
   }
   replica.host.lookMicros = 0;
-  expect(heard.endsWith('$1\r\nv\r\n')).toBe(true);
-  expect(heard).not.toContain('LOADING');
+  expect(received.endsWith('$1\r\nv\r\n')).toBe(true);
+  expect(received).not.toContain('LOADING');
 });
 
 const filesOf = (node: LittleNode): string[] => [...node.host.pages.keys()].filter((name) => name.includes('rdb'));
@@ -87,7 +87,7 @@ describe.each([
   ['disk-based', 'no', '1'],
   ['diskless', 'yes', '0'],
 ])('INFO during a full sync, %s', (_, diskless, saves) => {
-  const figures = (node: LittleNode): readonly string[] =>
+  const stats = (node: LittleNode): readonly string[] =>
     ['bgsave_in_progress', 'current_bgsave_time_sec', 'last_bgsave_time_sec', 'saves'].map((name) =>
       field(node, `rdb_${name}`),
     );
@@ -103,12 +103,12 @@ describe.each([
 
   test('reports the current and then the final duration of the snapshot', () => {
     const { all, primary, replica } = slowly();
-    expect(figures(primary)).toEqual(['1', '0', '-1', saves]);
+    expect(stats(primary)).toEqual(['1', '0', '-1', saves]);
     all.pass(2000);
-    expect(figures(primary)).toEqual(['1', '2', '-1', saves]);
+    expect(stats(primary)).toEqual(['1', '2', '-1', saves]);
     all.pass(1500);
     expectSame(primary, replica);
-    expect(figures(primary)).toEqual(['0', '-1', '3', saves]);
+    expect(stats(primary)).toEqual(['0', '-1', '3', saves]);
   });
 
   test('reports the duration of a snapshot that is aborted', () => {
@@ -117,7 +117,7 @@ describe.each([
     primary.run('CONFIG', 'SET', 'save', '');
     replica.run('REPLICAOF', 'NO', 'ONE');
     all.pass(20);
-    expect(figures(primary)).toEqual(['0', '-1', '2', saves]);
+    expect(stats(primary)).toEqual(['0', '-1', '2', saves]);
   });
 });
 
@@ -149,14 +149,14 @@ describe('the RDB file of a disk-based sync', () => {
     const { all, primary, replica } = synced('save 3600 1');
     replica.run('REPLICAOF', 'NO', 'ONE');
     replica.run('SET', 'mine', 'x');
-    const letGo = fillNextLink(primary);
+    const unblock = fillNextLink(primary);
     follow(replica, primary);
     all.pass(20);
     expect(field(primary, 'slave0')).toContain('state=send_bulk');
     primary.run('SET', 'later', 'x');
     expect(primary.run('SAVE')).toBe('+OK\r\n');
     expect(filesOf(primary)).toHaveLength(2);
-    letGo();
+    unblock();
     all.pass(50);
     expectSame(primary, replica);
     expect(filesOf(primary)).toEqual(['dump.rdb']);

@@ -10,7 +10,7 @@ interface Reading {
   readonly damage: AofError | null;
   readonly validUpTo: number;
   readonly validBeforeMulti: number;
-  readonly soundUpTo: number;
+  readonly okUpTo: number;
 }
 
 /** Reads a file in chunks of the given size, starting at file offset `offset`. */
@@ -27,7 +27,7 @@ function read(text: string | Buffer, piece: number, offset = 0): Reading {
   }
   const damage = reader.end();
   const { validUpTo, validBeforeMulti, okUpTo } = reader;
-  return { commands, annotations, damage, validUpTo, validBeforeMulti, soundUpTo: okUpTo };
+  return { commands, annotations, damage, validUpTo, validBeforeMulti, okUpTo };
 }
 
 const SET = aof('SET k v');
@@ -50,7 +50,7 @@ describe.each([1, 2, 7, 64, 10_000])('in chunks of %i bytes', (piece) => {
     expect(reading.damage).toBeNull();
     expect(reading.validUpTo).toBe(WHOLE.length);
     expect(reading.validBeforeMulti).toBe(WHOLE.length);
-    expect(reading.soundUpTo).toBe(WHOLE.length);
+    expect(reading.okUpTo).toBe(WHOLE.length);
   });
 
   test('reports a MULTI without EXEC as truncated', () => {
@@ -63,7 +63,7 @@ describe.each([1, 2, 7, 64, 10_000])('in chunks of %i bytes', (piece) => {
     });
     expect(reading.validUpTo).toBe(before.length + aof('MULTI', 'SET a b').length);
     expect(reading.validBeforeMulti).toBe(SET.length);
-    expect(reading.soundUpTo).toBe(before.length);
+    expect(reading.okUpTo).toBe(before.length);
   });
 
   // biome-ignore format: a table

@@ -70,21 +70,21 @@ describe('a dataset with all types', () => {
   });
 });
 
-const DEATH = 1_800_000_000_123;
-const DIES = `*3 $9 PEXPIREAT $1 k $13 ${DEATH}`;
+const EXPIRE_AT = 1_800_000_000_123;
+const PEXPIREAT = `*3 $9 PEXPIREAT $1 k $13 ${EXPIRE_AT}`;
 
 // biome-ignore format: a table
 test.each<[string, string[], string]>([
   ['a string',             ['SET k v'],                       '*3 $3 SET $1 k $1 v'],
   ['an integer',           ['SET k 12345'],                   '*3 $3 SET $1 k $5 12345'],
-  ['a volatile string',    [`SET k v PXAT ${DEATH}`],         `*3 $3 SET $1 k $1 v ${DIES}`],
+  ['a volatile string',    [`SET k v PXAT ${EXPIRE_AT}`],         `*3 $3 SET $1 k $1 v ${PEXPIREAT}`],
   ['a list',               ['RPUSH k a 1 b'],                 '*5 $5 RPUSH $1 k $1 a $1 1 $1 b'],
   ['a set of integers',    ['SADD k 300 -5'],                 '*4 $4 SADD $1 k $2 -5 $3 300'],
   ['a set',                ['SADD k a'],                      '*3 $4 SADD $1 k $1 a'],
   ['a hash',               ['HSET k f v g 2'],                '*6 $5 HMSET $1 k $1 f $1 v $1 g $1 2'],
   ['a sorted set',         ['ZADD k 0.5 a -inf b'],           '*6 $4 ZADD $1 k $4 -inf $1 b $3 0.5 $1 a'],
   ['an odd score',         ['ZADD k 0.1 a'],                  '*4 $4 ZADD $1 k $19 0.10000000000000001 $1 a'],
-  ['a volatile list', ['RPUSH k a', `PEXPIREAT k ${DEATH}`], `*3 $5 RPUSH $1 k $1 a ${DIES}`],
+  ['a volatile list', ['RPUSH k a', `PEXPIREAT k ${EXPIRE_AT}`], `*3 $5 RPUSH $1 k $1 a ${PEXPIREAT}`],
 ])('%s', (_, commands, expected) => {
   const server = quietServer();
   for (const command of commands) server.run(...command.split(' '));

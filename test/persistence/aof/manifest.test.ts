@@ -98,11 +98,11 @@ describe('parseManifest', () => {
     ['a number below zero',           'file a seq -1 type i\n',                       'order 1 file a seq -1 type i'],
     ['a lower seq after a comment', `${INCR}#\nfile a seq 1 type i\n`,           'order 3 file a seq 1 type i'],
     ['an unknown type',               'file a seq 1 type x\n',                        'type 1 file a seq 1 type x'],
-  ])('%s', (_, manifest, trouble) => {
+  ])('%s', (_, manifest, error) => {
     const result = parseManifest(Buffer.from(manifest, 'latin1'));
     if (result.ok) throw new Error('was read');
     const { why, lineNumber, line } = result.error;
-    expect(line === null ? why : `${why} ${lineNumber} ${line}`).toBe(trouble);
+    expect(line === null ? why : `${why} ${lineNumber} ${line}`).toBe(error);
   });
 
   test('describeManifestError returns the log lines of Redis', () => {

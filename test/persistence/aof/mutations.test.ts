@@ -10,7 +10,7 @@
 import { expect, test } from 'vitest';
 import { describeManifestError, formatManifest, parseManifest } from '../../../src/persistence/aof/manifest.js';
 import { seeded } from '../../golden/chance.mjs';
-import { type Chance, damage, pick, upTo } from '../fuzz/mutations.js';
+import { type RandomFn, damage, pick, upTo } from '../fuzz/mutations.js';
 import { aof, golden, readAof, record } from './files.js';
 
 const ROUNDS = Number(process.env.SEXTET_FUZZ ?? 150);
@@ -56,30 +56,30 @@ function firstDifference(a: Uint8Array, b: Uint8Array): number {
   return at;
 }
 
-function tryLog(chance: Chance): 'whole' | 'truncated' | 'corrupt' {
-  const log = pick(chance, LOGS);
-  const damaged = damage(log, chance);
-  const sizes = Array.from({ length: 5 }, () => 1 + upTo(chance, 40));
+function tryLog(random: RandomFn): 'whole' | 'truncated' | 'corrupt' {
+  const log = pick(random, LOGS);
+  const damaged = damage(log, random);
+  const sizes = Array.from({ length: 5 }, () => 1 + upTo(random, 40));
   const inPieces = readBack(damaged, sizes);
   const atOnce = readBack(damaged, [1e6]);
   expect(inPieces.damage).toEqual(atOnce.damage);
   expect(inPieces.bytes.equals(atOnce.bytes)).toBe(true);
 
-  const { reader, bytes, damage: trouble } = atOnce;
+  const { reader, bytes, damage: error } = atOnce;
   const same = firstDifference(log, damaged);
   const original = readBack(log, [1e6]).bytes;
   expect(original.subarray(0, bytes.length).equals(bytes) || same < bytes.length).toBe(true);
   if (!hasLeadingZeros(damaged)) expect(bytes.equals(damaged.subarray(0, bytes.length))).toBe(true);
-  if (same === damaged.length && trouble !== null) expect(trouble.why).toBe('truncated');
+  if (same === damaged.length && error !== null) expect(error.why).toBe('truncated');
 
   expect(reader.okUpTo).toBeLessThanOrEqual(damaged.length);
   expect(reader.validBeforeMulti).toBeLessThanOrEqual(reader.validUpTo);
   expect(reader.validBeforeMulti).toBeLessThanOrEqual(reader.okUpTo);
-  if (trouble === null) expect(reader.okUpTo).toBe(damaged.length);
+  if (error === null) expect(reader.okUpTo).toBe(damaged.length);
   const mended = readAof(damaged.subarray(0, reader.okUpTo), sizes);
   expect(mended.damage).toBeNull();
   expect(mended.reader.validUpTo).toBe(reader.validBeforeMulti);
-  return trouble === null ? 'whole' : trouble.why === 'truncated' ? 'truncated' : 'corrupt';
+  return error === null ? 'whole' : error.why === 'truncated' ? 'truncated' : 'corrupt';
 }
 
 test(
@@ -102,8 +102,8 @@ const MANIFESTS = [
   Buffer.from('# a comment\nfile b seq 2 type b\nfile x seq 1 type h\nfile y seq 2 type i\nfile z seq 30 type i\n'),
 ];
 
-function tryManifest(chance: Chance): 'read' | 'refused' {
-  const parsed = parseManifest(damage(pick(chance, MANIFESTS), chance));
+function tryManifest(random: RandomFn): 'read' | 'refused' {
+  const parsed = parseManifest(damage(pick(random, MANIFESTS), random));
   if (!parsed.ok) {
     expect(describeManifestError(parsed.error).length).toBeGreaterThan(1);
     return 'refused';

@@ -1,6 +1,4 @@
-/**
- * Libraries of functions in RDB files, in the base of an append-only file, and in what FUNCTION DUMP gives.
- */
+/** Function libraries in RDB files, AOF base files and FUNCTION DUMP payloads. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { splitArguments } from '../../../src/base/quoting.js';
@@ -30,8 +28,8 @@ function text(bytes: string): number[] {
   return [bytes.length, ...Buffer.from(bytes, 'latin1')];
 }
 
-describe('a file of redis-server 7.0.15', () => {
-  test.each(SIZES)('is loaded in pieces of %d, and written back to the byte', (size) => {
+describe('an RDB file from redis-server 7.0.15', () => {
+  test.each(SIZES)('loads in chunks of %d bytes and is written back identically', (size) => {
     const { server, loader } = startLoading();
     expect(feedAll(loader, golden.bytes, size).kind).toBe('done');
     expect(codesOf(loader.libraries).sort()).toEqual(CODES.map((code) => code.toString('latin1')).sort());
@@ -48,16 +46,16 @@ describe('a file of redis-server 7.0.15', () => {
     expect(Buffer.from(writer.take())).toEqual(golden.bytes);
   });
 
-  test('has keys, whatever stands in front of them', () => expect(peek(golden.bytes).content).toBe('keys'));
+  test('peek finds the keys after the libraries', () => expect(peek(golden.bytes).content).toBe('keys'));
 });
 
-describe('a file of a release candidate', () => {
+describe('a library in the 7.0 release-candidate format loads', () => {
   const name = text('mylib');
   const engine = text('LUA');
   const code = text('redis.register');
   test.each([
     ['without a description', [246, ...name, ...engine, 0, ...code]],
-    ['with one', [246, ...name, ...engine, 1, ...text('told of at length'), ...code]],
+    ['with a description', [246, ...name, ...engine, 1, ...text('told of at length'), ...code]],
   ])('%s', (_, bytes) => {
     for (const size of SIZES) {
       const { loader } = startLoading();
@@ -67,31 +65,31 @@ describe('a file of a release candidate', () => {
   });
 });
 
-describe('refused', () => {
+describe('an invalid library fails the load', () => {
   const twice = [245, ...text('#!lua name=a\n'), 245, ...text('#!lua name=a\nx')];
   // biome-ignore format: a table
   const cases: [string, number[], string][] = [
-    ['no first line',     [245, ...text('f')],                                 'Missing library metadata'],
+    ['no shebang line',   [245, ...text('f')],                                 'Missing library metadata'],
     ['another language',  [246, ...text('a'), ...text('js'), 0, ...text('f')], "Engine 'js' not found"],
-    ['one twice',         twice,                                               "Library 'a' already exists"],
+    ['a duplicate',       twice,                                               "Library 'a' already exists"],
     ['no string',         [245, 0x82],                                         'Invalid length.'],
     ['no length',         [246, ...text('a'), ...text('lua'), 0xc0, 1],        'Invalid length.'],
   ];
 
   test.each(cases)('%s', (_, bytes, reason) => {
-    const said = reason === 'Invalid length.' ? reason : `Failed loading library, ${reason}`;
+    const actual = reason === 'Invalid length.' ? reason : `Failed loading library, ${reason}`;
     for (const size of SIZES)
-      expect(feedAll(startLoading().loader, handMade(bytes), size)).toEqual({ kind: 'broken', reason: said });
+      expect(feedAll(startLoading().loader, handMade(bytes), size)).toEqual({ kind: 'broken', reason: actual });
   });
 
-  test('but where what is loaded replaces what is there, the last one counts', () => {
+  test('except for a duplicate with `replaces`, where the last one wins', () => {
     const { loader } = startLoading({ replaces: true });
     expect(feedAll(loader, handMade(twice), 1).kind).toBe('done');
     expect(codesOf(loader.libraries)).toEqual(['#!lua name=a\nx']);
   });
 });
 
-test('as commands: FUNCTION LOAD, in front of all keys', () => {
+test('the AOF writer emits FUNCTION LOAD before the keys', () => {
   const writer = new AofWriter(1_700_000_000);
   writer.begin();
   writer.library(Buffer.from('#!lua name=a\n\xff', 'latin1'));
@@ -102,13 +100,13 @@ test('as commands: FUNCTION LOAD, in front of all keys', () => {
   );
 });
 
-describe('a payload', () => {
+describe('a FUNCTION DUMP payload', () => {
   const dumps = new Dumps(quietServer().engine, { rdbcompression: true, sanitizeDumpPayload: 'no' });
   const libraries = new Libraries();
   for (const name of ['one', 'two']) libraries.load(libraryOf(name), 'append');
   const payload = dumps.payloadOfLibraries(libraries);
 
-  test('has the libraries of the file between its opcodes and a footer', () => {
+  test('round-trips the libraries', () => {
     expect(dumps.verify(Slice.of(Buffer.from(payload)))).toBe(true);
     const back = dumps.librariesOf(Slice.of(Buffer.from(payload)));
     if (typeof back === 'string') throw new Error(back);
@@ -118,9 +116,9 @@ describe('a payload', () => {
   test.each([
     ['a value', [0, 1, 97], 'given type is not a function'],
     ['a part', [245, 5, 35], 'Failed loading library payload'],
-    ['a wrong one', [245, 1, 35], 'Missing library metadata'],
-    ['one twice', [245, ...text('#!lua name=a\n'), 245, ...text('#!lua name=a\n')], "Library 'a' already exists"],
-  ])('of %s is none', (_, bytes, why) => {
+    ['an invalid one', [245, 1, 35], 'Missing library metadata'],
+    ['a duplicate', [245, ...text('#!lua name=a\n'), 245, ...text('#!lua name=a\n')], "Library 'a' already exists"],
+  ])('is rejected if it contains %s', (_, bytes, why) => {
     expect(dumps.librariesOf(Slice.of(Buffer.from([...bytes, ...Array<number>(10).fill(0)])))).toBe(why);
   });
 });

@@ -1,13 +1,13 @@
 /**
- * What the first line of a library may say, in the words of redis-server 7.0.15 (test/conformance/rdb/libraries.ts asks
- * it), and a collection of libraries.
+ * The library shebang line, with the errors of redis-server 7.0.15 (checked by test/conformance/rdb/libraries.ts), and
+ * the `Libraries` collection.
  */
 import { describe, expect, test } from 'vitest';
 import { Libraries } from '../../../src/persistence/functions/libraries.js';
 import { readLibrary } from '../../../src/persistence/functions/library.js';
 import { FIRST_LINES, libraryOf } from './samples.js';
 
-describe('the first line', () => {
+describe('readLibrary parses the shebang line', () => {
   test.each(FIRST_LINES)('%j', (code, expected) => {
     const read = readLibrary(Buffer.from(code, 'latin1'));
     expect(read.ok ? `+${read.library.name}` : `-${read.why}`).toBe(expected);
@@ -23,7 +23,7 @@ function some(...names: readonly string[]): Libraries {
 }
 
 describe('libraries', () => {
-  test('stand in the order in which they came, and what they take is counted', () => {
+  test('keep their load order and track their size', () => {
     const libraries = some('b', 'a', 'c');
     expect(namesOf(libraries)).toEqual(['b', 'a', 'c']);
     expect(libraries.size).toBe(3);
@@ -35,7 +35,7 @@ describe('libraries', () => {
     expect([libraries.size, libraries.bytes]).toEqual([0, 0]);
   });
 
-  test('of one name there is one: letters count as they are', () => {
+  test('have unique, case-sensitive names', () => {
     const libraries = some('a');
     const other = libraryOf('a', 'other');
     expect(libraries.load(other, 'append')).toEqual({ ok: false, why: "Library 'a' already exists" });
@@ -46,13 +46,13 @@ describe('libraries', () => {
     expect(libraries.bytes).toBe(2 + libraryOf('A').length + other.length);
   });
 
-  test('what is wrong replaces nothing', () => {
+  test('are not replaced by an invalid library', () => {
     const libraries = some('a');
     expect(libraries.load(Buffer.from('#!lua name=a'), 'replace').ok).toBe(false);
     expect(namesOf(libraries)).toEqual(['a']);
   });
 
-  test('join: all of them or none', () => {
+  test('join adds all libraries or none', () => {
     const libraries = some('a', 'b');
     expect(libraries.join(some('c', 'b'), 'append')).toBe('Library b already exists');
     expect(namesOf(libraries)).toEqual(['a', 'b']);

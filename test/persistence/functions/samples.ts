@@ -1,8 +1,6 @@
-/**
- * Libraries for tests: good ones, and first lines of all kinds with what redis-server 7.0.15 says of them.
- */
+/** Sample libraries, and shebang lines with the replies of redis-server 7.0.15. */
 
-/** With a function of its own name, so that redis-server takes any number of them. */
+/** The function name is derived from the library name, so that any number of these can be loaded together. */
 export function libraryOf(name: string, answer = 'x'): Buffer {
   return Buffer.from(`#!lua name=${name}\nredis.register_function('f_${name}', function() return '${answer}' end)`);
 }
@@ -11,7 +9,7 @@ const F = "\nredis.register_function('f', function() return 1 end)";
 const NAME_FORM =
   'Library names can only contain letters, numbers, or underscores(_) and must be at least one character long';
 
-/** The code, as latin1, and the name or the error of FUNCTION LOAD. */
+/** The code as latin1, and the reply to FUNCTION LOAD. */
 // biome-ignore format: a table
 export const FIRST_LINES: readonly (readonly [code: string, expected: string])[] = [
   [`#!lua name=mylib${F}`,                   '+mylib'],

@@ -1,9 +1,9 @@
 /**
- * RDB files and nodes.conf that were damaged: bits turned, the end lost, both.
+ * Fuzzes RDB files and nodes.conf with bit flips and truncation.
  *
- *   RDB          with its checksum a damaged file is never loaded: it is broken, or not complete. Without the checksum
- *                it may be; then what was loaded can be walked, and looking through it finds the same as loading
- *   nodes.conf   is refused with a reason, or is read; then what is written of it is read again as the same
+ *   RDB          with checksums on, a corrupt file never loads as different data. With checksums off it may load;
+ *                then the data must be iterable, and the inspector must agree with the loader
+ *   nodes.conf   is rejected with a reason, or parses and then round-trips
  */
 import { viewOf } from '../../../src/base/bytes.js';
 import { Crc64 } from '../../../src/base/crc64.js';
@@ -15,18 +15,23 @@ import { contentOf } from '../content.js';
 import type { FeedResult } from '../../../src/persistence/load-types.js';
 import { RdbLoader } from '../../../src/persistence/rdb-reader.js';
 import { feedAll } from '../files.js';
-import { type Chance, damage, pick, upTo } from './mutations.js';
+import { type RandomFn, damage, pick, upTo } from './mutations.js';
 import { payloads } from './payloads.js';
 
 const PIECES = [64, 1000, 1 << 20];
-/** Few databases: all slots of each are walked. */
+/** Kept small because every slot of each database is iterated. */
 const DATABASES = 4;
-/** What stops loading, and not who only looks. */
-const EXCUSES = ['RDB has duplicated key', 'cannot be loaded', 'FATAL: Data file was created', 'module data'];
+/** Errors that the loader reports but the inspector does not. */
+const LOADER_ONLY_ERRORS = [
+  'RDB has duplicated key',
+  'cannot be loaded',
+  'FATAL: Data file was created',
+  'module data',
+];
 
-/** An inspector makes an arena of its own, which takes longer than all the rest. */
+/** Inspect only every nth round, because creating the inspector's arena is slower than everything else. */
 const INSPECTED_EACH = 8;
-/** Directories of databases stay when their keys go. */
+/** A database keeps its slot directory after its keys are deleted. */
 const KEPT_BYTES = DATABASES * (1 << 18);
 
 interface Loaded {
@@ -38,18 +43,18 @@ interface Loaded {
 interface FilesTried {
   broken: number;
   incomplete: number;
-  /** Loaded although damaged: only without a checksum, or where no bit was turned. */
+  /** Files that loaded despite the mutation: checksums were off, or no bit was changed. */
   loaded: number;
   longestMs: number;
 }
 
-/** One as 7.0 writes it, one of its release candidates. */
+/** One library in the 7.0 format and one in the release-candidate format. */
 const LIBRARIES = Buffer.concat([
   Buffer.from([245, 17, ...Buffer.from('#!lua name=one\nxy')]),
   Buffer.from([246, 3, ...Buffer.from('two'), 3, ...Buffer.from('lua'), 1, 1, 100, 2, 120, 121]),
 ]);
 
-/** A file with libraries, and a key of every form, in two databases, some of which die. */
+/** A file with libraries and a key of every encoding in two databases. Some keys are volatile. */
 function fileOfEverything(): Buffer {
   const aux = Buffer.from([250, 9, ...Buffer.from('redis-ver'), 6, ...Buffer.from('7.0.15')]);
   const keys = payloads().map(([, body], i) => {
@@ -74,42 +79,44 @@ export class FileFuzz {
   constructor() {
     this.server.engine.observer = null;
     const { kind, reason, content } = this.load(this.file, true, 1 << 20);
-    if (kind !== 'done') throw new Error(`the file itself is ${kind}: ${reason}`);
+    if (kind !== 'done') throw new Error(`the unmodified file does not load (${kind}): ${reason}`);
     this.whole = content;
   }
 
   round(seed: number): void {
-    const chance = seeded(seed);
-    const bytes = damage(this.file, chance);
-    const checksum = chance() < 0.5;
-    const loaded = this.load(bytes, checksum, pick(chance, PIECES));
+    const random = seeded(seed);
+    const bytes = damage(this.file, random);
+    const checksum = random() < 0.5;
+    const loaded = this.load(bytes, checksum, pick(random, PIECES));
     if (loaded.kind === 'broken') this.tried.broken++;
     else if (loaded.kind === 'more') this.tried.incomplete++;
     else this.tried.loaded++;
     if (checksum && loaded.kind === 'done' && loaded.content !== this.whole)
-      throw new Error(`seed ${seed}: other data`);
-    if (seed % INSPECTED_EACH === 0) this.compare(bytes, checksum, chance, seed, loaded);
+      throw new Error(`seed ${seed}: a corrupt file loaded with different data`);
+    if (seed % INSPECTED_EACH === 0) this.compare(bytes, checksum, random, seed, loaded);
   }
 
-  private compare(bytes: Uint8Array, checksum: boolean, chance: Chance, seed: number, loaded: Loaded): void {
-    const seen = feedAll(new RdbInspector(NOBODY, checksum, 0), bytes, pick(chance, PIECES));
-    // Whoever loads waits for the key of a value of no known type.
+  private compare(bytes: Uint8Array, checksum: boolean, random: RandomFn, seed: number, loaded: Loaded): void {
+    const seen = feedAll(new RdbInspector(NOOP_VISITOR, checksum, 0), bytes, pick(random, PIECES));
+    // The loader waits for the key name before it reports an unknown type.
     const isEarly = loaded.kind === 'more' && seen.kind === 'broken' && seen.reason.startsWith('Invalid object type');
-    const isExcused = isEarly || EXCUSES.some((words) => loaded.reason.includes(words));
+    const isExcused = isEarly || LOADER_ONLY_ERRORS.some((words) => loaded.reason.includes(words));
     if (seen.kind !== loaded.kind && !isExcused)
-      throw new Error(`seed ${seed}: loading says ${loaded.kind} ${loaded.reason}, looking says ${seen.kind}`);
+      throw new Error(
+        `seed ${seed}: the loader returned ${loaded.kind} ${loaded.reason}, but the inspector ${seen.kind}`,
+      );
   }
 
   private load(bytes: Uint8Array, checksum: boolean, size: number): Loaded {
     const { engine } = this.server;
     for (let i = 0; i < DATABASES; i++) engine.database(i).clear();
-    if (engine.arena.used > KEPT_BYTES) throw new Error(`${engine.arena.used} bytes are left behind`);
+    if (engine.arena.used > KEPT_BYTES) throw new Error(`${engine.arena.used} bytes leaked`);
     const startedAt = performance.now();
     const loader = new RdbLoader(engine, { checksum, now: 0, isPrimary: true });
     const fed = feedAll(loader, bytes, size);
     loader.abandon();
     this.tried.longestMs = Math.max(this.tried.longestMs, performance.now() - startedAt);
-    // Where a checksum stopped it, nobody is going to see what was loaded before.
+    // After a failed load with checksums on, the partial data is never served.
     const isSeen = fed.kind === 'done' || !checksum;
     const codes = [...loader.libraries.all].map(({ code }) => Buffer.from(code).toString('latin1'));
     const keys = isSeen ? contentOf(this.server.engine).map((each) => [...each].sort()) : [];
@@ -119,7 +126,7 @@ export class FileFuzz {
 }
 
 const nothing = (): void => {};
-const NOBODY: Visitor = {
+const NOOP_VISITOR: Visitor = {
   aux: nothing,
   database: nothing,
   key: nothing,
@@ -134,41 +141,41 @@ export class ConfFuzz {
   constructor(private readonly files: readonly Uint8Array[]) {}
 
   round(seed: number): void {
-    const chance = seeded(seed);
-    const file = pick(chance, this.files);
-    const bytes = pick(chance, CONF_DAMAGES)(file, chance);
+    const random = seeded(seed);
+    const file = pick(random, this.files);
+    const bytes = pick(random, CONF_DAMAGES)(file, random);
     const read = parseNodesConf(bytes);
     if (!read.ok) {
       this.tried.refused++;
-      if (describeConfFault(read.fault) === '') throw new Error(`seed ${seed}: refused without a word`);
+      if (describeConfFault(read.fault) === '') throw new Error(`seed ${seed}: rejected without a message`);
       return;
     }
     this.tried.read++;
     const written = formatNodesConf(read.saved);
     const again = parseNodesConf(Buffer.from(written, 'latin1'));
-    if (!again.ok) throw new Error(`seed ${seed}: what was written is refused: ${describeConfFault(again.fault)}`);
-    if (formatNodesConf(again.saved) !== written) throw new Error(`seed ${seed}: written otherwise the second time`);
+    if (!again.ok) throw new Error(`seed ${seed}: the formatted file is rejected: ${describeConfFault(again.fault)}`);
+    if (formatNodesConf(again.saved) !== written) throw new Error(`seed ${seed}: the file does not round-trip`);
   }
 }
 
-const CONF_DAMAGES: readonly ((bytes: Uint8Array, chance: Chance) => Uint8Array)[] = [
+const CONF_DAMAGES: readonly ((bytes: Uint8Array, random: RandomFn) => Uint8Array)[] = [
   damage,
   withOtherDigit,
   withRepetition,
-  (bytes, chance) => withRepetition(damage(bytes, chance), chance),
+  (bytes, random) => withRepetition(damage(bytes, random), random),
 ];
 
-/** A digit becomes another one: most of the file are numbers. */
-function withOtherDigit(bytes: Uint8Array, chance: Chance): Uint8Array {
+/** Changes one digit, since the file consists mostly of numbers. */
+function withOtherDigit(bytes: Uint8Array, random: RandomFn): Uint8Array {
   const changed = Uint8Array.from(bytes);
-  const at = changed.findIndex((byte, i) => i >= chance() * changed.length && byte >= 0x30 && byte <= 0x39);
-  if (at >= 0) changed[at] = 0x30 + upTo(chance, 10);
+  const at = changed.findIndex((byte, i) => i >= random() * changed.length && byte >= 0x30 && byte <= 0x39);
+  if (at >= 0) changed[at] = 0x30 + upTo(random, 10);
   return changed;
 }
 
-/** A shorter text over a longer one, or a page of the disk that came twice. */
-function withRepetition(bytes: Uint8Array, chance: Chance): Uint8Array {
-  const at = upTo(chance, bytes.length);
-  const from = upTo(chance, bytes.length);
+/** Simulates a short write over a longer file, or a duplicated disk page. */
+function withRepetition(bytes: Uint8Array, random: RandomFn): Uint8Array {
+  const at = upTo(random, bytes.length);
+  const from = upTo(random, bytes.length);
   return Buffer.concat([bytes.subarray(0, at), bytes.subarray(from)]);
 }

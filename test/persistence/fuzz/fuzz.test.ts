@@ -1,5 +1,5 @@
 /**
- * Damaged files and forged payloads, a few of them each time; as many as wanted with
+ * A short fuzz run over corrupt files and payloads. For a longer run:
  *
  *   SEXTET_FUZZ=100000 npx vitest run --project unit test/persistence/fuzz
  *   npx tsx test/conformance/rdb/fuzz.ts restore 1000000
@@ -12,7 +12,7 @@ import { RestoreFuzz } from './restore-fuzz.js';
 const ROUNDS = Number(process.env.SEXTET_FUZZ ?? 200);
 const CONF = new URL('../../golden/nodes-conf/', import.meta.url);
 
-test('RDB files: refused, or the same data', () => {
+test('a mutated RDB file is rejected or loads the same data', () => {
   const fuzz = new FileFuzz();
   for (let seed = 1; seed <= ROUNDS; seed++) fuzz.round(seed);
   const { broken, incomplete, loaded } = fuzz.tried;
@@ -20,7 +20,7 @@ test('RDB files: refused, or the same data', () => {
   expect(Math.min(broken, incomplete, loaded)).toBeGreaterThan(0);
 }, 3_600_000);
 
-test('payloads of RESTORE: refused, or as good as any value', () => {
+test('a mutated RESTORE payload is rejected or yields a valid value', () => {
   const fuzz = new RestoreFuzz();
   for (let seed = 1; seed <= ROUNDS; seed++) fuzz.round(seed);
   const tried = [...fuzz.tried.values()];
@@ -28,7 +28,7 @@ test('payloads of RESTORE: refused, or as good as any value', () => {
   expect(tried.some(({ accepted }) => accepted > 0) && tried.every(({ refused }) => refused > 0)).toBe(true);
 }, 3_600_000);
 
-test('nodes.conf: refused with a reason, or written back as it was read', () => {
+test('a mutated nodes.conf is rejected with a reason or round-trips', () => {
   const names = readdirSync(CONF).filter((name) => name.endsWith('.conf'));
   const fuzz = new ConfFuzz(names.map((name) => readFileSync(new URL(name, CONF))));
   for (let seed = 1; seed <= ROUNDS; seed++) fuzz.round(seed);

@@ -1,7 +1,7 @@
 /**
- * Payloads of RESTORE for every form a value may have in an RDB file: those that are written today, and those of old.
+ * RESTORE payloads for every current and legacy RDB encoding.
  *
- *   PAYLOADS()  → [['hash-ziplist', body], …]       a body is type and value; `sealed` puts version and checksum behind
+ *   payloads()  → [['hash-ziplist', body], …]       a body is the type and value; `sealed` adds version and checksum
  */
 import { viewOf } from '../../../src/base/bytes.js';
 import { Crc64 } from '../../../src/base/crc64.js';
@@ -13,7 +13,7 @@ import { goldenFile, quietServer, startLoading } from '../files.js';
 const VERSION = [10, 0];
 const FOOTER_BYTES = 10;
 
-/** A body with the footer that belongs to it. */
+/** Appends a valid footer to a body. */
 export function sealed(body: Uint8Array, version = VERSION): Uint8Array {
   const bytes = Uint8Array.from([...body, ...version, 0, 0, 0, 0, 0, 0, 0, 0]);
   const crc = new Crc64();
@@ -22,7 +22,7 @@ export function sealed(body: Uint8Array, version = VERSION): Uint8Array {
   return bytes;
 }
 
-/** The limits under which payloads are made and taken: small, so that a few elements make something big. */
+/** Small encoding limits, so that a few elements produce the large encodings. */
 export const LIMITS = {
   hashMaxListpackEntries: 6,
   zsetMaxListpackEntries: 6,
@@ -55,7 +55,7 @@ const SCORES = ['1', '2', '2.5', '-inf', 'inf', '3e300', '0', '-7', '10000000', 
 const pairs = (names: readonly string[], values: readonly string[]) => names.flatMap((name, i) => [name, values[i]!]);
 const scored = (names: readonly string[]) => names.flatMap((name, i) => [SCORES[i]!, name]);
 
-/** Commands that make the key k, each in another form. */
+/** Commands that create the key k, each with a different encoding. */
 const MADE_BY: readonly (readonly [name: string, ...command: string[]])[] = [
   ['string', 'SET', 'k', 'hello'],
   ['string, integer', 'SET', 'k', '12345'],
@@ -71,7 +71,7 @@ const MADE_BY: readonly (readonly [name: string, ...command: string[]])[] = [
   ['zset-v2', 'ZADD', 'k', ...scored(TEXTS)],
 ];
 
-/** Streams of redis-server: small nodes, groups, pending entries. */
+/** Streams from redis-server with small nodes, groups and pending entries. */
 const STREAMS = ['one', 'many', 'far', 'empty', 'work'];
 
 function streamPayloads(): [name: string, body: Uint8Array][] {
@@ -111,7 +111,7 @@ function length(n: number): Buffer {
 const string = (bytes: Uint8Array | string): Buffer =>
   Buffer.concat([length(bytes.length), Buffer.from(bytes as string)]);
 
-/** A value in the form that Redis 2.2 to 6.2 gave it, or that 7.2 gives it. */
+/** Values in the encodings of Redis 2.2 to 6.2, and of 7.2. */
 const OTHERS: readonly (readonly [type: number, ...value: Buffer[]])[] = [
   [TYPE.LIST, length(TEXTS.length), ...TEXTS.map(string)],
   [TYPE.ZSET, length(5), ...FEW.flatMap((text, i) => [string(text), string(`${i}.5`)]), string('n'), Buffer.of(255)],
@@ -123,7 +123,7 @@ const OTHERS: readonly (readonly [type: number, ...value: Buffer[]])[] = [
   [TYPE.SET_LISTPACK, string(listpack(FEW))],
 ];
 
-/** Head, short texts with the size of each behind it, end. */
+/** Encodes short strings as a listpack. */
 function listpack(texts: readonly string[]): Buffer {
   const entries = texts.map((text) =>
     Buffer.concat([Buffer.of(0x80 + text.length), Buffer.from(text), Buffer.of(text.length + 1)]),
@@ -134,7 +134,7 @@ function listpack(texts: readonly string[]): Buffer {
   return Buffer.concat([head, ...entries, Buffer.of(255)]);
 }
 
-/** A ziplist in which texts that are integers are kept as integers, as Redis did. */
+/** Encodes a ziplist, storing numeric strings as integers as Redis did. */
 export function ziplist(texts: readonly string[]): Buffer {
   return ziplistOf(...texts.map((text) => (isInteger(text) ? BigInt(text) : text)));
 }
@@ -153,7 +153,7 @@ function zipmap(texts: readonly string[]): Buffer {
       head[0] = 254;
       head.writeUInt32LE(bytes.length, 1);
     }
-    return Buffer.concat([head, Buffer.alloc(i % 2), bytes]); // a value says how many bytes behind it are free: none
+    return Buffer.concat([head, Buffer.alloc(i % 2), bytes]); // a value has a free-bytes count, here 0
   });
   return Buffer.concat([Buffer.of(texts.length / 2), ...parts, Buffer.of(255)]);
 }

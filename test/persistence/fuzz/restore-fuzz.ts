@@ -1,13 +1,13 @@
 /**
- * Payloads that were tampered with are given to RESTORE; what is accepted is used as any value, and must stay sound.
+ * Fuzzes RESTORE with mutated payloads. An accepted value must behave like any other value.
  *
- *   tamper ▸ RESTORE ─ refused ─▶ next            nothing may be thrown, and no byte of memory may be lost
- *               └ accepted ▸ walk, copy, digest ▸ a few random commands ▸ the same again ▸ DEL
+ *   mutate ▸ RESTORE ─ rejected ─▶ next           nothing may throw, and no memory may leak
+ *               └ accepted ▸ iterate, copy, digest ▸ a few random commands ▸ check again ▸ DEL
  */
 import { seeded } from '../../golden/chance.mjs';
 import type { Commander } from '../../support/commander.js';
-import { holdingOf } from '../content.js';
-import { type Chance, pick, tamper, upTo } from './mutations.js';
+import { describeValue } from '../content.js';
+import { type RandomFn, pick, tamper, upTo } from './mutations.js';
 import { payloads, sealed, smallServer } from './payloads.js';
 
 export interface Tried {
@@ -15,7 +15,7 @@ export interface Tried {
   accepted: number;
 }
 
-/** Words: m member or value, n number, i index, s score. The key is k. */
+/** Placeholders: m is a member or value, n a number, i an index and s a score. The key is k. */
 const TRAFFIC: ReadonlyMap<string, readonly string[]> = new Map(
   [
     ['string', 'GET, STRLEN, APPEND m, INCR, SETRANGE n m, GETRANGE i i, INCRBYFLOAT 1.5, GETDEL'],
@@ -60,20 +60,20 @@ export class RestoreFuzz {
   private readonly base: number;
 
   constructor() {
-    this.server.run('SET', 'stays', 'v'); // the database has its directory from now on
+    this.server.run('SET', 'stays', 'v'); // allocates the database's slot directory
     this.base = this.server.engine.arena.used;
   }
 
-  /** One payload; throws where something is wrong with what came of it. */
+  /** Tests one payload and throws if a check fails. */
   round(seed: number): void {
-    const chance = seeded(seed);
-    const [name, body] = pick(chance, this.bodies);
+    const random = seeded(seed);
+    const [name, body] = pick(random, this.bodies);
     const tried = this.tried.get(name) ?? { refused: 0, accepted: 0 };
     this.tried.set(name, tried);
     try {
-      if (this.restore(sealed(tamper(body, chance)))) {
+      if (this.restore(sealed(tamper(body, random)))) {
         tried.accepted++;
-        this.use(chance);
+        this.use(random);
       } else tried.refused++;
       this.expectNothingLeft();
     } catch (error) {
@@ -84,44 +84,45 @@ export class RestoreFuzz {
   private restore(payload: Uint8Array, key = 'k'): boolean {
     const reply = this.server.run('RESTORE', key, '0', payload, 'REPLACE');
     if (reply === '+OK\r\n') return true;
-    if (reply !== '-ERR Bad data format\r\n') throw new Error(`RESTORE said ${reply}`);
+    if (reply !== '-ERR Bad data format\r\n') throw new Error(`RESTORE replied ${reply}`);
     return false;
   }
 
-  private use(chance: Chance): void {
+  private use(random: RandomFn): void {
     const { server } = this;
-    this.expectSound();
+    this.expectValid();
     const type = server.run('TYPE', 'k').trim().slice(1);
     const commands = [...(TRAFFIC.get(type) ?? []), ...(TRAFFIC.get(`more of ${type}`) ?? [])];
-    if (commands.length === 0) throw new Error(`a value of type ${type}`);
-    for (let n = upTo(chance, 6); n > 0; n--) {
-      const command = chance() < 0.85 ? pick(chance, commands) : pick(chance, ANY);
-      const reply = server.run(...wordsOf(command, chance));
+    if (commands.length === 0) throw new Error(`no commands for type ${type}`);
+    for (let n = upTo(random, 6); n > 0; n--) {
+      const command = random() < 0.85 ? pick(random, commands) : pick(random, ANY);
+      const reply = server.run(...argsOf(command, random));
       if (!reply.endsWith('\r\n')) throw new Error(`${command} said ${reply}`);
     }
-    server.run('PERSIST', 'k'); // a copy has no time of death
-    if (server.run('EXISTS', 'k') === ':1\r\n') this.expectSound();
+    server.run('PERSIST', 'k'); // the copy has no TTL
+    if (server.run('EXISTS', 'k') === ':1\r\n') this.expectValid();
   }
 
-  /** Two ways to look at it say the same, and a copy is equal to it. */
-  private expectSound(): void {
+  /** Checks that the value is self-consistent and equal to its DUMP/RESTORE copy. */
+  private expectValid(): void {
     const { server } = this;
     const content = contentOf(server, 'k');
     const digest = server.run('DEBUG', 'DIGEST-VALUE', 'k');
     const reply = server.runBytes(['DUMP', 'k']);
-    if (!this.restore(reply.subarray(reply.indexOf('\n') + 1, -2), 'c')) throw new Error('its copy is refused');
+    if (!this.restore(reply.subarray(reply.indexOf('\n') + 1, -2), 'c'))
+      throw new Error('RESTORE rejected the DUMP of the value');
     if (contentOf(server, 'c') !== content) throw new Error(`the copy of ${content} is ${contentOf(server, 'c')}`);
-    // What becomes small on its way loses the sign of a zero, as with redis.
+    // As in Redis, a score of -0 loses its sign when the set converts to a listpack.
     const isAlike = server.run('OBJECT', 'ENCODING', 'c') === server.run('OBJECT', 'ENCODING', 'k');
     if (isAlike && server.run('DEBUG', 'DIGEST-VALUE', 'c') !== digest)
-      throw new Error(`the copy of ${content} has another digest`);
+      throw new Error(`the copy of ${content} has a different digest`);
     expectCount(server, content);
   }
 
   private expectNothingLeft(): void {
     const { engine } = this.server;
     this.server.run('DEL', 'k', 'c');
-    if (engine.arena.used !== this.base) throw new Error(`${engine.arena.used - this.base} bytes are left behind`);
+    if (engine.arena.used !== this.base) throw new Error(`${engine.arena.used - this.base} bytes leaked`);
   }
 }
 
@@ -129,7 +130,7 @@ function contentOf(server: Commander, key: string): string {
   const { db } = server;
   const bytes = Buffer.from(key);
   const e = db.peekBytes(bytes, new DataView(bytes.buffer, bytes.byteOffset, bytes.length), 0, bytes.length);
-  return holdingOf(db, e);
+  return describeValue(db, e);
 }
 
 const COUNTERS: ReadonlyMap<string, readonly [count: string, ...all: string[]]> = new Map([
@@ -140,14 +141,15 @@ const COUNTERS: ReadonlyMap<string, readonly [count: string, ...all: string[]]> 
   ['stream', ['XLEN', 'XRANGE', 'k', '-', '+']],
 ]);
 
-/** What a collection says of its size is how many there are; a sorted set is sorted. */
+/** Checks that a collection's size matches its elements, and that a sorted set is sorted. */
 function expectCount(server: Commander, content: string): void {
   const [type = ''] = content.split(' ', 1);
   const [count, ...all] = COUNTERS.get(type) ?? [];
   if (count === undefined) return;
-  const said = server.run(count, 'k').slice(1);
+  const actual = server.run(count, 'k').slice(1);
   const found = server.run(...all);
-  if (!found.startsWith(`*${said}`)) throw new Error(`${count} is ${said.trim()}, but there are ${found.slice(1, 12)}`);
+  if (!found.startsWith(`*${actual}`))
+    throw new Error(`${count} is ${actual.trim()}, but there are ${found.slice(1, 12)}`);
   if (type !== 'zset') return;
   const scores = server
     .run('ZRANGE', 'k', '0', '-1', 'WITHSCORES')
@@ -159,10 +161,10 @@ function expectCount(server: Commander, content: string): void {
     throw new Error(`not in order: ${scores}`);
 }
 
-/** The key stands behind the command, but for commands of several keys. */
-function wordsOf(template: string, chance: Chance): string[] {
+/** Builds the arguments. The key follows the command name, except in multi-key commands. */
+function argsOf(template: string, random: RandomFn): string[] {
   const [name = '', ...rest] = template.split(' ');
-  const words = rest.map((word) => fill(word, chance));
+  const words = rest.map((word) => fill(word, random));
   if (name === 'OBJECT') return ['OBJECT', 'ENCODING', 'k'];
   if (name === 'COPY' || name === 'RENAME') return name === 'COPY' ? [name, 'k', 'c', 'REPLACE'] : [name, 'k', 'k'];
   if (name === 'SINTERCARD') return [name, '1', 'k'];
@@ -170,9 +172,9 @@ function wordsOf(template: string, chance: Chance): string[] {
   return [name, 'k', ...words];
 }
 
-function fill(word: string, chance: Chance): string {
-  if (word === 'm') return pick(chance, MEMBERS);
-  if (word === 's') return pick(chance, SCORES);
-  if (word === 'n') return String(upTo(chance, 20));
-  return word === 'i' ? String(upTo(chance, 12) - 6) : word;
+function fill(word: string, random: RandomFn): string {
+  if (word === 'm') return pick(random, MEMBERS);
+  if (word === 's') return pick(random, SCORES);
+  if (word === 'n') return String(upTo(random, 20));
+  return word === 'i' ? String(upTo(random, 12) - 6) : word;
 }

@@ -1,6 +1,5 @@
 /**
- * Looking through RDB files: what redis-server wrote in any split, values that are only passed over, and at what it
- * was when the bytes turned out to be broken or too few.
+ * The RDB inspector: files from redis-server in any chunking, skipped module data, and the step reported for an error.
  */
 import { describe, expect, test, vi } from 'vitest';
 import { type FoundKey, RdbInspector, type Visitor } from '../../../src/persistence/inspect/inspector.js';
@@ -8,10 +7,10 @@ import { RdbInput } from '../../../src/persistence/rdb-input.js';
 import type { Database } from '../../../src/keyspace/database.js';
 import { feedAll, goldenFile, handMade } from '../files.js';
 
-const KEY_A = [0, 1, 97, 1, 120]; // the string x under the key a
-const MODULE_ID = [0x81, ...Buffer.from('00100000000ffc01', 'hex')]; // of ABAAAAAP_
+const KEY_A = [0, 1, 97, 1, 120]; // key a with the string value x
+const MODULE_ID = [0x81, ...Buffer.from('00100000000ffc01', 'hex')]; // module type ABAAAAAP_
 
-/** Writes down what it is shown, a line each. */
+/** Records each visitor call as a line. */
 class Notes implements Visitor {
   readonly lines: string[] = [];
   readonly found: FoundKey[] = [];
@@ -37,9 +36,11 @@ class Notes implements Visitor {
 
   private note(what: string, found: FoundKey): void {
     const { database, key, rdbType, offset, bytes, expireAt, idleSeconds, frequency } = found;
-    const said = [expireAt, idleSeconds, frequency].join(' ').trim();
+    const actual = [expireAt, idleSeconds, frequency].join(' ').trim();
     this.found.push({ ...found, key: Uint8Array.from(key) });
-    this.lines.push(`${offset}+${bytes} ${what} ${database} ${Buffer.from(key).toString('latin1')} ${rdbType} ${said}`);
+    this.lines.push(
+      `${offset}+${bytes} ${what} ${database} ${Buffer.from(key).toString('latin1')} ${rdbType} ${actual}`,
+    );
   }
 }
 
@@ -50,18 +51,18 @@ function inspect(bytes: Uint8Array, size = 1 << 20) {
   return { notes, inspector, fed };
 }
 
-describe.each(['seven.rdb', 'lfu.rdb', 'strange.rdb', 'libraries.rdb'])('%s of redis-server 7.0.15', (name) => {
+describe.each(['seven.rdb', 'lfu.rdb', 'strange.rdb', 'libraries.rdb'])('%s from redis-server 7.0.15', (name) => {
   const { bytes } = goldenFile(name);
   const whole = inspect(bytes);
 
-  test.each([1, 2, 7, 64, 1000])('fed by %i bytes', (size) => {
+  test.each([1, 2, 7, 64, 1000])('gives the same result in chunks of %i bytes', (size) => {
     const { notes, inspector, fed } = inspect(bytes, size);
     expect(fed).toEqual({ kind: 'done', rest: 0 });
     expect(notes.lines).toEqual(whole.notes.lines);
     expect(inspector.bytesLoaded).toBe(bytes.length);
   });
 
-  test('keys follow one another without a gap, but for what stands between', () => {
+  test('key offsets and sizes are contiguous, except at a SELECTDB', () => {
     const { found } = whole.notes;
     const gaps = found.slice(1).map(({ offset }, i) => offset - found[i]!.offset - found[i]!.bytes);
     expect(gaps.filter((gap) => gap !== 0).every((gap) => gap >= 5)).toBe(true); // SELECTDB n RESIZEDB n n
@@ -69,7 +70,7 @@ describe.each(['seven.rdb', 'lfu.rdb', 'strange.rdb', 'libraries.rdb'])('%s of r
   });
 });
 
-test('functions are told by name, and an empty stream is a key', () => {
+test('libraries are reported by name, and an empty stream counts as a key', () => {
   expect(inspect(goldenFile('strange.rdb').bytes).notes.lines.slice(5)).toEqual([
     '155 function tools',
     '157 database 0',
@@ -81,15 +82,15 @@ test('functions are told by name, and an empty stream is a key', () => {
   ]);
 });
 
-describe('passed over', () => {
+describe('reports and skips', () => {
   const text = [5, 3, 97, 98, 99];
   // biome-ignore format: a table
   const cases: [string, number[], string][] = [
     ['a module\'s value',         [7, 1, 115, ...MODULE_ID, 1, 5, 2, 0x41, 0, 3, 0, 0, 0, 0, 4, 0, 0, 0, 0, 0, 0, 0, 0, ...text, 0],                           'ABAAAAAP_ of null, 0 s 7'],
     ['a module\'s value of none', [7, 1, 115, ...MODULE_ID, 0],                                                                                                'ABAAAAAP_ of null, 0 s 7'],
-    ['what a module keeps aside', [247, ...MODULE_ID, 2, 2, ...text, 0],                                                                                       'module ABAAAAAP_'],
+    ['module aux data', [247, ...MODULE_ID, 2, 2, ...text, 0],                                                                                       'module ABAAAAAP_'],
     ['functions',                 [245, 16, ...Buffer.from('#!lua name=mine\n')],                                                                              'function mine'],
-    ['functions of old',          [246, 4, ...Buffer.from('mine'), 3, ...Buffer.from('lua'), 1, 1, 100, 1, 120],                                               'function mine'],
+    ['pre-GA functions',          [246, 4, ...Buffer.from('mine'), 3, ...Buffer.from('lua'), 1, 1, 100, 1, 120],                                               'function mine'],
   ];
 
   test.each(cases)('%s', (_, bytes, line) => {
@@ -104,9 +105,9 @@ describe('passed over', () => {
 
 describe.each([
   ['its value', [7, 1, 115, ...MODULE_ID]],
-  ['what it keeps aside', [247, ...MODULE_ID, 2, 2]],
+  ['the aux data', [247, ...MODULE_ID, 2, 2]],
 ])('%s of a module', (_, head) => {
-  test('is read once, however many parts and pieces it has', () => {
+  test('is read only once, even across many chunks', () => {
     const parts = 20_000;
     const part = [5, 20, ...Buffer.alloc(20, 'x')];
     const file = handMade([...head, ...Array<number[]>(parts).fill(part).flat(), 0], KEY_A);
@@ -119,26 +120,26 @@ describe.each([
   });
 });
 
-test('a collection without members, and a database that no server has', () => {
+test('reports an empty collection and accepts any database index', () => {
   const { notes, fed } = inspect(handMade([254, 0x80, 0, 1, 0, 0], [2, 1, 98, 0], KEY_A));
   expect(fed.kind).toBe('done');
   expect(notes.lines).toEqual(['15 database 65536', '15+4 empty 65536 b 2 ', '19+5 key 65536 a 0 ']);
 });
 
-describe('what was being read', () => {
+describe('the step and key reported for an error in', () => {
   const MAGIC = Buffer.from('REDIS0010');
   // biome-ignore format: a table
   const cases: [string, number[], 'more' | 'broken', string, string | null, number][] = [
-    // the bytes                               ended or broken                        at the key  so much was read
+    // bytes                                      result    step                 key   bytes read
     ['nothing',         [],                              'more',   'read-type',         null, 9],
     ['a time',          [252, 1, 2],                     'more',   'read-expire',       null, 9],
     ['seconds',         [253, 1],                        'more',   'read-expire',       null, 9],
     ['a database',      [254, 0xc0],                     'broken', 'read-len',          null, 11],
     ['sizes',           [251, 1],                        'more',   'read-len',          null, 9],
-    ['facts',           [250, 1, 97],                    'more',   'read-aux',          null, 9],
-    ['a module aside',  [247, 0x81],                     'more',   'read-module-aux',   null, 9],
-    ['more of it',      [247, ...MODULE_ID, 2, 2, 5, 9], 'more',   'read-module-aux',   null, 22],
-    ['no such part',    [247, ...MODULE_ID, 2, 2, 9],    'broken', 'read-module-aux',   null, 22],
+    ['an aux field',    [250, 1, 97],                    'more',   'read-aux',          null, 9],
+    ['a module ID',     [247, 0x81],                     'more',   'read-module-aux',   null, 9],
+    ['module aux data', [247, ...MODULE_ID, 2, 2, 5, 9], 'more',   'read-module-aux',   null, 22],
+    ['a module opcode', [247, ...MODULE_ID, 2, 2, 9],    'broken', 'read-module-aux',   null, 22],
     ['functions',       [245, 5],                        'more',   'read-functions',    null, 9],
     ['old functions',   [246, 5],                        'more',   'read-functions',    null, 9],
     ['wrong functions', [245, 1, 120],                   'broken', 'read-functions',    null, 12],
@@ -146,12 +147,12 @@ describe('what was being read', () => {
     ['a value',         [0, 1, 97, 5, 98],               'more',   'read-object-value', 'a',  10],
     ['a broken value',  [16, 1, 97, 3, 98, 98, 98],      'broken', 'read-object-value', 'a',  16],
     ['an element',      [2, 1, 97, 2, 1, 98],            'more',   'read-object-value', 'a',  15],
-    ['one twice',       [2, 1, 97, 2, 1, 98, 1, 98],     'broken', 'read-object-value', 'a',  17],
+    ['a duplicate',     [2, 1, 97, 2, 1, 98, 1, 98],     'broken', 'read-object-value', 'a',  17],
     ['a stream',        [15, 1, 97, 0, 0xc0],            'broken', 'read-object-value', 'a',  14],
     ['an old module',   [6, 1, 97, 0],                   'broken', 'read-object-value', 'a',  12],
     ['an unknown type', [99, 1, 97, 0],                  'broken', 'read-type',         null, 10],
     ['a checksum',      [255, 1, 2],                     'more',   'check-sum',         null, 10],
-    ['a wrong one',     [255, 1, 2, 3, 4, 5, 6, 7, 8],   'broken', 'check-sum',         null, 10],
+    ['an invalid one',  [255, 1, 2, 3, 4, 5, 6, 7, 8],   'broken', 'check-sum',         null, 10],
   ];
 
   test.each(cases)('%s', (_, bytes, kind, doing, key, read) => {
@@ -163,12 +164,12 @@ describe('what was being read', () => {
     }
   });
 
-  test('no RDB file at all', () => {
+  test('the signature', () => {
     expect(inspect(Buffer.from('RUBIS0010')).inspector.doing).toBe('start');
   });
 });
 
-test('big values leave nothing behind', () => {
+test('the arena stays bounded over many large values', () => {
   const big = [0, 1, 98, 0x80, 0x00, 0x20, 0, 0]; // 2 MiB
   const value = Buffer.alloc(1 << 21, 'x');
   const file = Buffer.concat([

@@ -1,7 +1,4 @@
-/**
- * Streams in files: what redis-server wrote is read in any split, and written again to the byte; what older and newer
- * ones wrote is read; damage is told in Redis' words.
- */
+/** Streams in RDB and AOF files: those of Redis 7.0 round-trip byte for byte, and those of other versions load. */
 import { describe, expect, test } from 'vitest';
 import { eachKey } from '../../../src/keyspace/scan.js';
 import { AofWriter } from '../../../src/persistence/aof/aof-writer.js';
@@ -20,7 +17,7 @@ function loaded(file: Uint8Array, size = 1 << 20): Commander {
   return server;
 }
 
-/** Each key, as a writer writes it. */
+/** Serializes each key separately. */
 function written({ db }: Commander, writer: KeyWriter): Map<string, Buffer> {
   const keys = new Map<string, Buffer>();
   eachKey(db, (e) => {
@@ -30,7 +27,7 @@ function written({ db }: Commander, writer: KeyWriter): Map<string, Buffer> {
   return keys;
 }
 
-test.each([1, 7, 64, 1 << 20])('the file of redis-server 7.0.15, fed by %i bytes', (size) => {
+test.each([1, 7, 64, 1 << 20])('streams from redis-server 7.0.15 load in chunks of %i bytes', (size) => {
   const server = loaded(bytes, size);
   expect([server.run('DEBUG', 'DIGEST'), server.engine.size]).toEqual([digest, 7]);
   expect(contentOf(server.engine)).toEqual(contentOf(loaded(bytes).engine));
@@ -39,14 +36,14 @@ test.each([1, 7, 64, 1 << 20])('the file of redis-server 7.0.15, fed by %i bytes
 test.each<[string, Buffer, () => KeyWriter]>([
   ['file', bytes, () => new RdbWriter({ compress: true, checksum: true, usage: 'none' })],
   ['rewriting', golden('streams.aof'), () => new AofWriter(null)],
-])('each stream stands in its %s as it is written here', (_, file, writer) => {
+])('each stream is encoded exactly as in the golden %s', (_, file, writer) => {
   const keys = written(loaded(bytes), writer());
   expect(keys.size).toBe(7);
   for (const [key, own] of keys) expect(file.includes(own), key).toBe(true);
 });
 
-/** Redis, too, refuses what it has written itself then: a last id below the highest deleted one. It goes on behind. */
-test('ids rise in what a rewrite makes of streams that were set back', () => {
+/** Redis also rejects its own XSETID here (the last ID is below the max deleted ID), and then continues. */
+test('a rewrite of streams with a lowered last ID matches Redis and replays to the same entries', () => {
   const server = quietServer();
   for (const line of golden('set-back.txt').toString().split('\n'))
     if (line !== '' && !line.startsWith('#')) server.run(...line.split(' '));
@@ -60,9 +57,9 @@ test('ids rise in what a rewrite makes of streams that were set back', () => {
   for (const key of keys.keys()) expect(later.run('XRANGE', key, '-', '+')).toBe(server.run('XRANGE', key, '-', '+'));
 });
 
-describe('other versions', () => {
+describe('streams from other Redis versions load', () => {
   const here = contentOf(loaded(bytes).engine)[0];
-  /** Moments differ, as the files were not made at the same time. */
+  /** Masks timestamps, because the files were recorded at different times. */
   const timeless = (text = ''): string => text.replaceAll(/\b1[78]\d{11}\b/g, 'T');
 
   test.each(['of-7.4-streams.rdb', 'of-6.2-streams.rdb'])('%s', (name) => {
@@ -76,7 +73,7 @@ describe('other versions', () => {
     }
   });
 
-  test('6.2 did not count: what follows from the entries is there', () => {
+  test('counters missing from a 6.2 file are derived from the entries', () => {
     const keys = contentOf(loaded(goldenFile('of-6.2-streams.rdb').bytes).engine)[0];
     expect(keys?.get('trimmed')).toContain('length 3 last 6-0 first 4-0 deleted 0-0 added 3');
     expect(keys?.get('work')).toMatch(/group 123 300-0 4 .*group idle 300-0 4 .*group workers 3-1 -1 /);

@@ -1,7 +1,4 @@
-/**
- * A stream that is written in pieces while anything happens to it: the file has it as it was when the snapshot began,
- * and nothing of it is left behind.
- */
+/** A stream that changes during a snapshot is written as it was at the start, and no memory leaks. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { viewOf } from '../../../src/base/bytes.js';
@@ -20,13 +17,13 @@ import { Commander } from '../../support/commander.js';
 import { tries } from '../../support/tries.js';
 import { contentOf } from '../content.js';
 
-/** One number is what happens, two say to whom. */
+/** The first number selects the operation, and the other two its arguments. */
 type Draw = readonly [what: number, x: number, y: number];
 
 const aDraw: fc.Arbitrary<Draw> = fc.tuple(fc.nat(1000), fc.nat(300), fc.nat(300));
 const id = (ms: number, seq = 0): StreamId => new StreamId().set(0, ms, 0, seq);
 
-/** Does to the stream of the key k whatever commands can do to one. */
+/** Applies random operations to the stream in key k. */
 class Changer {
   private readonly db: Database;
 
@@ -105,7 +102,7 @@ class Changer {
     return one;
   }
 
-  /** An id that the stream has, or had, or may get. */
+  /** An existing, deleted or possible future ID. */
   private someId(e: number, n: number): StreamId {
     const { streams } = this.db.engine.values;
     const found = new StreamId();
@@ -117,7 +114,7 @@ class Changer {
     return found;
   }
 
-  /** XDEL of the last entries, and XSETID behind what is left: new entries come among the old. */
+  /** Deletes the last entries and lowers the last ID, so that new entries get IDs in the old range. */
   private setBack(e: number, count: number): void {
     const { streams } = this.db.engine.values;
     for (let n = count; n > 0 && streams.length(e) > 0; n--) streams.remove(e, this.lastEntry(e));
@@ -171,7 +168,7 @@ function expectNothingLeft({ engine }: Commander): void {
   expect(engine.arena.used).toBe(0);
 }
 
-test('the file has the moment at which it began', () => {
+test('the file contains the stream as of the start of the snapshot', () => {
   fc.assert(
     fc.property(runs, ([before, turns]) => {
       const { server, changer } = made(before);
@@ -194,7 +191,7 @@ test('the file has the moment at which it began', () => {
   );
 });
 
-test.each([3, 100])('a stream that was set back behind its deleted entries is loaded: nodes of %i', (most) => {
+test.each([3, 100])('a stream with its last ID below deleted entries round-trips: nodes of %i', (most) => {
   const server = new Commander(1);
   server.engine.values.limits.streamNodeMaxEntries = most;
   const lines = ['XADD k 5-0 f a', 'XADD k 6-0 f b', 'XDEL k 6-0', 'XTRIM k MINID 6-0', 'XSETID k 1-0'];
@@ -210,7 +207,7 @@ test.each([3, 100])('a stream that was set back behind its deleted entries is lo
   expect(loadedFrom([writer.take()])).toEqual(moment);
 });
 
-test('a pending entry that comes to a new consumer, among those of the moment, is not of it', () => {
+test('a pending entry added for a new consumer during the snapshot is not included', () => {
   const { server, changer } = made([]);
   for (let i = 0; i < 30; i++) changer.add(i);
   const db = server.engine.database(0);
@@ -231,7 +228,7 @@ test('a pending entry that comes to a new consumer, among those of the moment, i
   expect(loadedFrom([...file, writer.take()])).toEqual(moment);
 });
 
-test('one that is broken off leaves nothing behind', () => {
+test('an aborted snapshot leaks no memory', () => {
   fc.assert(
     fc.property(runs, ([before, turns]) => {
       const { server, changer } = made(before);

@@ -1,5 +1,5 @@
 /**
- * A stream as one text: its entries, ids and counters, and its groups with all that is pending.
+ * Describes a stream as one string: entries, IDs, counters, groups and pending entries.
  *
  *   1-1 a=1 b=2, 2-0 c=3 │ last 2-0 first 1-1 deleted 0-0 added 2 │ group workers 2-0 2 [1-1 alice 1700000000000 1] …
  */
@@ -13,14 +13,14 @@ import { StreamId } from '../../../src/keyspace/types/stream-id.js';
 export function streamText(db: Database, e: number): string {
   const { streams } = db.engine.values;
   const id = new StreamId();
-  const facts = [
+  const info = [
     `length ${streams.length(e)}`,
     `last ${streams.lastId(e, id)}`,
     `first ${streams.firstId(e, id)}`,
     `deleted ${streams.maxDeletedId(e, id)}`,
     `added ${streams.entriesAdded(e)}`,
   ];
-  return [entriesOf(db, e), facts.join(' '), ...groupsOf(db, e)].join(' │ ');
+  return [entriesOf(db, e), info.join(' '), ...groupsOf(db, e)].join(' │ ');
 }
 
 function entriesOf(db: Database, e: number): string {

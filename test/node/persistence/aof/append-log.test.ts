@@ -1,18 +1,18 @@
 /**
- * What is done is in the file before it is answered, in the bytes of a real redis-server, and in one write a turn.
+ * Writes reach the AOF before their replies, in the format of redis-server, with one write per event-loop iteration.
  */
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { FileError } from '../../../../src/base/host.js';
 import { splitArguments } from '../../../../src/base/quoting.js';
-import { INCR, noteReplies, serverWithLog, textOf, written } from './aof-server.js';
+import { INCR, noteReplies, serverWithAof, textOf, written } from './aof-server.js';
 
 const SELECT = written('SELECT 0');
 const MISCONF = '-MISCONF Errors writing to the AOF file: No space left on device\r\n';
 
-test('the bytes are those of redis-server after the same commands', () => {
+test('the AOF is identical to that of redis-server after the same commands', () => {
   const golden = (name: string): string => readFileSync(new URL(name, import.meta.url), 'latin1');
-  const server = serverWithLog(['appendfsync no']);
+  const server = serverWithAof(['appendfsync no']);
   const client = server.connect();
   for (const line of golden('../../../golden/rdb/commands.txt').split('\n'))
     if (line !== '' && !line.startsWith('#')) client.runBytes(splitArguments(Buffer.from(line, 'latin1')) ?? []);
@@ -21,9 +21,9 @@ test('the bytes are those of redis-server after the same commands', () => {
   expect(textOf(server.disk, INCR)).toBe(withoutTimes);
 });
 
-describe('one write a turn, ahead of its replies', () => {
-  test('of two clients', () => {
-    const server = serverWithLog(['appendfsync no']);
+describe('the AOF write', () => {
+  test('covers the commands of two clients and precedes both replies', () => {
+    const server = serverWithAof(['appendfsync no']);
     const [a, b] = [server.connect(), server.connect()];
     noteReplies(server, a);
     noteReplies(server, b);
@@ -37,10 +37,10 @@ describe('one write a turn, ahead of its replies', () => {
     expect(server.steps).toEqual([`append to the log ${INCR}`, 'reply :1\r\n:2', 'reply :3\r\n:4']);
   });
 
-  test('of a client who is answered at once, being alone', () => {
-    const server = serverWithLog(['appendfsync no']);
+  test('precedes the immediate reply to a single client', () => {
+    const server = serverWithAof(['appendfsync no']);
     const client = server.connect();
-    for (let i = 0; i < 100; i++) client.say('INCR n'); // by now replies do not wait for the end of the turn
+    for (let i = 0; i < 100; i++) client.say('INCR n'); // replies are now sent immediately
     noteReplies(server, client);
     server.steps.length = 0;
     for (let i = 0; i < 70; i++) client.say('INCR n');
@@ -50,8 +50,8 @@ describe('one write a turn, ahead of its replies', () => {
     );
   });
 
-  test('and nothing is written for what changes nothing', () => {
-    const server = serverWithLog();
+  test('is skipped for commands that change nothing', () => {
+    const server = serverWithAof();
     server.steps.length = 0;
     server.say('GET k');
     server.say('PING');
@@ -59,16 +59,16 @@ describe('one write a turn, ahead of its replies', () => {
     expect(server.steps).toEqual([]);
   });
 
-  test('of a client who hears nothing, at the end of the turn', () => {
-    const server = serverWithLog();
+  test('happens at the end of the iteration with CLIENT REPLY OFF', () => {
+    const server = serverWithAof();
     const client = server.connect();
     client.say('CLIENT REPLY OFF');
     client.say('SET k v');
     expect(textOf(server.disk, INCR)).toBe(SELECT + written('SET k v'));
   });
 
-  test('which is slower by what DEBUG AOF-FLUSH-SLEEP says, in microseconds', () => {
-    const server = serverWithLog();
+  test('is delayed by DEBUG AOF-FLUSH-SLEEP microseconds', () => {
+    const server = serverWithAof();
     const slept: number[] = [];
     const { machine } = server.node;
     server.node.machine = { ...machine, block: (ms) => void slept.push(ms) };
@@ -86,8 +86,8 @@ describe('one write a turn, ahead of its replies', () => {
 });
 
 describe('appendfsync always', () => {
-  test('a reply leaves when its change is durable', () => {
-    const server = serverWithLog(['appendfsync always']);
+  test('the reply is sent after the fsync', () => {
+    const server = serverWithAof(['appendfsync always']);
     const client = server.connect();
     noteReplies(server, client);
     server.steps.length = 0;
@@ -97,12 +97,12 @@ describe('appendfsync always', () => {
   });
 
   test.each<[string, readonly string[], string, readonly string[]]>([
-    ['a client who waited is served', ['BLPOP l 0'], 'RPUSH l x', ['*2\r\n$1\r\nl\r\n$1\r\nx', ':1']],
-    ['a key that is watched is told of', ['SUBSCRIBE __keyevent@0__:set'], 'SET k v', ['message', '+OK']],
-    ['a message follows in a transaction', ['SUBSCRIBE c'], 'MULTI|SET k v|PUBLISH c m|EXEC', ['message', ':1']],
-    ['a monitor sees it', ['MONITOR'], 'SET k v', ['"SET" "k" "v"', '+OK']],
-  ])('nobody hears of a change before: %s', (_, asked, lines, heard) => {
-    const server = serverWithLog(['appendfsync always', 'notify-keyspace-events EA']);
+    ['a blocked client', ['BLPOP l 0'], 'RPUSH l x', ['*2\r\n$1\r\nl\r\n$1\r\nx', ':1']],
+    ['a keyspace notification', ['SUBSCRIBE __keyevent@0__:set'], 'SET k v', ['message', '+OK']],
+    ['PUBLISH in a transaction', ['SUBSCRIBE c'], 'MULTI|SET k v|PUBLISH c m|EXEC', ['message', ':1']],
+    ['MONITOR', ['MONITOR'], 'SET k v', ['"SET" "k" "v"', '+OK']],
+  ])('no client sees a change before the fsync: %s', (_, asked, lines, received) => {
+    const server = serverWithAof(['appendfsync always', 'notify-keyspace-events EA']);
     const [other, client] = [server.connect(), server.connect()];
     for (const line of asked) other.say(line);
     const orders = lines.split('|');
@@ -115,11 +115,11 @@ describe('appendfsync always', () => {
     expect(server.steps.slice(0, 2)).toEqual([`append to the log ${INCR}`, `sync the log ${INCR}`]);
     expect(server.steps.slice(2)).toEqual(replies);
     expect(replies).toHaveLength(2);
-    for (const words of heard) expect(replies.join()).toContain(words);
+    for (const words of received) expect(replies.join()).toContain(words);
   });
 
-  test('a disk that is full ends the process', () => {
-    const server = serverWithLog(['appendfsync always']);
+  test('a full disk makes the process exit', () => {
+    const server = serverWithAof(['appendfsync always']);
     server.disk.isFull = true;
     server.say('SET k v');
     expect(server.exits).toEqual([1]);
@@ -133,8 +133,8 @@ describe('appendfsync always', () => {
 describe('appendfsync everysec', () => {
   const syncs = (steps: readonly string[]): number => steps.filter((step) => step.startsWith('sync the log')).length;
 
-  test('is synced once a second, also when nobody writes any more', () => {
-    const server = serverWithLog();
+  test('fsyncs once a second, including after the last write', () => {
+    const server = serverWithAof();
     server.pass(2000);
     server.steps.length = 0;
     for (let i = 0; i < 9; i++) {
@@ -149,8 +149,8 @@ describe('appendfsync everysec', () => {
     expect(server.disk.durable(INCR)).toEqual(server.disk.page(INCR)?.bytes);
   });
 
-  test('writes wait for a sync that takes long, but no longer than two seconds', () => {
-    const server = serverWithLog();
+  test('postpones writes during a slow fsync for at most two seconds', () => {
+    const server = serverWithAof();
     server.pass(2000);
     server.disk.syncMs = 6000;
     server.say('SET first 1');
@@ -170,8 +170,8 @@ describe('appendfsync everysec', () => {
     expect(server.field('aof_pending_bio_fsync')).toBe('0');
   });
 
-  test('what has waited is written when the sync has ended', () => {
-    const server = serverWithLog();
+  test('writes the postponed buffer when the fsync completes', () => {
+    const server = serverWithAof();
     server.pass(2000);
     server.disk.syncMs = 500;
     server.say('SET first 1');
@@ -183,14 +183,14 @@ describe('appendfsync everysec', () => {
   });
 });
 
-describe('a disk without room', () => {
-  test('writes are refused until there is some, and the file is cut back meanwhile', () => {
-    const server = serverWithLog();
+describe('a full disk', () => {
+  test('causes MISCONF until space is freed, and the short write is truncated', () => {
+    const server = serverWithAof();
     server.say('SET k 1');
     server.pass(10);
     const before = textOf(server.disk, INCR);
     server.disk.room = 10;
-    expect(server.say('SET k 2')).toBe('+OK\r\n'); // as in redis: it is answered, and what follows is not
+    expect(server.say('SET k 2')).toBe('+OK\r\n'); // as in Redis, this write succeeds and later ones fail
     expect(textOf(server.disk, INCR)).toBe(before);
     expect(server.log.at(-1)).toBe(
       `warning: Short write while writing to the AOF file: (nwritten=10, expected=${written('SET k 2').length})`,
@@ -209,9 +209,9 @@ describe('a disk without room', () => {
     expect(textOf(server.disk, INCR)).toBe(before + written('SET k 2') + written('SET k 3'));
   });
 
-  test('and does not let itself be cut back either: the rest of the command follows', () => {
+  test('gets the rest of the command later if the short write cannot be truncated', () => {
     let isStubborn = false;
-    const server = serverWithLog([], undefined, (step) => {
+    const server = serverWithAof([], undefined, (step) => {
       if (isStubborn && step.startsWith('truncate')) throw new FileError('EPERM', 'Operation not permitted');
     });
     server.say('SET k 1');
@@ -231,8 +231,8 @@ describe('a disk without room', () => {
     expect(textOf(server.disk, INCR)).toBe(SELECT + ['1', '2', '3'].map((n) => written(`SET k ${n}`)).join(''));
   });
 
-  test('is told of once in thirty seconds', () => {
-    const server = serverWithLog();
+  test('is logged once every thirty seconds', () => {
+    const server = serverWithAof();
     server.disk.isFull = true;
     server.say('SET k 1');
     server.pass(29_000);
@@ -243,12 +243,12 @@ describe('a disk without room', () => {
   });
 });
 
-describe('beside a snapshot', () => {
+describe('fsync during a BGSAVE', () => {
   test.each<[string, number]>([
     ['no', 1],
     ['yes', 0],
   ])('no-appendfsync-on-rewrite %s', (value, expected) => {
-    const server = serverWithLog([
+    const server = serverWithAof([
       `no-appendfsync-on-rewrite ${value}`,
       'appendfsync always',
       'rdb-key-save-delay 900000',
@@ -261,8 +261,8 @@ describe('beside a snapshot', () => {
   });
 });
 
-test('timestamps stand in front of the first command of a second', () => {
-  const server = serverWithLog(['aof-timestamp-enabled yes']);
+test('a timestamp annotation precedes the first command of each second', () => {
+  const server = serverWithAof(['aof-timestamp-enabled yes']);
   const second = (): number => Math.floor(server.host.wallMs() / 1000);
   const first = second();
   server.say('SET a 1');

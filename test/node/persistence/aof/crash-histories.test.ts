@@ -1,27 +1,27 @@
 /**
- * The process dies, or power fails, at each I/O step of a history of transactions; what a start makes of the rest is
- * the result of the first k of them, whole. k is no less than what the setting promised, and what is written behind it
- * is there at the next start as well. So it is while the log is written, rewritten, turned on, turned off, taken over
- * from an old version, and while a start after a crash is cut short by another one.
+ * Kills the process or cuts the power at each I/O step of a series of transactions. A restart must find exactly the
+ * first k transactions, where k is at least what appendfsync guarantees, and later writes must survive another restart.
+ * The scenarios cover appending, rewriting, turning the AOF on and off, upgrading a pre-7.0 AOF, and a second crash
+ * during recovery.
  */
 import { afterAll, expect, test } from 'vitest';
 import { Random } from '../../../../src/sim/random.js';
 import { Disk } from '../../../../src/sim/simulation/disk.js';
 import type { TestConnection } from '../../../support/lone-node.js';
 import { tries } from '../../../support/tries.js';
-import { Life, numberAt, startsOn } from './one-life.js';
-import { type LogServer, written } from './aof-server.js';
+import { CrashingServer, numberAt, startsOn } from './crashing-server.js';
+import { type AofServer, written } from './aof-server.js';
 
 /** Fewer databases start faster. */
 const SMALL = ['databases 4'];
 
 const SEEDS = 4;
-/** Of each scenario, spread over all its crashes; SEXTET_CRASHES=10000 tries all of them, and says how many. */
+/** Crash states sampled per scenario. SEXTET_CRASHES=10000 tries all of them and prints the count. */
 const STATES = Number(process.env.SEXTET_CRASHES ?? tries(8));
 let states = 0;
 afterAll(() => process.env.SEXTET_CRASHES && console.log(`${states} crash states`));
 
-/** Transaction i, in words. All of it or nothing must be found. */
+/** The commands of transaction i, which must be recovered completely or not at all. */
 const transaction = (i: number): string[] => [
   'MULTI',
   'INCR n',
@@ -33,25 +33,25 @@ const transaction = (i: number): string[] => [
   'EXEC',
 ];
 
-/** What is known outside of how far the history got. */
+/** The client's view of how many transactions were sent and acknowledged. */
 class Witness {
   acknowledged = 0;
-  /** How many were acknowledged when, and how many there are in any case. */
+  /** The time of each acknowledgement, and the number of transactions that must survive in any case. */
   readonly times: [atMs: number, acknowledged: number][] = [];
   floor = 0;
 
-  /** `asked`: so many were there before. */
+  /** `asked` is the number of transactions already on disk. */
   constructor(
     public asked: number,
-    private readonly life: Life,
+    private readonly instance: CrashingServer,
   ) {}
 
-  perform(server: LogServer, client: TestConnection): void {
+  perform(server: AofServer, client: TestConnection): void {
     const i = ++this.asked;
     const reply = transaction(i)
       .map((line) => client.say(line))
       .join('');
-    this.life.goOn();
+    this.instance.throwIfCrashed();
     expect(reply).toContain(`:${i}\r\n`);
     this.acknowledged = i;
     this.times.push([server.host.nowMs, i]);
@@ -62,8 +62,8 @@ class Witness {
   }
 }
 
-/** How many transactions a server has; fails where it has a mix. */
-function found(server: LogServer): number {
+/** Returns the number of transactions on a server, and fails if one is partial. */
+function found(server: AofServer): number {
   const client = server.connect();
   const k = numberAt((line) => client.say(line), 'n');
   const list = client
@@ -77,9 +77,9 @@ function found(server: LogServer): number {
   return k;
 }
 
-type History = (server: LogServer, witness: Witness) => void;
+type History = (server: AofServer, witness: Witness) => void;
 
-/** Orders: a number of transactions, a while in ms (`200ms`), or a command. */
+/** Each step is a number of transactions, a delay such as `200ms`, or a command. */
 function history(...orders: readonly (number | string)[]): History {
   return (server, witness) => {
     const client = server.connect();
@@ -95,44 +95,44 @@ function history(...orders: readonly (number | string)[]): History {
 interface Scenario {
   readonly conf: readonly string[];
   readonly history: History;
-  /** What is on the disk before, and how many transactions that is. */
+  /** The number of transactions that `before` puts on the disk. */
   readonly already?: number;
   readonly before?: (disk: Disk) => void;
-  /** The configuration of the starts that follow, where it is another one. */
+  /** The configuration for the restarts, if it differs. */
   readonly later?: readonly string[];
-  /** How many transactions must be there, given what is known and when it happened. */
+  /** The minimum number of transactions that must be recovered. */
   readonly atLeast: (witness: Witness, crashedAtMs: number, how: How) => number;
 }
 
 type How = 'killed' | 'power';
 
-/** Runs until the step; what is left on the disk. */
+/** Runs the scenario and crashes at I/O step `step`. */
 function runTo(step: number, disk: Disk, scenario: Scenario): Run {
-  const life = new Life(step);
-  const witness = new Witness(scenario.already ?? 0, life);
-  life.spend([...scenario.conf, ...SMALL], disk, (server) => scenario.history(server, witness));
-  return { witness, life };
+  const instance = new CrashingServer(step);
+  const witness = new Witness(scenario.already ?? 0, instance);
+  instance.run([...scenario.conf, ...SMALL], disk, (server) => scenario.history(server, witness));
+  return { witness, instance };
 }
 
 interface Run {
   readonly witness: Witness;
-  readonly life: Life;
+  readonly instance: CrashingServer;
 }
 
 const stepsOf = (scenario: Scenario): number => {
   const disk = new Disk(new Random(0, 1));
   scenario.before?.(disk);
-  return runTo(Number.POSITIVE_INFINITY, disk, scenario).life.steps;
+  return runTo(Number.POSITIVE_INFINITY, disk, scenario).instance.steps;
 };
 
-/** A crash at a step, and perhaps another one at a step of the start behind it. */
+/** Crashes at `step`, and optionally again at step `again` of the restart. */
 function crash(scenario: Scenario, how: How, step: number, seed: number, again: number | null): void {
   const disk = new Disk(new Random(seed, step));
   scenario.before?.(disk);
-  const { witness, life } = runTo(step, disk, scenario);
+  const { witness, instance } = runTo(step, disk, scenario);
   if (how === 'power') disk.losePower();
   const conf = scenario.later ?? scenario.conf;
-  const starts = (): LogServer => startsOn(disk, [...conf, ...SMALL]);
+  const starts = (): AofServer => startsOn(disk, [...conf, ...SMALL]);
   if (again !== null) {
     runTo(again, disk, { ...scenario, conf, history: () => {} });
     if (how === 'power') disk.losePower();
@@ -142,15 +142,15 @@ function crash(scenario: Scenario, how: How, step: number, seed: number, again: 
   const k = found(server);
   const where = `${how} at step ${step}, seed ${seed}, again ${again}`;
   expect(k, where).toBeLessThanOrEqual(witness.asked);
-  expect(k, where).toBeGreaterThanOrEqual(scenario.atLeast(witness, life.atMs, how));
-  new Witness(k, new Life(Number.POSITIVE_INFINITY)).perform(server, server.connect());
+  expect(k, where).toBeGreaterThanOrEqual(scenario.atLeast(witness, instance.atMs, how));
+  new Witness(k, new CrashingServer(Number.POSITIVE_INFINITY)).perform(server, server.connect());
   server.pass(2500);
   if (how === 'power' && !conf.includes('appendfsync no')) disk.losePower();
   expect(found(starts()), `${where}, and another start`).toBe(k + 1);
 }
 
 const acknowledged: Scenario['atLeast'] = (witness) => witness.acknowledged;
-/** While a sync is under way a write waits, though its reply does not: so it is when the process is killed, too. */
+/** During an fsync the write is postponed but the reply is not, so even a kill can lose two seconds. */
 const untilTwoSecondsAgo: Scenario['atLeast'] = (witness, atMs) => witness.acknowledgedUntil(atMs - 2000);
 const kept: Scenario['atLeast'] = (witness) => witness.floor;
 
@@ -186,7 +186,7 @@ function oldFile(disk: Disk): void {
   disk.syncNames();
 }
 
-/** All crashes that a scenario has. */
+/** Lists all crash points of a scenario. */
 function crashes(steps: number): [how: How, step: number, seed: number, again: number | null][] {
   const all: ReturnType<typeof crashes> = [];
   for (let step = 1; step <= steps; step++) {
@@ -198,7 +198,7 @@ function crashes(steps: number): [how: How, step: number, seed: number, again: n
 }
 
 test.each(SCENARIOS)(
-  '%s',
+  'a crash recovers a prefix of the transactions: %s',
   (_, scenario) => {
     const all = crashes(stepsOf(scenario));
     const each = Math.max(1, all.length / STATES);

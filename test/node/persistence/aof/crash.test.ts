@@ -1,28 +1,28 @@
 /**
- * Power fails, or the process dies, at each I/O step of an append-only file: while it is begun, written, rewritten,
- * turned on. What is left loads to a dataset between what was acknowledged and what was asked, never to a mix.
+ * Kills the process or cuts the power at each I/O step of AOF creation, appending and rewriting. The recovered data
+ * must lie between what was acknowledged and what was sent.
  */
 import { describe, expect, test } from 'vitest';
 import { Random } from '../../../../src/sim/random.js';
 import { Disk } from '../../../../src/sim/simulation/disk.js';
 import { tries } from '../../../support/tries.js';
-import { Life, numberAt, startsOn } from './one-life.js';
-import type { LogServer } from './aof-server.js';
+import { CrashingServer, numberAt, startsOn } from './crashing-server.js';
+import type { AofServer } from './aof-server.js';
 
 const SEEDS = tries(2);
 
-/** Says INCR n as often as the plan has a number, and all else as it stands. */
+/** A number means that many INCR commands, `pass` advances the clock, and anything else is a command. */
 const PLAN = ['3', 'BGREWRITEAOF', '2', 'pass', '2', 'BGREWRITEAOF', 'pass', '1'];
 
 interface Outcome {
-  /** The highest number that was answered, and the highest that was asked for. */
+  /** The highest value acknowledged, and the number of INCR commands sent. */
   readonly acknowledged: number;
   readonly asked: number;
   readonly found: number;
   readonly steps: number;
 }
 
-function perform(server: LogServer, counts: { acknowledged: number; asked: number }): void {
+function perform(server: AofServer, counts: { acknowledged: number; asked: number }): void {
   for (const order of PLAN) {
     if (order === 'pass') server.pass(200);
     else if (order.startsWith('B')) server.say(order);
@@ -35,16 +35,16 @@ function perform(server: LogServer, counts: { acknowledged: number; asked: numbe
   }
 }
 
-/** Runs the plan up to an I/O step, and starts anew on what is left. */
+/** Runs the plan up to an I/O step, then restarts on the resulting disk. */
 function crashAt(step: number, seed: number, conf: readonly string[], takesPower: boolean): Outcome {
   const disk = new Disk(new Random(seed, 1));
   const counts = { acknowledged: 0, asked: 0 };
-  const life = new Life(step);
-  life.spend(conf, disk, (server) => perform(server, counts));
+  const instance = new CrashingServer(step);
+  instance.run(conf, disk, (server) => perform(server, counts));
   if (takesPower) disk.losePower();
   const next = startsOn(disk, conf);
   expect(next.log.join('\n')).not.toContain('FATAL');
-  return { ...counts, found: numberAt((line) => next.say(line), 'n'), steps: life.steps };
+  return { ...counts, found: numberAt((line) => next.say(line), 'n'), steps: instance.steps };
 }
 
 const stepsOf = (conf: readonly string[]): number => crashAt(Number.POSITIVE_INFINITY, 0, conf, false).steps;
@@ -54,10 +54,10 @@ const ALWAYS = ['appendfsync always'];
 describe.each<[string, readonly string[]]>([
   ['RDB', ALWAYS],
   ['commands', [...ALWAYS, 'aof-use-rdb-preamble no']],
-])('always, with a base of %s', (_, conf) => {
+])('appendfsync always, with a base of %s', (_, conf) => {
   const steps = stepsOf(conf);
 
-  test('the process is killed at any step', () => {
+  test('a kill at any step loses no acknowledged write', () => {
     for (let step = 1; step <= steps; step++) {
       const { acknowledged, asked, found } = crashAt(step, 0, conf, false);
       expect(found, `step ${step}`).toBeGreaterThanOrEqual(acknowledged);
@@ -65,7 +65,7 @@ describe.each<[string, readonly string[]]>([
     }
   });
 
-  test('power fails at any step', () => {
+  test('a power failure at any step loses no acknowledged write', () => {
     for (let step = 1; step <= steps; step++)
       for (let seed = 0; seed < SEEDS; seed++) {
         const { acknowledged, asked, found } = crashAt(step, seed, conf, true);
@@ -75,7 +75,7 @@ describe.each<[string, readonly string[]]>([
   });
 });
 
-test('everysec: power leaves a beginning of what was done', () => {
+test('appendfsync everysec: a power failure leaves a loadable prefix of the writes', () => {
   const steps = stepsOf([]);
   for (let step = 1; step <= steps; step++) {
     const { asked, found } = crashAt(step, step, [], true);

@@ -1,17 +1,15 @@
-/**
- * A disk that fails to sync the append-only file: what is done then, and how it ends.
- */
+/** Handling and recovery of failed AOF fsyncs. */
 import { describe, expect, test } from 'vitest';
 import { FileError } from '../../../../src/base/host.js';
 import { Random } from '../../../../src/sim/random.js';
 import { Disk } from '../../../../src/sim/simulation/disk.js';
 import { ServerOn } from '../server-on.js';
-import { serverWithLog } from './aof-server.js';
+import { serverWithAof } from './aof-server.js';
 
 const MISCONF = '-MISCONF Errors writing to the AOF file: Input/output error\r\n';
 const FAILED = 'warning: Fail to fsync the AOF file: Input/output error';
 
-/** Its disk fails so many times, at steps that begin with `only`. */
+/** A server whose disk fails `faults` times, at steps that start with `only`. */
 function serverOn(...conf: readonly string[]) {
   const disk = { faults: 0, only: 'sync' };
   const server = new ServerOn(new Map(), {
@@ -24,7 +22,7 @@ function serverOn(...conf: readonly string[]) {
   return { server, disk };
 }
 
-test('always: the process ends', () => {
+test('with appendfsync always, a failed fsync makes the process exit', () => {
   const { server, disk } = serverOn('appendfsync always');
   disk.faults = Number.POSITIVE_INFINITY;
   server.say('SET k 1');
@@ -34,10 +32,10 @@ test('always: the process ends', () => {
   );
 });
 
-describe('everysec: a sync that failed', () => {
-  /** One sync of the log fails, as the system tells it: once. */
-  function troubled() {
-    const all = serverOn('appendfsync everysec', 'rdb-key-save-delay 50000'); // a base takes half a second
+describe('with appendfsync everysec, a failed fsync', () => {
+  /** Fails one fsync of the AOF. The OS reports such an error only once. */
+  function withFailedFsync() {
+    const all = serverOn('appendfsync everysec', 'rdb-key-save-delay 50000'); // a rewrite takes half a second
     const { server, disk } = all;
     disk.faults = 1;
     expect(server.say('SET k 1')).toBe('+OK\r\n');
@@ -49,8 +47,8 @@ describe('everysec: a sync that failed', () => {
     ['aof_last_write_status', 'aof_last_bgrewrite_status', 'aof_rewrite_in_progress'].map((name) => server.field(name));
   const count = (server: ServerOn, text: string): number => server.log.filter((line) => line.includes(text)).length;
 
-  test('keeps clients from writing until a new base is there, which is begun at once', () => {
-    const { server } = troubled();
+  test('starts a rewrite and denies writes until it completes', () => {
+    const { server } = withFailedFsync();
     expect(server.say('SET k 2')).toBe(MISCONF);
     server.pass(100);
     expect(states(server)).toEqual(['err', 'ok', '1']);
@@ -66,8 +64,8 @@ describe('everysec: a sync that failed', () => {
     ]);
   });
 
-  test('is tried to be mended after 1, 2, 4 … 60 seconds, as long as the disk fails', () => {
-    const { server, disk } = troubled();
+  test('is followed by rewrites after 1, 2, 4 … 60 seconds while the disk keeps failing', () => {
+    const { server, disk } = withFailedFsync();
     disk.faults = Number.POSITIVE_INFINITY;
     const tries: number[] = [];
     for (let second = 0; second < 250; second++) {
@@ -83,8 +81,8 @@ describe('everysec: a sync that failed', () => {
     expect(states(server)).toEqual(['ok', 'ok', '0']);
   });
 
-  test('leaves no file for each base that came to nothing', () => {
-    const { server, disk } = troubled();
+  test('does not leave an incremental file for each failed rewrite', () => {
+    const { server, disk } = withFailedFsync();
     disk.only = 'sync temp-rewriteaof';
     disk.faults = Number.POSITIVE_INFINITY;
     server.pass(40_000);
@@ -100,9 +98,9 @@ describe('everysec: a sync that failed', () => {
   });
 
   test.each([
-    ['1', 'before it: that base mends it', '1'],
-    ['2', 'that it was begun with: the next base mends it', '2'],
-  ])('while a base is written, in file %s, %s', (file, _, rewrites) => {
+    ['1', 'that rewrite repairs it', '1'],
+    ['2', 'the next rewrite repairs it', '2'],
+  ])('during a rewrite, in incremental file %s: %s', (file, _, rewrites) => {
     const { server, disk } = serverOn('appendfsync everysec', 'rdb-key-save-delay 200000');
     server.say('SET k 1');
     server.say('BGREWRITEAOF');
@@ -116,8 +114,8 @@ describe('everysec: a sync that failed', () => {
     expect(server.field('aof_rewrites')).toBe(rewrites);
   });
 
-  test('is of no interest when the log is turned off, or begun anew', () => {
-    const { server } = troubled();
+  test('is ignored after the AOF is turned off and on again', () => {
+    const { server } = withFailedFsync();
     server.say('CONFIG SET appendonly no');
     expect(server.say('SET k 2')).toBe('+OK\r\n');
     server.pass(5000);
@@ -129,27 +127,27 @@ describe('everysec: a sync that failed', () => {
     expect(states(server)).toEqual(['ok', 'ok', '0']);
   });
 
-  test('does not end the process when every command is to be synced from now on', () => {
-    const { server } = troubled();
+  test('does not make the process exit after a switch to appendfsync always', () => {
+    const { server } = withFailedFsync();
     server.say('CONFIG SET appendfsync always');
     server.pass(1000);
     expect(server.exits).toEqual([]);
     expect(server.say('SET k 2')).toBe('+OK\r\n');
   });
 
-  test('is told again at the end', () => {
-    const { server } = troubled();
+  test('is logged again at shutdown', () => {
+    const { server } = withFailedFsync();
     server.say('SHUTDOWN');
     expect(server.exits).toEqual([0]);
     expect(server.log).toContain(`${FAILED}.`);
   });
 });
 
-test('once writes are taken again, all that was ever answered outlives a power failure', () => {
+test('after recovery from a failed fsync, earlier writes survive a power failure', () => {
   for (let seed = 0; seed < 20; seed++) {
     let isBroken = false;
     const disk = new Disk(new Random(seed, 1));
-    const server = serverWithLog(['appendfsync everysec'], disk, (step) => {
+    const server = serverWithAof(['appendfsync everysec'], disk, (step) => {
       if (isBroken && step === 'sync the log') throw new FileError('EIO', 'Input/output error');
     });
     server.pass(2000);
@@ -161,7 +159,7 @@ test('once writes are taken again, all that was ever answered outlives a power f
     expect(server.say('SET after 1')).toBe('+OK\r\n');
     server.pass(2000);
     disk.losePower();
-    const next = serverWithLog([], disk);
+    const next = serverWithAof([], disk);
     expect(next.say('EXISTS before after')).toBe(':2\r\n');
   }
 });

@@ -1,10 +1,8 @@
-/**
- * What a start finds of an append-only file, whole, torn, damaged or old, and what it says of it.
- */
+/** Loading complete, truncated, corrupt and pre-7.0 AOFs at startup, and the resulting log lines. */
 import { describe, expect, test } from 'vitest';
 import { Random } from '../../../../src/sim/random.js';
 import { Disk } from '../../../../src/sim/simulation/disk.js';
-import { INCR, type LogServer, MANIFEST, serverWithLog, textOf, written } from './aof-server.js';
+import { INCR, type AofServer, MANIFEST, serverWithAof, textOf, written } from './aof-server.js';
 
 const SECOND = 'appendonlydir/appendonly.aof.2.incr.aof';
 const TWO_INCRS = 'file appendonly.aof.1.incr.aof seq 1 type i\nfile appendonly.aof.2.incr.aof seq 2 type i\n';
@@ -16,16 +14,16 @@ function diskWith(pages: Readonly<Record<string, string>>): Disk {
   return disk;
 }
 
-/** One incremental file, as its manifest says. */
+/** A disk with a manifest that lists one incremental file. */
 function incrOnly(text: string): Disk {
   return diskWith({ [MANIFEST]: 'file appendonly.aof.1.incr.aof seq 1 type i\n', [INCR]: text });
 }
 
-const warnings = (server: LogServer): string[] => server.log.filter((line) => line.startsWith('warning'));
+const warnings = (server: AofServer): string[] => server.log.filter((line) => line.startsWith('warning'));
 const SET_AB = written('SELECT 0') + written('SET a 1') + written('SET b 2');
 
-test('a first start makes a base, an incremental file and a manifest', () => {
-  const server = serverWithLog();
+test('the first start creates a base file, an incremental file and a manifest', () => {
+  const server = serverWithAof();
   expect(server.disk.paths().sort()).toEqual(['appendonlydir/appendonly.aof.1.base.rdb', INCR, MANIFEST]);
   expect(textOf(server.disk, MANIFEST)).toBe(
     'file appendonly.aof.1.base.rdb seq 1 type b\nfile appendonly.aof.1.incr.aof seq 1 type i\n',
@@ -37,15 +35,15 @@ test('a first start makes a base, an incremental file and a manifest', () => {
   expect(server.field('aof_enabled')).toBe('1');
 });
 
-test('what was written is there again, with what dies later and what died meanwhile', () => {
-  const server = serverWithLog();
+test('a restart restores the data, including TTLs, without expired keys', () => {
+  const server = serverWithAof();
   for (const line of ['SET a 1', 'PEXPIRE a 100000', 'SET soon 1', 'PEXPIRE soon 5', 'SELECT 3', 'RPUSH l x y'])
     server.connect().say(line);
   const client = server.connect();
   for (const line of ['SELECT 3', 'RPUSH l x y', 'MULTI', 'INCR n', 'SADD s 1 2', 'EXEC']) client.say(line);
   server.pass(300);
   const digest = server.say('DEBUG DIGEST');
-  const next = serverWithLog([], server.disk);
+  const next = serverWithAof([], server.disk);
   expect(next.isReady).toBe(true);
   next.pass(1000);
   expect(next.say('DEBUG DIGEST')).toBe(digest);
@@ -57,10 +55,10 @@ test('what was written is there again, with what dies later and what died meanwh
   ]);
 });
 
-test('users limit clients, not what was written once', () => {
+test('ACL rules do not apply to commands replayed from the AOF', () => {
   const lines = ['SELECT 0', 'RPUSH l 2 1', 'SORT l BY w* GET # STORE k', 'MULTI', 'INCR n', 'EXEC'];
   const text = [...lines, "EVAL return(redis.call('incr','n')) 0"].map(written).join('');
-  const server = serverWithLog(['user default on nopass +get +llen ~*'], incrOnly(text));
+  const server = serverWithAof(['user default on nopass +get +llen ~*'], incrOnly(text));
   expect(['GET n', 'LLEN k', 'INCR n'].map((line) => server.say(line))).toEqual([
     '$1\r\n2\r\n',
     ':2\r\n',
@@ -68,18 +66,18 @@ test('users limit clients, not what was written once', () => {
   ]);
 });
 
-describe('a last file that breaks off', () => {
+describe('a truncated last file', () => {
   const MULTI = written('MULTI') + written('SET c 3');
 
   test.each<[string, string, number]>([
     ['inside a command', SET_AB + written('SET c 3').slice(0, -4), 2],
     ['inside a line', `${SET_AB}*3\r\n$`, 2],
     ['inside a transaction', SET_AB + MULTI, 2],
-    ['with zeros behind it', SET_AB + '\0'.repeat(10_000), 2],
+    ['with trailing zeros', SET_AB + '\0'.repeat(10_000), 2],
     ['in zeros inside a command', `${SET_AB}${written('SET c 3').slice(0, 20)}\0\0\0`, 2],
     ['inside a command in a transaction', `${SET_AB}${MULTI}*3\r\n$3\r\nSE`, 2],
-  ])('%s: is cut to what is whole', (_, text, keys) => {
-    const server = serverWithLog([], incrOnly(text));
+  ])('%s is cut after the last complete command', (_, text, keys) => {
+    const server = serverWithAof([], incrOnly(text));
     expect(server.exits).toEqual([]);
     expect(server.say('DBSIZE')).toBe(`:${keys}\r\n`);
     expect(textOf(server.disk, INCR)).toBe(SET_AB);
@@ -109,15 +107,15 @@ describe('a last file that breaks off', () => {
       `${SET_AB}#TS:17`,
       /Unexpected end of file reading the append only/,
     ],
-  ])('%s: ends the start where it may not be cut', (_, conf, text, line) => {
-    const server = serverWithLog(conf, incrOnly(text));
+  ])('%s fails startup with aof-load-truncated no', (_, conf, text, line) => {
+    const server = serverWithAof(conf, incrOnly(text));
     expect(server.exits).toEqual([1]);
     expect(warnings(server).at(-1)).toMatch(line);
     expect(textOf(server.disk, INCR)).toBe(text);
   });
 });
 
-describe('damage ends the start, and the files stay as they are', () => {
+describe('startup fails and leaves the files unchanged for', () => {
   const first = SET_AB.slice(0, -3);
 
   test.each<[string, Readonly<Record<string, string>>, string]>([
@@ -145,7 +143,7 @@ describe('damage ends the start, and the files stay as they are', () => {
       "Unknown command 'SET' reading the append only file appendonly.aof.1.incr.aof",
     ],
     [
-      'a first file that breaks off',
+      'a truncated first file',
       { [MANIFEST]: TWO_INCRS, [INCR]: first, [SECOND]: SET_AB },
       'Fatal error: the truncated file is not the last file',
     ],
@@ -155,12 +153,12 @@ describe('damage ends the start, and the files stay as they are', () => {
       'Unable to obtain the AOF file appendonly.aof.2.incr.aof length. stat: No such file or directory',
     ],
     ['a manifest without lines', { [MANIFEST]: '' }, 'Found an empty AOF manifest'],
-    ['a manifest of nonsense', { [MANIFEST]: 'nonsense\n' }, 'Invalid AOF manifest file format'],
-    ['an RDB that breaks off', { [INCR]: 'REDIS0010' }, 'Terminating server after rdb file reading failure.'],
+    ['a malformed manifest', { [MANIFEST]: 'nonsense\n' }, 'Invalid AOF manifest file format'],
+    ['a truncated RDB', { [INCR]: 'REDIS0010' }, 'Terminating server after rdb file reading failure.'],
   ])('%s', (_, pages, line) => {
     const disk = diskWith({ [MANIFEST]: 'file appendonly.aof.1.incr.aof seq 1 type i\n', ...pages });
     const before = disk.paths().map((path) => [path, textOf(disk, path)]);
-    const server = serverWithLog([], disk);
+    const server = serverWithAof([], disk);
     expect(server.exits[0]).toBe(1);
     expect(server.isReady).toBe(false);
     expect(warnings(server).at(-1)?.trim()).toContain(line);
@@ -168,25 +166,25 @@ describe('damage ends the start, and the files stay as they are', () => {
   });
 });
 
-describe('a single file of an older version', () => {
-  test('moves into the folder and becomes the base', () => {
+describe('a pre-7.0 single-file AOF', () => {
+  test('is moved into the AOF directory and becomes the base', () => {
     const disk = diskWith({ 'appendonly.aof': SET_AB });
-    const server = serverWithLog([], disk);
+    const server = serverWithAof([], disk);
     expect(server.say('DBSIZE')).toBe(':2\r\n');
     expect(disk.paths().sort()).toEqual(['appendonlydir/appendonly.aof', INCR, MANIFEST]);
     expect(server.log[0]).toBe(
       'notice: Successfully migrated an old-style AOF file (appendonly.aof) into the AOF directory (appendonlydir).',
     );
-    const next = serverWithLog([], disk);
+    const next = serverWithAof([], disk);
     expect(next.say('DBSIZE')).toBe(':2\r\n');
   });
 
-  test('may begin with an RDB', () => {
-    const server = serverWithLog(['appendonly no']);
+  test('may have an RDB preamble', () => {
+    const server = serverWithAof(['appendonly no']);
     server.say('SET inside 1');
     server.say('SAVE');
     const disk = diskWith({ 'appendonly.aof': textOf(server.disk, 'dump.rdb') + SET_AB });
-    const next = serverWithLog([], disk);
+    const next = serverWithAof([], disk);
     expect(next.say('DBSIZE')).toBe(':3\r\n');
     expect(next.log).toContain('notice: Reading RDB preamble from AOF file...');
     expect(next.log).toContain('notice: Reading the remaining AOF tail...');
@@ -198,23 +196,23 @@ describe('a single file of an older version', () => {
     ['commands', SET_AB, 3],
     ['commands and zeros', `${SET_AB}\0\0`, 3],
     ['zeros inside a command', `${SET_AB}${written('SET c 3').slice(0, 20)}\0\0\0`, 3],
-  ])('may begin with an RDB that ends in zeros, with %s behind it', (_, tail, keys) => {
-    const server = serverWithLog(['appendonly no', 'rdbchecksum no']);
+  ])('may have an RDB preamble that ends in zeros, followed by %s', (_, tail, keys) => {
+    const server = serverWithAof(['appendonly no', 'rdbchecksum no']);
     server.say('SET inside 1');
     server.say('SAVE');
     const rdb = textOf(server.disk, 'dump.rdb');
     expect(rdb.endsWith('\0'.repeat(8))).toBe(true);
     const disk = diskWith({ 'appendonly.aof': rdb + tail });
-    const next = serverWithLog([], disk);
+    const next = serverWithAof([], disk);
     expect(next.exits).toEqual([]);
     expect(next.say('DBSIZE')).toBe(`:${keys}\r\n`);
     expect(textOf(disk, 'appendonlydir/appendonly.aof')).toBe(keys === 1 ? rdb : rdb + SET_AB);
   });
 });
 
-test('while it is loaded clients are told so, and INFO says how far it is', () => {
+test('clients get LOADING during the load, and INFO reports its size', () => {
   const many = written('SELECT 0') + Array.from({ length: 50 }, (_, i) => written(`SET k${i} 1`)).join('');
-  const server = serverWithLog(['key-load-delay 1000'], incrOnly(many));
+  const server = serverWithAof(['key-load-delay 1000'], incrOnly(many));
   server.pass(20);
   expect(server.isReady).toBe(false);
   expect(server.say('GET k1')).toBe('-LOADING Redis is loading the dataset in memory\r\n');
@@ -225,8 +223,8 @@ test('while it is loaded clients are told so, and INFO says how far it is', () =
   expect(server.say('DBSIZE')).toBe(':50\r\n');
 });
 
-test('what fails is told, and the rest is loaded', () => {
-  const server = serverWithLog([], incrOnly(SET_AB + written('LPUSH a x') + written('SET c 3')));
+test('a command that fails with WRONGTYPE is logged and loading continues', () => {
+  const server = serverWithAof([], incrOnly(SET_AB + written('LPUSH a x') + written('SET c 3')));
   expect(server.say('DBSIZE')).toBe(':3\r\n');
   expect(warnings(server)).toEqual([
     "warning: == CRITICAL == This server is sending an error to its AOF-loading-client: '-WRONGTYPE Operation against " +
@@ -234,12 +232,12 @@ test('what fails is told, and the rest is loaded', () => {
   ]);
 });
 
-test('DEBUG LOADAOF puts the files in place of the keys', () => {
-  const server = serverWithLog();
+test('DEBUG LOADAOF replaces the dataset with the AOF contents', () => {
+  const server = serverWithAof();
   server.say('SET a 1');
   server.pass(10);
   expect(server.say('DEBUG LOADAOF')).toBe('+OK\r\n');
-  expect(server.say('DEBUG LOADAOF whatever else')).toBe('+OK\r\n'); // redis counts no arguments here
+  expect(server.say('DEBUG LOADAOF whatever else')).toBe('+OK\r\n'); // Redis ignores extra arguments here
   expect(server.say('DBSIZE')).toBe(':1\r\n');
   expect(server.field('rdb_changes_since_last_save')).toBe('0');
   server.say('SET b 1');

@@ -1,6 +1,4 @@
-/**
- * The append-only file of a replica: begun anew with the keys of a sync, then written as its primary speaks.
- */
+/** The AOF of a replica: restarted after a full sync, then appended from the replication stream. */
 import { describe, expect, test } from 'vitest';
 import { FileError } from '../../../../src/base/host.js';
 import { field, follow, loners } from '../../../support/copies.js';
@@ -11,7 +9,7 @@ import { MANIFEST, written } from './aof-server.js';
 const text = (node: LittleNode, path: string): string =>
   Buffer.from(node.host.pages.get(path) ?? new Uint8Array(0)).toString('latin1');
 
-/** The file that is being written. */
+/** The contents of the current incremental file. */
 function logOf(node: LittleNode): string {
   const names = [...text(node, MANIFEST).matchAll(/file (\S+) seq \d+ type i/g)].map(([, name]) => name);
   return text(node, `appendonlydir/${names.at(-1)}`);
@@ -36,8 +34,8 @@ function synced(appendfsync: 'no' | 'always' = 'no') {
   return { all, primary, replica };
 }
 
-describe.each(['SET', 'MULTI'])('a replica with a log, %s', (how) => {
-  test('has in its files what it has in its keys', () => {
+describe.each(['SET', 'MULTI'])('the AOF of a replica, written with %s', (how) => {
+  test("reloads to the primary's data and omits PING, REPLCONF and PUBLISH", () => {
     const { all, primary, replica } = synced();
     expect(afterStart(replica)).toBe(digest(primary));
     if (how === 'MULTI') primary.run('MULTI');
@@ -54,14 +52,14 @@ describe.each(['SET', 'MULTI'])('a replica with a log, %s', (how) => {
   });
 });
 
-test('a primary tells its log of keys that died, and the replica writes down what it hears', () => {
+test('an expired key is written as DEL to the AOF of both primary and replica', () => {
   const { all, primary, replica } = synced();
   primary.run('SET', 'dies', '1', 'PX', '100');
   all.pass(1000);
   for (const node of [primary, replica]) expect(logOf(node)).toContain('$3\r\nDEL\r\n$4\r\ndies\r\n');
 });
 
-test('a rewrite that was asked for waits until all keys of a sync are there', () => {
+test('a scheduled rewrite waits until a full sync has finished loading', () => {
   const all = loners(2, 'save ""', 'appendfsync no', 'rdb-key-save-delay 100000', 'key-load-delay 5000');
   const [primary, replica] = all.nodes as [LittleNode, LittleNode];
   for (let i = 0; i < 100; i++) primary.run('SET', `k${i}`, '1');
@@ -80,11 +78,11 @@ test('a rewrite that was asked for waits until all keys of a sync are there', ()
   expect(afterStart(replica)).toBe(digest(primary));
 });
 
-describe('where the log cannot be begun anew after a sync', () => {
+describe('if the AOF cannot be restarted after a full sync', () => {
   const TRIED =
     'warning: Failed enabling the AOF after successful master synchronization! Trying it again in one second.';
 
-  /** A replica that has just synced, and cannot make a log. */
+  /** A replica that has just synced and cannot open AOF files. */
   function stuck() {
     const all = loners(2, 'appendonly yes', 'appendfsync no', 'save ""');
     const [primary, replica] = all.nodes as [LittleNode, LittleNode];
@@ -103,7 +101,7 @@ describe('where the log cannot be begun anew after a sync', () => {
     return { all, primary, replica, exits, tries, mend: () => void (files.openForAppend = openForAppend) };
   }
 
-  test('it is tried ten times, then the replica ends', () => {
+  test('the replica tries ten times and then exits', () => {
     const { all, replica, exits, tries } = stuck();
     expect(tries()).toBe(1);
     all.pass(8000);
@@ -116,7 +114,7 @@ describe('where the log cannot be begun anew after a sync', () => {
     );
   });
 
-  test('it goes on as soon as it can', () => {
+  test('a retry succeeds once the error is gone', () => {
     const { all, primary, replica, exits, tries, mend } = stuck();
     all.pass(3000);
     mend();
@@ -125,13 +123,13 @@ describe('where the log cannot be begun anew after a sync', () => {
     expect(afterStart(replica)).toBe(digest(primary));
   });
 
-  test('the next sync is waited for', () => {
+  test('the retries wait for a new full sync to finish loading', () => {
     const { all, primary, replica, exits, mend } = stuck();
     for (let i = 0; i < 300; i++) primary.run('SET', `k${i}`, '1');
     replica.run('CONFIG', 'SET', 'key-load-delay', '10000');
     all.breakLinks();
     primary.run('CONFIG', 'SET', 'repl-backlog-size', '16384');
-    primary.run('SET', 'long', 'x'.repeat(100_000)); // more than a stream is gone on with
+    primary.run('SET', 'long', 'x'.repeat(100_000)); // overruns the backlog
     untilLoading(all, replica);
     mend();
     all.pass(2000);
@@ -142,7 +140,7 @@ describe('where the log cannot be begun anew after a sync', () => {
   });
 });
 
-test('what a replica acknowledges is durable', () => {
+test('with appendfsync always, a replica fsyncs before it sends an ACK', () => {
   const { all, primary, replica } = synced('always');
   const steps: string[] = [];
   const { files } = replica.host;
@@ -157,14 +155,14 @@ test('what a replica acknowledges is durable', () => {
     };
     return link;
   };
-  all.breakLinks(); // it goes on by another one
+  all.breakLinks(); // reconnects through the instrumented link
   all.pass(2900);
   const clients = [primary.connect(), primary.connect()] as const;
   clients[0].run('SET', 'before', '2');
   all.pass(10);
   steps.length = 0;
   for (const [i, line] of ['WAIT 1 0', 'SET k v'].entries()) {
-    const client = clients[i]?.client ?? null; // both in one turn: the replica hears SET and GETACK at once
+    const client = clients[i]?.client ?? null; // same iteration, so SET and GETACK arrive together
     if (client !== null)
       primary.node.received(client, Buffer.from(written(line)).copy(primary.node.requestHandler.readBuffer));
   }
@@ -175,7 +173,7 @@ test('what a replica acknowledges is durable', () => {
   expect(steps).toEqual([expect.stringMatching(/^sync .*incr\.aof$/), 'acknowledge']);
 });
 
-test('who becomes a primary goes on in the same file', () => {
+test('a promoted replica keeps appending to its AOF', () => {
   const { all, replica } = synced();
   replica.run('REPLICAOF', 'NO', 'ONE');
   replica.run('SET', 'own', '1');

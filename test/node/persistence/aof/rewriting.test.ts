@@ -1,28 +1,26 @@
-/**
- * How the append-only file is begun anew: its files, its figures, and what becomes of a rewrite that fails.
- */
+/** AOF rewrites: their files, their statistics and their failures. */
 import { describe, expect, test } from 'vitest';
 import type { FileWriter, WriterResult, WriterOptions } from '../../../../src/base/host.js';
 import { RewriteLimit } from '../../../../src/node/persistence/aof/rewrite-limit.js';
-import { INCR, type LogServer, MANIFEST, serverWithLog, textOf, written } from './aof-server.js';
+import { INCR, type AofServer, MANIFEST, serverWithAof, textOf, written } from './aof-server.js';
 
-const FOLDER = 'appendonlydir/';
-const SECOND = `${FOLDER}appendonly.aof.2.incr.aof`;
+const AOF_DIR = 'appendonlydir/';
+const SECOND = `${AOF_DIR}appendonly.aof.2.incr.aof`;
 const STARTED = '+Background append only file rewriting started\r\n';
 const SCHEDULED = '+Background append only file rewriting scheduled\r\n';
 
-const manifestOf = (server: LogServer): string[] => textOf(server.disk, MANIFEST).trimEnd().split('\n');
+const manifestOf = (server: AofServer): string[] => textOf(server.disk, MANIFEST).trimEnd().split('\n');
 
-/** The same data after a restart. */
-function expectSameAfterStart(server: LogServer): void {
+/** Checks that a restart loads the same data. */
+function expectSameAfterStart(server: AofServer): void {
   server.pass(10);
-  const next = serverWithLog([], server.disk);
+  const next = serverWithAof([], server.disk);
   expect(next.exits).toEqual([]);
   expect(next.say('DEBUG DIGEST')).toBe(server.say('DEBUG DIGEST'));
 }
 
-function filled(conf: readonly string[] = []): LogServer {
-  const server = serverWithLog(conf);
+function filled(conf: readonly string[] = []): AofServer {
+  const server = serverWithAof(conf);
   const lines = ['SET s 1', 'RPUSH l a b c', 'SADD t x y', 'ZADD z 1 a', 'HSET h f v', 'SET dies 1 PX 500000'];
   for (const line of lines) server.say(line);
   server.pass(10);
@@ -30,7 +28,7 @@ function filled(conf: readonly string[] = []): LogServer {
 }
 
 describe('BGREWRITEAOF', () => {
-  test.each(['yes', 'no'])('with an RDB in front: %s', (preamble) => {
+  test.each(['yes', 'no'])('replaces the base and deletes the history: aof-use-rdb-preamble %s', (preamble) => {
     const server = filled([`aof-use-rdb-preamble ${preamble}`]);
     const form = preamble === 'yes' ? 'rdb' : 'aof';
     expect(server.say('BGREWRITEAOF')).toBe(STARTED);
@@ -39,8 +37,8 @@ describe('BGREWRITEAOF', () => {
       `file appendonly.aof.2.base.${form} seq 2 type b`,
       'file appendonly.aof.2.incr.aof seq 2 type i',
     ]);
-    expect(server.disk.paths().sort()).toEqual([`${FOLDER}appendonly.aof.2.base.${form}`, SECOND, MANIFEST]);
-    expect(textOf(server.disk, `${FOLDER}appendonly.aof.2.base.${form}`).startsWith('REDIS')).toBe(form === 'rdb');
+    expect(server.disk.paths().sort()).toEqual([`${AOF_DIR}appendonly.aof.2.base.${form}`, SECOND, MANIFEST]);
+    expect(textOf(server.disk, `${AOF_DIR}appendonly.aof.2.base.${form}`).startsWith('REDIS')).toBe(form === 'rdb');
     const temp = 'temp-rewriteaof-bg-4711.aof';
     expect(server.log.slice(-6)).toEqual([
       `notice: Successfully created the temporary AOF base file ${temp}`,
@@ -53,14 +51,14 @@ describe('BGREWRITEAOF', () => {
     expectSameAfterStart(server);
   });
 
-  test('what is done while it runs stands in the file behind the base, and only there', () => {
+  test('sends concurrent writes only to the new incremental file', () => {
     const server = filled(['rdb-key-save-delay 20000', 'appendfsync no']);
     expect(server.say('BGREWRITEAOF')).toBe(STARTED);
     expect(server.field('aof_rewrite_in_progress')).toBe('1');
     expect(server.say('BGREWRITEAOF')).toMatch(/^-ERR Background append only file rewriting already in progress/);
     expect(server.say('BGSAVE')).toMatch(/^-ERR Another child process is active \(AOF\?\): can't BGSAVE right now\./);
     expect(server.say('BGSAVE SCHEDULE')).toBe('+Background saving scheduled\r\n');
-    expect(server.say('SAVE')).toBe('+OK\r\n'); // that is another file, and needs no snapshot
+    expect(server.say('SAVE')).toBe('+OK\r\n'); // SAVE writes a different file and needs no snapshot
     const before = textOf(server.disk, INCR);
     server.say('SET during 1');
     server.say('DEL s');
@@ -71,7 +69,7 @@ describe('BGREWRITEAOF', () => {
     expectSameAfterStart(server);
   });
 
-  test('behind a BGSAVE, or in a transaction, it is scheduled', () => {
+  test('is scheduled during a BGSAVE or in a transaction', () => {
     const server = filled(['rdb-key-save-delay 20000']);
     server.say('BGSAVE');
     expect(server.say('BGREWRITEAOF')).toBe(SCHEDULED);
@@ -86,8 +84,8 @@ describe('BGREWRITEAOF', () => {
     expect(server.field('aof_rewrites')).toBe('2');
   });
 
-  test('with no append-only file it makes a base all the same', () => {
-    const server = serverWithLog(['appendonly no']);
+  test('writes a base file even with appendonly no', () => {
+    const server = serverWithAof(['appendonly no']);
     server.say('SET k 1');
     server.say('BGREWRITEAOF');
     server.pass(200);
@@ -96,7 +94,7 @@ describe('BGREWRITEAOF', () => {
     expect(server.say('GET k')).toBe('$1\r\n1\r\n');
   });
 
-  test('aof-disable-auto-gc keeps what was replaced', () => {
+  test('keeps history files with aof-disable-auto-gc', () => {
     const server = filled(['aof-disable-auto-gc yes']);
     server.say('BGREWRITEAOF');
     server.pass(200);
@@ -112,9 +110,9 @@ describe('BGREWRITEAOF', () => {
   });
 });
 
-describe('by itself', () => {
-  test('when the files have grown by so much', () => {
-    const server = serverWithLog(['auto-aof-rewrite-min-size 100', 'auto-aof-rewrite-percentage 100']);
+describe('an automatic rewrite', () => {
+  test('starts when the AOF has grown by the configured percentage', () => {
+    const server = serverWithAof(['auto-aof-rewrite-min-size 100', 'auto-aof-rewrite-percentage 100']);
     for (let i = 0; i < 20; i++) server.say('INCR n');
     server.pass(300);
     expect(server.field('aof_rewrites')).toBe('1');
@@ -124,8 +122,8 @@ describe('by itself', () => {
     expect(server.field('aof_rewrites')).toBe('1');
   });
 
-  test('not while the base of another one is being brought to disk', () => {
-    const server = serverWithLog(['auto-aof-rewrite-min-size 1', 'auto-aof-rewrite-percentage 1', 'appendfsync no']);
+  test('does not start while the previous base file is being fsynced', () => {
+    const server = serverWithAof(['auto-aof-rewrite-min-size 1', 'auto-aof-rewrite-percentage 1', 'appendfsync no']);
     const { host, disk } = server;
     const path = 'temp-rewriteaof-bg-99.aof';
     Object.assign(host, {
@@ -143,12 +141,12 @@ describe('by itself', () => {
       server.pass(100);
     }
     expect(Number(server.field('aof_rewrites'))).toBeLessThan(3);
-    const next = serverWithLog([], disk);
+    const next = serverWithAof([], disk);
     expect(next.say('GET n')).toBe('$3\r\n300\r\n');
   });
 
-  test.each(['auto-aof-rewrite-min-size 1mb', 'auto-aof-rewrite-percentage 0'])('not with %s', (line) => {
-    const server = serverWithLog(['auto-aof-rewrite-min-size 100', line]);
+  test.each(['auto-aof-rewrite-min-size 1mb', 'auto-aof-rewrite-percentage 0'])('does not start with %s', (line) => {
+    const server = serverWithAof(['auto-aof-rewrite-min-size 100', line]);
     for (let i = 0; i < 20; i++) server.say('INCR n');
     server.pass(1000);
     expect(server.field('aof_rewrites')).toBe('0');
@@ -156,13 +154,13 @@ describe('by itself', () => {
 });
 
 describe('CONFIG SET appendonly', () => {
-  test('yes: it is on once there is a base; until then what is done waits under another name', () => {
-    const server = serverWithLog(['appendonly no', 'rdb-key-save-delay 20000', 'appendfsync no']);
+  test('yes: writes go to a temporary incremental file until the base is ready', () => {
+    const server = serverWithAof(['appendonly no', 'rdb-key-save-delay 20000', 'appendfsync no']);
     for (const key of ['a', 'b', 'c']) server.say(`SET ${key} 1`);
     expect(server.say('CONFIG SET appendonly yes')).toBe('+OK\r\n');
     expect(server.field('aof_enabled')).toBe('1');
     server.say('SET d 1');
-    expect(textOf(server.disk, `${FOLDER}temp-appendonly.aof.incr`)).toBe(written('SELECT 0') + written('SET d 1'));
+    expect(textOf(server.disk, `${AOF_DIR}temp-appendonly.aof.incr`)).toBe(written('SELECT 0') + written('SET d 1'));
     expect(server.disk.page(MANIFEST)).toBeNull();
     server.pass(1000);
     expect(manifestOf(server)).toHaveLength(2);
@@ -170,7 +168,7 @@ describe('CONFIG SET appendonly', () => {
     expectSameAfterStart(server);
   });
 
-  test('no: nothing is written any more, and a rewrite is ended', () => {
+  test('no: stops appending and aborts a running rewrite', () => {
     const server = filled(['rdb-key-save-delay 20000', 'appendfsync no']);
     server.say('BGREWRITEAOF');
     expect(server.say('CONFIG SET appendonly no')).toBe('+OK\r\n');
@@ -185,10 +183,10 @@ describe('CONFIG SET appendonly', () => {
 
   test.each<[string, readonly string[], string]>([
     ['in a transaction', ['MULTI', 'CONFIG SET appendonly yes', 'EXEC'], 'during a transaction'],
-    ['behind a BGSAVE', ['BGSAVE', 'CONFIG SET appendonly yes'], 'but there is already another background operation'],
-    ['behind a rewrite', ['BGREWRITEAOF', 'CONFIG SET appendonly yes'], 'but there is already an AOF rewriting in'],
-  ])('yes, %s: it begins as soon as it can', (_, lines, why) => {
-    const server = serverWithLog(['appendonly no', 'rdb-key-save-delay 20000', 'appendfsync no']);
+    ['during a BGSAVE', ['BGSAVE', 'CONFIG SET appendonly yes'], 'but there is already another background operation'],
+    ['during a rewrite', ['BGREWRITEAOF', 'CONFIG SET appendonly yes'], 'but there is already an AOF rewriting in'],
+  ])('yes, %s: the rewrite starts as soon as possible', (_, lines, why) => {
+    const server = serverWithAof(['appendonly no', 'rdb-key-save-delay 20000', 'appendfsync no']);
     for (const key of ['a', 'b', 'c']) server.say(`SET ${key} 1`);
     const client = server.connect();
     for (const line of lines) client.say(line);
@@ -200,8 +198,8 @@ describe('CONFIG SET appendonly', () => {
     expectSameAfterStart(server);
   });
 
-  test('yes, and the first base comes to nothing: the next one has what was done meanwhile', () => {
-    const server = serverWithLog(['appendonly no', 'rdb-key-save-delay 20000', 'appendfsync no']);
+  test('yes: if the first rewrite fails, the next one includes the writes made meanwhile', () => {
+    const server = serverWithAof(['appendonly no', 'rdb-key-save-delay 20000', 'appendfsync no']);
     for (const key of ['a', 'b', 'c']) server.say(`SET ${key} 1`);
     const { files } = server.host;
     const rename = files.rename.bind(files);
@@ -218,8 +216,8 @@ describe('CONFIG SET appendonly', () => {
     expectSameAfterStart(server);
   });
 
-  test('yes, where no folder can be made: the answer says so', () => {
-    const server = serverWithLog(['appendonly no']);
+  test('yes: returns an error if the AOF directory cannot be created', () => {
+    const server = serverWithAof(['appendonly no']);
     const { files } = server.host;
     files.hasDirectory = () => false;
     files.makeDirectory = () => files.readPart('no such file', 0, 1);
@@ -234,15 +232,15 @@ describe('CONFIG SET appendonly', () => {
 test.each<[string, string]>([
   ['BGREWRITEAOF', SCHEDULED],
   ['CONFIG SET appendonly yes', '+OK\r\n'],
-])('%s behind a rewrite that was broken off: nobody stands still while it is tidied up', (line, expected) => {
-  const server = serverWithLog(['rdb-key-save-delay 1000', 'appendfsync no']);
+])('%s after an aborted rewrite does not block on a slow cleanup', (line, expected) => {
+  const server = serverWithAof(['rdb-key-save-delay 1000', 'appendfsync no']);
   server.say('DEBUG POPULATE 20000');
   server.say('BGREWRITEAOF');
   server.pass(50);
   const { node, host } = server;
   const connection = server.connect();
-  const bytes = Buffer.from(written('CONFIG SET appendonly no') + written(line)); // both in one turn
-  host.lookMicros = 200_000; // and everything takes long
+  const bytes = Buffer.from(written('CONFIG SET appendonly no') + written(line)); // both in one iteration
+  host.lookMicros = 200_000; // simulates a slow machine
   if (connection.client !== null) node.received(connection.client, bytes.copy(node.requestHandler.readBuffer));
   expect(node.engine.mustSweep).toBe(true);
   host.lookMicros = 0;
@@ -255,16 +253,16 @@ test.each<[string, string]>([
   expectSameAfterStart(server);
 });
 
-describe('a rewrite that fails', () => {
-  test('what could not be written is not done twice: the base would have it, and so would the file behind it', () => {
-    const server = serverWithLog(['auto-aof-rewrite-min-size 1', 'auto-aof-rewrite-percentage 1']);
+describe('a failed rewrite', () => {
+  test('is the result while an AOF write is pending, so that no command is applied twice', () => {
+    const server = serverWithAof(['auto-aof-rewrite-min-size 1', 'auto-aof-rewrite-percentage 1']);
     server.disk.room = 10;
     server.say('INCR n');
     expect(server.say('BGREWRITEAOF')).toMatch(/^-ERR Can't execute an AOF background rewriting\./);
     expect(server.log.at(-1)).toBe("warning: Can't rewrite the AOF while a failed write to it is still pending");
     expect(server.field('aof_last_bgrewrite_status')).toBe('err');
     const lines = server.log.length;
-    server.pass(1000); // and nobody tries it by himself
+    server.pass(1000); // no automatic rewrite is attempted either
     expect([server.field('aof_rewrites'), server.log.length]).toEqual(['0', lines]);
     server.disk.room = null;
     server.pass(1100);
@@ -272,7 +270,7 @@ describe('a rewrite that fails', () => {
     expectSameAfterStart(server);
   });
 
-  test('leaves all files good', () => {
+  test('leaves a loadable AOF', () => {
     const server = filled();
     const { files } = server.host;
     const rename = files.rename.bind(files);
@@ -292,7 +290,7 @@ describe('a rewrite that fails', () => {
     expectSameAfterStart(server);
   });
 
-  test('waits longer each time, from the third on', () => {
+  test('is retried with exponential back-off from the third failure on', () => {
     const lines: string[] = [];
     const limit = new RewriteLimit((line) => lines.push(line));
     limit.failures = 2;
@@ -302,7 +300,7 @@ describe('a rewrite that fails', () => {
     for (let now = 0, since = 0; waits.length < 8; now++) {
       if (limit.isLimited(now)) continue;
       waits.push((now - since) / 60);
-      since = now + 1; // tried at once, failed, asked again a second later
+      since = now + 1; // the attempt fails, and the next check is a second later
     }
     expect(waits).toEqual([1, 2, 4, 8, 16, 32, 60, 60]);
     expect(lines[0]).toBe(
@@ -315,8 +313,8 @@ describe('a rewrite that fails', () => {
   });
 });
 
-describe('the end', () => {
-  test('all is written and synced', () => {
+describe('SHUTDOWN', () => {
+  test('flushes and fsyncs the AOF', () => {
     const server = filled();
     server.disk.syncMs = 10_000;
     server.pass(1000);
@@ -328,8 +326,8 @@ describe('the end', () => {
     expect(server.log).toContain('notice: Calling fsync() on the AOF file.');
   });
 
-  test('not before the first base is there, unless it must be', () => {
-    const server = serverWithLog(['appendonly no', 'rdb-key-save-delay 20000']);
+  test('is rejected during the first rewrite unless FORCE is given', () => {
+    const server = serverWithAof(['appendonly no', 'rdb-key-save-delay 20000']);
     for (const key of ['a', 'b', 'c']) server.say(`SET ${key} 1`);
     server.say('CONFIG SET appendonly yes');
     expect(server.say('SHUTDOWN NOSAVE')).toMatch(/^-ERR Errors trying to SHUTDOWN/);
