@@ -27,8 +27,8 @@ export function refusal(node: Node, id: number, { flags, lacks }: FlagSummary, c
   const { busyReply } = node.scripting;
   if (busyReply !== null && (lacks & FLAG.ALLOW_BUSY) !== 0) return busyReply;
   const writes = (flags & FLAG.WRITE) !== 0;
-  const trouble = diskError(node);
-  if (trouble !== null && (writes || node.table.commands[id]?.name === 'ping')) return trouble;
+  const error = diskError(node);
+  if (error !== null && (writes || node.table.commands[id]?.name === 'ping')) return error;
   if (writes && !hasGoodReplicas(node)) return ERRORS.NO_REPLICAS;
   if (writes && replication.isReplica && config.replicaReadOnly && !client.fromPrimary) return ERRORS.READ_ONLY_REPLICA;
   if (replication.isReplica && !replication.isConnected && !config.replicaServeStaleData && (lacks & FLAG.STALE) !== 0)
