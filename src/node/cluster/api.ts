@@ -14,7 +14,7 @@ import type { Config } from '../config/config.js';
 import type { Membership } from './membership.js';
 
 /** Directives without the prefix `cluster-` that the core uses. */
-const ALSO_USED = ['port', 'tls-port', 'tls-cluster', 'repl-ping-replica-period'];
+const ALSO_USED = ['port', 'tls-port', 'repl-ping-replica-period'];
 
 /** Passes changes of cluster-related directives to the core. */
 export function watchClusterConfig(config: Config, membership: Membership): void {
