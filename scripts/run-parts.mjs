@@ -10,6 +10,7 @@
  */
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { getSuite } from '../test/conformance/suite.mjs';
 import { PARTS } from '../test/parts.mjs';
 import { runParts, selectParts, stopParts } from './part-runner.mjs';
 
@@ -37,6 +38,8 @@ function parseCommandLine() {
 const { ci, list, parts } = parseCommandLine();
 if (list) printList(parts, ci);
 else {
+  // The lanes share the official suite, so it is downloaded before they start.
+  if (ci && parts.some(({ name }) => name.startsWith('official-'))) getSuite();
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, stopParts);
   const options = { ci, cwd: ROOT, logDirectory: join(ROOT, 'build', 'parts'), print: console.log };
   const { passed, failed } = await runParts(parts, options);

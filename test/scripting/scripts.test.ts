@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { LoneNode } from '../support/lone-node.js';
 import { playOnNode } from '../support/play-on-node.js';
+import { LONG } from '../support/tries.js';
 
 playOnNode('scripts');
 playOnNode('functions');
@@ -156,7 +157,7 @@ describe('what differs', () => {
     expect(reply).toBe('-ERR This Redis command is not allowed from script\r\n');
   });
 
-  test('a script that wants too much hears "not enough memory", and the next one runs', () => {
+  test.runIf(LONG)('a script that wants too much hears "not enough memory", and the next one runs', () => {
     const client = new LoneNode().connect();
     expect(client.run('EVAL', "local s = 'x' while true do s = s .. s end", '0')).toContain('not enough memory');
     expect(client.run('EVAL', 'return 1', '0')).toBe(':1\r\n');

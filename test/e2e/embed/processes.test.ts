@@ -9,6 +9,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import type * as api from '../../../src/embed/public.js';
 import { isAlive } from '../../../src/tools/launch.js';
 import { until } from '../../../src/tools/wait.js';
+import { LONG } from '../../support/tries.js';
 
 const LIBRARY = join(import.meta.dirname, '..', '..', '..', 'lib', 'sextet.cjs');
 const { startCluster, startServer }: typeof api = createRequire(import.meta.url)(LIBRARY);
@@ -77,9 +78,11 @@ onPosix('a subprocess cluster supports pause(), failover() and moveSlot(), and r
   expect(() => cluster.partition([first])).toThrow("partition() is not supported with isolation: 'process'");
 });
 
+test.runIf(LONG)('starting a server that accepts no user fails after the 20-second timeout', async () => {
+  await expect(startServer({ isolation, config: { user: 'default off' } })).rejects.toThrow('does not answer');
+});
+
 test('unsupported methods and invalid options are rejected', async () => {
-  const locked = startServer({ isolation, config: { user: 'default off' } });
-  const timedOut = expect(locked).rejects.toThrow('does not answer'); // takes twenty seconds
   const server = await startServer({ isolation });
   onTestFinished(() => server.close());
   await expect(server.advance(1)).rejects.toThrow("advance() is not supported with isolation: 'process'");
@@ -88,7 +91,6 @@ test('unsupported methods and invalid options are rejected', async () => {
   for (const config of [{}, { requirepass: 's' }])
     await expect(startServer({ isolation, port: server.port, config })).rejects.toThrow('Address already in use');
   await expect(startServer({ isolation: 'thread' as 'process' })).rejects.toThrow("'none' or 'process', not 'thread'");
-  await timedOut;
 });
 
 test('the directory of a killed server is removed at exit, even without close()', () => {
