@@ -27,7 +27,7 @@ if (!NODE_FLAGS.every((flag) => process.execArgv.includes(flag)))
   );
 
 const { encodeRequest } = await import('../src/resp/reply-reader.js');
-const { LoneNode } = await import('../test/support/lone-node.js');
+const { TestNode } = await import('../test/support/test-node.js');
 const { values: options } = parseArgs({ options: { until: { type: 'string' } } });
 
 const COMMANDS = 32_000;
@@ -77,7 +77,7 @@ const ROWS = [
   [FOR_REPLICAS,        0,  (i) => ['SET', `k${any(i)}`, `v${i % 10}`]],
 ];
 
-const server = new LoneNode('save ""');
+const server = new TestNode('save ""');
 const connection = server.connect();
 connection.write = () => {}; // what is heard is not kept
 const { node, host } = server;
@@ -94,7 +94,7 @@ function play(reads) {
   for (const bytes of reads) {
     bytes.copy(node.requestHandler.readBuffer, 0);
     node.received(connection.client, bytes.length);
-    host.finishTurn();
+    host.finishIteration();
   }
 }
 

@@ -55,23 +55,23 @@ function nodesConf(machines, me) {
 }
 
 async function nodes(count) {
-  const { World } = await tsImport('../src/sim/simulation/simulation.ts', import.meta.url);
+  const { Simulation } = await tsImport('../src/sim/simulation/simulation.ts', import.meta.url);
   const before = process.memoryUsage.rss();
-  const world = new World(1);
-  const machines = Array.from({ length: count }, (_, i) => world.addMachine(7001 + i, []));
+  const sim = new Simulation(1);
+  const machines = Array.from({ length: count }, (_, i) => sim.addMachine(7001 + i, []));
   for (const [i, machine] of machines.entries()) {
     machine.disk.replace('nodes.conf', nodesConf(machines, i));
     machine.boot();
-    world.pass(TICK_MS / count);
+    sim.pass(TICK_MS / count);
   }
-  world.pass(BIRTH_MS);
+  sim.pass(BIRTH_MS);
   let [packets, bytes] = [0, 0];
   const sent = (_from, _to, packet) => {
     packets++;
     bytes += packet.length;
   };
-  world.watchers.push({ sent });
-  const micros = await microsOf(() => world.pass(GOSSIP_MS));
+  sim.watchers.push({ sent });
+  const micros = await microsOf(() => sim.pass(GOSSIP_MS));
   const serving = machines.filter(({ node }) => node?.membership.cluster.health.state === 'ok').length;
   const pairKiB = (process.memoryUsage.rss() - before) / 1024 / count ** 2;
   const each = `${fixed(micros / packets, 0)} us each, ${fixed(micros / packets / (count / 10), 1)} an entry`;

@@ -3,7 +3,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, test } from 'vitest';
 import { AclLog } from '../../src/node/acl/acl-log.js';
-import { LoneNode } from '../support/lone-node.js';
+import { TestNode } from '../support/test-node.js';
 
 const MEGABYTE = 1 << 20;
 
@@ -16,7 +16,7 @@ function heldBytes(): number {
 }
 
 test('only the prefix of a long name is retained in memory', () => {
-  const denials = new AclLog(new LoneNode().node.config);
+  const denials = new AclLog(new TestNode().node.config);
   const long = Buffer.alloc(4 * MEGABYTE, 'k');
   const before = heldBytes();
   for (let i = 0; i < 10; i++) {
@@ -30,8 +30,8 @@ test('only the prefix of a long name is retained in memory', () => {
 });
 
 test('ACL LOG truncates a long key name to 1024 bytes', () => {
-  const client = new LoneNode().connect();
-  client.say('ACL SETUSER default resetkeys');
+  const client = new TestNode().connect();
+  client.cmd('ACL SETUSER default resetkeys');
   client.run('GET', 'k'.repeat(100_000));
-  expect(client.say('ACL LOG')).toContain(`\r\n$1024\r\n${'k'.repeat(1024)}\r\n`);
+  expect(client.cmd('ACL LOG')).toContain(`\r\n$1024\r\n${'k'.repeat(1024)}\r\n`);
 });

@@ -1,33 +1,33 @@
 /** ACL rules that sextet handles differently from Redis. docs/DIFFERENCES.md gives the reasons. */
 import { expect, test } from 'vitest';
-import { LoneNode } from '../support/lone-node.js';
+import { TestNode } from '../support/test-node.js';
 
 const SYNTAX = /^-ERR Error in ACL SETUSER modifier .*: Syntax error/;
 
 test('ACL LIST names commands in command table order', () => {
-  const admin = new LoneNode().connect();
-  admin.say('ACL SETUSER joe +select|0 +object +acl|whoami +get');
-  expect(admin.say('ACL LIST')).toContain(' -@all +get +object +select|0 +acl|whoami\r\n');
+  const admin = new TestNode().connect();
+  admin.cmd('ACL SETUSER joe +select|0 +object +acl|whoami +get');
+  expect(admin.cmd('ACL LIST')).toContain(' -@all +get +object +select|0 +acl|whoami\r\n');
 });
 
 test('a first argument that contains a space or a newline is rejected', () => {
-  const admin = new LoneNode().connect();
+  const admin = new TestNode().connect();
   for (const rule of ['+get|a b', '+get|a\nuser eve on', '(+get|"a b")'])
     expect(admin.run('ACL', 'SETUSER', 'joe', rule)).toMatch(SYNTAX);
-  expect(admin.say('ACL GETUSER joe')).toBe('$-1\r\n');
+  expect(admin.cmd('ACL GETUSER joe')).toBe('$-1\r\n');
 });
 
 test('a NUL byte does not terminate a rule or a user name', () => {
-  const admin = new LoneNode().connect();
+  const admin = new TestNode().connect();
   expect(admin.run('ACL', 'SETUSER', 'joe', 'on\0x')).toMatch(SYNTAX);
   expect(admin.run('ACL', 'SETUSER', 'joe', '+get\0x')).toContain('Unknown command or category');
   expect(admin.run('ACL', 'DELUSER', 'default\0')).toBe(':0\r\n');
 });
 
 test('ACL LIST includes commands that Redis 7.0 lacks when it splits a category', () => {
-  const admin = new LoneNode().connect();
-  admin.say('ACL SETUSER joe +@connection -client');
-  expect(admin.say('ACL LIST')).toContain(' -client|no-touch ');
-  admin.say('ACL SETUSER joe +@all -client');
-  expect(admin.say('ACL LIST')).toContain(' +@all -client\r\n');
+  const admin = new TestNode().connect();
+  admin.cmd('ACL SETUSER joe +@connection -client');
+  expect(admin.cmd('ACL LIST')).toContain(' -client|no-touch ');
+  admin.cmd('ACL SETUSER joe +@all -client');
+  expect(admin.cmd('ACL LIST')).toContain(' +@all -client\r\n');
 });

@@ -4,7 +4,7 @@
  * The expected events were checked against redis-server 7.0.15 with `notify-keyspace-events KEAn`.
  */
 import { describe, expect, test } from 'vitest';
-import { Commander } from '../support/commander.js';
+import { CommandRunner } from '../support/command-runner.js';
 import { playOnNode } from '../support/play-on-node.js';
 
 playOnNode('lists');
@@ -56,7 +56,7 @@ describe('keyspace events and the dirty counter', () => {
     ['SADD s a b',       'SDIFFSTORE s s s',            1, ['del 0 s']],
     ['SADD s a b',       'SDIFFSTORE t s s',            0, []],
   ])('after %s: %s', (before, line, changes, events) => {
-    const server = new Commander();
+    const server = new CommandRunner();
     server.run(...before.split(' '));
     const dirty = server.engine.dirty;
     server.run(...line.split(' '));

@@ -2,19 +2,19 @@
 import { describe, expect, test } from 'vitest';
 import { Propagation } from '../../src/commands/propagation.js';
 import { Request } from '../../src/resp/request.js';
-import { Commander } from '../support/commander.js';
+import { CommandRunner } from '../support/command-runner.js';
 import { playGolden } from '../support/play-golden.js';
 import { commandsIn } from '../support/stream-text.js';
 
 playGolden('dump');
 
-function payloadOf(server: Commander, key: string): Buffer {
+function payloadOf(server: CommandRunner, key: string): Buffer {
   const reply = server.runBytes(['DUMP', key]);
   return reply.subarray(reply.indexOf('\r\n') + 2, reply.length - 2);
 }
 
-function serverWith(...lines: string[]): { server: Commander; payload: Buffer } {
-  const server = new Commander();
+function serverWith(...lines: string[]): { server: CommandRunner; payload: Buffer } {
+  const server = new CommandRunner();
   server.run('SET', 'p', 'v');
   const payload = payloadOf(server, 'p');
   for (const line of lines) server.run(...line.split(' '));

@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest';
 import { Slice } from '../../src/base/slice.js';
 import { Libraries } from '../../src/persistence/functions/libraries.js';
 import { libraryOf } from '../persistence/functions/samples.js';
-import { LoneNode, type TestConnection } from '../support/lone-node.js';
+import { TestNode, type TestConnection } from '../support/test-node.js';
 
 const NONE = 'FUNCTION RESTORE "\\x0a\\x00]\\x9b\\x5c@\\x0f\\x7f\\xa2\\xda"';
 const BROKEN = NONE.replace('\\xda', '\\xdb');
@@ -32,7 +32,7 @@ test.each([
   ['FUNCTION LOAD x',                        '-ERR Missing library metadata'],
   ['FUNCTION nosuch',                        "-ERR unknown subcommand 'nosuch'. Try FUNCTION HELP."],
 ])('%s', (request, expected) => {
-  const client = new LoneNode().connect();
+  const client = new TestNode().connect();
   client.send(Buffer.from(`${request}\r\n`, 'latin1'));
   const received = client.take().replace('\0', '\\0').replace('\n\\0]', '\\n\\0]');
   expect(received.trimEnd().replaceAll('\r\n', ' ')).toBe(expected);
@@ -44,11 +44,11 @@ const OK = '+OK\r\n';
 function payloadOf(...names: readonly string[]): Uint8Array {
   const libraries = new Libraries();
   for (const name of names) libraries.load(libraryOf(name), 'append');
-  return new LoneNode().node.dumps.payloadOfLibraries(libraries);
+  return new TestNode().node.dumps.payloadOfLibraries(libraries);
 }
 
 function having(...names: readonly string[]): TestConnection {
-  const client = new LoneNode('enable-debug-command yes').connect();
+  const client = new TestNode('enable-debug-command yes').connect();
   expect(client.run('FUNCTION', 'RESTORE', payloadOf(...names))).toBe(OK);
   return client;
 }
@@ -84,7 +84,7 @@ describe('function libraries', () => {
     const client = having('a', 'b');
     const payload = Buffer.from(client.run('FUNCTION', 'DUMP').split('\r\n').slice(1, -1).join('\r\n'), 'latin1');
     expect(payload).toEqual(Buffer.from(payloadOf('a', 'b')));
-    expect(new LoneNode().node.dumps.verify(Slice.of(payload))).toBe(true);
+    expect(new TestNode().node.dumps.verify(Slice.of(payload))).toBe(true);
   });
 
   test('FUNCTION DELETE removes one library and FUNCTION FLUSH removes all', () => {
@@ -96,7 +96,7 @@ describe('function libraries', () => {
   });
 
   test('survive FLUSHALL, and count as used memory and as a change', () => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const client = server.connect();
     const metric = (name: string): number => Number(client.run('INFO').split(`${name}:`)[1]?.split('\r\n')[0]);
     const used = metric('used_memory');
@@ -127,7 +127,7 @@ describe('FUNCTION RESTORE', () => {
 
   test('keeps the existing libraries if the payload is invalid', () => {
     const client = having('a');
-    client.say('DEBUG SET-SKIP-CHECKSUM-VALIDATION 1');
+    client.cmd('DEBUG SET-SKIP-CHECKSUM-VALIDATION 1');
     client.send(Buffer.from('FUNCTION RESTORE "\\xf5\\x00\\x0a\\x0012345678" FLUSH\r\n', 'latin1'));
     expect(client.take()).toBe('-ERR Missing library metadata\r\n');
     expect(namesOf(client)).toEqual(['a']);
@@ -136,9 +136,9 @@ describe('FUNCTION RESTORE', () => {
 
 describe('FUNCTION LOAD', () => {
   test('is written to the AOF', () => {
-    const server = new LoneNode('appendonly yes');
+    const server = new TestNode('appendonly yes');
     server.node.start();
-    server.pass(100);
+    server.advance(100);
     const client = server.connect();
     expect(client.run('FUNCTION', 'LOAD', libraryOf('a'))).toBe('$1\r\na\r\n');
     const log = [...server.host.pages].filter(([path]) => path.includes('incr')).map(([, bytes]) => bytes);

@@ -1,7 +1,7 @@
 /** Generic key commands: golden replies from Redis, keyspace events and time-dependent behaviour. */
 import { describe, expect, test } from 'vitest';
 import type { ConfigApi } from '../../src/commands/server/config.js';
-import { Commander, stubOf } from '../support/commander.js';
+import { CommandRunner, stubOf } from '../support/command-runner.js';
 import { playGolden } from '../support/play-golden.js';
 
 playGolden('keys');
@@ -31,7 +31,7 @@ describe('keyspace events and the dirty counter', () => {
     ['SUNIONSTORE a b',    ['SET a 1', 'SADD b x'],          ['sunionstore 0 a'],                           1],
     ['MOVE a 1',           ['SET a 1'],                      ['new 1 a', 'move_from 0 a', 'move_to 1 a'],   1],
   ])('%s after %j', (command, before, events, changes) => {
-    const server = new Commander();
+    const server = new CommandRunner();
     for (const line of before) server.run(...line.split(' '));
     const { dirty } = server.engine;
     server.run(...command.split(' '));
@@ -41,7 +41,7 @@ describe('keyspace events and the dirty counter', () => {
 
 describe('expiry and idle time', () => {
   test('TTL rounds half up, PTTL is exact, and both are 0 in the last millisecond', () => {
-    const server = new Commander();
+    const server = new CommandRunner();
     server.run('SET', 'k', 'v', 'PX', '2000');
     const actual: string[] = [];
     for (const ms of [0, 499, 1, 1, 1499]) {
@@ -54,7 +54,7 @@ describe('expiry and idle time', () => {
   });
 
   test('with the current time, PEXPIREAT and GETEX PXAT delete the key but SET PXAT does not', () => {
-    const server = new Commander();
+    const server = new CommandRunner();
     const now = String(server.now);
     server.run('MSET', 'a', '1', 'b', '2');
     server.run('PEXPIREAT', 'a', now);
@@ -78,7 +78,7 @@ describe('expiry and idle time', () => {
     ['ZRANGESTORE gone z 0 6',     'expired 0 gone',             1], // a non-empty result looks up the destination
     ['ZRANGESTORE gone gone 0 6',  'expired 0 gone',             0], // a source is always looked up
   ])('an empty result deletes an expired destination without an expiry check: %s', (command, event, changes) => {
-    const server = new Commander();
+    const server = new CommandRunner();
     server.run('ZADD', 'z', '1', 'a');
     server.run('SET', 'gone', 'v', 'PX', '5');
     server.now += 6;
@@ -90,7 +90,7 @@ describe('expiry and idle time', () => {
   });
 
   test('SMOVE deletes an expired destination even if the source is missing', () => {
-    const server = new Commander();
+    const server = new CommandRunner();
     server.run('SET', 'target', 'v', 'PX', '5');
     server.now += 6;
     expect(server.run('SMOVE', 'none', 'target', 'x')).toBe(':0\r\n');
@@ -98,7 +98,7 @@ describe('expiry and idle time', () => {
   });
 
   test('a replica hides an expired key but does not delete it', () => {
-    const server = new Commander();
+    const server = new CommandRunner();
     server.engine.mayExpire = false;
     server.run('SET', 'k', 'v');
     expect(server.run('PEXPIRE', 'k', '-5')).toBe(':1\r\n');
@@ -107,7 +107,7 @@ describe('expiry and idle time', () => {
   });
 
   test('OBJECT IDLETIME is reset by TOUCH but not by TTL, TYPE or EXISTS', () => {
-    const server = new Commander();
+    const server = new CommandRunner();
     server.run('SET', 'k', 'v');
     server.now += 5000;
     for (const command of ['TTL', 'TYPE', 'EXISTS']) server.run(command, 'k');
@@ -117,7 +117,7 @@ describe('expiry and idle time', () => {
   });
 
   test('OBJECT FREQ decays by the minute', () => {
-    const server = new Commander();
+    const server = new CommandRunner();
     server.engine.usage = 'lfu';
     server.now += 0;
     server.run('SET', 'k', 'v');
@@ -137,7 +137,7 @@ describe('MOVE and COPY allow only database 0 in cluster mode', () => {
     ['COPY k b DB 0', ':1\r\n'],
     ['COPY k b DB 99', '-ERR DB index is out of range\r\n'],
   ])('%s', (command, reply) => {
-    const server = new Commander(1, { isCluster: true, configApi: configuration });
+    const server = new CommandRunner(1, { isCluster: true, configApi: configuration });
     server.run('SET', 'k', 'v');
     expect(server.run(...command.split(' '))).toBe(reply);
   });
@@ -145,7 +145,7 @@ describe('MOVE and COPY allow only database 0 in cluster mode', () => {
 
 describe('SCAN and RANDOMKEY', () => {
   test('SCAN TYPE counts a hit for each key that matches the pattern', () => {
-    const server = new Commander();
+    const server = new CommandRunner();
     server.run('MSET', 'a1', '1', 'a2', '2', 'b1', '3');
     const { hits } = server.engine;
     server.run('SCAN', '0', 'MATCH', 'a*', 'COUNT', '100');
@@ -155,7 +155,7 @@ describe('SCAN and RANDOMKEY', () => {
   });
 
   test('SCAN TYPE deletes expired keys that match the pattern and counts them as misses', () => {
-    const server = new Commander();
+    const server = new CommandRunner();
     server.run('SET', 'a1', '1', 'PX', '5');
     server.run('SET', 'b1', '1', 'PX', '5');
     server.now += 10;
@@ -169,7 +169,7 @@ describe('SCAN and RANDOMKEY', () => {
   });
 
   test('a full SCAN returns every key that matches the pattern and type', () => {
-    const server = new Commander();
+    const server = new CommandRunner();
     for (let i = 0; i < 300; i++) server.run(...(i % 3 === 0 ? ['LPUSH', `l${i}`, 'x'] : ['SET', `s${i}`, 'x']));
     const found: string[] = [];
     let cursor = '0';
@@ -185,7 +185,7 @@ describe('SCAN and RANDOMKEY', () => {
   });
 
   test('RANDOMKEY returns nil if all keys have expired', () => {
-    const server = new Commander();
+    const server = new CommandRunner();
     for (let i = 0; i < 50; i++) server.run('SET', `k${i}`, 'v', 'PX', '5');
     server.now += 10;
     expect(server.run('RANDOMKEY')).toBe('$-1\r\n');

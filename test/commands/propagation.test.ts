@@ -1,9 +1,9 @@
 /** Compares the replication stream with recordings of redis-server 7.0.15. Random commands have their own tests. */
 import { describe, expect, test } from 'vitest';
 import { FLAG } from '../../src/commands/row.js';
-import { MAKERS, Random } from '../golden/random.js';
-import { seeded } from '../golden/chance.mjs';
-import { LoneNode } from '../support/lone-node.js';
+import { GENERATORS, Random } from '../golden/random.js';
+import { seeded } from '../golden/seeded.mjs';
+import { TestNode } from '../support/test-node.js';
 import { propagationGroups, readPropagation } from '../support/propagation-file.js';
 import { commandsIn, linesOf } from '../support/stream-text.js';
 import { seeds } from '../support/tries.js';
@@ -28,7 +28,7 @@ class RecordingSink {
 }
 
 function started(...conf: string[]) {
-  const server = new LoneNode('enable-debug-command yes', ...conf);
+  const server = new TestNode('enable-debug-command yes', ...conf);
   const sink = new RecordingSink();
   server.node.dispatcher.propagation.setSink('stream', sink);
   const lines = () => linesOf(sink.take(), server.node.engine.now);
@@ -39,11 +39,11 @@ describe.each(propagationGroups())('matches the stream recorded from Redis: %s',
   test.each(readPropagation(group).map((each) => [each.title, each] as const))('%s', (_title, { steps }) => {
     const { server, lines, client } = started();
     const clients = [client, server.connect()];
-    client.say('DEBUG SET-ACTIVE-EXPIRE 0');
-    client.say('FLUSHALL');
+    client.cmd('DEBUG SET-ACTIVE-EXPIRE 0');
+    client.cmd('FLUSHALL');
     expect(lines()).toEqual(['SELECT 0', 'FLUSHALL']);
     for (const step of steps) {
-      if (step.waitMs > 0) server.pass(step.waitMs);
+      if (step.waitMs > 0) server.advance(step.waitMs);
       else clients[step.client]?.runBytes(step.args);
       expect({ line: step.line, text: step.text, stream: lines() }).toEqual({
         line: step.line,
@@ -87,7 +87,7 @@ describe('an extension command that writes', () => {
 describe('stream encoding', () => {
   test('inline commands and requests with malformed line ends are re-encoded as canonical RESP', () => {
     const { client, reader: sink } = started();
-    client.say('SET k 0');
+    client.cmd('SET k 0');
     sink.take();
     client.send(Buffer.from('  SET  k "a b"\r\n'));
     expect(sink.raw()).toBe('*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$3\r\na b\r\n');
@@ -100,7 +100,7 @@ describe('stream encoding', () => {
   test('a command that arrives byte by byte is propagated once and in full', () => {
     const { client, reader: sink } = started();
     const whole = '*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$5\r\nhello\r\n';
-    client.say('SET k 0');
+    client.cmd('SET k 0');
     sink.take();
     for (const byte of whole) client.send(Buffer.from(byte));
     expect(sink.raw()).toBe(whole);
@@ -110,29 +110,29 @@ describe('stream encoding', () => {
     const { client, lines } = started();
     const value = 'x'.repeat(3_000_000);
     client.run('SET', 'k', value);
-    client.say('MULTI');
+    client.cmd('MULTI');
     client.run('SET', 'a', value);
     client.run('SET', 'b', value);
-    client.say('EXEC');
+    client.cmd('EXEC');
     expect(lines()).toEqual(['SELECT 0', `SET k ${value}`, 'MULTI', `SET a ${value}`, `SET b ${value}`, 'EXEC']);
   });
 
   test('forceSelect emits a SELECT before the next command', () => {
     const { server, client, lines } = started();
-    client.say('SET k v');
+    client.cmd('SET k v');
     lines();
     server.node.dispatcher.propagation.forceSelect('stream');
-    client.say('SET k v');
+    client.cmd('SET k v');
     expect(lines()).toEqual(['SELECT 0', 'SET k v']);
   });
 
   test('PING and REPLCONF GETACK from the node emit no SELECT', () => {
     const { server, client, lines } = started();
     server.node.dispatcher.propagation.command('PING');
-    client.say('SELECT 1');
-    client.say('SET k v');
+    client.cmd('SELECT 1');
+    client.cmd('SET k v');
     server.node.dispatcher.propagation.command('REPLCONF', 'GETACK', Buffer.from('*'));
-    client.say('SET k w');
+    client.cmd('SET k w');
     expect(lines()).toEqual(['PING', 'SELECT 1', 'SET k v', 'REPLCONF GETACK *', 'SET k w']);
   });
 
@@ -140,11 +140,11 @@ describe('stream encoding', () => {
     const { server, client, reader: sink, lines } = started();
     server.node.dispatcher.propagation.setSink('stream', null);
     expect(server.node.engine.changes).toBeNull();
-    client.say('SET k v PX 1');
-    server.pass(20);
-    client.say('INCR k');
+    client.cmd('SET k v PX 1');
+    server.advance(20);
+    client.cmd('INCR k');
     server.node.dispatcher.propagation.setSink('stream', sink);
-    client.say('SET k v');
+    client.cmd('SET k v');
     expect(lines()).toEqual(['SELECT 0', 'SET k v']);
   });
 });
@@ -160,15 +160,15 @@ describe('the AOF and the replication stream', () => {
 
   test('each target tracks its own selected database', () => {
     const { client, propagation, stream, log } = both();
-    client.say('SET k v');
+    client.cmd('SET k v');
     expect([stream(), log()]).toEqual([
       ['SELECT 0', 'SET k v'],
       ['SELECT 0', 'SET k v'],
     ]);
     propagation.forceSelect('log');
-    client.say('SET k w');
+    client.cmd('SET k w');
     expect([stream(), log()]).toEqual([['SET k w'], ['SELECT 0', 'SET k w']]);
-    client.say('SET k x');
+    client.cmd('SET k x');
     expect([stream(), log()]).toEqual([['SET k x'], ['SET k x']]);
   });
 
@@ -187,10 +187,10 @@ describe('the AOF and the replication stream', () => {
     ['FLUSHALL', ['FLUSHALL'], ['FLUSHALL']],
   ])('%s', (input, actual, logged) => {
     const { client, stream, log } = both();
-    client.say('SET k v');
+    client.cmd('SET k v');
     stream();
     log();
-    for (const line of input.split('|')) client.say(line);
+    for (const line of input.split('|')) client.cmd(line);
     expect([stream(), log()]).toEqual([actual, logged]);
   });
 
@@ -198,17 +198,17 @@ describe('the AOF and the replication stream', () => {
     const { client, propagation, stream, log } = both();
     propagation.setSink('stream', null);
     propagation.command('PING');
-    client.say('SET k v');
+    client.cmd('SET k v');
     expect([stream(), log()]).toEqual([[], ['SELECT 0', 'SET k v']]);
   });
 
   test('neither target gets changes while propagation is muted', () => {
     const { client, propagation, stream, log } = both();
     propagation.mute(true);
-    client.say('SET k v');
+    client.cmd('SET k v');
     propagation.mute(false);
     expect([stream(), log()]).toEqual([[], []]);
-    client.say('SET k v');
+    client.cmd('SET k v');
     expect([stream(), log()]).toEqual([
       ['SELECT 0', 'SET k v'],
       ['SELECT 0', 'SET k v'],
@@ -222,11 +222,11 @@ describe('deletions by the server', () => {
     ['yes', 'UNLINK'],
   ])('active expiry with lazyfree %s propagates %s', (lazily, word) => {
     const { server, client, lines } = started(`lazyfree-lazy-expire ${lazily}`);
-    for (const key of ['a', 'b', 'c']) client.say(`SET ${key} v PX 50`);
-    client.say('SELECT 3');
-    client.say('SET d v PX 50');
+    for (const key of ['a', 'b', 'c']) client.cmd(`SET ${key} v PX 50`);
+    client.cmd('SELECT 3');
+    client.cmd('SET d v PX 50');
     lines();
-    server.pass(300);
+    server.advance(300);
     const actual = lines();
     expect(actual).not.toContain('MULTI');
     expect(actual.filter((line) => line.startsWith('SELECT'))).toEqual(['SELECT 0', 'SELECT 3']);
@@ -241,10 +241,10 @@ describe('deletions by the server', () => {
   ])('eviction with lazyfree %s propagates %s', (lazily, word) => {
     const { client, lines } = started('maxmemory-policy allkeys-lru', `lazyfree-lazy-eviction ${lazily}`);
     const value = 'x'.repeat(10_000);
-    client.say('CONFIG SET maxmemory 3mb');
+    client.cmd('CONFIG SET maxmemory 3mb');
     const alive = new Set<string>();
     for (let i = 0; i < 300; i++) client.run('SET', `k${i}`, value);
-    const size = client.say('DBSIZE'); // may also evict
+    const size = client.cmd('DBSIZE'); // may also evict
     for (const line of lines()) {
       const [name = '', key = ''] = line.split(' ');
       expect(['SELECT', 'SET', word]).toContain(name);
@@ -260,33 +260,33 @@ describe('deletions by the server', () => {
     const value = 'x'.repeat(100_000);
     for (let i = 0; i < 20; i++) client.run('SET', `k${i}`, value);
     lines();
-    client.say('MULTI');
-    client.say('SET a 1');
-    client.say('CONFIG SET maxmemory 2mb');
-    client.say('SET b 1');
-    client.say('EXEC');
+    client.cmd('MULTI');
+    client.cmd('SET a 1');
+    client.cmd('CONFIG SET maxmemory 2mb');
+    client.cmd('SET b 1');
+    client.cmd('EXEC');
     expect(lines()).toEqual(['MULTI', 'SET a 1', 'SET b 1', 'EXEC']);
-    client.say('PING');
+    client.cmd('PING');
     expect(lines().some((line) => line.startsWith('DEL k'))).toBe(true);
   });
 
   test('WATCH on an expired key propagates DEL and does not abort EXEC', () => {
     const { server, client, lines } = started();
-    client.say('DEBUG SET-ACTIVE-EXPIRE 0');
-    client.say('SET a v PX 1');
+    client.cmd('DEBUG SET-ACTIVE-EXPIRE 0');
+    client.cmd('SET a v PX 1');
     lines();
-    server.pass(20);
-    client.say('WATCH a');
+    server.advance(20);
+    client.cmd('WATCH a');
     expect(lines()).toEqual(['DEL a']);
-    client.say('MULTI');
-    client.say('SET b v');
-    expect(client.say('EXEC')).toBe('*1\r\n+OK\r\n');
+    client.cmd('MULTI');
+    client.cmd('SET b v');
+    expect(client.cmd('EXEC')).toBe('*1\r\n+OK\r\n');
   });
 
   test('losing a slot propagates DEL for each of its keys', () => {
     const { server, client, lines } = started();
-    client.say('SET {a}1 v');
-    client.say('SET {a}2 v');
+    client.cmd('SET {a}1 v');
+    client.cmd('SET {a}2 v');
     lines();
     server.node.slotsLost([15495]);
     expect(lines().sort()).toEqual(['DEL {a}1', 'DEL {a}2']);
@@ -298,36 +298,36 @@ describe('random commands', () => {
     const { client, lines } = started();
     client.run('SADD', 's', ...Array.from({ length: 50 }, (_, i) => `m${i}`));
     lines();
-    const taken = client.say('SPOP s 3').match(/m\d+/g);
+    const taken = client.cmd('SPOP s 3').match(/m\d+/g);
     expect(lines()).toEqual(['MULTI', ...(taken ?? []).map((member) => `SREM s ${member}`), 'EXEC']);
   });
 
   test('SPOP of an integer member is propagated as SREM', () => {
     const { client, lines } = started();
-    client.say('SADD s 1 22 333');
+    client.cmd('SADD s 1 22 333');
     lines();
-    const taken = client.say('SPOP s').split('\r\n')[1];
+    const taken = client.cmd('SPOP s').split('\r\n')[1];
     expect(lines()).toEqual([`SREM s ${taken}`]);
   });
 
   test.each(seeds(10))('replaying the stream reproduces the same data (seed %i)', (seed) => {
     const random = new Random(seeded(seed));
-    const makers = [...MAKERS.values()].flat();
+    const makers = [...GENERATORS.values()].flat();
     const { server, client, reader: sink } = started();
-    const replica = new LoneNode('enable-debug-command yes');
+    const replica = new TestNode('enable-debug-command yes');
     const replicaClient = replica.connect();
     for (let step = 0; step < 400; step++) {
       const args = random.below(20) === 0 ? ['SPOP', random.some('key'), '3'] : random.pick(makers)(random);
-      if (random.below(15) === 0) client.say('MULTI');
+      if (random.below(15) === 0) client.cmd('MULTI');
       client.runBytes(args);
-      if (random.below(5) === 0) client.say('EXEC');
-      server.pass(random.below(30));
+      if (random.below(5) === 0) client.cmd('EXEC');
+      server.advance(random.below(30));
     }
-    client.say('DISCARD');
+    client.cmd('DISCARD');
     const stream = sink.take();
     replica.node.engine.suspendExpiry(true);
     for (const args of commandsIn(stream)) expect(replicaClient.runBytes(args).toString('latin1')).not.toMatch(/^-/);
     replica.node.engine.suspendExpiry(false);
-    expect(replicaClient.say('DEBUG DIGEST')).toBe(client.say('DEBUG DIGEST'));
+    expect(replicaClient.cmd('DEBUG DIGEST')).toBe(client.cmd('DEBUG DIGEST'));
   });
 });

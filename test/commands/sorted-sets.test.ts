@@ -1,14 +1,14 @@
 /** Sorted set and geo commands: golden replies from Redis, plus behaviour that a golden file cannot cover. */
 import { describe, expect, test } from 'vitest';
-import { Commander } from '../support/commander.js';
+import { CommandRunner } from '../support/command-runner.js';
 import { playOnNode } from '../support/play-on-node.js';
 
 playOnNode('sorted-sets');
 playOnNode('geo');
 
 /** Returns a server that has run these space-separated commands. */
-function serverAfter(...lines: readonly string[]): Commander {
-  const server = new Commander();
+function serverAfter(...lines: readonly string[]): CommandRunner {
+  const server = new CommandRunner();
   for (const line of lines) server.run(...line.split(' '));
   return server;
 }
@@ -67,7 +67,7 @@ describe.each([
 ])('%s', (_, count) => {
   const members = Array.from({ length: count }, (_, i) => `m${i}`);
 
-  function filled(): Commander {
+  function filled(): CommandRunner {
     return serverAfter(`ZADD z ${members.map((member, i) => `${i} ${member}`).join(' ')}`);
   }
 

@@ -1,6 +1,6 @@
 /** String commands: golden replies from Redis, keyspace events, and values too large for a golden file. */
 import { describe, expect, test } from 'vitest';
-import { Commander } from '../support/commander.js';
+import { CommandRunner } from '../support/command-runner.js';
 import { playGolden } from '../support/play-golden.js';
 
 playGolden('strings');
@@ -45,7 +45,7 @@ describe('keyspace events and the dirty counter', () => {
     ['PFMERGE h g',                  ['PFADD g a'],        ['keymiss 0 h', 'new 0 h', 'pfadd 0 h'],  1],
     ['PFDEBUG TODENSE h',            ['PFADD h a'],        [],                                       1],
   ])('%s after %j', (command, before, events, changes) => {
-    const server = new Commander();
+    const server = new CommandRunner();
     for (const line of before) server.run(...line.split(' '));
     const { dirty } = server.engine;
     server.run(...command.split(' ').map((word) => (word === '""' ? '' : word)));
@@ -53,7 +53,7 @@ describe('keyspace events and the dirty counter', () => {
   });
 
   test('the expired event comes before the events of a write to the same key', () => {
-    const server = new Commander();
+    const server = new CommandRunner();
     server.run('SET', 'k', '5', 'PX', '10');
     server.now += 11;
     server.run('INCR', 'k');
@@ -77,7 +77,7 @@ describe('keyspace hits and misses', () => {
     ['DEL none',     0, 0],
     ['OBJECT ENCODING none', 0, 1],
   ])('%s', (command, hits, misses) => {
-    const server = new Commander();
+    const server = new CommandRunner();
     server.run('SET', 'k', '1');
     server.run(...command.split(' '));
     expect([server.engine.hits, server.engine.misses]).toEqual([hits, misses]);
@@ -86,7 +86,7 @@ describe('keyspace hits and misses', () => {
 
 describe('large strings', () => {
   test('SET, APPEND, GET and GETRANGE work on a 20 MiB value', () => {
-    const server = new Commander();
+    const server = new CommandRunner();
     const value = Buffer.alloc(20 << 20, 'abcdefg');
     expect(server.run('SET', 'k', value)).toBe('+OK\r\n');
     expect(server.run('APPEND', 'k', 'tail')).toBe(`:${value.length + 4}\r\n`);
@@ -97,7 +97,7 @@ describe('large strings', () => {
   });
 
   test('SETRANGE far past the end pads with zeros, even in reused memory', () => {
-    const server = new Commander();
+    const server = new CommandRunner();
     server.run('SET', 'junk', 'x'.repeat(1 << 20));
     server.run('DEL', 'junk');
     server.run('SET', 'k', 'ab');
@@ -107,7 +107,7 @@ describe('large strings', () => {
   });
 
   test('SETRANGE beyond the size limit allocates no memory', () => {
-    const server = new Commander();
+    const server = new CommandRunner();
     server.run('SET', 'k', 'v');
     const { reserved } = server.engine.arena;
     server.run('SETRANGE', 'k', '536870912', 'x');
@@ -118,7 +118,7 @@ describe('large strings', () => {
 
 describe('expire times near and beyond 2^53 ms', () => {
   test('are reported with at least whole-second accuracy', () => {
-    const server = new Commander();
+    const server = new CommandRunner();
     server.run('SET', 'k', 'v', 'EXAT', '9223372036854775');
     expect(server.run('EXPIRETIME', 'k')).toBe(':9223372036854775\r\n');
     expect(server.run('GET', 'k')).toBe('$1\r\nv\r\n');

@@ -1,7 +1,7 @@
 /** WATCH: dialogues recorded from Redis 7.0.15, and the effect of a rejected EXEC or DISCARD on watched keys. */
 import { expect, test } from 'vitest';
 import { keySlot } from '../../src/slots/key-slot.js';
-import { LoneNode } from '../support/lone-node.js';
+import { TestNode } from '../support/test-node.js';
 import { playDialogues } from '../support/play-dialogues.js';
 
 playDialogues('watch');
@@ -15,21 +15,21 @@ test.each<[string, string[], string]>([
   ['a DISCARD with an argument', ['DISCARD x'], '*-1\r\n'],
   ['an EXEC with an argument inside MULTI', ['MULTI', 'EXEC x'], QUEUED_ONE],
 ])('EXEC after a watched key changed and the client sent %s', (_, input, expected) => {
-  const server = new LoneNode();
+  const server = new TestNode();
   const [client, other] = [server.connect(), server.connect()];
-  client.say('WATCH k');
-  other.say('SET k v');
-  for (const line of input) client.say(line);
-  client.say('MULTI');
-  client.say('PING');
-  expect(client.say('EXEC')).toBe(expected);
+  client.cmd('WATCH k');
+  other.cmd('SET k v');
+  for (const line of input) client.cmd(line);
+  client.cmd('MULTI');
+  client.cmd('PING');
+  expect(client.cmd('EXEC')).toBe(expected);
 });
 
 test('EXEC aborts if a watched key is dropped with its slot', () => {
-  const server = new LoneNode();
+  const server = new TestNode();
   const client = server.connect();
-  for (const line of ['SET k v', 'WATCH k']) client.say(line);
+  for (const line of ['SET k v', 'WATCH k']) client.cmd(line);
   server.node.engine.dropSlot(keySlot(Buffer.from('k'), 0, 1));
-  for (const line of ['MULTI', 'PING']) client.say(line);
-  expect(client.say('EXEC')).toBe('*-1\r\n');
+  for (const line of ['MULTI', 'PING']) client.cmd(line);
+  expect(client.cmd('EXEC')).toBe('*-1\r\n');
 });

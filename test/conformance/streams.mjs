@@ -7,7 +7,7 @@
  * known to differ (docs/DIFFERENCES.md, connections) is not among the parts. Ends with `N passed, N failed`.
  */
 import { parseArgs } from 'node:util';
-import { seeded } from '../golden/chance.mjs';
+import { seeded } from '../golden/seeded.mjs';
 import { startServer, stopAll } from '../support/launcher.mjs';
 import { until } from '../support/until.mjs';
 import { printTotals } from './slice.mjs';

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, test } from 'vitest';
 import type { Config } from '../../src/node/config/config.js';
 import { type Listening, listenOn, listenOnPath } from '../../src/server/net/listeners.js';
-import { stubOf } from '../support/commander.js';
+import { stubOf } from '../support/command-runner.js';
 import { freePort } from '../support/launcher.mjs';
 
 const BACKLOG = 511;

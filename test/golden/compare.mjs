@@ -1,24 +1,23 @@
 /**
- * Random commands on two servers side by side: a real redis-server, and our handlers without sockets. Every reply and
- * every keyspace event has to be the same.
+ * Runs random commands against redis-server and sextet's command handlers, and compares replies and keyspace events.
  *
- *   npx tsx test/golden/compare.mjs strings,keys 1 20000        groups of random.ts, seed, how many
+ *   npx tsx test/golden/compare.mjs strings,keys 1 20000        groups of random.ts, seed, command count
  *
- * Prints what differs and the number of the command; then a row of a golden file is due. A time that is told twice may
- * differ by the one unit that passed in between. Known to differ: OBJECT REFCOUNT of a copied small integer.
+ * Prints each difference with the command's index; add such a case to a golden file. Times may differ by one unit.
+ * Known difference: OBJECT REFCOUNT of a copied small integer.
  */
 import { Client } from '../support/client.mjs';
 import { withServer } from '../support/launcher.mjs';
-import { seeded } from './chance.mjs';
-import { Commander } from '../support/commander.js';
-import { printed } from '../support/play-golden.js';
-import { MAKERS, Random } from './random.js';
+import { seeded } from './seeded.mjs';
+import { CommandRunner } from '../support/command-runner.js';
+import { normalizeReply } from '../support/play-golden.js';
+import { GENERATORS, Random } from './random.js';
 
 const [groups = 'strings,keys', seed = '1', steps = '10000'] = process.argv.slice(2);
-const MOST_FINDINGS = 20;
+const MAX_FINDINGS = 20;
 const EVENT = /__keyevent@(\d+)__:(.*)/;
 
-/** Keyspace events as the Commander prints them, out of the messages that a subscriber was sent. */
+/** Extracts keyspace events from a subscriber's messages, in the format of `CommandRunner.events`. */
 function eventsIn(bytes) {
   const lines = bytes.toString('latin1').split('\r\n');
   return lines.flatMap((line, at) => {
@@ -32,7 +31,7 @@ function bagOf(args) {
   return args[0] === 'SMEMBERS' || args[0] === 'SPOP' ? 'bag' : 'exact';
 }
 
-/** EXPIRETIME of a key that was given so many seconds from now on. */
+/** EXPIRETIME can differ by one second for a key with a relative TTL. */
 function areNeighbours(a, b) {
   return a.startsWith(':') && b.startsWith(':') && Math.abs(Number(a.slice(1)) - Number(b.slice(1))) <= 1;
 }
@@ -48,18 +47,18 @@ await withServer(options, async ({ port }, client) => {
   await client.inline('DEBUG SET-ACTIVE-EXPIRE 0');
   await listener.call('PSUBSCRIBE', '__keyevent@*');
   const random = new Random(seeded(Number(seed)));
-  const makers = groups.split(',').flatMap((group) => MAKERS.get(group) ?? []);
-  const ours = new Commander();
+  const generators = groups.split(',').flatMap((group) => GENERATORS.get(group) ?? []);
+  const ours = new CommandRunner();
   let findings = 0;
-  for (let step = 0; step < Number(steps) && findings < MOST_FINDINGS; step++) {
-    const args = random.pick(makers)(random);
+  for (let step = 0; step < Number(steps) && findings < MAX_FINDINGS; step++) {
+    const args = random.pick(generators)(random);
     ours.now = Date.now();
     const theirs = await client.callRaw(...args);
     listener.send('PING', 'end of events');
     const theirEvents = eventsIn(await listener.readUntil('end of events\r\n'));
     const reply = ours.runBytes(args);
     const compare = bagOf(args);
-    const pairs = [[printed(theirs, compare), printed(reply, compare)]];
+    const pairs = [[normalizeReply(theirs, compare), normalizeReply(reply, compare)]];
     if (args[0] === 'EXPIRETIME' && areNeighbours(theirs.toString(), reply.toString())) pairs.pop();
     pairs.push([theirEvents, ours.events]);
     for (const [want, got] of pairs) {

@@ -1,11 +1,12 @@
 /**
- * Random commands, group by group: few keys, so that commands meet; awkward arguments, so that refusals are met, too.
+ * Random command generators, by group. Few keys are used so that commands interact, and many arguments are edge cases
+ * so that errors occur.
  *
- * A group is a list of makers; each makes one request. What depends on the clock or on chance is left out.
+ * Each generator returns one request. Commands whose replies are random or depend on the clock are excluded.
  */
 
-export type Chance = () => number;
-export type Maker = (random: Random) => string[];
+export type RandomSource = () => number;
+export type CommandGenerator = (random: Random) => string[];
 
 const LONG_KEY = 'k'.repeat(300);
 
@@ -25,10 +26,10 @@ const POOLS = {
 } as const;
 
 export class Random {
-  constructor(readonly chance: Chance) {}
+  constructor(readonly next: RandomSource) {}
 
   pick<T>(items: readonly T[]): T {
-    return items[Math.floor(this.chance() * items.length)] as T;
+    return items[Math.floor(this.next() * items.length)] as T;
   }
 
   some(pool: keyof typeof POOLS): string {
@@ -36,12 +37,12 @@ export class Random {
   }
 
   below(n: number): number {
-    return Math.floor(this.chance() * n);
+    return Math.floor(this.next() * n);
   }
 
-  /** Up to `most` words of a list, some of them twice. */
-  words(most: number, words: readonly string[]): string[] {
-    return Array.from({ length: this.below(most + 1) }, () => this.pick(words));
+  /** Picks up to `max` items from the list, possibly with repeats. */
+  words(max: number, words: readonly string[]): string[] {
+    return Array.from({ length: this.below(max + 1) }, () => this.pick(words));
   }
 
   element(): string {
@@ -49,7 +50,7 @@ export class Random {
     return this.pick([...fixed, `el${this.below(500)}`, String(this.below(1000))]);
   }
 
-  /** Mostly a few, sometimes so many that a collection outgrows its small form. */
+  /** Usually a few elements, but sometimes enough to convert a collection from its compact encoding. */
   elements(): string[] {
     return Array.from({ length: 1 + this.below(this.below(30) === 0 ? 700 : 4) }, () => this.element());
   }
@@ -57,7 +58,7 @@ export class Random {
 
 const SET_WORDS = ['NX', 'XX', 'GET', 'KEEPTTL', 'EX', 'PX', 'EXAT', 'PXAT', 'bad', '100000', '33177117420', 'x', '0'];
 
-const strings: readonly Maker[] = [
+const strings: readonly CommandGenerator[] = [
   (r) => ['SET', r.some('key'), r.pick([r.some('value'), r.some('integer'), r.some('float')])],
   (r) => ['SET', r.some('key'), r.some('value'), ...r.words(3, SET_WORDS)],
   (r) => ['SET', r.some('key'), r.some('value'), r.some('clock'), r.some('time')],
@@ -79,7 +80,7 @@ const strings: readonly Maker[] = [
   (r) => ['OBJECT', 'ENCODING', r.some('key')],
 ];
 
-const keys: readonly Maker[] = [
+const keys: readonly CommandGenerator[] = [
   (r) => [r.pick(['DEL', 'UNLINK', 'EXISTS', 'TOUCH']), r.some('key'), r.some('key')],
   (r) => [r.pick(['TYPE', 'PERSIST', 'EXPIRETIME']), r.some('key')],
   (r) => [r.pick(['EXPIRE', 'PEXPIRE', 'EXPIREAT', 'PEXPIREAT']), r.some('key'), r.some('time')],
@@ -92,7 +93,7 @@ const keys: readonly Maker[] = [
   () => ['DBSIZE'],
 ];
 
-const collections: readonly Maker[] = [
+const collections: readonly CommandGenerator[] = [
   (r) => [r.pick(['RPUSH', 'LPUSH', 'SADD', 'RPUSHX']), r.some('key'), ...r.elements()],
   (r) => ['HSET', r.some('key'), ...r.elements().flatMap((field) => [field, r.element()])],
   (r) => ['ZADD', r.some('key'), ...r.elements().flatMap((member) => [String(r.below(100) / 4), member])],
@@ -124,7 +125,7 @@ const collections: readonly Maker[] = [
   (r) => ['SPOP', r.some('key'), '100000'],
 ];
 
-export const MAKERS: ReadonlyMap<string, readonly Maker[]> = new Map([
+export const GENERATORS: ReadonlyMap<string, readonly CommandGenerator[]> = new Map([
   ['strings', strings],
   ['keys', keys],
   ['collections', collections],

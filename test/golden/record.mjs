@@ -1,19 +1,18 @@
 /**
- * Fills in the replies of golden files from a real redis-server, which it starts for itself and ends.
+ * Records the replies of golden files from a temporary redis-server.
  *
- *   node test/golden/record.mjs strings keys      test/golden/replies/strings.txt, then keys.txt; none: all files
+ *   node test/golden/record.mjs strings keys      test/golden/replies/strings.txt and keys.txt; default: all files
  *
- * The form of the files is described in test/support/golden-file.ts. Lines that are replies are dropped and written
- * anew, all others stay as they are. Each command goes out as an inline request, with an ECHO after it that tells
- * where its reply ends.
+ * test/support/golden-file.ts describes the format. Only the reply lines are replaced. Each command is sent as an
+ * inline request, followed by an ECHO that marks the end of its reply.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { withServer } from '../support/launcher.mjs';
 
-const FOLDER = new URL('replies/', import.meta.url);
+const DIR = new URL('replies/', import.meta.url);
 
-/** Each CRLF ends a line; what does not print, and the backslash, is written \xNN. */
+/** Splits the reply at CRLF, and escapes backslashes and unprintable bytes as \xNN. */
 function printReply(bytes) {
   const lines = bytes.toString('latin1').split('\r\n').slice(0, -1);
   const odd = /[^\x20-\x5b\x5d-\x7e]/g;
@@ -36,7 +35,7 @@ async function setConfig(client, changed, name, value) {
   if (!reply.equals(Buffer.from('+OK\r\n'))) throw new Error(`${name} ${value}: ${reply}`);
 }
 
-/** What one line of the old file becomes in the new one. */
+/** Runs one line of the file and returns it with its recorded reply. */
 async function record(client, changed, line) {
   if (line.startsWith('## ')) await startCase(client, changed);
   if (line === '' || line.startsWith('#')) return [line];
@@ -50,7 +49,7 @@ async function record(client, changed, line) {
 }
 
 async function recordFile(client, group) {
-  const path = new URL(`${group}.txt`, FOLDER);
+  const path = new URL(`${group}.txt`, DIR);
   const lines = readFileSync(path, 'utf8').split('\n');
   const changed = new Map();
   const filled = [];
@@ -60,7 +59,7 @@ async function recordFile(client, group) {
 }
 
 const groups = process.argv.slice(2);
-if (groups.length === 0) groups.push(...readdirSync(FOLDER).map((name) => name.replace('.txt', '')));
+if (groups.length === 0) groups.push(...readdirSync(DIR).map((name) => name.replace('.txt', '')));
 const options = { kind: 'real', config: { 'enable-debug-command': 'yes' } };
 await withServer(options, async (_, client) => {
   for (const group of groups) await recordFile(client, group);

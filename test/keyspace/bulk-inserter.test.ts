@@ -4,8 +4,8 @@ import { viewOf } from '../../src/base/bytes.js';
 import { NO_EXPIRY, NONE, STRING } from '../../src/keyspace/entry.js';
 import { BulkInserter } from '../../src/keyspace/bulk-inserter.js';
 import type { Database } from '../../src/keyspace/database.js';
-import { seeded } from '../golden/chance.mjs';
-import { Commander } from '../support/commander.js';
+import { seeded } from '../golden/seeded.mjs';
+import { CommandRunner } from '../support/command-runner.js';
 
 function entry(db: Database, key: string, at = NO_EXPIRY): number {
   const bytes = Buffer.from(key);
@@ -13,7 +13,7 @@ function entry(db: Database, key: string, at = NO_EXPIRY): number {
 }
 
 test('BulkInserter inserts thousands of keys into two databases', () => {
-  const server = new Commander();
+  const server = new CommandRunner();
   const inserter = new BulkInserter(server.engine);
   const random = seeded(7);
   const keys = new Map<string, number>();
@@ -34,7 +34,7 @@ test('BulkInserter inserts thousands of keys into two databases', () => {
 
 test('flush stops at a duplicate key, keeps the earlier entries and frees the later ones', () => {
   for (const duplicate of ['old', 'k1']) {
-    const server = new Commander();
+    const server = new CommandRunner();
     const db = server.engine.database(0);
     server.run('SET', 'old', 'v');
     const inserter = new BulkInserter(server.engine);
@@ -46,7 +46,7 @@ test('flush stops at a duplicate key, keeps the earlier entries and frees the la
     db.release(inserter.duplicate);
     expect(server.run('DBSIZE')).toBe(':3\r\n');
     server.run('DEL', 'old', 'k1', 'k2');
-    const fresh = new Commander();
+    const fresh = new CommandRunner();
     fresh.run('SET', 'old', 'v');
     fresh.run('DEL', 'old');
     expect(server.engine.arena.used).toBe(fresh.engine.arena.used);
@@ -54,7 +54,7 @@ test('flush stops at a duplicate key, keeps the earlier entries and frees the la
 });
 
 test('abandon frees the entries that were not flushed', () => {
-  const server = new Commander();
+  const server = new CommandRunner();
   const db = server.engine.database(0);
   const { used } = server.engine.arena;
   const inserter = new BulkInserter(server.engine);

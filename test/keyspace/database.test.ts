@@ -10,7 +10,7 @@ import { SLOT_COUNT } from '../../src/slots/slot-set.js';
 import { HEADER_BYTES, NO_EXPIRY, LONG_KEY, LONG_VALUE, NONE, STRING, STRING_RAW } from '../../src/keyspace/entry.js';
 import { setInteger } from '../../src/commands/strings/counters.js';
 import { keySlot } from '../../src/slots/key-slot.js';
-import { seeded } from '../golden/chance.mjs';
+import { seeded } from '../golden/seeded.mjs';
 import { newEngine, request, START, textOf, ModelledDatabase } from './model.js';
 import { LONG, seeds } from '../support/tries.js';
 

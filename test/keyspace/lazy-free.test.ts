@@ -1,19 +1,19 @@
 /** Large values of every type are freed in slices with a bounded number of blocks. */
 import { describe, expect, test, vi } from 'vitest';
-import { Commander } from '../support/commander.js';
+import { CommandRunner } from '../support/command-runner.js';
 
 const MAX_BLOCKS = 2200;
 const MANY = 5000;
 
 const numbers = Array.from({ length: MANY }, (_, i) => String(i));
 
-function addEntries(server: Commander): void {
+function addEntries(server: CommandRunner): void {
   server.engine.values.limits.streamNodeMaxEntries = 1;
   for (const n of numbers) server.run('XADD', 'big', `${n}-1`, 'field', 'value');
 }
 
 // biome-ignore format: a table
-const BIG: [string, (server: Commander) => void][] = [
+const BIG: [string, (server: CommandRunner) => void][] = [
   ['a stream',     addEntries],
   ['a set',        (server) => void server.run('SADD', 'big', 'text', ...numbers)],
   ['a hash',       (server) => void server.run('HSET', 'big', ...numbers.flatMap((n) => [n, n]))],
@@ -22,7 +22,7 @@ const BIG: [string, (server: Commander) => void][] = [
 ];
 
 /** Runs all pending lazy freeing, and returns the largest number of blocks freed in one slice. */
-function maxBlocksPerSlice({ engine }: Commander): number {
+function maxBlocksPerSlice({ engine }: CommandRunner): number {
   const free = vi.spyOn(engine.arena, 'free');
   let max = 0;
   for (let more = true; more; free.mockClear()) {
@@ -34,7 +34,7 @@ function maxBlocksPerSlice({ engine }: Commander): number {
 }
 
 test('a huge expired value is freed synchronously by default', () => {
-  const server = new Commander();
+  const server = new CommandRunner();
   server.run('SET', 'small', 'x');
   const before = server.engine.arena.used;
   addEntries(server);
@@ -45,7 +45,7 @@ test('a huge expired value is freed synchronously by default', () => {
 });
 
 test('DEL frees a huge value incrementally without counting it in the lazyfree statistics', () => {
-  const server = new Commander();
+  const server = new CommandRunner();
   server.run('SET', 'small', 'x');
   const { arena, lazyFree } = server.engine;
   const before = arena.used;
@@ -58,7 +58,7 @@ test('DEL frees a huge value incrementally without counting it in the lazyfree s
 });
 
 describe.each(BIG)('%s', (_, fill) => {
-  const server = new Commander();
+  const server = new CommandRunner();
   server.run('SET', 'small', 'x');
 
   test.each<[string, () => void]>([

@@ -12,7 +12,7 @@ import { NO_EXPIRY, NONE, STRING_RAW, TYPE_STRING } from '../../src/keyspace/ent
 import { eachKey } from '../../src/keyspace/scan.js';
 import { Request } from '../../src/resp/request.js';
 import { keySlot } from '../../src/slots/key-slot.js';
-import { seeded } from '../golden/chance.mjs';
+import { seeded } from '../golden/seeded.mjs';
 
 export const START = 1_700_000_000_000;
 

@@ -9,7 +9,7 @@ import type { Database } from '../../src/keyspace/database.js';
 import { expireIfNeeded, eachKey, KeyScan, keysOfSlot, randomKey } from '../../src/keyspace/scan.js';
 import { Request } from '../../src/resp/request.js';
 import { keySlot } from '../../src/slots/key-slot.js';
-import { seeded } from '../golden/chance.mjs';
+import { seeded } from '../golden/seeded.mjs';
 import { seeds } from '../support/tries.js';
 
 const START = 1_700_000_000_000;

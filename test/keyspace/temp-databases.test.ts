@@ -4,8 +4,8 @@ import type { Engine } from '../../src/keyspace/engine.js';
 import { NO_EXPIRY } from '../../src/keyspace/entry.js';
 import type { Database } from '../../src/keyspace/database.js';
 import { Request } from '../../src/resp/request.js';
-import { Commander } from '../support/commander.js';
-import { LoneNode } from '../support/lone-node.js';
+import { CommandRunner } from '../support/command-runner.js';
+import { TestNode } from '../support/test-node.js';
 import { newEngine } from './model.js';
 
 function fill(db: Database, from: number, to: number): void {
@@ -53,7 +53,7 @@ describe('temporary databases', () => {
   });
 
   test('a large collection in a replaced database is freed in slices', () => {
-    const server = new Commander();
+    const server = new CommandRunner();
     const before = server.engine.arena.used;
     server.run('SADD', 's', ...Array.from({ length: 5000 }, (_, i) => `m${i}`));
     server.engine.openTempDatabases();
@@ -63,7 +63,7 @@ describe('temporary databases', () => {
   });
 
   test('FLUSHALL counts pending lazy frees as freed', () => {
-    const server = new Commander();
+    const server = new CommandRunner();
     server.run('SADD', 's', ...Array.from({ length: 5000 }, (_, i) => `m${i}`));
     server.run('UNLINK', 's');
     const { lazyFree } = server.engine;
@@ -122,24 +122,24 @@ describe('temporary databases', () => {
     ['exists in both', 'both', true],
     ['exists in neither', 'neither', false],
   ])('swapping them in handles a watched key that %s', (_, key, touched) => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const client = server.connect();
-    client.say('MSET old 1 both 1');
-    client.say(`WATCH ${key}`);
-    client.say('MULTI');
+    client.cmd('MSET old 1 both 1');
+    client.cmd(`WATCH ${key}`);
+    client.cmd('MULTI');
     const temp = server.node.engine.openTempDatabases().database(0);
     for (const name of ['new', 'both']) {
       const set = Request.of('SET', name, '2');
       temp.setString(temp.find(set, 1), set, 1, 2, NO_EXPIRY);
     }
     server.node.engine.swapInTempDatabases();
-    expect(client.say('EXEC')).toBe(touched ? '*-1\r\n' : '*0\r\n');
+    expect(client.cmd('EXEC')).toBe(touched ? '*-1\r\n' : '*0\r\n');
   });
 });
 
 describe('freeEmptyDirectories', () => {
   test('frees the slot directory of every empty database except database 0', () => {
-    const server = new Commander();
+    const server = new CommandRunner();
     const none = server.engine.arena.used;
     for (const db of ['0', '3']) {
       server.run('SELECT', db);

@@ -4,7 +4,7 @@ import { viewOf } from '../../src/base/bytes.js';
 import { ChangedKeys } from '../../src/keyspace/tracking/changed-keys.js';
 import { TrackingTable } from '../../src/keyspace/tracking/tracking-table.js';
 import { Request } from '../../src/resp/request.js';
-import { seeded } from '../golden/chance.mjs';
+import { seeded } from '../golden/seeded.mjs';
 import { seeds } from '../support/tries.js';
 
 const STEPS = 3000;

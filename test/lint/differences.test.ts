@@ -6,7 +6,7 @@ import { parseCommandLine } from '../../src/node/config/command-line.js';
 import { pagesWorld } from '../../src/node/config/env.js';
 import { Config } from '../../src/node/config/config.js';
 import { defaultOptions, idOf, loneNode } from '../gossip/stage/lone-node.js';
-import { LoneNode } from '../support/lone-node.js';
+import { TestNode } from '../support/test-node.js';
 
 describe('configuration', () => {
   const newConfig = (): Config => new Config(pagesWorld(() => null));
@@ -39,45 +39,45 @@ describe('configuration', () => {
 
 describe('statistics and expiry', () => {
   test('commandstats divides the time of pipelined fast commands evenly', () => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const client = server.connect();
-    client.say('SET k v');
-    client.say('CONFIG RESETSTAT');
-    server.host.lookMicros = 30;
+    client.cmd('SET k v');
+    client.cmd('CONFIG RESETSTAT');
+    server.host.clockReadMicros = 30;
     const get = '*2\r\n$3\r\nGET\r\n$1\r\nk\r\n';
     client.send(Buffer.from(get.repeat(3)));
     client.take();
-    server.host.lookMicros = 0;
-    expect(client.say('INFO commandstats')).toContain('cmdstat_get:calls=3,usec=30,usec_per_call=10.00,');
+    server.host.clockReadMicros = 0;
+    expect(client.cmd('INFO commandstats')).toContain('cmdstat_get:calls=3,usec=30,usec_per_call=10.00,');
   });
 
   test('INFO reports fixed values for the allocator, compiler and build ID', () => {
-    const info = new LoneNode().connect().say('INFO everything');
+    const info = new TestNode().connect().cmd('INFO everything');
     for (const field of ['mem_allocator:libc', 'gcc_version:0.0.0', 'redis_build_id:0', 'multiplexing_api:libuv'])
       expect(info).toContain(`\r\n${field}\r\n`);
   });
 
   test('active expiry deletes 5,000 expired keys within a second', () => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const client = server.connect();
-    for (let i = 0; i < 5000; i++) client.say(`SET ${i} v PX 50`);
-    expect(client.say('DBSIZE')).toBe(':5000\r\n');
-    server.pass(1000);
-    expect(client.say('DBSIZE')).toBe(':0\r\n');
+    for (let i = 0; i < 5000; i++) client.cmd(`SET ${i} v PX 50`);
+    expect(client.cmd('DBSIZE')).toBe(':5000\r\n');
+    server.advance(1000);
+    expect(client.cmd('DBSIZE')).toBe(':0\r\n');
   });
 
   test('OBJECT REFCOUNT reports a copied small integer as shared', () => {
-    const client = new LoneNode().connect();
-    client.say('SET a 5');
-    client.say('COPY a b');
-    expect(client.say('OBJECT REFCOUNT b')).toBe(':2147483647\r\n');
+    const client = new TestNode().connect();
+    client.cmd('SET a 5');
+    client.cmd('COPY a b');
+    expect(client.cmd('OBJECT REFCOUNT b')).toBe(':2147483647\r\n');
   });
 
   test.each(['hz 500', 'activerehashing no', 'dynamic-hz no'])('CONFIG SET %s is accepted', (setting) => {
-    const client = new LoneNode().connect();
+    const client = new TestNode().connect();
     const [name, value = ''] = setting.split(' ');
-    expect(client.say(`CONFIG SET ${setting}`)).toBe('+OK\r\n');
-    expect(client.say(`CONFIG GET ${name}`)).toContain(`\r\n${value}\r\n`);
+    expect(client.cmd(`CONFIG SET ${setting}`)).toBe('+OK\r\n');
+    expect(client.cmd(`CONFIG GET ${name}`)).toContain(`\r\n${value}\r\n`);
   });
 });
 
@@ -86,13 +86,13 @@ describe('connections', () => {
     [63, `$${63 * 1024 - 5}\r\n`],
     [66, '-ERR Protocol error: too big inline request\r\n'],
   ])('the 64 KiB limit applies to an inline request of %d KiB that arrives in one read', (kib, expected) => {
-    const client = new LoneNode().connect();
+    const client = new TestNode().connect();
     client.send(Buffer.from(`ECHO ${'x'.repeat(kib * 1024 - 5)}\r\n`));
     expect(client.take()).toMatch(new RegExp(`^${expected.replace('$', '\\$')}`));
   });
 
   test('under CLIENT REPLY SKIP, the SUBSCRIBE confirmation follows the other replies of the same read', () => {
-    const client = new LoneNode().connect();
+    const client = new TestNode().connect();
     client.send(Buffer.from('CLIENT REPLY SKIP\r\nSUBSCRIBE a\r\nPING\r\n'));
     const output = client.take();
     expect(output.indexOf('pong')).toBeGreaterThan(0);
@@ -100,12 +100,12 @@ describe('connections', () => {
   });
 
   test('CLIENT PAUSE with an end time beyond 64 bits lasts until CLIENT UNPAUSE', () => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const client = server.connect();
-    expect(client.say('CLIENT PAUSE 9223372036854775807 WRITE')).toBe('+OK\r\n');
-    server.pass(60_000);
-    expect(server.connect().say('SET k v')).toBe('');
-    expect(client.say('CLIENT UNPAUSE')).toBe('+OK\r\n');
+    expect(client.cmd('CLIENT PAUSE 9223372036854775807 WRITE')).toBe('+OK\r\n');
+    server.advance(60_000);
+    expect(server.connect().cmd('SET k v')).toBe('');
+    expect(client.cmd('CLIENT UNPAUSE')).toBe('+OK\r\n');
   });
 });
 
@@ -149,9 +149,9 @@ describe('failure detection', () => {
 
 describe('DEBUG', () => {
   test('DEBUG REPLYBUFFER accepts only RESIZING', () => {
-    const client = new LoneNode('enable-debug-command yes').connect();
-    expect(client.say('DEBUG REPLYBUFFER RESIZING 0')).toBe('+OK\r\n');
-    expect(client.say('DEBUG REPLYBUFFER PEAK-RESET-TIME 1')).toMatch(
+    const client = new TestNode('enable-debug-command yes').connect();
+    expect(client.cmd('DEBUG REPLYBUFFER RESIZING 0')).toBe('+OK\r\n');
+    expect(client.cmd('DEBUG REPLYBUFFER PEAK-RESET-TIME 1')).toMatch(
       /^-ERR unknown subcommand or wrong number of arguments for 'REPLYBUFFER'/,
     );
   });

@@ -3,9 +3,9 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { GROUPS } from '../../src/commands/groups.js';
 import { DIRECTIVES } from '../../src/node/config/table.js';
-import { LoneNode } from '../support/lone-node.js';
-import { LAYERS } from './house.js';
-import { readFolder } from './source.js';
+import { TestNode } from '../support/test-node.js';
+import { LAYERS } from './config.js';
+import { readDirectory } from './source.js';
 
 const ROOT = new URL('../../', import.meta.url);
 const read = (path: string | URL): string => readFileSync(new URL(path, ROOT), 'utf8');
@@ -60,7 +60,7 @@ describe.each(PAGES)('%s', (path) => {
   });
 
   test.each(captures(text, /```conf\n([\s\S]*?)```/g))('configuration %# loads without warnings', (config) => {
-    const { log } = new LoneNode(...config.trim().split('\n'));
+    const { log } = new TestNode(...config.trim().split('\n'));
     expect(log.filter((line) => line.startsWith('warning'))).toEqual([]);
   });
 });
@@ -106,7 +106,7 @@ describe('DIFFERENCES.md', () => {
     const names = captures(list, /`([^`]+)`/g);
     expect(names.length).toBeGreaterThan(10);
     expect(DIRECTIVES.map(([name]) => name)).toEqual(expect.arrayContaining(names));
-    const sources = readFolder('src', '.ts').filter(({ path }) => !path.startsWith('src/node/config'));
+    const sources = readDirectory('src', '.ts').filter(({ path }) => !path.startsWith('src/node/config'));
     const field = (name: string): string => name.replace(/[-_]([a-z])/g, (_, char: string) => char.toUpperCase());
     expect(names.filter((name) => sources.some((source) => source.text.includes(`.${field(name)}`)))).toEqual([]);
   });

@@ -1,89 +1,89 @@
 /**
- * The rules themselves: each takes files and returns what it found, as `path:line what`.
+ * The lint rules. Each rule takes source files and returns its findings.
  *
- * A rule knows nothing of exemptions and never reads a file; so it can be shown a bad text of three lines and must
- * find it (`style.test.ts`, "finds").
+ * Rules do not read files or apply exemptions, so `style.test.ts` can test each one on a short snippet.
  */
 import { posix } from 'node:path';
 import {
   CONNECTION_LAYER,
-  DOORS,
+  PACKAGE_IMPORTERS,
   IMPURE_CALLS,
   IMPURE_GLOBALS,
   LAYERS,
   LIMITS,
   PURE_BUILTINS,
-  WINDOWS,
-} from './house.js';
+  RESTRICTED_IMPORTS,
+} from './config.js';
 import { importsOf, lineOf, type SourceFile, type SyntaxNode } from './source.js';
 
 export interface Finding {
   readonly path: string;
   readonly line: number;
-  readonly what: string;
+  readonly message: string;
 }
 
 export type Rule = (files: readonly SourceFile[]) => Finding[];
 
-const folderOf = (path: string): string => path.split('/')[1] ?? '';
+const layerOf = (path: string): string => path.split('/')[1] ?? '';
 
-function eachFile(judge: (file: SourceFile) => Finding[]): Rule {
-  return (files) => files.flatMap(judge);
+function eachFile(check: (file: SourceFile) => Finding[]): Rule {
+  return (files) => files.flatMap(check);
 }
 
-/** A rule that looks at each node of the tree and says what is wrong with it, or null. */
-function eachNode(judge: (node: SyntaxNode, parent: SyntaxNode, file: SourceFile) => string | null): Rule {
+/** Creates a rule from a function that returns a message for an offending syntax node, or null. */
+function eachNode(check: (node: SyntaxNode, parent: SyntaxNode, file: SourceFile) => string | null): Rule {
   return eachFile((file) => {
     const found: Finding[] = [];
     for (const { node, parent } of file.nodes) {
-      const what = judge(node, parent, file);
-      if (what !== null) found.push({ path: file.path, line: lineOf(file, node.start), what });
+      const message = check(node, parent, file);
+      if (message !== null) found.push({ path: file.path, line: lineOf(file, node.start), message });
     }
     return found;
   });
 }
 
-export const hasItsPlace: Rule = eachFile(({ path }) =>
-  LAYERS.has(folderOf(path)) ? [] : [{ path, line: 1, what: 'this folder has no row in LAYERS' }],
+export const knownLayer: Rule = eachFile(({ path }) =>
+  LAYERS.has(layerOf(path)) ? [] : [{ path, line: 1, message: 'this directory has no row in LAYERS' }],
 );
 
 export const importsPointDown: Rule = eachFile((file) =>
   importsOf(file).flatMap(({ from, offset }) => {
-    const what = from.startsWith('.') ? judgeRelative(file.path, from) : judgePackage(file.path, from);
-    return what === null ? [] : [{ path: file.path, line: lineOf(file, offset), what }];
+    const message = from.startsWith('.') ? checkRelativeImport(file.path, from) : checkPackageImport(file.path, from);
+    return message === null ? [] : [{ path: file.path, line: lineOf(file, offset), message: message }];
   }),
 );
 
-function judgeRelative(path: string, from: string): string | null {
+function checkRelativeImport(path: string, from: string): string | null {
   if (!from.endsWith('.js') && !from.endsWith('.json')) return `'${from}' does not end in .js`;
   const target = posix.join(posix.dirname(path), from);
   if (!target.startsWith('src/')) return `'${from}' is outside of src`;
-  const window = WINDOWS.find(({ from }) => path.startsWith(from));
-  if (window && !window.sees.test(target)) return `${window.from} does not look into ${target}`;
-  const [here, there] = [folderOf(path), folderOf(target)];
+  const restriction = RESTRICTED_IMPORTS.find(({ from }) => path.startsWith(from));
+  if (restriction && !restriction.mayImport.test(target)) return `${restriction.from} may not import ${target}`;
+  const [here, there] = [layerOf(path), layerOf(target)];
   if (here === there || LAYERS.get(here)?.mayImport.includes(there)) return null;
   return `${here} may not import ${there}`;
 }
 
-function judgePackage(path: string, from: string): string | null {
-  const isPure = LAYERS.get(folderOf(path))?.isPure ?? true;
-  if (from.startsWith('node:')) return isPure && !PURE_BUILTINS.includes(from) ? `'${from}' in a pure folder` : null;
-  const door = DOORS.get(from);
-  if (door === undefined) return `package '${from}' has no row in DOORS`;
-  return path.startsWith(door) ? null : `package '${from}' has its door at ${door}`;
+function checkPackageImport(path: string, from: string): string | null {
+  const isPure = LAYERS.get(layerOf(path))?.isPure ?? true;
+  if (from.startsWith('node:')) return isPure && !PURE_BUILTINS.includes(from) ? `'${from}' in a pure layer` : null;
+  const allowedPath = PACKAGE_IMPORTERS.get(from);
+  if (allowedPath === undefined) return `package '${from}' has no row in PACKAGE_IMPORTERS`;
+  return path.startsWith(allowedPath) ? null : `package '${from}' may only be imported in ${allowedPath}`;
 }
 
-/** Files that import each other at run time: who is loaded first would decide what works. */
+/** Finds run-time import cycles, which make behaviour depend on the load order. */
 export const noCycles: Rule = (files) => {
-  const targets = new Map(files.map((file) => [withoutEnding(file.path), runTimeTargets(file)]));
+  const targets = new Map(files.map((file) => [withoutExtension(file.path), runTimeTargets(file)]));
   const found: Finding[] = [];
   const seen = new Set<string>();
-  const visit = (path: string, way: readonly string[]): void => {
-    const at = way.indexOf(path);
-    if (at >= 0) found.push({ path: `${path}.ts`, line: 1, what: `cycle: ${[...way.slice(at), path].join(' > ')}` });
+  const visit = (path: string, chain: readonly string[]): void => {
+    const at = chain.indexOf(path);
+    if (at >= 0)
+      found.push({ path: `${path}.ts`, line: 1, message: `cycle: ${[...chain.slice(at), path].join(' > ')}` });
     if (at >= 0 || seen.has(path)) return;
     seen.add(path);
-    for (const next of targets.get(path) ?? []) visit(next, [...way, path]);
+    for (const next of targets.get(path) ?? []) visit(next, [...chain, path]);
   };
   for (const path of targets.keys()) visit(path, []);
   return found;
@@ -91,50 +91,50 @@ export const noCycles: Rule = (files) => {
 
 /** Follows run-time imports transitively. Type-only imports are allowed. */
 export const connectionLayerLoadsNoKeyspace: Rule = (files) => {
-  const targets = new Map(files.map((file) => [withoutEnding(file.path), runTimeTargets(file)]));
+  const targets = new Map(files.map((file) => [withoutExtension(file.path), runTimeTargets(file)]));
   const found: Finding[] = [];
   const seen = new Set<string>();
   const visit = (path: string, chain: readonly string[]): void => {
     if (seen.has(path)) return;
     seen.add(path);
     if (CONNECTION_LAYER.mustNotLoad.test(path))
-      found.push({ path: `${chain[0]}.ts`, line: 1, what: `loads ${[...chain.slice(1), path].join(' > ')}` });
+      found.push({ path: `${chain[0]}.ts`, line: 1, message: `loads ${[...chain.slice(1), path].join(' > ')}` });
     else for (const next of targets.get(path) ?? []) visit(next, [...chain, path]);
   };
-  for (const { path } of files) if (CONNECTION_LAYER.files.test(path)) visit(withoutEnding(path), []);
+  for (const { path } of files) if (CONNECTION_LAYER.files.test(path)) visit(withoutExtension(path), []);
   return found;
 };
 
 function runTimeTargets(file: SourceFile): string[] {
   return importsOf(file)
     .filter(({ from, isType }) => from.startsWith('.') && !isType)
-    .map(({ from }) => withoutEnding(posix.join(posix.dirname(file.path), from)));
+    .map(({ from }) => withoutExtension(posix.join(posix.dirname(file.path), from)));
 }
 
-function withoutEnding(path: string): string {
+function withoutExtension(path: string): string {
   return path.replace(/\.[a-z]+$/, '');
 }
 
 export const isPure: Rule = eachNode((node, parent, file) => {
-  if (!LAYERS.get(folderOf(file.path))?.isPure) return null;
-  if (node.type === 'AwaitExpression' || node.async === true) return 'await in a pure folder';
+  if (!LAYERS.get(layerOf(file.path))?.isPure) return null;
+  if (node.type === 'AwaitExpression' || node.async === true) return 'await in a pure layer';
   if (isCallOf(node, 'Date', 'new') && (node.arguments as unknown[]).length === 0) return 'new Date() reads the clock';
   if (node.type === 'MemberExpression') return IMPURE_CALLS.has(memberName(node)) ? memberName(node) : null;
-  if (node.type !== 'Identifier' || !IMPURE_GLOBALS.has(String(node.name)) || isOnlyName(node, parent)) return null;
-  return `${String(node.name)} in a pure folder`;
+  if (node.type !== 'Identifier' || !IMPURE_GLOBALS.has(String(node.name)) || isPropertyName(node, parent)) return null;
+  return `${String(node.name)} in a pure layer`;
 });
 
-/** A property or method of that name is not the global. */
-function isOnlyName(node: SyntaxNode, parent: SyntaxNode): boolean {
+/** Whether the identifier names a property or method rather than a global. */
+function isPropertyName(node: SyntaxNode, parent: SyntaxNode): boolean {
   if (parent.type === 'MemberExpression') return parent.property === node && parent.computed !== true;
   return parent.key === node && parent.computed !== true && parent.shorthand !== true;
 }
 
 export const noTextEngines: Rule = eachNode((node, _parent, file) => {
-  if (!LAYERS.get(folderOf(file.path))?.isDataPlane) return null;
+  if (!LAYERS.get(layerOf(file.path))?.isDataPlane) return null;
   if (node.type === 'Literal' && node.regex !== undefined) return 'a regular expression in the data plane';
   if (['new', 'plain'].some((how) => isCallOf(node, 'RegExp', how))) return 'RegExp in the data plane';
-  if (isCallOf(node, 'eval', 'plain') || isCallOf(node, 'Function', 'new')) return 'text as code';
+  if (isCallOf(node, 'eval', 'plain') || isCallOf(node, 'Function', 'new')) return 'eval or new Function';
   return node.type === 'MemberExpression' && memberName(node) === 'JSON.parse' ? 'JSON.parse in the data plane' : null;
 });
 
@@ -154,7 +154,7 @@ export const namedExports: Rule = eachNode((node) =>
 export const noAny: Rule = eachNode((node) => (node.type === 'TSAnyKeyword' ? 'any' : null));
 
 export const noIndexFiles: Rule = eachFile(({ path }) =>
-  /\/index\.[a-z]+$/.test(path) ? [{ path, line: 1, what: 'an index file' }] : [],
+  /\/index\.[a-z]+$/.test(path) ? [{ path, line: 1, message: 'an index file' }] : [],
 );
 
 const FUNCTIONS = ['FunctionDeclaration', 'FunctionExpression', 'ArrowFunctionExpression'];
@@ -166,8 +166,8 @@ export const shortFunctions: Rule = eachNode((node, parent, file) => {
   return lines > LIMITS.functionLines ? `${String(name?.name ?? 'a function')} has ${lines} lines` : null;
 });
 
-/** The compiler misses a forgotten case only where a function gives nothing back. */
-export const wholeSwitches: Rule = eachNode((node, parent) => {
+/** The compiler reports a missing case only in functions that return a value. The others need a default clause. */
+export const exhaustiveSwitches: Rule = eachNode((node, parent) => {
   if (!FUNCTIONS.includes(node.type) || returnsSomething(node)) return null;
   const open = switchesIn(node.body as SyntaxNode).some(
     ({ cases }) => !(cases as SyntaxNode[]).some(({ test }) => test === null),
@@ -181,7 +181,7 @@ function returnsSomething({ returnType }: SyntaxNode): boolean {
   return type !== undefined && type.type !== 'TSVoidKeyword';
 }
 
-/** Those of the function itself, not of functions within it. */
+/** Returns the switch statements of a function, excluding those of nested functions. */
 function switchesIn(node: SyntaxNode): SyntaxNode[] {
   const found = node.type === 'SwitchStatement' ? [node] : [];
   for (const value of Object.values(node).flat())
@@ -193,18 +193,18 @@ function isNode(value: unknown): value is SyntaxNode {
   return typeof value === 'object' && value !== null && 'type' in value;
 }
 
-/** A text that goes out to the letter is not broken over lines. */
+/** Lines with a long string literal are exempt, so that messages stay searchable. */
 const LONG_TEXT = /'[^']{50,}'|`[^`]{50,}`|"[^"]{50,}"/;
 
 export const shortLines: Rule = eachFile(({ path, lines }) =>
   lines.flatMap((text, at) => {
     const width = LONG_TEXT.test(text) ? 0 : [...text].length;
-    return width > LIMITS.lineWidth ? [{ path, line: at + 1, what: `${width} columns` }] : [];
+    return width > LIMITS.lineWidth ? [{ path, line: at + 1, message: `${width} columns` }] : [];
   }),
 );
 
 const UNFINISHED = new RegExp(['TO' + 'DO', 'FIX' + 'ME', 'XX' + 'X\\b', 'not implemented'].join('|'));
 
-export const nothingLeftOpen: Rule = eachFile(({ path, lines }) =>
-  lines.flatMap((text, at) => (UNFINISHED.test(text) ? [{ path, line: at + 1, what: text.trim() }] : [])),
+export const noUnfinishedWork: Rule = eachFile(({ path, lines }) =>
+  lines.flatMap((text, at) => (UNFINISHED.test(text) ? [{ path, line: at + 1, message: text.trim() }] : [])),
 );

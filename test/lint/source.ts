@@ -1,14 +1,14 @@
 /**
- * Reads the source as the style test needs it: the text, its lines, and the syntax tree of the bundler's own parser.
+ * Loads source files for the lint rules: text, lines, and the syntax tree from the bundler's parser.
  *
- * Walking the tree instead of matching text is what keeps a word in a comment or an error text from being a finding.
+ * Rules inspect the tree instead of the text, so words in comments and strings cause no false positives.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseAst } from 'vitest/node';
 
-/** Any node of the tree; only what a rule looks at is named. */
+/** A syntax tree node. Only the fields that all nodes share are typed. */
 export interface SyntaxNode {
   readonly type: string;
   readonly start: number;
@@ -16,12 +16,12 @@ export interface SyntaxNode {
   readonly [field: string]: unknown;
 }
 
-/** Parsed when it is first asked for its nodes, and walked once for all rules. */
+/** A source file. It is parsed lazily, and traversed once for all rules. */
 export class SourceFile {
   readonly lines: readonly string[];
-  private places: readonly Place[] | null = null;
+  private cachedNodes: readonly NodeWithParent[] | null = null;
 
-  /** `path` is relative to the project, with `/`. */
+  /** `path` is relative to the project root and uses `/`. */
   constructor(
     readonly path: string,
     readonly text: string,
@@ -29,14 +29,14 @@ export class SourceFile {
     this.lines = text.split('\n');
   }
 
-  /** All nodes of the tree, from the outside in. */
-  get nodes(): readonly Place[] {
-    this.places ??= placesIn(parseAst(this.text, { lang: languageOf(this.path) }) as unknown as SyntaxNode);
-    return this.places;
+  /** All nodes of the tree, parents before children. */
+  get nodes(): readonly NodeWithParent[] {
+    this.cachedNodes ??= nodesIn(parseAst(this.text, { lang: languageOf(this.path) }) as unknown as SyntaxNode);
+    return this.cachedNodes;
   }
 }
 
-export interface Place {
+export interface NodeWithParent {
   readonly node: SyntaxNode;
   readonly parent: SyntaxNode;
 }
@@ -47,12 +47,13 @@ export function readSource(path: string, text: string): SourceFile {
   return new SourceFile(path, text);
 }
 
-/** All files under `folder` with one of these endings. */
-export function readFolder(folder: string, ...endings: string[]): SourceFile[] {
+/** Reads all files under `dir` that have one of the given extensions. */
+export function readDirectory(dir: string, ...extensions: string[]): SourceFile[] {
   const found: SourceFile[] = [];
-  for (const entry of readdirSync(new URL(`${folder}/`, ROOT), { recursive: true, withFileTypes: true })) {
+  for (const entry of readdirSync(new URL(`${dir}/`, ROOT), { recursive: true, withFileTypes: true })) {
     const path = posix.join(entry.parentPath.replaceAll('\\', '/'), entry.name).slice(rootLength());
-    if (!entry.isFile() || path.includes('node_modules/') || !endings.some((ending) => path.endsWith(ending))) continue;
+    if (!entry.isFile() || path.includes('node_modules/') || !extensions.some((extension) => path.endsWith(extension)))
+      continue;
     found.push(readSource(path, readFileSync(new URL(path, ROOT), 'utf8')));
   }
   return found.sort((a, b) => (a.path < b.path ? -1 : 1));
@@ -73,19 +74,19 @@ export function lineOf(file: SourceFile, offset: number): number {
   return line;
 }
 
-function placesIn(tree: SyntaxNode): Place[] {
-  const places: Place[] = [];
+function nodesIn(tree: SyntaxNode): NodeWithParent[] {
+  const cachedNodes: NodeWithParent[] = [];
   const below = (parent: SyntaxNode): void => {
     for (const value of Object.values(parent)) {
       for (const node of Array.isArray(value) ? value : [value]) {
         if (!isNode(node)) continue;
-        places.push({ node, parent });
+        cachedNodes.push({ node, parent });
         below(node);
       }
     }
   };
   below(tree);
-  return places;
+  return cachedNodes;
 }
 
 function isNode(value: unknown): value is SyntaxNode {
@@ -95,7 +96,7 @@ function isNode(value: unknown): value is SyntaxNode {
 export interface Import {
   readonly from: string;
   readonly offset: number;
-  /** Gone after compiling: it can make no cycle at run time. */
+  /** Type-only imports are erased by the compiler and cannot cause a run-time cycle. */
   readonly isType: boolean;
 }
 

@@ -1,15 +1,15 @@
 /**
- * What runs with a fault on purpose have in common: one text of a source exchanged while it is read, never in the
- * tree, row after row of a table, and who of them was seen.
+ * Shared code of the mutation tests. Each table row replaces one string of a source file in memory; the working tree is
+ * never modified.
  *
- *   [name, file, this text, that text, …] ──▶ the file as it would be ──▶ `seek` ──▶ who saw it, or nobody
+ *   [name, file, original, replacement, …] ──▶ mutated source ──▶ `seek` ──▶ the check that caught it, or none
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 export const ROOT = join(import.meta.dirname, '..', '..');
 
-/** @returns the path of a row's file and its text with the fault. The text exchanged must be there exactly once. */
+/** @returns the path of the row's file and its mutated contents. The original string must occur exactly once. */
 export function exchanged([name, file, text, other]) {
   const path = join(ROOT, 'src', file);
   const parts = readFileSync(path, 'utf8').split(text);
@@ -17,13 +17,13 @@ export function exchanged([name, file, text, other]) {
   return { path, contents: parts.join(other) };
 }
 
-/** The rows that one of these words names, by name or folder; all where there are none. */
+/** Selects the rows whose name or file contains one of the filters, or all rows if there is no filter. */
 export function chosenRows(rows, words) {
   return rows.filter(([name, file]) => words.length === 0 || words.some((word) => `${name} ${file}`.includes(word)));
 }
 
 /**
- * Prints a line for each row, then the sum; the exit code is 1 if one was not seen.
+ * Prints the result of each row, then the totals. The exit code is 1 if a mutation was not caught.
  * @param {(row: string[]) => Promise<{ by: string } | { missedAs: string }>} seek
  */
 export async function proveRows(rows, seek) {

@@ -1,12 +1,12 @@
 /**
- * The faults that `faults.mjs` puts in, one at a time: what a tired engineer would write, and which tests are to see it.
+ * The mutations that `faults.mjs` applies one at a time: plausible mistakes, each with the tests that must catch it.
  *
- * A row takes seconds if its tests are few: name the files that say what a user would notice.
+ * To keep a row fast, list only the test files that cover the user-visible effect.
  */
 
 // biome-ignore format: a table
 export const FAULTS = [
-  // name, file, this text, becomes that, and the test files (the beginning of their paths in test/)
+  // name, file, original, replacement, test files (path prefixes under test/)
 
   // ── node ──────────────────────────────────────────────────────────────────
   ['pushed-in-reverse',              'node/connections/reply-queue.ts',                         'of to.pushed ?? []) this.out',                                 'of (to.pushed ?? []).reverse()) this.out', 'node/pubsub/order'],

@@ -1,23 +1,24 @@
 /**
- * Do the unit tests see anything? Each row puts a fault of a tired day into one file, while it is read and never in the
- * tree; then the tests that are to see it run, and one of them has to fail.
+ * Mutation test of the unit tests. Each row injects a bug into one source file as it is loaded, and at least one of the
+ * row's tests must fail.
  *
- *   src/ ──vite, one text exchanged──▶ the tests of the row ──▶ who saw it, or NOT CAUGHT and exit code 1
+ *   src/ ──vite, one string replaced──▶ the row's tests ──▶ the failing test, or NOT CAUGHT and exit code 1
  *
  *   node test/mutation/faults.mjs                  all rows
- *   node test/mutation/faults.mjs keyspace expire  rows whose name or file has one of these words
+ *   node test/mutation/faults.mjs keyspace expire  rows whose name or file contains one of these words
  *
- * First all these tests run without a fault: who fails anyway sees nothing. The table is in fault-rows.mjs.
+ * The tests first run without a mutation, because a test that always fails proves nothing. The table is in
+ * fault-rows.mjs.
  */
 import { join } from 'node:path';
 import { createVitest } from 'vitest/node';
 import { chosenRows, exchanged, proveRows, ROOT } from './exchange.mjs';
 import { FAULTS } from './fault-rows.mjs';
 
-/** A fault may make a test loop for ever, and nobody can stop it from within. */
+/** A mutation can cause an infinite loop, which vitest cannot interrupt. */
 const LIMIT_MS = 5 * 60_000;
 
-/** Who saw it: the names of tests that fail, and what went wrong beside all tests. */
+/** The names of the failed tests, and the errors that occurred outside any test. */
 const failures = [];
 const troubles = [];
 
@@ -27,7 +28,7 @@ const reporter = {
   onTestRunEnd: (_modules, errors) => void troubles.push(...errors.map(({ message }) => message)),
 };
 
-/** The file that is read with a fault just now. */
+/** The mutation that is currently applied. */
 let present = null;
 
 const plugin = {
@@ -36,7 +37,7 @@ const plugin = {
   transform: (_code, id) => (id === present?.path ? { code: present.contents, map: null } : null),
 };
 
-/** As the project `unit` of vitest.config.ts has it with `--mode quick`, for which no plugin can be named from here. */
+/** Mirrors the `unit` project of vitest.config.ts, which cannot be given a plugin from here. */
 const options = {
   root: ROOT,
   config: false,
@@ -50,7 +51,7 @@ const options = {
 };
 const vitest = await createVitest('test', options, { plugins: [plugin] });
 
-/** The first test of these files that fails; null where all pass. */
+/** Returns the first failing test of these files, or null if all pass. */
 async function firstFailure(words) {
   const specifications = await vitest.globTestSpecifications(words.map((word) => join('test', word)));
   if (specifications.length === 0) throw new Error(`no tests: ${words}`);

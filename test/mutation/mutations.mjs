@@ -1,14 +1,14 @@
 /**
- * Do the rules see anything? Each row breaks one rule of the production code, in a bundle of its own and never in the
- * tree; then seeds run until the simulator says so.
+ * Mutation test of the simulator's invariants. Each row injects a protocol bug into a temporary bundle, then runs seeds
+ * until the simulator reports a violation.
  *
- *   src/ ──esbuild, one text exchanged while it is read──▶ a temporary bundle ──▶ seed 1, 2, 3 … ──▶ caught by a rule
+ *   src/ ──esbuild, one string replaced──▶ temporary bundle ──▶ seed 1, 2, 3 … ──▶ invariant violated
  *
  *   node test/mutation/mutations.mjs                 all rows, up to 50 seeds each
- *   node test/mutation/mutations.mjs vote psync      rows whose name or file has one of these words
+ *   node test/mutation/mutations.mjs vote psync      rows whose name or file contains one of these words
  *   node test/mutation/mutations.mjs --from 51       other seeds
  *
- * Not a part of `npm test`: it runs some hundred worlds. The table is in docs/SIMULATOR.md.
+ * Not part of `npm test`, because it runs hundreds of simulations. See docs/SIMULATOR.md.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -19,7 +19,7 @@ import { build } from 'esbuild';
 import { chosenRows, exchanged, proveRows, ROOT } from './exchange.mjs';
 
 const SEEDS = 50;
-/** A broken node may loop for ever. */
+/** A mutated node can loop forever. */
 const LIMIT_MS = 40 * 60_000;
 
 const ENTRY = `
@@ -28,12 +28,12 @@ const ENTRY = `
   export { KNOWN_BUGS, playScenario } from './src/sim/scenarios/table.ts';
 `;
 
-/** Told to the child: which bundle, which seeds. */
+/** Marks the child process. The bundle and the first seed follow it. */
 const CHILD = '--child';
 
 // biome-ignore format: a table
 const MUTATIONS = [
-  // name, file, this text, becomes that, and where seeds hardly come to it, the scenario
+  // name, file, original, replacement, and a scenario if random seeds rarely trigger the bug
   ['second-vote',                'gossip/failover/vote.ts',                        'voter.lastVoteEpoch >= voter.currentEpoch',      'false'],
   ['collision-stays',            'gossip/epochs.ts',                      '!mustBumpEpoch(state.me, sender)',                  'true'],
   ['psync-past-the-fork',        'replication/psync.ts',                  'offset > history.secondOffset',                        'false'],
@@ -64,7 +64,7 @@ const MUTATIONS = [
 if (process.argv[2] === CHILD) await hunt(process.argv[3], Number(process.argv[4]), process.argv[5]);
 else await proveAll(process.argv.slice(2));
 
-/** In a process of its own: a scenario, or seeds until one of them breaks a rule. */
+/** Runs in the child process: plays the scenario, or runs seeds until one violates an invariant. */
 async function hunt(path, from, scenario) {
   const { run, usualFor, KNOWN_BUGS, playScenario } = await import(pathToFileURL(path).href);
   if (scenario !== undefined) {
@@ -90,7 +90,7 @@ async function proveAll(args) {
   rmSync(folder, { recursive: true });
 }
 
-/** The simulator with one text exchanged; nothing but the bundle is written. */
+/** Bundles the simulator with one mutation. Only the bundle is written. */
 async function bundleWith(row, outfile) {
   const { path, contents } = exchanged(row);
   const take = (asked) => (asked.path === path ? { contents, loader: 'ts' } : null);

@@ -3,18 +3,18 @@
  * blocking command does not run again.
  */
 import { expect, test } from 'vitest';
-import { LoneNode } from '../support/lone-node.js';
+import { TestNode } from '../support/test-node.js';
 
 const WAIT = '*3\r\n$4\r\nWAIT\r\n$1\r\n1\r\n$3\r\n100\r\n';
 const INCR = '*2\r\n$4\r\nINCR\r\n$1\r\nn\r\n';
 
 /** Sends the chunks one by one. Returns the replies before and after the timeout, separated by `|`. */
 function repliesTo(...chunks: readonly string[]): string {
-  const server = new LoneNode();
+  const server = new TestNode();
   const client = server.connect();
   for (const chunk of chunks) client.send(Buffer.from(chunk));
   const before = client.take();
-  server.pass(200);
+  server.advance(200);
   return `${before}|${client.take()}`.replaceAll('\r\n', ' ');
 }
 

@@ -1,6 +1,6 @@
 /** Client admission, limits, timeouts and logging, on a node in virtual time. */
 import { describe, expect, test } from 'vitest';
-import { LoneNode, type TestConnection } from '../support/lone-node.js';
+import { TestNode, type TestConnection } from '../support/test-node.js';
 import { readStreams } from '../support/streams-file.js';
 
 const inline = (line: string): Buffer => Buffer.from(`${line}\r\n`, 'latin1');
@@ -11,14 +11,14 @@ function info(client: TestConnection, field: string): string {
 }
 
 /** Returns the log lines of one level since the last call. */
-function logged(server: LoneNode, level: string): string[] {
+function logged(server: TestNode, level: string): string[] {
   const lines = server.log.splice(0).filter((line) => line.startsWith(`${level}: `));
   return lines.map((line) => line.slice(level.length + 2));
 }
 
 describe('maxclients', () => {
   test('a connection over the limit gets an error and is closed', () => {
-    const server = new LoneNode('maxclients 2');
+    const server = new TestNode('maxclients 2');
     const [a, b, c] = [server.connect(), server.connect(), server.connect()];
     expect([a.open, b.open, c.open]).toEqual([true, true, false]);
     expect(c.take()).toBe('-ERR max number of clients reached\r\n');
@@ -27,17 +27,17 @@ describe('maxclients', () => {
   });
 
   test('a disconnect frees a slot, and CONFIG SET lowers the limit', () => {
-    const server = new LoneNode('maxclients 2');
+    const server = new TestNode('maxclients 2');
     const [a, b] = [server.connect(), server.connect()];
     b.close();
-    server.host.finishTurn();
+    server.host.finishIteration();
     expect(server.connect().run('PING')).toBe('+PONG\r\n');
     expect(a.run('CONFIG', 'SET', 'maxclients', '1')).toBe('+OK\r\n');
     expect(server.connect().open).toBe(false);
   });
 
   test('in cluster mode the error mentions cluster connections', () => {
-    const server = new LoneNode('maxclients 1', 'cluster-enabled yes');
+    const server = new TestNode('maxclients 1', 'cluster-enabled yes');
     server.connect();
     expect(server.connect().take()).toBe('-ERR max number of clients + cluster connections reached\r\n');
   });
@@ -48,11 +48,11 @@ describe('QUIT', () => {
     ['has read the reply is removed', false, '1'],
     ['has not read the reply is kept', true, '2'],
   ])('a client that %s, while the socket is still closing', (_, isDeaf, left) => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const [a, b] = [server.connect(), server.connect()];
     b.end = () => {};
-    b.isDeaf = isDeaf;
-    b.tell(['QUIT']);
+    b.isReadPaused = isDeaf;
+    b.sendCommand(['QUIT']);
     expect([b.take(), info(a, 'connected_clients')]).toEqual([isDeaf ? '' : '+OK\r\n', left]);
   });
 });
@@ -74,12 +74,12 @@ describe('protected mode', () => {
     ['remote',               '10.0.0.9:5000',       ['requirepass secret'],   true],
     ['remote',               '10.0.0.9:5000',       ['bind 10.0.0.1'],        false],
   ])('%s (%s) with %j', (_, address, conf, served) => {
-    const client = new LoneNode(...conf).connect(address);
-    expect({ open: client.open, heard: client.take() }).toEqual({ open: served, heard: served ? '' : denied?.answer });
+    const client = new TestNode(...conf).connect(address);
+    expect({ open: client.open, heard: client.take() }).toEqual({ open: served, heard: served ? '' : denied?.reply });
   });
 
   test('a denied connection counts as rejected, not as received', () => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const local = server.connect();
     server.connect('10.0.0.9:5000');
     expect([info(local, 'rejected_connections'), info(local, 'total_connections_received')]).toEqual(['1', '1']);
@@ -88,17 +88,17 @@ describe('protected mode', () => {
 
 describe('requirepass', () => {
   test('a new password does not affect authenticated clients, and removing it admits all clients', () => {
-    const server = new LoneNode('requirepass one');
+    const server = new TestNode('requirepass one');
     const [a, b] = [server.connect(), server.connect()];
-    expect(a.say('AUTH one')).toBe('+OK\r\n');
-    expect(a.say('CONFIG SET requirepass two')).toBe('+OK\r\n');
-    expect([a.say('PING'), b.say('AUTH one').slice(0, 10)]).toEqual(['+PONG\r\n', '-WRONGPASS']);
+    expect(a.cmd('AUTH one')).toBe('+OK\r\n');
+    expect(a.cmd('CONFIG SET requirepass two')).toBe('+OK\r\n');
+    expect([a.cmd('PING'), b.cmd('AUTH one').slice(0, 10)]).toEqual(['+PONG\r\n', '-WRONGPASS']);
     a.run('CONFIG', 'SET', 'requirepass', '');
-    expect([a.say('PING'), b.say('PING')]).toEqual(['+PONG\r\n', '+PONG\r\n']);
+    expect([a.cmd('PING'), b.cmd('PING')]).toEqual(['+PONG\r\n', '+PONG\r\n']);
   });
 
   test('an unauthenticated client is closed when one read produces more than 16 KiB of replies', () => {
-    const server = new LoneNode('requirepass secret', 'loglevel verbose');
+    const server = new TestNode('requirepass secret', 'loglevel verbose');
     const [few, many, known] = [server.connect(), server.connect(), server.connect()];
     few.send(inline(`${'PING\r\n'.repeat(480)}PING`));
     expect(few.take().length).toBe(481 * 34);
@@ -112,9 +112,9 @@ describe('requirepass', () => {
   });
 
   test('an unauthenticated client that does not read its replies is closed', () => {
-    const server = new LoneNode('requirepass secret');
+    const server = new TestNode('requirepass secret');
     const client = server.connect();
-    client.isDeaf = true;
+    client.isReadPaused = true;
     for (let i = 0; i < 10 && client.open; i++) client.send(inline('PING\r\n'.repeat(100)));
     expect(client.open).toBe(false);
   });
@@ -122,48 +122,48 @@ describe('requirepass', () => {
 
 describe('timeout', () => {
   test('idle clients are closed, but paused clients and monitors are not', () => {
-    const server = new LoneNode('timeout 10', 'loglevel verbose');
+    const server = new TestNode('timeout 10', 'loglevel verbose');
     const [silent, active, waiting, monitor] = Array.from({ length: 4 }, () => server.connect());
-    monitor?.say('MONITOR');
-    active?.say('CLIENT PAUSE 60000 WRITE');
+    monitor?.cmd('MONITOR');
+    active?.cmd('CLIENT PAUSE 60000 WRITE');
     waiting?.send(inline('SET k v'));
-    server.pass(9000);
-    active?.say('PING');
+    server.advance(9000);
+    active?.cmd('PING');
     expect([silent?.open, active?.open]).toEqual([true, true]);
-    server.pass(3000);
+    server.advance(3000);
     expect([silent, active, waiting, monitor].map((client) => client?.open)).toEqual([false, true, true, true]);
     expect(logged(server, 'verbose').filter((line) => !line.startsWith('Accepted'))).toEqual(['Closing idle client']);
   });
 });
 
 test('the idle timeout spares a client that reads slowly and closes one that stops reading', () => {
-  const server = new LoneNode('timeout 10');
+  const server = new TestNode('timeout 10');
   const client = server.connect();
-  client.isDeaf = true;
-  for (let i = 0; i < 5; i++) client.say('PING');
+  client.isReadPaused = true;
+  for (let i = 0; i < 5; i++) client.cmd('PING');
   for (let i = 0; i < 4; i++) {
-    server.pass(8000);
+    server.advance(8000);
     client.readOne();
   }
   expect(client.open).toBe(true);
-  server.pass(13_000);
+  server.advance(13_000);
   expect(client.open).toBe(false);
 });
 
 describe('client-output-buffer-limit', () => {
   const SLOW = ['client-output-buffer-limit normal 1mb 200kb 5'];
 
-  function stalledClient(server: LoneNode): TestConnection {
+  function stalledClient(server: TestNode): TestConnection {
     const client = server.connect();
     client.run('SET', 'big', 'x'.repeat(100_000));
-    client.isDeaf = true;
+    client.isReadPaused = true;
     return client;
   }
 
   test('the hard limit closes the client immediately', () => {
-    const server = new LoneNode(...SLOW);
+    const server = new TestNode(...SLOW);
     const client = stalledClient(server);
-    for (let i = 0; i < 9; i++) client.say('GET big');
+    for (let i = 0; i < 9; i++) client.cmd('GET big');
     expect(client.open).toBe(true);
     for (let i = 0; i < 2; i++) client.send(inline('GET big'));
     expect(client.open).toBe(false);
@@ -176,42 +176,42 @@ describe('client-output-buffer-limit', () => {
     [20_504, false],
     [20_505, true],
   ])('the hard limit counts whole reply blocks: limit %i', (limit, isOpen) => {
-    const client = stalledClient(new LoneNode(`client-output-buffer-limit normal ${limit} 0 0`));
-    client.say('GETRANGE big 0 17000');
+    const client = stalledClient(new TestNode(`client-output-buffer-limit normal ${limit} 0 0`));
+    client.cmd('GETRANGE big 0 17000');
     expect(client.open).toBe(isOpen);
   });
 
   test('the soft limit closes the client after its duration, even without further replies', () => {
-    const server = new LoneNode(...SLOW);
+    const server = new TestNode(...SLOW);
     const client = stalledClient(server);
-    for (let i = 0; i < 3; i++) client.say('GET big');
-    server.pass(5000);
+    for (let i = 0; i < 3; i++) client.cmd('GET big');
+    server.advance(5000);
     expect(client.open).toBe(true);
-    server.pass(2000);
+    server.advance(2000);
     expect(client.open).toBe(false);
     expect(logged(server, 'warning')[0]).toMatch(/^Client id=1 .* closed for overcoming of output buffer limits\.$/);
   });
 
   test('the soft limit timer restarts when the client catches up', () => {
-    const server = new LoneNode(...SLOW);
+    const server = new TestNode(...SLOW);
     const client = stalledClient(server);
-    for (let i = 0; i < 3; i++) client.say('GET big');
-    server.pass(4000);
-    client.listenAgain();
-    server.pass(1000);
-    client.isDeaf = true;
-    for (let i = 0; i < 3; i++) client.say('GET big');
-    server.pass(4000);
+    for (let i = 0; i < 3; i++) client.cmd('GET big');
+    server.advance(4000);
+    client.resumeReads();
+    server.advance(1000);
+    client.isReadPaused = true;
+    for (let i = 0; i < 3; i++) client.cmd('GET big');
+    server.advance(4000);
     expect(client.open).toBe(true);
-    server.pass(3000);
+    server.advance(3000);
     expect(client.open).toBe(false);
   });
 
   test('a reply over the hard limit is abandoned and nothing is sent', () => {
-    const server = new LoneNode(...SLOW);
+    const server = new TestNode(...SLOW);
     const [client, other] = [server.connect(), server.connect()];
     other.run('SET', 'big', 'x'.repeat(900_000));
-    other.say('SADD set a');
+    other.cmd('SADD set a');
     client.send(inline('PING\r\nMGET big big big big'));
     expect([client.take(), client.open]).toEqual(['', false]);
     const endless = server.connect();
@@ -221,7 +221,7 @@ describe('client-output-buffer-limit', () => {
   });
 
   test('a transaction completes even if its reply exceeds the limit', () => {
-    const server = new LoneNode(...SLOW);
+    const server = new TestNode(...SLOW);
     const [client, other] = [server.connect(), server.connect()];
     other.run('SET', 'big', 'x'.repeat(900_000));
     client.send(inline('MULTI\r\nSET a 1\r\nGET big\r\nGET big\r\nSET b 2\r\nEXEC\r\nSET c 3'));
@@ -230,10 +230,10 @@ describe('client-output-buffer-limit', () => {
   });
 
   test('without a limit, all unread replies are kept in order', () => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const client = stalledClient(server);
     for (let i = 0; i < 50; i++) client.send(inline(`ECHO ${i}\r\nGET big`));
-    client.listenAgain();
+    client.resumeReads();
     const echoes = client.take().match(/\$\d\r\n\d+\r\n/g);
     expect(echoes).toEqual(Array.from({ length: 50 }, (_, i) => `$${String(i).length}\r\n${i}\r\n`));
   });
@@ -241,7 +241,7 @@ describe('client-output-buffer-limit', () => {
 
 describe('client-query-buffer-limit', () => {
   test('only unparsed bytes count towards the limit', () => {
-    const server = new LoneNode('client-query-buffer-limit 1mb');
+    const server = new TestNode('client-query-buffer-limit 1mb');
     const client = server.connect();
     const value = 'v'.repeat(900_000);
     expect(client.run('MSET', 'a', value, 'b', value)).toBe('+OK\r\n');
@@ -254,34 +254,34 @@ describe('client-query-buffer-limit', () => {
   });
 
   test('the limit also applies to a paused client', () => {
-    const server = new LoneNode('client-query-buffer-limit 1mb');
+    const server = new TestNode('client-query-buffer-limit 1mb');
     const client = server.connect();
-    server.connect().say('CLIENT PAUSE 1000');
+    server.connect().cmd('CLIENT PAUSE 1000');
     for (let i = 0; i < 100 && client.open; i++) client.send(inline(`ECHO ${'e'.repeat(20_000)}`));
     expect(client.open).toBe(false);
-    server.pass(2000);
-    expect(server.connect().say('PING')).toBe('+PONG\r\n');
+    server.advance(2000);
+    expect(server.connect().cmd('PING')).toBe('+PONG\r\n');
   });
 });
 
 describe('paused clients', () => {
   test('requests sent byte by byte during a pause run in order afterwards', () => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const [pausing, client] = [server.connect(), server.connect()];
-    pausing.say('CLIENT PAUSE 5000');
+    pausing.cmd('CLIENT PAUSE 5000');
     const stream = Buffer.from(
       'SET k "a\\x41 b"\r\nGET k\r\n*3\r\n$6\r\nAPPEND\r\n$1\r\nk\r\n$1\r\nc\r\nGET \'k\'\r\n',
     );
     for (const byte of stream) client.send(Buffer.from([byte]));
     expect(client.take()).toBe('');
-    server.pass(6000);
+    server.advance(6000);
     expect(client.take()).toBe('+OK\r\n$4\r\naA b\r\n:5\r\n$5\r\naA bc\r\n');
   });
 
   test('their replies are not mixed with those of the client that unpauses', () => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const [pausing, client] = [server.connect(), server.connect()];
-    pausing.say('CLIENT PAUSE 5000 WRITE');
+    pausing.cmd('CLIENT PAUSE 5000 WRITE');
     client.send(inline('INCR n\r\nPING'));
     pausing.send(inline('PING one\r\nCLIENT UNPAUSE\r\nPING two'));
     expect(pausing.take()).toBe('$3\r\none\r\n+OK\r\n$3\r\ntwo\r\n');
@@ -289,31 +289,31 @@ describe('paused clients', () => {
   });
 
   test('a postponed command does not run if the client disconnects', () => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const [pausing, client] = [server.connect(), server.connect()];
-    pausing.say('CLIENT PAUSE 5000 WRITE');
+    pausing.cmd('CLIENT PAUSE 5000 WRITE');
     client.send(inline('INCR n'));
     client.close();
-    server.pass(6000);
-    expect(pausing.say('GET n')).toBe('$-1\r\n');
+    server.advance(6000);
+    expect(pausing.cmd('GET n')).toBe('$-1\r\n');
     expect(info(pausing, 'connected_clients')).toBe('1');
   });
 
   test('a resumed client can be paused again', () => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const [pausing, client] = [server.connect(), server.connect()];
-    pausing.say('CLIENT PAUSE 1000');
+    pausing.cmd('CLIENT PAUSE 1000');
     client.send(inline('PING\r\nCLIENT PAUSE 1000\r\nSET "k" v\r\nPING'));
-    server.pass(1500);
+    server.advance(1500);
     expect(client.take()).toBe('+PONG\r\n+OK\r\n');
-    server.pass(1500);
+    server.advance(1500);
     expect(client.take()).toBe('+OK\r\n+PONG\r\n');
   });
 });
 
 describe('log', () => {
   test('the warning about HTTP requests is logged at most once a minute', () => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const attack = (): string[] => {
       server.connect().send(inline('POST / HTTP/1.1\r\nHost: x'));
       return logged(server, 'warning');
@@ -323,12 +323,12 @@ describe('log', () => {
       'likely due to an attacker attempting to use Cross Protocol Scripting to compromise your Redis instance. ' +
       'Connection aborted.';
     expect([attack(), attack()]).toEqual([[line], []]);
-    server.pass(61_000);
+    server.advance(61_000);
     expect(attack()).toEqual([line]);
   });
 
   test('the verbose level logs connects, protocol errors and disconnects', () => {
-    const server = new LoneNode('loglevel verbose');
+    const server = new TestNode('loglevel verbose');
     const client = server.connect('127.0.0.1:5000');
     client.send(Buffer.from('*1\r\n$4\r\nPING\r\n*1\r\n!x\r\n\x01'));
     const other = server.connect('[::1]:5001');
@@ -344,7 +344,7 @@ describe('log', () => {
   });
 
   test('a long invalid request is logged with its first and last bytes', () => {
-    const server = new LoneNode('loglevel verbose');
+    const server = new TestNode('loglevel verbose');
     server.connect().send(inline(`*1\r\n!${'a'.repeat(100)}${'b'.repeat(100)}`));
     const sample = logged(server, 'verbose')[1]?.split('. Query')[1];
     expect(sample).toBe(
@@ -354,7 +354,7 @@ describe('log', () => {
 });
 
 test('a client that kills itself in a pipeline does not affect the next client', () => {
-  const server = new LoneNode();
+  const server = new TestNode();
   const [first, second] = [server.connect(), server.connect()];
   first.send(inline(`PING\r\nCLIENT KILL ID ${first.client?.id} SKIPME no\r\nPING`));
   expect([first.take(), first.open]).toEqual(['+PONG\r\n:1\r\n', false]);
@@ -363,10 +363,10 @@ test('a client that kills itself in a pipeline does not affect the next client',
 });
 
 test('a client has no query buffer until a request is split across reads', () => {
-  const server = new LoneNode();
+  const server = new TestNode();
   const [client, other] = [server.connect(), server.connect()];
-  client.say('CLIENT SETNAME it');
-  expect(other.say('CLIENT LIST')).toMatch(/name=it .* qbuf=0 qbuf-free=0 /);
+  client.cmd('CLIENT SETNAME it');
+  expect(other.cmd('CLIENT LIST')).toMatch(/name=it .* qbuf=0 qbuf-free=0 /);
   client.send(Buffer.from('*1\r\n$4\r\nPI'));
-  expect(other.say('CLIENT LIST')).toMatch(/name=it .* qbuf-free=[1-9]/);
+  expect(other.cmd('CLIENT LIST')).toMatch(/name=it .* qbuf-free=[1-9]/);
 });

@@ -6,9 +6,9 @@ import { Histogram } from '../../src/commands/statistics/histogram.js';
 import { humanBytes } from '../../src/node/admin/memory-report.js';
 import { Rate } from '../../src/node/admin/rates.js';
 import { SEXTET_VERSION } from '../../src/base/version.js';
-import { field, pair } from '../support/copies.js';
-import { type LittleNode, LittleWorld } from '../support/little-world.js';
-import { LoneNode } from '../support/lone-node.js';
+import { field, pair } from '../support/replication.js';
+import { type PeerNode, TestNetwork } from '../support/test-network.js';
+import { TestNode } from '../support/test-node.js';
 
 const SEXTET_FIELDS = ['server_name', 'sextet_version'];
 
@@ -23,11 +23,11 @@ function textOf(reply: string): string {
   return reply.slice(reply.indexOf('\r\n') + 2, -2);
 }
 
-function infoOf(server: LoneNode, ...sections: string[]): string {
+function infoOf(server: TestNode, ...sections: string[]): string {
   return textOf(server.connect().run('INFO', ...sections));
 }
 
-function fieldOf(server: LoneNode, name: string): string | undefined {
+function fieldOf(server: TestNode, name: string): string | undefined {
   const line = infoOf(server, 'everything')
     .split('\r\n')
     .find((each) => each.startsWith(`${name}:`));
@@ -53,7 +53,7 @@ const ALL =
 
 describe('sections', () => {
   test('have the same fields in the same order as Redis 7.0.15', () => {
-    expect(namesIn(infoOf(new LoneNode(), 'all'))).toEqual(golden('all-7.0.15.txt'));
+    expect(namesIn(infoOf(new TestNode(), 'all'))).toEqual(golden('all-7.0.15.txt'));
   });
 
   // biome-ignore format: a table
@@ -73,17 +73,17 @@ describe('sections', () => {
     [['nosuch'],                  ''],
     [['nosuch', 'cluster'],       'Cluster'],
   ])('INFO %j selects the expected sections', (asked, titles) => {
-    expect(titlesIn(infoOf(new LoneNode(), ...asked))).toBe(titles);
+    expect(titlesIn(infoOf(new TestNode(), ...asked))).toBe(titles);
   });
 
   test('are separated by an empty line', () => {
-    expect(infoOf(new LoneNode(), 'cluster', 'keyspace')).toBe('# Cluster\r\ncluster_enabled:0\r\n\r\n# Keyspace\r\n');
+    expect(infoOf(new TestNode(), 'cluster', 'keyspace')).toBe('# Cluster\r\ncluster_enabled:0\r\n\r\n# Keyspace\r\n');
   });
 
   test('are sent as a verbatim string in RESP3', () => {
-    const client = new LoneNode().connect();
-    client.say('HELLO 3');
-    expect(client.say('INFO cluster')).toBe('=34\r\ntxt:# Cluster\r\ncluster_enabled:0\r\n\r\n');
+    const client = new TestNode().connect();
+    client.cmd('HELLO 3');
+    expect(client.cmd('INFO cluster')).toBe('=34\r\ntxt:# Cluster\r\ncluster_enabled:0\r\n\r\n');
   });
 });
 
@@ -94,9 +94,9 @@ describe('values', () => {
   });
 
   test('the keyspace section counts keys and volatile keys', () => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const client = server.connect();
-    for (const line of ['SET a 1', 'SET b 1 EX 100', 'SELECT 3', 'SET c 1']) client.say(line);
+    for (const line of ['SET a 1', 'SET b 1 EX 100', 'SELECT 3', 'SET c 1']) client.cmd(line);
     expect(infoOf(server, 'keyspace')).toMatch(
       /^# Keyspace\r\ndb0:keys=2,expires=1,avg_ttl=\d+\r\ndb3:keys=1,expires=0,avg_ttl=0\r\n$/,
     );
@@ -118,9 +118,9 @@ describe('values', () => {
     ['role',                        [],                             'master'],
     ['cluster_enabled',             [],                             '0'],
   ])('%s after %j', (name, command, value) => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const client = server.connect();
-    for (const line of command) client.say(line);
+    for (const line of command) client.cmd(line);
     expect(fieldOf(server, name)).toBe(value);
   });
 
@@ -143,7 +143,7 @@ describe('values', () => {
     const [replica] = primary.node.replication.replicas.clients;
     Object.assign(replica?.link ?? {}, { queuedBytes: () => 2 ** 20 });
     for (let i = 0; i < 50; i++) primary.run('SET', 'k', 'x'.repeat(100_000));
-    all.pass(5);
+    all.advance(5);
     const after = readStats();
     expect(after.clients_slaves).toBeGreaterThan(3_900_000);
     expect(after.replication_backlog).toBe(2 ** 20);
@@ -152,39 +152,39 @@ describe('values', () => {
   });
 
   test('mem_cluster_links counts the memory of bus links', () => {
-    const sim = new LittleWorld(2, 1);
-    const [a, b] = sim.nodes as [LittleNode, LittleNode];
+    const sim = new TestNetwork(2, 1);
+    const [a, b] = sim.nodes as [PeerNode, PeerNode];
     expect(field(a, 'mem_cluster_links')).toBe('0');
     a.run('CLUSTER', 'MEET', '127.0.0.1', String(b.port));
-    sim.pass(1000);
+    sim.advance(1000);
     expect(Number(field(a, 'mem_cluster_links'))).toBeGreaterThan(0);
   });
 
   test('the eviction_exceeded_time fields measure the time above maxmemory', () => {
-    const server = new LoneNode('maxmemory-policy noeviction');
+    const server = new TestNode('maxmemory-policy noeviction');
     const client = server.connect();
     const exceeded = (): (string | undefined)[] =>
       ['current', 'total'].map((which) => fieldOf(server, `${which}_eviction_exceeded_time`));
     client.run('SET', 'k', 'x'.repeat(2_000_000));
-    client.say('CONFIG SET maxmemory 1mb');
-    server.pass(700);
+    client.cmd('CONFIG SET maxmemory 1mb');
+    server.advance(700);
     expect(exceeded()).toEqual(['700', '700']);
-    client.say('CONFIG SET maxmemory 10mb');
-    server.pass(700);
+    client.cmd('CONFIG SET maxmemory 10mb');
+    server.advance(700);
     expect(exceeded()).toEqual(['0', '700']);
-    client.say('CONFIG SET maxmemory 1mb');
-    server.pass(100);
+    client.cmd('CONFIG SET maxmemory 1mb');
+    server.advance(100);
     expect(exceeded()).toEqual(['100', '800']);
-    client.say('CONFIG RESETSTAT');
+    client.cmd('CONFIG RESETSTAT');
     expect(exceeded()).toEqual(['0', '0']);
   });
 
   test('dump_payload_sanitizations counts compact values loaded with sanitization enabled', () => {
-    const server = new LoneNode('enable-debug-command yes');
+    const server = new TestNode('enable-debug-command yes');
     const client = server.connect();
-    for (const line of ['HSET h a b', 'SADD s 1 2', 'RPUSH l a b', 'SET k v']) client.say(line);
+    for (const line of ['HSET h a b', 'SADD s 1 2', 'RPUSH l a b', 'SET k v']) client.cmd(line);
     const counts = ['no', 'yes', 'clients'].map((when) => {
-      client.say(`CONFIG SET sanitize-dump-payload ${when}`);
+      client.cmd(`CONFIG SET sanitize-dump-payload ${when}`);
       for (const key of ['h', 's', 'l', 'k']) {
         const dumped = client.runBytes(['DUMP', key]);
         client.run('RESTORE', 'x', '0', dumped.subarray(dumped.indexOf('\n') + 1, -2), 'REPLACE');
@@ -192,33 +192,33 @@ describe('values', () => {
       return fieldOf(server, 'dump_payload_sanitizations');
     });
     expect(counts).toEqual(['0', '3', '6']);
-    client.say('CONFIG RESETSTAT');
-    for (const line of ['DEL x', 'CONFIG SET sanitize-dump-payload yes', 'DEBUG RELOAD']) client.say(line);
+    client.cmd('CONFIG RESETSTAT');
+    for (const line of ['DEL x', 'CONFIG SET sanitize-dump-payload yes', 'DEBUG RELOAD']) client.cmd(line);
     expect(fieldOf(server, 'dump_payload_sanitizations')).toBe('3');
   });
 
   test('total_commands_processed counts a command when it completes', () => {
-    const client = new LoneNode().connect();
+    const client = new TestNode().connect();
     const counted = (command: string): string | undefined =>
-      /total_commands_processed:(\d+)/.exec(client.say(command))?.[1];
+      /total_commands_processed:(\d+)/.exec(client.cmd(command))?.[1];
     expect(counted('INFO stats')).toBe('0');
-    for (const command of ['PING', 'NOSUCH', 'GET', 'MULTI', 'PING', 'INFO stats']) client.say(command);
+    for (const command of ['PING', 'NOSUCH', 'GET', 'MULTI', 'PING', 'INFO stats']) client.cmd(command);
     expect(counted('EXEC')).toBe('4'); // INFO, PING, MULTI, and PING in EXEC
     expect(counted('INFO stats')).toBe('6');
-    client.say('CONFIG RESETSTAT');
+    client.cmd('CONFIG RESETSTAT');
     expect(counted('INFO stats')).toBe('1');
   });
 
   test('a protocol error is counted even with CLIENT REPLY OFF', () => {
-    const server = new LoneNode();
+    const server = new TestNode();
     for (const command of ['*x\r\n', 'CLIENT REPLY OFF\r\n*1\r\nPING\r\n']) server.connect().send(Buffer.from(command));
     expect([fieldOf(server, 'errorstat_ERR'), fieldOf(server, 'total_error_replies')]).toEqual(['count=2', '2']);
   });
 
   test('commandstats reports calls, rejected calls and failed calls', () => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const client = server.connect();
-    for (const line of ['SET k v', 'GET k', 'GET k', 'GET', 'INCR k', 'CONFIG GET port']) client.say(line);
+    for (const line of ['SET k v', 'GET k', 'GET k', 'GET', 'INCR k', 'CONFIG GET port']) client.cmd(line);
     const stats = infoOf(server, 'commandstats');
     expect(stats).toMatch(/cmdstat_get:calls=2,usec=\d+,usec_per_call=[\d.]+,rejected_calls=1,failed_calls=0\r\n/);
     expect(stats).toMatch(/cmdstat_incr:calls=1,usec=\d+,usec_per_call=[\d.]+,rejected_calls=0,failed_calls=1\r\n/);
@@ -226,13 +226,13 @@ describe('values', () => {
   });
 
   test('latencystats uses the configured percentiles and can be disabled', () => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const client = server.connect();
-    client.say('GET k');
+    client.cmd('GET k');
     expect(fieldOf(server, 'latency_percentiles_usec_get')).toMatch(/^p50=[\d.]+,p99=[\d.]+,p99\.9=[\d.]+$/);
     client.run('CONFIG', 'SET', 'latency-tracking-info-percentiles', '0 100');
     expect(fieldOf(server, 'latency_percentiles_usec_get')).toMatch(/^p0=[\d.]+,p100=[\d.]+$/);
-    client.say('CONFIG SET latency-tracking no');
+    client.cmd('CONFIG SET latency-tracking no');
     expect(infoOf(server, 'latencystats')).toBe('# Latencystats\r\n');
   });
 
@@ -243,18 +243,18 @@ describe('values', () => {
   ];
 
   test('CONFIG RESETSTAT resets the counters', () => {
-    const server = new LoneNode('maxmemory-policy allkeys-lru', 'appendonly no');
+    const server = new TestNode('maxmemory-policy allkeys-lru', 'appendonly no');
     const client = server.connect();
     const counted = (): string[] => COUNTERS.filter((name) => Number(fieldOf(server, name)) > 10);
     for (let i = 0; i < 100; i++) {
-      for (const line of [`GET no${i}`, 'NOSUCH', `SET k${i} v`, `GET k${i}`, `SET e${i} v PX 1`]) client.say(line);
+      for (const line of [`GET no${i}`, 'NOSUCH', `SET k${i} v`, `GET k${i}`, `SET e${i} v PX 1`]) client.cmd(line);
       server.connect();
     }
-    server.pass(1000);
-    client.say('CONFIG SET maxmemory 1mb');
-    client.say('CONFIG SET maxmemory 0');
+    server.advance(1000);
+    client.cmd('CONFIG SET maxmemory 1mb');
+    client.cmd('CONFIG SET maxmemory 0');
     expect(counted()).toEqual(COUNTERS);
-    client.say('CONFIG RESETSTAT');
+    client.cmd('CONFIG RESETSTAT');
     expect(COUNTERS.filter((name) => Number(fieldOf(server, name)) > 10)).toEqual(['total_net_output_bytes']);
     const info = infoOf(server, 'all');
     expect(info).not.toContain('cmdstat_get');
@@ -262,13 +262,13 @@ describe('values', () => {
   });
 
   test('used_memory grows with the data and drops after FLUSHALL', () => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const client = server.connect();
     const used = (): number => Number(fieldOf(server, 'used_memory'));
     const before = used();
     client.run('SET', 'k', 'x'.repeat(1_000_000));
     expect(used()).toBeGreaterThan(before + 1_000_000);
-    client.say('FLUSHALL');
+    client.cmd('FLUSHALL');
     expect(used()).toBeLessThan(before + 100_000);
   });
 });
@@ -341,11 +341,11 @@ test('a rate is the mean of sixteen samples', () => {
 });
 
 describe('in cluster mode', () => {
-  function primaryAndReplica(): LittleWorld {
-    const sim = new LittleWorld(2, 1);
+  function primaryAndReplica(): TestNetwork {
+    const sim = new TestNetwork(2, 1);
     sim.node(0).run('CLUSTER', 'ADDSLOTSRANGE', '0', '16383');
     sim.node(1).run('CLUSTER', 'MEET', '127.0.0.1', '7000');
-    sim.pass(3000);
+    sim.advance(3000);
     const id = textOf(sim.node(0).run('CLUSTER', 'MYID'));
     sim.node(0).isUp = false; // the replica's connection attempts now fail
     expect(sim.node(1).run('CLUSTER', 'REPLICATE', id)).toBe('+OK\r\n');
@@ -354,7 +354,7 @@ describe('in cluster mode', () => {
 
   test('a replica reports its primary and the same fields as Redis 7.0.15', () => {
     const sim = primaryAndReplica();
-    sim.pass(100);
+    sim.advance(100);
     const text = textOf(sim.node(1).run('INFO', 'replication'));
     const names = namesIn(text).filter((name) => name !== 'master_link_error'); // a sextet extension
     expect(names).toEqual(golden('replica-7.0.15.txt'));
@@ -373,12 +373,12 @@ describe('in cluster mode', () => {
 });
 
 test('INFO reports the progress and memory of a running BGSAVE', () => {
-  const server = new LoneNode('rdb-key-save-delay 1000000');
+  const server = new TestNode('rdb-key-save-delay 1000000');
   const client = server.connect();
-  for (let i = 0; i < 100; i++) client.say(`SET k${i} v`);
+  for (let i = 0; i < 100; i++) client.cmd(`SET k${i} v`);
   expect([fieldOf(server, 'rdb_bgsave_in_progress'), fieldOf(server, 'current_save_keys_total')]).toEqual(['0', '0']);
-  client.say('BGSAVE');
-  for (let i = 0; i < 25; i++) client.say(`DEL k${i}`);
+  client.cmd('BGSAVE');
+  for (let i = 0; i < 25; i++) client.cmd(`DEL k${i}`);
   const { heldBytes: held = 0, progress = null } = server.node.engine.snapshot ?? {};
   const keys = progress?.keys ?? 0;
   expect(held).toBeGreaterThan(0);
@@ -392,7 +392,7 @@ test('INFO reports the progress and memory of a running BGSAVE', () => {
   expect(fields.map((name) => fieldOf(server, name))).toEqual(['1', `${keys}`, '100', `${keys}.00`]);
   expect(fieldOf(server, 'current_cow_size')).toBe(`${held}`);
   expect(fieldOf(server, 'current_cow_peak')).toBe(`${held}`);
-  client.say('CONFIG SET rdb-key-save-delay 0');
-  server.pass(2000);
+  client.cmd('CONFIG SET rdb-key-save-delay 0');
+  server.advance(2000);
   expect(fields.map((name) => fieldOf(server, name))).toEqual(['0', '0', '0', '0.00']);
 });

@@ -3,8 +3,8 @@
  * was rejected, queued or postponed. It is NULL for an unknown command, and `exec` after a transaction.
  */
 import { describe, expect, test } from 'vitest';
-import { pair } from '../support/copies.js';
-import { LoneNode, type TestConnection } from '../support/lone-node.js';
+import { pair } from '../support/replication.js';
+import { TestNode, type TestConnection } from '../support/test-node.js';
 import { sixNodes } from '../support/six-nodes.js';
 import { ServerOn } from './persistence/server-on.js';
 
@@ -40,9 +40,9 @@ describe.each<[string, readonly string[], string, string]>([
   ['postponed',        ['CLIENT PAUSE 9999 WRITE', 'SET k v'], '',                        'b -1 set'],
 ])('%s', (_, lines, reply, expected) => {
   test(`CLIENT LIST shows ${expected}`, () => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const client = server.connect();
-    const replies = lines.map((line) => client.say(line));
+    const replies = lines.map((line) => client.cmd(line));
     expect(replies.at(-1)).toMatch(new RegExp(`^${reply.replace(/[*+|()]/g, '\\$&')}`));
     expect(lineOf(server.connect(), client.client?.id)).toBe(expected);
   });
@@ -56,22 +56,22 @@ test.each<[string, string, string, string, string]>([
   ['-NOREPLICAS',     'min-replicas-max-lag 9',   'CONFIG SET min-replicas-to-write 1', 'SET k v',       'N -1 set'],
   ['-ERR DEBUG',      'enable-debug-command no',  'PING',                               'DEBUG SLEEP 0', 'N -1 debug'],
 ])('cmd names a command rejected with %s', (error, conf, before, line, expected) => {
-  const server = new LoneNode(conf);
+  const server = new TestNode(conf);
   const observer = server.connect();
-  expect(observer.say(before)).toMatch(/^\+/);
+  expect(observer.cmd(before)).toMatch(/^\+/);
   const client = server.connect();
-  expect(client.say(line).startsWith(error)).toBe(true);
+  expect(client.cmd(line).startsWith(error)).toBe(true);
   expect(lineOf(observer, client.client?.id)).toBe(expected);
 });
 
 test('cmd names a command rejected by a replica', () => {
   const { replica } = pair();
   const [writer, reader, observer] = [replica.connect(), replica.connect(), replica.connect()];
-  expect(writer.say('SET k v')).toMatch(/^-READONLY/);
+  expect(writer.cmd('SET k v')).toMatch(/^-READONLY/);
   expect(lineOf(observer, writer.client?.id)).toBe('N -1 set');
-  observer.say('CONFIG SET replica-serve-stale-data no');
-  observer.say('REPLICAOF 127.0.0.1 1');
-  expect(reader.say('GET k')).toMatch(/^-MASTERDOWN/);
+  observer.cmd('CONFIG SET replica-serve-stale-data no');
+  observer.cmd('REPLICAOF 127.0.0.1 1');
+  expect(reader.cmd('GET k')).toMatch(/^-MASTERDOWN/);
   expect(lineOf(observer, reader.client?.id)).toBe('N -1 get');
 });
 
@@ -83,22 +83,22 @@ test('cmd names a command rejected with -LOADING', () => {
   const server = new ServerOn(big.pages, { conf });
   server.pass(300);
   const client = server.connect();
-  expect(client.say('GET k')).toMatch(/^-LOADING/);
+  expect(client.cmd('GET k')).toMatch(/^-LOADING/);
   expect(lineOf(server.connect(), client.client?.id)).toBe('N -1 get');
 });
 
 test('cmd names a command rejected with -MOVED or -CROSSSLOT', () => {
   const sim = sixNodes(1);
   const [client, observer] = [sim.node(0).connect(), sim.node(0).connect()];
-  expect(client.say('GET foo')).toMatch(/^-MOVED 12182 /);
+  expect(client.cmd('GET foo')).toMatch(/^-MOVED 12182 /);
   expect(lineOf(observer, client.client?.id)).toBe('N -1 get');
-  expect(client.say('MGET a b')).toMatch(/^-CROSSSLOT /);
+  expect(client.cmd('MGET a b')).toMatch(/^-CROSSSLOT /);
   expect(lineOf(observer, client.client?.id)).toBe('N -1 mget');
 });
 
 test('CLIENT INFO inside a transaction reports cmd=exec', () => {
-  const client = new LoneNode().connect();
-  client.say('MULTI');
-  expect(client.say('CLIENT INFO')).toBe('+QUEUED\r\n');
-  expect(fieldsOf(client.say('EXEC'))).toBe('x 1 exec');
+  const client = new TestNode().connect();
+  client.cmd('MULTI');
+  expect(client.cmd('CLIENT INFO')).toBe('+QUEUED\r\n');
+  expect(fieldsOf(client.cmd('EXEC'))).toBe('x 1 exec');
 });

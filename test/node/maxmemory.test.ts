@@ -4,7 +4,7 @@
  * test/keyspace/ covers the sampling algorithm.
  */
 import { describe, expect, test } from 'vitest';
-import { LoneNode, type TestConnection } from '../support/lone-node.js';
+import { TestNode, type TestConnection } from '../support/test-node.js';
 
 const OOM = "-OOM command not allowed when used memory > 'maxmemory'.\r\n";
 /** An empty server reports 1 MB, and the slot directory of a database takes 256 KB. */
@@ -12,12 +12,12 @@ const LIMIT = 2 * 1024 * 1024;
 const VALUE = 'v'.repeat(1000);
 
 function serverOf(policy: string) {
-  const server = new LoneNode(`maxmemory ${LIMIT}`, `maxmemory-policy ${policy}`);
+  const server = new TestNode(`maxmemory ${LIMIT}`, `maxmemory-policy ${policy}`);
   return { server, client: server.connect() };
 }
 
 function used(client: TestConnection): number {
-  return Number(/used_memory:(\d+)/.exec(client.say('INFO memory'))?.[1]);
+  return Number(/used_memory:(\d+)/.exec(client.cmd('INFO memory'))?.[1]);
 }
 
 /** Writes up to 2000 keys, stopping at the first OOM error. Returns the number written. */
@@ -30,13 +30,13 @@ describe('noeviction', () => {
   test('rejects only the commands that need memory', () => {
     const { client } = serverOf('noeviction');
     expect(fill(client)).toBeLessThan(1000);
-    expect(client.say('LPUSH l a')).toBe(OOM);
-    expect(client.say('GET nothing')).toBe('$-1\r\n');
-    expect(client.say('MULTI')).toBe('+OK\r\n');
-    expect(client.say('SET k v')).toBe(OOM);
-    expect(client.say('EXEC')).toContain('-EXECABORT');
-    expect(client.say('DEL key:0 key:1 key:2 key:3')).toBe(':4\r\n');
-    expect(client.say('SET k v')).toBe('+OK\r\n');
+    expect(client.cmd('LPUSH l a')).toBe(OOM);
+    expect(client.cmd('GET nothing')).toBe('$-1\r\n');
+    expect(client.cmd('MULTI')).toBe('+OK\r\n');
+    expect(client.cmd('SET k v')).toBe(OOM);
+    expect(client.cmd('EXEC')).toContain('-EXECABORT');
+    expect(client.cmd('DEL key:0 key:1 key:2 key:3')).toBe(':4\r\n');
+    expect(client.cmd('SET k v')).toBe('+OK\r\n');
   });
 
   // biome-ignore format: a table
@@ -51,10 +51,10 @@ describe('noeviction', () => {
   ])('inside MULTI, only commands that end the transaction are accepted: %s', (command, reply) => {
     const { server, client } = serverOf('noeviction');
     const other = server.connect();
-    other.say('MULTI');
-    expect(other.say('PING')).toBe('+QUEUED\r\n');
+    other.cmd('MULTI');
+    expect(other.cmd('PING')).toBe('+QUEUED\r\n');
     fill(client);
-    expect(other.say(command)).toBe(reply);
+    expect(other.cmd(command)).toBe(reply);
   });
 });
 
@@ -63,18 +63,18 @@ describe('eviction', () => {
     const { client } = serverOf(policy);
     expect(fill(client)).toBe(2000);
     expect(used(client)).toBeLessThan(LIMIT + 4096);
-    expect(client.say('INFO stats')).toMatch(/evicted_keys:[1-9]/);
+    expect(client.cmd('INFO stats')).toMatch(/evicted_keys:[1-9]/);
   });
 
   test.each(['volatile-lru', 'volatile-lfu', 'volatile-random', 'volatile-ttl'])(
     '%s evicts only volatile keys, and rejects writes when there are none',
     (policy) => {
       const { client } = serverOf(policy);
-      client.say('SET immortal v');
+      client.cmd('SET immortal v');
       expect(fill(client, 'EX', '10000')).toBe(2000);
-      expect(client.say('EXISTS immortal')).toBe(':1\r\n');
+      expect(client.cmd('EXISTS immortal')).toBe(':1\r\n');
       expect(used(client)).toBeLessThan(LIMIT + 4096);
-      client.say('FLUSHALL');
+      client.cmd('FLUSHALL');
       expect(fill(client)).toBeLessThan(1000);
     },
   );
@@ -84,46 +84,46 @@ describe('a huge value that is freed incrementally counts as freed immediately',
   const members = Array.from({ length: 20_000 }, (_, i) => `member:${i}`);
 
   test.each(['DEL huge', 'PEXPIRE huge -1', 'XTRIM log MAXLEN 0'])('%s', (command) => {
-    const client = new LoneNode('maxmemory-policy noeviction', 'stream-node-max-entries 1').connect();
+    const client = new TestNode('maxmemory-policy noeviction', 'stream-node-max-entries 1').connect();
     client.run('SET', 'key', VALUE);
-    client.say('XGROUP CREATE log readers $ MKSTREAM');
+    client.cmd('XGROUP CREATE log readers $ MKSTREAM');
     const before = used(client);
     if (command.includes('log')) for (const value of members) client.run('XADD', 'log', '*', 'f', value);
     else client.run('SADD', 'huge', ...members);
-    client.say(`CONFIG SET maxmemory ${used(client)}`);
-    expect(client.say('SETRANGE other 99999 v')).toBe(':100000\r\n');
-    expect(client.say('SET more v')).toBe(OOM);
-    client.say(command);
-    expect(client.say('SET more v')).toBe('+OK\r\n');
-    client.say('DEL other more');
+    client.cmd(`CONFIG SET maxmemory ${used(client)}`);
+    expect(client.cmd('SETRANGE other 99999 v')).toBe(':100000\r\n');
+    expect(client.cmd('SET more v')).toBe(OOM);
+    client.cmd(command);
+    expect(client.cmd('SET more v')).toBe('+OK\r\n');
+    client.cmd('DEL other more');
     expect(used(client) - before).toBeLessThan(1000);
-    expect(client.say('INFO memory')).toMatch(/lazyfree_pending_objects:0\r\nlazyfreed_objects:0/);
+    expect(client.cmd('INFO memory')).toMatch(/lazyfree_pending_objects:0\r\nlazyfreed_objects:0/);
   });
 
   test('evicting it causes no further evictions', () => {
-    const client = new LoneNode('maxmemory-policy allkeys-random').connect();
+    const client = new TestNode('maxmemory-policy allkeys-random').connect();
     client.run('SADD', 'huge', ...members);
-    client.say(`CONFIG SET maxmemory ${used(client) - 1000}`);
-    client.say('SET small v');
-    expect(client.say('INFO stats')).toContain('evicted_keys:1\r\n');
+    client.cmd(`CONFIG SET maxmemory ${used(client) - 1000}`);
+    client.cmd('SET small v');
+    expect(client.cmd('INFO stats')).toContain('evicted_keys:1\r\n');
   });
 });
 
 describe('choice of the evicted key', () => {
   /** Creates two keys with a long idle time and one with a short TTL. */
   const filled = (policy: string) => {
-    const server = new LoneNode(`maxmemory-policy ${policy}`, 'maxmemory-samples 20');
+    const server = new TestNode(`maxmemory-policy ${policy}`, 'maxmemory-samples 20');
     const client = server.connect();
     const value = 'v'.repeat(200_000);
     for (const key of ['old', 'older']) client.run('SET', key, value, 'EX', '100000');
-    server.pass(100_000);
+    server.advance(100_000);
     client.run('SET', 'mayfly', value, 'EX', '100');
     const evictOne = (): void => {
-      client.say(`CONFIG SET maxmemory ${used(client) - 100_000}`);
-      client.say('CONFIG SET maxmemory 0');
+      client.cmd(`CONFIG SET maxmemory ${used(client) - 100_000}`);
+      client.cmd('CONFIG SET maxmemory 0');
     };
     const remaining = (): string[] =>
-      ['old', 'older', 'mayfly'].filter((key) => client.say(`EXISTS ${key}`) === ':1\r\n');
+      ['old', 'older', 'mayfly'].filter((key) => client.cmd(`EXISTS ${key}`) === ':1\r\n');
     return { client, evictOne, left: remaining };
   };
 
@@ -132,7 +132,7 @@ describe('choice of the evicted key', () => {
     evictOne();
     expect(remaining()).toContain('mayfly');
     expect(remaining()).toHaveLength(2);
-    client.say('CONFIG SET maxmemory-policy volatile-ttl');
+    client.cmd('CONFIG SET maxmemory-policy volatile-ttl');
     evictOne();
     expect(remaining()).toHaveLength(1);
     expect(remaining()).not.toContain('mayfly');
@@ -142,42 +142,42 @@ describe('choice of the evicted key', () => {
     const { client, evictOne, left: remaining } = filled('volatile-lru');
     evictOne();
     for (let i = 0; i < 1000; i++) client.run('SET', `brief:${i}`, VALUE.repeat(60), 'EX', '10');
-    client.say('CONFIG SET maxmemory-policy volatile-ttl maxmemory-samples 3');
+    client.cmd('CONFIG SET maxmemory-policy volatile-ttl maxmemory-samples 3');
     evictOne();
     expect(remaining()).toHaveLength(2);
   });
 
   test('a persistent key that reuses the address of a volatile candidate is not evicted', () => {
-    const client = new LoneNode('maxmemory-policy volatile-ttl').connect();
+    const client = new TestNode('maxmemory-policy volatile-ttl').connect();
     client.run('SET', 'first', VALUE.repeat(200), 'EX', '10');
     client.run('SET', 'again', VALUE, 'EX', '20');
     client.run('SET', 'last', VALUE, 'EX', '30');
-    client.say(`CONFIG SET maxmemory ${used(client) - 100_000}`);
-    client.say('DEL again');
+    client.cmd(`CONFIG SET maxmemory ${used(client) - 100_000}`);
+    client.cmd('DEL again');
     client.run('SET', 'again', `${VALUE}12345678`);
-    client.say('CONFIG SET maxmemory 1');
-    expect(client.say('KEYS *')).toBe('*1\r\n$5\r\nagain\r\n');
+    client.cmd('CONFIG SET maxmemory 1');
+    expect(client.cmd('KEYS *')).toBe('*1\r\n$5\r\nagain\r\n');
   });
 
   test('a volatile policy does not evict a candidate after PERSIST', () => {
     const { client, evictOne, left: remaining } = filled('volatile-lru');
     evictOne();
     const [old = ''] = remaining();
-    client.say(`PERSIST ${old}`);
+    client.cmd(`PERSIST ${old}`);
     evictOne();
     expect(remaining()).toEqual([old]);
   });
 });
 
 test('the slot directory of an empty database is freed within two minutes', () => {
-  const server = new LoneNode();
+  const server = new TestNode();
   const client = server.connect();
-  client.say('SET k v');
+  client.cmd('SET k v');
   const before = used(client);
-  client.say('SELECT 1');
-  for (const command of ['SET k v', 'DEL k']) client.say(command);
+  client.cmd('SELECT 1');
+  for (const command of ['SET k v', 'DEL k']) client.cmd(command);
   expect(used(client)).toBeGreaterThan(before + 200_000);
-  server.pass(120_000);
+  server.advance(120_000);
   expect(used(client)).toBe(before);
 });
 
@@ -190,17 +190,17 @@ describe('small integers', () => {
     ['1gb', 'allkeys-lru', 1],
     ['1gb', 'volatile-lfu', 1],
   ])('with maxmemory %s and %s, OBJECT REFCOUNT is %i', (maxmemory, policy, count) => {
-    const client = new LoneNode(`maxmemory ${maxmemory}`, `maxmemory-policy ${policy}`).connect();
-    client.say('SET a 1');
-    expect(client.say('OBJECT REFCOUNT a')).toBe(`:${count}\r\n`);
+    const client = new TestNode(`maxmemory ${maxmemory}`, `maxmemory-policy ${policy}`).connect();
+    client.cmd('SET a 1');
+    expect(client.cmd('OBJECT REFCOUNT a')).toBe(`:${count}\r\n`);
   });
 });
 
 test('lowering maxmemory inside EXEC evicts keys afterwards, without a further command', () => {
   const { server, client } = serverOf('allkeys-random');
-  for (const line of ['MULTI', 'SET a 1', 'CONFIG SET maxmemory 1', 'GET a']) client.say(line);
-  expect(client.say('EXEC')).toBe('*3\r\n+OK\r\n+OK\r\n$1\r\n1\r\n');
-  server.pass(1);
+  for (const line of ['MULTI', 'SET a 1', 'CONFIG SET maxmemory 1', 'GET a']) client.cmd(line);
+  expect(client.cmd('EXEC')).toBe('*3\r\n+OK\r\n+OK\r\n$1\r\n1\r\n');
+  server.advance(1);
   expect(server.node.engine.database(0).size).toBe(0);
 });
 
@@ -211,14 +211,14 @@ describe.each(['allkeys-lru', 'volatile-lru', 'volatile-ttl'])('%s evicts the ol
     ['the old ones in one slot', '{a}old', 'new'],
     ['the new ones in one slot', 'old', '{a}new'],
   ])('with keys %s', (_, old, fresh) => {
-    const server = new LoneNode(`maxmemory-policy ${policy}`);
+    const server = new TestNode(`maxmemory-policy ${policy}`);
     const client = server.connect();
     const keysOf = (prefix: string) => Array.from({ length: 500 }, (_, i) => `${prefix}:${i}`);
     for (const prefix of [old, fresh]) {
       for (const key of keysOf(prefix)) client.run('SET', key, VALUE, 'EX', '1000');
-      server.pass(3000);
+      server.advance(3000);
     }
-    client.say(`CONFIG SET maxmemory ${used(client) - 250_000}`);
+    client.cmd(`CONFIG SET maxmemory ${used(client) - 250_000}`);
     const lost = (prefix: string) => 500 - Number(client.run('EXISTS', ...keysOf(prefix)).slice(1));
     expect(lost(old)).toBeGreaterThan(180);
     expect(lost(fresh)).toBeLessThan(20);
@@ -228,14 +228,14 @@ describe.each(['allkeys-lru', 'volatile-lru', 'volatile-ttl'])('%s evicts the ol
 test.each(['allkeys-lru', 'allkeys-random'])(
   '%s: an expired key with a blocked client counts as expired, not evicted',
   (policy) => {
-    const server = new LoneNode(`maxmemory-policy ${policy}`, 'enable-debug-command yes');
+    const server = new TestNode(`maxmemory-policy ${policy}`, 'enable-debug-command yes');
     const [client, reader] = [server.connect(), server.connect()];
-    for (const line of ['DEBUG SET-ACTIVE-EXPIRE 0', 'XGROUP CREATE x g 0 MKSTREAM', 'PEXPIRE x 5']) client.say(line);
-    reader.say('XREADGROUP GROUP g c BLOCK 0 STREAMS x >');
-    server.pass(10);
-    client.say('CONFIG SET maxmemory 1');
-    expect(client.say('DBSIZE')).toBe(':0\r\n');
-    expect(client.say('INFO stats').match(/(expired|evicted)_keys:\d+/g)).toEqual(['expired_keys:1', 'evicted_keys:0']);
+    for (const line of ['DEBUG SET-ACTIVE-EXPIRE 0', 'XGROUP CREATE x g 0 MKSTREAM', 'PEXPIRE x 5']) client.cmd(line);
+    reader.cmd('XREADGROUP GROUP g c BLOCK 0 STREAMS x >');
+    server.advance(10);
+    client.cmd('CONFIG SET maxmemory 1');
+    expect(client.cmd('DBSIZE')).toBe(':0\r\n');
+    expect(client.cmd('INFO stats').match(/(expired|evicted)_keys:\d+/g)).toEqual(['expired_keys:1', 'evicted_keys:0']);
     expect(reader.take()).toMatch(/^-UNBLOCKED/);
   },
 );

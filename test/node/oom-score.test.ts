@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { FileError, type FileWriter, type OomScores } from '../../src/base/host.js';
-import { LoneNode, type TestConnection } from '../support/lone-node.js';
+import { TestNode, type TestConnection } from '../support/test-node.js';
 import { OneLinkHost } from '../support/one-link.js';
 
 const ORIGIN = 100;
@@ -14,7 +14,7 @@ const VALUES = 'CONFIG SET oom-score-adj-values';
 const OK = '+OK\r\n';
 
 interface Scored {
-  readonly server: LoneNode;
+  readonly server: TestNode;
   readonly client: TestConnection;
   readonly scores: Map<number, number>;
   /** Lower scores are rejected, as Linux does for unprivileged processes. */
@@ -23,8 +23,8 @@ interface Scored {
 }
 
 /** Creates a node that can connect to a primary that never replies. */
-function createNode(...conf: string[]): LoneNode {
-  const server = new LoneNode(...conf);
+function createNode(...conf: string[]): TestNode {
+  const server = new TestNode(...conf);
   const primary = new OneLinkHost();
   server.host.connect = (address, events) => primary.connect(address, events);
   return server;

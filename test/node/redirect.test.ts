@@ -8,7 +8,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import type { ByteLink } from '../../src/base/host.js';
 import { printRawReply, readAllRaw, readRawReply } from '../commands/raw-reply.js';
-import { LoneNode, type TestConnection } from '../support/lone-node.js';
+import { TestNode, type TestConnection } from '../support/test-node.js';
 
 const golden = (file: string): string => {
   return readFileSync(new URL(`../golden/cluster/${file}`, import.meta.url), 'latin1');
@@ -27,25 +27,25 @@ const SILENT: ByteLink = {
   localPort: 0,
 };
 
-function clusterNode(nodesConf: string): LoneNode {
+function clusterNode(nodesConf: string): TestNode {
   const announced = ['ip 127.0.0.1', 'port 7000', 'bus-port 17000'].map((words) => `cluster-announce-${words}`);
-  const server = new LoneNode('cluster-enabled yes', 'cluster-node-timeout 3600000', 'save ""', ...announced);
+  const server = new TestNode('cluster-enabled yes', 'cluster-node-timeout 3600000', 'save ""', ...announced);
   Object.assign(server.host, { connect: () => SILENT });
   server.host.pages.set('nodes.conf', Buffer.from(nodesConf, 'latin1'));
   expect(server.node.join()).toBeNull();
-  server.pass(8000); // wait until the cluster state is ok
+  server.advance(8000); // wait until the cluster state is ok
   return server;
 }
 
 /** Sends an inline request, which may contain quotes, and returns the formatted reply. */
-function runInline(server: LoneNode, client: TestConnection, request: string): string {
+function runInline(server: TestNode, client: TestConnection, request: string): string {
   client.send(Buffer.from(`${request}\r\n`, 'latin1'));
-  server.pass(0); // the reply waits until a new epoch is persisted
+  server.advance(0); // the reply waits until a new epoch is persisted
   return printRawReply(readRawReply(Buffer.from(client.take(), 'latin1')));
 }
 
 function run(client: TestConnection, request: string): string {
-  return printRawReply(readRawReply(Buffer.from(client.say(request), 'latin1')));
+  return printRawReply(readRawReply(Buffer.from(client.cmd(request), 'latin1')));
 }
 
 test.each([
@@ -73,12 +73,12 @@ test.each([
 ])('%s, with %s', (file, conf) => {
   const server = clusterNode(golden(conf));
   const client = server.connect();
-  client.say('HELLO 3');
+  client.cmd('HELLO 3');
   const rows = golden(file).trimEnd().split('\n');
   const requests = rows.map((row) => row.split(' -> ')[0] ?? '');
   const actual = requests.map((request) => {
-    let text = client.say(request);
-    server.pass(0); // the reply waits until a new epoch is persisted
+    let text = client.cmd(request);
+    server.advance(0); // the reply waits until a new epoch is persisted
     text += client.take();
     const replies = readAllRaw(Buffer.from(text, 'latin1'));
     return `${request} -> ${replies.map(printRawReply).join(' ')}`;

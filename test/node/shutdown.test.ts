@@ -1,16 +1,16 @@
 /** Shutdown by command and by signal, with the same log lines as Redis. */
 import { describe, expect, test } from 'vitest';
 import { FileError } from '../../src/base/host.js';
-import { follow, loners } from '../support/copies.js';
-import type { LittleNode } from '../support/little-world.js';
-import { LoneNode } from '../support/lone-node.js';
+import { follow, standaloneNodes } from '../support/replication.js';
+import type { PeerNode } from '../support/test-network.js';
+import { TestNode } from '../support/test-node.js';
 
 const ASKED = 'warning: User requested shutdown...';
 const BYE = 'warning: Redis is now ready to exit, bye bye...';
 
 /** Creates a server that records its exit instead of ending the process. */
-function recordingExit(...conf: string[]): { server: LoneNode; ends: (string | number)[] } {
-  const server = new LoneNode(...conf);
+function recordingExit(...conf: string[]): { server: TestNode; ends: (string | number)[] } {
+  const server = new TestNode(...conf);
   const ends: (string | number)[] = [];
   server.node.machine = {
     block: () => {},
@@ -41,7 +41,7 @@ describe('SHUTDOWN', () => {
     ['SHUTDOWN NOW NOW'],
   ])('%s exits without a reply', (command) => {
     const { server, ends } = recordingExit();
-    expect(server.connect().say(command)).toBe('');
+    expect(server.connect().cmd(command)).toBe('');
     expect(ends).toEqual(['cleanUp', 0]);
     expect(server.log[0]).toBe(ASKED);
     expect(server.log.at(-1)).toBe(BYE);
@@ -57,13 +57,13 @@ describe('SHUTDOWN', () => {
     ['SHUTDOWN ABORT',        '-ERR No shutdown in progress.\r\n'],
   ])('%s is rejected', (command, reply) => {
     const { server, ends } = recordingExit();
-    expect(server.connect().say(command)).toBe(reply);
+    expect(server.connect().cmd(command)).toBe(reply);
     expect(ends).toEqual([]);
   });
 
   test('fails and logs the reason if the RDB file cannot be saved', () => {
     const { server, ends } = unsavable();
-    expect(server.connect().say('SHUTDOWN')).toBe('-ERR Errors trying to SHUTDOWN. Check logs.\r\n');
+    expect(server.connect().cmd('SHUTDOWN')).toBe('-ERR Errors trying to SHUTDOWN. Check logs.\r\n');
     expect(ends).toEqual([]);
     expect(server.log).toEqual([
       ASKED,
@@ -76,7 +76,7 @@ describe('SHUTDOWN', () => {
 
   test('FORCE exits even if saving fails', () => {
     const { server, ends } = unsavable();
-    expect(server.connect().say('SHUTDOWN FORCE')).toBe('');
+    expect(server.connect().cmd('SHUTDOWN FORCE')).toBe('');
     expect(ends).toEqual(['cleanUp', 0]);
     expect(server.log).toContain('warning: Error trying to save the DB. Exit anyway.');
   });
@@ -87,7 +87,7 @@ describe('signals', () => {
     const { server, ends } = recordingExit();
     server.node.server.shutdown.signal('SIGTERM');
     expect(ends).toEqual([]);
-    server.pass(100);
+    server.advance(100);
     expect(ends).toEqual(['cleanUp', 0]);
     expect(server.log.filter((line) => !line.startsWith('notice'))).toEqual([
       'warning: Received SIGTERM scheduling shutdown...',
@@ -100,8 +100,8 @@ describe('signals', () => {
   test('SHUTDOWN ABORT cancels a scheduled shutdown', () => {
     const { server, ends } = recordingExit();
     server.node.server.shutdown.signal('SIGTERM');
-    expect(server.connect().say('SHUTDOWN ABORT')).toBe('+OK\r\n');
-    server.pass(1000);
+    expect(server.connect().cmd('SHUTDOWN ABORT')).toBe('+OK\r\n');
+    server.advance(1000);
     expect(ends).toEqual([]);
     expect(server.log.at(-1)).toBe('notice: Shutdown manually aborted.');
   });
@@ -121,7 +121,7 @@ describe('signals', () => {
     ] as const) {
       const { server, ends } = recordingExit(`shutdown-on-sigterm ${mode}`, 'save ""');
       server.node.server.shutdown.signal('SIGTERM');
-      server.pass(100);
+      server.advance(100);
       expect(ends).toEqual(['cleanUp', 0]);
       expect(server.host.pages.has('dump.rdb')).toBe(isSaved);
     }
@@ -132,18 +132,18 @@ describe('while a replica loads data from its primary', () => {
   const SCHEDULED = 'Received shutdown signal during loading, scheduling shutdown.';
 
   /** Returns a replica that has loaded some of the keys. */
-  function loading(): { replica: LittleNode; ends: number[]; pass(ms: number): void } {
-    const all = loners(2, 'repl-diskless-load on-empty-db', 'key-load-delay 50000', 'save 3600 1');
-    const [primary, replica] = all.nodes as [LittleNode, LittleNode];
+  function loading(): { replica: PeerNode; ends: number[]; pass(ms: number): void } {
+    const all = standaloneNodes(2, 'repl-diskless-load on-empty-db', 'key-load-delay 50000', 'save 3600 1');
+    const [primary, replica] = all.nodes as [PeerNode, PeerNode];
     for (let i = 0; i < 50; i++) primary.run('SET', `k${i}`, 'v');
     const ends: number[] = [];
     replica.node.machine = { block: () => {}, crash: () => {}, cleanUp: () => {}, exit: (code) => ends.push(code) };
     follow(replica, primary);
-    for (let ms = 0; ms < 100 && replica.node.replication.loading === null; ms++) all.pass(1);
-    all.pass(500);
+    for (let ms = 0; ms < 100 && replica.node.replication.loading === null; ms++) all.advance(1);
+    all.advance(500);
     expect(replica.node.replication.loading).not.toBe(null);
     expect(replica.node.engine.size).toBeGreaterThan(0);
-    return { replica, ends, pass: (ms) => all.pass(ms) };
+    return { replica, ends, pass: (ms) => all.advance(ms) };
   }
 
   test.each(['SHUTDOWN', 'SHUTDOWN SAVE'])('%s saves nothing', (command) => {

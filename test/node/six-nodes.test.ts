@@ -19,7 +19,7 @@ describe.each(seeds(5))('seed %i', (seed) => {
   test('all nodes mark a crashed primary as failed', () => {
     const sim = sixNodes(seed);
     sim.node(1).isUp = false;
-    sim.pass(8000);
+    sim.advance(8000);
     for (const node of sim.nodes.filter(({ isUp }) => isUp)) {
       expect(node.text('CLUSTER', 'NODES')).toMatch(/127\.0\.0\.1:7001@17001 master,fail /);
     }

@@ -1,10 +1,10 @@
 /** The time that commands see: it is cached per read, updated after a slow command, and frozen during EXEC. */
 import { describe, expect, test } from 'vitest';
-import { LoneNode } from '../support/lone-node.js';
+import { TestNode } from '../support/test-node.js';
 
 /** Creates a server on which DEBUG SLEEP advances the virtual clock. */
-function newServer(): LoneNode {
-  const server = new LoneNode('enable-debug-command yes');
+function newServer(): TestNode {
+  const server = new TestNode('enable-debug-command yes');
   const { machine } = server.node;
   const block = (ms: number): void => {
     server.host.nowMs += ms;
@@ -44,31 +44,31 @@ test('MEMORY USAGE and DEBUG OBJECT inside EXEC do not expire the key either', (
 });
 
 /** Returns the current time in seconds, as each command reports it. */
-function times(server: LoneNode): Record<string, number> {
+function times(server: TestNode): Record<string, number> {
   const client = server.connect();
   const monitor = server.connect();
   const numberIn = (text: string, pattern: RegExp): number => Number(pattern.exec(text)?.[1]);
-  monitor.say('MONITOR');
-  client.say('CONFIG SET slowlog-log-slower-than 0');
-  client.say('SAVE');
+  monitor.cmd('MONITOR');
+  client.cmd('CONFIG SET slowlog-log-slower-than 0');
+  client.cmd('SAVE');
   const reported = {
-    TIME: numberIn(client.say('TIME'), /\r\n(\d{10})\r\n/),
+    TIME: numberIn(client.cmd('TIME'), /\r\n(\d{10})\r\n/),
     MONITOR: numberIn(monitor.take(), /\+(\d+)\.\d{6} \[0 \S+\] "TIME"/),
-    INFO: Math.floor(numberIn(client.say('INFO server'), /server_time_usec:(\d+)/) / 1_000_000),
-    LASTSAVE: numberIn(client.say('LASTSAVE'), /:(\d+)/),
-    SLOWLOG: numberIn(client.say('SLOWLOG GET 1'), /:(\d{10})\r\n/),
+    INFO: Math.floor(numberIn(client.cmd('INFO server'), /server_time_usec:(\d+)/) / 1_000_000),
+    LASTSAVE: numberIn(client.cmd('LASTSAVE'), /:(\d+)/),
+    SLOWLOG: numberIn(client.cmd('SLOWLOG GET 1'), /:(\d{10})\r\n/),
   };
-  client.say(`SET k v`);
-  client.say(`EXPIREAT k ${reported.TIME + 100}`);
-  return { ...reported, EXPIREAT: reported.TIME + 100 - numberIn(client.say('TTL k'), /:(-?\d+)/) };
+  client.cmd(`SET k v`);
+  client.cmd(`EXPIREAT k ${reported.TIME + 100}`);
+  return { ...reported, EXPIREAT: reported.TIME + 100 - numberIn(client.cmd('TTL k'), /:(-?\d+)/) };
 }
 
 describe('a wall clock jump', () => {
   test.each([3_600_000, -3_600_000])('is reflected by all commands: %d ms', (byMs) => {
-    const server = new LoneNode();
-    server.pass(5000);
+    const server = new TestNode();
+    server.advance(5000);
     const before = times(server);
-    server.host.wallErrorMs = byMs;
+    server.host.wallOffsetMs = byMs;
     server.host.nowMs += 1;
     const now = Math.floor(server.host.wallMs() / 1000);
     expect(Object.values(before)).toEqual(Object.values(before).fill(now - byMs / 1000));
@@ -76,19 +76,19 @@ describe('a wall clock jump', () => {
   });
 
   test('forwards expires keys immediately', () => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const client = server.connect();
-    client.say('SET k v PX 60000');
-    server.host.wallErrorMs = 60_000;
+    client.cmd('SET k v PX 60000');
+    server.host.wallOffsetMs = 60_000;
     server.host.nowMs += 1;
-    expect(client.say('GET k')).toBe('$-1\r\n');
+    expect(client.cmd('GET k')).toBe('$-1\r\n');
   });
 
   test('backwards does not delay save points', () => {
-    const server = new LoneNode('save 10 1');
-    server.host.wallErrorMs = -3_600_000;
-    server.connect().say('SET k v');
-    server.pass(12_000);
+    const server = new TestNode('save 10 1');
+    server.host.wallOffsetMs = -3_600_000;
+    server.connect().cmd('SET k v');
+    server.advance(12_000);
     expect(server.log).toContain('notice: 1 changes in 10 seconds. Saving...');
   });
 });

@@ -12,7 +12,7 @@ import { Request } from '../../src/resp/request.js';
 import { keySlot } from '../../src/slots/key-slot.js';
 import { Eviction } from '../../src/keyspace/maintenance/eviction.js';
 import { Expiry } from '../../src/keyspace/maintenance/expiry.js';
-import { type Commander, START_MS } from '../support/commander.js';
+import { type CommandRunner, START_MS } from '../support/command-runner.js';
 
 export interface Draw {
   readonly what: number;
@@ -64,7 +64,7 @@ export const ELSEWHERE: ReadonlySet<string> = new Set(
 );
 
 /** Changes that do not come from a template. */
-const BESIDES: readonly ((server: Commander, draw: Draw) => void)[] = [
+const BESIDES: readonly ((server: CommandRunner, draw: Draw) => void)[] = [
   (server, { x }) => void (server.now += x % 2000),
   (server) => new Expiry(server.engine).run(() => false),
   (server, { x }) => evict(server, x),
@@ -75,20 +75,20 @@ const BESIDES: readonly ((server: Commander, draw: Draw) => void)[] = [
   (server, draw) => restore(server, draw),
 ];
 
-function evict(server: Commander, x: number): void {
+function evict(server: CommandRunner, x: number): void {
   const eviction = new Eviction(server.engine);
   eviction.policy = x % 2 === 0 ? 'allkeys-lru' : 'volatile-random';
   eviction.evictOne(x % 3 === 0);
 }
 
-function restore(server: Commander, { x, y }: Draw): void {
+function restore(server: CommandRunner, { x, y }: Draw): void {
   const reply = server.runBytes(['DUMP', fillIn('k', x, y)]);
   const from = reply.indexOf('\n') + 1;
   if (reply.length > from) server.run('RESTORE', fillIn('K', x + 1, y), '0', reply.subarray(from, -2), 'REPLACE');
 }
 
 /** Simulates a swapdb full sync, which loads keys into temporary databases. */
-function replaceAll({ engine }: Commander, { x, y }: Draw): void {
+function replaceAll({ engine }: CommandRunner, { x, y }: Draw): void {
   const spare = engine.openTempDatabases();
   for (let i = 0; i < x % 50; i++) {
     const db = spare.database(i % spare.databaseCount);
@@ -113,7 +113,7 @@ export function isFlush({ what }: Draw): boolean {
   return TEMPLATES[what]?.startsWith('FLUSH') ?? false;
 }
 
-export function anyWrite(server: Commander, draw: Draw): void {
+export function anyWrite(server: CommandRunner, draw: Draw): void {
   const template = TEMPLATES[draw.what % DRAWS];
   if (template === undefined) BESIDES[(draw.what % DRAWS) - TEMPLATES.length]!(server, draw);
   else server.run(...argsOf(template, draw));

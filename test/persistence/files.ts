@@ -6,7 +6,7 @@ import type { KeyWriter } from '../../src/persistence/key-writer.js';
 import type { FeedResult, LoadOptions } from '../../src/persistence/load-types.js';
 import { RdbLoader } from '../../src/persistence/rdb-reader.js';
 import { RdbWriter } from '../../src/persistence/rdb-writer.js';
-import { Commander } from '../support/commander.js';
+import { CommandRunner } from '../support/command-runner.js';
 
 export const NOW = 1_700_000_000_000;
 
@@ -19,7 +19,7 @@ export function goldenFile(name: string): { bytes: Buffer; digest: string } {
 }
 
 /** A server that has run the commands from which the golden files were recorded. */
-export function goldenServer(): Commander {
+export function goldenServer(): CommandRunner {
   const server = quietServer();
   for (const line of golden('commands.txt').toString().split('\n')) {
     if (line !== '' && !line.startsWith('#')) server.run(...(splitArguments(Buffer.from(line)) ?? []));
@@ -27,14 +27,14 @@ export function goldenServer(): Commander {
   return server;
 }
 
-export function quietServer(): Commander {
-  const server = new Commander();
+export function quietServer(): CommandRunner {
+  const server = new CommandRunner();
   server.engine.observer = null;
   return server;
 }
 
 export interface Loading {
-  readonly server: Commander;
+  readonly server: CommandRunner;
   readonly loader: RdbLoader;
 }
 
@@ -62,7 +62,7 @@ export function handMade(...parts: (string | number[])[]): Buffer {
 }
 
 /** Serializes a server's dataset as an RDB file. */
-export function fileOf(server: Commander, pieceBytes: number): Uint8Array {
+export function fileOf(server: CommandRunner, pieceBytes: number): Uint8Array {
   const writer = new RdbWriter({ compress: true, checksum: true, usage: 'none' });
   return writtenBy(writer, server, pieceBytes, [['redis-ver', '7.0.15']]);
 }
@@ -70,7 +70,7 @@ export function fileOf(server: Commander, pieceBytes: number): Uint8Array {
 /** Serializes a server's dataset with the given writer. */
 export function writtenBy(
   writer: KeyWriter,
-  { engine }: Commander,
+  { engine }: CommandRunner,
   pieceBytes: number,
   aux: readonly (readonly [name: string, value: string])[] = [],
 ): Buffer {

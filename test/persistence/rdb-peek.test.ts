@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { type RdbContent, peek } from '../../src/persistence/rdb-peek.js';
 import { RdbWriter } from '../../src/persistence/rdb-writer.js';
 import { Snapshot } from '../../src/persistence/snapshot.js';
-import { Commander } from '../support/commander.js';
+import { CommandRunner } from '../support/command-runner.js';
 
 const AUX = [
   ['redis-ver', '7.0.15'],
@@ -17,7 +17,7 @@ const AUX = [
 const contentOf = (head: Uint8Array): RdbContent => peek(head).content;
 
 function fileOf(...keys: readonly string[]): Uint8Array {
-  const server = new Commander();
+  const server = new CommandRunner();
   for (const key of keys) server.run('SET', key, 'v');
   const writer = new RdbWriter({ compress: true, checksum: true, usage: 'none' });
   const snapshot = new Snapshot(server.engine, writer, AUX);

@@ -7,7 +7,7 @@ import { CommandTable } from '../../src/commands/table.js';
 import { RdbLoader } from '../../src/persistence/rdb-reader.js';
 import { RdbWriter } from '../../src/persistence/rdb-writer.js';
 import { Snapshot } from '../../src/persistence/snapshot.js';
-import { Commander } from '../support/commander.js';
+import { CommandRunner } from '../support/command-runner.js';
 import { aDraw, anyWrite, aTurn, type Draw, ELSEWHERE, isFlush, TEMPLATES } from './any-write.js';
 import { type Content, contentOf } from './content.js';
 import { Recorder } from './recorder.js';
@@ -15,8 +15,8 @@ import { tries } from '../support/tries.js';
 
 const DATABASES = 3;
 
-function filled(draws: readonly Draw[]): Commander {
-  const server = new Commander(DATABASES);
+function filled(draws: readonly Draw[]): CommandRunner {
+  const server = new CommandRunner(DATABASES);
   const { limits } = server.engine.values;
   // produces more hash tables
   limits.hashMaxListpackEntries = limits.zsetMaxListpackEntries = limits.setMaxIntsetEntries = 4;
@@ -27,7 +27,7 @@ function filled(draws: readonly Draw[]): Commander {
 
 /** Runs a snapshot with interleaved writes. Returns the emitted keys and the result of loading the file. */
 function taken(
-  server: Commander,
+  server: CommandRunner,
   turns: readonly (Draw | null)[],
   bytes: number,
 ): { emitted: Content; loaded: Content } {
@@ -44,7 +44,7 @@ function taken(
   return { emitted: recorder.content, loaded: loadedFrom(file) };
 }
 
-function begun({ engine }: Commander): { recorder: Recorder; snapshot: Snapshot } {
+function begun({ engine }: CommandRunner): { recorder: Recorder; snapshot: Snapshot } {
   const recorder = Recorder.of(engine);
   return { recorder, snapshot: new Snapshot(engine, recorder, [['redis-ver', '7.0.15']]) };
 }
@@ -57,7 +57,7 @@ function restOf(snapshot: Snapshot, recorder: Recorder, bytes: number): Uint8Arr
 }
 
 function loadedFrom(file: readonly Uint8Array[]): Content {
-  const { engine } = new Commander(DATABASES);
+  const { engine } = new CommandRunner(DATABASES);
   const loader = new RdbLoader(engine, { checksum: true, now: engine.now, isPrimary: false });
   const fed = file.map((bytes) => loader.feed(bytes));
   expect(fed.at(-1)).toEqual({ kind: 'done', rest: 0 });
@@ -65,7 +65,7 @@ function loadedFrom(file: readonly Uint8Array[]): Content {
 }
 
 /** Returns the arena bytes still in use after all keys have been deleted, which indicates a leak. */
-function leakedBytes({ engine }: Commander): number {
+function leakedBytes({ engine }: CommandRunner): number {
   engine.openTempDatabases(); // keeps the flush from releasing the whole arena
   engine.flushAll();
   engine.dropTempDatabases();
@@ -140,7 +140,7 @@ describe('a very large value that changes during the snapshot is written as it w
     const fill = { set: 'SADD k m', hash: 'HSET k m v', zset: 'ZADD k 1 m' }[type];
     fc.assert(
       fc.property(fc.array(aChange, { maxLength: 150, size: 'max' }), (changes) => {
-        const made = new Commander(DATABASES);
+        const made = new CommandRunner(DATABASES);
         made.run('SADD', 'other', '1', '2', '3', 'x');
         for (let i = 0; i < MEMBERS; i++) made.run(...words(fill, i, `${i}`));
         if (type === 'hash') made.run('HSET', 'k', '7', 'long'.repeat(50)); // forces the hashtable encoding
@@ -164,7 +164,7 @@ describe('a very large value that changes during the snapshot is written as it w
   });
 
   test('a write does not serialize the whole value, and an abort leaks nothing', () => {
-    const made = new Commander(DATABASES);
+    const made = new CommandRunner(DATABASES);
     made.run('SADD', 'k', ...Array.from({ length: 20_000 }, (_, i) => `m${i}`));
     const recorder = new RdbWriter({ compress: true, checksum: true, usage: 'none' });
     const snapshot = new Snapshot(made.engine, recorder, []);
@@ -181,8 +181,8 @@ describe('a very large value that changes during the snapshot is written as it w
 });
 
 describe('snapshot steps', () => {
-  const server = (keys: number): Commander => {
-    const made = new Commander(DATABASES);
+  const server = (keys: number): CommandRunner => {
+    const made = new CommandRunner(DATABASES);
     for (let i = 0; i < keys; i++) made.run('SET', `k${i}`, 'v'.repeat(50));
     return made;
   };
@@ -313,7 +313,7 @@ test('anyWrite covers every write command', () => {
 });
 
 test('keys deferred behind a very large value are output in small steps', () => {
-  const server = new Commander(DATABASES);
+  const server = new CommandRunner(DATABASES);
   const value = (i: number) => `${i}`.padEnd(200, '.');
   for (let i = 0; i < 17_000; i++) server.run('SADD', 'big', `member ${i}`);
   for (let i = 0; i < 3000; i++) server.run('SET', `key ${i}`, value(i));

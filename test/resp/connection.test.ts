@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { ByteLink, LinkEvents, StreamAddress } from '../../src/base/host.js';
 import { ConnectionError, RespConnection, type RespConnectionOptions } from '../../src/resp/connection.js';
 import { type Reply, ReplyError } from '../../src/resp/reply-parser.js';
-import { LoneNode, TestHost } from '../support/lone-node.js';
+import { TestNode, TestHost } from '../support/test-node.js';
 
 const ADDRESS = { host: 'peer.test', port: 6379, isSecure: true };
 const bytes = (text: string): Buffer => Buffer.from(text, 'latin1');
@@ -148,7 +148,7 @@ test.each('string integer double bignum null array set map attrib verbatim true 
   'DEBUG PROTOCOL %s decodes to the same value in RESP2 and RESP3',
   (type) => {
     const [resp2, resp3] = [2, 3].map((version) => {
-      const client = new LoneNode('enable-debug-command yes').connect();
+      const client = new TestNode('enable-debug-command yes').connect();
       client.run('HELLO', String(version));
       const { peer, results, closes, request } = open({ resp3: version === 3 });
       request('X');
@@ -201,9 +201,9 @@ describe('timeout', () => {
     peer.queued = queued;
     connection.setTimeout(100);
     request('A');
-    peer.pass(99);
+    peer.advance(99);
     expect(results).toEqual([]);
-    peer.pass(1);
+    peer.advance(1);
     expect([results, peer.isClosed]).toEqual([[new ConnectionError('timeout', phase, '')], true]);
   });
 
@@ -211,13 +211,13 @@ describe('timeout', () => {
     const { peer, connection, request } = open({ resp3: true, onPush: () => {} });
     connection.setTimeout(100);
     request('A', 'B');
-    peer.pass(60);
+    peer.advance(60);
     peer.reply(':1\r\n');
-    peer.pass(60);
+    peer.advance(60);
     request('C');
     peer.reply('>0\r\n');
     expect(connection.state).toBe('open');
-    peer.pass(40);
+    peer.advance(40);
     expect(connection.state).toBe('closed');
   });
 
@@ -227,9 +227,9 @@ describe('timeout', () => {
     peer.queued = 20;
     request('A');
     peer.queued = 10;
-    peer.pass(150);
+    peer.advance(150);
     expect(connection.state).toBe('open');
-    peer.pass(50);
+    peer.advance(50);
     expect(connection.state).toBe('closed');
   });
 
@@ -238,7 +238,7 @@ describe('timeout', () => {
     connection.setTimeout(100);
     request('A');
     peer.reply(':1\r\n');
-    peer.pass(1000);
+    peer.advance(1000);
     expect(connection.state).toBe('open');
   });
 });

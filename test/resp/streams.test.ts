@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { LoneNode } from '../support/lone-node.js';
+import { TestNode } from '../support/test-node.js';
 import { type GoldenStream, readStreams } from '../support/streams-file.js';
 
 /** Longer streams are not fed byte by byte. */
@@ -21,7 +21,7 @@ describe.each(GROUPS)('raw byte streams get the same replies as from redis-serve
   test.each(streams.map((stream) => [stream.title, stream] as const))('%s', (title, stream) => {
     if (title === SKIPPED_BY_US) return expect(converse(conf, stream, 65_536)).toEqual({ answer: '', closes: false });
     const closes = stream.closes || CLOSED_BY_US.has(title);
-    expect(converse(conf, stream, 65_536)).toEqual({ answer: withoutId(stream.answer), closes });
+    expect(converse(conf, stream, 65_536)).toEqual({ answer: withoutId(stream.reply), closes });
   });
 
   const short = streams.filter(
@@ -31,12 +31,12 @@ describe.each(GROUPS)('raw byte streams get the same replies as from redis-serve
     if (title.startsWith('HTTP: ') || title === 'HTTP')
       return expect(converse(conf, stream, 1).closes).toBe(stream.closes);
     const closes = stream.closes || CLOSED_BY_US.has(title);
-    expect(converse(conf, stream, 1)).toEqual({ answer: withoutId(stream.answer), closes });
+    expect(converse(conf, stream, 1)).toEqual({ answer: withoutId(stream.reply), closes });
   });
 });
 
 function converse(conf: readonly string[], stream: GoldenStream, chunk: number): { answer: string; closes: boolean } {
-  const connection = new LoneNode(...conf).connect();
+  const connection = new TestNode(...conf).connect();
   for (const bytes of stream.writes)
     for (let at = 0; at < bytes.length && connection.open; at += chunk) connection.send(bytes.subarray(at, at + chunk));
   return { answer: withoutId(connection.take()), closes: !connection.open };

@@ -1,6 +1,6 @@
 /** A script or a transaction is one step for expiry, push messages and client tracking, even if it is suspended. */
 import { describe, expect, test } from 'vitest';
-import { LoneNode, type TestConnection } from '../support/lone-node.js';
+import { TestNode, type TestConnection } from '../support/test-node.js';
 import { playDialogues } from '../support/play-dialogues.js';
 
 playDialogues('script-pushes');
@@ -9,15 +9,15 @@ playDialogues('script-pushes');
 const LOOP = 'for i = 1, 2e7 do end';
 
 function start(...conf: string[]) {
-  const server = new LoneNode(...conf);
-  server.host.lookMicros = 1000;
-  server.host.looksTakeTime = true;
+  const server = new TestNode(...conf);
+  server.host.clockReadMicros = 1000;
+  server.host.keepsClockReadTime = true;
   const [client, other] = [server.connect(), server.connect()];
-  client.say('HELLO 3');
+  client.cmd('HELLO 3');
   /** Sends a command, and returns everything that the client receives until the command has ended. */
   const finish = (...args: string[]): string => {
-    client.tell(args);
-    while (server.node.scripting.runningProgram !== null) server.pass(1);
+    client.sendCommand(args);
+    while (server.node.scripting.runningProgram !== null) server.advance(1);
     return client.take();
   };
   return { server, client, other, finish };
@@ -41,9 +41,9 @@ describe('expiry', () => {
   ])('a key does not expire during a long %s, and expires after it', (command, program) => {
     const { client, finish } = start();
     client.run('FUNCTION', 'LOAD', `#!lua name=l\nredis.register_function('f', function() ${BODY} end)`);
-    client.say('SET k 5 PX 30');
+    client.cmd('SET k 5 PX 30');
     expect(finish(command, program, '0')).toBe(REPLY);
-    expect(client.say('GET k')).toBe('_\r\n');
+    expect(client.cmd('GET k')).toBe('_\r\n');
   });
 
   test('a key does not expire in a transaction with a long script', () => {
@@ -54,10 +54,10 @@ describe('expiry', () => {
 
   test('requests of other clients do not move the time of a suspended script', () => {
     const { server, client, other } = start();
-    client.say('SET k 5 PX 30');
+    client.cmd('SET k 5 PX 30');
     client.run('EVAL', BODY, '0');
-    other.say('GET k');
-    while (server.node.scripting.runningProgram !== null) server.pass(1);
+    other.cmd('GET k');
+    while (server.node.scripting.runningProgram !== null) server.advance(1);
     expect([client.take(), other.take()]).toEqual([REPLY, '$-1\r\n']);
   });
 });
@@ -67,7 +67,7 @@ describe('push messages to the caller', () => {
 
   test('the messages of a long script arrive in order, before its reply', () => {
     const { client, finish } = start();
-    client.say('SUBSCRIBE foo');
+    client.cmd('SUBSCRIBE foo');
     expect(finish('EVAL', `${publish('a')} ${LOOP} return ${publish('b')}`, '0')).toBe(
       `${message('foo', 'a')}${message('foo', 'b')}:1\r\n`,
     );
@@ -75,22 +75,22 @@ describe('push messages to the caller', () => {
 
   test('the messages of a long script do not overtake earlier messages of its transaction', () => {
     const { client, finish } = start();
-    client.say('SUBSCRIBE foo');
+    client.cmd('SUBSCRIBE foo');
     multi(client, ['PUBLISH', 'foo', 'a'], ['EVAL', `${publish('b')} ${LOOP} return ${publish('c')}`, '0']);
     expect(finish('EXEC')).toBe(`*2\r\n${message('foo', 'a')}:1\r\n${message('foo', 'b')}${message('foo', 'c')}:1\r\n`);
   });
 
   test('a script runs to its end when its messages exceed the output buffer limit of the caller', () => {
     const { client, other, finish } = start('client-output-buffer-limit pubsub 1mb 0 0');
-    client.say('SUBSCRIBE foo');
+    client.cmd('SUBSCRIBE foo');
     finish('EVAL', "for i = 1, 30 do redis.call('publish', 'foo', ('x'):rep(1e5)) redis.call('incr', 'n') end", '0');
     expect(client.open).toBe(false);
-    expect(other.say('GET n')).toBe(bulk('30'));
+    expect(other.cmd('GET n')).toBe(bulk('30'));
   });
 
   test('replies that only the script reads do not count against the output buffer limit', () => {
     const { client, finish } = start('client-output-buffer-limit normal 1mb 0 0');
-    client.say('SETRANGE k 999999 x');
+    client.cmd('SETRANGE k 999999 x');
     expect(finish('EVAL', "return #redis.call('mget', 'k', 'k', 'k', 'k')[4]", '0')).toBe(':1000000\r\n');
   });
 });
@@ -108,26 +108,26 @@ describe('client tracking', () => {
       'LOAD',
       "#!lua name=l\nredis.register_function('f', function() redis.call('get', 'read') end)",
     );
-    client.say('CLIENT TRACKING ON');
+    client.cmd('CLIENT TRACKING ON');
     finish(command, program, '1', 'declared');
-    other.say('MSET read 1 declared 1 unrelated 1');
+    other.cmd('MSET read 1 declared 1 unrelated 1');
     expect(client.take()).toBe(invalidate('read') + invalidate('declared'));
   });
 
   test('an invalidation caused by a long script follows its reply', () => {
     const { client, finish } = start();
-    client.say('CLIENT TRACKING ON');
+    client.cmd('CLIENT TRACKING ON');
     const script = `local old = redis.call('get', 'k') redis.call('set', 'k', 1) ${LOOP} return old`;
     expect(finish('EVAL', script, '1', 'k')).toBe(`_\r\n${invalidate('k')}`);
   });
 
   test('CLIENT CACHING YES covers the whole of a long script, and nothing after it', () => {
     const { client, other, finish } = start();
-    client.say('CLIENT TRACKING ON OPTIN');
-    client.say('CLIENT CACHING YES');
+    client.cmd('CLIENT TRACKING ON OPTIN');
+    client.cmd('CLIENT CACHING YES');
     finish('EVAL', `${LOOP} redis.call('get', 'a')`, '1', 'a');
-    client.say('GET b');
-    other.say('MSET a 1 b 1');
+    client.cmd('GET b');
+    other.cmd('MSET a 1 b 1');
     expect(client.take()).toBe(invalidate('a'));
   });
 });

@@ -3,21 +3,21 @@
  * them. Within one call of C code nothing can be stopped: after ten seconds it is ended by itself.
  */
 import { describe, expect, test, vi } from 'vitest';
-import { LoneNode, type TestConnection } from '../support/lone-node.js';
+import { TestNode, type TestConnection } from '../support/test-node.js';
 
 /** `lookMicros`: time that passes with each look at the clock. */
 function started(lookMicros = 5000) {
-  const server = new LoneNode('busy-reply-threshold 500');
-  server.host.lookMicros = lookMicros;
-  server.host.looksTakeTime = true;
+  const server = new TestNode('busy-reply-threshold 500');
+  server.host.clockReadMicros = lookMicros;
+  server.host.keepsClockReadTime = true;
   return { server, client: server.connect(), other: server.connect() };
 }
 
-function hear(server: LoneNode, client: TestConnection): string {
+function hear(server: TestNode, client: TestConnection): string {
   for (let turn = 0; turn < 1000; turn++) {
     const said = client.take();
     if (said !== '') return said;
-    server.pass(1);
+    server.advance(1);
   }
   throw new Error('no answer');
 }

@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { keySlot } from '../../src/slots/key-slot.js';
-import { LoneNode, nodeOn, type TestConnection, TestHost } from '../support/lone-node.js';
+import { TestNode, nodeOn, type TestConnection, TestHost } from '../support/test-node.js';
 import { linesOf } from '../support/stream-text.js';
 
 const SLOT_OF_K = keySlot(Buffer.from('k'), 0, 1);
@@ -12,8 +12,8 @@ const WHOLE = ['MULTI', 'SET k half', 'SET k whole', 'EXEC'];
 const LONG = "redis.call('SET','k','half') for i=1,3e7 do end redis.call('SET','k','whole') return 'done'";
 
 function started(...conf: string[]) {
-  const server = new LoneNode(...conf);
-  server.host.lookMicros = 1000;
+  const server = new TestNode(...conf);
+  server.host.clockReadMicros = 1000;
   const told: Buffer[] = [];
   const client = server.connect();
   server.node.dispatcher.propagation.setSink('stream', {
@@ -22,14 +22,14 @@ function started(...conf: string[]) {
   return { server, client, told: () => linesOf(Buffer.concat(told), 0).filter((line) => !line.startsWith('SELECT')) };
 }
 
-function hear(server: LoneNode, client: TestConnection): string {
-  server.host.finishTurn();
-  server.pass(5);
+function hear(server: TestNode, client: TestConnection): string {
+  server.host.finishIteration();
+  server.advance(5);
   return client.take();
 }
 
 describe('a script that has written', () => {
-  test.each<[string, (server: LoneNode) => void, string[], string]>([
+  test.each<[string, (server: TestNode) => void, string[], string]>([
     ['slots go', ({ node }) => node.slotsLost([SLOT_OF_K]), [...WHOLE, 'DEL k'], '$-1\r\n'],
     ['writes end for a failover', ({ node }) => node.writesPaused(1e9), WHOLE, '$5\r\nwhole\r\n'],
     ['all keys go', ({ node }) => node.keysOutdated(), WHOLE, '$-1\r\n'],
@@ -62,10 +62,10 @@ test('a script without an end that has written nothing is ended', () => {
 });
 
 test('a long script of an older append-only file is run whole, and so are those behind it', () => {
-  const first = new LoneNode('appendonly yes');
+  const first = new TestNode('appendonly yes');
   const client = first.connect();
   client.run('SET', 'a', '1');
-  first.pass(2000);
+  first.advance(2000);
   const path = [...first.host.pages.keys()].find((each) => each.endsWith('.incr.aof')) ?? '';
   const command = (...words: string[]): string =>
     `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`;
@@ -75,9 +75,9 @@ test('a long script of an older append-only file is run whole, and so are those 
   );
   const host = new TestHost();
   for (const [name, bytes] of first.host.pages) host.pages.set(name, bytes);
-  host.lookMicros = 1000;
+  host.clockReadMicros = 1000;
   const node = nodeOn(host, ['appendonly yes']);
   node.start();
-  host.pass(100);
+  host.advance(100);
   expect([node.checks.pause, node.engine.database(0).size]).toEqual([null, 3]);
 });

@@ -1,7 +1,7 @@
 /** The time limit for loading a library depends on where it comes from. A look at the clock takes 10 ms here. */
 import { expect, test } from 'vitest';
 import { Libraries } from '../../src/persistence/functions/libraries.js';
-import { LoneNode } from '../support/lone-node.js';
+import { TestNode } from '../support/test-node.js';
 
 const library = (name: string, code: string): string =>
   `#!lua name=${name}\n${code} redis.register_function('${name}', function() return 1 end)`;
@@ -9,11 +9,11 @@ const SLOW = library('slow', 'for i = 1, 1e7 do end');
 const TIMEOUT = '-ERR Error registering functions: ERR FUNCTION LOAD timeout\r\n';
 
 function start(...conf: string[]) {
-  const server = new LoneNode('enable-debug-command yes', ...conf);
-  return { server, client: server.connect(), slowDown: () => void (server.host.lookMicros = 10_000) };
+  const server = new TestNode('enable-debug-command yes', ...conf);
+  return { server, client: server.connect(), slowDown: () => void (server.host.clockReadMicros = 10_000) };
 }
 
-function payloadOf(server: LoneNode, code: string): Uint8Array {
+function payloadOf(server: TestNode, code: string): Uint8Array {
   const libraries = new Libraries();
   libraries.load(Buffer.from(code), 'append');
   return server.node.dumps.payloadOfLibraries(libraries);
@@ -30,11 +30,11 @@ test.each([
   ['the AOF', 'DEBUG LOADAOF', 'appendonly yes'],
 ])('a slow library is loaded from %s', (_, reload, conf) => {
   const { server, client, slowDown } = start(conf);
-  server.pass(200);
+  server.advance(200);
   client.run('FUNCTION', 'LOAD', SLOW);
   slowDown();
-  expect(client.say(reload)).toBe('+OK\r\n');
-  expect(client.say('FCALL slow 0')).toBe(':1\r\n');
+  expect(client.cmd(reload)).toBe('+OK\r\n');
+  expect(client.cmd('FCALL slow 0')).toBe(':1\r\n');
 });
 
 test('a slow library is loaded from the replication stream', () => {
@@ -43,7 +43,7 @@ test('a slow library is loaded from the replication stream', () => {
   Object.assign(primary.client ?? {}, { fromPrimary: true });
   slowDown();
   primary.run('FUNCTION', 'LOAD', SLOW);
-  expect(client.say('FCALL slow 0')).toBe(':1\r\n');
+  expect(client.cmd('FCALL slow 0')).toBe(':1\r\n');
 });
 
 test.each(['APPEND', 'REPLACE', 'FLUSH'])(
@@ -52,19 +52,19 @@ test.each(['APPEND', 'REPLACE', 'FLUSH'])(
     const { server, client, slowDown } = start();
     slowDown();
     expect(client.run('FUNCTION', 'RESTORE', payloadOf(server, SLOW), policy)).toBe('+OK\r\n');
-    server.host.lookMicros = 1_000_000;
+    server.host.clockReadMicros = 1_000_000;
     const endless = payloadOf(server, library('endless', 'while true do end'));
     expect(client.run('FUNCTION', 'RESTORE', endless, policy)).toBe(TIMEOUT);
-    expect(client.say('FCALL slow 0')).toBe(':1\r\n');
+    expect(client.cmd('FCALL slow 0')).toBe(':1\r\n');
   },
 );
 
 test('10,000 libraries are loaded, reloaded, listed and flushed', () => {
   const { client } = start();
   for (let i = 0; i < 10_000; i++) client.run('FUNCTION', 'LOAD', library(`f${i}`, ''));
-  expect(client.say('DEBUG RELOAD')).toBe('+OK\r\n');
-  expect(client.say('FUNCTION LIST')).toMatch(/^\*10000\r\n/);
-  expect(client.say('FCALL f9999 0')).toBe(':1\r\n');
-  expect(client.say('FUNCTION FLUSH')).toBe('+OK\r\n');
-  expect(client.say('FCALL f9999 0')).toBe('-ERR Function not found\r\n');
+  expect(client.cmd('DEBUG RELOAD')).toBe('+OK\r\n');
+  expect(client.cmd('FUNCTION LIST')).toMatch(/^\*10000\r\n/);
+  expect(client.cmd('FCALL f9999 0')).toBe(':1\r\n');
+  expect(client.cmd('FUNCTION FLUSH')).toBe('+OK\r\n');
+  expect(client.cmd('FCALL f9999 0')).toBe('-ERR Function not found\r\n');
 });

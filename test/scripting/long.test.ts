@@ -3,23 +3,23 @@
  * look at the clock takes a millisecond here, so that time passes while Lua runs.
  */
 import { expect, test } from 'vitest';
-import { LoneNode, type TestConnection } from '../support/lone-node.js';
+import { TestNode, type TestConnection } from '../support/test-node.js';
 
 const LONG = "redis.call('set','k','half') for i=1,3e7 do end redis.call('set','k','whole') return 'done'";
 const FOR_EVER = 'while true do end';
 
 function started(...conf: string[]) {
-  const server = new LoneNode('busy-reply-threshold 500', ...conf);
-  server.host.lookMicros = 1000;
+  const server = new TestNode('busy-reply-threshold 500', ...conf);
+  server.host.clockReadMicros = 1000;
   return { server, client: server.connect(), other: server.connect() };
 }
 
 /** Turns of the event loop, until this client has an answer. */
-function untilAnswered(server: LoneNode, client: ReturnType<LoneNode['connect']>): string {
+function untilAnswered(server: TestNode, client: ReturnType<TestNode['connect']>): string {
   for (let turn = 0; turn < 5000; turn++) {
     const said = client.take();
     if (said !== '') return said;
-    server.pass(1);
+    server.advance(1);
   }
   throw new Error('no answer');
 }
@@ -73,7 +73,7 @@ test('gossip goes on meanwhile', () => {
     tick();
   };
   client.run('CLUSTER', 'ADDSLOTSRANGE', '0', '16383');
-  server.pass(3000);
+  server.advance(3000);
   steps.length = 0;
   client.run('EVAL', LONG, '0');
   expect(untilAnswered(server, client)).toBe('$4\r\ndone\r\n');
@@ -107,9 +107,9 @@ test.each([
   ['CLIENT KILL TYPE normal SKIPME no', '*3\r\n+OK\r\n:2\r\n'],
 ])('in an EXEC, what was answered up to %s is sent', (line, heard) => {
   const { server, client } = started();
-  client.say('MULTI');
-  client.say('SET k v');
-  client.say(line);
+  client.cmd('MULTI');
+  client.cmd('SET k v');
+  client.cmd(line);
   client.run('EVAL', LONG, '0');
-  expect(client.say('EXEC') || untilAnswered(server, client)).toBe(heard);
+  expect(client.cmd('EXEC') || untilAnswered(server, client)).toBe(heard);
 });

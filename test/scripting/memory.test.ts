@@ -1,6 +1,6 @@
 /** The server survives when Lua runs out of memory or cannot be created, and libraries keep their state. */
 import { afterEach, describe, expect, test, vi } from 'vitest';
-import { LoneNode } from '../support/lone-node.js';
+import { TestNode } from '../support/test-node.js';
 
 const MB = 1024 * 1024;
 const ARGUMENT = 'a'.repeat(300_000);
@@ -33,7 +33,7 @@ function limitLuaMemory(bytes: number): void {
 describe('when Lua runs out of memory', () => {
   function start() {
     limitLuaMemory(24 * MB);
-    const client = new LoneNode().connect();
+    const client = new TestNode().connect();
     client.run('FUNCTION', 'LOAD', LIBRARY);
     return client;
   }
@@ -72,11 +72,11 @@ describe('when Lua runs out of memory', () => {
       end
       resume(('x'):rep(7000):byte(1, -1))`;
     client.run('FUNCTION', 'LOAD', `#!lua name=other\nredis.register_function('f', function() ${script} end)`);
-    expect(client.say('FCALL count 0')).toBe(':1\r\n');
+    expect(client.cmd('FCALL count 0')).toBe(':1\r\n');
     expect(client.run(command, command === 'EVAL' ? script : 'f', '0')).toBe('-ERR not enough memory\r\n');
     expect(client.run('EVAL', 'return 1', '0')).toBe(':1\r\n');
     // A function that breaks its interpreter resets the local variables of all libraries.
-    expect(client.say('FCALL count 0')).toBe(command === 'EVAL' ? ':2\r\n' : ':1\r\n');
+    expect(client.cmd('FCALL count 0')).toBe(command === 'EVAL' ? ':2\r\n' : ':1\r\n');
   });
 
   test('a script that is too large to compile is refused', () => {
@@ -87,39 +87,39 @@ describe('when Lua runs out of memory', () => {
 
   test('the garbage of a function is collected, and libraries keep their local variables', () => {
     const client = start();
-    expect(client.say('FCALL count 0')).toBe(':1\r\n');
-    expect(client.say('FCALL waste 0')).toContain('not enough memory');
+    expect(client.cmd('FCALL count 0')).toBe(':1\r\n');
+    expect(client.cmd('FCALL waste 0')).toContain('not enough memory');
     expect(client.run('FCALL', 'length', '0', ARGUMENT)).toBe(':300000\r\n');
-    expect(client.say('FCALL count 0')).toBe(':2\r\n');
+    expect(client.cmd('FCALL count 0')).toBe(':2\r\n');
   });
 
   test('while a library holds all memory, commands fail until it is deleted', () => {
     const client = start();
     const other = `#!lua name=other\nlocal text = '${ARGUMENT}' redis.register_function('f', function() return #text end)`;
-    expect(client.say('FCALL hoard 0')).toContain('not enough memory');
+    expect(client.cmd('FCALL hoard 0')).toContain('not enough memory');
     expect(client.run('FCALL', 'length', '0', ARGUMENT)).toContain('not enough memory');
     expect(client.run('FUNCTION', 'LOAD', other)).toContain('not enough memory');
-    expect(client.say('FUNCTION DELETE lib')).toBe('+OK\r\n');
+    expect(client.cmd('FUNCTION DELETE lib')).toBe('+OK\r\n');
     expect(client.run('FUNCTION', 'LOAD', other)).toBe('$5\r\nother\r\n');
-    expect(client.say('FCALL f 0')).toBe(':300000\r\n');
+    expect(client.cmd('FCALL f 0')).toBe(':300000\r\n');
   });
 });
 
 test('a function that briefly uses 40 MB does not reset the local variables of libraries', () => {
-  const server = new LoneNode();
+  const server = new TestNode();
   const client = server.connect();
   client.run('FUNCTION', 'LOAD', LIBRARY);
-  expect(client.say('FCALL count 0')).toBe(':1\r\n');
-  expect(client.say('FCALL big 0 40000000')).toBe(':40000000\r\n');
-  server.pass(1000);
-  expect(client.say('FCALL count 0')).toBe(':2\r\n');
+  expect(client.cmd('FCALL count 0')).toBe(':1\r\n');
+  expect(client.cmd('FCALL big 0 40000000')).toBe(':40000000\r\n');
+  server.advance(1000);
+  expect(client.cmd('FCALL count 0')).toBe(':2\r\n');
   expect(server.node.scripting.functions.usedBytes).toBeLessThan(MB);
 });
 
 describe('when Lua cannot be created', () => {
   const CANNOT_CREATE = /^-ERR Cannot create the Lua interpreter: Out of memory/;
 
-  function breakLua(server: LoneNode): void {
+  function breakLua(server: TestNode): void {
     vi.spyOn(server.host, 'luaModule').mockImplementation(() => {
       throw new RangeError('Out of memory');
     });
@@ -130,7 +130,7 @@ describe('when Lua cannot be created', () => {
     ['SCRIPT', 'LOAD', 'return 1'],
     ['FUNCTION', 'LOAD', LIBRARY],
   ])('%s %s returns an error, and works once Lua is available', (...command) => {
-    const server = new LoneNode('maxmemory 1gb');
+    const server = new TestNode('maxmemory 1gb');
     const client = server.connect();
     breakLua(server);
     expect(client.run(...command)).toMatch(CANNOT_CREATE);
@@ -139,19 +139,19 @@ describe('when Lua cannot be created', () => {
   });
 
   test('libraries from an RDB file are kept, and can be called once Lua is available', () => {
-    const server = new LoneNode('enable-debug-command yes');
+    const server = new TestNode('enable-debug-command yes');
     const client = server.connect();
     client.run('FUNCTION', 'LOAD', LIBRARY);
-    const dump = client.say('FUNCTION DUMP');
-    client.say('SAVE');
-    client.say('FUNCTION FLUSH');
-    server.pass(200);
+    const dump = client.cmd('FUNCTION DUMP');
+    client.cmd('SAVE');
+    client.cmd('FUNCTION FLUSH');
+    server.advance(200);
     breakLua(server);
-    expect(client.say('DEBUG RELOAD NOSAVE')).toBe('+OK\r\n');
-    expect(client.say('FUNCTION DUMP')).toBe(dump);
-    expect(client.say('FCALL count 0')).toMatch(CANNOT_CREATE);
-    expect(client.say('FUNCTION LIST')).toMatch(CANNOT_CREATE);
+    expect(client.cmd('DEBUG RELOAD NOSAVE')).toBe('+OK\r\n');
+    expect(client.cmd('FUNCTION DUMP')).toBe(dump);
+    expect(client.cmd('FCALL count 0')).toMatch(CANNOT_CREATE);
+    expect(client.cmd('FUNCTION LIST')).toMatch(CANNOT_CREATE);
     vi.restoreAllMocks();
-    expect(client.say('FCALL count 0')).toBe(':1\r\n');
+    expect(client.cmd('FCALL count 0')).toBe(':1\r\n');
   });
 });

@@ -1,11 +1,11 @@
 /** Values in values: how deep a script's answer may be, as redis-server 7.0.15 counts it, and answers of commands. */
 import { describe, expect, test } from 'vitest';
-import { LoneNode } from '../support/lone-node.js';
+import { TestNode } from '../support/test-node.js';
 
 const TOO_DEEP = '-ERR reached lua stack limit\r\n';
 
 describe('a value that has itself in it is written to the depth of Redis', () => {
-  const run = (script: string): string => new LoneNode().connect().run('EVAL', script, '0');
+  const run = (script: string): string => new TestNode().connect().run('EVAL', script, '0');
 
   test.each([
     ['an array', 'local a = {} a[1] = {a} return a', '*1\r\n', 7995, 1],
@@ -26,13 +26,13 @@ describe('a value that has itself in it is written to the depth of Redis', () =>
 });
 
 test('each error in an answer counts', () => {
-  const client = new LoneNode().connect();
+  const client = new TestNode().connect();
   client.run('EVAL', "return {redis.error_reply('A x'), {redis.error_reply('B y')}, redis.error_reply('A z')}", '0');
   expect(client.run('INFO', 'errorstats')).toMatch(/errorstat_A:count=2\r\nerrorstat_B:count=1\r\n/);
 });
 
 test('a script whose answer cannot be written is over: the next one is a new one', () => {
-  const server = new LoneNode();
+  const server = new TestNode();
   const client = server.connect();
   const { out } = server.node;
   const { bulk } = out;
@@ -48,7 +48,7 @@ test('a nested answer finds room behind thousands of arguments', () => {
   const ask = (count: number): string => {
     const names = `local a = {} for i = 1, ${count} do a[i] = 'client|kill' end`;
     const script = `${names} redis.setresp(3) return redis.call('command', 'docs', unpack(a))`;
-    return new LoneNode().connect().run('EVAL', script, '0');
+    return new TestNode().connect().run('EVAL', script, '0');
   };
   const one = ask(1);
   expect(one).toContain('client|kill');

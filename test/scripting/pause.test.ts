@@ -1,14 +1,14 @@
 /** CLIENT PAUSE … WRITE, and scripts: those that say that they do not write go on. */
 import { expect, test } from 'vitest';
-import { LoneNode } from '../support/lone-node.js';
+import { TestNode } from '../support/test-node.js';
 
 const READER = '#!lua flags=no-writes\nreturn 7';
 const LIBRARY = `#!lua name=f
   redis.register_function{function_name='reader', callback=function() return 7 end, flags={'no-writes'}}
   redis.register_function('writer', function() return 7 end)`;
 
-function paused(): LoneNode {
-  const server = new LoneNode();
+function paused(): TestNode {
+  const server = new TestNode();
   const client = server.connect();
   client.run('FUNCTION', 'LOAD', LIBRARY);
   client.run('CLIENT', 'PAUSE', '1000', 'WRITE');
@@ -32,12 +32,12 @@ test.each([
   const server = paused();
   const client = server.connect();
   expect(client.run(command, program, '0')).toBe('');
-  server.pass(1500);
+  server.advance(1500);
   expect(client.take()).toBe(':7\r\n');
 });
 
 test('EVALSHA and EXEC go by what they run', () => {
-  const server = new LoneNode();
+  const server = new TestNode();
   const client = server.connect();
   client.run('CLIENT', 'PAUSE', '1000', 'WRITE');
   const digest = client.run('SCRIPT', 'LOAD', READER).split('\r\n')[1] ?? '';
@@ -48,6 +48,6 @@ test('EVALSHA and EXEC go by what they run', () => {
 });
 
 test('what only reads may tell replicas nothing either', () => {
-  const reply = new LoneNode().connect().run('EVAL_RO', "return redis.call('publish', 'c', 'm')", '0');
+  const reply = new TestNode().connect().run('EVAL_RO', "return redis.call('publish', 'c', 'm')", '0');
   expect(reply).toMatch(/^-ERR Write commands are not allowed from read-only scripts\. script: /);
 });

@@ -1,6 +1,6 @@
 /** What scripts answer, as redis-server 7.0.15 answered; and what they leave behind, by hand. */
 import { describe, expect, test } from 'vitest';
-import { LoneNode } from '../support/lone-node.js';
+import { TestNode } from '../support/test-node.js';
 import { playOnNode } from '../support/play-on-node.js';
 import { LONG } from '../support/tries.js';
 
@@ -12,7 +12,7 @@ playOnNode('script-integers');
 
 describe('a script in a transaction', () => {
   test('runs with it, and an error of its own ends nothing else', () => {
-    const client = new LoneNode().connect();
+    const client = new TestNode().connect();
     client.run('MULTI');
     client.run('EVAL', "redis.call('set','a',1) return redis.call('incr','a')", '0');
     client.run('EVAL', 'x', '0');
@@ -22,7 +22,7 @@ describe('a script in a transaction', () => {
 });
 
 test('monitors are told of a script before its commands, and of one that is no program', () => {
-  const server = new LoneNode();
+  const server = new TestNode();
   const [monitor, client] = [server.connect(), server.connect()];
   monitor.run('MONITOR');
   client.run('EVAL', "return redis.call('ping')", '0');
@@ -36,7 +36,7 @@ test('monitors are told of a script before its commands, and of one that is no p
 });
 
 test('a digest is found in capitals, and in nothing else that looks alike', () => {
-  const client = new LoneNode().connect();
+  const client = new TestNode().connect();
   const digest = client.run('SCRIPT', 'LOAD', 'return 1').split('\r\n')[1] ?? '';
   const looksAlike = (text: string): string => String.fromCharCode(...Buffer.from(text, 'latin1').map((c) => c & ~32));
   expect(client.run('EVALSHA', digest.toUpperCase(), '0')).toBe(':1\r\n');
@@ -53,14 +53,14 @@ test.each([
   ["''", 'table'],
   ['_G', 'table'],
 ])('a script leaves nothing for the next one in the metatable of %s', (shared, type) => {
-  const client = new LoneNode().connect();
+  const client = new TestNode().connect();
   expect(client.run('EVAL', `return type(getmetatable(${shared}))`, '0')).toContain(`\r\n${type}\r\n`);
   expect(client.run('EVAL', `getmetatable(${shared}).x = 1`, '0')).toMatch(/^-ERR /);
   expect(client.run('EVAL', `rawset(getmetatable(${shared}), 'x', 1)`, '0')).toMatch(/^-ERR /);
 });
 
 test('a script gets the keys and arguments of its own call, whatever the one before made of its tables', () => {
-  const client = new LoneNode().connect();
+  const client = new TestNode().connect();
   const tell =
     'local t = {#KEYS, #ARGV, getmetatable(KEYS) and 1 or 0, KEYS.x or 0} ' +
     'for _, list in pairs({KEYS, ARGV}) do for _, v in pairs(list) do t[#t + 1] = v end end ' +
@@ -88,11 +88,11 @@ test('a script gets the keys and arguments of its own call, whatever the one bef
 });
 
 test('random numbers go on from script to function, and through a flush', () => {
-  const client = new LoneNode().connect();
+  const client = new TestNode().connect();
   const draw = 'return {math.random(100),math.random(100)}';
   client.run('FUNCTION', 'LOAD', `#!lua name=l\nredis.register_function('f', function() ${draw} end)`);
   const drawn = [client.run('EVAL', draw, '0'), client.run('FCALL', 'f', '0')];
-  client.say('SCRIPT FLUSH');
+  client.cmd('SCRIPT FLUSH');
   drawn.push(client.run('EVAL', draw, '0'));
   expect(drawn).toEqual(['*2\r\n:40\r\n:85\r\n', '*2\r\n:36\r\n:45\r\n', '*2\r\n:32\r\n:89\r\n']);
 });
@@ -105,12 +105,12 @@ test.each([
   ["return {verbatim_string = {string = 'a'}}",         '*0\r\n'],
   ["return {set = {a = 1}, big_number = '7'}",          '$1\r\n7\r\n'],
 ])('%s', (script, answer) => {
-  expect(new LoneNode().connect().run('EVAL', script, '0')).toContain(answer);
+  expect(new TestNode().connect().run('EVAL', script, '0')).toContain(answer);
 });
 
 test('the format of a verbatim text has three letters, whatever a script gives', () => {
-  const client = new LoneNode().connect();
-  client.say('HELLO 3');
+  const client = new TestNode().connect();
+  client.cmd('HELLO 3');
   const formats = ["'txt'", "'10'", "'markdown'", "'a\\0b'"];
   const replies = formats.map((format) =>
     client.run('EVAL', `return {verbatim_string = {string = 'x', format = ${format}}}`, '0'),
@@ -119,22 +119,22 @@ test('the format of a verbatim text has three letters, whatever a script gives',
 });
 
 test('an error counts unless its table says that it has been', () => {
-  const client = new LoneNode().connect();
+  const client = new TestNode().connect();
   for (const said of ['true', 'false', 'nil'])
     client.run('EVAL', `return {err = 'X y', ignore_error_stats_update = ${said}}`, '0');
-  expect(client.say('INFO errorstats')).toContain('errorstat_X:count=2');
+  expect(client.cmd('INFO errorstats')).toContain('errorstat_X:count=2');
 });
 
 test('an error of two lines is counted by its first word', () => {
-  const client = new LoneNode().connect();
+  const client = new TestNode().connect();
   client.run('EVAL', "error({err = 'x\\r\\ny'})", '0');
-  expect(client.say('INFO errorstats')).toContain('errorstat_x:count=1');
+  expect(client.cmd('INFO errorstats')).toContain('errorstat_x:count=1');
 });
 
 test('quick commands of a script share a look at the clock, a long one has its own', () => {
-  const server = new LoneNode();
+  const server = new TestNode();
   const client = server.connect();
-  server.host.lookMicros = 1000; // the clock counts who looks at it
+  server.host.clockReadMicros = 1000; // the clock counts who looks at it
   const looksAt = (script: string): number => {
     const before = server.host.nowMs;
     expect(client.run('EVAL', script, '1', 'k')).toBe('$-1\r\n');
@@ -146,7 +146,7 @@ test('quick commands of a script share a look at the clock, a long one has its o
 });
 
 describe('what differs', () => {
-  const ask = (...words: string[]): string => new LoneNode().connect().run(...words);
+  const ask = (...words: string[]): string => new TestNode().connect().run(...words);
 
   test('there is no debugger', () => {
     expect(ask('SCRIPT', 'DEBUG', 'yes')).toBe('-ERR This server has no debugger for scripts\r\n');
@@ -158,7 +158,7 @@ describe('what differs', () => {
   });
 
   test.runIf(LONG)('a script that wants too much hears "not enough memory", and the next one runs', () => {
-    const client = new LoneNode().connect();
+    const client = new TestNode().connect();
     expect(client.run('EVAL', "local s = 'x' while true do s = s .. s end", '0')).toContain('not enough memory');
     expect(client.run('EVAL', 'return 1', '0')).toBe(':1\r\n');
   });
@@ -183,14 +183,14 @@ describe('what differs', () => {
   });
 
   test('a text that is too long is refused before it is made', () => {
-    const client = new LoneNode().connect();
+    const client = new TestNode().connect();
     expect(client.run('EVAL', "return string.rep('x', 1e9)", '0')).toContain('not enough memory');
     expect(client.run('EVAL', "return string.rep('1234567890', 2^31 - 1)", '0')).toContain('not enough memory');
     expect(client.run('EVAL', "return #string.rep('x', 1e7)", '0')).toBe(':10000000\r\n');
   });
 
   test('a script that uses up the stack of the process in C gets an error, and the next one runs', () => {
-    const client = new LoneNode().connect();
+    const client = new TestNode().connect();
     const explode = "return string.find(string.rep('a', 300000), string.rep('a?', 300000))";
     expect(client.run('EVAL', explode, '0')).toContain('stack');
     expect(client.run('EVAL', 'return 1', '0')).toBe(':1\r\n');
@@ -199,7 +199,7 @@ describe('what differs', () => {
 
 describe('lua-enable-deprecated-api', () => {
   const NOT_YOURS = "'setfenv' cannot change environment of given object";
-  const server = new LoneNode('lua-enable-deprecated-api yes');
+  const server = new TestNode('lua-enable-deprecated-api yes');
 
   // As redis-server answered, but for the last two: a proxy shows no metatable, and nobody changes what all share.
   // biome-ignore format: a table
@@ -217,14 +217,14 @@ describe('lua-enable-deprecated-api', () => {
   ])('%s', (script, answer) => expect(server.connect().run('EVAL', script, '0')).toContain(answer));
 
   test('without it these names are not there', () => {
-    const client = new LoneNode().connect();
+    const client = new TestNode().connect();
     for (const name of ['newproxy', 'getfenv', 'setfenv'])
       expect(client.run('EVAL', `return ${name}`, '0')).toContain(`nonexistent global variable '${name}'`);
   });
 });
 
 test('a script that declares nothing against it is refused where memory is full, as a command is', () => {
-  const client = new LoneNode('maxmemory 1').connect();
+  const client = new TestNode('maxmemory 1').connect();
   expect(client.run('EVAL', "#!lua\nreturn redis.call('set', 'a', 1)", '0')).toBe(
     "-OOM command not allowed when used memory > 'maxmemory'.\r\n",
   );
@@ -233,7 +233,7 @@ test('a script that declares nothing against it is refused where memory is full,
 test.each(['noeviction', 'allkeys-random'])(
   '%s: memory that runs full amid an EXEC is nothing to its scripts',
   (policy) => {
-    const client = new LoneNode('maxmemory 8mb', `maxmemory-policy ${policy}`).connect();
+    const client = new TestNode('maxmemory 8mb', `maxmemory-policy ${policy}`).connect();
     client.run('MULTI');
     client.run('SETRANGE', 'big', '9999999', 'x');
     client.run('EVAL', "redis.call('set', 'a', 1) return redis.call('strlen', 'big')", '0');

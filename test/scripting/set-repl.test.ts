@@ -3,10 +3,10 @@
  * in database 0 before, and after each script a SET there shows what they have selected.
  */
 import { expect, test } from 'vitest';
-import { LoneNode } from '../support/lone-node.js';
+import { TestNode } from '../support/test-node.js';
 import { linesOf } from '../support/stream-text.js';
 
-function sinkFor(server: LoneNode, name: 'stream' | 'log'): () => string {
+function sinkFor(server: TestNode, name: 'stream' | 'log'): () => string {
   let bytes = Buffer.alloc(0);
   server.node.dispatcher.propagation.setSink(name, {
     append: (more, from, to) => {
@@ -57,14 +57,14 @@ const CASES: [script: string, stream: string, log: string][] = [
 ];
 
 test.each(CASES)('%s', (script, stream, log) => {
-  const server = new LoneNode();
+  const server = new TestNode();
   const client = server.connect();
   const told = { stream: sinkFor(server, 'stream'), log: sinkFor(server, 'log') };
-  client.say('SET x 0');
+  client.cmd('SET x 0');
   told.stream();
   told.log();
   const words = script.split(' ').map((word) => WORDS[word]);
   expect(client.run('EVAL', words.join(' '), '0')).toBe('$-1\r\n');
-  client.say('SET x 1');
+  client.cmd('SET x 1');
   expect({ stream: told.stream(), log: told.log() }).toEqual({ stream, log });
 });

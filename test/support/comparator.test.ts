@@ -154,7 +154,7 @@ describe('earlier requests', () => {
   });
 });
 
-describe('deliberate differences in stories of several clients', () => {
+describe('deliberate differences in multi-client scenarios', () => {
   test('only the counter of a propagated XGROUP SETID is masked', () => {
     const masked = (id: string, read: number) => withoutLag(bulks(`XGROUP SETID k g ${id} ENTRIESREAD ${read}`));
     expect(masked('1-1', 1)).toEqual(masked('1-1', 2));
@@ -185,6 +185,6 @@ test.each([
   ['PTTL k',       ':100000',        '$100000',        false],
   ['INCR k',       ':100000',        ':100001',        false],
   ['SET k v EX 9', '$1700000000000', '$1700000009000', false],
-])('in a story, %s may reply %s or %s: %s', (request, theirs, ours, isClose) => {
+])('in a scenario, %s may reply %s or %s: %s', (request, theirs, ours, isClose) => {
   expect(areClose(theirs, ours, spanToleranceOf(request))).toBe(isClose);
 });

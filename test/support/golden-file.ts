@@ -1,23 +1,23 @@
 /**
- * Golden files of commands: what a client sends, line by line, and under each line what Redis 7.0.15 answers.
+ * Parses golden files of commands. Each command is followed by the reply of Redis 7.0.15.
  *
- *   ## SET with options               a case: starts on an empty server, is one test
+ *   ## SET with options               a test case, which starts on an empty server
  *   # why this is odd                 a comment
- *   SET k v NX                        a command, quoted as inline requests are
- *     +OK                             the reply, two blanks in; each line stands for what it says and CRLF
- *   ~ KEYS *                          the elements of the reply come in any order      (~2: in any order of pairs)
- *   ? RANDOMKEY                       runs, but the reply depends on chance or the clock: not compared
- *   @resp 3                           from here on in RESP3
- *   @wait 20                          so many ms pass
- *   @config list-max-ziplist-size 4   CONFIG SET, for this case
+ *   SET k v NX                        an inline command
+ *     +OK                             the reply, indented by two spaces; each line ends in CRLF
+ *   ~ KEYS *                          the reply's elements may be in any order (~2: pairs in any order)
+ *   ? RANDOMKEY                       the reply is random or depends on the clock, and is not compared
+ *   @resp 3                           switches to RESP3
+ *   @wait 20                          advances the clock by 20 ms
+ *   @config list-max-ziplist-size 4   CONFIG SET, for this case only
  *
- * In a reply a backslash, and what does not print, is written \xNN. One writes the commands; the replies come from
- * `node test/golden/record.mjs <group>`, which needs a redis-server. The tests need none.
+ * In replies, backslashes and unprintable bytes are written as \xNN. Write the commands by hand, then record the
+ * replies with `node test/golden/record.mjs <group>`. Only recording needs redis-server.
  */
 import { readFileSync } from 'node:fs';
 import { splitArguments } from '../../src/base/quoting.js';
 
-/** How a reply is compared: as it is, as a bag of elements or of pairs, or not at all. */
+/** How a reply is compared: exactly, as a multiset (bag) of elements or of pairs, or not at all. */
 export type Comparison = 'exact' | 'bag' | 'bag of pairs' | 'none';
 
 export type GoldenStep =
@@ -50,7 +50,7 @@ export function parseGolden(text: string): GoldenCase[] {
 }
 
 function addReplyLine(step: GoldenStep | undefined, line: string): void {
-  if (step?.kind !== 'command') throw new Error(`a reply to nothing: ${line}`);
+  if (step?.kind !== 'command') throw new Error(`A reply without a command: ${line}`);
   const bytes = line.replace(/\\x([0-9a-f]{2})/g, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
   step.reply = Buffer.concat([step.reply, Buffer.from(`${bytes}\r\n`, 'latin1')]);
 }

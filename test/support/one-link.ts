@@ -1,24 +1,22 @@
-/**
- * A replica whose primary is the test: one link, and what the replica says on it.
- */
+/** A replica with a single replication link, on which the test plays the primary. */
 import type { ByteLink, LinkEvents, StreamAddress } from '../../src/base/host.js';
 import type { Node } from '../../src/node/node.js';
-import { nodeOn, TestHost } from './lone-node.js';
+import { nodeOn, TestHost } from './test-node.js';
 
-/** A host with one link, whose other end is the test. */
+/** A host with one outbound link, whose remote end is the test. */
 export class OneLinkHost extends TestHost {
   events: LinkEvents | null = null;
-  said = '';
-  /** Nobody reads at this end. */
+  sent = '';
+  /** True while the replica has paused reading. */
   isPaused = false;
-  private turnsOver: (() => void)[] = [];
-  /** In a test that counts turns, `turnIsOver` ends one; else each event is a turn. */
-  countsTurns = false;
+  private deferred: (() => void)[] = [];
+  /** If true, an event-loop iteration ends only when the test calls `endIteration`. */
+  hasManualIterations = false;
 
   override connect(_address: StreamAddress, events: LinkEvents): ByteLink {
     this.events = events;
     return {
-      write: (bytes) => void (this.said += Buffer.from(bytes).toString('latin1')),
+      write: (bytes) => void (this.sent += Buffer.from(bytes).toString('latin1')),
       queuedBytes: () => 0,
       close: () => {},
       pauseReading: () => (this.isPaused = true),
@@ -31,25 +29,25 @@ export class OneLinkHost extends TestHost {
   }
 
   override endOfIteration(run: () => void): void {
-    if (this.countsTurns) this.turnsOver.push(run);
+    if (this.hasManualIterations) this.deferred.push(run);
     else super.endOfIteration(run);
   }
 
-  turnIsOver(): void {
-    for (const run of this.turnsOver.splice(0)) run();
+  endIteration(): void {
+    for (const run of this.deferred.splice(0)) run();
   }
 
-  hear(text: string): void {
+  receive(text: string): void {
     this.events?.onBytes(Buffer.from(text, 'latin1'));
   }
 }
 
-/** A node that has connected to its primary, and waits for its first word. */
-export function following(...conf: readonly string[]): { host: OneLinkHost; node: Node } {
+/** Creates a replica that has connected to its primary and waits for the first reply. */
+export function connectedReplica(...conf: readonly string[]): { host: OneLinkHost; node: Node } {
   const host = new OneLinkHost();
   const node = nodeOn(host, ['replicaof 10.0.0.1 6379', 'save ""', ...conf]);
   node.start();
-  host.pass(2000);
+  host.advance(2000);
   host.events?.onUp();
   return { host, node };
 }

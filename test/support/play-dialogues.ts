@@ -1,14 +1,14 @@
 /**
- * Plays a file of dialogues against a whole node: one test a case, one expectation a line.
+ * Replays a dialogue file against a complete node. Each case is one test, and each step is one assertion.
  *
  *   playDialogues('pubsub');
  */
 import { describe, expect, test } from 'vitest';
 import { type Dialogue, type DialogueStep, readDialogues } from './dialogue-file.js';
-import { LoneNode, type TestConnection } from './lone-node.js';
+import { TestNode, type TestConnection } from './test-node.js';
 
 export function playDialogues(group: string): void {
-  describe(`as Redis speaks with several clients: ${group}`, () => {
+  describe(`multi-client output matches Redis: ${group}`, () => {
     test.each(readDialogues(group).map((dialogue) => [dialogue.title, dialogue] as const))('%s', (_, dialogue) => {
       play(dialogue);
     });
@@ -16,14 +16,14 @@ export function playDialogues(group: string): void {
 }
 
 function play(dialogue: Dialogue): void {
-  const server = new LoneNode('save ""', 'enable-debug-command yes');
+  const server = new TestNode('save ""', 'enable-debug-command yes');
   const admin = server.connect();
   const clients = new Map<string, TestConnection>();
   const ids = new Map<string, string>();
-  const clientOf = (who: string): TestConnection => {
-    let client = clients.get(who);
-    if (client === undefined) clients.set(who, (client = server.connect()));
-    if (!ids.has(who)) ids.set(who, String(client.client?.id));
+  const clientOf = (clientName: string): TestConnection => {
+    let client = clients.get(clientName);
+    if (client === undefined) clients.set(clientName, (client = server.connect()));
+    if (!ids.has(clientName)) ids.set(clientName, String(client.client?.id));
     return client;
   };
   const withId = (arg: Buffer): Buffer | string => {
@@ -33,32 +33,32 @@ function play(dialogue: Dialogue): void {
     return ids.get(name) ?? arg;
   };
   for (const step of dialogue.steps) {
-    if (step.kind === 'wait') server.pass(step.ms);
+    if (step.kind === 'wait') server.advance(step.ms);
     else if (step.kind === 'config') expect(admin.run('CONFIG', 'SET', step.name, step.value)).toBe('+OK\r\n');
-    else if (step.kind === 'resp') clientOf(step.who).run('HELLO', step.version);
-    else if (step.kind === 'leave') leave(server, clients, step.who);
-    else clientOf(step.who).tell(step.args.map(withId));
-    for (const [who, text] of step.heard)
-      step.heard.set(
-        who,
+    else if (step.kind === 'resp') clientOf(step.clientName).run('HELLO', step.version);
+    else if (step.kind === 'leave') leave(server, clients, step.clientName);
+    else clientOf(step.clientName).sendCommand(step.args.map(withId));
+    for (const [clientName, text] of step.output)
+      step.output.set(
+        clientName,
         text.replace(/\{([A-Z])\}/g, (all, name: string) => ids.get(name) ?? all),
       );
     compare(step, clients);
   }
 }
 
-function leave(server: LoneNode, clients: Map<string, TestConnection>, who: string): void {
-  clients.get(who)?.close();
-  clients.delete(who);
-  server.host.finishTurn();
+function leave(server: TestNode, clients: Map<string, TestConnection>, clientName: string): void {
+  clients.get(clientName)?.close();
+  clients.delete(clientName);
+  server.host.finishIteration();
 }
 
 function compare(step: DialogueStep, clients: Map<string, TestConnection>): void {
-  const heard = new Map<string, string>();
-  for (const [who, client] of clients) {
+  const output = new Map<string, string>();
+  for (const [clientName, client] of clients) {
     const text = client.take() + (client.open ? '' : '(closed)\r\n');
-    if (text !== '') heard.set(who, text);
-    if (!client.open) clients.delete(who);
+    if (text !== '') output.set(clientName, text);
+    if (!client.open) clients.delete(clientName);
   }
-  expect(Object.fromEntries(heard), `line ${step.line}: ${step.text}`).toEqual(Object.fromEntries(step.heard));
+  expect(Object.fromEntries(output), `line ${step.line}: ${step.text}`).toEqual(Object.fromEntries(step.output));
 }

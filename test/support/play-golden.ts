@@ -1,15 +1,15 @@
 /**
- * Plays a golden file against the handlers: one test a case, one expectation a command.
+ * Replays a golden file against the command handlers. Each case is one test, and each command is one assertion.
  *
  *   playGolden('strings');
  */
 import { describe, expect, test } from 'vitest';
 import { type Reply, ReplyReader } from '../../src/resp/reply-reader.js';
-import { Commander } from './commander.js';
+import { CommandRunner } from './command-runner.js';
 import { type Comparison, type GoldenCase, type GoldenStep, readGolden } from './golden-file.js';
 
 export function playGolden(group: string): void {
-  describe(`as Redis answers: ${group}`, () => {
+  describe(`replies match Redis: ${group}`, () => {
     test.each(readGolden(group).map((golden) => [golden.title, golden] as const))('%s', (_, golden) => {
       playCase(golden);
     });
@@ -17,25 +17,25 @@ export function playGolden(group: string): void {
 }
 
 function playCase(golden: GoldenCase): void {
-  const server = new Commander();
+  const server = new CommandRunner();
   for (const step of golden.steps) playStep(server, step);
 }
 
-function playStep(server: Commander, step: GoldenStep): void {
+function playStep(server: CommandRunner, step: GoldenStep): void {
   if (step.kind === 'resp') server.session.resp = step.version;
   else if (step.kind === 'wait') server.now += step.ms;
   else if (step.kind === 'config') configure(server, step.name, step.value);
   else {
     const reply = server.runBytes(step.args);
     if (step.compare === 'none') return;
-    const said = `line ${step.line}: ${step.text}`;
-    expect(printed(reply, step.compare), said).toEqual(printed(step.reply, step.compare));
+    const label = `line ${step.line}: ${step.text}`;
+    expect(normalizeReply(reply, step.compare), label).toEqual(normalizeReply(step.reply, step.compare));
   }
 }
 
-/** A directive of redis.conf, as far as the engine reads it. */
-function configure({ engine, settings }: Commander, name: string, value: string): void {
-  if (name === 'sanitize-dump-payload') return; // always
+/** Applies a directive directly to the engine. */
+function configure({ engine, settings }: CommandRunner, name: string, value: string): void {
+  if (name === 'sanitize-dump-payload') return; // sextet always validates payloads
   const field = name.replace(/-([a-z])/g, (_, letter: string) => letter.toUpperCase());
   if (field in engine.values.limits) Object.assign(engine.values.limits, { [field]: Number(value) });
   else if (name === 'rdbcompression') settings.rdbcompression = value === 'yes';
@@ -43,11 +43,11 @@ function configure({ engine, settings }: Commander, name: string, value: string)
   else if (name === 'maxmemory-policy') {
     engine.usage = value.endsWith('lfu') ? 'lfu' : 'lru';
     engine.setClock(engine.now);
-  } else throw new Error(`the engine has no ${name}`);
+  } else throw new Error(`The engine does not support the directive ${name}`);
 }
 
-/** Bytes as one string, or as the sorted elements of an array of strings. */
-export function printed(bytes: Buffer, compare: Comparison): string | string[] {
+/** Normalizes a reply for comparison: a string, or the sorted elements if the order does not matter. */
+export function normalizeReply(bytes: Buffer, compare: Comparison): string | string[] {
   const text = bytes.toString('latin1');
   if (compare === 'exact' || !'*~%'.includes(text.charAt(0))) return text;
   const elements = elementsOf(bytes);
@@ -65,11 +65,11 @@ function elementsOf(bytes: Buffer): string[] {
   });
   reader.feed(asResp2(bytes));
   const [reply] = replies;
-  if (!Array.isArray(reply)) throw new Error('no array');
+  if (!Array.isArray(reply)) throw new Error('Expected an array reply');
   return reply.map((element) => (Buffer.isBuffer(element) ? element.toString('latin1') : JSON.stringify(element)));
 }
 
-/** Sets and maps of RESP3 as arrays: only their outermost header is of another kind. */
+/** Converts a RESP3 set or map to an array by rewriting its outermost header. */
 function asResp2(bytes: Buffer): Buffer {
   const text = bytes.toString('latin1');
   const end = text.indexOf('\r\n');

@@ -1,15 +1,15 @@
 /**
- * Plays a golden file against a whole node: dispatcher, clients and configuration included.
+ * Replays a golden file against a complete node, including the dispatcher, clients and configuration.
  *
  *   playOnNode('server');
  */
 import { describe, expect, test } from 'vitest';
 import { type GoldenCase, readGolden } from './golden-file.js';
-import { LoneNode } from './lone-node.js';
-import { printed } from './play-golden.js';
+import { TestNode } from './test-node.js';
+import { normalizeReply } from './play-golden.js';
 
 export function playOnNode(group: string): void {
-  describe(`as Redis answers: ${group}`, () => {
+  describe(`replies match Redis: ${group}`, () => {
     test.each(readGolden(group).map((golden) => [golden.title, golden] as const))('%s', (_, golden) => {
       playCase(golden);
     });
@@ -17,17 +17,17 @@ export function playOnNode(group: string): void {
 }
 
 function playCase(golden: GoldenCase): void {
-  const server = new LoneNode('save ""', 'enable-debug-command yes');
+  const server = new TestNode('save ""', 'enable-debug-command yes');
   const client = server.connect();
   for (const step of golden.steps) {
     if (step.kind === 'resp') client.run('HELLO', `${step.version}`);
-    else if (step.kind === 'wait') server.pass(step.ms);
+    else if (step.kind === 'wait') server.advance(step.ms);
     else if (step.kind === 'config') expect(client.run('CONFIG', 'SET', step.name, step.value)).toBe('+OK\r\n');
     else {
       const reply = client.runBytes(step.args);
-      const said = `line ${step.line}: ${step.text}`;
+      const label = `line ${step.line}: ${step.text}`;
       if (step.compare !== 'none')
-        expect(printed(reply, step.compare), said).toEqual(printed(step.reply, step.compare));
+        expect(normalizeReply(reply, step.compare), label).toEqual(normalizeReply(step.reply, step.compare));
     }
   }
 }

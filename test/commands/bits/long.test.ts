@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { wasmKernel, CHUNK_BYTES, jsKernel } from '../../../src/commands/bits/kernel.js';
-import { Commander } from '../../support/commander.js';
+import { CommandRunner } from '../../support/command-runner.js';
 import { tries } from '../../support/tries.js';
 
 const OPERATIONS = { and: (a, b) => a & b, or: (a, b) => a | b, xor: (a, b) => a ^ b } as const satisfies Record<
@@ -26,7 +26,7 @@ function combined(operation: keyof typeof OPERATIONS, strings: readonly Uint8Arr
   return Buffer.from(Array.from({ length }, (_, i) => byteAt(i)));
 }
 
-function stored(server: Commander, key: string): Buffer {
+function stored(server: CommandRunner, key: string): Buffer {
   const reply = server.runBytes(['GET', key]);
   return reply.subarray(reply.indexOf('\n') + 1, -2);
 }
@@ -34,7 +34,7 @@ function stored(server: Commander, key: string): Buffer {
 test('BITCOUNT matches a bytewise count, with and without a range', () => {
   fc.assert(
     fc.property(aString, fc.nat(20), fc.nat(20), (bytes, start, tail) => {
-      const server = new Commander();
+      const server = new CommandRunner();
       server.run('SET', 'k', bytes);
       const range = bytes.subarray(start, bytes.length - tail);
       expect(server.run('BITCOUNT', 'k')).toBe(`:${onesOf(bytes)}\r\n`);
@@ -49,7 +49,7 @@ test('BITOP matches a bytewise result, even if the destination is a source', () 
   const operations = fc.constantFrom(...(Object.keys(OPERATIONS) as (keyof typeof OPERATIONS)[]));
   fc.assert(
     fc.property(operations, strings, fc.constantFrom('to', 'k0'), (operation, sources, to) => {
-      const server = new Commander();
+      const server = new CommandRunner();
       for (const [i, bytes] of sources.entries()) server.run('SET', `k${i}`, bytes);
       const expected = combined(operation, sources);
       const reply = server.run('BITOP', operation, to, ...sources.map((_, i) => `k${i}`), 'none');
@@ -62,7 +62,7 @@ test('BITOP matches a bytewise result, even if the destination is a source', () 
 });
 
 test('BITOP NOT inverts a string longer than one chunk', () => {
-  const server = new Commander();
+  const server = new CommandRunner();
   const bytes = Buffer.from(Array.from({ length: CHUNK_BYTES + 5 }, (_, i) => i & 255));
   server.run('SET', 'k', bytes);
   server.run('BITOP', 'NOT', 'to', 'k');

@@ -1,6 +1,6 @@
 /** CLIENT: golden replies from Redis, and interactions between several connections. */
 import { describe, expect, test } from 'vitest';
-import { LoneNode } from '../../support/lone-node.js';
+import { TestNode } from '../../support/test-node.js';
 import { playOnNode } from '../../support/play-on-node.js';
 
 playOnNode('client');
@@ -25,10 +25,10 @@ function splitOnce(field: string): [string, string] {
 
 describe('subcommands from Redis 7.2', () => {
   test('CLIENT SETINFO sets the library name and version, and RESET keeps them', () => {
-    const client = new LoneNode().connect();
+    const client = new TestNode().connect();
     const input = (line: string) => {
-      const reply = client.say(line);
-      return [reply, / (lib-name=.*)\n/.exec(client.say('CLIENT INFO'))?.[1]];
+      const reply = client.cmd(line);
+      return [reply, / (lib-name=.*)\n/.exec(client.cmd('CLIENT INFO'))?.[1]];
     };
     expect(input('CLIENT SETINFO LIB-NAME redis-py')).toEqual(['+OK\r\n', 'lib-name=redis-py lib-ver=']);
     expect(input('CLIENT SETINFO lib-ver 1.2.3')).toEqual(['+OK\r\n', 'lib-name=redis-py lib-ver=1.2.3']);
@@ -38,34 +38,34 @@ describe('subcommands from Redis 7.2', () => {
     expect(client.run('CLIENT', 'SETINFO', 'Lib-Name', 'a b')).toBe(
       '-ERR Lib-Name cannot contain spaces, newlines or special characters.\r\n',
     );
-    expect(client.say('CLIENT SETINFO badger x')).toBe("-ERR Unrecognized option 'badger'\r\n");
-    expect(client.say('CLIENT SETINFO lib-ver')).toMatch(/^-ERR wrong number of arguments for 'client\|setinfo'/);
+    expect(client.cmd('CLIENT SETINFO badger x')).toBe("-ERR Unrecognized option 'badger'\r\n");
+    expect(client.cmd('CLIENT SETINFO lib-ver')).toMatch(/^-ERR wrong number of arguments for 'client\|setinfo'/);
   });
 
   test.each(['allkeys-lru', 'allkeys-lfu'])(
     'CLIENT NO-TOUCH stops access updates under %s, except for TOUCH',
     (policy) => {
-      const server = new LoneNode(`maxmemory-policy ${policy}`, 'lfu-log-factor 0');
+      const server = new TestNode(`maxmemory-policy ${policy}`, 'lfu-log-factor 0');
       const [quiet, other] = [server.connect(), server.connect()];
-      const age = () => other.say(policy.endsWith('lru') ? 'OBJECT IDLETIME k' : 'OBJECT FREQ k');
-      quiet.say('SET k v');
-      server.pass(5000);
+      const age = () => other.cmd(policy.endsWith('lru') ? 'OBJECT IDLETIME k' : 'OBJECT FREQ k');
+      quiet.cmd('SET k v');
+      server.advance(5000);
       const before = age();
-      expect([quiet.say('CLIENT NO-TOUCH maybe'), quiet.say('CLIENT NO-TOUCH on')]).toEqual([
+      expect([quiet.cmd('CLIENT NO-TOUCH maybe'), quiet.cmd('CLIENT NO-TOUCH on')]).toEqual([
         '-ERR syntax error\r\n',
         '+OK\r\n',
       ]);
-      expect(quiet.say('CLIENT INFO')).toContain(' flags=T ');
-      quiet.say('GET k');
+      expect(quiet.cmd('CLIENT INFO')).toContain(' flags=T ');
+      quiet.cmd('GET k');
       expect(age()).toBe(before);
-      quiet.say('TOUCH k');
+      quiet.cmd('TOUCH k');
       const touched = age();
       expect(touched).not.toBe(before);
-      quiet.say('GET k');
+      quiet.cmd('GET k');
       expect(age()).toBe(touched);
-      server.pass(5000);
-      quiet.say('CLIENT NO-TOUCH off');
-      quiet.say('GET k');
+      server.advance(5000);
+      quiet.cmd('CLIENT NO-TOUCH off');
+      quiet.cmd('GET k');
       expect(age()).toBe(policy.endsWith('lru') ? ':0\r\n' : ':7\r\n');
     },
   );
@@ -73,8 +73,8 @@ describe('subcommands from Redis 7.2', () => {
 
 describe('CLIENT LIST', () => {
   test('reports the fields of 7.0.15 in order, then those of CLIENT SETINFO', () => {
-    const client = new LoneNode().connect();
-    const [line] = linesOf(client.say('CLIENT LIST'));
+    const client = new TestNode().connect();
+    const [line] = linesOf(client.cmd('CLIENT LIST'));
     expect([...(line?.keys() ?? [])].join(' ')).toBe(FIELDS);
     expect(Object.fromEntries(line ?? [])).toMatchObject({
       id: '1',
@@ -93,20 +93,20 @@ describe('CLIENT LIST', () => {
   });
 
   test('lists clients in connection order, or in argument order with ID', () => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const clients = [server.connect(), server.connect(), server.connect()];
-    const ids = (line: string): (string | undefined)[] => linesOf(clients[0]?.say(line) ?? '').map((l) => l.get('id'));
+    const ids = (line: string): (string | undefined)[] => linesOf(clients[0]?.cmd(line) ?? '').map((l) => l.get('id'));
     expect(ids('CLIENT LIST')).toEqual(['1', '2', '3']);
     expect(ids('CLIENT LIST TYPE normal')).toEqual(['1', '2', '3']);
     expect(ids('CLIENT LIST ID 3 99 1')).toEqual(['3', '1']);
   });
 
   test("reports each client's name, age, database, transaction and protocol", () => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const [watcher, other] = [server.connect(), server.connect()];
-    for (const line of ['HELLO 3 SETNAME me', 'SELECT 4', 'WATCH k', 'MULTI', 'PING']) watcher.say(line);
-    server.pass(3500);
-    const [line] = linesOf(other.say('CLIENT LIST ID 1'));
+    for (const line of ['HELLO 3 SETNAME me', 'SELECT 4', 'WATCH k', 'MULTI', 'PING']) watcher.cmd(line);
+    server.advance(3500);
+    const [line] = linesOf(other.cmd('CLIENT LIST ID 1'));
     expect(Object.fromEntries(line ?? [])).toMatchObject({
       name: 'me',
       age: '3',
@@ -119,10 +119,10 @@ describe('CLIENT LIST', () => {
   });
 
   test('shows a client as inside MULTI until its EXEC has finished', () => {
-    const client = new LoneNode().connect();
-    for (const line of ['WATCH k', 'MULTI', 'SET k v', 'CLIENT INFO']) client.say(line);
-    expect(client.say('EXEC')).toMatch(/ flags=x .* multi=2 .* cmd=exec /);
-    expect(client.say('CLIENT INFO')).toMatch(/ flags=N .* multi=-1 .* multi-mem=0 /);
+    const client = new TestNode().connect();
+    for (const line of ['WATCH k', 'MULTI', 'SET k v', 'CLIENT INFO']) client.cmd(line);
+    expect(client.cmd('EXEC')).toMatch(/ flags=x .* multi=2 .* cmd=exec /);
+    expect(client.cmd('CLIENT INFO')).toMatch(/ flags=N .* multi=-1 .* multi-mem=0 /);
   });
 
   // biome-ignore format: a table
@@ -133,9 +133,9 @@ describe('CLIENT LIST', () => {
     [['CLIENT NO-EVICT on', 'CLIENT NO-EVICT off'], 'N'],
     [['CLIENT PAUSE 1000', 'PING'],        'b'],
   ])('after %j the flags are %s', (input, flags) => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const client = server.connect();
-    for (const line of input) client.say(line);
+    for (const line of input) client.cmd(line);
     const { node } = server;
     const request = { totalBytes: () => 0 };
     expect(node.clientsApi.lineOf(client.client!, request as never)).toContain(` flags=${flags} `);
@@ -144,19 +144,19 @@ describe('CLIENT LIST', () => {
 
 describe('CLIENT KILL', () => {
   test('replies to a client that kills itself', () => {
-    const client = new LoneNode().connect();
-    expect(client.say('CLIENT KILL 127.0.0.1:50000')).toBe('+OK\r\n');
+    const client = new TestNode().connect();
+    expect(client.cmd('CLIENT KILL 127.0.0.1:50000')).toBe('+OK\r\n');
     expect(client.open).toBe(false);
   });
 
   test('skips the caller unless SKIPME is no', () => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const [me, ...others] = [server.connect(), server.connect(), server.connect()] as const;
-    expect(me.say('CLIENT KILL TYPE normal')).toBe(':2\r\n');
+    expect(me.cmd('CLIENT KILL TYPE normal')).toBe(':2\r\n');
     expect([me, ...others].map(({ open }) => open)).toEqual([true, false, false]);
-    expect(linesOf(me.say('CLIENT LIST'))).toHaveLength(1);
+    expect(linesOf(me.cmd('CLIENT LIST'))).toHaveLength(1);
     server.connect();
-    expect(me.say('CLIENT KILL SKIPME no')).toBe(':2\r\n');
+    expect(me.cmd('CLIENT KILL SKIPME no')).toBe(':2\r\n');
     expect(me.open).toBe(false);
   });
 
@@ -172,36 +172,36 @@ describe('CLIENT KILL', () => {
     ['ID 1 SKIPME no',                             1],
     ['ID 2 ID 3',                                  1],
   ])('filter %s kills %i clients', (filter, count) => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const [me] = [server.connect(), server.connect(), server.connect()];
-    expect(me?.say(`CLIENT KILL ${filter}`)).toBe(`:${count}\r\n`);
+    expect(me?.cmd(`CLIENT KILL ${filter}`)).toBe(`:${count}\r\n`);
   });
 
   test('unwatches the keys of the killed client', () => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const [me, other] = [server.connect(), server.connect()];
-    other.say('WATCH k');
-    me.say('CLIENT KILL ID 2');
+    other.cmd('WATCH k');
+    me.cmd('CLIENT KILL ID 2');
     expect(server.node.watchedKeys.isEmpty).toBe(true);
   });
 });
 
 describe('CLIENT REPLY', () => {
   test('OFF suppresses all replies until ON', () => {
-    const client = new LoneNode().connect();
-    expect(client.say('CLIENT REPLY OFF') + client.say('PING') + client.say('NOSUCH')).toBe('');
-    expect(client.say('CLIENT REPLY SKIP') + client.say('PING')).toBe('');
-    expect(client.say('CLIENT REPLY ON')).toBe('+OK\r\n');
-    expect(client.say('PING')).toBe('+PONG\r\n');
+    const client = new TestNode().connect();
+    expect(client.cmd('CLIENT REPLY OFF') + client.cmd('PING') + client.cmd('NOSUCH')).toBe('');
+    expect(client.cmd('CLIENT REPLY SKIP') + client.cmd('PING')).toBe('');
+    expect(client.cmd('CLIENT REPLY ON')).toBe('+OK\r\n');
+    expect(client.cmd('PING')).toBe('+PONG\r\n');
   });
 
   test('SKIP suppresses the next reply only', () => {
-    const client = new LoneNode().connect();
-    expect(client.say('CLIENT REPLY SKIP') + client.say('PING')).toBe('');
-    expect(client.say('PING')).toBe('+PONG\r\n');
-    expect(client.say('CLIENT REPLY SKIP')).toBe('');
-    expect(client.say('CLIENT REPLY ON')).toBe('+OK\r\n');
-    expect(client.say('PING')).toBe('+PONG\r\n');
+    const client = new TestNode().connect();
+    expect(client.cmd('CLIENT REPLY SKIP') + client.cmd('PING')).toBe('');
+    expect(client.cmd('PING')).toBe('+PONG\r\n');
+    expect(client.cmd('CLIENT REPLY SKIP')).toBe('');
+    expect(client.cmd('CLIENT REPLY ON')).toBe('+OK\r\n');
+    expect(client.cmd('PING')).toBe('+PONG\r\n');
   });
 
   // As in 7.0.15, the array header and each element follow the reply mode in effect when they are written.
@@ -213,104 +213,104 @@ describe('CLIENT REPLY', () => {
     ['SKIP and SUBSCRIBE in EXEC', [], ['CLIENT REPLY SKIP', 'SUBSCRIBE c'], `*2\r\n${CONFIRMED}`],
     ['OFF and ON in EXEC', [], ['CLIENT REPLY OFF', 'PING 1', 'CLIENT REPLY ON'], '*3\r\n+OK\r\n+PONG\r\n'],
   ])('%s', (_, before, queued, received) => {
-    const client = new LoneNode().connect();
-    for (const input of [...before, 'MULTI', ...queued]) client.say(input);
-    expect(client.say('EXEC') + client.say('PING')).toBe(received);
+    const client = new TestNode().connect();
+    for (const input of [...before, 'MULTI', ...queued]) client.cmd(input);
+    expect(client.cmd('EXEC') + client.cmd('PING')).toBe(received);
   });
 });
 
 describe('CLIENT PAUSE', () => {
   test('postpones all commands and runs them in order when it ends', () => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const [a, b] = [server.connect(), server.connect()];
-    a.say('CLIENT PAUSE 500');
-    expect(b.say('SET k b') + a.say('SET k a') + b.say('GET k')).toBe('');
-    server.pass(400);
+    a.cmd('CLIENT PAUSE 500');
+    expect(b.cmd('SET k b') + a.cmd('SET k a') + b.cmd('GET k')).toBe('');
+    server.advance(400);
     expect(b.take()).toBe('');
-    server.pass(200);
+    server.advance(200);
     expect(b.take()).toBe('+OK\r\n$1\r\nb\r\n');
     expect(a.take()).toBe('+OK\r\n');
   });
 
   test('WRITE allows reads and postpones writes until CLIENT UNPAUSE', () => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const [a, b] = [server.connect(), server.connect()];
-    a.say('CLIENT PAUSE 100000 WRITE');
-    expect(b.say('GET k')).toBe('$-1\r\n');
-    expect(b.say('SET k')).toContain('wrong number of arguments');
-    expect(b.say('SET k v')).toBe('');
-    expect(a.say('CLIENT UNPAUSE')).toBe('+OK\r\n');
+    a.cmd('CLIENT PAUSE 100000 WRITE');
+    expect(b.cmd('GET k')).toBe('$-1\r\n');
+    expect(b.cmd('SET k')).toContain('wrong number of arguments');
+    expect(b.cmd('SET k v')).toBe('');
+    expect(a.cmd('CLIENT UNPAUSE')).toBe('+OK\r\n');
     expect(b.take()).toBe('+OK\r\n');
   });
 
   test('CLIENT UNPAUSE in a pipeline sends each reply to the right client', () => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const [a, b] = [server.connect(), server.connect()];
-    a.say('CLIENT PAUSE 100000 WRITE');
-    b.say('SET k v');
+    a.cmd('CLIENT PAUSE 100000 WRITE');
+    b.cmd('SET k v');
     a.send(Buffer.from('PING one\r\nCLIENT UNPAUSE\r\nPING two\r\n'));
     expect(a.take()).toBe('$3\r\none\r\n+OK\r\n$3\r\ntwo\r\n');
     expect(b.take()).toBe('+OK\r\n');
   });
 
   test('WRITE postpones the EXEC of a transaction that writes', () => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const [a, b, c] = [server.connect(), server.connect(), server.connect()];
-    for (const line of ['MULTI', 'SET k v']) b.say(line);
-    for (const line of ['MULTI', 'GET k']) c.say(line);
-    a.say('CLIENT PAUSE 100000 WRITE');
-    expect(c.say('EXEC')).toBe('*1\r\n$-1\r\n');
-    expect(b.say('EXEC')).toBe('');
-    a.say('CLIENT UNPAUSE');
+    for (const line of ['MULTI', 'SET k v']) b.cmd(line);
+    for (const line of ['MULTI', 'GET k']) c.cmd(line);
+    a.cmd('CLIENT PAUSE 100000 WRITE');
+    expect(c.cmd('EXEC')).toBe('*1\r\n$-1\r\n');
+    expect(b.cmd('EXEC')).toBe('');
+    a.cmd('CLIENT UNPAUSE');
     expect(b.take()).toBe('*1\r\n+OK\r\n');
   });
 
   test('a later, shorter pause does not shorten the current one', () => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const [a, b] = [server.connect(), server.connect()];
-    a.say('CLIENT PAUSE 500 WRITE');
-    a.say('CLIENT PAUSE 100 WRITE');
-    server.pass(300);
-    expect(b.say('SET k v')).toBe('');
-    server.pass(300);
+    a.cmd('CLIENT PAUSE 500 WRITE');
+    a.cmd('CLIENT PAUSE 100 WRITE');
+    server.advance(300);
+    expect(b.cmd('SET k v')).toBe('');
+    server.advance(300);
     expect(b.take()).toBe('+OK\r\n');
   });
 
   test('CLIENT UNPAUSE does not end the write pause of a failover', () => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const [a, b] = [server.connect(), server.connect()];
     server.node.writesPaused(1000);
-    a.say('CLIENT PAUSE 5000 WRITE');
-    b.say('SET k v');
-    a.say('CLIENT UNPAUSE');
+    a.cmd('CLIENT PAUSE 5000 WRITE');
+    b.cmd('SET k v');
+    a.cmd('CLIENT UNPAUSE');
     expect(b.take()).toBe('');
     server.node.writesResumed();
     expect(b.take()).toBe('');
-    server.host.finishTurn();
+    server.host.finishIteration();
     expect(b.take()).toBe('+OK\r\n');
   });
 
   test('keeps expired keys from being deleted', () => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const client = server.connect();
-    client.say('SET k v PX 50');
-    client.say('CLIENT PAUSE 1000 WRITE');
-    server.pass(200);
-    expect(client.say('GET k')).toBe('$-1\r\n');
-    expect(client.say('DBSIZE')).toBe(':1\r\n');
-    client.say('CLIENT UNPAUSE');
-    expect(client.say('GET k')).toBe('$-1\r\n');
-    expect(client.say('DBSIZE')).toBe(':0\r\n');
+    client.cmd('SET k v PX 50');
+    client.cmd('CLIENT PAUSE 1000 WRITE');
+    server.advance(200);
+    expect(client.cmd('GET k')).toBe('$-1\r\n');
+    expect(client.cmd('DBSIZE')).toBe(':1\r\n');
+    client.cmd('CLIENT UNPAUSE');
+    expect(client.cmd('GET k')).toBe('$-1\r\n');
+    expect(client.cmd('DBSIZE')).toBe(':0\r\n');
   });
 
   test('releases a postponed client that disconnects', () => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const [a, b] = [server.connect(), server.connect()];
-    a.say('CLIENT PAUSE 1000 WRITE');
-    b.say('SET k v');
+    a.cmd('CLIENT PAUSE 1000 WRITE');
+    b.cmd('SET k v');
     expect(server.node.checks.waitingCount).toBe(1);
     b.close();
-    server.host.finishTurn();
+    server.host.finishIteration();
     expect(server.node.checks.waitingCount).toBe(0);
   });
 });

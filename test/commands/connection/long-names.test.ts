@@ -1,6 +1,6 @@
 /** Arguments that must become JavaScript strings are rejected before conversion if they are too long. */
 import { describe, expect, test } from 'vitest';
-import { LoneNode } from '../../support/lone-node.js';
+import { TestNode } from '../../support/test-node.js';
 
 const LONG = Buffer.alloc((16 << 20) + 1, 'n');
 const REFUSED = '-ERR a name or an option is longer than 16 MiB\r\n';
@@ -16,22 +16,22 @@ describe('an argument longer than 16 MiB', () => {
     ['AUTH', 'default', LONG],
     ['INFO', LONG],
   ])('is rejected as a name in %s', (...request) => {
-    const client = new LoneNode().connect();
+    const client = new TestNode().connect();
     expect(client.run(...request)).toBe(REFUSED);
-    expect(client.say('PING')).toBe('+PONG\r\n');
+    expect(client.cmd('PING')).toBe('+PONG\r\n');
   });
 
   test('works as a key but triggers no keyspace event', () => {
-    const server = new LoneNode('notify-keyspace-events KEA');
+    const server = new TestNode('notify-keyspace-events KEA');
     const [client, listener] = [server.connect(), server.connect()];
-    listener.say('PSUBSCRIBE *');
+    listener.cmd('PSUBSCRIBE *');
     expect(client.run('SET', LONG, 'v')).toBe('+OK\r\n');
     expect(client.run('GET', LONG)).toBe('$1\r\nv\r\n');
     expect(listener.take()).toBe('');
   });
 
   test('is accepted as the message of PUBLISH and ECHO', () => {
-    const client = new LoneNode().connect();
+    const client = new TestNode().connect();
     expect(client.run('PUBLISH', 'channel', LONG)).toBe(':0\r\n');
     expect(client.run('ECHO', LONG)).toHaveLength(LONG.length + '$16777217\r\n\r\n'.length);
   });

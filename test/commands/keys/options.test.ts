@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { findKeys, KeyPositions } from '../../../src/commands/keys.js';
 import { RequestParser } from '../../../src/resp/reader.js';
-import { LoneNode } from '../../support/lone-node.js';
+import { TestNode } from '../../support/test-node.js';
 import { ALL } from '../full-table.js';
 
 function routedBy(line: string): string {
@@ -32,25 +32,25 @@ test.each([
   'GEORADIUS own 0 0 1 m STORE own STORE storedist ASC',
   'XREADGROUP COUNT 1 GROUP streams own STREAMS other >',
 ])('ACL checks the key that the handler really uses: %s', (line) => {
-  const client = new LoneNode().connect();
-  client.say('ACL SETUSER default resetkeys ~own ~ASC ~STREAMS');
-  expect(client.say(line)).toMatch(/^-NOPERM/);
+  const client = new TestNode().connect();
+  client.cmd('ACL SETUSER default resetkeys ~own ~ASC ~STREAMS');
+  expect(client.cmd(line)).toMatch(/^-NOPERM/);
 });
 
 test('SORT counts a hit or miss per key looked up and a change per element stored', () => {
-  const client = new LoneNode().connect();
-  for (const line of ['RPUSH l 1 2 3', 'SET w1 5', 'SORT l BY w* STORE d']) client.say(line);
-  expect(client.say('INFO')).toMatch(/since_last_save:7\r.*keyspace_hits:2\r\nkeyspace_misses:2\r/s);
+  const client = new TestNode().connect();
+  for (const line of ['RPUSH l 1 2 3', 'SET w1 5', 'SORT l BY w* STORE d']) client.cmd(line);
+  expect(client.cmd('INFO')).toMatch(/since_last_save:7\r.*keyspace_hits:2\r\nkeyspace_misses:2\r/s);
 });
 
 test('SORT ALPHA compares the bytes after a zero byte', () => {
-  const client = new LoneNode().connect();
+  const client = new TestNode().connect();
   client.run('RPUSH', 'l', 'a\0b', 'a\0a', 'B');
-  expect(client.say('SORT l ALPHA')).toBe('*3\r\n$1\r\nB\r\n$3\r\na\0a\r\n$3\r\na\0b\r\n');
+  expect(client.cmd('SORT l ALPHA')).toBe('*3\r\n$1\r\nB\r\n$3\r\na\0a\r\n$3\r\na\0b\r\n');
 });
 
 test('BITFIELD counts one change if all operations fail but the string grows', () => {
-  const client = new LoneNode().connect();
-  for (let i = 0; i < 2; i++) client.say('BITFIELD b OVERFLOW FAIL INCRBY u2 0 9 INCRBY u2 0 9');
-  expect(client.say('INFO persistence')).toContain('since_last_save:1\r');
+  const client = new TestNode().connect();
+  for (let i = 0; i < 2; i++) client.cmd('BITFIELD b OVERFLOW FAIL INCRBY u2 0 9 INCRBY u2 0 9');
+  expect(client.cmd('INFO persistence')).toContain('since_last_save:1\r');
 });

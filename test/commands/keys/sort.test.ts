@@ -1,7 +1,7 @@
 /** Compares SORT with Array's sort, on numbers of all sizes and on equal numbers in different notations. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { Commander } from '../../support/commander.js';
+import { CommandRunner } from '../../support/command-runner.js';
 import { tries } from '../../support/tries.js';
 
 const text = fc.oneof(
@@ -26,7 +26,7 @@ test('SORT orders a list correctly with DESC, LIMIT, ALPHA and STORE', () => {
   );
   fc.assert(
     fc.property(lists, (list) => {
-      const server = new Commander();
+      const server = new CommandRunner();
       server.run('RPUSH', 'list', ...list);
       const sorted = list.toSorted(byNumber);
       expect(wordsOf(server.run('SORT', 'list'))).toEqual(sorted);

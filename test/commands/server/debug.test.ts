@@ -1,16 +1,16 @@
 /** DEBUG: golden replies from Redis, and its effects on a node. */
 import { describe, expect, test } from 'vitest';
-import { LoneNode } from '../../support/lone-node.js';
+import { TestNode } from '../../support/test-node.js';
 import { playOnNode } from '../../support/play-on-node.js';
 
 playOnNode('debug');
 
-function testServer(): LoneNode {
-  return new LoneNode('enable-debug-command yes');
+function testServer(): TestNode {
+  return new TestNode('enable-debug-command yes');
 }
 
 test('DEBUG is rejected unless enable-debug-command allows it', () => {
-  const reply = new LoneNode().connect().say('DEBUG DIGEST');
+  const reply = new TestNode().connect().cmd('DEBUG DIGEST');
   expect(reply).toMatch(/^-ERR DEBUG command not allowed\. If the enable-debug-command option is set to "local"/);
 });
 
@@ -19,8 +19,8 @@ test('DEBUG SLEEP blocks the process', () => {
   const blocked: number[] = [];
   server.node.machine = { block: (ms) => blocked.push(ms), crash: () => {}, cleanUp: () => {}, exit: () => {} };
   const client = server.connect();
-  expect(client.say('DEBUG SLEEP 0.25')).toBe('+OK\r\n');
-  client.say('DEBUG SLEEP -1');
+  expect(client.cmd('DEBUG SLEEP 0.25')).toBe('+OK\r\n');
+  client.cmd('DEBUG SLEEP -1');
   expect(blocked).toEqual([250, 0]);
 });
 
@@ -34,32 +34,32 @@ test.each([['PANIC'], ['SEGFAULT'], ['ASSERT']])('DEBUG %s crashes the process',
   const server = testServer();
   const ends: string[] = [];
   server.node.machine = { block: () => {}, crash: (what) => ends.push(what), cleanUp: () => {}, exit: () => {} };
-  server.connect().say(`DEBUG ${how}`);
+  server.connect().cmd(`DEBUG ${how}`);
   expect(ends).toHaveLength(1);
 });
 
 test('DEBUG SET-ACTIVE-EXPIRE 0 stops background deletion of expired keys', () => {
   const server = testServer();
   const client = server.connect();
-  client.say('DEBUG SET-ACTIVE-EXPIRE 0');
-  client.say('SET k v PX 10');
-  server.pass(1000);
-  expect(client.say('DBSIZE')).toBe(':1\r\n');
-  client.say('DEBUG SET-ACTIVE-EXPIRE 1');
-  server.pass(1000);
-  expect(client.say('DBSIZE')).toBe(':0\r\n');
+  client.cmd('DEBUG SET-ACTIVE-EXPIRE 0');
+  client.cmd('SET k v PX 10');
+  server.advance(1000);
+  expect(client.cmd('DBSIZE')).toBe(':1\r\n');
+  client.cmd('DEBUG SET-ACTIVE-EXPIRE 1');
+  server.advance(1000);
+  expect(client.cmd('DBSIZE')).toBe(':0\r\n');
 });
 
 test('DEBUG PAUSE-CRON stops periodic tasks such as active expiry', () => {
   const server = testServer();
   const client = server.connect();
-  client.say('DEBUG PAUSE-CRON 1');
-  client.say('SET k v PX 10');
-  server.pass(1000);
-  expect(client.say('DBSIZE')).toBe(':1\r\n');
-  client.say('DEBUG PAUSE-CRON 0');
-  server.pass(1000);
-  expect(client.say('DBSIZE')).toBe(':0\r\n');
+  client.cmd('DEBUG PAUSE-CRON 1');
+  client.cmd('SET k v PX 10');
+  server.advance(1000);
+  expect(client.cmd('DBSIZE')).toBe(':1\r\n');
+  client.cmd('DEBUG PAUSE-CRON 0');
+  server.advance(1000);
+  expect(client.cmd('DBSIZE')).toBe(':0\r\n');
 });
 
 describe('DEBUG OBJECT', () => {
@@ -75,25 +75,25 @@ describe('DEBUG OBJECT', () => {
     ['ZADD k 1 a',       / encoding:listpack serializedlength:13 /],
   ])('describes the value after %s', (setup, line) => {
     const client = testServer().connect();
-    client.say(setup);
-    expect(client.say('DEBUG OBJECT k')).toMatch(line);
+    client.cmd(setup);
+    expect(client.cmd('DEBUG OBJECT k')).toMatch(line);
   });
 
   test('reports the same address after INCR', () => {
     const client = testServer().connect();
-    client.say('SET k 20000');
-    const before = client.say('DEBUG OBJECT k').split(' ')[1];
-    client.say('INCR k');
-    expect(client.say('DEBUG OBJECT k').split(' ')[1]).toBe(before);
+    client.cmd('SET k 20000');
+    const before = client.cmd('DEBUG OBJECT k').split(' ')[1];
+    client.cmd('INCR k');
+    expect(client.cmd('DEBUG OBJECT k').split(' ')[1]).toBe(before);
   });
 });
 
 describe('DEBUG HTSTATS', () => {
   test('sums the tables of all slots', () => {
     const client = testServer().connect();
-    client.say('DEBUG POPULATE 1000');
-    client.say('EXPIRE key:7 100');
-    const text = client.say('DEBUG HTSTATS 0');
+    client.cmd('DEBUG POPULATE 1000');
+    client.cmd('EXPIRE key:7 100');
+    const text = client.cmd('DEBUG HTSTATS 0');
     const [, dictionary = '', expires = ''] = text.split(/\[[A-Z][a-z]+ HT\]\n/);
     expect(dictionary).toContain(' number of elements: 1000\n');
     expect(expires).toContain(' number of elements: 1\n different slots: 1\n max chain length: 1\n');
@@ -102,12 +102,12 @@ describe('DEBUG HTSTATS', () => {
 
   test('HTSTATS-KEY reports the table of a large collection', () => {
     const client = testServer().connect();
-    client.say('CONFIG SET zset-max-listpack-entries 0');
-    client.say('ZADD z 1 a 2 b 3 c');
-    expect(client.say('DEBUG HTSTATS-KEY z')).toContain(' number of elements: 3\n');
+    client.cmd('CONFIG SET zset-max-listpack-entries 0');
+    client.cmd('ZADD z 1 a 2 b 3 c');
+    expect(client.cmd('DEBUG HTSTATS-KEY z')).toContain(' number of elements: 3\n');
   });
 });
 
 test('DEBUG STRINGMATCH-TEST terminates', () => {
-  expect(testServer().connect().say('DEBUG STRINGMATCH-TEST')).toBe('+Apparently Redis did not crash: test passed\r\n');
+  expect(testServer().connect().cmd('DEBUG STRINGMATCH-TEST')).toBe('+Apparently Redis did not crash: test passed\r\n');
 });

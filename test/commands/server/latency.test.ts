@@ -4,18 +4,18 @@
  */
 import { describe, expect, test } from 'vitest';
 import { drawLatency } from '../../../src/node/diagnosis/latency-graph.js';
-import { LoneNode, type TestConnection } from '../../support/lone-node.js';
+import { TestNode, type TestConnection } from '../../support/test-node.js';
 
 const START_S = 1_700_000_000;
 
 function serverOf(...lines: readonly string[]) {
-  const server = new LoneNode('latency-monitor-threshold 20', ...lines);
+  const server = new TestNode('latency-monitor-threshold 20', ...lines);
   const client = server.connect();
   /** Runs a command that takes `ms` milliseconds. */
   const slow = (ms: number, input: string): void => {
-    server.host.lookMicros = ms * 1000;
-    client.say(input);
-    server.host.lookMicros = 0;
+    server.host.clockReadMicros = ms * 1000;
+    client.cmd(input);
+    server.host.clockReadMicros = 0;
   };
   return { server, client, slow };
 }
@@ -28,7 +28,7 @@ describe('latency events', () => {
   test('nothing is recorded while the threshold is 0', () => {
     const { client, slow } = serverOf('latency-monitor-threshold 0');
     slow(500, 'KEYS *');
-    expect(client.say('LATENCY LATEST')).toBe('*0\r\n');
+    expect(client.cmd('LATENCY LATEST')).toBe('*0\r\n');
   });
 
   test('commands that reach the threshold are recorded as command or fast-command', () => {
@@ -36,57 +36,57 @@ describe('latency events', () => {
     slow(19.9, 'KEYS *');
     slow(20, 'KEYS *');
     slow(21.7, 'GET k');
-    expect(client.say('LATENCY HISTORY command')).toBe(samples([0, 20]));
-    expect(client.say('LATENCY HISTORY fast-command')).toBe(samples([0, 21]));
+    expect(client.cmd('LATENCY HISTORY command')).toBe(samples([0, 20]));
+    expect(client.cmd('LATENCY HISTORY fast-command')).toBe(samples([0, 21]));
   });
 
   test('only the highest sample of each second is kept', () => {
     const { client, slow } = serverOf();
     for (const ms of [30, 50, 40]) slow(ms, 'KEYS *');
-    expect(client.say('LATENCY HISTORY command')).toBe(samples([0, 50]));
+    expect(client.cmd('LATENCY HISTORY command')).toBe(samples([0, 50]));
   });
 
   test('the last 160 samples and the all-time maximum are kept', () => {
     const { server, client, slow } = serverOf();
     slow(900, 'KEYS *');
     for (let i = 0; i < 160; i++) {
-      server.pass(1000);
+      server.advance(1000);
       slow(20, 'KEYS *');
     }
-    const history = client.say('LATENCY HISTORY command');
+    const history = client.cmd('LATENCY HISTORY command');
     expect(history.startsWith('*160\r\n')).toBe(true);
     expect(history).not.toContain(':900');
     const now = Math.floor(server.host.wallMs() / 1000);
-    expect(client.say('LATENCY LATEST')).toBe(`*1\r\n*4\r\n$7\r\ncommand\r\n:${now}\r\n:20\r\n:900\r\n`);
+    expect(client.cmd('LATENCY LATEST')).toBe(`*1\r\n*4\r\n$7\r\ncommand\r\n:${now}\r\n:20\r\n:900\r\n`);
   });
 
   test('expiry and eviction record cycle and deletion events', () => {
     const { server, client } = serverOf('maxmemory-policy allkeys-lru');
-    client.say('SET volatile v PX 50');
-    server.host.lookMicros = 30_000;
-    server.pass(200);
-    server.host.lookMicros = 0;
-    expect(client.say('LATENCY LATEST')).toContain('expire-cycle');
-    expect(client.say('LATENCY LATEST')).toContain('expire-del');
+    client.cmd('SET volatile v PX 50');
+    server.host.clockReadMicros = 30_000;
+    server.advance(200);
+    server.host.clockReadMicros = 0;
+    expect(client.cmd('LATENCY LATEST')).toContain('expire-cycle');
+    expect(client.cmd('LATENCY LATEST')).toContain('expire-del');
     client.run('SET', 'big', 'x'.repeat(3_000_000));
-    client.say('CONFIG SET maxmemory-eviction-tenacity 100');
-    server.host.lookMicros = 30_000;
-    client.say('CONFIG SET maxmemory 2mb');
-    server.pass(1);
-    server.host.lookMicros = 0;
-    expect(client.say('LATENCY LATEST')).toContain('eviction-cycle');
-    expect(client.say('LATENCY LATEST')).toContain('eviction-del');
-    expect(client.say('EXISTS big')).toBe(':0\r\n');
+    client.cmd('CONFIG SET maxmemory-eviction-tenacity 100');
+    server.host.clockReadMicros = 30_000;
+    client.cmd('CONFIG SET maxmemory 2mb');
+    server.advance(1);
+    server.host.clockReadMicros = 0;
+    expect(client.cmd('LATENCY LATEST')).toContain('eviction-cycle');
+    expect(client.cmd('LATENCY LATEST')).toContain('eviction-del');
+    expect(client.cmd('EXISTS big')).toBe(':0\r\n');
   });
 
   test('LATENCY RESET clears the named events case-insensitively, or all events', () => {
     const { client, slow } = serverOf();
     slow(30, 'KEYS *');
     slow(30, 'GET k');
-    expect(client.say('LATENCY RESET nope COMMAND command')).toBe(':1\r\n');
-    expect(client.say('LATENCY HISTORY command')).toBe('*0\r\n');
-    expect(client.say('LATENCY RESET')).toBe(':1\r\n');
-    expect(client.say('LATENCY LATEST')).toBe('*0\r\n');
+    expect(client.cmd('LATENCY RESET nope COMMAND command')).toBe(':1\r\n');
+    expect(client.cmd('LATENCY HISTORY command')).toBe('*0\r\n');
+    expect(client.cmd('LATENCY RESET')).toBe(':1\r\n');
+    expect(client.cmd('LATENCY LATEST')).toBe('*0\r\n');
   });
 
   test.each([
@@ -96,7 +96,7 @@ describe('latency events', () => {
     ['LATENCY HISTORY', "-ERR wrong number of arguments for 'latency|history' command\r\n"],
     ['LATENCY help x', "-ERR wrong number of arguments for 'latency|help' command\r\n"],
   ])('%s', (input, expected) => {
-    expect(serverOf().client.say(input)).toBe(expected);
+    expect(serverOf().client.cmd(input)).toBe(expected);
   });
 });
 
@@ -148,13 +148,13 @@ describe('LATENCY GRAPH', () => {
   test('is a verbatim string in RESP3', () => {
     const { client, slow } = serverOf();
     slow(30, 'KEYS *');
-    client.say('HELLO 3');
-    expect(client.say('LATENCY GRAPH command')).toMatch(/^=\d+\r\ntxt:command - high 30 ms/);
+    client.cmd('HELLO 3');
+    expect(client.cmd('LATENCY GRAPH command')).toMatch(/^=\d+\r\ntxt:command - high 30 ms/);
   });
 });
 
 describe('LATENCY DOCTOR', () => {
-  const doctor = (client: TestConnection): string => client.say('LATENCY DOCTOR');
+  const doctor = (client: TestConnection): string => client.cmd('LATENCY DOCTOR');
 
   test('reports that monitoring is off, or that there are no spikes', () => {
     expect(doctor(serverOf('latency-monitor-threshold 0').client)).toContain('CONFIG SET latency-monitor-threshold');
@@ -164,7 +164,7 @@ describe('LATENCY DOCTOR', () => {
   test('reports spike statistics and gives each piece of advice once', () => {
     const { server, client, slow } = serverOf();
     slow(100, 'KEYS *');
-    server.pass(2000);
+    server.advance(2000);
     slow(300, 'KEYS *');
     const text = doctor(client);
     expect(text).toContain(
@@ -187,10 +187,10 @@ describe('LATENCY DOCTOR', () => {
 describe('LATENCY HISTOGRAM', () => {
   test('reports cumulative counts per power of two and omits empty buckets', () => {
     const { client, slow } = serverOf('latency-monitor-threshold 1000');
-    client.say('CONFIG RESETSTAT');
+    client.cmd('CONFIG RESETSTAT');
     for (const ms of [0.001, 0.0015, 0.005, 0.1, 0.1]) slow(ms, 'GET k');
     const bulk = (text: string): string => `$${text.length}\r\n${text}\r\n`;
-    expect(client.say('LATENCY HISTOGRAM get')).toBe(
+    expect(client.cmd('LATENCY HISTOGRAM get')).toBe(
       `*2\r\n${bulk('get')}*4\r\n${bulk('calls')}:5\r\n${bulk('histogram_usec')}` +
         '*8\r\n:1\r\n:1\r\n:2\r\n:2\r\n:8\r\n:3\r\n:132\r\n:5\r\n',
     );
@@ -198,15 +198,15 @@ describe('LATENCY HISTOGRAM', () => {
 
   test('uses maps in RESP3, expands containers and skips unknown commands', () => {
     const { client } = serverOf();
-    client.say('HELLO 3');
-    client.say('CLIENT ID');
-    client.say('CONFIG RESETSTAT');
-    expect(client.say('LATENCY HISTOGRAM nope client get')).toBe('%0\r\n');
-    client.say('CLIENT ID');
-    client.say('CLIENT LIST');
-    expect(client.say('LATENCY HISTOGRAM nope client')).toMatch(/^%2\r\n\$9\r\nclient\|id\r\n%2\r\n\$5\r\ncalls\r\n:1/);
-    expect(client.say('LATENCY HISTOGRAM CLIENT|LIST')).toMatch(/^%1\r\n\$11\r\nclient\|list\r\n/);
-    const all = client.say('LATENCY HISTOGRAM');
+    client.cmd('HELLO 3');
+    client.cmd('CLIENT ID');
+    client.cmd('CONFIG RESETSTAT');
+    expect(client.cmd('LATENCY HISTOGRAM nope client get')).toBe('%0\r\n');
+    client.cmd('CLIENT ID');
+    client.cmd('CLIENT LIST');
+    expect(client.cmd('LATENCY HISTOGRAM nope client')).toMatch(/^%2\r\n\$9\r\nclient\|id\r\n%2\r\n\$5\r\ncalls\r\n:1/);
+    expect(client.cmd('LATENCY HISTOGRAM CLIENT|LIST')).toMatch(/^%1\r\n\$11\r\nclient\|list\r\n/);
+    const all = client.cmd('LATENCY HISTOGRAM');
     expect(all).toMatch(/^%4\r\n/);
     expect(all).toContain('config|resetstat');
     expect(all).toContain('latency|histogram');
@@ -214,7 +214,7 @@ describe('LATENCY HISTOGRAM', () => {
 
   test('is empty while latency-tracking is off', () => {
     const { client } = serverOf('latency-tracking no');
-    client.say('GET k');
-    expect(client.say('LATENCY HISTOGRAM')).toBe('*0\r\n');
+    client.cmd('GET k');
+    expect(client.cmd('LATENCY HISTOGRAM')).toBe('*0\r\n');
   });
 });

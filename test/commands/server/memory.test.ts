@@ -1,7 +1,7 @@
 /** MEMORY: golden replies from Redis, and consistency of the reported numbers. */
 import { describe, expect, test } from 'vitest';
 import { type Reply, ReplyReader } from '../../../src/resp/reply-reader.js';
-import { LoneNode, type TestConnection } from '../../support/lone-node.js';
+import { TestNode, type TestConnection } from '../../support/test-node.js';
 import { playOnNode } from '../../support/play-on-node.js';
 
 playOnNode('memory');
@@ -31,12 +31,12 @@ function statsOf(client: TestConnection): Map<string, Reply> {
 }
 
 function usage(client: TestConnection, key: string): number {
-  return Number(client.say(`MEMORY USAGE ${key}`).slice(1));
+  return Number(client.cmd(`MEMORY USAGE ${key}`).slice(1));
 }
 
 describe('MEMORY STATS', () => {
   test('has the fields of 7.0.15, with consistent totals', () => {
-    const client = new LoneNode().connect();
+    const client = new TestNode().connect();
     for (let i = 0; i < 100; i++) client.run('SET', `k${i}`, 'x'.repeat(1000));
     const stats = statsOf(client);
     expect([...stats.keys()].join(' ')).toBe(STATS);
@@ -48,10 +48,10 @@ describe('MEMORY STATS', () => {
   });
 
   test('is a map of maps in RESP3', () => {
-    const client = new LoneNode().connect();
-    client.say('HELLO 3');
-    client.say('SET k v');
-    const reply = client.say('MEMORY STATS');
+    const client = new TestNode().connect();
+    client.cmd('HELLO 3');
+    client.cmd('SET k v');
+    const reply = client.cmd('MEMORY STATS');
     expect(reply.startsWith('%28\r\n$14\r\npeak.allocated\r\n:')).toBe(true);
     expect(reply).toContain('$4\r\ndb.0\r\n%3\r\n$23\r\noverhead.hashtable.main\r\n:');
     expect(reply).toContain('$18\r\ndataset.percentage\r\n,');
@@ -60,19 +60,19 @@ describe('MEMORY STATS', () => {
 
 describe('MEMORY USAGE', () => {
   test('reports the size of an expired key without deleting it', () => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const client = server.connect();
-    client.say('DEBUG SET-ACTIVE-EXPIRE 0');
-    client.say('SET k v PX 5');
+    client.cmd('DEBUG SET-ACTIVE-EXPIRE 0');
+    client.cmd('SET k v PX 5');
     const alive = usage(client, 'k');
-    server.pass(10);
-    expect([usage(client, 'k'), client.say('DBSIZE'), client.say('EXISTS k')]).toEqual([alive, ':1\r\n', ':0\r\n']);
-    expect(client.say('MEMORY USAGE k')).toBe('$-1\r\n');
+    server.advance(10);
+    expect([usage(client, 'k'), client.cmd('DBSIZE'), client.cmd('EXISTS k')]).toEqual([alive, ':1\r\n', ':0\r\n']);
+    expect(client.cmd('MEMORY USAGE k')).toBe('$-1\r\n');
   });
 
   test("reports the size of a string's block", () => {
-    const client = new LoneNode().connect();
-    client.say('SET k v');
+    const client = new TestNode().connect();
+    client.cmd('SET k v');
     expect(usage(client, 'k')).toBeLessThanOrEqual(24);
     client.run('SET', 'k', 'x'.repeat(10_000));
     expect(usage(client, 'k')).toBeGreaterThan(10_000);
@@ -80,7 +80,7 @@ describe('MEMORY USAGE', () => {
   });
 
   test('includes all elements of a collection', () => {
-    const client = new LoneNode().connect();
+    const client = new TestNode().connect();
     for (let i = 0; i < 1000; i++) client.run('ZADD', 'z', `${i}`, `member number ${i}`);
     expect(usage(client, 'z')).toBeGreaterThan(1000 * 16);
   });
@@ -88,7 +88,7 @@ describe('MEMORY USAGE', () => {
   test.each(['SADD', 'HSET', 'ZADD', 'RPUSH'])(
     'estimates a collection built by %s from samples, and SAMPLES 0 is exact',
     (verb) => {
-      const client = new LoneNode().connect();
+      const client = new TestNode().connect();
       const [before, after] = [verb === 'ZADD' ? ['1'] : [], verb === 'HSET' ? ['v'] : []];
       client.run(verb, 'k', ...before, 'a'.repeat(100), ...after); // too long for a listpack
       for (let i = 0; i < 5000; i++) client.run(verb, 'k', ...before, `member ${i + 10_000}`, ...after);
@@ -103,23 +103,23 @@ describe('MEMORY USAGE', () => {
 
 describe('MEMORY DOCTOR', () => {
   test('reports that an empty server has too little data', () => {
-    expect(new LoneNode().connect().say('MEMORY DOCTOR')).toContain('hardly any data');
+    expect(new TestNode().connect().cmd('MEMORY DOCTOR')).toContain('hardly any data');
   });
 
   test('reports a past memory peak', () => {
-    const client = new LoneNode().connect();
+    const client = new TestNode().connect();
     client.run('SET', 'big', 'x'.repeat(20_000_000));
     client.run('SET', 'small', 'x'.repeat(7_000_000));
-    client.say('INFO memory');
-    client.say('DEL big');
-    expect(client.say('MEMORY DOCTOR')).toContain(' * Peak:');
+    client.cmd('INFO memory');
+    client.cmd('DEL big');
+    expect(client.cmd('MEMORY DOCTOR')).toContain(' * Peak:');
   });
 
   test('finds no problem on a healthy server', () => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const client = server.connect();
     client.run('SET', 'k', 'x'.repeat(20_000_000));
-    expect(client.say('MEMORY DOCTOR')).toContain('Nothing odd');
+    expect(client.cmd('MEMORY DOCTOR')).toContain('Nothing odd');
   });
 });
 
@@ -128,8 +128,8 @@ describe('empty segments are kept for reuse', () => {
   /** The MiB of the spare segment that the arena keeps while it holds a lot of memory. */
   const RESERVE = 16;
 
-  function emptied(): { server: LoneNode; client: TestConnection; held: () => number } {
-    const server = new LoneNode();
+  function emptied(): { server: TestNode; client: TestConnection; held: () => number } {
+    const server = new TestNode();
     const client = server.connect();
     for (let i = 0; i < 20; i++) client.run('SET', `k${i}`, Buffer.alloc(2 * MIB));
     client.run('FLUSHALL');
@@ -138,16 +138,16 @@ describe('empty segments are kept for reuse', () => {
 
   test('and released after ten to twenty seconds', () => {
     const { server, held } = emptied();
-    server.pass(9000);
+    server.advance(9000);
     expect(held()).toBe(48 + RESERVE);
-    server.pass(11_000);
+    server.advance(11_000);
     expect(held()).toBe(0);
   });
 
   test('and released immediately by MEMORY PURGE', () => {
     const { client, held } = emptied();
     expect(held()).toBe(48 + RESERVE);
-    expect(client.say('MEMORY PURGE')).toBe('+OK\r\n');
+    expect(client.cmd('MEMORY PURGE')).toBe('+OK\r\n');
     expect(held()).toBe(0);
   });
 });

@@ -1,6 +1,6 @@
 /** MODULE replies as in Redis 7.0.15 when no module is loaded and loading fails. */
 import { expect, test } from 'vitest';
-import { LoneNode } from '../../support/lone-node.js';
+import { TestNode } from '../../support/test-node.js';
 
 test.each([
   ['MODULE LIST', '*0\r\n'],
@@ -8,11 +8,11 @@ test.each([
   ['MODULE LOADEX /tmp/any.so', '-ERR Error loading the extension. Please check the server logs.\r\n'],
   ['MODULE UNLOAD any', '-ERR Error unloading module: no such module with that name\r\n'],
 ])('%s', (line, reply) => {
-  expect(new LoneNode('enable-module-command yes').connect().say(line)).toBe(reply);
+  expect(new TestNode('enable-module-command yes').connect().cmd(line)).toBe(reply);
 });
 
 test('without enable-module-command, MODULE LIST works and MODULE LOAD is rejected', () => {
-  const client = new LoneNode().connect();
-  expect(client.say('MODULE LIST')).toBe('*0\r\n');
-  expect(client.say('MODULE LOAD /tmp/any.so')).toMatch(/^-ERR MODULE command not allowed\./);
+  const client = new TestNode().connect();
+  expect(client.cmd('MODULE LIST')).toBe('*0\r\n');
+  expect(client.cmd('MODULE LOAD /tmp/any.so')).toMatch(/^-ERR MODULE command not allowed\./);
 });

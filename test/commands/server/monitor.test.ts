@@ -1,12 +1,12 @@
 /** MONITOR on a full node: the line format, which commands appear, and the order of lines and replies. */
 import { describe, expect, test } from 'vitest';
-import { LoneNode, type TestConnection } from '../../support/lone-node.js';
+import { TestNode, type TestConnection } from '../../support/test-node.js';
 
 function watched(...conf: readonly string[]) {
-  const server = new LoneNode(...conf);
+  const server = new TestNode(...conf);
   const client = server.connect('127.0.0.1:50100');
   const monitor = server.connect('127.0.0.1:50200');
-  expect(monitor.say('MONITOR')).toBe('+OK\r\n');
+  expect(monitor.cmd('MONITOR')).toBe('+OK\r\n');
   return { server, client, monitor };
 }
 
@@ -19,8 +19,8 @@ function linesOf(monitor: TestConnection): string[] {
 describe('a MONITOR line', () => {
   test('has a timestamp in microseconds, the database selected after the command, and the client address', () => {
     const { server, client, monitor } = watched();
-    server.pass(1.5);
-    client.say('SELECT 9');
+    server.advance(1.5);
+    client.cmd('SELECT 9');
     expect(monitor.take()).toBe('+1700000000.001500 [9 127.0.0.1:50100] "SELECT" "9"\r\n');
   });
 
@@ -65,7 +65,7 @@ describe('a long MONITOR line', () => {
     } finally {
       Buffer.allocUnsafeSlow = allocUnsafeSlow;
     }
-    expect([client.say('STRLEN k'), monitor.take(), server.node.clients.size]).toEqual([`:${value.length}\r\n`, '', 1]);
+    expect([client.cmd('STRLEN k'), monitor.take(), server.node.clients.size]).toEqual([`:${value.length}\r\n`, '', 1]);
   });
 });
 
@@ -83,13 +83,13 @@ describe('commands shown by MONITOR', () => {
     ['RESET', '"RESET"'],
   ])('%s', (input, expected) => {
     const { client, monitor } = watched();
-    client.say(input);
+    client.cmd(input);
     expect(linesOf(monitor)).toEqual(expected === null ? [] : [`[0 127.0.0.1:50100] ${expected}`]);
   });
 
   test('queued commands appear before their EXEC', () => {
     const { client, monitor } = watched();
-    for (const input of ['MULTI', 'SET k v', 'SELECT 3', 'EXEC']) client.say(input);
+    for (const input of ['MULTI', 'SET k v', 'SELECT 3', 'EXEC']) client.cmd(input);
     expect(linesOf(monitor)).toEqual([
       '[0 127.0.0.1:50100] "MULTI"',
       '[0 127.0.0.1:50100] "SET" "k" "v"',
@@ -100,13 +100,13 @@ describe('commands shown by MONITOR', () => {
 
   test('an aborted EXEC appears after its MULTI', () => {
     const { client, monitor } = watched();
-    for (const input of ['MULTI', 'NOSUCH', 'EXEC']) client.say(input);
+    for (const input of ['MULTI', 'NOSUCH', 'EXEC']) client.cmd(input);
     expect(linesOf(monitor)).toEqual(['[0 127.0.0.1:50100] "MULTI"', '[0 127.0.0.1:50100] "EXEC"']);
   });
 
   test('an EXEC rejected before execution appears, with or without MULTI', () => {
     const { client, monitor } = watched();
-    for (const input of ['EXEC x', 'MULTI', 'EXEC x', 'SUBSCRIBE c', 'EXEC', 'DISCARD x']) client.say(input);
+    for (const input of ['EXEC x', 'MULTI', 'EXEC x', 'SUBSCRIBE c', 'EXEC', 'DISCARD x']) client.cmd(input);
     const lines = ['"EXEC" "x"', '"MULTI"', '"EXEC" "x"', '"SUBSCRIBE" "c"', '"EXEC"'];
     expect(linesOf(monitor)).toEqual(lines.map((line) => `[0 127.0.0.1:50100] ${line}`));
   });
@@ -114,7 +114,7 @@ describe('commands shown by MONITOR', () => {
   test('all monitors get the same lines, and a monitor sees its own commands between its replies', () => {
     const { server, client, monitor } = watched();
     const other = server.connect('127.0.0.1:50300');
-    other.say('MONITOR');
+    other.cmd('MONITOR');
     client.send(Buffer.from('PING\r\n'));
     expect(linesOf(other)).toEqual(linesOf(monitor));
     monitor.send(Buffer.from('PING\r\nPING a\r\n'));
@@ -131,53 +131,53 @@ describe('commands shown by MONITOR', () => {
 describe('monitor mode', () => {
   test('a second MONITOR gets no reply', () => {
     const { monitor } = watched();
-    expect(monitor.say('MONITOR')).toBe('');
+    expect(monitor.cmd('MONITOR')).toBe('');
   });
 
   test.each(['GET k', 'SET k v', 'DEL k', 'KEYS *', 'TOUCH k'])('a monitor may not access keys: %s', (input) => {
     const { monitor } = watched();
-    expect(monitor.say(input)).toBe("-ERR Replica can't interact with the keyspace\r\n");
-    expect(monitor.say('PING')).toContain('+PONG');
-    monitor.say('RESET');
-    expect(monitor.say(input)).not.toContain('Replica');
+    expect(monitor.cmd(input)).toBe("-ERR Replica can't interact with the keyspace\r\n");
+    expect(monitor.cmd('PING')).toContain('+PONG');
+    monitor.cmd('RESET');
+    expect(monitor.cmd(input)).not.toContain('Replica');
   });
 
   test('CLIENT PAUSE does not postpone a monitor', () => {
     const { client, monitor } = watched();
-    client.say('CLIENT PAUSE 1000 ALL');
-    expect(client.say('PING')).toBe('');
+    client.cmd('CLIENT PAUSE 1000 ALL');
+    expect(client.cmd('PING')).toBe('');
     monitor.take();
-    expect(monitor.say('PING')).toContain('+PONG');
+    expect(monitor.cmd('PING')).toContain('+PONG');
   });
 
   test('MONITOR is rejected inside EXEC', () => {
     const { client } = watched();
-    client.say('MULTI');
-    client.say('MONITOR');
-    expect(client.say('EXEC')).toBe("*1\r\n-ERR MONITOR isn't allowed for DENY BLOCKING client\r\n");
-    expect(client.say('GET k')).toBe('$-1\r\n');
+    client.cmd('MULTI');
+    client.cmd('MONITOR');
+    expect(client.cmd('EXEC')).toBe("*1\r\n-ERR MONITOR isn't allowed for DENY BLOCKING client\r\n");
+    expect(client.cmd('GET k')).toBe('$-1\r\n');
   });
 
   test('RESET, QUIT and a disconnect end monitor mode', () => {
     const { server, client, monitor } = watched();
-    expect(monitor.say('RESET')).toBe('+RESET\r\n');
-    client.say('PING');
+    expect(monitor.cmd('RESET')).toBe('+RESET\r\n');
+    client.cmd('PING');
     expect(monitor.take()).toBe('');
     const [quitter, lost] = [server.connect(), server.connect()];
-    for (const connection of [quitter, lost]) connection.say('MONITOR');
-    quitter.say('QUIT');
-    client.say('PING');
+    for (const connection of [quitter, lost]) connection.cmd('MONITOR');
+    quitter.cmd('QUIT');
+    client.cmd('PING');
     expect(linesOf(lost)).toEqual(['[0 127.0.0.1:50002] "QUIT"', '[0 127.0.0.1:50100] "PING"']);
     lost.close();
-    server.host.finishTurn();
-    expect(client.say('PING')).toBe('+PONG\r\n');
+    server.host.finishIteration();
+    expect(client.cmd('PING')).toBe('+PONG\r\n');
     expect(server.node.checks.alert).toBe(0);
   });
 
   test('CLIENT REPLY OFF also suppresses monitor lines', () => {
     const { client, monitor } = watched();
-    monitor.say('CLIENT REPLY OFF');
-    client.say('PING');
+    monitor.cmd('CLIENT REPLY OFF');
+    client.cmd('PING');
     expect(monitor.take()).toBe('');
   });
 });

@@ -1,19 +1,19 @@
 /** When the keyspace is out of memory, writes fail with OOM and change nothing, and other commands keep working. */
 import { describe, expect, test } from 'vitest';
-import { LoneNode, type TestConnection } from '../../support/lone-node.js';
+import { TestNode, type TestConnection } from '../../support/test-node.js';
 
 const MIB = 1 << 20;
 const OOM = "-OOM command not allowed when used memory > 'maxmemory'.\r\n";
 const VALUE = Buffer.alloc(17 * MIB, 'v');
 
 interface Full {
-  server: LoneNode;
+  server: TestNode;
   client: TestConnection;
 }
 
 /** Returns a server whose few arena segments are all filled with large values. */
 function full(): Full {
-  const server = new LoneNode();
+  const server = new TestNode();
   const client = server.connect();
   server.node.engine.arena.segmentLimit = 9;
   client.run('RPUSH', 'list', 'a', 'b');
@@ -24,7 +24,7 @@ function full(): Full {
   return { server, client };
 }
 
-const stateOf = (client: TestConnection): string => client.say('DEBUG DIGEST') + client.say('DBSIZE');
+const stateOf = (client: TestConnection): string => client.cmd('DEBUG DIGEST') + client.cmd('DBSIZE');
 
 describe('a server that is out of memory', () => {
   test('rejects writes without changing data, and accepts them after memory is freed', () => {
@@ -35,8 +35,8 @@ describe('a server that is out of memory', () => {
     expect(client.run('RPUSH', 'list', 'c', VALUE)).toBe(OOM);
     expect(client.run('HSET', 'hash', 'f', 'w', 'g', VALUE)).toBe(OOM);
     expect(stateOf(client)).toBe(before);
-    expect(client.say('GET nothing')).toBe('$-1\r\n');
-    expect(client.say('DEL big:0 big:1 more:0 more:1')).toBe(':4\r\n');
+    expect(client.cmd('GET nothing')).toBe('$-1\r\n');
+    expect(client.cmd('DEL big:0 big:1 more:0 more:1')).toBe(':4\r\n');
     expect(client.run('SET', 'other', VALUE)).toBe('+OK\r\n');
   });
 
@@ -49,24 +49,24 @@ describe('a server that is out of memory', () => {
   ])('rejects a short command that needs a large allocation: %s', (line) => {
     const { client } = full();
     const before = stateOf(client);
-    expect(client.say(line)).toBe(OOM);
+    expect(client.cmd(line)).toBe(OOM);
     expect(stateOf(client)).toBe(before);
   });
 
   test('fails only the affected command inside EXEC', () => {
     const { client } = full();
-    client.say('MULTI');
-    client.say('COPY big:0 new');
-    client.say('GET nothing');
-    expect(client.say('EXEC')).toBe(`*2\r\n${OOM}$-1\r\n`);
+    client.cmd('MULTI');
+    client.cmd('COPY big:0 new');
+    client.cmd('GET nothing');
+    expect(client.cmd('EXEC')).toBe(`*2\r\n${OOM}$-1\r\n`);
   });
 
   test('evicts keys if the policy allows it', () => {
-    const server = new LoneNode('maxmemory-policy allkeys-random');
+    const server = new TestNode('maxmemory-policy allkeys-random');
     const client = server.connect();
     server.node.engine.arena.segmentLimit = 9;
     for (let i = 0; i < 20; i++) expect(client.run('SET', `big:${i}`, VALUE)).toBe('+OK\r\n');
-    expect(client.say('INFO stats')).not.toContain('evicted_keys:0\r');
+    expect(client.cmd('INFO stats')).not.toContain('evicted_keys:0\r');
   });
 });
 
@@ -76,18 +76,18 @@ describe('an unbounded reply', () => {
     ['HSET k field v', 'HRANDFIELD k -4611686018427387903 WITHVALUES'],
     ['ZADD k 1 member', 'ZRANDMEMBER k -4611686018427387903'],
   ])('closes the client at its output buffer limit: %s, %s', (setup, command) => {
-    const client = new LoneNode('client-output-buffer-limit normal 1mb 0 0').connect();
-    client.say(setup);
-    expect([client.say(command), client.open]).toEqual(['', false]);
+    const client = new TestNode('client-output-buffer-limit normal 1mb 0 0').connect();
+    client.cmd(setup);
+    expect([client.cmd(command), client.open]).toEqual(['', false]);
   });
 
   test('closes a client without a limit when the machine runs out of memory', () => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const [client, other] = [server.connect(), server.connect()];
-    client.say('SETRANGE k 1000000 x');
+    client.cmd('SETRANGE k 1000000 x');
     server.host.freeMemoryBytes = 100_000_000;
-    expect([client.say(`MGET${' k'.repeat(10_000)}`), client.open]).toEqual(['', false]);
+    expect([client.cmd(`MGET${' k'.repeat(10_000)}`), client.open]).toEqual(['', false]);
     expect(server.log.at(-1)).toContain('Closing client: there is no memory for its replies');
-    expect(other.say('PING')).toBe('+PONG\r\n');
+    expect(other.cmd('PING')).toBe('+PONG\r\n');
   });
 });

@@ -1,6 +1,6 @@
 /** Server commands: golden replies from Redis, plus behaviour that a golden file cannot cover. */
 import { describe, expect, test } from 'vitest';
-import { LoneNode } from '../../support/lone-node.js';
+import { TestNode } from '../../support/test-node.js';
 import { playOnNode } from '../../support/play-on-node.js';
 
 playOnNode('server');
@@ -9,27 +9,27 @@ describe('LOLWUT', () => {
   test.each([[[]], [['VERSION', '5', '1', '1']], [['VERSION', '6', '2000', '3']], [['VERSION', '7']]])(
     'prints a picture followed by the version: %j',
     (args) => {
-      const reply = new LoneNode().connect().run('LOLWUT', ...args);
+      const reply = new TestNode().connect().run('LOLWUT', ...args);
       expect(reply).toMatch(/^\$\d+\r\n[ .@o\n]*[@o][ .@o\n]*\nRedis ver\. 7\.0\.15\n\r\n$/);
       expect(Math.max(...reply.split('\n').map((line) => line.length))).toBeLessThanOrEqual(1000);
     },
   );
 
   test('prints a different picture each time', () => {
-    const client = new LoneNode().connect();
+    const client = new TestNode().connect();
     expect(client.run('LOLWUT')).not.toBe(client.run('LOLWUT'));
   });
 });
 
 test('TIME returns the wall clock in seconds and microseconds', () => {
-  const server = new LoneNode();
-  server.pass(1234);
+  const server = new TestNode();
+  server.advance(1234);
   expect(server.connect().run('TIME')).toBe('*2\r\n$10\r\n1700000001\r\n$6\r\n234000\r\n');
 });
 
 test('LASTSAVE returns the start time if the server has never saved', () => {
-  const server = new LoneNode();
-  server.pass(5000);
+  const server = new TestNode();
+  server.advance(5000);
   expect(server.connect().run('LASTSAVE')).toBe(':1700000000\r\n');
 });
 
@@ -48,14 +48,14 @@ describe('whether EXEC aborts when the watched key', () => {
     ['is missing during SWAPDB',         'PING',    'WATCH k', 'SWAPDB 0 3', UNTOUCHED],
     ['is outside the swapped databases', 'SET k 1', 'WATCH k', 'SWAPDB 2 3', UNTOUCHED],
   ])('%s', (_, before, watching, command, outcome) => {
-    const client = new LoneNode().connect();
-    for (const line of [before, watching, command, 'MULTI', 'PING']) client.say(line);
-    expect(client.say('EXEC')).toBe(outcome);
+    const client = new TestNode().connect();
+    for (const line of [before, watching, command, 'MULTI', 'PING']) client.cmd(line);
+    expect(client.cmd('EXEC')).toBe(outcome);
   });
 
   test('is in a different database from the one flushed', () => {
-    const client = new LoneNode().connect();
-    for (const line of ['SET k 1', 'WATCH k', 'SELECT 1', 'SET k 2', 'FLUSHDB', 'MULTI', 'PING']) client.say(line);
-    expect(client.say('EXEC')).toBe(UNTOUCHED);
+    const client = new TestNode().connect();
+    for (const line of ['SET k 1', 'WATCH k', 'SELECT 1', 'SET k 2', 'FLUSHDB', 'MULTI', 'PING']) client.cmd(line);
+    expect(client.cmd('EXEC')).toBe(UNTOUCHED);
   });
 });

@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { ReplyReader, type Reply } from '../../../src/resp/reply-reader.js';
-import { LoneNode, type TestConnection } from '../../support/lone-node.js';
+import { TestNode, type TestConnection } from '../../support/test-node.js';
 
 type Entry = [id: number, at: number, micros: number, args: string[], address: string, name: string];
 
@@ -32,55 +32,55 @@ function kept(client: TestConnection): string[] {
 }
 
 function serverOf(...lines: string[]) {
-  const server = new LoneNode('slowlog-log-slower-than 0', ...lines);
+  const server = new TestNode('slowlog-log-slower-than 0', ...lines);
   return { server, client: server.connect() };
 }
 
 describe('the slow log', () => {
   test('stays empty while all commands are fast', () => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const client = server.connect();
-    server.host.lookMicros = 10;
-    client.say('SET k v');
-    client.say('KEYS *');
-    expect(client.say('SLOWLOG LEN')).toBe(':0\r\n');
+    server.host.clockReadMicros = 10;
+    client.cmd('SET k v');
+    client.cmd('KEYS *');
+    expect(client.cmd('SLOWLOG LEN')).toBe(':0\r\n');
   });
 
   test('logs a command that reaches the threshold exactly', () => {
-    const server = new LoneNode('slowlog-log-slower-than 2000');
+    const server = new TestNode('slowlog-log-slower-than 2000');
     const client = server.connect();
-    server.host.lookMicros = 1999;
-    client.say('KEYS a');
-    server.host.lookMicros = 2000;
-    client.say('KEYS b');
-    server.host.lookMicros = 1;
+    server.host.clockReadMicros = 1999;
+    client.cmd('KEYS a');
+    server.host.clockReadMicros = 2000;
+    client.cmd('KEYS b');
+    server.host.clockReadMicros = 1;
     expect(kept(client)).toEqual(['KEYS b']);
   });
 
   test('records the ID, timestamp, duration, arguments, address and client name', () => {
     const { server, client } = serverOf();
-    client.say('CLIENT SETNAME me');
-    client.say('SLOWLOG RESET');
-    server.pass(5000);
-    server.host.lookMicros = 700;
-    client.say('GET k');
-    server.host.lookMicros = 0;
+    client.cmd('CLIENT SETNAME me');
+    client.cmd('SLOWLOG RESET');
+    server.advance(5000);
+    server.host.clockReadMicros = 700;
+    client.cmd('GET k');
+    server.host.clockReadMicros = 0;
     expect(entriesOf(client, '1')).toEqual([[2, 1_700_000_005, 700, ['GET', 'k'], '127.0.0.1:50000', 'me']]);
   });
 
   test('drops the oldest entries first and keeps counting IDs after SLOWLOG RESET', () => {
     const { client } = serverOf('slowlog-max-len 3');
-    for (let i = 0; i < 5; i++) client.say(`GET ${i}`);
+    for (let i = 0; i < 5; i++) client.cmd(`GET ${i}`);
     expect(entriesOf(client).map(([id]) => id)).toEqual([4, 3, 2]);
-    client.say('SLOWLOG RESET');
+    client.cmd('SLOWLOG RESET');
     expect(entriesOf(client).map(([id]) => id)).toEqual([6]);
-    client.say('CONFIG SET slowlog-max-len 1');
-    expect(client.say('SLOWLOG LEN')).toBe(':1\r\n');
+    client.cmd('CONFIG SET slowlog-max-len 1');
+    expect(client.cmd('SLOWLOG LEN')).toBe(':1\r\n');
   });
 
   test('logs fast commands individually, and queued commands instead of EXEC', () => {
     const { server, client } = serverOf();
-    server.host.lookMicros = 1;
+    server.host.clockReadMicros = 1;
     client.send(Buffer.from('MULTI\r\nSET a 1\r\nGET a\r\nEXEC\r\nGET b\r\n'));
     client.take();
     expect(kept(client)).toEqual(['MULTI', 'SET a 1', 'GET a', 'GET b']);
@@ -88,20 +88,20 @@ describe('the slow log', () => {
 
   test('is disabled by a negative threshold, starting with the CONFIG SET itself', () => {
     const { client } = serverOf();
-    client.say('CONFIG SET slowlog-log-slower-than -1');
-    client.say('GET k');
-    client.say('CONFIG SET slowlog-log-slower-than 0');
+    client.cmd('CONFIG SET slowlog-log-slower-than -1');
+    client.cmd('GET k');
+    client.cmd('CONFIG SET slowlog-log-slower-than 0');
     expect(kept(client)).toEqual(['CONFIG SET slowlog-log-slower-than 0']);
   });
 
   test('times a fast command individually if its request or reply is large', () => {
-    const server = new LoneNode('slowlog-log-slower-than 2000');
+    const server = new TestNode('slowlog-log-slower-than 2000');
     const client = server.connect();
-    server.host.lookMicros = 2000;
+    server.host.clockReadMicros = 2000;
     client.run('GET', 'k');
     client.run('APPEND', 'k', 'x'.repeat(70_000));
     client.run('GET', 'k');
-    server.host.lookMicros = 1;
+    server.host.clockReadMicros = 1;
     expect(entriesOf(client).map(([, , , args]) => args[0])).toEqual(['GET', 'APPEND']);
   });
 });
@@ -135,7 +135,7 @@ describe('password redaction', () => {
     ['MIGRATE h 1 k 0 9 AUTH secret', 'MIGRATE h 1 k 0 9 AUTH (redacted)'],
   ])('%s', (input, expected) => {
     const { client } = serverOf();
-    client.say(input);
+    client.cmd(input);
     expect(kept(client)).toEqual([expected]);
   });
 });
@@ -150,12 +150,12 @@ describe('SLOWLOG replies', () => {
     ['SLOWLOG NO', "-ERR unknown subcommand 'NO'. Try SLOWLOG HELP.\r\n"],
     ['SLOWLOG RESET', '+OK\r\n'],
   ])('%s', (input, expected) => {
-    expect(serverOf().client.say(input)).toBe(expected);
+    expect(serverOf().client.cmd(input)).toBe(expected);
   });
 
   test('SLOWLOG GET returns ten entries by default', () => {
     const { client } = serverOf();
-    for (let i = 0; i < 12; i++) client.say('PING');
-    expect(valuesOf(client.say('SLOWLOG GET'))).toHaveLength(10);
+    for (let i = 0; i < 12; i++) client.cmd('PING');
+    expect(valuesOf(client.cmd('SLOWLOG GET'))).toHaveLength(10);
   });
 });

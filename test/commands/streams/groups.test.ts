@@ -1,6 +1,6 @@
 /** Consumer groups, compared with Redis 7.0.15: replies, and dialogues with blocked consumers. */
 import { expect, test } from 'vitest';
-import { LoneNode } from '../../support/lone-node.js';
+import { TestNode } from '../../support/test-node.js';
 import { playDialogues } from '../../support/play-dialogues.js';
 import { playOnNode } from '../../support/play-on-node.js';
 
@@ -8,23 +8,23 @@ playOnNode('stream-groups');
 playDialogues('stream-groups');
 
 test('XGROUP CREATE sends a tracking invalidation only if it creates the stream', () => {
-  const server = new LoneNode();
+  const server = new TestNode();
   const [reader, writer] = [server.connect(), server.connect()];
-  reader.say('HELLO 3');
-  reader.say('CLIENT TRACKING ON BCAST');
-  writer.say('XGROUP CREATE s g $ MKSTREAM');
+  reader.cmd('HELLO 3');
+  reader.cmd('CLIENT TRACKING ON BCAST');
+  writer.cmd('XGROUP CREATE s g $ MKSTREAM');
   expect(reader.take()).toBe('>2\r\n$10\r\ninvalidate\r\n*1\r\n$1\r\ns\r\n');
-  writer.say('XGROUP CREATE s h $ MKSTREAM');
+  writer.cmd('XGROUP CREATE s h $ MKSTREAM');
   expect(reader.take()).toBe('');
 });
 
 test('stream and group counters are capped at 2^53 − 1', () => {
-  const client = new LoneNode().connect();
-  client.say('XADD s 1-1 f v');
-  client.say('XGROUP CREATE s g 0 ENTRIESREAD 9223372036854775807');
+  const client = new TestNode().connect();
+  client.cmd('XADD s 1-1 f v');
+  client.cmd('XGROUP CREATE s g 0 ENTRIESREAD 9223372036854775807');
   expect(client.run('XINFO', 'GROUPS', 's')).toContain('entries-read\r\n:9007199254740991\r\n');
-  client.say('XSETID s 1-1 ENTRIESADDED 9223372036854775807');
+  client.cmd('XSETID s 1-1 ENTRIESADDED 9223372036854775807');
   expect(client.run('XINFO', 'STREAM', 's')).toContain('entries-added\r\n:9007199254740991\r\n');
-  client.say('XCLAIM s g c 0 1-1 FORCE RETRYCOUNT 9223372036854775807');
+  client.cmd('XCLAIM s g c 0 1-1 FORCE RETRYCOUNT 9223372036854775807');
   expect(client.run('XPENDING', 's', 'g', '-', '+', '1')).toContain(':9007199254740991\r\n');
 });

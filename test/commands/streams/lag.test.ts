@@ -1,13 +1,13 @@
 /** Stream behaviour that Redis 7.0.15 gets wrong: consumer group lag, and blocked reads that wake without entries. */
 import { describe, expect, test } from 'vitest';
-import { seeded } from '../../golden/chance.mjs';
-import { LoneNode, type TestConnection } from '../../support/lone-node.js';
+import { seeded } from '../../golden/seeded.mjs';
+import { TestNode, type TestConnection } from '../../support/test-node.js';
 import { seeds } from '../../support/tries.js';
 
 /** Returns `entries-read/lag` for the only group of stream s, with `?` for nil. */
 function progressOf(client: TestConnection): string {
   const [, read = '?', lag = '?'] =
-    /entries-read\r\n(?::(\S+)|\$-1)\r\n\$3\r\nlag\r\n(?::(\S+)|\$-1)/.exec(client.say('XINFO GROUPS s')) ?? [];
+    /entries-read\r\n(?::(\S+)|\$-1)\r\n\$3\r\nlag\r\n(?::(\S+)|\$-1)/.exec(client.cmd('XINFO GROUPS s')) ?? [];
   return `${read}/${lag}`;
 }
 
@@ -22,12 +22,12 @@ describe('entries-read and lag match Redis 8.8', () => {
     ['XDEL of the next entry',       ['XDEL s 2-0', READ, READ, READ],               '1/? ?/? ?/? 5/0'],
     ['XDEL of a later entry',        ['XDEL s 3-0', READ, READ, READ],               '1/? ?/? ?/? 5/0'],
   ])('after %s', (_, commands, expected) => {
-    const client = new LoneNode().connect();
-    for (let i = 1; i <= 5; i++) client.say(`XADD s ${i}-0 f v`);
-    client.say('XGROUP CREATE s g 0');
-    client.say(READ);
+    const client = new TestNode().connect();
+    for (let i = 1; i <= 5; i++) client.cmd(`XADD s ${i}-0 f v`);
+    client.cmd('XGROUP CREATE s g 0');
+    client.cmd(READ);
     const seen = commands.map((command) => {
-      client.say(command);
+      client.cmd(command);
       return progressOf(client);
     });
     expect(seen.join(' ')).toBe(expected);
@@ -37,13 +37,13 @@ describe('entries-read and lag match Redis 8.8', () => {
 test.each(seeds(20))('lag equals the undelivered entries, also on a node that replays the stream (seed %i)', (seed) => {
   const random = seeded(seed);
   const below = (n: number): number => Math.floor(random() * n);
-  const primary = new LoneNode();
+  const primary = new TestNode();
   const client = primary.connect();
-  const copy = new LoneNode().connect();
+  const copy = new TestNode().connect();
   primary.node.dispatcher.propagation.setSink('stream', {
     append: (bytes, from, to) => copy.send(Buffer.from(bytes.subarray(from, to))),
   });
-  client.say('XGROUP CREATE s g 0 MKSTREAM');
+  client.cmd('XGROUP CREATE s g 0 MKSTREAM');
   let top = 0;
   const add = (): string => `XADD s ${(top += 2)}-0 f v`;
   const recent = (): number => Math.max(1, top - below(12));
@@ -58,9 +58,9 @@ test.each(seeds(20))('lag equals the undelivered entries, also on a node that re
   let known = 0;
   for (let step = 0; step < 100; step++) {
     const command = makers[below(makers.length)]!();
-    client.say(command);
-    const last = /last-delivered-id\r\n\S+\r\n(\S+)/.exec(client.say('XINFO GROUPS s'))?.[1];
-    const undelivered = /^\*(\d+)/.exec(client.say(`XRANGE s (${last} +`))?.[1];
+    client.cmd(command);
+    const last = /last-delivered-id\r\n\S+\r\n(\S+)/.exec(client.cmd('XINFO GROUPS s'))?.[1];
+    const undelivered = /^\*(\d+)/.exec(client.cmd(`XRANGE s (${last} +`))?.[1];
     const progress = progressOf(client);
     expect([undelivered, '?'], command).toContain(progress.split('/')[1]);
     copy.take();
@@ -75,13 +75,13 @@ describe.each(['XREAD BLOCK 0 STREAMS s $', 'XREADGROUP GROUP g c BLOCK 0 STREAM
     ['trimmed', ['XADD s MAXLEN 0 1-1 f v']],
     ['deleted', ['MULTI', 'XADD s 1-1 f v', 'XDEL s 1-1', 'EXEC']],
   ])('stays blocked when the new entry is already %s', (_, commands) => {
-    const server = new LoneNode();
+    const server = new TestNode();
     const [reader, writer] = [server.connect(), server.connect()];
-    writer.say('XGROUP CREATE s g $ MKSTREAM');
-    reader.say(read);
-    for (const command of commands) writer.say(command);
+    writer.cmd('XGROUP CREATE s g $ MKSTREAM');
+    reader.cmd(read);
+    for (const command of commands) writer.cmd(command);
     expect(reader.take()).toBe('');
-    writer.say('XADD s 2-1 f v');
+    writer.cmd('XADD s 2-1 f v');
     expect(reader.take()).toBe('*1\r\n*2\r\n$1\r\ns\r\n*1\r\n*2\r\n$3\r\n2-1\r\n*2\r\n$1\r\nf\r\n$1\r\nv\r\n');
   });
 });

@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { seeded } from '../../golden/chance.mjs';
+import { seeded } from '../../golden/seeded.mjs';
 import { Client } from '../../support/client.mjs';
 import { startServer, stopAll } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';

@@ -28,8 +28,8 @@ import { isRdb } from '../../../src/persistence/aof/aof-reader.js';
 import { encodeRequest } from '../../../src/resp/reply-reader.js';
 import { readAof } from '../../persistence/aof/files.js';
 import { writtenBy } from '../../persistence/files.js';
-import { seeded } from '../../golden/chance.mjs';
-import { Commander } from '../../support/commander.js';
+import { seeded } from '../../golden/seeded.mjs';
+import { CommandRunner } from '../../support/command-runner.js';
 import { until } from '../../support/until.mjs';
 import { randomCommands, type RealServer, withRealServer } from '../rdb/real.js';
 import { FakeStream } from '../../cli/fake-stream.js';
@@ -60,10 +60,10 @@ function proved(what: string, ours: string, theirs: string): void {
 }
 
 const text = (reply: Buffer): string => reply.toString('latin1').trim();
-const digestOf = (server: Commander): string => text(server.runBytes(['DEBUG', 'DIGEST']));
+const digestOf = (server: CommandRunner): string => text(server.runBytes(['DEBUG', 'DIGEST']));
 
-function emptyServer(): Commander {
-  const server = new Commander();
+function emptyServer(): CommandRunner {
+  const server = new CommandRunner();
   server.engine.observer = null;
   server.now = Date.now();
   return server;
@@ -75,7 +75,7 @@ async function rewrite(server: RealServer): Promise<void> {
 }
 
 /** Runs the files of a manifest, fed in random pieces. */
-function loadFolder(folder: string, chance: Chance): Commander {
+function loadFolder(folder: string, chance: Chance): CommandRunner {
   const server = emptyServer();
   const found = parseManifest(readFileSync(join(folder, MANIFEST)));
   if (!found.ok) throw new Error(`${found.error.why} in line ${found.error.lineNumber}`);
@@ -87,13 +87,13 @@ function loadFolder(folder: string, chance: Chance): Commander {
   return server;
 }
 
-function loadRdb(server: Commander, bytes: Uint8Array): void {
+function loadRdb(server: CommandRunner, bytes: Uint8Array): void {
   const loader = new RdbLoader(server.engine, { checksum: true, now: server.now, isPrimary: true });
   const fed = loader.feed(bytes);
   if (fed.kind !== 'done') throw new Error(fed.kind === 'broken' ? fed.reason : 'the base ended too early');
 }
 
-function runCommands(server: Commander, bytes: Uint8Array, chance: Chance): void {
+function runCommands(server: CommandRunner, bytes: Uint8Array, chance: Chance): void {
   const sizes = Array.from({ length: 20 }, () => 1 + Math.floor(chance() ** 3 * 50_000));
   const { commands, damage } = readAof(bytes, sizes);
   if (damage !== null) throw new Error(`damaged: ${JSON.stringify(damage)}`);
@@ -101,12 +101,12 @@ function runCommands(server: Commander, bytes: Uint8Array, chance: Chance): void
 }
 
 /** What a transaction queues runs in its turn. */
-function run(server: Commander, commands: readonly Command[]): void {
+function run(server: CommandRunner, commands: readonly Command[]): void {
   for (const command of commands) if (!['MULTI', 'EXEC'].includes(String(command[0]))) server.runBytes(command);
 }
 
 /** A folder as a rewrite of ours leaves it: a base, commands behind it, and a manifest. */
-function writeFolder(folder: string, server: Commander, form: 'rdb' | 'aof', later: readonly Command[]): void {
+function writeFolder(folder: string, server: CommandRunner, form: 'rdb' | 'aof', later: readonly Command[]): void {
   const manifest = withNewIncr(withNewBase(EMPTY_MANIFEST, NAME, form), NAME);
   const [base, incr] = partsToLoad(manifest).map(({ name }) => join(folder, FOLDER, name)) as [string, string];
   const writer =
@@ -133,7 +133,7 @@ function withoutMinusZero(commands: readonly Command[]): Command[] {
 
 // ── files that are whole ────────────────────────────────────────────────────
 
-async function proveTheirs(seed: number, commands: Command[]): Promise<Commander> {
+async function proveTheirs(seed: number, commands: Command[]): Promise<CommandRunner> {
   const preamble = seed % 2 === 0 ? 'yes' : 'no';
   const stamps = seed % 3 === 0 ? 'yes' : 'no';
   return inFolder(async (folder) => {
@@ -154,7 +154,7 @@ async function proveTheirs(seed: number, commands: Command[]): Promise<Commander
   });
 }
 
-async function proveOurs(seed: number, server: Commander, form: 'rdb' | 'aof'): Promise<void> {
+async function proveOurs(seed: number, server: CommandRunner, form: 'rdb' | 'aof'): Promise<void> {
   await inFolder(async (folder) => {
     const later: Command[] = [['SELECT', '1'], ['MULTI'], ['SET', 'behind', String(seed)], ['INCR', 'n'], ['EXEC']];
     writeFolder(folder, server, form, later);

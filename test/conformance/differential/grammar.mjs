@@ -8,7 +8,7 @@
  *
  * A few requests are then spoilt: an argument is missing, strange, said twice, or in another case.
  */
-import { seeded } from '../../golden/chance.mjs';
+import { seeded } from '../../golden/seeded.mjs';
 
 /** One request in so many is spoilt. */
 const SPOILT = 12;

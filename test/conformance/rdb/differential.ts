@@ -10,7 +10,7 @@
  * What only redis accepts is counted by our reason to refuse it; ends with 1 where that is none of STRICTER.
  */
 import { encodeRequest } from '../../../src/resp/reply-reader.js';
-import { seeded } from '../../golden/chance.mjs';
+import { seeded } from '../../golden/seeded.mjs';
 import { pick, tamper } from '../../persistence/fuzz/mutations.js';
 import { payloads, sealed, smallServer } from '../../persistence/fuzz/payloads.js';
 import { printTotals } from '../slice.mjs';

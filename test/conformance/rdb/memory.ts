@@ -10,7 +10,7 @@
 import { join } from 'node:path';
 import { totalRedisMemory, RdbStats } from '../../../src/cli/rdb/rdb-stats.js';
 import { RdbFile, type RdbKey } from '../../../src/tools/rdb/rdb-file.js';
-import { seeded } from '../../golden/chance.mjs';
+import { seeded } from '../../golden/seeded.mjs';
 import { printTotals } from '../slice.mjs';
 import { dropFolder, randomCommands, scratchFolder, withRealServer } from './real.js';
 

@@ -9,16 +9,16 @@ import { join } from 'node:path';
 import { RdbLoader } from '../../../src/persistence/rdb-reader.js';
 import { RdbWriter } from '../../../src/persistence/rdb-writer.js';
 import { eachKey } from '../../../src/keyspace/scan.js';
-import { seeded } from '../../golden/chance.mjs';
-import { Commander } from '../../support/commander.js';
+import { seeded } from '../../golden/seeded.mjs';
+import { CommandRunner } from '../../support/command-runner.js';
 import { printTotals } from '../slice.mjs';
 import { checkRdb, dropFolder, randomCommands, scratchFolder, withRealServer } from './real.js';
 
 const rounds = Number(process.argv[2] ?? 5);
 const firstSeed = Number(process.argv[3] ?? 1);
 
-function loadFile(bytes: Uint8Array, chance: () => number): Commander {
-  const server = new Commander();
+function loadFile(bytes: Uint8Array, chance: () => number): CommandRunner {
+  const server = new CommandRunner();
   server.engine.observer = null;
   server.now = Date.now();
   const loader = new RdbLoader(server.engine, { checksum: true, now: server.now, isPrimary: true });
@@ -36,7 +36,7 @@ function loadFile(bytes: Uint8Array, chance: () => number): Commander {
   }
 }
 
-function writeFile(server: Commander, compress: boolean, inPieces: boolean): Uint8Array {
+function writeFile(server: CommandRunner, compress: boolean, inPieces: boolean): Uint8Array {
   const writer = new RdbWriter({ compress, checksum: true, usage: 'none' });
   const parts: Uint8Array[] = [];
   writer.begin([
@@ -89,7 +89,7 @@ for (let seed = firstSeed; seed < firstSeed + rounds; seed++) {
   const loaded = loadFile(theirs, chance);
   compare('digest of their file', seed, text(loaded.runBytes(['DEBUG', 'DIGEST'])), expected);
 
-  const built = new Commander();
+  const built = new CommandRunner();
   built.engine.observer = null;
   built.now = Date.now();
   for (const command of commands) built.runBytes(command);

@@ -3,7 +3,7 @@
  *
  * Whatever a command gives by chance (SPOP) or by the clock (EXPIRE) is among them: that is what has to be rewritten.
  */
-import { seeded } from '../../golden/chance.mjs';
+import { seeded } from '../../golden/seeded.mjs';
 import { encode } from '../../support/resp.mjs';
 import { until } from '../../support/until.mjs';
 import { wholeNumber } from '../slice.mjs';

@@ -1,11 +1,11 @@
 /**
- * Records the append-only files of a real redis-server: after the commands of ../rdb/commands.txt, rewritten in the
- * form of commands, and what comes behind; and what streams.rdb and the streams of set-back.txt are when they are
- * rewritten.
+ * Records AOF files from redis-server: the commands of ../rdb/commands.txt, their rewrite without an RDB preamble, and
+ * later writes. Also records the rewrites of streams.rdb and set-back.txt.
  *
- *   node test/golden/aof/record.mjs        needs Debian's redis; fills first.aof, base.aof, incr.aof, streams.aof,
- *                                          set-back.aof, the manifests (before and after the rewrite, and with an odd
- *                                          name), digests.txt
+ *   node test/golden/aof/record.mjs
+ *
+ * Needs Redis 7.0.15. Writes first.aof, base.aof, incr.aof, streams.aof, set-back.aof, digests.txt and the manifests
+ * (before and after the rewrite, and with an unusual file name).
  */
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,9 +15,9 @@ import { until } from '../../support/until.mjs';
 const here = (name) => new URL(name, import.meta.url);
 const CONFIG = { 'enable-debug-command': 'yes', appendonly: 'yes' };
 const COMMANDS = ['--aof-use-rdb-preamble', 'no', '--aof-timestamp-enabled', 'yes'];
-/** In one go: the mark behind each question would be queued. */
+/** Sent in one piece, because MULTI would queue the end marker that `inline` sends after each command. */
 const TRANSACTION = 'MULTI\r\nINCR later\r\nRPUSH behind a b\r\nEXEC';
-/** What comes behind the rewrite. */
+/** The commands that run after the rewrite. */
 const LATER = ['SELECT 3', 'SET later 1', TRANSACTION, 'SELECT 0', 'DEL behind'];
 
 function record(args, run) {
@@ -31,8 +31,8 @@ const digest = async (client) =>
     .trim()
     .slice(1);
 
-/** Asks all commands of a file, one a line. */
-async function askAll(client, file) {
+/** Runs the commands of a file, one per line. */
+async function runAll(client, file) {
   for (const line of readFileSync(here(file), 'utf8').split('\n'))
     if (line !== '' && !line.startsWith('#')) await client.inline(line);
 }
@@ -47,7 +47,7 @@ async function rewrite(client) {
 }
 
 await record(COMMANDS, async (client, copy) => {
-  await askAll(client, '../rdb/commands.txt');
+  await runAll(client, '../rdb/commands.txt');
   copy('appendonly.aof.manifest', 'first.manifest');
   copy('appendonly.aof.1.incr.aof', 'first.aof');
   const rewritten = await digest(client);
@@ -59,9 +59,9 @@ await record(COMMANDS, async (client, copy) => {
   writeFileSync(here('digests.txt'), `base.aof ${rewritten}\nincr.aof ${await digest(client)}\n`);
 });
 
-/** The same streams, so that both forms of a file can be compared. */
-await record([...COMMANDS, '--appendonly', 'no', '--dbfilename', 'streams.rdb'], async (client, copy, folder) => {
-  copyFileSync(here('../rdb/streams.rdb'), join(folder, 'streams.rdb'));
+/** Uses the same streams, so that the RDB and AOF formats can be compared. */
+await record([...COMMANDS, '--appendonly', 'no', '--dbfilename', 'streams.rdb'], async (client, copy, dir) => {
+  copyFileSync(here('../rdb/streams.rdb'), join(dir, 'streams.rdb'));
   await client.inline('DEBUG RELOAD NOSAVE');
   await client.inline('CONFIG SET appendonly yes');
   await untilRewritten(client);
@@ -69,7 +69,7 @@ await record([...COMMANDS, '--appendonly', 'no', '--dbfilename', 'streams.rdb'],
 });
 
 await record(COMMANDS, async (client, copy) => {
-  await askAll(client, 'set-back.txt');
+  await runAll(client, 'set-back.txt');
   await rewrite(client);
   copy('appendonly.aof.2.base.aof', 'set-back.aof');
 });

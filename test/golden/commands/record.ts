@@ -1,5 +1,5 @@
 /**
- * Asks a redis-server to describe each command that we have, and writes the golden lines anew.
+ * Records COMMAND INFO and COMMAND DOCS from redis-server for every command that sextet has.
  *
  *   npx tsx test/golden/commands/record.ts
  */

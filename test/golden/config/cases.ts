@@ -1,12 +1,12 @@
 /**
- * What is asked of a configuration, by `record.ts` of a real server and by the tests of ours.
+ * Configuration test cases. `record.ts` runs them against Redis, and the tests run them against sextet.
  *
- * Three tables: values for CONFIG SET, made from the rows of our own table so that a wrong limit in it shows; files for
- * CONFIG REWRITE; files and command lines for the start.
+ * There are three kinds: CONFIG SET values (derived from the directive table, so that a wrong limit is detected), files
+ * for CONFIG REWRITE, and files and command lines for startup.
  */
 import { DIRECTIVES, type DirectiveRow } from '../../../src/node/config/table.js';
 
-/** Texts that are wrong, or odd, for every directive. */
+/** Invalid or unusual values to try on every directive. */
 const ODD = ['', ' ', 'maybe', 'YES', 'No', '1 2', '-1', '007', '+5', '1.5', '0x10', '99999999999999999999', 'a b c'];
 const MEMORY = [
   '1k',
@@ -25,7 +25,7 @@ const MEMORY = [
   'b',
 ];
 
-/** Values that only harm: they close the connection that asks, or hold up the machine. Errors of these are welcome. */
+/** Directives whose valid values would close the connection or stall the server. Only invalid values are tried. */
 const HARMFUL = new Set([
   'maxclients',
   'maxmemory-clients',
@@ -36,8 +36,9 @@ const HARMFUL = new Set([
   'watchdog-period',
 ]);
 
-/** Names whose values are files, sockets or certificates of the machine. */
-const isOfTheMachine = (name: string): boolean => name.startsWith('tls-') || name === 'bind' || name === 'appendonly';
+/** Directives whose values refer to local files, sockets or certificates. */
+const isMachineSpecific = (name: string): boolean =>
+  name.startsWith('tls-') || name === 'bind' || name === 'appendonly';
 
 const SPECIAL = new Map<string, readonly string[]>([
   [
@@ -93,26 +94,26 @@ function limitsOf(row: DirectiveRow): string[] {
   return [low - 1n, low, low + 1n, high - 1n, high, high + 1n].map((n) => n.toString(base));
 }
 
-/** The texts a directive is asked to take, one by one. */
+/** Returns the values to try on a directive. */
 export function valuesFor(row: DirectiveRow): string[] {
   const [name, kind] = row;
   if (row[4].startsWith('start')) return ['yes'];
   const isText = kind.startsWith('text') || kind.startsWith('bytes');
   const special = SPECIAL.get(name) ?? [];
-  if (isText && !isOfTheMachine(name)) return [...special, 'plain', '', 'with blank', '"quoted"'];
+  if (isText && !isMachineSpecific(name)) return [...special, 'plain', '', 'with blank', '"quoted"'];
   if (isText || kind === 'special' || kind === 'special list') return [...special];
   const memory = kind.includes('emory') ? MEMORY : [];
   return [...new Set([...special, ...ODD, ...memory, ...limitsOf(row)])];
 }
 
-/** Whether a real server survives taking this. `takes` says whether ours would. */
-export function mayAsk(name: string, takes: boolean): boolean {
-  return !takes || !(HARMFUL.has(name) || isOfTheMachine(name));
+/** Whether it is safe to send this value to Redis. `takes` is whether sextet accepts it. */
+export function isSafeToSend(name: string, takes: boolean): boolean {
+  return !takes || !(HARMFUL.has(name) || isMachineSpecific(name));
 }
 
 export const ROWS: readonly DirectiveRow[] = DIRECTIVES.filter(([, , , , change]) => !change.includes('extension'));
 
-/** CONFIG SET with several pairs, each after the ones before it; odd counts and unknown names too. */
+/** CONFIG SET calls with several pairs, including duplicates and unknown names. They run in order on one server. */
 export const CHANGES: readonly (readonly string[])[] = [
   ['maxmemory', '1gb', 'timeout', '5'],
   ['timeout', '7', 'maxmemory', 'lots'],
@@ -138,7 +139,7 @@ export interface RewriteCase {
   readonly sets: readonly (readonly string[])[];
 }
 
-/** The recorder puts its port in the place of PORT, and takes it out again. */
+/** The recorder substitutes its port for PORT, and reverses that in the result. */
 export const REWRITES: readonly RewriteCase[] = [
   { name: 'plain', file: 'port PORT\n', sets: [] },
   {
@@ -219,11 +220,11 @@ export const REWRITES: readonly RewriteCase[] = [
 export interface StartCase {
   readonly name: string;
   readonly file: string;
-  /** Behind the file on the command line. */
+  /** The arguments after the config file. */
   readonly argv: readonly string[];
-  /** Other files: name and text. */
+  /** Additional files, as name and content. */
   readonly others?: readonly (readonly [string, string])[];
-  /** Directives that are asked for, where the server starts. */
+  /** The directives to read with CONFIG GET. Absent if the server must fail to start. */
   readonly ask?: readonly string[];
 }
 
@@ -356,5 +357,5 @@ export const STARTS: readonly StartCase[] = [
   { name: 'no file: option', file: '', argv: ['--port', 'abc'] },
 ];
 
-/** What the servers are given on standard input. */
+/** The configuration that the servers receive on standard input. */
 export const STANDARD_INPUT = 'hz 33\ntimeout 99\n';

@@ -1,6 +1,4 @@
-/**
- * What `record.ts` wrote down, read back.
- */
+/** Reads the files that `record.ts` wrote. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -8,7 +6,7 @@ const HERE = import.meta.dirname;
 const linesOf = (file: string): string[] => readFileSync(join(HERE, file), 'utf8').trimEnd().split('\n');
 const cellsOf = (line: string): string[] => line.split('\t').map((cell) => JSON.parse(cell) as string);
 
-/** Name → value, of a server without configuration. */
+/** The default value of each directive. */
 export function recordedDefaults(): Map<string, string> {
   return new Map(
     linesOf('defaults.tsv').map((line) => {
@@ -39,7 +37,7 @@ export function recordedSets(): Map<string, RecordedSet[]> {
 export interface RecordedChange {
   readonly pairs: readonly string[];
   readonly reply: string;
-  /** Of the directives in `WATCHED`. */
+  /** The values of the directives in `WATCHED`. */
   readonly values: readonly string[];
 }
 

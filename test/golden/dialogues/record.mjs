@@ -1,10 +1,10 @@
 /**
- * Fills in what is heard in dialogues of several clients from a real redis-server, which it starts for itself and ends.
+ * Records the output of multi-client dialogues from a temporary redis-server.
  *
- *   node test/golden/dialogues/record.mjs pubsub      test/golden/dialogues/pubsub.txt; none: all files
+ *   node test/golden/dialogues/record.mjs pubsub      test/golden/dialogues/pubsub.txt; default: all files
  *
- * The form of the files is described in test/support/dialogue-file.ts. Lines that were heard are dropped and written
- * anew, all others stay as they are. A step is over when nobody has heard anything for a while.
+ * test/support/dialogue-file.ts describes the format. Only the output lines are replaced. A step ends when no client
+ * has received anything for QUIET_MS.
  */
 import { once } from 'node:events';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -12,10 +12,10 @@ import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { withServer } from '../../support/launcher.mjs';
 
-const FOLDER = new URL('./', import.meta.url);
+const DIR = new URL('./', import.meta.url);
 const QUIET_MS = 60;
 
-/** The clients of one dialogue, by name; each connects when it first speaks. */
+/** The clients of one dialogue, by name. Each connects on first use. */
 class Clients {
   #sockets = new Map();
   #heard = new Map();
@@ -42,17 +42,17 @@ class Clients {
     this.#heard.set(name, (this.#heard.get(name) ?? '') + text);
   }
 
-  async say(name, line) {
-    const said = line.replace(/\{([A-Z])\}/g, (_, other) => this.#ids.get(other));
-    (await this.#socketOf(name)).write(`${said}\r\n`);
+  async send(name, line) {
+    const sent = line.replace(/\{([A-Z])\}/g, (_, other) => this.#ids.get(other));
+    (await this.#socketOf(name)).write(`${sent}\r\n`);
     this.#heardAt = performance.now();
   }
 
-  /** Asks those whose number a line needs, before it is said. */
+  /** Fetches the IDs of the clients that a line refers to. */
   async identify(line) {
     for (const [, name] of line.matchAll(/\{([A-Z])\}/g)) {
       if (this.#ids.has(name)) continue;
-      await this.say(name, 'CLIENT ID');
+      await this.send(name, 'CLIENT ID');
       const [reply] = await this.listen();
       this.#ids.set(name, reply.slice(reply.indexOf(':') + 1));
     }
@@ -65,7 +65,7 @@ class Clients {
     this.#heardAt = performance.now();
   }
 
-  /** What all heard until it was quiet, as lines of the file. */
+  /** Waits until all connections are idle, and returns their output as lines of the file. */
   async listen() {
     while (performance.now() - this.#heardAt < QUIET_MS) await sleep(QUIET_MS / 3);
     const lines = [...this.#heard].sort().flatMap(([name, text]) => printed(name, this.#named(text)));
@@ -73,7 +73,7 @@ class Clients {
     return lines;
   }
 
-  /** With names in place of the numbers of clients. */
+  /** Replaces client IDs with client names. */
   #named(text) {
     const nameOf = (id) => [...this.#ids].find(([, known]) => known === id)?.[0];
     return text.replace(/(redir(?:ect|-broken)\r\n:)(\d+)/g, (all, words, id) =>
@@ -88,7 +88,7 @@ class Clients {
   }
 }
 
-/** Each CRLF ends a line; what does not print, and the backslash, is written \xNN. */
+/** Splits the output at CRLF, and escapes backslashes and unprintable bytes as \xNN. */
 function printed(name, text) {
   const odd = /[^\x20-\x5b\x5d-\x7e]/g;
   const lines = text.split('\r\n').slice(0, -1);
@@ -111,7 +111,7 @@ async function setConfig(client, changed, name, value) {
   if (!reply.equals(Buffer.from('+OK\r\n'))) throw new Error(`${name} ${value}: ${reply}`);
 }
 
-/** What one line of the old file becomes in the new one. */
+/** Runs one line of the file and returns it with its recorded output. */
 async function record(clients, client, changed, line) {
   if (line.startsWith('## ')) await startCase(clients, client, changed);
   if (line === '' || line.startsWith('#')) return [line];
@@ -121,14 +121,14 @@ async function record(clients, client, changed, line) {
   else if (first === '@config') await setConfig(client, changed, second, third);
   else if (first === '@leave') await clients.leave(second);
   else if (first === '@resp') {
-    await clients.say(second, `HELLO ${third}`);
-    await clients.listen(); // it has the number of the connection in it
-  } else await clients.say(first, line.slice(first.length + 1));
+    await clients.send(second, `HELLO ${third}`);
+    await clients.listen(); // discarded, because the reply contains the client ID
+  } else await clients.send(first, line.slice(first.length + 1));
   return [line, ...(await clients.listen())];
 }
 
 async function recordFile(port, client, group) {
-  const path = new URL(`${group}.txt`, FOLDER);
+  const path = new URL(`${group}.txt`, DIR);
   const lines = readFileSync(path, 'utf8').split('\n');
   const clients = new Clients(port);
   const changed = new Map();
@@ -139,7 +139,7 @@ async function recordFile(port, client, group) {
 }
 
 const groups = process.argv.slice(2);
-const files = readdirSync(FOLDER).filter((name) => name.endsWith('.txt'));
+const files = readdirSync(DIR).filter((name) => name.endsWith('.txt'));
 if (groups.length === 0) groups.push(...files.map((name) => name.replace('.txt', '')));
 const options = { kind: 'real', config: { 'enable-debug-command': 'yes' } };
 await withServer(options, async ({ port }, client) => {

@@ -15,11 +15,11 @@ const BASE = ['repl-diskless-sync no', 'repl-ping-replica-period 3600'];
 const CLUSTER = [...BASE, 'cluster-enabled yes', 'cluster-allow-replica-migration no', 'repl-diskless-sync-delay 0'];
 const SLOT = '15495'; // of the hash tag {a}
 
-const say = (client, line) => client.call(...line.split(' '));
+const call = (client, line) => client.call(...line.split(' '));
 const commands =
   (...lines) =>
   async ({ client }) => {
-    for (const line of lines) await say(client, line);
+    for (const line of lines) await call(client, line);
   };
 const script =
   (body) =>
@@ -38,17 +38,17 @@ async function dump(client) {
 /** Moves SLOT, with a string and a hash whose field expires, between the recorded primary and a second one. */
 const migration = (direction, how) => async (primary, other) => {
   const [from, to] = direction === 'in' ? [other, primary] : [primary, other];
-  const [fromId, toId] = [await say(from.client, 'CLUSTER MYID'), await say(to.client, 'CLUSTER MYID')];
+  const [fromId, toId] = [await call(from.client, 'CLUSTER MYID'), await call(to.client, 'CLUSTER MYID')];
   await commands('SET {a}string v', 'HSET {a}hash f v')(from);
-  if (direction === 'in') await say(from.client, 'HEXPIRE {a}hash 1000 FIELDS 1 f');
+  if (direction === 'in') await call(from.client, 'HEXPIRE {a}hash 1000 FIELDS 1 f');
   if (how === 'MIGRATE') {
-    await say(to.client, `CLUSTER SETSLOT ${SLOT} IMPORTING ${fromId}`);
-    await say(from.client, `MIGRATE 127.0.0.1 ${to.port} {a}string 0 5000`);
+    await call(to.client, `CLUSTER SETSLOT ${SLOT} IMPORTING ${fromId}`);
+    await call(from.client, `MIGRATE 127.0.0.1 ${to.port} {a}string 0 5000`);
     return;
   }
-  if (how === 'IMPORT') await say(to.client, `CLUSTER MIGRATION IMPORT ${SLOT} ${SLOT}`);
-  else await say(from.client, `CLUSTER MIGRATESLOTS SLOTSRANGE ${SLOT} ${SLOT} NODE ${toId}`);
-  const countKeys = async ({ client }) => Number(await say(client, `CLUSTER COUNTKEYSINSLOT ${SLOT}`));
+  if (how === 'IMPORT') await call(to.client, `CLUSTER MIGRATION IMPORT ${SLOT} ${SLOT}`);
+  else await call(from.client, `CLUSTER MIGRATESLOTS SLOTSRANGE ${SLOT} ${SLOT} NODE ${toId}`);
+  const countKeys = async ({ client }) => Number(await call(client, `CLUSTER COUNTKEYSINSLOT ${SLOT}`));
   await until(async () => (await countKeys(to)) === 2 && (await countKeys(from)) === 0, { timeoutMs: 30_000 });
 };
 
@@ -95,11 +95,11 @@ async function start(kind, config) {
 
 async function formCluster(primary, other, owner) {
   const slot = Number(SLOT);
-  await say(primary.client, `CLUSTER ADDSLOTSRANGE 0 ${slot - 1} ${slot + 1} 16383`);
-  await say((owner === 'other' ? other : primary).client, `CLUSTER ADDSLOTS ${slot}`);
-  if (other !== null) await say(primary.client, `CLUSTER MEET 127.0.0.1 ${other.port}`);
+  await call(primary.client, `CLUSTER ADDSLOTSRANGE 0 ${slot - 1} ${slot + 1} 16383`);
+  await call((owner === 'other' ? other : primary).client, `CLUSTER ADDSLOTS ${slot}`);
+  if (other !== null) await call(primary.client, `CLUSTER MEET 127.0.0.1 ${other.port}`);
   for (const { client } of other === null ? [primary] : [primary, other])
-    await until(async () => String(await say(client, 'CLUSTER INFO')).includes('state:ok'), { timeoutMs: 30_000 });
+    await until(async () => String(await call(client, 'CLUSTER INFO')).includes('state:ok'), { timeoutMs: 30_000 });
 }
 
 /** Connects as a replica of version 7.0. Resolves, after the snapshot, to a function that returns the stream so far. */
@@ -123,17 +123,17 @@ async function record(replica, kind, [name, , config, write, owner]) {
   if (isCluster) await formCluster(primary, other, owner);
   const stream = await tap(primary.port);
   const info = async () => String(await callOnce(replica.port, 'INFO', 'replication'));
-  await say(replica.client, `REPLICAOF 127.0.0.1 ${primary.port}`);
+  await call(replica.client, `REPLICAOF 127.0.0.1 ${primary.port}`);
   await until(async () => (await info()).includes('link_status:up'), { timeoutMs: 30_000 });
-  await say(replica.client, 'CONFIG SET masterauth wrong'); // keeps it halted: the full sync cannot start
-  await say(primary.client, 'SET {b}before 1');
+  await call(replica.client, 'CONFIG SET masterauth wrong'); // keeps it halted: the full sync cannot start
+  await call(primary.client, 'SET {b}before 1');
   await write(primary, other);
-  await say(primary.client, `SET {b}after ${END}`);
+  await call(primary.client, `SET {b}after ${END}`);
   await until(() => stream().endsWith(`${END}\r\n`));
-  await until(async () => /halted/.test(await info()) || (await say(replica.client, 'GET {b}after')) !== null);
+  await until(async () => /halted/.test(await info()) || (await call(replica.client, 'GET {b}after')) !== null);
   console.log(kind, name, '->', /slave_halted_command:(.*)/.exec(await info())?.[1] ?? 'applied');
   const recorded = { server: kind, name, isCluster, stream: stream() };
-  await say(replica.client, 'REPLICAOF NO ONE');
+  await call(replica.client, 'REPLICAOF NO ONE');
   await replica.client.call('CONFIG', 'SET', 'masterauth', '');
   await Promise.all([primary.server.stop(), other?.server.stop()]);
   return recorded;

@@ -1,6 +1,6 @@
 /**
- * A replica that takes the stream of a redis-server and never says a word. Where the part of a command ends is told by
- * the REPLCONF GETACK of a WAIT behind it, which selects no database.
+ * A passive replica that reads the replication stream of redis-server. The REPLCONF GETACK that a following WAIT causes
+ * marks the end of a command's output; unlike a write, it causes no SELECT.
  */
 import { Client } from '../../support/client.mjs';
 
@@ -33,9 +33,9 @@ export class Listener {
   }
 }
 
-/** What was told since the last look; the marker is a connection of its own. */
+/** Returns the stream since the last call. `marker` must be a separate connection. */
 export async function streamSince(marker, listener) {
-  await marker.inline('PING'); // WAIT is for what was written before its client's last command
+  await marker.inline('PING'); // WAIT covers the writes up to its client's previous command
   await marker.inline('WAIT 1 1');
   return listener.take();
 }

@@ -1,10 +1,9 @@
 /**
- * Fills in what a real redis-server tells its replicas of each command.
+ * Records what redis-server propagates to its replicas for each command.
  *
- *   npx tsx test/golden/propagation/record.mjs strings        test/golden/propagation/strings.txt; none: all files
+ *   npx tsx test/golden/propagation/record.mjs strings        test/golden/propagation/strings.txt; default: all files
  *
- * The form of the files is described in test/support/propagation-file.ts. Lines of the stream are dropped and written
- * anew, all others stay as they are.
+ * test/support/propagation-file.ts describes the format. Only the stream lines are replaced.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -14,7 +13,7 @@ import { linesOf } from '../../support/stream-text.js';
 import { until } from '../../support/until.mjs';
 import { Listener, SETTINGS, streamSince } from './listener.mjs';
 
-const FOLDER = new URL('./', import.meta.url);
+const DIR = new URL('./', import.meta.url);
 
 /** Sends an inline command and reads one reply. `Client.inline` does not fit: MULTI would queue its end marker. */
 async function ask(client, line) {
@@ -62,7 +61,7 @@ class Recorder {
     await until(async () => isServed || (await this.marker.call('INFO', 'clients')).includes('blocked_clients:1'));
   }
 
-  /** What one line of the old file becomes in the new one. */
+  /** Runs one line of the file and returns it with its recorded stream. */
   async record(line) {
     if (line.startsWith('## ')) await this.startCase();
     if (line === '' || line.startsWith('#')) return [line];
@@ -79,7 +78,7 @@ class Recorder {
 
 const groups = process.argv.slice(2);
 if (groups.length === 0)
-  groups.push(...readdirSync(FOLDER).flatMap((name) => (name.endsWith('.txt') ? name.slice(0, -'.txt'.length) : [])));
+  groups.push(...readdirSync(DIR).flatMap((name) => (name.endsWith('.txt') ? name.slice(0, -'.txt'.length) : [])));
 const options = { kind: 'real', config: { 'enable-debug-command': 'yes' } };
 await withServer(options, async ({ port }, marker) => {
   const [a, b] = [await Client.connect(port), await Client.connect(port)];
@@ -87,7 +86,7 @@ await withServer(options, async ({ port }, marker) => {
   const listener = await Listener.attach(port);
   const recorder = new Recorder([a, b], marker, listener);
   for (const group of groups) {
-    const path = new URL(`${group}.txt`, FOLDER);
+    const path = new URL(`${group}.txt`, DIR);
     const filled = [];
     for (const line of readFileSync(path, 'utf8').split('\n'))
       if (!line.startsWith('  ')) filled.push(...(await recorder.record(line)));

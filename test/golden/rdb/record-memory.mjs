@@ -1,7 +1,7 @@
 /**
- * Records what MEMORY USAGE of redis-server says of the keys of seven.rdb and streams.rdb, loaded from the files.
+ * Records Redis' MEMORY USAGE for the keys of seven.rdb and streams.rdb, after loading those files.
  *
- *   node test/golden/rdb/record-memory.mjs        needs Debian's redis; fills memory.txt and memory-of-streams.txt
+ *   node test/golden/rdb/record-memory.mjs        needs Redis 7.0.15; writes memory.txt and memory-of-streams.txt
  */
 import { copyFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ async function record(file, commands, into) {
   await recordWith(
     'redis-server',
     [],
-    (folder) => copyFileSync(here(file), join(folder, 'dump.rdb')),
+    (dir) => copyFileSync(here(file), join(dir, 'dump.rdb')),
     async (client) => {
       let database = '0';
       for (const [command, key] of commandsOf(commands).map((line) => line.split(' '))) {

@@ -1,5 +1,5 @@
 /**
- * Records the streams of streams.txt as a server of another version saves them: each has a form of its own.
+ * Records the streams of streams.txt as another Redis version saves them. The encoding differs between versions.
  *
  *   node test/golden/rdb/record-streams.mjs PROGRAM of-6.2-streams.rdb
  *
@@ -15,13 +15,13 @@ const digest = await recordWith(
   program,
   ['--stream-node-max-entries', '4'],
   () => {},
-  async (client, folder) => {
+  async (client, dir) => {
     for (const line of commandsOf('streams.txt')) {
       const answer = String(await client.inline(line));
       if (answer.startsWith('-')) throw new Error(`${line}: ${answer}`);
     }
     await client.inline('SAVE');
-    copyFileSync(join(folder, 'dump.rdb'), here(file));
+    copyFileSync(join(dir, 'dump.rdb'), here(file));
   },
 );
 noteDigests([`${file} ${digest}`]);

@@ -1,12 +1,12 @@
 /**
- * Records what a real redis-server saves after the commands of a file beside this one, and its DEBUG DIGEST; and that
- * of what it reads from files of older versions (old-forms.mjs).
+ * Records RDB files that redis-server saves for the command files in this directory, with their DEBUG DIGEST. Also
+ * records the digests of the older formats in old-formats.mjs.
  *
- *   node test/golden/rdb/record.mjs        needs Debian's redis; fills the .rdb files and digests.txt
+ *   node test/golden/rdb/record.mjs        needs Redis 7.0.15; writes the .rdb files and digests.txt
  */
 import { copyFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { OLD_FILES } from './old-forms.mjs';
+import { OLD_FILES } from './old-formats.mjs';
 import { commandsOf, here, noteDigests, recordWith } from './recorder.mjs';
 
 const SERVER = 'redis-server';
@@ -16,10 +16,10 @@ async function record(name, commands, ...options) {
     SERVER,
     options,
     () => {},
-    async (client, folder) => {
+    async (client, dir) => {
       for (const line of commandsOf(commands)) await client.inline(line);
       await client.inline('SAVE');
-      copyFileSync(join(folder, 'dump.rdb'), here(name));
+      copyFileSync(join(dir, 'dump.rdb'), here(name));
     },
   );
   return `${name} ${digest}`;
@@ -30,7 +30,7 @@ async function recordOld([name, bytes]) {
   const digest = await recordWith(
     SERVER,
     [],
-    (folder) => copyFileSync(here(name), join(folder, 'dump.rdb')),
+    (dir) => copyFileSync(here(name), join(dir, 'dump.rdb')),
     () => {},
   );
   return `${name} ${digest}`;

@@ -1,4 +1,4 @@
-/** A redis-server of some version in a folder of its own, for as long as a file is made or read. */
+/** Shared code of the RDB recorders: runs any version of redis-server in a temporary directory. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -7,13 +7,13 @@ import { withServer } from '../../support/launcher.mjs';
 
 export const here = (name) => new URL(name, import.meta.url);
 
-/** Lines of a file beside this one, without remarks. */
+/** Returns the lines of a file in this directory, without comments. */
 export function commandsOf(name) {
   const lines = readFileSync(here(name), 'utf8').split('\n');
   return lines.filter((line) => line !== '' && !line.startsWith('#'));
 }
 
-/** Returns the digest at the end. */
+/** Runs `use` against a temporary server and returns the final DEBUG DIGEST. */
 export async function recordWith(program, args, prepare, use) {
   const dir = mkdtempSync(join(tmpdir(), 'golden-rdb-'));
   prepare(dir);
@@ -29,7 +29,7 @@ export async function recordWith(program, args, prepare, use) {
   }
 }
 
-/** Writes lines of a name and its digest into digests.txt, in the place of older ones. */
+/** Adds or replaces `name digest` lines in digests.txt. */
 export function noteDigests(lines) {
   const path = here('digests.txt');
   const nameOf = (line) => line.split(' ')[0];

@@ -1,7 +1,7 @@
 /**
- * A ziplist as Redis 2.6 to 6.2 wrote it, byte by byte. An entry is a text, or a bigint, which is kept as an integer.
+ * Builds a ziplist as Redis 2.6 to 6.2 wrote it. A bigint entry gets an integer encoding.
  *
- *   head (bytes, last entry, count) │ size of the entry before, entry │ … │ 255
+ *   header (total bytes, tail offset, count) │ previous entry's size, entry │ … │ 255
  */
 export function ziplist(...entries) {
   const parts = [];
@@ -19,7 +19,7 @@ export function ziplist(...entries) {
   return Buffer.concat([head, ...parts, Buffer.of(255)]);
 }
 
-/** A byte, and a number in four. */
+/** Returns the byte `first` followed by `n` as a 32-bit little-endian integer. */
 export function little(first, n) {
   const bytes = Buffer.of(first, 0, 0, 0, 0);
   bytes.writeUInt32LE(n, 1);

@@ -1,14 +1,14 @@
 /**
- * Fills in what a real redis-server answers to raw streams of bytes, and whether it then closes the connection.
+ * Records how redis-server replies to raw byte streams, and whether it closes the connection.
  *
- *   node test/golden/streams/record.mjs        writes limits.txt and password.txt beside this file
+ *   node test/golden/streams/record.mjs        writes limits.txt and password.txt in this directory
  *
  *   ## title
- *   > PING\r\n{a*3}          the stream, as one write for each such line: \r \n \t \\ \xNN, and {a*3} for aaa
- *     +PONG\r\n              what came back, two blanks in; a line ends behind each \n
- *   closed                   or `open`: the connection after 200 ms of silence
+ *   > PING\r\n{a*3}          one write; escapes: \r \n \t \\ \xNN, and {a*3} for aaa
+ *     +PONG\r\n              the reply, indented by two spaces, with a line break after each \n
+ *   closed                   or `open`: the state of the connection after 200 ms without traffic
  *
- * One writes titles and streams; lines of answers are dropped and written anew.
+ * Write the titles and the input by hand. The reply lines are replaced.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -37,8 +37,8 @@ function print(bytes) {
     .map((line) => `  ${line}`);
 }
 
-/** What comes back to the writes, and `open` or `closed`. */
-function talk(port, writes) {
+/** Sends the writes and returns the reply lines, followed by `open` or `closed`. */
+function exchange(port, writes) {
   return new Promise((resolve) => {
     const socket = connect(port, '127.0.0.1');
     const heard = [];
@@ -71,7 +71,7 @@ async function recordFile(name, options) {
     const filled = [];
     let writes = [];
     const answer = async () => {
-      if (writes.length > 0) filled.push(...(await talk(port, writes)));
+      if (writes.length > 0) filled.push(...(await exchange(port, writes)));
       writes = [];
     };
     for (const line of given) {

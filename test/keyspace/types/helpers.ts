@@ -9,7 +9,7 @@ import type { TypeLimits } from '../../../src/keyspace/types/limits.js';
 import { StreamId } from '../../../src/keyspace/types/stream-id.js';
 import { TypeValues } from '../../../src/keyspace/types/values.js';
 import { KIND_SHIFT, RECORD_BYTES } from '../../../src/keyspace/entry.js';
-import { seeded } from '../../golden/chance.mjs';
+import { seeded } from '../../golden/seeded.mjs';
 
 /** Allocates an unlinked entry with a key of `keyLength` bytes and a zeroed record, as Database does. */
 export function newEntry(arena: Arena, kind: number, keyLength = 3): number {

@@ -10,7 +10,7 @@ import { ListCursor } from '../../../src/keyspace/types/structures/quicklist.js'
 import { recordOf } from '../../../src/keyspace/types/record.js';
 import type { TypeValues } from '../../../src/keyspace/types/values.js';
 import { Collected, freeValue, newEntry, newParts, slice } from './helpers.js';
-import { seeded } from '../../golden/chance.mjs';
+import { seeded } from '../../golden/seeded.mjs';
 import { seeds } from '../../support/tries.js';
 
 interface Fixture {

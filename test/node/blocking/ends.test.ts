@@ -4,8 +4,8 @@
  * those that 7.0.15 gave to the same steps.
  */
 import { describe, expect, test } from 'vitest';
-import { LittleWorld } from '../../support/little-world.js';
-import { LoneNode, type TestConnection } from '../../support/lone-node.js';
+import { TestNetwork } from '../../support/test-network.js';
+import { TestNode, type TestConnection } from '../../support/test-node.js';
 
 const UNBLOCKED = '-UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)\r\n';
 
@@ -22,7 +22,7 @@ function flagsOf(client: TestConnection, id: number): string {
 }
 
 function blocked(...request: readonly string[]) {
-  const server = new LoneNode('save ""');
+  const server = new TestNode('save ""');
   const [waiter, other] = [server.connect(), server.connect()];
   expect(waiter.run(...request)).toBe('');
   const id = waiter.client?.id ?? 0;
@@ -45,12 +45,12 @@ describe('CLIENT UNBLOCK', () => {
   });
 
   test('does not end a pause', () => {
-    const server = new LoneNode('save ""');
+    const server = new TestNode('save ""');
     const [waiter, other] = [server.connect(), server.connect()];
     other.run('CLIENT', 'PAUSE', '1000', 'WRITE');
     expect(waiter.run('RPUSH', 'k', 'a')).toBe('');
     expect(other.run('CLIENT', 'UNBLOCK', String(waiter.client?.id))).toBe(':0\r\n');
-    server.pass(1200);
+    server.advance(1200);
     expect(waiter.take()).toBe(':1\r\n');
   });
 
@@ -71,14 +71,14 @@ describe('times', () => {
     ['1.0000001', 1001],
   ])('%s seconds are over after %i ms', (timeout, ms) => {
     const { server, waiter } = blocked('BLPOP', 'k', timeout);
-    server.pass(ms - 0.5);
+    server.advance(ms - 0.5);
     expect(waiter.take()).toBe('');
-    server.pass(1);
+    server.advance(1);
     expect(waiter.take()).toBe('*-1\r\n');
   });
 
   test('a time that no timer takes is waited for in parts', () => {
-    const server = new LoneNode('save ""');
+    const server = new TestNode('save ""');
     const timers: { ms: number; run: () => void }[] = [];
     server.host.after = (ms, run) => {
       timers.push({ ms, run });
@@ -88,7 +88,7 @@ describe('times', () => {
     waiter.run('BLPOP', 'k', '3000000'); // 35 days
     server.host.nowMs = 2 ** 31 - 1;
     timers[0]?.run();
-    server.host.finishTurn();
+    server.host.finishIteration();
     expect(timers.map(({ ms }) => ms)).toEqual([2 ** 31 - 1, 3e9 - (2 ** 31 - 1)]);
     expect(waiter.take()).toBe('');
   });
@@ -98,7 +98,7 @@ describe('times', () => {
     other.run('RPUSH', 'k', 'a');
     expect(waiter.take()).toBe('*2\r\n$1\r\nk\r\n$1\r\na\r\n');
     expect(waiter.run('BLPOP', 'k', '0')).toBe('');
-    server.pass(1000);
+    server.advance(1000);
     expect(waiter.take()).toBe('');
   });
 });
@@ -143,7 +143,7 @@ describe('what is told', () => {
   test('the latency monitor has a name for it', () => {
     const { server, other } = blocked('BLPOP', 'k', '0');
     other.run('CONFIG', 'SET', 'latency-monitor-threshold', '1');
-    server.host.lookMicros = 2000;
+    server.host.clockReadMicros = 2000;
     other.run('RPUSH', 'k', 'a');
     expect(other.run('LATENCY', 'LATEST')).toContain('command-unblocking');
   });
@@ -170,7 +170,7 @@ describe('what is told', () => {
 
   test('LATENCY HISTOGRAM has who was served, and not who waits', () => {
     const { server, waiter, other } = blocked('BZPOPMIN', 'k', '0.1');
-    server.pass(200);
+    server.advance(200);
     expect(other.run('LATENCY', 'HISTOGRAM', 'bzpopmin')).toBe('*0\r\n');
     waiter.run('BZPOPMIN', 'k', '0');
     other.run('ZADD', 'k', '1', 'm');
@@ -196,31 +196,31 @@ describe('what is told', () => {
 describe('streams', () => {
   test('who reads one as a group is told when it expires between two commands', () => {
     const { server, waiter, other } = blocked('BLPOP', 'other', '0.001');
-    server.pass(10);
+    server.advance(10);
     waiter.take();
     other.run('XGROUP', 'CREATE', 's', 'g', '0', 'MKSTREAM');
     expect(waiter.run('XREADGROUP', 'GROUP', 'g', 'c', 'BLOCK', '0', 'STREAMS', 's', '>')).toBe('');
     other.run('PEXPIRE', 's', '50');
-    server.pass(1000);
+    server.advance(1000);
     expect(waiter.take()).toBe('-UNBLOCKED the stream key no longer exists\r\n');
   });
 
   test('a replica serves who waits there, too', () => {
-    const sim = new LittleWorld(2, 1, 'cluster-enabled no', 'repl-diskless-sync-delay 0');
+    const sim = new TestNetwork(2, 1, 'cluster-enabled no', 'repl-diskless-sync-delay 0');
     const [primary, replica] = [sim.node(0), sim.node(1)];
     replica.run('REPLICAOF', '127.0.0.1', String(primary.port));
-    sim.pass(5000);
+    sim.advance(5000);
     const waiter = replica.connect();
     expect(waiter.run('XREAD', 'BLOCK', '0', 'STREAMS', 's', '$')).toBe('');
     primary.run('XADD', 's', '1-1', 'f', 'v');
-    sim.pass(100);
+    sim.advance(100);
     expect(waiter.take()).toContain('$3\r\n1-1\r\n*2\r\n$1\r\nf\r\n$1\r\nv\r\n');
   });
 });
 
 describe('a change of role', () => {
   test('who waits is told, and its connection ends', () => {
-    const sim = new LittleWorld(2, 1, 'cluster-enabled no', 'repl-diskless-sync-delay 0');
+    const sim = new TestNetwork(2, 1, 'cluster-enabled no', 'repl-diskless-sync-delay 0');
     const [primary, other] = [sim.node(0), sim.node(1)];
     const waiter = primary.connect();
     expect(waiter.run('BLPOP', 'k', '0')).toBe('');
@@ -234,12 +234,12 @@ describe('in a cluster', () => {
   const SLOT_OF_K = '7629';
 
   function pair(...conf: readonly string[]) {
-    const sim = new LittleWorld(2, 3, 'cluster-node-timeout 2000', ...conf);
+    const sim = new TestNetwork(2, 3, 'cluster-node-timeout 2000', ...conf);
     const [here, there] = [sim.node(0), sim.node(1)];
     here.run('CLUSTER', 'MEET', '127.0.0.1', String(there.port));
     here.run('CLUSTER', 'ADDSLOTSRANGE', '0', '10000');
     there.run('CLUSTER', 'ADDSLOTSRANGE', '10001', '16383');
-    sim.pass(5000);
+    sim.advance(5000);
     const waiter = here.connect();
     expect(waiter.run('BLPOP', 'k', '0')).toBe('');
     return { world: sim, here, there, waiter };
@@ -250,7 +250,7 @@ describe('in a cluster', () => {
     const reader = here.connect();
     expect(reader.run('XREAD', 'BLOCK', '0', 'STREAMS', 'k', '$')).toBe('');
     here.run('CLUSTER', 'SETSLOT', SLOT_OF_K, 'NODE', there.text('CLUSTER', 'MYID'));
-    sim.pass(1000);
+    sim.advance(1000);
     expect(reader.take()).toBe(`-MOVED ${SLOT_OF_K} 127.0.0.1:${there.port}\r\n`);
     expect(waiter.take()).toBe(`-MOVED ${SLOT_OF_K} 127.0.0.1:${there.port}\r\n`);
     expect(waiter.run('PING')).toBe('+PONG\r\n');
@@ -259,21 +259,21 @@ describe('in a cluster', () => {
   test('a slot that is on its way is ours until it is not', () => {
     const { world: sim, here, there, waiter } = pair();
     here.run('CLUSTER', 'SETSLOT', SLOT_OF_K, 'MIGRATING', there.text('CLUSTER', 'MYID'));
-    sim.pass(1000);
+    sim.advance(1000);
     expect(waiter.take()).toBe('');
   });
 
   test('a slot that is nobody’s', () => {
     const { world: sim, here, waiter } = pair('cluster-require-full-coverage no');
     here.run('CLUSTER', 'DELSLOTS', SLOT_OF_K);
-    sim.pass(1000);
+    sim.advance(1000);
     expect(waiter.take()).toBe('-CLUSTERDOWN Hash slot not served\r\n');
   });
 
   test('while the cluster is down', () => {
     const { world: sim, here, waiter } = pair('cluster-allow-reads-when-down yes');
     here.run('CLUSTER', 'DELSLOTS', '1');
-    sim.pass(1000);
+    sim.advance(1000);
     expect(waiter.take()).toBe('-CLUSTERDOWN The cluster is down\r\n');
   });
 });

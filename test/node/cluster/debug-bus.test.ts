@@ -2,14 +2,14 @@
  * DEBUG DROP-CLUSTER-PACKET-FILTER and DEBUG CLUSTERLINK KILL on two nodes. The expected texts are from Redis 7.0.15.
  */
 import { expect, test } from 'vitest';
-import { LittleWorld } from '../../support/little-world.js';
+import { TestNetwork } from '../../support/test-network.js';
 
 const PING_PACKET = '0';
 
-function two(): LittleWorld {
-  const sim = new LittleWorld(2, 1, 'cluster-node-timeout 2000\nenable-debug-command yes');
+function two(): TestNetwork {
+  const sim = new TestNetwork(2, 1, 'cluster-node-timeout 2000\nenable-debug-command yes');
   sim.node(0).run('CLUSTER', 'MEET', '127.0.0.1', '7001');
-  sim.pass(3000);
+  sim.advance(3000);
   return sim;
 }
 
@@ -22,13 +22,13 @@ test('DROP-CLUSTER-PACKET-FILTER drops PINGs until it is set to -1', () => {
   const sim = two();
   const [a, b] = [sim.node(0), sim.node(1)];
   expect(b.run('DEBUG', 'DROP-CLUSTER-PACKET-FILTER', PING_PACKET)).toBe('+OK\r\n');
-  sim.pass(1000);
+  sim.advance(1000);
   const heard = lastPong(a.text('CLUSTER', 'NODES'));
-  sim.pass(6000);
+  sim.advance(6000);
   expect(lastPong(a.text('CLUSTER', 'NODES'))).toBe(heard);
   expect(b.log.some((line) => line.includes('Dropping packet that matches debug drop filter'))).toBe(true);
   expect(b.run('DEBUG', 'DROP-CLUSTER-PACKET-FILTER', '-1')).toBe('+OK\r\n');
-  sim.pass(6000);
+  sim.advance(6000);
   expect(lastPong(a.text('CLUSTER', 'NODES'))).toBeGreaterThan(heard);
   expect(b.run('DEBUG', 'DROP-CLUSTER-PACKET-FILTER', 'x')).toBe('-ERR value is not an integer or out of range\r\n');
 });
@@ -40,7 +40,7 @@ test('links closed by CLUSTERLINK KILL are reopened', () => {
   const before = created();
   expect(before).toHaveLength(2);
   expect(a.run('DEBUG', 'CLUSTERLINK', 'KILL', 'all', b.text('CLUSTER', 'MYID'))).toBe('+OK\r\n');
-  sim.pass(3000);
+  sim.advance(3000);
   const after = created();
   expect(after).toHaveLength(2);
   expect(after.filter((time) => before.includes(time))).toEqual([]);

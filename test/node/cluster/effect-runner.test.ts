@@ -6,7 +6,7 @@ import { NodesFile } from '../../../src/node/cluster/nodes-file.js';
 import { type ClusterHooks, type Links, EffectRunner } from '../../../src/node/cluster/effect-runner.js';
 import { loneNode } from '../../gossip/stage/lone-node.js';
 import { heartbeatOf } from '../../gossip/stage/packets.js';
-import { TestHost } from '../../support/lone-node.js';
+import { TestHost } from '../../support/test-node.js';
 
 const SYNC_MS = 5;
 const MAX_HELD_MS = 1000;
@@ -82,7 +82,7 @@ test('packets after a durable save wait for the fsync, and other effects do not'
   runner.run([save('durable'), SEND, { kind: 'KeysOutdated' }]);
   runner.run([SEND]);
   expect(calls).toEqual([...ADDED, 'keys outdated']);
-  host.pass(2 * SYNC_MS);
+  host.advance(2 * SYNC_MS);
   expect(calls.slice(2)).toEqual([...SYNCED, 'sent', 'sent', 'overwrite nodes.conf']);
   runner.run([SEND]);
   expect(calls.at(-1)).toBe('sent');
@@ -91,9 +91,9 @@ test('packets after a durable save wait for the fsync, and other effects do not'
 test('saves made while an fsync is running share the next one', () => {
   const { one: runner, host, diary: calls } = setUp();
   runner.run([save('durable'), SEND]);
-  host.pass(SYNC_MS);
+  host.advance(SYNC_MS);
   for (let i = 0; i < 5; i++) runner.run([save('durable'), SEND]);
-  host.pass(10 * SYNC_MS);
+  host.advance(10 * SYNC_MS);
   const syncs = calls.filter((line) => line === 'synced nodes.conf.log').length;
   expect([syncs, calls.filter((line) => line === 'sent').length]).toEqual([2, 6]);
   expect(calls.indexOf('sent')).toBeLessThan(calls.lastIndexOf('synced nodes.conf.log'));
@@ -105,7 +105,7 @@ test('a `written` save reaches the log immediately, and nodes.conf after the nex
   runner.run([save('written')]);
   expect(calls).toEqual([...ADDED, 'sent', ...ADDED]);
   tick();
-  host.pass(100);
+  host.advance(100);
   tick();
   expect(calls.slice(3)).toEqual([...SYNCED, ...CHECKPOINTED]);
 });
@@ -115,22 +115,22 @@ test('`soon` saves are merged into one write on the next tick', () => {
   for (let i = 0; i < 5; i++) runner.run([save('soon')]);
   expect(calls).toEqual([]);
   tick();
-  host.pass(100);
+  host.advance(100);
   expect(calls).toEqual([...ADDED, ...SYNCED, ...CHECKPOINTED]);
 });
 
 test('the pause between checkpoints delays neither the log nor shutdown', () => {
   const { one: runner, host, diary: calls, tick } = setUp();
   runner.run([save('durable')]);
-  host.pass(3 * SYNC_MS); // the checkpoint took 5 ms, so the next is due in 100 ms
+  host.advance(3 * SYNC_MS); // the checkpoint took 5 ms, so the next is due in 100 ms
   calls.length = 0;
   runner.run([save('durable')]);
-  host.pass(99);
+  host.advance(99);
   tick();
   expect(calls).toEqual([...ADDED, 'synced nodes.conf.log']);
-  host.pass(1);
+  host.advance(1);
   tick();
-  host.pass(SYNC_MS);
+  host.advance(SYNC_MS);
   expect(calls.slice(2)).toEqual(CHECKPOINTED);
   runner.run([save('soon')]);
   runner.finish();
@@ -147,7 +147,7 @@ test('a promoted replica pauses writes until the promotion is on disk', () => {
   const { one: runner, host, diary: calls } = setUp();
   runner.run([save('durable'), { kind: 'RoleChanged', role: 'primary' }, SEND]);
   expect(calls.slice(1)).toEqual(['role changed', 'writers wait']);
-  host.pass(2 * SYNC_MS);
+  host.advance(2 * SYNC_MS);
   expect(calls.slice(5, 7)).toEqual(['sent', 'writers go on']);
 });
 
@@ -170,7 +170,7 @@ test.each([
 ])('the parent directory of %s is synced', (path, folder) => {
   const { one: runner, host, diary: calls } = setUp({ path });
   runner.run([save('durable')]);
-  host.pass(100);
+  host.advance(100);
   expect(calls).toContain(`synced folder ${folder}`);
 });
 

@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { libraryOf } from '../../persistence/functions/samples.js';
-import { LittleWorld } from '../../support/little-world.js';
+import { TestNetwork } from '../../support/test-network.js';
 
 const SLOTS = [
   ['0', '5460'],
@@ -11,21 +11,21 @@ const SLOTS = [
 ] as const;
 
 /** Three primaries; node 3 is the replica of node 0. */
-function fourNodes(...conf: string[]): LittleWorld {
-  const sim = new LittleWorld(4, 1, 'cluster-node-timeout 1000', 'repl-diskless-sync-delay 0', ...conf);
+function fourNodes(...conf: string[]): TestNetwork {
+  const sim = new TestNetwork(4, 1, 'cluster-node-timeout 1000', 'repl-diskless-sync-delay 0', ...conf);
   for (let i = 1; i < 4; i++) sim.node(0).run('CLUSTER', 'MEET', '127.0.0.1', String(7000 + i));
   for (const [i, [from, to]] of SLOTS.entries()) {
     sim.node(i).run('CLUSTER', 'SET-CONFIG-EPOCH', String(i + 1));
     sim.node(i).run('CLUSTER', 'ADDSLOTSRANGE', from, to);
   }
-  sim.pass(3000);
+  sim.advance(3000);
   expect(sim.node(3).run('CLUSTER', 'REPLICATE', sim.node(0).text('CLUSTER', 'MYID'))).toBe('+OK\r\n');
-  sim.pass(3000);
+  sim.advance(3000);
   expect(sim.node(3).text('INFO', 'replication')).toContain('master_link_status:up');
   return sim;
 }
 
-const set = (sim: LittleWorld, i: number, key: string) => sim.node(i).run('SET', `{3}${key}`, 'v'); // slot 1584
+const set = (sim: TestNetwork, i: number, key: string) => sim.node(i).run('SET', `{3}${key}`, 'v'); // slot 1584
 
 test('CLUSTER FAILOVER keeps every acknowledged write on both nodes', () => {
   const sim = fourNodes();
@@ -35,9 +35,9 @@ test('CLUSTER FAILOVER keeps every acknowledged write on both nodes', () => {
   const writer = sim.node(0).connect();
   for (let i = 0; i < 200; i++) {
     if (writer.run('SET', `{3}b${i}`, 'v') === '+OK\r\n') acknowledged++;
-    sim.pass(2);
+    sim.advance(2);
   }
-  sim.pass(3000);
+  sim.advance(3000);
   expect(sim.node(3).text('INFO', 'replication')).toContain('role:master');
   expect(sim.node(0).text('INFO', 'replication')).toContain('master_link_status:up');
   for (const i of [0, 3]) expect(Number(sim.node(i).run('DBSIZE').slice(1))).toBeGreaterThanOrEqual(acknowledged);
@@ -52,7 +52,7 @@ test('the first client after a stall gets CLUSTERDOWN, and is served shortly aft
   expect(set(sim, 0, 'b')).toBe('-CLUSTERDOWN The cluster is down\r\n');
   expect(sim.node(0).text('CLUSTER', 'INFO')).toContain('cluster_state:fail');
   expect(sim.node(0).run('CLUSTER', 'EXPLAIN')).toContain('stalled');
-  sim.pass(20);
+  sim.advance(20);
   expect(set(sim, 0, 'b')).toBe('+OK\r\n');
 });
 
@@ -75,11 +75,11 @@ test.each([10, 200_000])(
     const sim = fourNodes('rdbcompression no');
     const [primary, replica] = [sim.node(0), sim.node(3)];
     expect(set(sim, 0, 'a')).toBe('+OK\r\n');
-    sim.pass(100);
+    sim.advance(100);
     primary.node.engine.flushAll();
     primary.node.storage.libraries.load(libraryOf('a', 'x'.repeat(bytes)), 'append');
     primary.node.replication.beginNewHistory();
-    sim.pass(100);
+    sim.advance(100);
     expect(primary.log.join('\n')).toContain('Synchronization with replica');
     expect(replica.node.storage.libraries.size).toBe(0);
     expect(replica.node.engine.size).toBe(1);

@@ -8,7 +8,7 @@ import { NodesFile } from '../../../src/node/cluster/nodes-file.js';
 import { Random } from '../../../src/sim/random.js';
 import { Disk, DiskFiles } from '../../../src/sim/simulation/disk.js';
 import { loneNode } from '../../gossip/stage/lone-node.js';
-import { LoneNode, TestHost } from '../../support/lone-node.js';
+import { TestNode, TestHost } from '../../support/test-node.js';
 
 class Crash extends Error {}
 
@@ -78,7 +78,7 @@ function work(host: DiskHost, file: NodesFile, random: Random, saved: SavedEpoch
       saved.written = epoch;
     } else if (choice === 2) file.writeSoon(state);
     else if (choice === 3) file.tick();
-    else host.pass(100);
+    else host.advance(100);
   }
 }
 
@@ -117,7 +117,7 @@ test('a crash at any step of recovery loses no state', () => {
     file.read();
     file.write(stateOf(1, 300));
     file.tick();
-    host.pass(10);
+    host.advance(10);
     file.write(stateOf(2, 100));
     try {
       new NodesFile(new DiskHost(disk, step), 'nodes.conf').read();
@@ -134,7 +134,7 @@ test('a clean shutdown leaves only nodes.conf, with the latest state', () => {
   const file = new NodesFile(host, 'nodes.conf');
   file.read();
   file.saveDurably(stateOf(1));
-  host.pass(100);
+  host.advance(100);
   file.write(stateOf(2));
   file.writeSoon(stateOf(3));
   file.finish();
@@ -148,7 +148,7 @@ test('on a full disk, only a state that fits in place is saved, until space is f
   const file = new NodesFile(host, 'nodes.conf');
   file.read();
   file.saveDurably(stateOf(1));
-  host.pass(100);
+  host.advance(100);
   disk.isFull = true;
   file.write(stateOf(2));
   expect(host.files.read('nodes.conf')).toEqual(text(stateOf(2)));
@@ -170,7 +170,7 @@ test('the log switches files to stay bounded under continuous saves', () => {
     file.saveDurably(stateOf(++epoch, 5000)); // 27 KB
     most = Math.max(most, host.files.size('nodes.conf.log') ?? 0, host.files.size('nodes.conf.log2') ?? 0);
   });
-  host.pass(200);
+  host.advance(200);
   expect(most).toBeLessThan(1.3 * 2 ** 20);
   expect(epochOn(disk)).toBe(200);
 });
@@ -206,7 +206,7 @@ describe('fsync failures', () => {
   test('one failure on the log is recovered through the other log file', () => {
     const { host, file, failures } = failing('nodes.conf.log', 1);
     const state = file.saveDurably(stateOf(1));
-    host.pass(100);
+    host.advance(100);
     expect(failures).toEqual([]);
     expect(file.syncedUpTo).toBeGreaterThanOrEqual(state);
   });
@@ -214,10 +214,10 @@ describe('fsync failures', () => {
   test('one failure on nodes.conf is recovered by rewriting it', () => {
     const { host, file, failures } = failing('nodes.conf', 1);
     file.saveDurably(stateOf(1));
-    host.pass(100);
+    host.advance(100);
     expect(host.files.size('nodes.conf.log'), 'the log is kept after the failure').toBeGreaterThan(0);
     file.tick();
-    host.pass(100);
+    host.advance(100);
     expect(host.files.size('nodes.conf.log'), 'the retry empties the log').toBe(0);
     expect(failures).toEqual([]);
   });
@@ -227,7 +227,7 @@ describe('fsync failures', () => {
     file.saveDurably(stateOf(1));
     for (let i = 0; i < 20; i++) {
       file.tick();
-      host.pass(100);
+      host.advance(100);
     }
     expect(failures[0]).toBe('I/O');
   });
@@ -246,7 +246,7 @@ function killed(): DiskHost {
   const file = new NodesFile(host, 'nodes.conf');
   file.read();
   file.saveDurably(stateOf(5));
-  host.pass(100);
+  host.advance(100);
   file.write(stateOf(7));
   return host;
 }
@@ -321,7 +321,7 @@ test('a missing, empty or corrupt nodes.conf is not replaced from the log or nod
 });
 
 test.each(['read', 'overwrite'])('an I/O error in %s at startup is reported with the message of Redis', (step) => {
-  const server = new LoneNode('cluster-enabled yes', 'save ""');
+  const server = new TestNode('cluster-enabled yes', 'save ""');
   const { files, pages } = server.host;
   pages.set('nodes.conf', text(stateOf(1)));
   pages.set('nodes.conf.new', text(stateOf(2)));

@@ -9,7 +9,7 @@ import { rewriteConfig } from '../../../src/node/config/rewrite.js';
 import { pagesWorld } from '../../../src/node/config/env.js';
 import { Stage } from '../../../src/sim/scenarios/stage.js';
 import { Simulation } from '../../../src/sim/simulation/simulation.js';
-import { LoneNode } from '../../support/lone-node.js';
+import { TestNode } from '../../support/test-node.js';
 
 const POD_NAME = 'redis-cluster-0.redis-headless.prod.svc.cluster.local.x';
 const TEXTS = ['', 'a b', 'a  b', 'a"b', "a'b", '"a"', 'a\\b', 'a\r\nb', 'a\vb', '#a', '\xff', '\xc2\xa0', POD_NAME];
@@ -91,7 +91,7 @@ describe('cluster-announce-ip', () => {
     ['a,b', badCharacter],
     ['[::1]', badCharacter],
   ])('CONFIG SET to %s', (value, reply) => {
-    expect(new LoneNode().connect().say(`CONFIG SET cluster-announce-ip ${value}`)).toBe(reply);
+    expect(new TestNode().connect().cmd(`CONFIG SET cluster-announce-ip ${value}`)).toBe(reply);
   });
 
   test.each([POD_NAME, '"a b"'])('a cluster forms and restarts with %s in the file', (value) => {

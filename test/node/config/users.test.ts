@@ -7,15 +7,15 @@ import { isCommandName } from '../../../src/node/config/command-names.js';
 import { parseCommandLine } from '../../../src/node/config/command-line.js';
 import { pagesWorld } from '../../../src/node/config/env.js';
 import { Node } from '../../../src/node/node.js';
-import { LoneNode, TestHost } from '../../support/lone-node.js';
+import { TestNode, TestHost } from '../../support/test-node.js';
 
 const SECRET = '2bb80d537b1da3e38bd30361aa855686bde0eacd7162fef6a25fe97bf527a25b';
 const ALL = '~* &* +@all';
 
 /** What a new connection hears to PING, AUTH secret, AUTH default secret, PING: the first word of each answer. */
-function heard(server: LoneNode): string {
+function heard(server: TestNode): string {
   const client = server.connect();
-  const answers = ['PING', 'AUTH secret', 'AUTH default secret', 'PING'].map((line) => client.say(line));
+  const answers = ['PING', 'AUTH secret', 'AUTH default secret', 'PING'].map((line) => client.cmd(line));
   return answers.map((answer) => answer.split(/[ \r]/)[0]).join(' ');
 }
 
@@ -47,48 +47,48 @@ describe('the user default', () => {
     ['taken and given again',    [`user default on >secret ${ALL} -@dangerous +@dangerous`],       LOCKED],
     ['keys by what is done',     ['user default on >secret %R~* %W~* &* +@all'],                   LOCKED],
     ['channels for everybody',   ['user default on >secret ~* +@all', 'acl-pubsub-default allchannels'], LOCKED],
-  ])('%s', (_, lines, expected) => expect(heard(new LoneNode(...lines))).toBe(expected));
+  ])('%s', (_, lines, expected) => expect(heard(new TestNode(...lines))).toBe(expected));
 
   test('requirepass counts where only nopass is against it: Redis would be open', () => {
-    const server = new LoneNode('requirepass secret', `user default on nopass ${ALL}`);
+    const server = new TestNode('requirepass secret', `user default on nopass ${ALL}`);
     expect(heard(server)).toBe(LOCKED);
     expect(server.node.access.startupLog.join()).toContain('requirepass overrides');
   });
 
   test('CONFIG SET requirepass replaces its passwords', () => {
-    const server = new LoneNode(`user default on >a >secret ${ALL}`);
+    const server = new TestNode(`user default on >a >secret ${ALL}`);
     const admin = server.connect();
-    admin.say('AUTH a');
+    admin.cmd('AUTH a');
     expect(admin.run('CONFIG', 'GET', 'requirepass')).toBe('*2\r\n$11\r\nrequirepass\r\n$0\r\n\r\n');
     expect(admin.run('CONFIG', 'SET', 'requirepass', '')).toBe('+OK\r\n'); // it was '' before: nothing changes
     expect(heard(server)).toBe(LOCKED);
-    admin.say('CONFIG SET requirepass new');
+    admin.cmd('CONFIG SET requirepass new');
     expect(heard(server)).toBe(SHUT);
     admin.run('CONFIG', 'SET', 'requirepass', '');
     expect(heard(server)).toBe(OPEN);
   });
 
   test('a refused change leaves them alone', () => {
-    const server = new LoneNode(`user default on >secret ${ALL}`);
+    const server = new TestNode(`user default on >secret ${ALL}`);
     server.node.config.onAct('maxclients', () => 'no');
     const admin = server.connect();
-    admin.say('AUTH secret');
-    expect(admin.say('CONFIG SET requirepass new maxclients 5')).toMatch(/^-ERR CONFIG SET failed/);
+    admin.cmd('AUTH secret');
+    expect(admin.cmd('CONFIG SET requirepass new maxclients 5')).toMatch(/^-ERR CONFIG SET failed/);
     expect(heard(server)).toBe(LOCKED);
   });
 
   test('who came without a password is asked for the next one; who gave one is not', () => {
-    const server = new LoneNode('requirepass a');
+    const server = new TestNode('requirepass a');
     const [stranger, friend] = [server.connect(), server.connect()];
-    friend.say('AUTH a');
+    friend.cmd('AUTH a');
     friend.run('CONFIG', 'SET', 'requirepass', '');
-    expect(stranger.say('PING')).toBe('+PONG\r\n');
-    friend.say('CONFIG SET requirepass b');
-    expect([stranger.say('PING'), friend.say('PING')]).toEqual(['-NOAUTH Authentication required.\r\n', '+PONG\r\n']);
+    expect(stranger.cmd('PING')).toBe('+PONG\r\n');
+    friend.cmd('CONFIG SET requirepass b');
+    expect([stranger.cmd('PING'), friend.cmd('PING')]).toEqual(['-NOAUTH Authentication required.\r\n', '+PONG\r\n']);
   });
 
   test('the log tells of users that are off, and of a server that nobody can enter', () => {
-    const notes = (...lines: string[]) => new LoneNode(...lines).node.access.startupLog.map(([, text]) => text);
+    const notes = (...lines: string[]) => new TestNode(...lines).node.access.startupLog.map(([, text]) => text);
     expect(notes('user alice on >pw ~* &* +@all', 'user bob')).toEqual([
       expect.stringContaining("The user 'bob' is disabled"),
     ]);
@@ -166,8 +166,8 @@ describe('aclfile', () => {
     expect(refusalOf('aclfile /u.acl\nuser a on\n', '')).toMatch(/^Configuring Redis with users defined in redis.conf/);
   });
 
-  function withFile(file: string, ...lines: string[]): LoneNode {
-    const server = new LoneNode();
+  function withFile(file: string, ...lines: string[]): TestNode {
+    const server = new TestNode();
     server.host.pages.set('/u.acl', Buffer.from(file));
     const conf = ['aclfile /u.acl', ...lines].join('\n');
     const line = parseCommandLine(
@@ -199,9 +199,9 @@ describe('commands that a configuration may name', () => {
 });
 
 test('CONFIG REWRITE keeps all users, and digests for passwords', () => {
-  const server = new LoneNode('user zoe on >secret ~a', `user default on nopass ${ALL}`, 'user al');
+  const server = new TestNode('user zoe on >secret ~a', `user default on nopass ${ALL}`, 'user al');
   server.node.config.file = '/r.conf';
-  expect(server.connect().say('CONFIG REWRITE')).toBe('+OK\r\n');
+  expect(server.connect().cmd('CONFIG REWRITE')).toBe('+OK\r\n');
   const lines = Buffer.from(server.host.pages.get('/r.conf')!).toString('latin1').split('\n');
   expect(lines.filter((line) => line.startsWith('user '))).toEqual([
     'user al off resetchannels -@all',

@@ -1,6 +1,6 @@
 /** maxmemory-clients: which clients are evicted when all clients together use too much memory. */
 import { describe, expect, test } from 'vitest';
-import { LoneNode, type TestConnection } from '../../support/lone-node.js';
+import { TestNode, type TestConnection } from '../../support/test-node.js';
 
 const KB = 1024;
 const MB = 1024 * KB;
@@ -12,12 +12,12 @@ function hold(client: TestConnection, bytes: number): TestConnection {
 }
 
 function evictedBy(client: TestConnection): number {
-  return Number(/evicted_clients:(\d+)/.exec(client.say('INFO stats'))?.[1]);
+  return Number(/evicted_clients:(\d+)/.exec(client.cmd('INFO stats'))?.[1]);
 }
 
 /** Creates clients that buffer the given sizes in KB, and one more client for inspecting the server. */
 function withClients(sizes: readonly number[], ...conf: readonly string[]) {
-  const server = new LoneNode(...conf);
+  const server = new TestNode(...conf);
   const holders = sizes.map((kb) => hold(server.connect(), kb * KB));
   const watcher = server.connect();
   return { server, watcher, holders, open: () => holders.map((holder) => holder.open) };
@@ -36,29 +36,29 @@ describe('evicted clients', () => {
     expect(server.log.find((line) => line.includes('Evicting'))).toMatch(
       /^notice: Evicting client: id=2 addr=127\.0\.0\.1:50001 .* resp=2 /,
     );
-    watcher.say('CONFIG RESETSTAT');
+    watcher.cmd('CONFIG RESETSTAT');
     expect(evictedBy(watcher)).toBe(0);
   });
 
   test('the largest clients are evicted first, until the rest fit', () => {
     const { open, watcher } = withClients([200, 1600, 400, 800]);
-    expect(watcher.say('CONFIG SET maxmemory-clients 2mb')).toBe('+OK\r\n');
+    expect(watcher.cmd('CONFIG SET maxmemory-clients 2mb')).toBe('+OK\r\n');
     expect(open()).toEqual([true, false, true, true]);
-    watcher.say('CONFIG SET maxmemory-clients 600kb');
+    watcher.cmd('CONFIG SET maxmemory-clients 600kb');
     expect(open()).toEqual([true, false, false, false]);
   });
 
   test('the limit can be a percentage of maxmemory', () => {
     const { open, watcher } = withClients([300, 300]);
-    watcher.say('CONFIG SET maxmemory-clients 5%');
+    watcher.cmd('CONFIG SET maxmemory-clients 5%');
     expect(open()).toEqual([true, true]); // maxmemory is not set yet
-    watcher.say('CONFIG SET maxmemory 10mb');
+    watcher.cmd('CONFIG SET maxmemory 10mb');
     expect(open().filter((isOpen) => isOpen)).toHaveLength(1);
   });
 
   test('a tiny limit is raised so that clients can still send commands', () => {
     const { watcher, open } = withClients([20], 'maxmemory-clients 1');
-    expect(watcher.say('PING')).toBe('+PONG\r\n');
+    expect(watcher.cmd('PING')).toBe('+PONG\r\n');
     expect(open()).toEqual([true]);
   });
 });
@@ -68,25 +68,25 @@ describe('counted memory', () => {
     [
       'queued commands',
       (client) => {
-        client.say('MULTI');
+        client.cmd('MULTI');
         for (let i = 0; i < 5 && client.open; i++) client.run('SET', 'k', 'v'.repeat(100 * KB));
       },
     ],
     [
       'watched keys',
       (client) => {
-        for (let i = 0; i < 3000 && client.open; i++) client.say(`WATCH ${i}`);
+        for (let i = 0; i < 3000 && client.open; i++) client.cmd(`WATCH ${i}`);
       },
     ],
   ])('%s count towards the limit', (_, fill) => {
-    const server = new LoneNode('maxmemory-clients 200kb');
+    const server = new TestNode('maxmemory-clients 200kb');
     const client = server.connect();
     fill(client);
     expect(client.open).toBe(false);
   });
 
   test('buffers of completed requests do not count', () => {
-    const server = new LoneNode('maxmemory-clients 1mb');
+    const server = new TestNode('maxmemory-clients 1mb');
     const client = server.connect();
     for (let i = 0; i < 20; i++) expect(client.run('SET', 'k', 'v'.repeat(300 * KB))).toBe('+OK\r\n');
     expect(evictedBy(client)).toBe(0);
@@ -95,22 +95,22 @@ describe('counted memory', () => {
 
 describe('exemptions', () => {
   test('a NO-EVICT client is kept, and the warning is logged once', () => {
-    const server = new LoneNode('maxmemory-clients 1mb');
+    const server = new TestNode('maxmemory-clients 1mb');
     const client = server.connect();
-    client.say('CLIENT NO-EVICT ON');
+    client.cmd('CLIENT NO-EVICT ON');
     hold(client, 2 * MB);
     expect(client.open).toBe(true);
-    server.pass(1000);
+    server.advance(1000);
     const complaint = 'warning: Over client maxmemory after evicting all evictable clients';
     expect(server.log.filter((line) => line === complaint)).toHaveLength(1);
   });
 
   test('clients are evicted before keys', () => {
-    const server = new LoneNode('maxmemory 10mb', 'maxmemory-policy allkeys-lru', 'maxmemory-clients 4mb');
+    const server = new TestNode('maxmemory 10mb', 'maxmemory-policy allkeys-lru', 'maxmemory-clients 4mb');
     const watcher = server.connect();
     for (let i = 0; i < 50; i++) watcher.run('SET', `${i}`, 'v'.repeat(100 * KB));
     for (let i = 0; i < 10; i++) hold(server.connect(), MB);
-    expect(watcher.say('DBSIZE')).toBe(':50\r\n');
+    expect(watcher.cmd('DBSIZE')).toBe(':50\r\n');
     expect(evictedBy(watcher)).toBeGreaterThan(0);
   });
 });
@@ -124,7 +124,7 @@ describe('the JavaScript heap is nearly full', () => {
   ])('the client that fills it is closed even without a limit: %s, %s', (first, line) => {
     const { server, open, watcher } = withClients([4000]);
     const filler = server.connect();
-    filler.say(first);
+    filler.cmd(first);
     const requests = Array.from({ length: 20_000 }, (_, i) =>
       line.includes(' ') ? `${line}:${i}\r\n` : `${line}\r\n`,
     );
@@ -137,10 +137,10 @@ describe('the JavaScript heap is nearly full', () => {
 });
 
 test('tracking prefixes count as client memory until tracking is turned off', () => {
-  const client = new LoneNode('maxmemory-clients 200kb').connect();
+  const client = new TestNode('maxmemory-clients 200kb').connect();
   const track = (letter: string) => client.run('CLIENT', 'TRACKING', 'ON', 'BCAST', 'PREFIX', letter.repeat(30 * KB));
   for (const letter of 'abc') track(letter);
-  client.say('CLIENT TRACKING OFF');
+  client.cmd('CLIENT TRACKING OFF');
   for (const letter of 'def') track(letter);
   expect(client.open).toBe(true);
   track('g');

@@ -16,7 +16,7 @@ import { RealHost } from '../../../src/server/real-host.js';
 import { Tls } from '../../../src/server/tls/tls.js';
 import { Client } from '../../support/client.mjs';
 import { freePort } from '../../support/launcher.mjs';
-import { TestConnection, TestHost } from '../../support/lone-node.js';
+import { TestConnection, TestHost } from '../../support/test-node.js';
 
 class TicketClient extends BaseClient {
   declare readonly node: TicketServer;
@@ -85,53 +85,53 @@ describe('on a test host', () => {
   });
 
   test.each(['GET k', 'SELECT 1', 'MULTI', 'CLIENT TRACKING on'])('%s is unknown', (line) => {
-    expect(start().connect().say(line)).toMatch(/^-ERR unknown (sub)?command/);
+    expect(start().connect().cmd(line)).toMatch(/^-ERR unknown (sub)?command/);
   });
 
   test('HELLO 3 switches one client to RESP3, and RESET switches it back', () => {
     const { connect } = start();
     const [client, other] = [connect(), connect()];
-    expect(client.say('HELLO 3')).toMatch(/^%7\r\n.*\$4\r\nmode\r\n\$7\r\ntickets\r\n/s);
-    expect([client.say('CLIENT GETNAME'), other.say('CLIENT GETNAME')]).toEqual(['_\r\n', '$-1\r\n']);
-    expect(client.say('RESET')).toBe('+RESET\r\n');
-    expect(client.say('CLIENT GETNAME')).toBe('$-1\r\n');
+    expect(client.cmd('HELLO 3')).toMatch(/^%7\r\n.*\$4\r\nmode\r\n\$7\r\ntickets\r\n/s);
+    expect([client.cmd('CLIENT GETNAME'), other.cmd('CLIENT GETNAME')]).toEqual(['_\r\n', '$-1\r\n']);
+    expect(client.cmd('RESET')).toBe('+RESET\r\n');
+    expect(client.cmd('CLIENT GETNAME')).toBe('$-1\r\n');
   });
 
   test("an ACL user's permissions cover the server's own commands", () => {
     const { connect } = start({ requirepass: 'root' });
     const [admin, client] = [connect(), connect()];
-    expect(client.say('TICKET')).toBe('-NOAUTH Authentication required.\r\n');
-    expect(admin.say('AUTH root')).toBe('+OK\r\n');
-    expect(admin.say('ACL SETUSER alice on >secret +ticket +subscribe &tickets')).toBe('+OK\r\n');
-    expect(client.say('AUTH alice wrong')).toMatch(/^-WRONGPASS/);
-    expect(client.say('AUTH alice secret')).toBe('+OK\r\n');
-    expect(client.say('TICKET')).toBe(':1\r\n');
-    expect(client.say('PING')).toMatch(/^-NOPERM .* 'ping' command/);
-    expect(client.say('SUBSCRIBE other')).toMatch(/^-NOPERM .* channels/);
-    expect(admin.say('ACL LOG')).toMatch(/^\*3\r\n/);
-    expect(admin.say('ACL DELUSER alice')).toBe(':1\r\n');
+    expect(client.cmd('TICKET')).toBe('-NOAUTH Authentication required.\r\n');
+    expect(admin.cmd('AUTH root')).toBe('+OK\r\n');
+    expect(admin.cmd('ACL SETUSER alice on >secret +ticket +subscribe &tickets')).toBe('+OK\r\n');
+    expect(client.cmd('AUTH alice wrong')).toMatch(/^-WRONGPASS/);
+    expect(client.cmd('AUTH alice secret')).toBe('+OK\r\n');
+    expect(client.cmd('TICKET')).toBe(':1\r\n');
+    expect(client.cmd('PING')).toMatch(/^-NOPERM .* 'ping' command/);
+    expect(client.cmd('SUBSCRIBE other')).toMatch(/^-NOPERM .* channels/);
+    expect(admin.cmd('ACL LOG')).toMatch(/^\*3\r\n/);
+    expect(admin.cmd('ACL DELUSER alice')).toBe(':1\r\n');
     expect(client.open).toBe(false);
   });
 
   test('subscribers get messages in their protocol, and only RESP3 subscribers may run other commands', () => {
     const { connect } = start();
     const [resp2, resp3, publisher] = [connect(), connect(), connect()];
-    resp3.say('HELLO 3');
-    for (const client of [resp2, resp3]) client.say('SUBSCRIBE tickets');
+    resp3.cmd('HELLO 3');
+    for (const client of [resp2, resp3]) client.cmd('SUBSCRIBE tickets');
     const message = (text: string): string => `3\r\n$7\r\nmessage\r\n$7\r\ntickets\r\n$1\r\n${text}\r\n`;
-    expect(publisher.say('PUBLISH tickets a')).toBe(':2\r\n');
+    expect(publisher.cmd('PUBLISH tickets a')).toBe(':2\r\n');
     expect([resp2.take(), resp3.take()]).toEqual([`*${message('a')}`, `>${message('a')}`]);
-    expect(resp2.say('TICKET')).toMatch(/^-ERR Can't execute 'ticket'/);
-    expect(resp3.say('TICKET')).toBe(`>${message('1')}:1\r\n`);
-    expect(publisher.say('CLIENT KILL TYPE pubsub')).toBe(':2\r\n');
-    expect(publisher.say('PUBLISH tickets b')).toBe(':0\r\n');
+    expect(resp2.cmd('TICKET')).toMatch(/^-ERR Can't execute 'ticket'/);
+    expect(resp3.cmd('TICKET')).toBe(`>${message('1')}:1\r\n`);
+    expect(publisher.cmd('CLIENT KILL TYPE pubsub')).toBe(':2\r\n');
+    expect(publisher.cmd('PUBLISH tickets b')).toBe(':0\r\n');
   });
 
   test('CLIENT LIST and COMMAND describe this server', () => {
     const client = start().connect();
-    client.say('CLIENT SETNAME me');
-    expect(client.say('CLIENT LIST')).toMatch(/id=1 addr=127.0.0.1:50000 .* name=me .* flags=N .* cmd=client\|list /);
-    expect(client.say('COMMAND DOCS')).toContain('Returns the next ticket number.');
+    client.cmd('CLIENT SETNAME me');
+    expect(client.cmd('CLIENT LIST')).toMatch(/id=1 addr=127.0.0.1:50000 .* name=me .* flags=N .* cmd=client\|list /);
+    expect(client.cmd('COMMAND DOCS')).toContain('Returns the next ticket number.');
   });
 
   test('maxclients, the idle timeout and protocol errors close connections', () => {
@@ -140,17 +140,17 @@ describe('on a test host', () => {
     expect(connect().take()).toBe('-ERR max number of clients reached\r\n');
     invalid.send(Buffer.from('*x\r\n'));
     expect([invalid.take(), invalid.open]).toEqual(['-ERR Protocol error: invalid multibulk length\r\n', false]);
-    host.pass(4000);
+    host.advance(4000);
     expect(idle.open).toBe(true);
-    host.pass(3000);
+    host.advance(3000);
     expect([idle.open, node.clients.size]).toEqual([false, 0]);
   });
 
   test('a subscriber that does not read is closed at the output buffer limit', () => {
     const { connect } = start({ 'client-output-buffer-limit': 'pubsub 64kb 0 0' });
     const [subscriber, publisher] = [connect(), connect()];
-    subscriber.say('SUBSCRIBE tickets');
-    subscriber.isDeaf = true;
+    subscriber.cmd('SUBSCRIBE tickets');
+    subscriber.isReadPaused = true;
     publisher.run('PUBLISH', 'tickets', 'x'.repeat(100_000));
     expect(subscriber.open).toBe(false);
   });

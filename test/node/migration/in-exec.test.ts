@@ -3,8 +3,8 @@
  * redis-server 7.0.15, as checked by a conformance runner in test/conformance/replication/.
  */
 import { describe, expect, test } from 'vitest';
-import { expectSame, pair as copies } from '../../support/copies.js';
-import type { TestConnection } from '../../support/lone-node.js';
+import { expectSame, pair as copies } from '../../support/replication.js';
+import type { TestConnection } from '../../support/test-node.js';
 import { sixNodes } from '../../support/six-nodes.js';
 import { linesOf } from '../../support/stream-text.js';
 import { Pair } from './pair.js';
@@ -71,7 +71,7 @@ describe('replies and resulting keys', () => {
   ])('%s', (_, keys, queued, expected) => {
     const pair = new Pair();
     pair.network.silent.add('10.0.0.9');
-    for (const key of keys.split(' ').filter((each) => each !== '')) pair.a.say(`SET ${key} here`);
+    for (const key of keys.split(' ').filter((each) => each !== '')) pair.a.cmd(`SET ${key} here`);
     exec(pair.a, ...queued);
     pair.pass(500);
     expect(`${repliesOf(pair.a)} | ${pair.keys()}`).toBe(expected);
@@ -79,7 +79,7 @@ describe('replies and resulting keys', () => {
 
   test('earlier replies are sent immediately, and later requests wait for the EXEC reply', () => {
     const pair = new Pair();
-    pair.a.say('SET a here');
+    pair.a.cmd('SET a here');
     pair.a.send(Buffer.from(`PING\r\nMULTI\r\nGET a\r\n${MOVE} a 0 1000\r\nGET a\r\nEXEC\r\nEXISTS a\r\n`));
     expect(pair.a.take()).toBe('+PONG\r\n+OK\r\n+QUEUED\r\n+QUEUED\r\n+QUEUED\r\n');
     pair.a.send(Buffer.from('ECHO more\r\n'));
@@ -91,7 +91,7 @@ describe('replies and resulting keys', () => {
   test('no key expires while the transaction waits for the target', () => {
     const pair = new Pair();
     pair.network.silent.add('10.0.0.9');
-    pair.a.say('SET a here');
+    pair.a.cmd('SET a here');
     exec(pair.a, 'SET k 5 PX 30', 'MIGRATE 10.0.0.9 1 a 0 200', 'INCR k');
     pair.pass(500);
     expect(repliesOf(pair.a)).toBe(`*3 +OK ${CONNECTING} :6`);
@@ -99,23 +99,23 @@ describe('replies and resulting keys', () => {
 
   test('CLIENT REPLY OFF suppresses the whole reply', () => {
     const pair = new Pair();
-    pair.a.say('SET a here');
-    pair.a.say('CLIENT REPLY OFF');
+    pair.a.cmd('SET a here');
+    pair.a.cmd('CLIENT REPLY OFF');
     exec(pair.a, 'INCR n', `${MOVE} a 0 1000`, 'INCR n');
     pair.pass(20);
-    expect(pair.a.say('CLIENT REPLY ON') + pair.keys()).toBe('+OK\r\nn | a');
+    expect(pair.a.cmd('CLIENT REPLY ON') + pair.keys()).toBe('+OK\r\nn | a');
   });
 
   test('the statistics count each command once', () => {
     const pair = new Pair();
-    pair.a.say('SET a here');
-    const processed = (): number => Number(/total_commands_processed:(\d+)/.exec(pair.a.say('INFO stats'))?.[1]);
+    pair.a.cmd('SET a here');
+    const processed = (): number => Number(/total_commands_processed:(\d+)/.exec(pair.a.cmd('INFO stats'))?.[1]);
     const before = processed();
     exec(pair.a, 'INCR n', `${MOVE} a 0 1000`, 'INCR n');
     pair.pass(20);
     pair.a.take();
     expect(processed() - before).toBe(6); // INFO, MULTI, three queued commands, EXEC
-    const stats = pair.a.say('INFO commandstats').match(/cmdstat_(exec|migrate|incr):calls=\d+/g);
+    const stats = pair.a.cmd('INFO commandstats').match(/cmdstat_(exec|migrate|incr):calls=\d+/g);
     expect(stats?.sort()).toEqual(['cmdstat_exec:calls=1', 'cmdstat_incr:calls=2', 'cmdstat_migrate:calls=1']);
   });
 });
@@ -136,7 +136,7 @@ describe('propagation to replicas', () => {
     ],
   ])('%s', (_, queued, expected) => {
     const pair = new Pair();
-    for (const key of ['a', 'b']) pair.a.say(`SET ${key} here`);
+    for (const key of ['a', 'b']) pair.a.cmd(`SET ${key} here`);
     const propagated = streamOf(pair);
     exec(pair.a, ...queued);
     expect(propagated()).toEqual([]);
@@ -149,7 +149,7 @@ describe('while EXEC is suspended', () => {
   /** Suspends an EXEC in a MIGRATE that times out after five seconds. */
   function waiting(...hereConf: readonly string[]): Pair {
     const pair = new Pair([], hereConf);
-    pair.a.say('SET a here');
+    pair.a.cmd('SET a here');
     pair.network.dropsReplies = true;
     exec(pair.a, 'SET b new', 'RPUSH q 1', `${MOVE} a 0 5000`, 'SET b newer');
     pair.a.take();
@@ -172,7 +172,7 @@ describe('while EXEC is suspended', () => {
 
   test('a second MIGRATE keeps other clients waiting', () => {
     const pair = new Pair();
-    for (const key of ['a', 'b']) pair.a.say(`SET ${key} here`);
+    for (const key of ['a', 'b']) pair.a.cmd(`SET ${key} here`);
     pair.network.dropsReplies = true;
     exec(pair.a, `${MOVE} a 0 100`, 'INCR n', `${MOVE} b 0 100`, 'INCR n');
     const other = pair.source.connect();
@@ -187,11 +187,11 @@ describe('while EXEC is suspended', () => {
     const pair = new Pair();
     const [popper, monitor, replica] = [pair.source.connect(), pair.source.connect(), pair.source.connect()];
     popper.send(Buffer.from('BLPOP q 0\r\n'));
-    monitor.say('MONITOR');
-    replica.say('SYNC');
+    monitor.cmd('MONITOR');
+    replica.cmd('SYNC');
     pair.pass(6000);
     replica.take();
-    pair.a.say('SET a here');
+    pair.a.cmd('SET a here');
     monitor.take();
     pair.network.dropsReplies = true;
     exec(pair.a, 'RPUSH q 1', `${MOVE} a 0 5000`, 'LLEN q');
@@ -231,23 +231,23 @@ describe('while EXEC is suspended', () => {
 
   test('if the client disconnects, the remaining commands run and the client is cleaned up', () => {
     const pair = new Pair();
-    pair.a.say('SET a here');
+    pair.a.cmd('SET a here');
     pair.network.dropsReplies = true;
     exec(pair.a, `${MOVE} a 0 100`, 'SUBSCRIBE news', 'INCR n');
     pair.a.close();
     const other = pair.source.connect();
     pair.pass(200);
-    expect(other.say('GET n') + other.say('PUBSUB NUMSUB news')).toBe('$1\r\n1\r\n*2\r\n$4\r\nnews\r\n:0\r\n');
+    expect(other.cmd('GET n') + other.cmd('PUBSUB NUMSUB news')).toBe('$1\r\n1\r\n*2\r\n$4\r\nnews\r\n:0\r\n');
     expect(pair.source.node.clients.all.size).toBe(1);
   });
 
   test('transactions that watch a written or migrated key are aborted', () => {
     const pair = new Pair();
-    for (const key of ['a', 'b']) pair.a.say(`SET ${key} here`);
+    for (const key of ['a', 'b']) pair.a.cmd(`SET ${key} here`);
     const watchers = ['a', 'b', 'c'].map((key) => {
       const watcher = pair.source.connect();
-      watcher.say(`WATCH ${key}`);
-      watcher.say('MULTI');
+      watcher.cmd(`WATCH ${key}`);
+      watcher.cmd('MULTI');
       return watcher;
     });
     exec(pair.a, 'SET b new', `${MOVE} a 0 1000`);
@@ -260,7 +260,7 @@ describe('while EXEC is suspended', () => {
 describe('events that finish a suspended EXEC immediately', () => {
   function moving(): { pair: Pair; propagated: () => string[] } {
     const pair = new Pair();
-    for (const key of ['a', 'b']) pair.a.say(`SET ${key} here`);
+    for (const key of ['a', 'b']) pair.a.cmd(`SET ${key} here`);
     const propagated = streamOf(pair);
     pair.network.dropsReplies = true;
     exec(pair.a, 'SET foo 1', `${MOVE} a 0 5000`, 'INCR n', `${MOVE} b 0 5000`, 'INCR n');
@@ -293,14 +293,14 @@ describe('events that finish a suspended EXEC immediately', () => {
     expect(propagated().slice(0, UNIT.length)).toEqual(UNIT);
     pair.pass(5);
     expect(repliesOf(pair.a)).toBe(ENDED);
-    expect(pair.a.say('DBSIZE')).toBe(':0\r\n');
+    expect(pair.a.cmd('DBSIZE')).toBe(':0\r\n');
   });
 });
 
 test('two nodes that migrate to each other both time out and keep serving', () => {
   const pair = new Pair();
-  pair.a.say('SET a 1');
-  pair.b.say('SET b 2');
+  pair.a.cmd('SET a 1');
+  pair.b.cmd('SET b 2');
   exec(pair.a, 'INCR n', 'MIGRATE 127.0.0.1 7001 a 0 300', 'INCR n');
   exec(pair.b, 'INCR n', 'MIGRATE 127.0.0.1 7000 b 0 300', 'INCR n');
   pair.pass(290);
@@ -308,7 +308,7 @@ test('two nodes that migrate to each other both time out and keep serving', () =
   pair.pass(50);
   for (const client of [pair.a, pair.b]) {
     expect(repliesOf(client)).toBe(`*3 :1 ${READING} :2`);
-    expect(client.say('GET n')).toBe('$1\r\n2\r\n');
+    expect(client.cmd('GET n')).toBe('$1\r\n2\r\n');
   }
 });
 
@@ -316,16 +316,16 @@ describe('on a replica', () => {
   test('the replication stream waits for a suspended EXEC on a writable replica', () => {
     const { all, primary, replica } = copies('replica-read-only no');
     const client = replica.connect();
-    client.say('SET own 1');
+    client.cmd('SET own 1');
     exec(client, 'EXISTS x', `MIGRATE 127.0.0.1 ${primary.port} own 0 1000`, 'EXISTS x');
     primary.run('SET', 'x', '1');
-    all.pass(50);
+    all.advance(50);
     expect(repliesOf(client)).toBe('*3 :0 +OK :0');
-    expect(client.say('GET x')).toBe('$1\r\n1\r\n');
+    expect(client.cmd('GET x')).toBe('$1\r\n1\r\n');
     expect(primary.run('EXISTS', 'own')).toBe(':1\r\n');
     primary.run('SET', 'y', '1');
-    all.pass(50);
-    expect(client.say('EXISTS x y')).toBe(':2\r\n');
+    all.advance(50);
+    expect(client.cmd('EXISTS x y')).toBe(':2\r\n');
   });
 
   test('MIGRATE in a transaction from the primary is rejected, because the stream cannot wait', () => {
@@ -333,7 +333,7 @@ describe('on a replica', () => {
     for (const args of [['MULTI'], ['MIGRATE', '127.0.0.1', '1', 'k', '0', '100'], ['EXEC']])
       primary.run('DEBUG', 'REPLICATE', ...args);
     primary.run('SET', 'x', '1');
-    all.pass(20);
+    all.advance(20);
     expect(replica.run('GET', 'x')).toBe('$1\r\n1\r\n');
     expect(replica.log.join('\n')).toContain(
       "This replica is sending an error to its master: 'Command not allowed inside a transaction'",
@@ -345,11 +345,11 @@ describe('on a replica', () => {
     const { all, primary, replica } = copies(...conf);
     all.breakLinks();
     for (let i = 0; i < 3000; i++) primary.run('SET', `key:${i}`, 'x'.repeat(50));
-    for (let i = 0; replica.node.replication.loading === null && i < 3000; i++) all.pass(1);
+    for (let i = 0; replica.node.replication.loading === null && i < 3000; i++) all.advance(1);
     expect(replica.node.replication.loading?.isAsync).toBe(true);
     const client = replica.connect();
     exec(client, 'SET own 1', `MIGRATE 127.0.0.1 ${replica.port} k 0 60000`, 'INCR n');
-    all.pass(2000);
+    all.advance(2000);
     expect(repliesOf(client)).toBe(`*3 +OK ${READING} :1`);
     expectSame(primary, replica);
   });
@@ -363,9 +363,9 @@ test('in a migrating slot, the EXEC moves its key and the deletion is replicated
   source.run('CLUSTER', 'SETSLOT', '12182', 'MIGRATING', target.text('CLUSTER', 'MYID'));
   const client = source.connect();
   exec(client, 'SET foo new', `MIGRATE 127.0.0.1 ${target.port} foo 0 1000`, 'EXISTS foo');
-  sim.pass(50);
+  sim.advance(50);
   expect(repliesOf(client)).toBe('*3 +OK +OK :0');
-  expect(client.say('GET foo')).toBe(`-ASK 12182 127.0.0.1:${target.port}\r\n`);
+  expect(client.cmd('GET foo')).toBe(`-ASK 12182 127.0.0.1:${target.port}\r\n`);
   target.run('ASKING');
   expect(target.run('GET', 'foo')).toBe('$3\r\nnew\r\n');
   expect(replica.run('DBSIZE')).toBe(':0\r\n');
@@ -377,11 +377,11 @@ test('a manual cluster failover loses no write of a suspended EXEC', () => {
   const sim = sixNodes(3);
   const [primary, replica] = [sim.node(0), sim.node(3)];
   const client = primary.connect();
-  client.say('SET {b}a here');
+  client.cmd('SET {b}a here');
   exec(client, 'SET {b}b 1', 'MIGRATE 127.0.0.1 7000 {b}a 0 60000', 'INCR {b}b');
-  sim.pass(100);
+  sim.advance(100);
   expect(replica.run('CLUSTER', 'FAILOVER')).toBe('+OK\r\n');
-  sim.pass(3000);
+  sim.advance(3000);
   expect(repliesOf(client)).toBe(`*3 +OK ${READING} :2`);
   expect(replica.run('GET', '{b}b')).toBe('$1\r\n2\r\n');
   expect(replica.run('ROLE')).toContain('master');

@@ -18,7 +18,7 @@ function targetError(text: string): string {
 
 function withKeys(...keys: readonly string[]): Pair {
   const pair = new Pair();
-  for (const key of keys) pair.a.say(`SET ${key} here`);
+  for (const key of keys) pair.a.cmd(`SET ${key} here`);
   return pair;
 }
 
@@ -44,8 +44,8 @@ describe('replies and resulting keys', () => {
   ])('%s', (_, keys, request, expected) => {
     const pair = new Pair();
     const [here, there] = keys.split('|').map((side) => side.split(' ').filter((key) => key !== ''));
-    for (const key of here ?? []) pair.a.say(`SET ${key} here`);
-    for (const key of there ?? []) pair.b.say(`SET ${key} there`);
+    for (const key of here ?? []) pair.a.cmd(`SET ${key} here`);
+    for (const key of there ?? []) pair.b.cmd(`SET ${key} there`);
     expect(pair.migrate(request) + pair.keys()).toBe(expected);
   });
 });
@@ -58,25 +58,25 @@ test.each<[string, string, string, string]>([
   ['MIGRATE treats timeout 0 as one second', '0', '0', OK],
 ])('%s', (_, database, timeout, expected) => {
   const pair = withKeys('a');
-  pair.a.tell(['MIGRATE', ...TARGET_ADDRESS, 'a', database, timeout]);
+  pair.a.sendCommand(['MIGRATE', ...TARGET_ADDRESS, 'a', database, timeout]);
   pair.pass(100);
   expect(pair.a.take()).toBe(expected);
-  if (database === '3') expect(pair.b.say('SELECT 3') + pair.b.say('GET a')).toBe(`${OK}$4\r\nhere\r\n`);
+  if (database === '3') expect(pair.b.cmd('SELECT 3') + pair.b.cmd('GET a')).toBe(`${OK}$4\r\nhere\r\n`);
 });
 
 test('a key that is about to expire does not become persistent on the target', () => {
   for (const ttl of ['1', '2', '3', '4']) {
     const pair = new Pair();
-    pair.a.say(`SET a here PX ${ttl}`);
+    pair.a.cmd(`SET a here PX ${ttl}`);
     pair.migrate('a');
-    expect(pair.b.say('PTTL a')).not.toBe(':-1\r\n');
+    expect(pair.b.cmd('PTTL a')).not.toBe(':-1\r\n');
   }
 });
 
 test('no key is restored if AUTH or SELECT fails', () => {
   const pair = withKeys('a');
   for (const args of ['a AUTH x', 'a AUTH2 x y']) expect(pair.migrate(args)).toContain('-ERR Target');
-  pair.a.tell(['MIGRATE', ...TARGET_ADDRESS, 'a', '99', '1000']);
+  pair.a.sendCommand(['MIGRATE', ...TARGET_ADDRESS, 'a', '99', '1000']);
   pair.pass(20);
   expect(pair.a.take() + pair.keys()).toBe(`${targetError('ERR DB index is out of range')}a | `);
 });
@@ -89,30 +89,30 @@ describe('with a password on the target', () => {
     ['AUTH2 default secret', OK],
   ])('MIGRATE with the options "%s"', (login, expected) => {
     const pair = new Pair(['requirepass secret']);
-    pair.a.say('SET a here');
+    pair.a.cmd('SET a here');
     expect(pair.migrate('a', login)).toBe(expected);
-    expect(pair.a.say('EXISTS a')).toBe(expected === OK ? ':0\r\n' : ':1\r\n');
+    expect(pair.a.cmd('EXISTS a')).toBe(expected === OK ? ':0\r\n' : ':1\r\n');
   });
 });
 
 test('AUTH is sent again on a cached connection, so a changed password is detected', () => {
   const pair = new Pair(['requirepass secret']);
-  pair.a.say('SET a here');
+  pair.a.cmd('SET a here');
   expect(pair.migrate('a', 'AUTH secret')).toBe(OK);
-  pair.b.say('AUTH secret');
-  pair.b.say('CONFIG SET requirepass other');
-  pair.a.say('SET b here');
+  pair.b.cmd('AUTH secret');
+  pair.b.cmd('CONFIG SET requirepass other');
+  pair.a.cmd('SET b here');
   expect(pair.migrate('b', 'AUTH secret')).toContain('WRONGPASS');
   expect(pair.network.opened).toBe(1);
 });
 
 test('the value and the TTL are transferred', () => {
   const pair = new Pair();
-  pair.a.say('RPUSH l 1 2 3');
-  pair.a.say('PEXPIRE l 5000');
+  pair.a.cmd('RPUSH l 1 2 3');
+  pair.a.cmd('PEXPIRE l 5000');
   expect(pair.migrate('l')).toBe(OK);
-  expect(pair.b.say('LRANGE l 0 -1')).toBe('*3\r\n$1\r\n1\r\n$1\r\n2\r\n$1\r\n3\r\n');
-  const left = Number(pair.b.say('PTTL l').slice(1));
+  expect(pair.b.cmd('LRANGE l 0 -1')).toBe('*3\r\n$1\r\n1\r\n$1\r\n2\r\n$1\r\n3\r\n');
+  const left = Number(pair.b.cmd('PTTL l').slice(1));
   expect(left).toBeGreaterThan(3400);
   expect(left).toBeLessThanOrEqual(5000);
 });
@@ -127,7 +127,7 @@ describe('network faults', () => {
   test('an unresponsive host gives a connect error after the timeout', () => {
     const pair = withKeys('a');
     pair.network.silent.add('10.0.0.9');
-    pair.a.tell(['MIGRATE', '10.0.0.9', '7001', 'a', '0', '50']);
+    pair.a.sendCommand(['MIGRATE', '10.0.0.9', '7001', 'a', '0', '50']);
     pair.pass(45);
     expect(pair.a.take()).toBe('');
     pair.pass(10);
@@ -136,7 +136,7 @@ describe('network faults', () => {
 
   test('an out-of-range port gives a connect error', () => {
     const pair = withKeys('a');
-    pair.a.tell(['MIGRATE', '127.0.0.1', '70000', 'a', '0', '50']);
+    pair.a.sendCommand(['MIGRATE', '127.0.0.1', '70000', 'a', '0', '50']);
     pair.pass(10);
     expect(pair.a.take() + pair.keys()).toBe(`${CONNECTING}a | `);
   });
@@ -167,7 +167,7 @@ describe('network faults', () => {
 
   test('an error reply takes precedence over a later disconnect', () => {
     const pair = withKeys('a', 'b');
-    pair.b.say('SET a there');
+    pair.b.cmd('SET a there');
     pair.network.cutAfter = 2;
     expect(pair.migrate('"" KEYS a b')).toBe(targetError('BUSYKEY Target key name already exists.'));
   });
@@ -175,7 +175,7 @@ describe('network faults', () => {
   test('a single disconnect is retried', () => {
     const pair = withKeys('a');
     pair.network.cutAfter = 0;
-    pair.a.tell(['MIGRATE', ...TARGET_ADDRESS, 'a', '0', '1000', 'REPLACE']);
+    pair.a.sendCommand(['MIGRATE', ...TARGET_ADDRESS, 'a', '0', '1000', 'REPLACE']);
     pair.pass(3);
     pair.network.cutAfter = null;
     pair.pass(50);
@@ -186,18 +186,18 @@ describe('network faults', () => {
 
 test('commandstats and the slow log include the waiting time and failures', () => {
   const pair = withKeys('a', 'b');
-  pair.b.say('SET b there');
-  pair.a.say('CONFIG RESETSTAT');
+  pair.b.cmd('SET b there');
+  pair.a.cmd('CONFIG RESETSTAT');
   pair.migrate('a');
   pair.migrate('b');
-  const stats = /cmdstat_migrate:calls=2,usec=(\d+),.*failed_calls=(\d+)/.exec(pair.a.say('INFO commandstats'));
+  const stats = /cmdstat_migrate:calls=2,usec=(\d+),.*failed_calls=(\d+)/.exec(pair.a.cmd('INFO commandstats'));
   expect(Number(stats?.[1])).toBeGreaterThan(2000); // at least two round trips of 2 ms
   expect(stats?.[2]).toBe('1');
   pair.network.dropsReplies = true;
-  pair.a.say('CONFIG SET slowlog-log-slower-than 500000');
+  pair.a.cmd('CONFIG SET slowlog-log-slower-than 500000');
   expect(pair.migrate('b REPLACE')).toBe(READING);
-  expect(pair.a.say('SLOWLOG LEN')).toBe(':1\r\n');
-  expect(pair.a.say('SLOWLOG GET')).toContain('MIGRATE\r\n');
+  expect(pair.a.cmd('SLOWLOG LEN')).toBe(':1\r\n');
+  expect(pair.a.cmd('SLOWLOG GET')).toContain('MIGRATE\r\n');
 });
 
 describe('cached connections', () => {
@@ -208,7 +208,7 @@ describe('cached connections', () => {
     pair.migrate('b');
     expect(pair.network.opened).toBe(1);
     pair.pass(8000);
-    expect(pair.a.say('INFO stats')).toContain('\r\nmigrate_cached_sockets:1\r\n');
+    expect(pair.a.cmd('INFO stats')).toContain('\r\nmigrate_cached_sockets:1\r\n');
     pair.pass(1500);
     expect(pair.source.node.migration.targets.count).toBe(0);
     expect(pair.migrate('c')).toBe(OK);
@@ -219,7 +219,7 @@ describe('cached connections', () => {
     const pair = withKeys(...Array.from({ length: 70 }, (_, i) => `k${i}`));
     for (let i = 0; i < 70; i++) {
       pair.network.servers.set(8000 + i, pair.target);
-      pair.a.tell(['MIGRATE', '127.0.0.1', `${8000 + i}`, `k${i}`, '0', '1000']);
+      pair.a.sendCommand(['MIGRATE', '127.0.0.1', `${8000 + i}`, `k${i}`, '0', '1000']);
       pair.pass(10);
       expect(pair.a.take()).toBe(OK);
     }
@@ -228,11 +228,11 @@ describe('cached connections', () => {
 
   test('remember the selected database until an error occurs', () => {
     const pair = withKeys('a', 'b', 'c', 'd');
-    const ran = (): string => /cmdstat_select:calls=(\d+)/.exec(pair.b.say('INFO commandstats'))?.[1] ?? '0';
+    const ran = (): string => /cmdstat_select:calls=(\d+)/.exec(pair.b.cmd('INFO commandstats'))?.[1] ?? '0';
     pair.migrate('a');
     pair.migrate('b');
     expect(ran()).toBe('1');
-    pair.b.say('SET c there');
+    pair.b.cmd('SET c there');
     pair.migrate('c');
     pair.migrate('d');
     expect(ran()).toBe('2');
@@ -243,8 +243,8 @@ describe('during a transfer', () => {
   test('other clients wait and then see the key deleted', () => {
     const pair = withKeys('a');
     const other = pair.source.connect();
-    pair.a.tell(['MIGRATE', ...TARGET_ADDRESS, 'a', '0', '1000']);
-    other.tell(['GET', 'a']);
+    pair.a.sendCommand(['MIGRATE', ...TARGET_ADDRESS, 'a', '0', '1000']);
+    other.sendCommand(['GET', 'a']);
     expect(other.take()).toBe('');
     pair.pass(20);
     expect(other.take()).toBe('$-1\r\n');
@@ -254,8 +254,8 @@ describe('during a transfer', () => {
   test('MIGRATE commands from two clients run one after the other', () => {
     const pair = withKeys('a', 'b');
     const other = pair.source.connect();
-    pair.a.tell(['MIGRATE', ...TARGET_ADDRESS, 'a', '0', '1000']);
-    other.tell(['MIGRATE', ...TARGET_ADDRESS, 'b', '0', '1000']);
+    pair.a.sendCommand(['MIGRATE', ...TARGET_ADDRESS, 'a', '0', '1000']);
+    other.sendCommand(['MIGRATE', ...TARGET_ADDRESS, 'b', '0', '1000']);
     pair.pass(50);
     expect(pair.a.take() + other.take() + pair.keys()).toBe(`${OK}${OK} | a b`);
   });
@@ -269,30 +269,30 @@ describe('during a transfer', () => {
 
   test('a node that migrates to itself times out and keeps the key', () => {
     const pair = withKeys('a');
-    pair.a.tell(['MIGRATE', '127.0.0.1', '7000', 'a', '0', '200']);
+    pair.a.sendCommand(['MIGRATE', '127.0.0.1', '7000', 'a', '0', '200']);
     pair.pass(500);
     expect(pair.a.take()).toBe(READING);
-    expect(pair.a.say('EXISTS a')).toBe(':1\r\n');
+    expect(pair.a.cmd('EXISTS a')).toBe(':1\r\n');
   });
 
   test('the transfer completes even if the client disconnects', () => {
     const pair = withKeys('a');
-    pair.a.tell(['MIGRATE', ...TARGET_ADDRESS, 'a', '0', '1000']);
+    pair.a.sendCommand(['MIGRATE', ...TARGET_ADDRESS, 'a', '0', '1000']);
     pair.a.close();
     pair.pass(50);
-    expect(pair.source.connect().say('EXISTS a') + pair.b.say('EXISTS a')).toBe(':0\r\n:1\r\n');
+    expect(pair.source.connect().cmd('EXISTS a') + pair.b.cmd('EXISTS a')).toBe(':0\r\n:1\r\n');
   });
 
   test('a key expires only after the transfer has ended', () => {
     const pair = new Pair();
-    pair.a.say('SET a here PX 30');
+    pair.a.cmd('SET a here PX 30');
     pair.network.dropsReplies = true;
-    pair.a.tell(['MIGRATE', ...TARGET_ADDRESS, 'a', '0', '100']);
+    pair.a.sendCommand(['MIGRATE', ...TARGET_ADDRESS, 'a', '0', '100']);
     pair.pass(20);
     expect(pair.source.node.engine.expiredKeys).toBe(0);
     pair.pass(200);
     expect(pair.a.take()).toBe(READING);
-    expect(pair.a.say('EXISTS a')).toBe(':0\r\n');
+    expect(pair.a.cmd('EXISTS a')).toBe(':0\r\n');
   });
 
   test.each<[string, (node: Node) => void, string]>([
@@ -302,7 +302,7 @@ describe('during a transfer', () => {
   ])('%s', (_, change, expected) => {
     const pair = withKeys('a');
     pair.network.dropsReplies = true;
-    pair.a.tell(['MIGRATE', ...TARGET_ADDRESS, 'a', '0', '1000']);
+    pair.a.sendCommand(['MIGRATE', ...TARGET_ADDRESS, 'a', '0', '1000']);
     pair.pass(20);
     change(pair.source.node);
     pair.pass(5);
@@ -312,7 +312,7 @@ describe('during a transfer', () => {
 
 test('CLIENT REPLY SKIP skips only the MIGRATE reply', () => {
   const pair = withKeys('a');
-  pair.a.say('CLIENT REPLY SKIP');
+  pair.a.cmd('CLIENT REPLY SKIP');
   pair.a.send(Buffer.from(`MIGRATE ${TARGET_ADDRESS.join(' ')} a 0 1000\r\nPING\r\n`));
   pair.pass(20);
   expect(pair.a.take()).toBe('+PONG\r\n');
@@ -320,10 +320,10 @@ test('CLIENT REPLY SKIP skips only the MIGRATE reply', () => {
 
 test('a large migrated value is freed lazily', () => {
   const pair = new Pair();
-  pair.a.say(`SADD s ${Array.from({ length: 1000 }, (_, i) => `member:${i}`).join(' ')}`);
+  pair.a.cmd(`SADD s ${Array.from({ length: 1000 }, (_, i) => `member:${i}`).join(' ')}`);
   expect(pair.migrate('s')).toBe(OK);
   pair.pass(1000);
-  expect(pair.a.say('INFO memory')).toContain('lazyfreed_objects:1\r\n');
+  expect(pair.a.cmd('INFO memory')).toContain('lazyfreed_objects:1\r\n');
 });
 
 test('the migrated keys are propagated as one DEL', () => {
@@ -333,9 +333,9 @@ test('the migrated keys are propagated as one DEL', () => {
     append: (bytes, from, to) => void stream.push(Buffer.from(bytes.subarray(from, to)).toString()),
   };
   pair.source.node.dispatcher.propagation.setSink('stream', sink);
-  pair.b.say('SET b there');
+  pair.b.cmd('SET b there');
   pair.migrate('"" KEYS a b c');
-  pair.a.say('SET d 1');
+  pair.a.cmd('SET d 1');
   expect(stream.join('').replaceAll('\r\n', ' ')).toBe('*2 $6 SELECT $1 0 *3 $3 DEL $1 a $1 c *3 $3 SET $1 d $1 1 ');
 });
 
@@ -343,11 +343,11 @@ test('MIGRATE invalidates WATCH and publishes a del notification', () => {
   const pair = withKeys('a');
   const watcher = pair.source.connect();
   const listener = pair.source.connect();
-  pair.a.say('CONFIG SET notify-keyspace-events Kg');
-  listener.say('PSUBSCRIBE *');
-  watcher.say('WATCH a');
-  watcher.say('MULTI');
+  pair.a.cmd('CONFIG SET notify-keyspace-events Kg');
+  listener.cmd('PSUBSCRIBE *');
+  watcher.cmd('WATCH a');
+  watcher.cmd('MULTI');
   pair.migrate('a');
-  expect(watcher.say('EXEC')).toBe('*-1\r\n');
+  expect(watcher.cmd('EXEC')).toBe('*-1\r\n');
   expect(listener.take()).toContain('__keyspace@0__:a\r\n$3\r\ndel\r\n');
 });

@@ -6,7 +6,7 @@
  */
 import type { ByteLink, LinkEvents, StreamAddress } from '../../../src/base/host.js';
 import type { Node } from '../../../src/node/node.js';
-import { nodeOn, TestConnection, TestHost } from '../../support/lone-node.js';
+import { nodeOn, TestConnection, TestHost } from '../../support/test-node.js';
 
 export const TARGET_ADDRESS = ['127.0.0.1', '7001'] as const;
 
@@ -154,15 +154,15 @@ export class Pair {
 
   pass(ms: number): void {
     for (let i = 0; i < ms; i++) {
-      this.source.host.pass(1);
-      this.target.host.pass(1);
+      this.source.host.advance(1);
+      this.target.host.advance(1);
     }
   }
 
   /** Runs MIGRATE with a key and options, waits 1.5 seconds, and returns the reply. */
   migrate(args: string, auth = ''): string {
     const [key, ...rest] = args.split(' ').map((arg) => (arg === '""' ? '' : arg));
-    this.a.tell([
+    this.a.sendCommand([
       'MIGRATE',
       ...TARGET_ADDRESS,
       key ?? '',
@@ -179,7 +179,7 @@ export class Pair {
   keys(): string {
     const of = (client: TestConnection): string =>
       client
-        .say('KEYS *')
+        .cmd('KEYS *')
         .split('\r\n')
         .filter((line) => line !== '' && !'*$'.includes(line.charAt(0)))
         .sort()

@@ -76,14 +76,14 @@ describe('BGSAVE', () => {
   test('does not include writes made while it runs', () => {
     const server = filled(['rdb-key-save-delay 1000']);
     const client = server.connect();
-    const digest = client.say('DEBUG DIGEST');
-    expect(client.say('BGSAVE')).toBe('+Background saving started\r\n');
-    expect(client.say('BGSAVE')).toBe('-ERR Background save already in progress\r\n');
-    expect(client.say('SAVE')).toBe('-ERR Background save already in progress\r\n');
+    const digest = client.cmd('DEBUG DIGEST');
+    expect(client.cmd('BGSAVE')).toBe('+Background saving started\r\n');
+    expect(client.cmd('BGSAVE')).toBe('-ERR Background save already in progress\r\n');
+    expect(client.cmd('SAVE')).toBe('-ERR Background save already in progress\r\n');
     expect(server.field('rdb_bgsave_in_progress')).toBe('1');
-    client.say('SET s changed');
-    client.say('DEL l');
-    client.say('SET new 1');
+    client.cmd('SET s changed');
+    client.cmd('DEL l');
+    client.cmd('SET new 1');
     server.pass(1000);
     expect(server.field('rdb_bgsave_in_progress')).toBe('0');
     expect(server.field('rdb_last_bgsave_status')).toBe('ok');
@@ -96,9 +96,9 @@ describe('BGSAVE', () => {
   test('is scheduled inside a transaction', () => {
     const server = filled();
     const client = server.connect();
-    client.say('MULTI');
-    client.say('BGSAVE');
-    expect(client.say('EXEC')).toBe('*1\r\n+Background saving scheduled\r\n');
+    client.cmd('MULTI');
+    client.cmd('BGSAVE');
+    expect(client.cmd('EXEC')).toBe('*1\r\n+Background saving scheduled\r\n');
     expect(server.pages.has('dump.rdb')).toBe(false);
     server.pass(200);
     expect(server.pages.has('dump.rdb')).toBe(true);

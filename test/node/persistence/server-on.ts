@@ -2,7 +2,7 @@
 import { DEAD_LINK } from '../../../src/embed/in-process/host.js';
 import { FileError, type Files, type AppendFile } from '../../../src/base/host.js';
 import type { Node } from '../../../src/node/node.js';
-import { nodeOn, TestConnection, TestHost } from '../../support/lone-node.js';
+import { nodeOn, TestConnection, TestHost } from '../../support/test-node.js';
 
 export type Pages = ReadonlyMap<string, Uint8Array>;
 
@@ -102,7 +102,7 @@ export class ServerOn {
 
   /** Runs one inline command on a new connection. */
   say(line: string): string {
-    return this.connect().say(line);
+    return this.connect().cmd(line);
   }
 
   /** Returns one INFO field. */
@@ -114,6 +114,6 @@ export class ServerOn {
   }
 
   pass(ms: number): void {
-    this.host.pass(ms);
+    this.host.advance(ms);
   }
 }

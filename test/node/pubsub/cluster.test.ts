@@ -1,7 +1,7 @@
 /** Pub/Sub across six cluster nodes, in virtual time. redirect.test.ts has the golden replies of single nodes. */
 import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import type { LittleNode, LittleWorld } from '../../support/little-world.js';
-import type { TestConnection } from '../../support/lone-node.js';
+import type { PeerNode, TestNetwork } from '../../support/test-network.js';
+import type { TestConnection } from '../../support/test-node.js';
 import { sixNodes } from '../../support/six-nodes.js';
 
 /** Its slot belongs to node 2, whose replica is node 5. */
@@ -9,13 +9,13 @@ const CHANNEL = 'foo';
 const SLOT = '12182';
 
 /** Shared by the tests that change only subscriptions. */
-let sim: LittleWorld;
+let sim: TestNetwork;
 
 beforeAll(() => {
   sim = sixNodes(1);
 });
 
-function clientAfter(node: LittleNode, ...subscribe: readonly string[]): TestConnection {
+function clientAfter(node: PeerNode, ...subscribe: readonly string[]): TestConnection {
   const client = node.connect();
   client.run(...subscribe);
   return client;
@@ -35,7 +35,7 @@ describe('PUBLISH', () => {
     const byChannel = sim.nodes.map((node) => clientAfter(node, 'SUBSCRIBE', 'news'));
     const byPattern = sim.nodes.map((node) => clientAfter(node, 'PSUBSCRIBE', 'n*'));
     expect(sim.node(4).run('PUBLISH', 'news', 'hello')).toBe(':2\r\n');
-    sim.pass(10);
+    sim.advance(10);
     for (const client of byChannel) expect(messagesOf(client)).toEqual(['message news hello']);
     for (const client of byPattern) expect(messagesOf(client)).toEqual(['pmessage n* news hello']);
   });
@@ -44,7 +44,7 @@ describe('PUBLISH', () => {
     const client = clientAfter(sim.node(0), 'SUBSCRIBE', 'order');
     const texts = Array.from({ length: 50 }, (_, i) => `${i} ${'x'.repeat(i * 100)}`);
     for (const text of texts) sim.node(3).run('PUBLISH', 'order', text);
-    sim.pass(20);
+    sim.advance(20);
     expect(messagesOf(client)).toEqual(texts.map((text) => `message order ${text}`));
   });
 
@@ -53,14 +53,14 @@ describe('PUBLISH', () => {
     const message = Buffer.from([0, 13, 10, 255, 128]);
     const publisher = sim.node(1).connect();
     publisher.run('PUBLISH', 'a\0\r\n', message);
-    sim.pass(10);
+    sim.advance(10);
     expect(client.take()).toBe(`*3\r\n$7\r\nmessage\r\n$4\r\na\0\r\n\r\n$5\r\n${message.toString('latin1')}\r\n`);
   });
 
   test('does not reach subscribers of a shard channel with the same name', () => {
     const client = clientAfter(sim.node(2), 'SSUBSCRIBE', 'x');
     sim.node(0).run('PUBLISH', 'x', 'y');
-    sim.pass(10);
+    sim.advance(10);
     expect(messagesOf(client)).toEqual([]);
   });
 });
@@ -74,7 +74,7 @@ describe('SPUBLISH', () => {
     expect(sim.node(0).run('SPUBLISH', CHANNEL, 'x')).toBe(`-MOVED ${SLOT} 127.0.0.1:7002\r\n`);
     expect(primary.run('SPUBLISH', CHANNEL, 'one')).toBe(':1\r\n');
     expect(replica.run('SPUBLISH', CHANNEL, 'two')).toBe(':1\r\n');
-    sim.pass(10);
+    sim.advance(10);
     for (const client of [atPrimary, atReplica])
       expect(messagesOf(client as TestConnection).sort()).toEqual(['smessage foo one', 'smessage foo two']);
     for (const client of elsewhere) expect(messagesOf(client)).toEqual([]);
@@ -95,7 +95,7 @@ describe('when the slot of a shard channel changes', () => {
     const target = sim.node(0).text('CLUSTER', 'MYID');
     for (const i of [0, 2]) expect(sim.node(i).run('CLUSTER', 'SETSLOT', SLOT, 'NODE', target)).toBe('+OK\r\n');
     sim.node(0).run('CLUSTER', 'BUMPEPOCH');
-    sim.pass(3000);
+    sim.advance(3000);
     for (const client of clients) {
       expect(messagesOf(client)).toEqual(GONE);
       expect(client.run('PUBSUB', 'SHARDCHANNELS')).toBe('*0\r\n');
@@ -111,7 +111,7 @@ describe('when the slot of a shard channel changes', () => {
   test('a failover unsubscribes all clients in the shard, as in Redis 7.0.15', () => {
     const clients = subscribers();
     sim.node(5).run('CLUSTER', 'FAILOVER', 'TAKEOVER');
-    sim.pass(3000);
+    sim.advance(3000);
     expect(clients.map(messagesOf)).toEqual([GONE, GONE]);
     expect(clientAfter(sim.node(5), 'SSUBSCRIBE', CHANNEL).run('PING')).toContain('pong');
   });
@@ -129,7 +129,7 @@ describe('when the slot of a shard channel changes', () => {
     client.run('ASKING');
     client.run('SSUBSCRIBE', CHANNEL);
     target.run('CLUSTER', 'SETSLOT', SLOT, 'NODE', target.text('CLUSTER', 'MYID'));
-    sim.pass(1); // the reply waits until the new epoch is persisted
+    sim.advance(1); // the reply waits until the new epoch is persisted
     target.take();
     expect(target.run('SPUBLISH', CHANNEL, 'x')).toBe(':1\r\n');
     expect(messagesOf(client)).toEqual(['smessage foo x']);
@@ -152,7 +152,7 @@ describe('when the slot of a shard channel changes', () => {
     const watcher = clientAfter(source, 'WATCH', CHANNEL);
     target.run('CLUSTER', 'SETSLOT', SLOT, 'NODE', target.text('CLUSTER', 'MYID'));
     target.run('CLUSTER', 'BUMPEPOCH');
-    sim.pass(3000);
+    sim.advance(3000);
     expect(source.run('DBSIZE')).toBe(':0\r\n');
     expect(messagesOf(subscriber)).toEqual([]);
     watcher.run('MULTI');

@@ -1,6 +1,6 @@
 /** The order of Pub/Sub messages relative to a subscriber's replies. */
 import { describe, expect, test } from 'vitest';
-import { LoneNode, type TestConnection } from '../../support/lone-node.js';
+import { TestNode, type TestConnection } from '../../support/test-node.js';
 import { readAllRaw } from '../../commands/raw-reply.js';
 
 function bulks(...texts: readonly string[]): string {
@@ -14,19 +14,19 @@ function request(...args: readonly string[]): string {
 const message = (channel: string, text: string): string => `*3\r\n${bulks('message', channel, text)}`;
 
 /** Delivers the reads of several clients, in order, within one event-loop iteration. */
-function inOneIteration(server: LoneNode, ...messagesOf: readonly (readonly [TestConnection, string])[]): void {
+function inOneIteration(server: TestNode, ...messagesOf: readonly (readonly [TestConnection, string])[]): void {
   const { node } = server;
   for (const [{ client }, text] of messagesOf) {
     const bytes = Buffer.from(text, 'latin1');
     bytes.copy(node.requestHandler.readBuffer);
     if (client !== null) node.received(client, bytes.length);
   }
-  server.host.finishTurn();
+  server.host.finishIteration();
 }
 
 describe('within one event-loop iteration', () => {
   const open = () => {
-    const server = new LoneNode('save ""');
+    const server = new TestNode('save ""');
     const [a, b] = [server.connect(), server.connect()];
     a.run('SUBSCRIBE', 'c');
     return { server, a, b };
@@ -87,12 +87,12 @@ describe('a RESP3 client subscribed to notifications about its own writes', () =
   ).split('|');
 
   test.each(COMMANDS.map((line, i) => [line, i] as const))('%s: notifications do not split the reply', (line, i) => {
-    const server = new LoneNode('save ""', 'notify-keyspace-events KEA');
+    const server = new TestNode('save ""', 'notify-keyspace-events KEA');
     const client = server.connect();
-    for (const before of [...PREPARED, ...COMMANDS.slice(0, i)]) client.say(before);
-    client.say('HELLO 3');
-    client.say('PSUBSCRIBE *');
-    const frames = readAllRaw(Buffer.from(client.say(line), 'latin1'));
+    for (const before of [...PREPARED, ...COMMANDS.slice(0, i)]) client.cmd(before);
+    client.cmd('HELLO 3');
+    client.cmd('PSUBSCRIBE *');
+    const frames = readAllRaw(Buffer.from(client.cmd(line), 'latin1'));
     expect(frames.filter(({ head }) => head !== '>4').length).toBe(1);
     expect(frames.length).toBeGreaterThan(1);
     expect(frames.every(({ head, parts }) => head !== '>4' || parts[0]?.text === 'pmessage')).toBe(true);

@@ -1,12 +1,12 @@
 /** Subscribed clients: statistics, output limits, keyspace notifications and replication of messages. */
 import { describe, expect, test } from 'vitest';
-import { LoneNode, type TestConnection } from '../../support/lone-node.js';
+import { TestNode, type TestConnection } from '../../support/test-node.js';
 
 function field(text: string, name: string): string {
   return new RegExp(`(?:^|[ \\n])${name}[=:]([^ \\r\\n]*)`).exec(text)?.[1] ?? `no ${name}`;
 }
 
-function subscribedClient(server: LoneNode, ...subscribe: readonly string[]): TestConnection {
+function subscribedClient(server: TestNode, ...subscribe: readonly string[]): TestConnection {
   const client = server.connect();
   client.run(...subscribe);
   return client;
@@ -14,7 +14,7 @@ function subscribedClient(server: LoneNode, ...subscribe: readonly string[]): Te
 
 describe('statistics', () => {
   const open = () => {
-    const server = new LoneNode('save ""');
+    const server = new TestNode('save ""');
     const admin = server.connect();
     return { server, admin };
   };
@@ -55,7 +55,7 @@ describe('statistics', () => {
     client.run('SSUBSCRIBE', 's', 't', 'u');
     expect(readStats()).toEqual(['2', '1', '3']);
     client.close();
-    server.host.finishTurn();
+    server.host.finishIteration();
     expect(readStats()).toEqual(['2', '0', '0']);
   });
 
@@ -86,9 +86,9 @@ describe('limits', () => {
   const message = 'x'.repeat(10_000);
 
   test('a subscriber that does not read is closed when it exceeds the hard limit', () => {
-    const server = new LoneNode('save ""', LIMITS);
+    const server = new TestNode('save ""', LIMITS);
     const [stalled, publisher] = [subscribedClient(server, 'SUBSCRIBE', 'c'), server.connect()];
-    stalled.isDeaf = true;
+    stalled.isReadPaused = true;
     for (let i = 0; i < 9; i++) expect(publisher.run('PUBLISH', 'c', message)).toBe(':1\r\n');
     expect(stalled.open).toBe(true);
     publisher.run('PUBLISH', 'c', message);
@@ -100,7 +100,7 @@ describe('limits', () => {
   });
 
   test('the hard limit also applies while a transaction publishes', () => {
-    const server = new LoneNode('save ""', LIMITS);
+    const server = new TestNode('save ""', LIMITS);
     const [client, other, publisher] = [
       subscribedClient(server, 'SUBSCRIBE', 'c'),
       subscribedClient(server, 'SUBSCRIBE', 'c'),
@@ -113,38 +113,38 @@ describe('limits', () => {
   });
 
   test('a subscriber is closed after exceeding the soft limit for too long', () => {
-    const server = new LoneNode('save ""', LIMITS);
+    const server = new TestNode('save ""', LIMITS);
     const [stalled, publisher] = [subscribedClient(server, 'SUBSCRIBE', 'c'), server.connect()];
-    stalled.isDeaf = true;
+    stalled.isReadPaused = true;
     for (let i = 0; i < 9; i++) publisher.run('PUBLISH', 'c', message);
-    server.pass(2000);
+    server.advance(2000);
     expect(stalled.open).toBe(true);
-    server.pass(2000);
+    server.advance(2000);
     expect(stalled.open).toBe(false);
   });
 
   test('the pubsub limits do not apply to normal clients', () => {
-    const server = new LoneNode('save ""', LIMITS);
+    const server = new TestNode('save ""', LIMITS);
     const [stalled, publisher] = [server.connect(), server.connect()];
     publisher.run('SET', 'k', message);
-    stalled.isDeaf = true;
+    stalled.isReadPaused = true;
     for (let i = 0; i < 20; i++) stalled.run('GET', 'k');
-    server.pass(5000);
+    server.advance(5000);
     expect(stalled.open).toBe(true);
   });
 
   test('the idle timeout does not close subscribed clients', () => {
-    const server = new LoneNode('save ""', 'timeout 2');
+    const server = new TestNode('save ""', 'timeout 2');
     const [client, ordinary] = [subscribedClient(server, 'SUBSCRIBE', 'c'), server.connect()];
-    server.pass(5000);
+    server.advance(5000);
     expect([client.open, ordinary.open]).toEqual([true, false]);
   });
 
   test('maxmemory-clients counts subscriptions', () => {
-    const server = new LoneNode('save ""', 'maxmemory-clients 200kb');
+    const server = new TestNode('save ""', 'maxmemory-clients 200kb');
     const [greedy, modest] = [server.connect(), subscribedClient(server, 'SUBSCRIBE', 'c')];
     greedy.run('SUBSCRIBE', ...Array.from({ length: 3000 }, (_, i) => `channel:${i}`));
-    server.pass(200);
+    server.advance(200);
     expect([greedy.open, modest.open]).toEqual([false, true]);
     expect(modest.run('PING')).toContain('pong');
   });
@@ -152,7 +152,7 @@ describe('limits', () => {
 
 describe('notify-keyspace-events', () => {
   test('the engine has no observer while notifications are disabled', () => {
-    const server = new LoneNode('save ""');
+    const server = new TestNode('save ""');
     const client = server.connect();
     const { engine } = server.node;
     expect(engine.observer).toBeNull();
@@ -165,7 +165,7 @@ describe('notify-keyspace-events', () => {
   });
 
   test('WATCH keeps working when notifications are turned off', () => {
-    const server = new LoneNode('save ""', 'notify-keyspace-events KEA');
+    const server = new TestNode('save ""', 'notify-keyspace-events KEA');
     const [client, other] = [server.connect(), server.connect()];
     const subscriber = subscribedClient(server, 'SUBSCRIBE', '__keyevent@0__:set');
     client.run('WATCH', 'k');
@@ -180,7 +180,7 @@ describe('notify-keyspace-events', () => {
   });
 
   test('evicted keys are published', () => {
-    const server = new LoneNode('save ""', 'notify-keyspace-events Ee', 'maxmemory-policy allkeys-lru');
+    const server = new TestNode('save ""', 'notify-keyspace-events Ee', 'maxmemory-policy allkeys-lru');
     const [client, subscriber] = [server.connect(), subscribedClient(server, 'SUBSCRIBE', '__keyevent@0__:evicted')];
     client.run('SET', 'k', 'x'.repeat(100_000));
     client.run('CONFIG', 'SET', 'maxmemory', '1');
@@ -189,16 +189,16 @@ describe('notify-keyspace-events', () => {
   });
 
   test('keys removed by active expiry are published', () => {
-    const server = new LoneNode('save ""', 'notify-keyspace-events Ex');
+    const server = new TestNode('save ""', 'notify-keyspace-events Ex');
     const [client, subscriber] = [server.connect(), subscribedClient(server, 'SUBSCRIBE', '__keyevent@0__:expired')];
     client.run('SET', 'k', 'v', 'PX', '50');
-    server.pass(400);
+    server.advance(400);
     expect(subscriber.take()).toBe('*3\r\n$7\r\nmessage\r\n$22\r\n__keyevent@0__:expired\r\n$1\r\nk\r\n');
   });
 });
 
 describe('propagation to replicas', () => {
-  const streamOf = (server: LoneNode): string[] => {
+  const streamOf = (server: TestNode): string[] => {
     const parts: string[] = [];
     server.node.dispatcher.propagation.setSink('stream', {
       append: (bytes, from, to) => void parts.push(Buffer.from(bytes.subarray(from, to)).toString('latin1')),
@@ -209,26 +209,26 @@ describe('propagation to replicas', () => {
     `*${args.length}\r\n${args.map((arg) => `$${arg.length}\r\n${arg}\r\n`).join('')}`;
 
   test.each(['PUBLISH', 'SPUBLISH'])('%s is propagated even without local subscribers', (command) => {
-    const server = new LoneNode('save ""');
+    const server = new TestNode('save ""');
     const stream = streamOf(server);
     server.connect().run(command, 'c', 'm');
     expect(stream.join('')).toBe(request('SELECT', '0') + request(command, 'c', 'm'));
   });
 
   test('PUBLISH is propagated inside its transaction', () => {
-    const server = new LoneNode('save ""');
+    const server = new TestNode('save ""');
     const stream = streamOf(server);
     const client = server.connect();
-    for (const line of ['MULTI', 'SET k v', 'PUBLISH c m', 'EXEC']) client.say(line);
+    for (const line of ['MULTI', 'SET k v', 'PUBLISH c m', 'EXEC']) client.cmd(line);
     const commands = [['SELECT', '0'], ['MULTI'], ['SET', 'k', 'v'], ['PUBLISH', 'c', 'm'], ['EXEC']];
     expect(stream.join('')).toBe(commands.map((args) => request(...args)).join(''));
   });
 
   test('keyspace notifications are not propagated, because replicas generate their own', () => {
-    const server = new LoneNode('save ""', 'notify-keyspace-events KEA');
+    const server = new TestNode('save ""', 'notify-keyspace-events KEA');
     subscribedClient(server, 'PSUBSCRIBE', '*');
     const stream = streamOf(server);
-    server.connect().say('SET k v');
+    server.connect().cmd('SET k v');
     expect(stream.join('')).toBe(request('SELECT', '0') + request('SET', 'k', 'v'));
   });
 });

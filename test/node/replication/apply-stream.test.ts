@@ -1,16 +1,16 @@
 /** How a replica applies its primary's stream: expiry, errors, memory limits and local writes. */
 import { describe, expect, test } from 'vitest';
 import { viewOf } from '../../../src/base/bytes.js';
-import { expectSame, field, follow, loners, pair } from '../../support/copies.js';
-import type { LittleNode } from '../../support/little-world.js';
-import { LoneNode } from '../../support/lone-node.js';
+import { expectSame, field, follow, standaloneNodes, pair } from '../../support/replication.js';
+import type { PeerNode } from '../../support/test-network.js';
+import { TestNode } from '../../support/test-node.js';
 
 describe('expiry on a replica', () => {
   test("expired keys are hidden from clients but stay visible to the primary's commands", () => {
     const { all, primary, replica } = pair();
     primary.run('DEBUG', 'SET-ACTIVE-EXPIRE', '0');
     primary.run('SET', 'n', '41', 'PX', '50');
-    all.pass(500);
+    all.advance(500);
     expect(replica.run('GET', 'n')).toBe('$-1\r\n');
     expect(replica.run('EXISTS', 'n')).toBe(':0\r\n');
     expect(replica.run('TTL', 'n')).toBe(':-2\r\n');
@@ -19,14 +19,14 @@ describe('expiry on a replica', () => {
     expect(replica.run('DEBUG', 'DIGEST')).toBe(primary.run('DEBUG', 'DIGEST'));
     primary.run('DEBUG', 'REPLICATE', 'INCR', 'n');
     primary.run('DEBUG', 'REPLICATE', 'PERSIST', 'n');
-    all.pass(10);
+    all.advance(10);
     expect(replica.run('GET', 'n')).toBe('$2\r\n42\r\n');
   });
 
   test('an expired key is deleted when the primary propagates the deletion', () => {
     const { all, primary, replica } = pair();
     primary.run('SET', 'n', '41', 'PX', '50');
-    all.pass(500);
+    all.advance(500);
     expect(replica.run('DBSIZE')).toBe(':1\r\n');
     expect(replica.run('DEBUG', 'DIGEST')).toBe(primary.run('DEBUG', 'DIGEST'));
   });
@@ -34,7 +34,7 @@ describe('expiry on a replica', () => {
   test('a key given an expire time in the past is hidden but not deleted', () => {
     const { all, primary, replica } = pair();
     primary.run('DEBUG', 'REPLICATE', 'PEXPIREAT', 'k', '1000');
-    all.pass(500);
+    all.advance(500);
     expect(replica.run('DBSIZE')).toBe(':1\r\n');
     expect(replica.run('GET', 'k')).toBe('$-1\r\n');
   });
@@ -48,7 +48,7 @@ test("CLIENT PAUSE on a replica does not pause the primary's stream", () => {
   primary.run('INCR', 'n');
   primary.run('INCR', 'n');
   primary.run('EXEC');
-  all.pass(50);
+  all.advance(50);
   expect(replica.run('GET', 'k')).toBe('$12\r\nin the pause\r\n');
   expect(replica.run('GET', 'n')).toBe('$1\r\n2\r\n');
 });
@@ -62,7 +62,7 @@ test("ACL rules on a replica do not apply to the primary's stream", () => {
   primary.run('INCR', 'n');
   primary.run('COPY', 'n', 'k', 'REPLACE');
   primary.run('EXEC');
-  all.pass(50);
+  all.advance(50);
   expect([client, replica.run('GET', 'k')]).toEqual(['+OK\r\n', '$1\r\n1\r\n']);
   expect(replica.run('GET', 'n')).toMatch(/^-NOPERM/);
 });
@@ -72,7 +72,7 @@ describe('a writable replica', () => {
     const { all, primary, replica } = pair('replica-read-only no');
     primary.run('DEBUG', 'SET-ACTIVE-EXPIRE', '0');
     primary.run('SET', 'theirs', 'v', 'PX', '50');
-    all.pass(10);
+    all.advance(10);
     replica.run('SET', 'own', 'v', 'PX', '50');
     replica.run('SET', 'renamed', 'v', 'PX', '50');
     replica.run('RENAME', 'renamed', 'other');
@@ -80,7 +80,7 @@ describe('a writable replica', () => {
     replica.run('PERSIST', 'kept');
     for (let i = 0; i < 50; i++) replica.run('SET', `long:${i}`, 'v', 'EX', '1000');
     expect(field(replica, 'slave_expires_tracked_keys')).toBe('54');
-    all.pass(5000);
+    all.advance(5000);
     expect(replica.run('EXISTS', 'own', 'other', 'kept')).toBe(':1\r\n');
     expect(replica.run('DBSIZE')).toBe(':53\r\n'); // k, theirs, kept and the fifty long-lived keys
     expect(field(replica, 'slave_expires_tracked_keys')).toBe('50');
@@ -90,7 +90,7 @@ describe('a writable replica', () => {
     const { all, primary, replica } = pair('replica-read-only no');
     primary.run('DEBUG', 'SET-ACTIVE-EXPIRE', '0');
     primary.run('SET', 'n', '41', 'PX', '50');
-    all.pass(500);
+    all.advance(500);
     expect(replica.run('INCR', 'n')).toBe(':1\r\n');
     expect(replica.run('DBSIZE')).toBe(':2\r\n');
   });
@@ -109,7 +109,7 @@ describe('errors on the link', () => {
     const { all, primary, replica } = pair();
     primary.run('DEBUG', 'REPLICATE', ...command);
     primary.run('SET', 'after', 'v');
-    all.pass(100);
+    all.advance(100);
     expect(field(primary, 'sync_full')).toBe('2');
     expect(replica.log.filter((each) => each.includes('CRITICAL'))).toEqual([line]);
     expect(field(replica, 'unexpected_error_replies')).toBe('1');
@@ -126,7 +126,7 @@ describe('errors on the link', () => {
     const fatal: string[] = [];
     replica.node.fatal = (reason) => void fatal.push(reason);
     primary.run('DEBUG', 'REPLICATE', 'INCR', 'k');
-    all.pass(10);
+    all.advance(10);
     const text = "This replica panicked sending an error to its master after processing the command 'incr'";
     expect(fatal).toEqual(stops ? [text] : []);
   });
@@ -137,14 +137,14 @@ describe('errors on the link', () => {
     ['RESET', ["'can only reset normal client connections' after processing the command 'reset'"]],
     ['NOSUCH', ["'unknown command 'NOSUCH', with args beginning with: ' after processing the command '<unknown>'"]],
   ])('a replica that sends %s is disconnected', (command, errors) => {
-    const server = new LoneNode('repl-diskless-sync-delay 100');
+    const server = new TestNode('repl-diskless-sync-delay 100');
     const other = server.connect();
     const replica = server.connect();
-    replica.say('PSYNC replicationid -1');
-    replica.say('REPLCONF ACK 0');
+    replica.cmd('PSYNC replicationid -1');
+    replica.cmd('REPLCONF ACK 0');
     expect(replica.open).toBe(true);
     replica.take();
-    expect(replica.say(command)).toBe('');
+    expect(replica.cmd(command)).toBe('');
     expect(replica.open).toBe(false);
     const name = command === 'NOSUCH' ? '<unknown>' : (command.split(' ')[0] ?? '').toLowerCase();
     const line = `Replica generated a reply to command '${name}', disconnecting it: id=`;
@@ -152,7 +152,7 @@ describe('errors on the link', () => {
     expect(server.log.filter((each) => each.includes('== CRITICAL == This master is sending'))).toEqual(
       errors.map((text) => `warning: == CRITICAL == This master is sending an error to its replica: ${text}`),
     );
-    expect(other.say('PING')).toBe('+PONG\r\n');
+    expect(other.cmd('PING')).toBe('+PONG\r\n');
   });
 });
 
@@ -165,14 +165,14 @@ describe('a corrupt replication stream', () => {
     const bytes = Buffer.from(text);
     primary.node.replication.append(bytes, 0, bytes.length, viewOf(bytes));
     primary.run('SET', 'after', 'v');
-    all.pass(1);
+    all.advance(1);
     expect(replica.run('GET', 'torn')).toBe('$-1\r\n');
     expect(field(replica, 'slave_repl_offset')).toBe('1'); // Redis reports 1 when there is no cached master
     expect(replica.log.filter((line) => line.includes('Receiving inline protocol from master'))).toHaveLength(
       text.startsWith('*') ? 0 : 1,
     );
     expect(replica.log.filter((line) => line.includes('Caching the disconnected master state'))).toEqual([]);
-    all.pass(1500);
+    all.advance(1500);
     expectSame(primary, replica);
     expect(field(primary, 'sync_full')).toBe('2');
   });
@@ -182,7 +182,7 @@ describe('a corrupt replication stream', () => {
     const bytes = Buffer.from('\n\r\n');
     primary.node.replication.append(bytes, 0, bytes.length, viewOf(bytes));
     primary.run('SET', 'after', 'v');
-    all.pass(50);
+    all.advance(50);
     expectSame(primary, replica);
     expect(field(primary, 'sync_full')).toBe('1');
   });
@@ -200,7 +200,7 @@ describe('a replica with a disk error', () => {
     expect(replica.run('PING')).toMatch(/^-MISCONF/);
     primary.run('PING');
     primary.run('SET', 'after', 'v');
-    all.pass(10);
+    all.advance(10);
     expect(fatal).toEqual(ends);
     expect(replica.log.filter((line) => line.includes('even though it is unable to write'))).toHaveLength(lines);
     expect(replica.run('GET', 'after')).toBe('$1\r\nv\r\n');
@@ -210,13 +210,13 @@ describe('a replica with a disk error', () => {
 
 describe("Nagle's algorithm on the replica's socket", () => {
   test.each(['yes', 'no'])('repl-disable-tcp-nodelay %s', (gathers) => {
-    const all = loners(2, `repl-disable-tcp-nodelay ${gathers}`);
-    const [primary, replica] = all.nodes as [LittleNode, LittleNode];
+    const all = standaloneNodes(2, `repl-disable-tcp-nodelay ${gathers}`);
+    const [primary, replica] = all.nodes as [PeerNode, PeerNode];
     let told = 0;
     const accept = primary.node.accept.bind(primary.node);
     primary.node.accept = (link) => accept(Object.assign(link, { enableNagle: () => void told++ }));
     follow(replica, primary);
-    all.pass(50);
+    all.advance(50);
     expectSame(primary, replica);
     expect(told).toBe(gathers === 'yes' ? 1 : 0);
   });
@@ -230,7 +230,7 @@ describe('memory', () => {
     const { all, primary, replica } = pair(`replica-ignore-maxmemory ${ignores}`, 'maxmemory-policy allkeys-lru');
     replica.run('CONFIG', 'SET', 'maxmemory', '3mb');
     for (let i = 0; i < 300; i++) primary.run('SET', `k${i}`, 'x'.repeat(10_000));
-    all.pass(50);
+    all.advance(50);
     expect(replica.run('DBSIZE') === primary.run('DBSIZE')).toBe(keepsAll);
   });
 
@@ -248,7 +248,7 @@ describe('memory', () => {
     for (let i = 0; i < 30 && fatal.length === 0; i++) {
       for (const command of commands)
         primary.run('DEBUG', 'REPLICATE', ...command.map((word) => word.replace('big', `big:${i}`)));
-      all.pass(60);
+      all.advance(60);
       if (fatal.length === 0) expect(replica.run('STRLEN', `big:${i}`)).toBe(`:${VALUE.length}\r\n`);
     }
     expect(fatal[0]).toBe(

@@ -1,22 +1,22 @@
 /** Disk-based full syncs that are slow, aborted or fail: what happens to the file and to the waiting replicas. */
 import { describe, expect, test } from 'vitest';
 import { FileError, type Files, type AppendFile } from '../../../src/base/host.js';
-import { expectSame, field, fillNextLink, follow, loners } from '../../support/copies.js';
-import type { LittleNode } from '../../support/little-world.js';
+import { expectSame, field, fillNextLink, follow, standaloneNodes } from '../../support/replication.js';
+import type { PeerNode } from '../../support/test-network.js';
 import { ServerOn } from '../persistence/server-on.js';
 
 const DISK = ['repl-diskless-sync no', 'save 3600 1'];
 
-const filesOf = (node: LittleNode): string[] => [...node.host.pages.keys()].filter((name) => name.includes('rdb'));
+const filesOf = (node: PeerNode): string[] => [...node.host.pages.keys()].filter((name) => name.includes('rdb'));
 
 /** Starts a slow full sync from the first node to the second. */
 function copying(count: number, ...conf: readonly string[]) {
-  const all = loners(count, ...DISK, ...conf);
-  const [primary, replica, other] = all.nodes as [LittleNode, LittleNode, LittleNode];
+  const all = standaloneNodes(count, ...DISK, ...conf);
+  const [primary, replica, other] = all.nodes as [PeerNode, PeerNode, PeerNode];
   for (let i = 0; i < 200; i++) primary.run('SET', `key:${i}`, 'x'.repeat(i));
   primary.run('CONFIG', 'SET', 'rdb-key-save-delay', '20000');
   follow(replica, primary);
-  all.pass(20);
+  all.advance(20);
   expect(field(replica, 'master_sync_in_progress')).toBe('1');
   expect(filesOf(primary)).toHaveLength(1);
   return { all, primary, replica, other };
@@ -30,12 +30,12 @@ test('INFO reports an unknown sync size before the RDB header arrives', () => {
 });
 
 test('INFO reports a total size of 0 for a diskless sync', () => {
-  const all = loners(2, 'repl-diskless-sync yes');
-  const [primary, replica] = all.nodes as [LittleNode, LittleNode];
+  const all = standaloneNodes(2, 'repl-diskless-sync yes');
+  const [primary, replica] = all.nodes as [PeerNode, PeerNode];
   for (let i = 0; i < 200; i++) primary.run('SET', `key:${i}`, 'x'.repeat(1000));
   primary.run('CONFIG', 'SET', 'rdb-key-save-delay', '20000');
   follow(replica, primary);
-  all.pass(500);
+  all.advance(500);
   expect(field(replica, 'master_sync_total_bytes')).toBe('0');
   expect(field(replica, 'master_sync_perc')).toBe('0.00');
   const read = Number(field(replica, 'master_sync_read_bytes'));
@@ -51,12 +51,12 @@ test.each([
   replica.isUp = false;
   other.run('SET', 'fresh', 'x');
   follow(primary, other);
-  all.pass(5000);
+  all.advance(5000);
   expectSame(other, primary);
   expect(filesOf(primary)).toEqual(files);
   if (files.length > 0) expect(new ServerOn(primary.host.pages).say('EXISTS fresh')).toBe(':1\r\n');
   replica.isUp = true;
-  all.pass(1500);
+  all.advance(1500);
   expectSame(other, replica);
 });
 
@@ -70,25 +70,25 @@ test('replicas sync again after a failed SHUTDOWN', () => {
   primary.run('CONFIG', 'SET', 'rdb-key-save-delay', '0');
   expect(primary.run('SHUTDOWN', 'NOW')).toMatch(/^-ERR Errors trying to SHUTDOWN/);
   files.openForAppend = openForAppend;
-  all.pass(3000);
+  all.advance(3000);
   expectSame(primary, replica);
 });
 
 describe('while an RDB file is being sent to a slow replica', () => {
   /** Starts a sync whose socket is full. The returned `unblock` releases it. */
   function sending() {
-    const all = loners(3, ...DISK);
-    const [primary, slow, other] = all.nodes as [LittleNode, LittleNode, LittleNode];
+    const all = standaloneNodes(3, ...DISK);
+    const [primary, slow, other] = all.nodes as [PeerNode, PeerNode, PeerNode];
     for (let i = 0; i < 200; i++) primary.run('SET', `key:${i}`, 'x'.repeat(i));
     const unblock = fillNextLink(primary);
     follow(slow, primary);
-    all.pass(20);
+    all.advance(20);
     expect(field(primary, 'slave0')).toContain('state=send_bulk');
     primary.run('SET', 'later', 'x');
     return { all, primary, slow, other, letGo: unblock };
   }
 
-  const expectSaved = (primary: LittleNode): void => {
+  const expectSaved = (primary: PeerNode): void => {
     expect(field(primary, 'rdb_changes_since_last_save')).toBe('0');
     expect(filesOf(primary)).toEqual(['dump.rdb']);
     expect(new ServerOn(primary.host.pages).say('EXISTS later')).toBe(':1\r\n');
@@ -98,11 +98,11 @@ describe('while an RDB file is being sent to a slow replica', () => {
     const { all, primary, slow, other, letGo: unblock } = sending();
     primary.run('CONFIG', 'SET', 'rdb-key-save-delay', '10000'); // only the second replica gets keepalives meanwhile
     follow(other, primary);
-    all.pass(3000);
+    all.advance(3000);
     expectSame(primary, other);
     expect(field(primary, 'slave0')).toContain('state=send_bulk');
     unblock();
-    all.pass(50);
+    all.advance(50);
     expectSame(primary, slow);
     expectSaved(primary);
   });
@@ -111,14 +111,14 @@ describe('while an RDB file is being sent to a slow replica', () => {
     const { all, primary, slow, other, letGo: unblock } = sending();
     const unblockOther = fillNextLink(primary);
     follow(other, primary);
-    all.pass(50);
+    all.advance(50);
     expect(filesOf(primary)).toHaveLength(2);
     unblock();
-    all.pass(50);
+    all.advance(50);
     expectSame(primary, slow);
     expect(field(primary, 'rdb_changes_since_last_save')).toBe('1');
     unblockOther();
-    all.pass(50);
+    all.advance(50);
     expectSame(primary, other);
     expectSaved(primary);
   });
@@ -127,7 +127,7 @@ describe('while an RDB file is being sent to a slow replica', () => {
     const { all, primary, other } = sending();
     fillNextLink(primary);
     follow(other, primary);
-    all.pass(50);
+    all.advance(50);
     primary.node.replication.scheduler.abortAll();
     expect(filesOf(primary)).toEqual([]);
     expect(field(primary, 'connected_slaves')).toBe('0');
@@ -138,11 +138,11 @@ describe('while an RDB file is being sent to a slow replica', () => {
     primary.run('CONFIG', 'SET', 'rdb-key-save-delay', '1000');
     primary.run('BGSAVE');
     unblock();
-    all.pass(50);
+    all.advance(50);
     expectSame(primary, slow);
     expect(field(primary, 'rdb_bgsave_in_progress')).toBe('1');
     expect(field(primary, 'rdb_changes_since_last_save')).toBe('1');
-    all.pass(1000);
+    all.advance(1000);
     expect(field(primary, 'rdb_bgsave_in_progress')).toBe('0');
     expectSaved(primary);
   });
@@ -158,11 +158,11 @@ describe('an unreadable RDB file on the primary', () => {
     };
     Object.assign(files, { [call]: broken });
     primary.run('CONFIG', 'SET', 'rdb-key-save-delay', '0');
-    all.pass(30);
+    all.advance(30);
     expect(primary.log).toContain('warning: SYNC failed. Input/output error');
     expect(filesOf(primary)).not.toContain('dump.rdb');
     Object.assign(files, { [call]: before });
-    all.pass(3000);
+    all.advance(3000);
     expectSame(primary, replica);
     expect(filesOf(primary)).toEqual(['dump.rdb']);
   });
@@ -189,31 +189,31 @@ describe('a disk error on the replica', () => {
       (files) => logThat(files, { syncInBackground: syncFails })],
     ['read',    `Read error on ${ON}`,                         () => ({ readPart: broken })],
   ])('if the temp file cannot be %s, the error is reported and the sync is retried', (_, text, failing) => {
-    const all = loners(2, ...DISK);
-    const [primary, replica] = all.nodes as [LittleNode, LittleNode];
+    const all = standaloneNodes(2, ...DISK);
+    const [primary, replica] = all.nodes as [PeerNode, PeerNode];
     primary.run('SET', 'k', 'v');
     replica.run('SET', 'old', 'v');
     const { files } = replica.host;
     const before = { openForAppend: files.openForAppend.bind(files), readPart: files.readPart.bind(files) };
     Object.assign(files, failing(files));
     follow(replica, primary);
-    all.pass(30);
+    all.advance(30);
     expect(replica.log).toContain(`warning: ${text}: Input/output error`);
     expect(field(replica, 'master_link_error')).toBe(`${text}: Input/output error`);
     expect(replica.run('EXISTS', 'old')).toBe(':1\r\n');
     Object.assign(files, before);
-    all.pass(2500); // a back-off of one second, and the next tick
+    all.advance(2500); // a back-off of one second, and the next tick
     expectSame(primary, replica);
     expect(filesOf(replica)).toEqual(['dump.rdb']);
   });
 
   test('if the temp file cannot be renamed, the sync still succeeds', () => {
-    const all = loners(2, ...DISK);
-    const [primary, replica] = all.nodes as [LittleNode, LittleNode];
+    const all = standaloneNodes(2, ...DISK);
+    const [primary, replica] = all.nodes as [PeerNode, PeerNode];
     primary.run('SET', 'k', 'v');
     replica.host.files.rename = broken;
     follow(replica, primary);
-    all.pass(30);
+    all.advance(30);
     const text = `Failed trying to rename the temp DB into dump.rdb ${IN}`;
     expect(replica.log).toContain(`warning: ${text}: Input/output error`);
     expectSame(primary, replica);

@@ -7,9 +7,9 @@ import { replicationFields } from '../../../src/node/admin/info-replication.js';
 import { auxOf } from '../../../src/node/persistence/rdb-file.js';
 import { encodeRequest } from '../../../src/resp/reply-reader.js';
 import { goldenFile } from '../../persistence/files.js';
-import { expectSame, field, follow, loners, pair } from '../../support/copies.js';
-import type { LittleNode } from '../../support/little-world.js';
-import { following } from '../../support/one-link.js';
+import { expectSame, field, follow, standaloneNodes, pair } from '../../support/replication.js';
+import type { PeerNode } from '../../support/test-network.js';
+import { connectedReplica } from '../../support/one-link.js';
 import { sixNodes } from '../../support/six-nodes.js';
 
 const ID = 'a'.repeat(40);
@@ -18,17 +18,17 @@ const resp = (...lines: string[]): string => lines.map((line) => encodeRequest(l
 
 /** A replica for which the test plays the primary. */
 function replicaOfTest(...conf: string[]) {
-  const { host, node } = following(...conf);
+  const { host, node } = connectedReplica(...conf);
   const handshake = (): void => {
     host.events?.onUp();
-    host.hear('+PONG\r\n');
-    host.hear('+OK\r\n+OK\r\n');
+    host.receive('+PONG\r\n');
+    host.receive('+OK\r\n+OK\r\n');
   };
   const sync = (rdb: Uint8Array = EMPTY_RDB): void => {
     handshake();
-    host.hear(`+FULLRESYNC ${ID} 0\r\n$${rdb.length}\r\n`);
+    host.receive(`+FULLRESYNC ${ID} 0\r\n$${rdb.length}\r\n`);
     host.events?.onBytes(rdb);
-    host.pass(20);
+    host.advance(20);
   };
   const info = () => Object.fromEntries(replicationFields(node));
   /** Whole seconds until the replica connects again. */
@@ -36,9 +36,9 @@ function replicaOfTest(...conf: string[]) {
     const seconds = Number(info().master_sync_retry_in_seconds ?? 0);
     if (seconds === 0) return 0;
     const { events } = host;
-    host.pass(seconds * 1000 - 100);
+    host.advance(seconds * 1000 - 100);
     expect(host.events).toBe(events);
-    host.pass(1200);
+    host.advance(1200);
     expect(host.events).not.toBe(events);
     return seconds;
   };
@@ -75,7 +75,7 @@ describe('streams recorded from Valkey 9.1 and Redis 8.8', () => {
       const { host, node, sync, info } = replicaOfTest('databases 1');
       sync();
       for (let at = 0; at < stream.length && node.replication.isConnected; at += chunkBytes)
-        host.hear(stream.slice(at, at + chunkBytes));
+        host.receive(stream.slice(at, at + chunkBytes));
       const command = HALTS_AT[name];
       expect(info()).toMatchObject({ slave_halted_command: command, master_link_status: 'down' });
       const offset = Number(info().slave_halted_offset);
@@ -93,12 +93,12 @@ describe('streams recorded from Valkey 9.1 and Redis 8.8', () => {
 test('a halted replica claims no offset in ACK, PSYNC, RDB or gossip, and has priority 0 for Sentinel', () => {
   const { host, node, handshake, sync, info } = replicaOfTest();
   sync();
-  host.said = '';
-  host.hear(resp('SET a 1', 'HSETEX h secret', 'REPLCONF GETACK *'));
+  host.sent = '';
+  host.receive(resp('SET a 1', 'HSETEX h secret', 'REPLCONF GETACK *'));
   handshake();
-  host.pass(2000);
-  expect(host.said).not.toContain('ACK');
-  expect(host.said).toContain(resp('PSYNC ? -1'));
+  host.advance(2000);
+  expect(host.sent).not.toContain('ACK');
+  expect(host.sent).toContain(resp('PSYNC ? -1'));
   expect(auxOf(node).map(([name]) => name)).not.toContain('repl-offset');
   expect(node.replication.clusterInfo).toMatchObject({ offset: 0, synced: false, halt: { command: 'hsetex' } });
   expect(info()).toMatchObject({
@@ -112,7 +112,7 @@ test('a halted replica claims no offset in ACK, PSYNC, RDB or gossip, and has pr
 test('a promoted halted replica shares no history, because it may hold part of a transaction', () => {
   const { host, node, sync } = replicaOfTest();
   sync();
-  host.hear(resp('MULTI', 'SET a 1', 'SET a 2 IFEQ 1', 'EXEC'));
+  host.receive(resp('MULTI', 'SET a 1', 'SET a 2 IFEQ 1', 'EXEC'));
   node.replication.promote();
   expect([node.replication.history.id, node.replication.history.secondId]).not.toContain(ID);
 });
@@ -130,39 +130,39 @@ test.each([
   const { all, primary } = pair(`replica-read-only ${readOnly}`);
   primary.run('SET', 'a', 'text');
   primary.run('DEBUG', 'REPLICATE', ...command);
-  all.pass(100);
+  all.advance(100);
   expect(field(primary, 'sync_full')).toBe(keepsFollowing ? '1' : '2');
 });
 
 test('WAIT does not count a halted replica, its sub-replica gets nothing more, and both recover', () => {
-  const all = loners(3);
-  const [primary, replica, subReplica] = all.nodes as [LittleNode, LittleNode, LittleNode];
+  const all = standaloneNodes(3);
+  const [primary, replica, subReplica] = all.nodes as [PeerNode, PeerNode, PeerNode];
   follow(replica, primary);
-  all.pass(100);
+  all.advance(100);
   follow(subReplica, replica);
-  all.pass(100);
+  all.advance(100);
   primary.run('CONFIG', 'SET', 'repl-diskless-sync-delay', '3');
   primary.run('DEBUG', 'REPLICATE', 'FUTURE.SET', 'k');
   primary.run('SET', 'after', 'v');
   primary.run('WAIT', '1', '500');
-  all.pass(1000);
+  all.advance(1000);
   expect(primary.take()).toBe(':0\r\n');
   expect([subReplica.run('EXISTS', 'after'), field(subReplica, 'master_link_status')]).toEqual([':0\r\n', 'down']);
   primary.run('CONFIG', 'SET', 'repl-ping-replica-period', '3600');
-  all.pass(6000);
+  all.advance(6000);
   expectSame(primary, subReplica);
   expect([field(replica, 'slave_halted_command'), field(replica, 'slave_priority')]).toEqual(['', '100']);
 });
 
 test('CLUSTER EXPLAIN names the command at once, and the replica announces no offset', () => {
   const all = sixNodes(1);
-  all.pass(10_000);
-  const replica = all.nodes.find(({ node }) => node.isReplica) as LittleNode;
-  const primary = all.nodes.find(({ port }) => port === replica.node.replication.primary?.port) as LittleNode;
+  all.advance(10_000);
+  const replica = all.nodes.find(({ node }) => node.isReplica) as PeerNode;
+  const primary = all.nodes.find(({ port }) => port === replica.node.replication.primary?.port) as PeerNode;
   primary.run('CONFIG', 'SET', 'repl-diskless-sync-delay', '100');
   primary.node.dispatcher.propagation.command('FUTURE.SET', 'k');
-  primary.host.finishTurn();
-  all.pass(5);
+  primary.host.finishIteration();
+  all.advance(5);
   expect(replica.run('CLUSTER', 'EXPLAIN')).toMatch(/replication-halted.*'future.set' could not be applied/s);
   expect(replica.node.membership?.cluster.facts.announcedOffset()).toBe(0);
 });
@@ -172,8 +172,8 @@ describe('back-off', () => {
     const { host, sync, waitForRetry } = replicaOfTest('repl-timeout 600');
     const haltAfter = (ms: number): number => {
       sync();
-      host.pass(ms);
-      host.hear(resp('FUTURE.SET k'));
+      host.advance(ms);
+      host.receive(resp('FUTURE.SET k'));
       return waitForRetry();
     };
     expect(Array.from({ length: 10 }, () => haltAfter(0))).toEqual([0, 0, 1, 2, 4, 8, 16, 32, 60, 60]);
@@ -201,7 +201,7 @@ describe('back-off', () => {
     const { host, handshake, waitForRetry } = replicaOfTest(`repl-diskless-load ${mode}`);
     const delays = Array.from({ length: 4 }, () => {
       handshake();
-      host.hear(`+FULLRESYNC ${ID} 0\r\n$100\r\nREDIS0010`);
+      host.receive(`+FULLRESYNC ${ID} 0\r\n$100\r\nREDIS0010`);
       host.events?.onDown('');
       return waitForRetry();
     });

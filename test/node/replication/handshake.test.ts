@@ -1,48 +1,48 @@
 /** The replica's handshake with replies that are split across chunks or malformed. */
 import { describe, expect, test } from 'vitest';
-import { following } from '../../support/one-link.js';
+import { connectedReplica } from '../../support/one-link.js';
 
 const ID = 'a'.repeat(40);
 const HANDSHAKE = '+PONG\r\n+OK\r\n+OK\r\n';
 
 describe.each([1, 2, 3, 4, 5, 6, 7, 8])('chunks of %i bytes', (size) => {
   test('the handshake replies and keepalives parse without a protocol error', () => {
-    const { host } = following();
+    const { host } = connectedReplica();
     const answers = Buffer.from('+PONG\r\n+OK\r\n+OK\r\n');
     for (let at = 0; at < answers.length; at += size) host.events?.onBytes(answers.subarray(at, at + size));
-    expect(host.said).toContain('PSYNC');
+    expect(host.sent).toContain('PSYNC');
     expect(host.lines.filter((line) => line.includes('Protocol error'))).toEqual([]);
-    host.hear('\n');
-    host.hear('\n');
+    host.receive('\n');
+    host.receive('\n');
     expect(host.lines.filter((line) => line.includes('Protocol error'))).toEqual([]);
   });
 });
 
 test('a fully received but truncated RDB causes a new sync', () => {
-  const { host, node } = following();
-  host.hear(HANDSHAKE);
+  const { host, node } = connectedReplica();
+  host.receive(HANDSHAKE);
   host.events?.onBytes(Buffer.from(`+FULLRESYNC ${ID} 5\r\n$14\r\nREDIS0010\xffcut!`, 'latin1'));
-  host.pass(100);
+  host.advance(100);
   const failed = 'warning: Failed trying to load the MASTER synchronization DB from disk: premature end of file';
   expect(host.lines).toContain(failed);
   expect(host.lines.slice(host.lines.indexOf(failed) + 1)).toContain(
     'notice: Reconnecting to MASTER 10.0.0.1:6379 after failure',
   );
   expect(node.replication.isConnected).toBe(false);
-  host.said = '';
+  host.sent = '';
   host.events?.onUp();
-  expect(host.said).toContain('PING');
+  expect(host.sent).toContain('PING');
 });
 
 test.each(['abc 5', `${ID} five`, ''])(
   'with a malformed +FULLRESYNC %s, the RDB is loaded under a new replication ID',
   (words) => {
-    const { host, node } = following();
-    host.hear(HANDSHAKE);
-    host.hear(`+FULLRESYNC ${words}\r\n`);
+    const { host, node } = connectedReplica();
+    host.receive(HANDSHAKE);
+    host.receive(`+FULLRESYNC ${words}\r\n`);
     expect(host.lines).toContain('warning: Master replied with wrong +FULLRESYNC syntax.');
     host.events?.onBytes(Buffer.from(`$18\r\nREDIS0010\xff${'\0'.repeat(8)}`, 'latin1'));
-    host.pass(100);
+    host.advance(100);
     expect(node.replication.isConnected).toBe(true);
     expect(node.replication.history.id).not.toBe(ID);
   },

@@ -1,16 +1,16 @@
 /** A replica of a newer Redis or Valkey loads supported data and reports unsupported data. */
 import { expect, test } from 'vitest';
 import { goldenFile } from '../../persistence/files.js';
-import { following } from '../../support/one-link.js';
+import { connectedReplica } from '../../support/one-link.js';
 
 function synced(name: string) {
   const { bytes } = goldenFile(name);
-  const { host, node } = following();
-  host.hear('+PONG\r\n');
-  host.hear('+OK\r\n+OK\r\n');
-  host.hear(`+FULLRESYNC ${'a'.repeat(40)} 0\r\n$${bytes.length}\r\n`);
+  const { host, node } = connectedReplica();
+  host.receive('+PONG\r\n');
+  host.receive('+OK\r\n+OK\r\n');
+  host.receive(`+FULLRESYNC ${'a'.repeat(40)} 0\r\n$${bytes.length}\r\n`);
   host.events?.onBytes(bytes);
-  host.pass(100);
+  host.advance(100);
   return { host, node };
 }
 

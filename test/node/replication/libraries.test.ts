@@ -1,32 +1,32 @@
 /** Replication of function libraries, by full sync and in the replication stream. */
 import { describe, expect, test } from 'vitest';
 import { Libraries } from '../../../src/persistence/functions/libraries.js';
-import { FULL_SYNCS, follow, loners } from '../../support/copies.js';
-import type { LittleNode, LittleWorld } from '../../support/little-world.js';
+import { FULL_SYNCS, follow, standaloneNodes } from '../../support/replication.js';
+import type { PeerNode, TestNetwork } from '../../support/test-network.js';
 import { libraryOf } from '../../persistence/functions/samples.js';
 import { ServerOn } from '../persistence/server-on.js';
 
-const librariesOf = ({ node }: LittleNode): Libraries => node.storage.libraries;
-const kept = (one: LittleNode): string[] => [...librariesOf(one).all].map(({ code }) => Buffer.from(code).toString());
+const librariesOf = ({ node }: PeerNode): Libraries => node.storage.libraries;
+const kept = (one: PeerNode): string[] => [...librariesOf(one).all].map(({ code }) => Buffer.from(code).toString());
 const codes = (...names: readonly string[]): string[] => names.map((name) => libraryOf(name).toString());
 
-function keep(one: LittleNode, ...names: readonly string[]): void {
+function keep(one: PeerNode, ...names: readonly string[]): void {
   for (const name of names) librariesOf(one).load(libraryOf(name), 'append');
 }
 
-function synced(...conf: readonly string[]): { all: LittleWorld; primary: LittleNode; replica: LittleNode } {
-  const all = loners(2, ...conf);
-  const [primary, replica] = all.nodes as [LittleNode, LittleNode];
+function synced(...conf: readonly string[]): { all: TestNetwork; primary: PeerNode; replica: PeerNode } {
+  const all = standaloneNodes(2, ...conf);
+  const [primary, replica] = all.nodes as [PeerNode, PeerNode];
   primary.run('SET', 'k', 'v');
   keep(primary, 'a', 'b');
   keep(replica, 'stale');
   follow(replica, primary);
-  all.pass(50);
+  all.advance(50);
   return { all, primary, replica };
 }
 
 /** Propagates a command to the replicas without running it on the primary. */
-function say(primary: LittleNode, ...args: readonly string[]): void {
+function say(primary: PeerNode, ...args: readonly string[]): void {
   expect(primary.run('DEBUG', 'REPLICATE', ...args)).toBe('+OK\r\n');
 }
 
@@ -43,9 +43,9 @@ describe.each(FULL_SYNCS)('a full sync, %s', (_, conf) => {
     primary.run('SET', 'more', 'v');
     replica.run('SET', 'mine', 'v');
     follow(replica, primary);
-    for (let ms = 0; ms < 20 && !primary.node.replication.scheduler.isBusy; ms++) all.pass(1);
+    for (let ms = 0; ms < 20 && !primary.node.replication.scheduler.isBusy; ms++) all.advance(1);
     primary.run('FUNCTION', 'DELETE', 'a');
-    all.pass(50);
+    all.advance(50);
     expect(kept(replica)).toEqual(codes('b'));
   });
 });
@@ -55,13 +55,13 @@ test('an aborted full sync keeps the old libraries only if it keeps the old keys
     ['swapdb', 1],
     ['on-empty-db', 0],
   ] as const) {
-    const all = loners(2, `repl-diskless-load ${load}`, 'key-load-delay 50000');
-    const [primary, replica] = all.nodes as [LittleNode, LittleNode];
+    const all = standaloneNodes(2, `repl-diskless-load ${load}`, 'key-load-delay 50000');
+    const [primary, replica] = all.nodes as [PeerNode, PeerNode];
     for (let i = 0; i < 100; i++) primary.run('SET', `k${i}`, 'v');
     keep(primary, 'a', 'b');
     keep(replica, 'mine');
     follow(replica, primary);
-    for (let ms = 0; ms < 100 && replica.node.replication.loading === null; ms++) all.pass(1);
+    for (let ms = 0; ms < 100 && replica.node.replication.loading === null; ms++) all.advance(1);
     expect(replica.node.replication.loading).not.toBe(null);
     replica.run('REPLICAOF', 'NO', 'ONE');
     expect(librariesOf(replica).size).toBe(left);
@@ -74,10 +74,10 @@ describe('the replication stream', () => {
     say(primary, 'FUNCTION', 'LOAD', libraryOf('c').toString());
     say(primary, 'function', 'load', 'REPLACE', libraryOf('a', 'new').toString());
     say(primary, 'FUNCTION', 'DELETE', 'b');
-    all.pass(10);
+    all.advance(10);
     expect(kept(replica)).toEqual([...codes('c'), libraryOf('a', 'new').toString()]);
     say(primary, 'FUNCTION', 'FLUSH', 'ASYNC');
-    all.pass(10);
+    all.advance(10);
     expect(kept(replica)).toEqual([]);
     expect(replica.log.join('\n')).not.toContain('CRITICAL');
   });
@@ -87,10 +87,10 @@ describe('the replication stream', () => {
     say(primary, 'MULTI');
     say(primary, 'FUNCTION', 'LOAD', libraryOf('c').toString());
     say(primary, 'SET', 'k', 'changed');
-    all.pass(10);
+    all.advance(10);
     expect(kept(replica)).toEqual(codes('a', 'b'));
     say(primary, 'EXEC');
-    all.pass(10);
+    all.advance(10);
     expect(kept(replica)).toEqual(codes('a', 'b', 'c'));
     expect(replica.run('GET', 'k')).toBe('$7\r\nchanged\r\n');
   });
@@ -101,17 +101,17 @@ describe('the replication stream', () => {
     others.load(libraryOf('a', 'other'), 'append');
     const payload = primary.node.dumps.payloadOfLibraries(others);
     expect(primary.connect().run('FUNCTION', 'RESTORE', payload, 'REPLACE')).toBe('+OK\r\n');
-    all.pass(10);
+    all.advance(10);
     expect(kept(primary)).toEqual([...codes('b'), libraryOf('a', 'other').toString()]);
     expect(kept(replica)).toEqual(kept(primary));
   });
 
   test("library changes are written to the replica's AOF", () => {
     const { all, primary, replica } = synced('appendonly yes', 'repl-diskless-sync no');
-    all.pass(1500);
+    all.advance(1500);
     say(primary, 'FUNCTION', 'LOAD', libraryOf('c').toString());
     primary.run('FUNCTION', 'DELETE', 'a');
-    all.pass(3000);
+    all.advance(3000);
     const later = new ServerOn(replica.host.pages, { conf: ['appendonly yes'] });
     later.pass(10);
     expect([...later.node.storage.libraries.all].map(({ name }) => name)).toEqual(['b', 'c']);
@@ -121,12 +121,12 @@ describe('the replication stream', () => {
 test('a former primary gets the current libraries back from the promoted replica', () => {
   const { all, primary, replica } = synced();
   say(primary, 'FUNCTION', 'LOAD', libraryOf('c').toString());
-  all.pass(10);
+  all.advance(10);
   librariesOf(primary).clear(); // simulates a replaced machine
   replica.run('REPLICAOF', 'NO', 'ONE');
   replica.run('SET', 'later', 'v');
   primary.run('SET', 'lost', 'v');
   follow(primary, replica);
-  all.pass(50);
+  all.advance(50);
   expect(kept(primary)).toEqual(codes('a', 'b', 'c'));
 });

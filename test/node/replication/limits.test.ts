@@ -1,7 +1,7 @@
 /** Limits on what a primary buffers for its replicas, and what it reports about them. */
 import { expect, test } from 'vitest';
-import { expectSame, family, field, pair } from '../../support/copies.js';
-import type { LittleNode } from '../../support/little-world.js';
+import { expectSame, primaryWithReplicas, field, pair } from '../../support/replication.js';
+import type { PeerNode } from '../../support/test-network.js';
 
 const FREED = 'notice: Replication backlog freed after 3 seconds without connected replicas.';
 
@@ -10,15 +10,15 @@ test('repl-backlog-ttl frees the backlog and changes the replication ID after th
   const id = field(primary, 'master_replid');
   replica.isUp = false;
   all.breakLinks();
-  all.pass(2500);
+  all.advance(2500);
   expect([field(primary, 'repl_backlog_active'), field(primary, 'master_replid')]).toEqual(['1', id]);
-  all.pass(2500);
+  all.advance(2500);
   expect(primary.log).toContain(FREED);
   expect(field(primary, 'repl_backlog_active')).toBe('0');
   expect(field(primary, 'master_replid')).not.toBe(id);
   primary.run('SET', 'unheard', 'v');
   replica.isUp = true;
-  all.pass(1500);
+  all.advance(1500);
   expect(field(primary, 'sync_partial_ok')).toBe('0');
   expectSame(primary, replica);
 });
@@ -27,16 +27,16 @@ test('repl-backlog-ttl 0 never frees the backlog', () => {
   const { all, primary, replica } = pair('repl-backlog-ttl 0');
   replica.isUp = false;
   all.breakLinks();
-  all.pass(8000);
+  all.advance(8000);
   expect(field(primary, 'connected_slaves')).toBe('0');
   expect(field(primary, 'repl_backlog_active')).toBe('1');
 });
 
 test('repl-backlog-ttl does not apply to a replica or to a primary with a replica', () => {
-  const { all, nodes } = family(3, 'repl-backlog-ttl 3');
-  const [primary, replica, other] = nodes as [LittleNode, LittleNode, LittleNode];
+  const { all, nodes } = primaryWithReplicas(3, 'repl-backlog-ttl 3');
+  const [primary, replica, other] = nodes as [PeerNode, PeerNode, PeerNode];
   other.isUp = false;
-  all.pass(8000);
+  all.advance(8000);
   for (const node of [primary, replica]) expect(field(node, 'repl_backlog_active')).toBe('1');
 });
 
@@ -47,14 +47,14 @@ test('a replica over its client-output-buffer-limit is disconnected and syncs ag
   Object.assign(client?.link ?? {}, { queuedBytes: () => isFull });
   const write = (): void => {
     for (let i = 0; i < 8; i++) primary.run('SET', 'big', 'x'.repeat(100_000));
-    all.pass(5);
+    all.advance(5);
   };
   const disconnects = (): string[] => primary.log.filter((line) => line.includes('overcoming of output buffer limits'));
   write();
   expect(disconnects()).toEqual([]);
   write();
   expect(disconnects()).toHaveLength(1);
-  all.pass(1500);
+  all.advance(1500);
   expect(field(primary, 'connected_slaves')).toBe('1');
   expectSame(primary, replica);
 });
@@ -65,7 +65,7 @@ test('the backlog held for a lagging replica does not cause evictions', () => {
   const [client] = primary.node.replication.replicas.clients;
   Object.assign(client?.link ?? {}, { queuedBytes: () => 2 ** 20 });
   for (let i = 0; i < 50; i++) primary.run('SET', 'big', 'x'.repeat(100_000));
-  all.pass(5);
+  all.advance(5);
   expect(Number(field(primary, 'mem_total_replication_buffers'))).toBeGreaterThan(3 * 2 ** 20);
   expect([field(primary, 'evicted_keys'), primary.run('EXISTS', 'k', 'big')]).toEqual(['0', ':2\r\n']);
 });

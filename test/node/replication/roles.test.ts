@@ -1,20 +1,20 @@
 /** Roles and role changes: promotion, FAILOVER, SHUTDOWN, and what each role accepts and reports. */
 import { describe, expect, test } from 'vitest';
 import { ERRORS } from '../../../src/base/errors.js';
-import { expectSame, family, field, follow, loners } from '../../support/copies.js';
-import type { LittleNode, LittleWorld } from '../../support/little-world.js';
+import { expectSame, primaryWithReplicas, field, follow, standaloneNodes } from '../../support/replication.js';
+import type { PeerNode, TestNetwork } from '../../support/test-network.js';
 
 describe('a promotion', () => {
   test('the old primary and the other replicas resync partially with the new primary', () => {
-    const { all, nodes } = family(3);
-    const [old, fresh, other] = nodes as [LittleNode, LittleNode, LittleNode];
+    const { all, nodes } = primaryWithReplicas(3);
+    const [old, fresh, other] = nodes as [PeerNode, PeerNode, PeerNode];
     const former = field(old, 'master_replid');
     const offset = Number(field(fresh, 'master_repl_offset'));
     fresh.run('REPLICAOF', 'NO', 'ONE');
     fresh.run('SET', 'new', 'age');
     follow(other, fresh);
     follow(old, fresh);
-    all.pass(1200);
+    all.advance(1200);
     expectSame(fresh, other);
     expectSame(fresh, old);
     expect(field(fresh, 'master_replid2')).toBe(former);
@@ -34,28 +34,28 @@ describe('a promotion', () => {
   });
 
   test('an old primary with extra writes needs a full sync', () => {
-    const { all, nodes } = family(2);
-    const [old, fresh] = nodes as [LittleNode, LittleNode];
+    const { all, nodes } = primaryWithReplicas(2);
+    const [old, fresh] = nodes as [PeerNode, PeerNode];
     fresh.run('REPLICAOF', 'NO', 'ONE');
     old.run('SET', 'lost', 'x');
     follow(old, fresh);
-    all.pass(50);
+    all.advance(50);
     expect(old.run('GET', 'lost')).toBe('$-1\r\n');
     expect(field(fresh, 'sync_full')).toBe('1');
     expectSame(fresh, old);
   });
 
   test('sub-replicas of the promoted replica need no full sync', () => {
-    const all = loners(3);
-    const [top, middle, bottom] = all.nodes as [LittleNode, LittleNode, LittleNode];
+    const all = standaloneNodes(3);
+    const [top, middle, bottom] = all.nodes as [PeerNode, PeerNode, PeerNode];
     top.run('SET', 'k', 'v');
     follow(middle, top);
-    all.pass(50);
+    all.advance(50);
     follow(bottom, middle);
-    all.pass(50);
+    all.advance(50);
     middle.run('REPLICAOF', 'NO', 'ONE');
     middle.run('SET', 'k', 'w');
-    all.pass(1200);
+    all.advance(1200);
     expectSame(middle, bottom);
     expect(field(middle, 'sync_full')).toBe('1');
   });
@@ -63,7 +63,7 @@ describe('a promotion', () => {
 
 describe('a replica', () => {
   test('rejects client writes with READONLY', () => {
-    const { nodes } = family(2);
+    const { nodes } = primaryWithReplicas(2);
     expect(nodes[1]?.run('SET', 'k', 'x')).toBe("-READONLY You can't write against a read only replica.\r\n");
     nodes[1]?.run('MULTI');
     expect(nodes[1]?.run('SET', 'k', 'x')).toMatch(/^-READONLY/);
@@ -72,15 +72,15 @@ describe('a replica', () => {
   });
 
   test('accepts client writes with replica-read-only no', () => {
-    const { nodes } = family(2, 'replica-read-only no');
+    const { nodes } = primaryWithReplicas(2, 'replica-read-only no');
     expect(nodes[1]?.run('SET', 'mine', 'x')).toBe('+OK\r\n');
     expect(nodes[0]?.run('GET', 'mine')).toBe('$-1\r\n');
   });
 
   test('reports its primary and offset in ROLE and INFO', () => {
-    const { all, nodes } = family(2);
-    const [primary, replica] = nodes as [LittleNode, LittleNode];
-    all.pass(2000);
+    const { all, nodes } = primaryWithReplicas(2);
+    const [primary, replica] = nodes as [PeerNode, PeerNode];
+    all.advance(2000);
     const offset = field(primary, 'master_repl_offset');
     expect(replica.run('ROLE')).toBe(
       `*5\r\n$5\r\nslave\r\n$9\r\n127.0.0.1\r\n:7000\r\n$9\r\nconnected\r\n:${offset}\r\n`,
@@ -94,19 +94,19 @@ describe('a replica', () => {
   });
 
   test('shows its primary in CONFIG GET replicaof until it is promoted', () => {
-    const { nodes } = family(2);
-    const replica = nodes[1] as LittleNode;
+    const { nodes } = primaryWithReplicas(2);
+    const replica = nodes[1] as PeerNode;
     expect(replica.run('CONFIG', 'GET', 'replicaof')).toContain('127.0.0.1 7000');
     replica.run('REPLICAOF', 'NO', 'ONE');
     expect(replica.run('CONFIG', 'GET', 'replicaof')).toBe('*2\r\n$9\r\nreplicaof\r\n$0\r\n\r\n');
   });
 
   test('serves stale data while the link is down, unless replica-serve-stale-data is no', () => {
-    const { all, nodes } = family(2);
-    const [primary, replica] = nodes as [LittleNode, LittleNode];
+    const { all, nodes } = primaryWithReplicas(2);
+    const [primary, replica] = nodes as [PeerNode, PeerNode];
     primary.isUp = false;
     all.breakLinks();
-    all.pass(100);
+    all.advance(100);
     expect(field(replica, 'master_link_status')).toBe('down');
     expect(replica.run('GET', 'k')).toBe('$1\r\nv\r\n');
     replica.run('CONFIG', 'SET', 'replica-serve-stale-data', 'no');
@@ -116,11 +116,11 @@ describe('a replica', () => {
   });
 
   test('accepts or rejects a script by its declared flags', () => {
-    const { all, nodes } = family(2);
-    const [primary, replica] = nodes as [LittleNode, LittleNode];
+    const { all, nodes } = primaryWithReplicas(2);
+    const [primary, replica] = nodes as [PeerNode, PeerNode];
     primary.isUp = false;
     all.breakLinks();
-    all.pass(100);
+    all.advance(100);
     const declarations = ['', ' flags=no-writes', ' flags=no-writes,allow-stale', ' flags=allow-stale'];
     const answers = () => declarations.map((flags) => replica.run('EVAL', `#!lua${flags}\nreturn 1`, '0'));
     const [readOnly, down] = [ERRORS.READ_ONLY_REPLICA, ERRORS.MASTER_DOWN].map((text) => `-${text}\r\n`);
@@ -130,8 +130,8 @@ describe('a replica', () => {
   });
 
   test('measures the link downtime from CLIENT KILL, not from the close event', () => {
-    const { all, nodes } = family(2, 'enable-debug-command yes');
-    const [primary, replica] = nodes as [LittleNode, LittleNode];
+    const { all, nodes } = primaryWithReplicas(2, 'enable-debug-command yes');
+    const [primary, replica] = nodes as [PeerNode, PeerNode];
     primary.run('CLIENT', 'PAUSE', '60000');
     replica.node.machine = {
       ...replica.node.machine,
@@ -143,44 +143,44 @@ describe('a replica', () => {
     replica.run('CLIENT', 'KILL', '127.0.0.1:7000');
     replica.run('DEBUG', 'SLEEP', '20');
     expect(replica.run('EXEC')).toBe('*2\r\n+OK\r\n+OK\r\n');
-    all.pass(200);
+    all.advance(200);
     expect(field(replica, 'master_link_status')).toBe('down');
     expect(Number(field(replica, 'master_link_down_since_seconds'))).toBeGreaterThanOrEqual(20);
   });
 
   test('times out an unresponsive primary', () => {
-    const { all, nodes } = family(2, 'repl-timeout 3', 'repl-ping-replica-period 1');
-    const [primary, replica] = nodes as [LittleNode, LittleNode];
-    all.pass(10_000);
+    const { all, nodes } = primaryWithReplicas(2, 'repl-timeout 3', 'repl-ping-replica-period 1');
+    const [primary, replica] = nodes as [PeerNode, PeerNode];
+    all.advance(10_000);
     expect(field(replica, 'master_link_status')).toBe('up');
     primary.isUp = false;
-    all.pass(6000);
+    all.advance(6000);
     expect(replica.log.join('\n')).toContain('MASTER timeout: no data nor PING received...');
   });
 
   test('hides an expired key until the primary deletes it', () => {
-    const { all, nodes } = family(2);
-    const [primary, replica] = nodes as [LittleNode, LittleNode];
+    const { all, nodes } = primaryWithReplicas(2);
+    const [primary, replica] = nodes as [PeerNode, PeerNode];
     primary.run('DEBUG', 'SET-ACTIVE-EXPIRE', '0');
     primary.run('SET', 'mortal', 'v', 'PX', '100');
-    all.pass(200);
+    all.advance(200);
     expect(replica.run('GET', 'mortal')).toBe('$-1\r\n');
     expect(replica.run('DBSIZE')).toBe(':2\r\n');
     primary.run('GET', 'mortal');
-    all.pass(10);
+    all.advance(10);
     expect(replica.run('DBSIZE')).toBe(':1\r\n');
   });
 });
 
 describe('passwords', () => {
-  function guarded(masterauth: string): { all: LittleWorld; primary: LittleNode; replica: LittleNode } {
-    const all = loners(2);
-    const [primary, replica] = all.nodes as [LittleNode, LittleNode];
+  function guarded(masterauth: string): { all: TestNetwork; primary: PeerNode; replica: PeerNode } {
+    const all = standaloneNodes(2);
+    const [primary, replica] = all.nodes as [PeerNode, PeerNode];
     primary.run('CONFIG', 'SET', 'requirepass', 'secret');
     primary.run('AUTH', 'secret');
     replica.run('CONFIG', 'SET', 'masterauth', masterauth);
     follow(replica, primary);
-    all.pass(1500);
+    all.advance(1500);
     return { all, primary, replica };
   }
 
@@ -193,7 +193,7 @@ describe('passwords', () => {
     expect(field(replica, 'master_link_error')).toMatch(/^WRONGPASS /);
     expect(replica.log.join('\n')).toContain('warning: Unable to AUTH to MASTER: -WRONGPASS');
     replica.run('CONFIG', 'SET', 'masterauth', 'secret');
-    all.pass(2000);
+    all.advance(2000);
     expect(field(replica, 'master_link_status')).toBe('up');
     expect(field(replica, 'master_link_error')).toBe('');
   });
@@ -208,7 +208,7 @@ describe('passwords', () => {
     const { all, replica } = guarded(password);
     const silent: number[] = [];
     for (let ms = 0; ms < 3000; ms++) {
-      all.pass(1);
+      all.advance(1);
       if (field(replica, 'master_link_error') === '') silent.push(ms);
     }
     expect(silent).toEqual([]);
@@ -217,7 +217,7 @@ describe('passwords', () => {
 
 describe('min-replicas-to-write', () => {
   test('rejects writes from startup, also in a transaction', () => {
-    const server = loners(1, 'min-replicas-to-write 1').nodes[0] as LittleNode;
+    const server = standaloneNodes(1, 'min-replicas-to-write 1').nodes[0] as PeerNode;
     expect(server.run('SET', 'k', 'x')).toBe('-NOREPLICAS Not enough good replicas to write.\r\n');
     server.run('MULTI');
     expect(server.run('SET', 'k', 'x')).toMatch(/^-NOREPLICAS/);
@@ -227,15 +227,15 @@ describe('min-replicas-to-write', () => {
   });
 
   test('rejects writes while too few replicas are within the maximum lag', () => {
-    const { all, nodes } = family(2);
-    const [primary, replica] = nodes as [LittleNode, LittleNode];
+    const { all, nodes } = primaryWithReplicas(2);
+    const [primary, replica] = nodes as [PeerNode, PeerNode];
     primary.run('CONFIG', 'SET', 'min-replicas-to-write', '1');
     primary.run('CONFIG', 'SET', 'min-replicas-max-lag', '2');
-    all.pass(1100);
+    all.advance(1100);
     expect(primary.run('SET', 'k', 'x')).toBe('+OK\r\n');
     expect(field(primary, 'min_slaves_good_slaves')).toBe('1');
     replica.isUp = false;
-    all.pass(4000);
+    all.advance(4000);
     expect(primary.run('SET', 'k', 'x')).toBe('-NOREPLICAS Not enough good replicas to write.\r\n');
     expect(primary.run('GET', 'k')).toBe('$1\r\nx\r\n');
   });
@@ -243,12 +243,12 @@ describe('min-replicas-to-write', () => {
 
 describe('FAILOVER', () => {
   test('swaps roles with the target without a full sync', () => {
-    const { all, nodes } = family(3);
-    const [old, fresh, other] = nodes as [LittleNode, LittleNode, LittleNode];
-    all.pass(1100);
+    const { all, nodes } = primaryWithReplicas(3);
+    const [old, fresh, other] = nodes as [PeerNode, PeerNode, PeerNode];
+    all.advance(1100);
     expect(old.run('FAILOVER', 'TO', '127.0.0.1', '7001')).toBe('+OK\r\n');
     old.connect().run('SET', 'late', 'x');
-    all.pass(1500);
+    all.advance(1500);
     expect(field(old, 'role')).toBe('slave');
     expect(field(fresh, 'role')).toBe('master');
     expect(field(old, 'master_failover_state')).toBe('no-failover');
@@ -265,32 +265,32 @@ describe('FAILOVER', () => {
     ['nothing to abort', ['ABORT'], 'No failover in progress.'],
     ['nonsense', ['NOW'], 'syntax error'],
   ])('%s', (_, args, text) => {
-    expect(family(2).nodes[0]?.run('FAILOVER', ...args)).toBe(`-ERR ${text}\r\n`);
+    expect(primaryWithReplicas(2).nodes[0]?.run('FAILOVER', ...args)).toBe(`-ERR ${text}\r\n`);
   });
 
   test('waits for the target even if another replica is caught up', () => {
-    const { all, nodes } = family(3);
-    const [old, other, target] = nodes as [LittleNode, LittleNode, LittleNode];
-    all.pass(1100);
+    const { all, nodes } = primaryWithReplicas(3);
+    const [old, other, target] = nodes as [PeerNode, PeerNode, PeerNode];
+    all.advance(1100);
     target.isUp = false;
     old.run('SET', 'k', 'x');
     expect(old.run('FAILOVER', 'TO', '127.0.0.1', '7002')).toBe('+OK\r\n');
-    all.pass(1500);
+    all.advance(1500);
     expect([field(old, 'master_failover_state'), field(other, 'role')]).toEqual(['waiting-for-sync', 'slave']);
     target.isUp = true;
-    all.pass(2500);
+    all.advance(2500);
     expect([field(other, 'role'), field(target, 'role')]).toEqual(['slave', 'master']);
   });
 
   test('is aborted if the target does not catch up before the timeout', () => {
-    const { all, nodes } = family(2);
-    const [primary, replica] = nodes as [LittleNode, LittleNode];
-    all.pass(1100);
+    const { all, nodes } = primaryWithReplicas(2);
+    const [primary, replica] = nodes as [PeerNode, PeerNode];
+    all.advance(1100);
     replica.isUp = false;
     primary.run('SET', 'k', 'x');
     primary.run('FAILOVER', 'TO', '127.0.0.1', '7001', 'TIMEOUT', '300');
     expect(field(primary, 'master_failover_state')).toBe('waiting-for-sync');
-    all.pass(1000);
+    all.advance(1000);
     expect(field(primary, 'master_failover_state')).toBe('no-failover');
     expect(primary.log.join('\n')).toContain('aborted: Replica never caught up before timeout');
     expect(primary.run('SET', 'k', 'y')).toBe('+OK\r\n');
@@ -298,15 +298,15 @@ describe('FAILOVER', () => {
 });
 
 describe('SHUTDOWN', () => {
-  function ending(): { all: LittleWorld; primary: LittleNode; replica: LittleNode; ends: number[] } {
-    const { all, nodes } = family(2);
-    const [primary, replica] = nodes as [LittleNode, LittleNode];
+  function ending(): { all: TestNetwork; primary: PeerNode; replica: PeerNode; ends: number[] } {
+    const { all, nodes } = primaryWithReplicas(2);
+    const [primary, replica] = nodes as [PeerNode, PeerNode];
     const ends: number[] = [];
     primary.node.machine = { block: () => {}, crash: () => {}, cleanUp: () => {}, exit: (code) => ends.push(code) };
     replica.isUp = false;
     primary.run('SET', 'k', 'x');
     expect(primary.connect().run('SHUTDOWN')).toBe('');
-    all.pass(500);
+    all.advance(500);
     expect(ends).toEqual([]);
     return { all, primary, replica, ends };
   }
@@ -315,14 +315,14 @@ describe('SHUTDOWN', () => {
     const { all, primary, replica, ends } = ending();
     expect(Number(field(primary, 'shutdown_in_milliseconds'))).toBeGreaterThan(9000);
     replica.isUp = true;
-    all.pass(1500); // the reply to GETACK excludes GETACK itself; the next ACK includes it
+    all.advance(1500); // the reply to GETACK excludes GETACK itself; the next ACK includes it
     expect(ends[0]).toBe(0);
     expect(primary.log.join('\n')).toContain('1 of 1 replicas are in sync when shutting down.');
   });
 
   test('stops waiting after shutdown-timeout', () => {
     const { all, primary, ends } = ending();
-    all.pass(11_000);
+    all.advance(11_000);
     expect(ends[0]).toBe(0);
     const log = primary.log.join('\n');
     expect(log).toMatch(/Lagging replica 127\.0\.0\.1:7001 reported offset \d+ behind master, lag=\d+, state=online\./);
@@ -339,15 +339,15 @@ describe('SHUTDOWN', () => {
 
 describe('a lagging replica', () => {
   /** Blocks the replica's socket and writes `bytes` bytes on the primary. */
-  function lagging(limit: string, bytes: number): { all: LittleWorld; primary: LittleNode } {
-    const { all, nodes } = family(2);
-    const [primary, replica] = nodes as [LittleNode, LittleNode];
+  function lagging(limit: string, bytes: number): { all: TestNetwork; primary: PeerNode } {
+    const { all, nodes } = primaryWithReplicas(2);
+    const [primary, replica] = nodes as [PeerNode, PeerNode];
     primary.run('CONFIG', 'SET', 'client-output-buffer-limit', limit);
     for (const { link, replicaState } of primary.node.clients.all.values())
       if (replicaState !== null) Object.assign(link, { queuedBytes: () => 2 ** 21 });
     replica.isUp = false;
     for (let sent = 0; sent < bytes; sent += 100_000) primary.run('SET', 'big', 'x'.repeat(100_000));
-    all.pass(10);
+    all.advance(10);
     return { all, primary };
   }
 

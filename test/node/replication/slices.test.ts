@@ -5,10 +5,10 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { encodeRequest } from '../../../src/resp/reply-reader.js';
 import { RdbLoader } from '../../../src/persistence/rdb-reader.js';
-import { family } from '../../support/copies.js';
-import type { LittleNode } from '../../support/little-world.js';
-import { LoneNode } from '../../support/lone-node.js';
-import { following, type OneLinkHost } from '../../support/one-link.js';
+import { primaryWithReplicas } from '../../support/replication.js';
+import type { PeerNode } from '../../support/test-network.js';
+import { TestNode } from '../../support/test-node.js';
+import { connectedReplica, type OneLinkHost } from '../../support/one-link.js';
 import type { Node } from '../../../src/node/node.js';
 
 const MAX_MS = 20;
@@ -24,7 +24,7 @@ const KEYS = 60_000;
 afterEach(() => vi.restoreAllMocks());
 
 const populated = (keys: number): Buffer => {
-  const server = new LoneNode('enable-debug-command yes', 'rdbcompression no');
+  const server = new TestNode('enable-debug-command yes', 'rdbcompression no');
   const client = server.connect();
   client.run('DEBUG', 'POPULATE', String(keys), 'key', '32');
   client.run('SAVE');
@@ -43,8 +43,8 @@ function deliver(host: OneLinkHost, bytes: Buffer, work: () => number): number {
       host.events?.onBytes(bytes.subarray(at, at + CHUNK_BYTES));
       at += CHUNK_BYTES;
     }
-    host.turnIsOver();
-    host.pass(1); // lets a background fsync complete
+    host.endIteration();
+    host.advance(1); // lets a background fsync complete
     longest = Math.max(longest, work() - before);
     idle = at === from && work() === before ? idle + 1 : 0;
   }
@@ -72,11 +72,11 @@ describe('a replica', () => {
   test.each(['disabled', 'on-empty-db', 'swapdb'])(
     'loads the RDB in short slices with repl-diskless-load %s',
     (mode) => {
-      const { host, node } = following(`repl-diskless-load ${mode}`);
-      host.countsTurns = true;
-      host.hear('+PONG\r\n');
-      host.hear('+OK\r\n+OK\r\n');
-      host.hear(`+FULLRESYNC ${'a'.repeat(40)} 0\r\n$${file.length}\r\n`);
+      const { host, node } = connectedReplica(`repl-diskless-load ${mode}`);
+      host.hasManualIterations = true;
+      host.receive('+PONG\r\n');
+      host.receive('+OK\r\n+OK\r\n');
+      host.receive(`+FULLRESYNC ${'a'.repeat(40)} 0\r\n$${file.length}\r\n`);
       const work = priced(host, node);
       const longest = deliver(host, file, work);
       expect(node.engine.size).toBe(KEYS);
@@ -87,29 +87,29 @@ describe('a replica', () => {
   );
 
   test('pauses reading until the received RDB is loaded', () => {
-    const { host, node } = following();
-    host.countsTurns = true;
-    host.hear('+PONG\r\n');
-    host.hear('+OK\r\n+OK\r\n');
+    const { host, node } = connectedReplica();
+    host.hasManualIterations = true;
+    host.receive('+PONG\r\n');
+    host.receive('+OK\r\n+OK\r\n');
     const small = populated(10);
-    host.lookMicros = MAX_MS * 1000;
-    host.hear(`+FULLRESYNC ${'a'.repeat(40)} 0\r\n$${small.length}\r\n${small.toString('latin1')}`);
+    host.clockReadMicros = MAX_MS * 1000;
+    host.receive(`+FULLRESYNC ${'a'.repeat(40)} 0\r\n$${small.length}\r\n${small.toString('latin1')}`);
     for (let turn = 0; turn < 3; turn++) {
-      host.turnIsOver(); // the fsync has not completed yet
+      host.endIteration(); // the fsync has not completed yet
       expect([host.isPaused, node.engine.size]).toEqual([true, 0]);
     }
-    host.pass(1);
-    host.turnIsOver();
+    host.advance(1);
+    host.endIteration();
     expect([host.isPaused, node.engine.size]).toEqual([false, 10]);
   });
 
   test('applies a long replication stream in short slices', () => {
-    const { host, node } = following();
-    host.countsTurns = true;
-    host.hear('+PONG\r\n');
-    host.hear('+OK\r\n+OK\r\n');
+    const { host, node } = connectedReplica();
+    host.hasManualIterations = true;
+    host.receive('+PONG\r\n');
+    host.receive('+OK\r\n+OK\r\n');
     const empty = populated(0);
-    host.hear(`+FULLRESYNC ${'a'.repeat(40)} 0\r\n$${empty.length}\r\n`);
+    host.receive(`+FULLRESYNC ${'a'.repeat(40)} 0\r\n$${empty.length}\r\n`);
     const sets = Array.from({ length: KEYS }, (_, i) => encodeRequest(['SET', `key:${i}`, 'v']));
     const work = priced(host, node);
     const longest = deliver(host, Buffer.concat([empty, ...sets]), work);
@@ -121,8 +121,8 @@ describe('a replica', () => {
 
 describe('a primary', () => {
   test('sends a lagging replica a bounded amount per iteration, even over a fast link', () => {
-    const { all, nodes } = family(2, 'repl-backlog-size 30mb', 'client-output-buffer-limit replica 0 0 0');
-    const [primary] = nodes as [LittleNode, LittleNode];
+    const { all, nodes } = primaryWithReplicas(2, 'repl-backlog-size 30mb', 'client-output-buffer-limit replica 0 0 0');
+    const [primary] = nodes as [PeerNode, PeerNode];
     const [replica] = primary.node.replication.replicas.clients;
     if (replica === undefined) throw new Error('nobody follows');
     let queued = 2 ** 30;
@@ -132,7 +132,7 @@ describe('a primary', () => {
       write: (bytes: Uint8Array) => (written += bytes.length),
     });
     for (let i = 0; i < 200; i++) primary.run('SET', 'big', 'x'.repeat(100_000));
-    all.pass(1);
+    all.advance(1);
     expect(written).toBe(0);
     queued = 0;
     let longest = 0;
@@ -141,7 +141,7 @@ describe('a primary', () => {
     for (let turn = 0; turn < 200; turn++) {
       const before = written;
       primary.host.nowMs = Math.floor(primary.host.nowMs);
-      all.pass(1);
+      all.advance(1);
       for (const run of ends.splice(0)) run();
       longest = Math.max(longest, written - before);
     }

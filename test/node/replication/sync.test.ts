@@ -1,12 +1,12 @@
 /** Full syncs and partial resyncs between nodes. */
 import { describe, expect, test } from 'vitest';
-import { expectSame, FULL_SYNCS, field, fillNextLink, follow, loners } from '../../support/copies.js';
-import type { LittleNode, LittleWorld } from '../../support/little-world.js';
+import { expectSame, FULL_SYNCS, field, fillNextLink, follow, standaloneNodes } from '../../support/replication.js';
+import type { PeerNode, TestNetwork } from '../../support/test-network.js';
 import { ServerOn } from '../persistence/server-on.js';
 import { some } from '../../support/tries.js';
 
 /** Creates keys of various types and sizes in two databases, including a volatile one. */
-function fill(node: LittleNode): void {
+function fill(node: PeerNode): void {
   for (let i = 0; i < 200; i++) node.run('SET', `key:${i}`, `value ${i}`.repeat(1 + (i % 7)));
   node.run('SET', 'mortal', 'v', 'PX', '3600000');
   node.run('RPUSH', 'list', ...Array.from({ length: 600 }, (_, i) => `element ${i}`));
@@ -21,19 +21,19 @@ function fill(node: LittleNode): void {
 
 describe.each(FULL_SYNCS)('a full sync, %s', (_, conf) => {
   test('copies all keys, and later writes arrive through the stream', () => {
-    const all = loners(2, ...conf);
-    const [primary, replica] = all.nodes as [LittleNode, LittleNode];
+    const all = standaloneNodes(2, ...conf);
+    const [primary, replica] = all.nodes as [PeerNode, PeerNode];
     fill(primary);
     replica.run('SET', 'stale', 'x');
     follow(replica, primary);
-    all.pass(50);
+    all.advance(50);
     expect(field(replica, 'master_link_status')).toBe('up');
     expectSame(primary, replica);
     primary.run('SET', 'after', 'x');
     primary.run('INCR', 'n');
     primary.run('SELECT', '3');
     primary.run('RPUSH', 'l', 'a', 'b');
-    all.pass(10);
+    all.advance(10);
     expectSame(primary, replica);
     expect(replica.run('GET', 'stale')).toBe('$-1\r\n');
     expect([...replica.host.pages.keys(), ...primary.host.pages.keys()].filter((name) => name.includes('rdb'))).toEqual(
@@ -42,28 +42,28 @@ describe.each(FULL_SYNCS)('a full sync, %s', (_, conf) => {
   });
 
   test('stays consistent with concurrent writes', () => {
-    const all = loners(2, ...conf);
-    const [primary, replica] = all.nodes as [LittleNode, LittleNode];
+    const all = standaloneNodes(2, ...conf);
+    const [primary, replica] = all.nodes as [PeerNode, PeerNode];
     fill(primary);
     follow(replica, primary);
     for (let i = 0; i < 40; i++) {
-      all.pass(1);
+      all.advance(1);
       primary.run('SET', `key:${i}`, 'changed');
       primary.run('DEL', `key:${100 + i}`);
       primary.run('HSET', 'hash', `f${i}`, 'changed');
     }
-    all.pass(20);
+    all.advance(20);
     expectSame(primary, replica);
   });
 });
 
 test('a small RDB is loaded in one slice, so clients never see LOADING, even on a slow machine', () => {
-  const all = loners(2);
-  const [primary, replica] = all.nodes as [LittleNode, LittleNode];
+  const all = standaloneNodes(2);
+  const [primary, replica] = all.nodes as [PeerNode, PeerNode];
   fill(primary);
   let received = '';
   const client = replica.connect();
-  const ask = (): unknown => (received += client.say('GET mortal'));
+  const ask = (): unknown => (received += client.cmd('GET mortal'));
   follow(replica, primary);
   const later = replica.host.endOfIteration.bind(replica.host);
   replica.host.endOfIteration = (run) =>
@@ -71,63 +71,63 @@ test('a small RDB is loaded in one slice, so clients never see LOADING, even on 
       ask(); // a client sends a command whenever the node yields
       run();
     });
-  replica.host.lookMicros = 20_000;
+  replica.host.clockReadMicros = 20_000;
   for (let i = 0; i < 200; i++) {
-    all.pass(1);
+    all.advance(1);
     ask();
   }
-  replica.host.lookMicros = 0;
+  replica.host.clockReadMicros = 0;
   expect(received.endsWith('$1\r\nv\r\n')).toBe(true);
   expect(received).not.toContain('LOADING');
 });
 
-const filesOf = (node: LittleNode): string[] => [...node.host.pages.keys()].filter((name) => name.includes('rdb'));
+const filesOf = (node: PeerNode): string[] => [...node.host.pages.keys()].filter((name) => name.includes('rdb'));
 
 describe.each([
   ['disk-based', 'no', '1'],
   ['diskless', 'yes', '0'],
 ])('INFO during a full sync, %s', (_, diskless, saves) => {
-  const stats = (node: LittleNode): readonly string[] =>
+  const stats = (node: PeerNode): readonly string[] =>
     ['bgsave_in_progress', 'current_bgsave_time_sec', 'last_bgsave_time_sec', 'saves'].map((name) =>
       field(node, `rdb_${name}`),
     );
 
-  function slowly(): { all: LittleWorld; primary: LittleNode; replica: LittleNode } {
-    const all = loners(2, `repl-diskless-sync ${diskless}`, 'rdb-key-save-delay 30000');
-    const [primary, replica] = all.nodes as [LittleNode, LittleNode];
+  function slowly(): { all: TestNetwork; primary: PeerNode; replica: PeerNode } {
+    const all = standaloneNodes(2, `repl-diskless-sync ${diskless}`, 'rdb-key-save-delay 30000');
+    const [primary, replica] = all.nodes as [PeerNode, PeerNode];
     for (let i = 0; i < 100; i++) primary.run('SET', `k${i}`, 'v');
     follow(replica, primary);
-    all.pass(20);
+    all.advance(20);
     return { all, primary, replica };
   }
 
   test('reports the current and then the final duration of the snapshot', () => {
     const { all, primary, replica } = slowly();
     expect(stats(primary)).toEqual(['1', '0', '-1', saves]);
-    all.pass(2000);
+    all.advance(2000);
     expect(stats(primary)).toEqual(['1', '2', '-1', saves]);
-    all.pass(1500);
+    all.advance(1500);
     expectSame(primary, replica);
     expect(stats(primary)).toEqual(['0', '-1', '3', saves]);
   });
 
   test('reports the duration of a snapshot that is aborted', () => {
     const { all, primary, replica } = slowly();
-    all.pass(2000);
+    all.advance(2000);
     primary.run('CONFIG', 'SET', 'save', '');
     replica.run('REPLICAOF', 'NO', 'ONE');
-    all.pass(20);
+    all.advance(20);
     expect(stats(primary)).toEqual(['0', '-1', '2', saves]);
   });
 });
 
 describe('the RDB file of a disk-based sync', () => {
-  function synced(...conf: readonly string[]): { all: LittleWorld; primary: LittleNode; replica: LittleNode } {
-    const all = loners(2, 'repl-diskless-sync no', ...conf);
-    const [primary, replica] = all.nodes as [LittleNode, LittleNode];
+  function synced(...conf: readonly string[]): { all: TestNetwork; primary: PeerNode; replica: PeerNode } {
+    const all = standaloneNodes(2, 'repl-diskless-sync no', ...conf);
+    const [primary, replica] = all.nodes as [PeerNode, PeerNode];
     fill(primary);
     follow(replica, primary);
-    all.pass(50);
+    all.advance(50);
     expectSame(primary, replica);
     return { all, primary, replica };
   }
@@ -151,13 +151,13 @@ describe('the RDB file of a disk-based sync', () => {
     replica.run('SET', 'mine', 'x');
     const unblock = fillNextLink(primary);
     follow(replica, primary);
-    all.pass(20);
+    all.advance(20);
     expect(field(primary, 'slave0')).toContain('state=send_bulk');
     primary.run('SET', 'later', 'x');
     expect(primary.run('SAVE')).toBe('+OK\r\n');
     expect(filesOf(primary)).toHaveLength(2);
     unblock();
-    all.pass(50);
+    all.advance(50);
     expectSame(primary, replica);
     expect(filesOf(primary)).toEqual(['dump.rdb']);
     const later = new ServerOn(primary.host.pages);
@@ -172,17 +172,17 @@ describe('the RDB file of a disk-based sync', () => {
   });
 
   test('is shared with a replica that arrives during the save, and continues if the first one leaves', () => {
-    const all = loners(3, 'repl-diskless-sync no', 'rdb-key-save-delay 5000');
-    const [primary, one, other] = all.nodes as [LittleNode, LittleNode, LittleNode];
+    const all = standaloneNodes(3, 'repl-diskless-sync no', 'rdb-key-save-delay 5000');
+    const [primary, one, other] = all.nodes as [PeerNode, PeerNode, PeerNode];
     fill(primary);
     follow(one, primary);
-    all.pass(20);
+    all.advance(20);
     primary.run('SET', 'in between', 'x');
     follow(other, primary);
-    all.pass(20);
+    all.advance(20);
     expect(field(primary, 'slave1')).toContain('state=wait_bgsave');
     one.run('REPLICAOF', 'NO', 'ONE');
-    all.pass(3000);
+    all.advance(3000);
     expectSame(primary, other);
     expect(other.run('GET', 'in between')).toBe('$1\r\nx\r\n');
     expect(primary.log.filter((line) => line.includes('Starting BGSAVE for SYNC'))).toHaveLength(1);
@@ -193,30 +193,30 @@ describe('the RDB file of a disk-based sync', () => {
     ['made', 5000, 20],
     ['sent', 0, 20],
   ])('is deleted at shutdown while it is being %s', (_, delay, ms) => {
-    const all = loners(2, 'repl-diskless-sync no', `rdb-key-save-delay ${delay}`);
-    const [primary, replica] = all.nodes as [LittleNode, LittleNode];
+    const all = standaloneNodes(2, 'repl-diskless-sync no', `rdb-key-save-delay ${delay}`);
+    const [primary, replica] = all.nodes as [PeerNode, PeerNode];
     fill(primary);
     const accept = primary.node.accept.bind(primary.node);
     const queuedBytes = (): number => (primary.node.replication.replicas.size > 0 ? 2 ** 30 : 0);
     primary.node.accept = (link) => accept(Object.assign(link, { queuedBytes }));
     primary.node.machine = { block: () => {}, crash: () => {}, cleanUp: () => {}, exit: () => {} };
     follow(replica, primary);
-    all.pass(ms);
+    all.advance(ms);
     expect(filesOf(primary)).toHaveLength(1);
     primary.run('SHUTDOWN', 'NOSAVE', 'NOW');
-    all.pass(1);
+    all.advance(1);
     expect(filesOf(primary)).toEqual([]);
   });
 
   test('is not started until a running BGSAVE ends', () => {
-    const all = loners(2, 'repl-diskless-sync no', 'save 3600 1', 'rdb-key-save-delay 1000');
-    const [primary, replica] = all.nodes as [LittleNode, LittleNode];
+    const all = standaloneNodes(2, 'repl-diskless-sync no', 'save 3600 1', 'rdb-key-save-delay 1000');
+    const [primary, replica] = all.nodes as [PeerNode, PeerNode];
     fill(primary);
     primary.run('BGSAVE');
     follow(replica, primary);
-    all.pass(20);
+    all.advance(20);
     expect(primary.log.join('\n')).toContain("Can't attach the replica to the current BGSAVE. Waiting for next BGSAVE");
-    all.pass(3000);
+    all.advance(3000);
     expectSame(primary, replica);
   });
 
@@ -228,7 +228,7 @@ describe('the RDB file of a disk-based sync', () => {
     replica.run('BGSAVE');
     expect(field(replica, 'rdb_bgsave_in_progress')).toBe('1');
     follow(replica, primary);
-    all.pass(100);
+    all.advance(100);
     expectSame(primary, replica);
     expect(field(replica, 'rdb_bgsave_in_progress')).toBe('0');
     expect(replica.log.join('\n')).toContain('there is a pending RDB child running. Killing process');
@@ -241,11 +241,11 @@ const SLOW = ['repl-ping-replica-period 1', 'key-load-delay 20000'];
 test.each(['disabled', 'on-empty-db', 'swapdb'])(
   'loading an RDB for longer than repl-timeout does not time out: repl-diskless-load %s',
   (mode) => {
-    const all = loners(2, `repl-diskless-load ${mode}`, 'repl-timeout 3', ...SLOW);
-    const [primary, replica] = all.nodes as [LittleNode, LittleNode];
+    const all = standaloneNodes(2, `repl-diskless-load ${mode}`, 'repl-timeout 3', ...SLOW);
+    const [primary, replica] = all.nodes as [PeerNode, PeerNode];
     fill(primary);
     follow(replica, primary);
-    all.pass(10_000);
+    all.advance(10_000);
     expect(replica.log.filter((line) => /imeout/.test(line))).toEqual([]);
     expect(field(replica, 'master_link_status')).toBe('up');
   },
@@ -255,25 +255,25 @@ test.each([
   ['allkeys-lru', 'IDLETIME', 100],
   ['allkeys-lfu', 'FREQ', 10],
 ])('a full sync preserves the usage data of maxmemory-policy %s', (policy, word, least) => {
-  const all = loners(2, `maxmemory-policy ${policy}`, 'lfu-log-factor 0');
-  const [primary, replica] = all.nodes as [LittleNode, LittleNode];
+  const all = standaloneNodes(2, `maxmemory-policy ${policy}`, 'lfu-log-factor 0');
+  const [primary, replica] = all.nodes as [PeerNode, PeerNode];
   primary.run('SET', 'k', 'v');
   for (let i = 0; i < 10; i++) primary.run('GET', 'k');
   primary.host.nowMs += 100_000;
   follow(replica, primary);
-  all.pass(50);
+  all.advance(50);
   const used = primary.run('OBJECT', word, 'k');
   expect(Number(used.slice(1))).toBeGreaterThanOrEqual(least);
   expect(replica.run('OBJECT', word, 'k')).toBe(used);
 });
 
 describe('a broken link', () => {
-  function synced(...conf: readonly string[]): { all: LittleWorld; primary: LittleNode; replica: LittleNode } {
-    const all = loners(2, ...conf);
-    const [primary, replica] = all.nodes as [LittleNode, LittleNode];
+  function synced(...conf: readonly string[]): { all: TestNetwork; primary: PeerNode; replica: PeerNode } {
+    const all = standaloneNodes(2, ...conf);
+    const [primary, replica] = all.nodes as [PeerNode, PeerNode];
     fill(primary);
     follow(replica, primary);
-    all.pass(50);
+    all.advance(50);
     expect(field(replica, 'master_link_status')).toBe('up');
     return { all, primary, replica };
   }
@@ -282,7 +282,7 @@ describe('a broken link', () => {
     const { all, primary, replica } = synced();
     all.breakLinks();
     primary.run('SET', 'meanwhile', 'x');
-    all.pass(50);
+    all.advance(50);
     expect(field(primary, 'sync_partial_ok')).toBe('1');
     expect(field(primary, 'sync_full')).toBe('1');
     expectSame(primary, replica);
@@ -299,10 +299,10 @@ describe('a broken link', () => {
       primary.run('APPEND', 'long', 'x'.repeat(3000));
       primary.run('INCR', 'n');
       primary.run('EXEC');
-      all.pass(1);
+      all.advance(1);
       if (i % 3 === 0) all.breakLinks();
     }
-    all.pass(1500);
+    all.advance(1500);
     expect(field(primary, 'sync_full')).toBe('1');
     expect(replica.run('GET', 'n')).toBe('$2\r\n60\r\n');
     expectSame(primary, replica);
@@ -313,9 +313,9 @@ describe('a broken link', () => {
     replica.isUp = false;
     all.breakLinks();
     for (let i = 0; i < 100; i++) primary.run('SET', 'big', 'x'.repeat(2000));
-    all.pass(5);
+    all.advance(5);
     replica.isUp = true;
-    all.pass(50);
+    all.advance(50);
     expect(field(primary, 'sync_partial_err')).toBe('2'); // one is from the first sync
     expect(field(primary, 'sync_full')).toBe('2');
     expectSame(primary, replica);
@@ -326,48 +326,48 @@ describe('a broken link', () => {
     const { all, primary, replica } = synced('repl-backlog-size 16kb');
     replica.isUp = false;
     all.breakLinks();
-    all.pass(5);
+    all.advance(5);
     expect(field(primary, 'connected_slaves')).toBe('0');
     for (let i = 0; i < 100; i++) primary.run('SET', 'big', 'x'.repeat(2000));
     expect(Number(field(primary, 'repl_backlog_histlen'))).toBeLessThan(40_000);
   });
 
   test.each(some(Array.from({ length: 20 }, (_, ms) => ms)))('recovers when it breaks %i ms after REPLICAOF', (ms) => {
-    const all = loners(2);
-    const [primary, replica] = all.nodes as [LittleNode, LittleNode];
+    const all = standaloneNodes(2);
+    const [primary, replica] = all.nodes as [PeerNode, PeerNode];
     fill(primary);
     follow(replica, primary);
-    all.pass(ms);
+    all.advance(ms);
     all.breakLinks();
-    all.pass(1500);
+    all.advance(1500);
     expect(field(replica, 'master_link_status')).toBe('up');
     expectSame(primary, replica);
   });
 });
 
 test('a sub-replica gets the same stream and replication ID', () => {
-  const all = loners(3);
-  const [top, middle, bottom] = all.nodes as [LittleNode, LittleNode, LittleNode];
+  const all = standaloneNodes(3);
+  const [top, middle, bottom] = all.nodes as [PeerNode, PeerNode, PeerNode];
   fill(top);
   follow(middle, top);
-  all.pass(50);
+  all.advance(50);
   follow(bottom, middle);
-  all.pass(50);
+  all.advance(50);
   top.run('SET', 'k', 'v');
-  all.pass(10);
+  all.advance(10);
   expectSame(top, middle);
   expectSame(top, bottom);
   expect(field(bottom, 'master_replid')).toBe(field(top, 'master_replid'));
 });
 
 test('two replicas that arrive within repl-diskless-sync-delay share one snapshot', () => {
-  const all = loners(3, 'repl-diskless-sync-delay 2');
-  const [primary, one, other] = all.nodes as [LittleNode, LittleNode, LittleNode];
+  const all = standaloneNodes(3, 'repl-diskless-sync-delay 2');
+  const [primary, one, other] = all.nodes as [PeerNode, PeerNode, PeerNode];
   fill(primary);
   follow(one, primary);
-  all.pass(1000);
+  all.advance(1000);
   follow(other, primary);
-  all.pass(3000);
+  all.advance(3000);
   expectSame(primary, one);
   expectSame(primary, other);
   expect(primary.log.filter((line) => line.includes('Starting BGSAVE for SYNC'))).toHaveLength(1);

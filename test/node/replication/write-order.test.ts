@@ -1,10 +1,10 @@
 /** A write is sent to the replicas before the client gets its reply, as in Redis 7.0. */
 import { expect, test } from 'vitest';
-import { LoneNode, type TestConnection } from '../../support/lone-node.js';
+import { TestNode, type TestConnection } from '../../support/test-node.js';
 
 /** A primary with one online replica, and the order in which it writes to the connections. */
 function primaryWithReplica() {
-  const server = new LoneNode('repl-diskless-sync no');
+  const server = new TestNode('repl-diskless-sync no');
   const writes: string[] = [];
   const connect = (name: string): TestConnection => {
     const connection = server.connect();
@@ -16,8 +16,8 @@ function primaryWithReplica() {
     return connection;
   };
   const replica = connect('replica');
-  replica.say('PSYNC ? -1');
-  server.host.pass(200);
+  replica.cmd('PSYNC ? -1');
+  server.host.advance(200);
   replica.take();
   return { server, connect, writes };
 }
@@ -27,7 +27,7 @@ test('the stream is written before the reply, even when a single client gets an 
   const client = connect('client');
   for (let i = 0; i < 100; i++) {
     writes.length = 0;
-    expect(client.say('INCR n')).toBe(`:${i + 1}\r\n`);
+    expect(client.cmd('INCR n')).toBe(`:${i + 1}\r\n`);
     expect(writes).toEqual(['replica', 'client']);
   }
 });
@@ -35,16 +35,16 @@ test('the stream is written before the reply, even when a single client gets an 
 test('the stream is written before a Pub/Sub message about the change', () => {
   const { connect, writes } = primaryWithReplica();
   const [client, subscriber] = [connect('client'), connect('subscriber')];
-  client.say('CONFIG SET notify-keyspace-events KEA');
-  subscriber.say('SUBSCRIBE __keyspace@0__:k');
+  client.cmd('CONFIG SET notify-keyspace-events KEA');
+  subscriber.cmd('SUBSCRIBE __keyspace@0__:k');
   writes.length = 0;
-  client.say('SET k v');
+  client.cmd('SET k v');
   expect(writes).toEqual(['replica', 'client', 'subscriber']);
 });
 
 test('+CONTINUE precedes the stream', () => {
   const { server, connect } = primaryWithReplica();
   const { id, offset } = server.node.replication.history;
-  connect('client').say('SET k v');
-  expect(connect('second').say(`PSYNC ${id} ${offset + 1}`)).toMatch(/^\+CONTINUE\r\n\*2\r\n\$6\r\nSELECT/);
+  connect('client').cmd('SET k v');
+  expect(connect('second').cmd(`PSYNC ${id} ${offset + 1}`)).toMatch(/^\+CONTINUE\r\n\*2\r\n\$6\r\nSELECT/);
 });

@@ -2,11 +2,11 @@
 import { expect, test } from 'vitest';
 import { Expiry } from '../../../src/keyspace/maintenance/expiry.js';
 import { ExpiryCycle } from '../../../src/node/time/expiry-cycle.js';
-import { Commander } from '../../support/commander.js';
+import { CommandRunner } from '../../support/command-runner.js';
 
 /** A server whose databases have so many dead keys each. */
 function withDead(...counts: number[]) {
-  const server = new Commander();
+  const server = new CommandRunner();
   for (const [index, count] of counts.entries()) {
     server.run('SELECT', String(index));
     for (let i = 0; i < count; i++) server.run('SET', `k${i}`, 'v', 'PX', '1');

@@ -4,74 +4,74 @@
 import { describe, expect, test } from 'vitest';
 import { ALERT } from '../../../src/commands/command-checks.js';
 import { keySlot } from '../../../src/slots/key-slot.js';
-import { LoneNode, type TestConnection } from '../../support/lone-node.js';
+import { TestNode, type TestConnection } from '../../support/test-node.js';
 
 const invalid = (...keys: readonly string[]): string =>
   `>2\r\n$10\r\ninvalidate\r\n*${keys.length}\r\n${keys.map((key) => `$${key.length}\r\n${key}\r\n`).join('')}`;
 
 /** A client of RESP3 that tracks. */
-function reader(server: LoneNode, ...options: readonly string[]): TestConnection {
+function reader(server: TestNode, ...options: readonly string[]): TestConnection {
   const client = server.connect();
-  client.say('HELLO 3');
+  client.cmd('HELLO 3');
   expect(client.run('CLIENT', 'TRACKING', 'ON', ...options)).toBe('+OK\r\n');
   return client;
 }
 
 function figures(client: TestConnection): number[] {
-  const info = client.say('INFO everything');
+  const info = client.cmd('INFO everything');
   return [...info.matchAll(/\r\ntracking_\w+:(\d+)/g)].map(([, figure]) => Number(figure));
 }
 
 describe('what it costs', () => {
   test('nothing before somebody tracks, and nothing when the last client that has read is gone', () => {
-    const server = new LoneNode('save ""');
+    const server = new TestNode('save ""');
     const { engine, checks, tracking } = server.node;
     const other = server.connect();
     const isIdle = () =>
       engine.observer === null && (checks.alert & ALERT.tracked) === 0 && tracking.readKeys.usedBytes === 0;
     expect(isIdle()).toBe(true);
     const [a, b] = [reader(server), reader(server)];
-    a.say('MGET a b c');
-    b.say('GET a');
+    a.cmd('MGET a b c');
+    b.cmd('GET a');
     expect(figures(other)).toEqual([2, 3, 4, 0]);
-    a.say('CLIENT TRACKING off');
+    a.cmd('CLIENT TRACKING off');
     b.close();
-    server.host.finishTurn();
+    server.host.finishIteration();
     expect(figures(other)).toEqual([0, 3, 4, 0]);
     a.close();
-    server.host.finishTurn();
-    other.say('SET a 1');
+    server.host.finishIteration();
+    other.cmd('SET a 1');
     expect(figures(other)).toEqual([0, 0, 0, 0]);
     expect(isIdle()).toBe(true);
   });
 
   test('what is remembered counts as used memory', () => {
-    const server = new LoneNode('save ""');
+    const server = new TestNode('save ""');
     const client = reader(server);
     const before = server.node.memory.usedBytes();
-    for (let i = 0; i < 1000; i++) client.say(`GET ${'k'.repeat(50)}${i}`);
+    for (let i = 0; i < 1000; i++) client.cmd(`GET ${'k'.repeat(50)}${i}`);
     expect(server.node.memory.usedBytes() - before).toBeGreaterThan(70_000);
-    client.say('FLUSHALL');
+    client.cmd('FLUSHALL');
     expect(server.node.memory.usedBytes()).toBeLessThan(before + 10_000);
   });
 });
 
 describe('tracking-table-max-keys', () => {
   test('keys beyond are told of as if they had changed, before the next reply', () => {
-    const server = new LoneNode('save ""', 'tracking-table-max-keys 2');
+    const server = new TestNode('save ""', 'tracking-table-max-keys 2');
     const client = reader(server);
-    client.say('MGET a b c');
-    const heard = client.say('PING');
+    client.cmd('MGET a b c');
+    const heard = client.cmd('PING');
     expect(['a', 'b', 'c'].map((key) => `${invalid(key)}+PONG\r\n`)).toContain(heard);
     expect(figures(client)).toEqual([1, 2, 2, 0]);
   });
 
   test('a lower limit is reached without any command', () => {
-    const server = new LoneNode('save ""');
+    const server = new TestNode('save ""');
     const client = reader(server);
     client.run('MGET', ...Array.from({ length: 1000 }, (_, i) => `k${i}`));
-    client.say('CONFIG SET tracking-table-max-keys 10');
-    server.pass(1500);
+    client.cmd('CONFIG SET tracking-table-max-keys 10');
+    server.advance(1500);
     expect(client.take().match(/invalidate/g)?.length).toBe(990);
     expect(figures(client)).toEqual([1, 10, 10, 0]);
   });
@@ -79,41 +79,41 @@ describe('tracking-table-max-keys', () => {
 
 describe('keys that go without an order', () => {
   test('evicted ones are told of in front of the reply to the command that needed room', () => {
-    const server = new LoneNode('save ""', 'maxmemory-policy allkeys-lru');
+    const server = new TestNode('save ""', 'maxmemory-policy allkeys-lru');
     const client = reader(server);
     client.run('SET', 'old', 'x'.repeat(100_000));
-    client.say('GET old');
-    client.say(`CONFIG SET maxmemory ${server.node.memory.usedBytes() + 50_000}`);
-    server.pass(2000);
+    client.cmd('GET old');
+    client.cmd(`CONFIG SET maxmemory ${server.node.memory.usedBytes() + 50_000}`);
+    server.advance(2000);
     expect(client.run('SET', 'new', 'x'.repeat(100_000))).toBe(`${invalid('old')}+OK\r\n`);
   });
 
   test('those of a slot that goes to another node', () => {
-    const server = new LoneNode('save ""');
+    const server = new TestNode('save ""');
     const client = reader(server);
-    client.say('SET a 1');
-    client.say('GET a');
+    client.cmd('SET a 1');
+    client.cmd('GET a');
     server.node.slotsLost([keySlot(Buffer.from('a'), 0, 1)]);
-    server.host.finishTurn();
+    server.host.finishIteration();
     expect(client.take()).toBe(invalid('a'));
   });
 });
 
 test('a client that hears for another one hears of its own changes behind the reply, and not within EXEC', () => {
-  const server = new LoneNode('save ""');
+  const server = new TestNode('save ""');
   const listener = server.connect();
-  listener.say('HELLO 3');
+  listener.cmd('HELLO 3');
   const client = reader(server, 'REDIRECT', String(listener.client?.id));
-  client.say('MGET a b');
-  expect(listener.say('SET a 1')).toBe(`+OK\r\n${invalid('a')}`);
-  for (const line of ['MULTI', 'SET b 1', 'PING']) listener.say(line);
-  expect(listener.say('EXEC')).toBe(`*2\r\n+OK\r\n+PONG\r\n${invalid('b')}`);
+  client.cmd('MGET a b');
+  expect(listener.cmd('SET a 1')).toBe(`+OK\r\n${invalid('a')}`);
+  for (const line of ['MULTI', 'SET b 1', 'PING']) listener.cmd(line);
+  expect(listener.cmd('EXEC')).toBe(`*2\r\n+OK\r\n+PONG\r\n${invalid('b')}`);
 });
 
 test('a prefix that was asked for in the middle of a turn means what is changed from then on', () => {
-  const server = new LoneNode('save ""');
+  const server = new TestNode('save ""');
   const client = server.connect();
-  client.say('HELLO 3');
+  client.cmd('HELLO 3');
   const turn = ['SET a 1', 'SET b 1', 'CLIENT TRACKING ON BCAST', 'SET b 2', 'SET c 1'];
   client.send(Buffer.from(`${turn.join('\r\n')}\r\n`));
   expect(client.take()).toBe(`${'+OK\r\n'.repeat(5)}${invalid('b', 'c')}`);

@@ -10,7 +10,7 @@ import { eachKey } from '../../../src/keyspace/scan.js';
 import { AofWriter, timestampAnnotation } from '../../../src/persistence/aof/aof-writer.js';
 import type { KeyWriter } from '../../../src/persistence/key-writer.js';
 import { Snapshot } from '../../../src/persistence/snapshot.js';
-import { Commander } from '../../support/commander.js';
+import { CommandRunner } from '../../support/command-runner.js';
 import { aDraw, anyWrite, aTurn, isFlush } from '../any-write.js';
 import { contentOf, keyOf } from '../content.js';
 import { goldenServer, quietServer, writtenBy } from '../files.js';
@@ -19,7 +19,7 @@ import { golden, goldenDigest, readAof, serverOf } from './files.js';
 const UNORDERED = [SET_TABLE, HASH_TABLE, ZSET_TREE];
 
 /** All keys of a server as the commands that make them. */
-function written(server: Commander): string {
+function written(server: CommandRunner): string {
   const writer = new AofWriter(null);
   eachKey(server.db, (e) => writer.entry(server.db, e));
   return Buffer.from(writer.take()).toString('latin1');
@@ -175,7 +175,7 @@ test('a snapshot contains the data at its start, regardless of concurrent writes
   );
   fc.assert(
     fc.property(runs, ([before, turns, bytes]) => {
-      const server = new Commander(DATABASES);
+      const server = new CommandRunner(DATABASES);
       const { limits } = server.engine.values;
       // produces more hash tables
       limits.hashMaxListpackEntries = limits.zsetMaxListpackEntries = limits.setMaxIntsetEntries = 4;

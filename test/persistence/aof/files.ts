@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { type AofError, AofReader, type OnAnnotation } from '../../../src/persistence/aof/aof-reader.js';
 import type { Request } from '../../../src/resp/request.js';
-import type { Commander } from '../../support/commander.js';
+import type { CommandRunner } from '../../support/command-runner.js';
 import { quietServer } from '../files.js';
 
 export function golden(name: string): Buffer {
@@ -55,7 +55,7 @@ export function readAof(
 }
 
 /** Replays the files on a new server. Commands in a transaction run directly. */
-export function serverOf(...files: readonly Uint8Array[]): Commander {
+export function serverOf(...files: readonly Uint8Array[]): CommandRunner {
   const server = quietServer();
   for (const file of files) {
     const { commands, damage } = readAof(file, [4096]);

@@ -9,7 +9,7 @@
  */
 import { expect, test } from 'vitest';
 import { describeManifestError, formatManifest, parseManifest } from '../../../src/persistence/aof/manifest.js';
-import { seeded } from '../../golden/chance.mjs';
+import { seeded } from '../../golden/seeded.mjs';
 import { type RandomFn, damage, pick, upTo } from '../fuzz/mutations.js';
 import { aof, golden, readAof, record } from './files.js';
 

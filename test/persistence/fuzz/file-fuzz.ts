@@ -9,8 +9,8 @@ import { viewOf } from '../../../src/base/bytes.js';
 import { Crc64 } from '../../../src/base/crc64.js';
 import { describeConfFault, formatNodesConf, parseNodesConf } from '../../../src/gossip/nodes-conf.js';
 import { RdbInspector, type Visitor } from '../../../src/persistence/inspect/inspector.js';
-import { seeded } from '../../golden/chance.mjs';
-import { Commander } from '../../support/commander.js';
+import { seeded } from '../../golden/seeded.mjs';
+import { CommandRunner } from '../../support/command-runner.js';
 import { contentOf } from '../content.js';
 import type { FeedResult } from '../../../src/persistence/load-types.js';
 import { RdbLoader } from '../../../src/persistence/rdb-reader.js';
@@ -73,7 +73,7 @@ function fileOfEverything(): Buffer {
 export class FileFuzz {
   readonly tried: FilesTried = { broken: 0, incomplete: 0, loaded: 0, longestMs: 0 };
   private readonly file = fileOfEverything();
-  private readonly server = new Commander(DATABASES);
+  private readonly server = new CommandRunner(DATABASES);
   private readonly whole: string;
 
   constructor() {

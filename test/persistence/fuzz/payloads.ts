@@ -7,7 +7,7 @@ import { viewOf } from '../../../src/base/bytes.js';
 import { Crc64 } from '../../../src/base/crc64.js';
 import { RDB_TYPE_NAMES, TYPE } from '../../../src/persistence/rdb-layout.js';
 import { ziplist as ziplistOf } from '../../golden/rdb/ziplist.mjs';
-import type { Commander } from '../../support/commander.js';
+import type { CommandRunner } from '../../support/command-runner.js';
 import { goldenFile, quietServer, startLoading } from '../files.js';
 
 const VERSION = [10, 0];
@@ -30,7 +30,7 @@ export const LIMITS = {
   listMaxListpackSize: 5,
 } as const;
 
-export function smallServer(): Commander {
+export function smallServer(): CommandRunner {
   const server = quietServer();
   Object.assign(server.engine.values.limits, LIMITS);
   return server;
@@ -80,7 +80,7 @@ function streamPayloads(): [name: string, body: Uint8Array][] {
   return STREAMS.map((key) => [`stream-v2, ${key}`, bodyOf(server, key)]);
 }
 
-function bodyOf(server: Commander, key: string): Uint8Array {
+function bodyOf(server: CommandRunner, key: string): Uint8Array {
   const reply = server.runBytes(['DUMP', key]);
   return reply.subarray(reply.indexOf('\n') + 1, -2 - FOOTER_BYTES);
 }

@@ -4,8 +4,8 @@
  *   mutate ▸ RESTORE ─ rejected ─▶ next           nothing may throw, and no memory may leak
  *               └ accepted ▸ iterate, copy, digest ▸ a few random commands ▸ check again ▸ DEL
  */
-import { seeded } from '../../golden/chance.mjs';
-import type { Commander } from '../../support/commander.js';
+import { seeded } from '../../golden/seeded.mjs';
+import type { CommandRunner } from '../../support/command-runner.js';
 import { describeValue } from '../content.js';
 import { type RandomFn, pick, tamper, upTo } from './mutations.js';
 import { payloads, sealed, smallServer } from './payloads.js';
@@ -126,7 +126,7 @@ export class RestoreFuzz {
   }
 }
 
-function contentOf(server: Commander, key: string): string {
+function contentOf(server: CommandRunner, key: string): string {
   const { db } = server;
   const bytes = Buffer.from(key);
   const e = db.peekBytes(bytes, new DataView(bytes.buffer, bytes.byteOffset, bytes.length), 0, bytes.length);
@@ -142,7 +142,7 @@ const COUNTERS: ReadonlyMap<string, readonly [count: string, ...all: string[]]> 
 ]);
 
 /** Checks that a collection's size matches its elements, and that a sorted set is sorted. */
-function expectCount(server: Commander, content: string): void {
+function expectCount(server: CommandRunner, content: string): void {
   const [type = ''] = content.split(' ', 1);
   const [count, ...all] = COUNTERS.get(type) ?? [];
   if (count === undefined) return;

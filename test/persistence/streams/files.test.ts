@@ -4,21 +4,21 @@ import { eachKey } from '../../../src/keyspace/scan.js';
 import { AofWriter } from '../../../src/persistence/aof/aof-writer.js';
 import { RdbWriter } from '../../../src/persistence/rdb-writer.js';
 import type { KeyWriter } from '../../../src/persistence/key-writer.js';
-import type { Commander } from '../../support/commander.js';
+import type { CommandRunner } from '../../support/command-runner.js';
 import { golden, readAof } from '../aof/files.js';
 import { contentOf, keyOf } from '../content.js';
 import { feedAll, goldenFile, quietServer, startLoading } from '../files.js';
 
 const { bytes, digest } = goldenFile('streams.rdb');
 
-function loaded(file: Uint8Array, size = 1 << 20): Commander {
+function loaded(file: Uint8Array, size = 1 << 20): CommandRunner {
   const { server, loader } = startLoading();
   expect(feedAll(loader, file, size)).toEqual({ kind: 'done', rest: 0 });
   return server;
 }
 
 /** Serializes each key separately. */
-function written({ db }: Commander, writer: KeyWriter): Map<string, Buffer> {
+function written({ db }: CommandRunner, writer: KeyWriter): Map<string, Buffer> {
   const keys = new Map<string, Buffer>();
   eachKey(db, (e) => {
     writer.entry(db, e);

@@ -13,7 +13,7 @@ import { RdbLoader } from '../../../src/persistence/rdb-reader.js';
 import { RdbWriter } from '../../../src/persistence/rdb-writer.js';
 import { Snapshot } from '../../../src/persistence/snapshot.js';
 import { Request } from '../../../src/resp/request.js';
-import { Commander } from '../../support/commander.js';
+import { CommandRunner } from '../../support/command-runner.js';
 import { tries } from '../../support/tries.js';
 import { contentOf } from '../content.js';
 
@@ -27,7 +27,7 @@ const id = (ms: number, seq = 0): StreamId => new StreamId().set(0, ms, 0, seq);
 class Changer {
   private readonly db: Database;
 
-  constructor(private readonly server: Commander) {
+  constructor(private readonly server: CommandRunner) {
     this.db = server.engine.database(0);
   }
 
@@ -140,7 +140,7 @@ class SmallRdbWriter extends RdbWriter {
 }
 
 function loadedFrom(file: readonly Uint8Array[]) {
-  const { engine } = new Commander(1);
+  const { engine } = new CommandRunner(1);
   const loader = new RdbLoader(engine, { checksum: true, now: engine.now, isPrimary: false });
   expect(loader.feed(Buffer.concat(file))).toEqual({ kind: 'done', rest: 0 });
   return contentOf(engine);
@@ -151,8 +151,8 @@ const runs = fc.tuple(
   fc.array(fc.tuple(aDraw, fc.integer({ min: -300, max: 400 })), { maxLength: 250, size: 'max' }),
 );
 
-function made(draws: readonly Draw[]): { server: Commander; changer: Changer } {
-  const server = new Commander(1);
+function made(draws: readonly Draw[]): { server: CommandRunner; changer: Changer } {
+  const server = new CommandRunner(1);
   server.engine.observer = null;
   server.engine.values.limits.streamNodeMaxEntries = 3;
   const changer = new Changer(server);
@@ -160,7 +160,7 @@ function made(draws: readonly Draw[]): { server: Commander; changer: Changer } {
   return { server, changer };
 }
 
-function expectNothingLeft({ engine }: Commander): void {
+function expectNothingLeft({ engine }: CommandRunner): void {
   engine.openTempDatabases();
   engine.flushAll();
   engine.dropTempDatabases();
@@ -192,7 +192,7 @@ test('the file contains the stream as of the start of the snapshot', () => {
 });
 
 test.each([3, 100])('a stream with its last ID below deleted entries round-trips: nodes of %i', (most) => {
-  const server = new Commander(1);
+  const server = new CommandRunner(1);
   server.engine.values.limits.streamNodeMaxEntries = most;
   const lines = ['XADD k 5-0 f a', 'XADD k 6-0 f b', 'XDEL k 6-0', 'XTRIM k MINID 6-0', 'XSETID k 1-0'];
   for (const line of [...lines, 'XADD k 2-0 f c', 'XADD k 3-0 f d']) server.run(...line.split(' '));

@@ -16,7 +16,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { seeded } from '../../../golden/chance.mjs';
+import { seeded } from '../../../golden/seeded.mjs';
 import { stopAll } from '../../../support/launcher.mjs';
 import { until } from '../../../support/until.mjs';
 import { printTotals, wholeNumber } from '../../slice.mjs';

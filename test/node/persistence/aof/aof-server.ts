@@ -1,7 +1,7 @@
 /** A standalone node with an AOF on a simulated disk. Its disk operations and replies are recorded in order. */
 import { Random } from '../../../../src/sim/random.js';
 import { Disk, DiskFiles } from '../../../../src/sim/simulation/disk.js';
-import type { TestConnection } from '../../../support/lone-node.js';
+import type { TestConnection } from '../../../support/test-node.js';
 import { ServerOn } from '../server-on.js';
 
 export const INCR = 'appendonlydir/appendonly.aof.1.incr.aof';

@@ -33,17 +33,17 @@ describe('the AOF write', () => {
       const bytes = Buffer.from(written('INCR n') + written('INCR n'));
       if (client.client !== null) node.received(client.client, bytes.copy(node.requestHandler.readBuffer));
     }
-    server.host.finishTurn();
+    server.host.finishIteration();
     expect(server.steps).toEqual([`append to the log ${INCR}`, 'reply :1\r\n:2', 'reply :3\r\n:4']);
   });
 
   test('precedes the immediate reply to a single client', () => {
     const server = serverWithAof(['appendfsync no']);
     const client = server.connect();
-    for (let i = 0; i < 100; i++) client.say('INCR n'); // replies are now sent immediately
+    for (let i = 0; i < 100; i++) client.cmd('INCR n'); // replies are now sent immediately
     noteReplies(server, client);
     server.steps.length = 0;
-    for (let i = 0; i < 70; i++) client.say('INCR n');
+    for (let i = 0; i < 70; i++) client.cmd('INCR n');
     expect(server.steps).toHaveLength(140);
     expect(server.steps.map((step) => step.slice(0, 5))).toEqual(
       Array.from({ length: 140 }, (_, i) => (i % 2 === 0 ? 'appen' : 'reply')),
@@ -62,8 +62,8 @@ describe('the AOF write', () => {
   test('happens at the end of the iteration with CLIENT REPLY OFF', () => {
     const server = serverWithAof();
     const client = server.connect();
-    client.say('CLIENT REPLY OFF');
-    client.say('SET k v');
+    client.cmd('CLIENT REPLY OFF');
+    client.cmd('SET k v');
     expect(textOf(server.disk, INCR)).toBe(SELECT + written('SET k v'));
   });
 
@@ -91,7 +91,7 @@ describe('appendfsync always', () => {
     const client = server.connect();
     noteReplies(server, client);
     server.steps.length = 0;
-    client.say('SET k v');
+    client.cmd('SET k v');
     expect(server.steps).toEqual([`append to the log ${INCR}`, `sync the log ${INCR}`, 'reply +OK']);
     expect(Buffer.from(server.disk.durable(INCR) ?? []).toString()).toBe(SELECT + written('SET k v'));
   });
@@ -104,13 +104,13 @@ describe('appendfsync always', () => {
   ])('no client sees a change before the fsync: %s', (_, asked, lines, received) => {
     const server = serverWithAof(['appendfsync always', 'notify-keyspace-events EA']);
     const [other, client] = [server.connect(), server.connect()];
-    for (const line of asked) other.say(line);
+    for (const line of asked) other.cmd(line);
     const orders = lines.split('|');
-    for (const line of orders.slice(0, -1)) client.say(line);
+    for (const line of orders.slice(0, -1)) client.cmd(line);
     noteReplies(server, other);
     noteReplies(server, client);
     server.steps.length = 0;
-    client.say(orders.at(-1) ?? '');
+    client.cmd(orders.at(-1) ?? '');
     const replies = server.steps.filter((step) => step.startsWith('reply'));
     expect(server.steps.slice(0, 2)).toEqual([`append to the log ${INCR}`, `sync the log ${INCR}`]);
     expect(server.steps.slice(2)).toEqual(replies);

@@ -7,7 +7,7 @@
 import { afterAll, expect, test } from 'vitest';
 import { Random } from '../../../../src/sim/random.js';
 import { Disk } from '../../../../src/sim/simulation/disk.js';
-import type { TestConnection } from '../../../support/lone-node.js';
+import type { TestConnection } from '../../../support/test-node.js';
 import { tries } from '../../../support/tries.js';
 import { CrashingServer, numberAt, startsOn } from './crashing-server.js';
 import { type AofServer, written } from './aof-server.js';
@@ -49,7 +49,7 @@ class Witness {
   perform(server: AofServer, client: TestConnection): void {
     const i = ++this.asked;
     const reply = transaction(i)
-      .map((line) => client.say(line))
+      .map((line) => client.cmd(line))
       .join('');
     this.instance.throwIfCrashed();
     expect(reply).toContain(`:${i}\r\n`);
@@ -65,15 +65,15 @@ class Witness {
 /** Returns the number of transactions on a server, and fails if one is partial. */
 function found(server: AofServer): number {
   const client = server.connect();
-  const k = numberAt((line) => client.say(line), 'n');
+  const k = numberAt((line) => client.cmd(line), 'n');
   const list = client
-    .say('LRANGE l 0 -1')
+    .cmd('LRANGE l 0 -1')
     .split('\r\n')
     .filter((_, i) => i > 0 && i % 2 === 0);
   expect(list).toEqual(Array.from({ length: k }, (_, i) => String(i + 1)));
-  expect(client.say('HLEN h')).toBe(`:${k}\r\n`);
-  expect(client.say('SELECT 3')).toBe('+OK\r\n');
-  expect(client.say('SCARD s')).toBe(`:${k}\r\n`);
+  expect(client.cmd('HLEN h')).toBe(`:${k}\r\n`);
+  expect(client.cmd('SELECT 3')).toBe('+OK\r\n');
+  expect(client.cmd('SCARD s')).toBe(`:${k}\r\n`);
   return k;
 }
 
@@ -87,7 +87,7 @@ function history(...orders: readonly (number | string)[]): History {
       if (typeof order === 'number') for (let i = 0; i < order; i++) witness.perform(server, client);
       else if (order.endsWith('ms')) server.pass(Number(order.slice(0, -2)));
       else if (order === 'kept') witness.floor = witness.acknowledged;
-      else client.say(order);
+      else client.cmd(order);
     }
   };
 }

@@ -38,9 +38,9 @@ test('the first start creates a base file, an incremental file and a manifest', 
 test('a restart restores the data, including TTLs, without expired keys', () => {
   const server = serverWithAof();
   for (const line of ['SET a 1', 'PEXPIRE a 100000', 'SET soon 1', 'PEXPIRE soon 5', 'SELECT 3', 'RPUSH l x y'])
-    server.connect().say(line);
+    server.connect().cmd(line);
   const client = server.connect();
-  for (const line of ['SELECT 3', 'RPUSH l x y', 'MULTI', 'INCR n', 'SADD s 1 2', 'EXEC']) client.say(line);
+  for (const line of ['SELECT 3', 'RPUSH l x y', 'MULTI', 'INCR n', 'SADD s 1 2', 'EXEC']) client.cmd(line);
   server.pass(300);
   const digest = server.say('DEBUG DIGEST');
   const next = serverWithAof([], server.disk);

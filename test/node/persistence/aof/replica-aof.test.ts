@@ -1,36 +1,36 @@
 /** The AOF of a replica: restarted after a full sync, then appended from the replication stream. */
 import { describe, expect, test } from 'vitest';
 import { FileError } from '../../../../src/base/host.js';
-import { field, follow, loners } from '../../../support/copies.js';
-import type { LittleNode, LittleWorld } from '../../../support/little-world.js';
+import { field, follow, standaloneNodes } from '../../../support/replication.js';
+import type { PeerNode, TestNetwork } from '../../../support/test-network.js';
 import { ServerOn } from '../server-on.js';
 import { MANIFEST, written } from './aof-server.js';
 
-const text = (node: LittleNode, path: string): string =>
+const text = (node: PeerNode, path: string): string =>
   Buffer.from(node.host.pages.get(path) ?? new Uint8Array(0)).toString('latin1');
 
 /** The contents of the current incremental file. */
-function logOf(node: LittleNode): string {
+function logOf(node: PeerNode): string {
   const names = [...text(node, MANIFEST).matchAll(/file (\S+) seq \d+ type i/g)].map(([, name]) => name);
   return text(node, `appendonlydir/${names.at(-1)}`);
 }
 
-const digest = (node: LittleNode): string => node.run('DEBUG', 'DIGEST');
-const afterStart = (node: LittleNode): string =>
+const digest = (node: PeerNode): string => node.run('DEBUG', 'DIGEST');
+const afterStart = (node: PeerNode): string =>
   new ServerOn(node.host.pages, { conf: ['appendonly yes'] }).say('DEBUG DIGEST');
 
-function untilLoading(all: LittleWorld, { node }: LittleNode): void {
-  for (let ms = 0; ms < 3000 && node.replication.loading === null; ms++) all.pass(1);
+function untilLoading(all: TestNetwork, { node }: PeerNode): void {
+  for (let ms = 0; ms < 3000 && node.replication.loading === null; ms++) all.advance(1);
   expect(node.replication.loading).not.toBeNull();
 }
 
 function synced(appendfsync: 'no' | 'always' = 'no') {
-  const all = loners(2, 'appendonly yes', `appendfsync ${appendfsync}`, 'save ""', 'rdb-del-sync-files no');
-  const [primary, replica] = all.nodes as [LittleNode, LittleNode];
+  const all = standaloneNodes(2, 'appendonly yes', `appendfsync ${appendfsync}`, 'save ""', 'rdb-del-sync-files no');
+  const [primary, replica] = all.nodes as [PeerNode, PeerNode];
   primary.run('SET', 'before', '1');
   replica.run('SET', 'stale', '1');
   follow(replica, primary);
-  all.pass(1500);
+  all.advance(1500);
   return { all, primary, replica };
 }
 
@@ -43,7 +43,7 @@ describe.each(['SET', 'MULTI'])('the AOF of a replica, written with %s', (how) =
     primary.run('INCR', 'n');
     if (how === 'MULTI') primary.run('EXEC');
     primary.run('PUBLISH', 'channel', 'message');
-    all.pass(3000);
+    all.advance(3000);
     expect(digest(replica)).toBe(digest(primary));
     expect(afterStart(replica)).toBe(digest(primary));
     expect(logOf(replica)).toContain('during');
@@ -55,13 +55,13 @@ describe.each(['SET', 'MULTI'])('the AOF of a replica, written with %s', (how) =
 test('an expired key is written as DEL to the AOF of both primary and replica', () => {
   const { all, primary, replica } = synced();
   primary.run('SET', 'dies', '1', 'PX', '100');
-  all.pass(1000);
+  all.advance(1000);
   for (const node of [primary, replica]) expect(logOf(node)).toContain('$3\r\nDEL\r\n$4\r\ndies\r\n');
 });
 
 test('a scheduled rewrite waits until a full sync has finished loading', () => {
-  const all = loners(2, 'save ""', 'appendfsync no', 'rdb-key-save-delay 100000', 'key-load-delay 5000');
-  const [primary, replica] = all.nodes as [LittleNode, LittleNode];
+  const all = standaloneNodes(2, 'save ""', 'appendfsync no', 'rdb-key-save-delay 100000', 'key-load-delay 5000');
+  const [primary, replica] = all.nodes as [PeerNode, PeerNode];
   for (let i = 0; i < 100; i++) primary.run('SET', `k${i}`, '1');
   primary.run('CONFIG', 'SET', 'rdb-key-save-delay', '0');
   for (let i = 0; i < 100; i++) replica.run('SET', `old${i}`, '1');
@@ -70,10 +70,10 @@ test('a scheduled rewrite waits until a full sync has finished loading', () => {
   follow(replica, primary);
   untilLoading(all, replica);
   replica.run('CONFIG', 'SET', 'rdb-key-save-delay', '0');
-  all.pass(300);
+  all.advance(300);
   expect(replica.node.replication.loading).not.toBeNull();
   expect(field(replica, 'aof_rewrites')).toBe('0');
-  all.pass(1500);
+  all.advance(1500);
   expect(field(replica, 'aof_rewrites')).toBe('1');
   expect(afterStart(replica)).toBe(digest(primary));
 });
@@ -84,8 +84,8 @@ describe('if the AOF cannot be restarted after a full sync', () => {
 
   /** A replica that has just synced and cannot open AOF files. */
   function stuck() {
-    const all = loners(2, 'appendonly yes', 'appendfsync no', 'save ""');
-    const [primary, replica] = all.nodes as [LittleNode, LittleNode];
+    const all = standaloneNodes(2, 'appendonly yes', 'appendfsync no', 'save ""');
+    const [primary, replica] = all.nodes as [PeerNode, PeerNode];
     const { files } = replica.host;
     const openForAppend = files.openForAppend.bind(files);
     files.openForAppend = (path, how) => {
@@ -96,7 +96,7 @@ describe('if the AOF cannot be restarted after a full sync', () => {
     replica.node.machine = { ...replica.node.machine, exit: (code) => void exits.push(code) };
     primary.run('SET', 'k', 'v');
     follow(replica, primary);
-    all.pass(500);
+    all.advance(500);
     const tries = (): number => replica.log.filter((line) => line === TRIED).length;
     return { all, primary, replica, exits, tries, mend: () => void (files.openForAppend = openForAppend) };
   }
@@ -104,9 +104,9 @@ describe('if the AOF cannot be restarted after a full sync', () => {
   test('the replica tries ten times and then exits', () => {
     const { all, replica, exits, tries } = stuck();
     expect(tries()).toBe(1);
-    all.pass(8000);
+    all.advance(8000);
     expect([tries(), exits]).toEqual([9, []]);
-    all.pass(1000);
+    all.advance(1000);
     expect([tries(), exits]).toEqual([10, [1]]);
     expect(replica.log.at(-1)).toBe(
       'warning: FATAL: this replica instance finished the synchronization with its master, ' +
@@ -116,9 +116,9 @@ describe('if the AOF cannot be restarted after a full sync', () => {
 
   test('a retry succeeds once the error is gone', () => {
     const { all, primary, replica, exits, tries, mend } = stuck();
-    all.pass(3000);
+    all.advance(3000);
     mend();
-    all.pass(10_000);
+    all.advance(10_000);
     expect([tries(), exits]).toEqual([4, []]);
     expect(afterStart(replica)).toBe(digest(primary));
   });
@@ -132,9 +132,9 @@ describe('if the AOF cannot be restarted after a full sync', () => {
     primary.run('SET', 'long', 'x'.repeat(100_000)); // overruns the backlog
     untilLoading(all, replica);
     mend();
-    all.pass(2000);
+    all.advance(2000);
     expect(replica.node.replication.loading).not.toBeNull();
-    all.pass(4000);
+    all.advance(4000);
     expect(exits).toEqual([]);
     expect(afterStart(replica)).toBe(digest(primary));
   });
@@ -156,18 +156,18 @@ test('with appendfsync always, a replica fsyncs before it sends an ACK', () => {
     return link;
   };
   all.breakLinks(); // reconnects through the instrumented link
-  all.pass(2900);
+  all.advance(2900);
   const clients = [primary.connect(), primary.connect()] as const;
   clients[0].run('SET', 'before', '2');
-  all.pass(10);
+  all.advance(10);
   steps.length = 0;
   for (const [i, line] of ['WAIT 1 0', 'SET k v'].entries()) {
     const client = clients[i]?.client ?? null; // same iteration, so SET and GETACK arrive together
     if (client !== null)
       primary.node.received(client, Buffer.from(written(line)).copy(primary.node.requestHandler.readBuffer));
   }
-  primary.host.finishTurn();
-  all.pass(10);
+  primary.host.finishIteration();
+  all.advance(10);
   expect(clients.map((client) => client.take())).toEqual([':1\r\n', '+OK\r\n']);
   expect(logOf(replica)).toContain(written('SET k v'));
   expect(steps).toEqual([expect.stringMatching(/^sync .*incr\.aof$/), 'acknowledge']);
@@ -177,7 +177,7 @@ test('a promoted replica keeps appending to its AOF', () => {
   const { all, replica } = synced();
   replica.run('REPLICAOF', 'NO', 'ONE');
   replica.run('SET', 'own', '1');
-  all.pass(100);
+  all.advance(100);
   expect(logOf(replica)).toContain('own');
   expect(afterStart(replica)).toBe(digest(replica));
 });

@@ -77,9 +77,9 @@ describe('BGREWRITEAOF', () => {
     server.pass(1000);
     expect(server.field('aof_rewrites')).toBe('1');
     const client = server.connect();
-    client.say('MULTI');
-    client.say('BGREWRITEAOF');
-    expect(client.say('EXEC')).toBe(`*1\r\n${SCHEDULED}`);
+    client.cmd('MULTI');
+    client.cmd('BGREWRITEAOF');
+    expect(client.cmd('EXEC')).toBe(`*1\r\n${SCHEDULED}`);
     server.pass(1000);
     expect(server.field('aof_rewrites')).toBe('2');
   });
@@ -189,7 +189,7 @@ describe('CONFIG SET appendonly', () => {
     const server = serverWithAof(['appendonly no', 'rdb-key-save-delay 20000', 'appendfsync no']);
     for (const key of ['a', 'b', 'c']) server.say(`SET ${key} 1`);
     const client = server.connect();
-    for (const line of lines) client.say(line);
+    for (const line of lines) client.cmd(line);
     expect(server.log.some((line) => line.startsWith(`warning: AOF was enabled ${why}`))).toBe(true);
     expect(server.field('aof_enabled')).toBe('1');
     server.say('INCR n');
@@ -240,11 +240,11 @@ test.each<[string, string]>([
   const { node, host } = server;
   const connection = server.connect();
   const bytes = Buffer.from(written('CONFIG SET appendonly no') + written(line)); // both in one iteration
-  host.lookMicros = 200_000; // simulates a slow machine
+  host.clockReadMicros = 200_000; // simulates a slow machine
   if (connection.client !== null) node.received(connection.client, bytes.copy(node.requestHandler.readBuffer));
   expect(node.engine.mustSweep).toBe(true);
-  host.lookMicros = 0;
-  host.finishTurn();
+  host.clockReadMicros = 0;
+  host.finishIteration();
   expect(connection.take()).toBe(`+OK\r\n${expected}`);
   server.say('CONFIG SET rdb-key-save-delay 0');
   server.say('CONFIG SET appendonly yes');

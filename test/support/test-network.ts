@@ -1,30 +1,29 @@
 /**
- * Whole nodes with a network between them, in one process and in virtual time.
+ * Runs several complete nodes on a reliable in-memory network, in one process and in virtual time.
  *
- *   const world = new LittleWorld(6, 1);        nodes on ports 7000 … 7005, bus on 17000 …; the seed is 1
- *   new LittleWorld(2, 1, 'cluster-enabled no')   two that are no cluster
- *   world.node(0).run('CLUSTER', 'MEET', …)     → the reply
- *   world.pass(2000)                            two seconds pass, millisecond by millisecond
+ *   const network = new TestNetwork(6, 1);        six nodes on ports 7000 … 7005 (bus: 17000 …), seed 1
+ *   new TestNetwork(2, 1, 'cluster-enabled no')   two standalone nodes
+ *   network.node(0).run('CLUSTER', 'MEET', …)     → the reply
+ *   network.advance(2000)                         advances two seconds, in steps of 1 ms
  *
- * Bytes of a link arrive a millisecond later, cut into chunks of seeded sizes. Nothing real is touched: no socket, no
- * file, no clock.
+ * Bytes arrive after 1 ms, split into chunks of seeded random sizes. No real socket, file or clock is used.
  */
 import type { ByteLink, LinkEvents, StreamAddress } from '../../src/base/host.js';
 import type { Connection } from '../../src/node/connections/base-client.js';
 import { busPortOf } from '../../src/node/config/announced.js';
 import type { Node } from '../../src/node/node.js';
-import { seeded } from '../golden/chance.mjs';
-import { nodeOn, TestConnection, TestHost } from './lone-node.js';
+import { seeded } from '../golden/seeded.mjs';
+import { nodeOn, TestConnection, TestHost } from './test-node.js';
 
 const FIRST_PORT = 7000;
 const LOOPBACK = '127.0.0.1';
 
-/** A host that can reach the others of its world. */
+/** A host that can connect to the other nodes of its network. */
 class PeerHost extends TestHost {
   override readonly random: () => number;
 
   constructor(
-    private readonly sim: LittleWorld,
+    private readonly network: TestNetwork,
     seed: number,
   ) {
     super();
@@ -32,18 +31,18 @@ class PeerHost extends TestHost {
   }
 
   override connect(address: StreamAddress, events: LinkEvents): ByteLink {
-    const link = new WorldLink(this, address.port, this.sim.chunk);
-    this.after(1, () => this.sim.open(address.port, link, events));
+    const link = new NetworkLink(this, address.port, this.network.chunk);
+    this.after(1, () => this.network.open(address.port, link, events));
     return link;
   }
 }
 
-/** One end of a link; `other` is the far end once it is up. */
-class WorldLink implements ByteLink {
+/** One end of a link. `other` is the remote end once the link is up. */
+class NetworkLink implements ByteLink {
   readonly remoteHost = LOOPBACK;
   readonly localHost = LOOPBACK;
   readonly localPort = 0;
-  other: WorldLink | null = null;
+  other: NetworkLink | null = null;
   events: LinkEvents | null = null;
   private early: Uint8Array[] = [];
   private held: Uint8Array[] | null = null;
@@ -70,7 +69,7 @@ class WorldLink implements ByteLink {
     return 0;
   }
 
-  up(other: WorldLink, events: LinkEvents): void {
+  up(other: NetworkLink, events: LinkEvents): void {
     this.other = other;
     this.events = events;
     for (const bytes of this.early.splice(0)) this.write(bytes);
@@ -102,15 +101,15 @@ class WorldLink implements ByteLink {
   }
 }
 
-/** A link to a client port, as the node that is connected to sees it. */
-class VisitorConnection implements Connection {
+/** The server side of a link to a client port. */
+class InboundConnection implements Connection {
   readonly kind = 'tcp';
   readonly descriptor = 7;
   readonly unsentBytes = 0;
   readonly local: string;
 
   constructor(
-    private readonly link: WorldLink,
+    private readonly link: NetworkLink,
     readonly remote: string,
     port: number,
   ) {
@@ -123,7 +122,7 @@ class VisitorConnection implements Connection {
   queuedBytes(): number {
     return 0;
   }
-  /** What was written before arrives before. */
+  /** Closes the link after the pending writes have arrived. */
   end(): void {
     this.link.host.after(2, () => this.link.close());
   }
@@ -132,25 +131,26 @@ class VisitorConnection implements Connection {
   }
 }
 
-export class LittleNode {
+export class PeerNode {
   readonly host: TestHost;
   readonly node: Node;
   readonly port: number;
   isUp = true;
-  private visits = 0;
+  private inboundCount = 0;
   private readonly client: TestConnection;
   private connections = 0;
 
-  constructor(sim: LittleWorld, index: number, conf: readonly string[]) {
+  constructor(network: TestNetwork, index: number, conf: readonly string[]) {
     this.port = FIRST_PORT + index;
-    this.host = new PeerHost(sim, 100 + index);
+    this.host = new PeerHost(network, 100 + index);
     this.node = nodeOn(this.host, [`port ${this.port}`, 'cluster-enabled yes', 'save ""', ...conf]);
-    if (this.node.config.clusterEnabled && this.node.join() !== null) throw new Error('the node cannot join');
+    if (this.node.config.clusterEnabled && this.node.join() !== null)
+      throw new Error('The node cannot join the cluster');
     this.node.start();
     this.client = this.connect();
   }
 
-  /** Another client of this node. */
+  /** Connects another client to this node. */
   connect(): TestConnection {
     const number = this.connections++;
     const connection = new TestConnection(this, `${LOOPBACK}:${50_000 + number}`, number);
@@ -170,15 +170,15 @@ export class LittleNode {
     return this.client.run(...args);
   }
 
-  /** What has come since the last look. */
+  /** Removes and returns the output that the default client has received. */
   take(): string {
     return this.client.take();
   }
 
-  /** Somebody connects to our client port. */
-  visit(link: WorldLink): LinkEvents {
+  /** Accepts a link to the client port. */
+  acceptLink(link: NetworkLink): LinkEvents {
     const { node, host } = this;
-    const connection = new VisitorConnection(link, `${LOOPBACK}:${40_000 + this.visits++}`, this.port);
+    const connection = new InboundConnection(link, `${LOOPBACK}:${40_000 + this.inboundCount++}`, this.port);
     const client = node.accept(connection);
     return {
       onUp: () => {},
@@ -189,56 +189,56 @@ export class LittleNode {
           readBuffer.set(bytes.subarray(at, at + readBuffer.length));
           node.received(client, Math.min(readBuffer.length, bytes.length - at));
         }
-        host.finishTurn();
+        host.finishIteration();
       },
       onDown: () => client !== null && !client.gone && node.gone(client),
     };
   }
 
-  /** A reply that is one bulk string. */
+  /** Runs a command and returns the content of its bulk string reply. */
   text(...args: readonly string[]): string {
     const reply = this.run(...args);
     return reply.slice(reply.indexOf('\r\n') + 2, -2);
   }
 }
 
-export class LittleWorld {
-  readonly nodes: LittleNode[];
-  private readonly dice: () => number;
-  private readonly links = new Set<WorldLink>();
+export class TestNetwork {
+  readonly nodes: PeerNode[];
+  private readonly random: () => number;
+  private readonly links = new Set<NetworkLink>();
 
   constructor(count: number, seed: number, ...conf: readonly string[]) {
-    this.dice = seeded(seed);
-    this.nodes = Array.from({ length: count }, (_, i) => new LittleNode(this, i, conf));
+    this.random = seeded(seed);
+    this.nodes = Array.from({ length: count }, (_, i) => new PeerNode(this, i, conf));
   }
 
-  /** The size of the next chunk of a link: mostly small, so that every packet is cut. */
-  readonly chunk = (): number => 1 + Math.floor(this.dice() * 4000);
+  /** Returns the size of the next chunk. Chunks are small enough that most packets are split. */
+  readonly chunk = (): number => 1 + Math.floor(this.random() * 4000);
 
-  node(index: number): LittleNode {
+  node(index: number): PeerNode {
     const node = this.nodes[index];
-    if (node === undefined) throw new Error(`there is no node ${index}`);
+    if (node === undefined) throw new Error(`There is no node ${index}`);
     return node;
   }
 
-  open(port: number, link: WorldLink, events: LinkEvents): void {
+  open(port: number, link: NetworkLink, events: LinkEvents): void {
     const target = this.nodes.find((node) => node.isUp && (node.busPort === port || node.port === port));
     if (target === undefined) return events.onDown('Connection refused');
-    const far = new WorldLink(target.host, 0, this.chunk);
+    const far = new NetworkLink(target.host, 0, this.chunk);
     far.other = link;
-    far.events = target.port === port ? target.visit(far) : (target.node.membership?.accept(far) ?? events);
+    far.events = target.port === port ? target.acceptLink(far) : (target.node.membership?.accept(far) ?? events);
     link.up(far, events);
     this.links.add(link);
   }
 
-  /** All links break that are open now; whoever wants may connect again. */
+  /** Closes all open links. The nodes can reconnect. */
   breakLinks(): void {
     for (const link of this.links) link.close();
     this.links.clear();
   }
 
-  /** Time goes on, for those that are up. */
-  pass(ms: number): void {
-    for (let i = 0; i < ms; i++) for (const node of this.nodes) if (node.isUp) node.host.pass(1);
+  /** Advances the clocks of the nodes that are up. */
+  advance(ms: number): void {
+    for (let i = 0; i < ms; i++) for (const node of this.nodes) if (node.isUp) node.host.advance(1);
   }
 }

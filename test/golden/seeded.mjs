@@ -1,7 +1,4 @@
-/**
- * Chance that repeats with its seed, for tests in TypeScript and for proofs that run as they are. Mulberry32: small,
- * and the same everywhere.
- */
+/** A seeded random number generator (Mulberry32), shared by TypeScript tests and JavaScript runners. */
 export function seeded(seed) {
   let state = seed;
   return () => {

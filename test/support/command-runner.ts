@@ -1,12 +1,12 @@
 /**
- * A server without a network: gives commands to the handlers and returns the bytes of the reply.
+ * Runs command handlers directly on a keyspace, without a node or a network, and returns the raw reply.
  *
- *   const server = new Commander();
+ *   const server = new CommandRunner();
  *   server.run('SET', 'k', 'v')        → '+OK\r\n'
- *   server.now += 1000                 time passes only so
- *   server.events                      → ['set 0 k']: what the keyspace announced since `run` began
+ *   server.now += 1000                 the only way to advance the clock
+ *   server.events                      → ['set 0 k']: the keyspace events of the last command
  *
- * Name and arity are checked as everywhere; redirects, rights and memory are not: those are the dispatcher's.
+ * Only the command name and arity are checked. Redirects, ACLs and maxmemory belong to the dispatcher.
  */
 import { ERRORS, wrongArity } from '../../src/base/errors.js';
 import { GROUPS } from '../../src/commands/groups.js';
@@ -19,13 +19,13 @@ import { EVENT_NAME, type KeyObserver } from '../../src/keyspace/events.js';
 import { Dumps } from '../../src/persistence/dump.js';
 import { Request } from '../../src/resp/request.js';
 import { ReplyWriter } from '../../src/resp/writer.js';
-import { seeded } from '../golden/chance.mjs';
+import { seeded } from '../golden/seeded.mjs';
 
 const TABLE = new CommandTable(GROUPS);
-/** Some moment: whole, and late enough for seconds in the past. */
+/** An arbitrary time on a whole second, late enough that tests can use timestamps in the past. */
 export const START_MS = 1_700_000_000_000;
 
-export class Commander implements KeyObserver {
+export class CommandRunner implements KeyObserver {
   readonly engine: Engine;
   readonly reply = new ReplyWriter();
   readonly session: Session;
@@ -33,12 +33,12 @@ export class Commander implements KeyObserver {
   readonly settings = { rdbcompression: true, sanitizeDumpPayload: 'no' as const };
   private readonly random = seeded(1);
 
-  constructor(databaseCount = 16, facts: Partial<NodeApi> = {}) {
+  constructor(databaseCount = 16, overrides: Partial<NodeApi> = {}) {
     this.engine = new Engine({ databaseCount, hashKey: [0x1234_5678, 0x0fed_cba9], random: this.random });
     this.engine.setClock(START_MS);
     this.engine.observer = this;
     const dumps = new Dumps(this.engine, this.settings);
-    const door = {
+    const api = {
       engine: this.engine,
       dumps,
       table: TABLE,
@@ -46,9 +46,9 @@ export class Commander implements KeyObserver {
       isReplica: false,
       log: () => {},
       server: stubOf<ServerApi>('the server', { saving: NO_FILE }),
-      ...facts,
+      ...overrides,
     };
-    this.session = sessionOn(stubOf<NodeApi>('the node', door));
+    this.session = sessionOn(stubOf<NodeApi>('the node', api));
   }
 
   get now(): number {
@@ -63,7 +63,7 @@ export class Commander implements KeyObserver {
     return this.engine.database(this.session.database);
   }
 
-  /** The reply as latin1 text. */
+  /** Runs a command and returns the reply as a latin1 string. */
   run(...args: readonly (string | Uint8Array)[]): string {
     return this.runBytes(args).toString('latin1');
   }
@@ -82,7 +82,7 @@ export class Commander implements KeyObserver {
     const { reply, session } = this;
     const command = TABLE.commands[(request.command = TABLE.find(request))];
     if (command === undefined) {
-      if (!this.standIn(request)) reply.error(`ERR unknown command '${request.text(0)}'`);
+      if (!this.runFallback(request)) reply.error(`ERR unknown command '${request.text(0)}'`);
       return;
     }
     const { arity } = command;
@@ -90,8 +90,8 @@ export class Commander implements KeyObserver {
     command.run(request, reply, this.db, session);
   }
 
-  /** Commands of other rooms that sequences need, in case the table does not have them. */
-  private standIn(request: Request): boolean {
+  /** Fallbacks for SELECT and FLUSHALL, in case the command table does not have them. */
+  private runFallback(request: Request): boolean {
     if (request.is(0, 'select')) {
       const index = Number(request.text(1));
       if (index >= this.engine.databaseCount) this.reply.error(ERRORS.DB_OUT_OF_RANGE);
@@ -123,10 +123,10 @@ function keyText(bytes: Uint8Array, offset: number, length: number): string {
   return Buffer.from(bytes.subarray(offset, offset + length)).toString('latin1');
 }
 
-/** FLUSHALL tells it. */
+/** FLUSHALL calls `flushed`. */
 const NO_FILE = stubOf<SavingApi>('the file', { flushed: () => {} });
 
-/** What is not among the parts fails at its first use, by name: no test runs on a guess. */
+/** Creates a stub that throws when a test reads a property that was not provided. */
 export function stubOf<T extends object>(name: string, parts: Partial<T>): T {
   return new Proxy(parts, {
     get(target, property) {

@@ -1,6 +1,6 @@
 /**
- * A file of version 6, as Redis 2.6 to 3.0 wrote it, and one of version 7 (3.2 to 4.0): each form of a value that 7.0
- * reads and no longer writes. Byte by byte, from the description of the format; record.mjs has redis-server read them.
+ * Builds RDB files of version 6 (Redis 2.6 to 3.0) and version 7 (3.2 to 4.0), with every encoding that Redis 7.0 reads
+ * but no longer writes. The bytes follow the format description, and record.mjs has redis-server load them.
  */
 import { little, ziplist } from './ziplist.mjs';
 
@@ -19,10 +19,10 @@ const string = (bytes) => Buffer.concat([length(Buffer.byteLength(bytes)), Buffe
 const strings = (...texts) => Buffer.concat(texts.map(string));
 const key = (type, name, ...value) => Buffer.concat([Buffer.of(type), string(name), ...value]);
 
-/** A run of "abcab": five letters as they are, then copies of what stands five back. 200 bytes of it. */
+/** 200 bytes of repeated "abcab" in LZF: five literals, then a back-reference at distance five. */
 const packedRepeated = Buffer.from([0xc3, 9, 0x40, 200, 4, ...Buffer.from('abcab'), 0xe0, 186, 4]);
 
-/** count, then (length, field), (length, bytes that are free, value, these bytes), 255. */
+/** Layout: count, then (length, field), (length, free byte count, value, free bytes), and finally 255. */
 function zipmap(...pairs) {
   const size = (text) => (text.length < 254 ? Buffer.of(text.length) : little(254, text.length));
   const parts = pairs.flatMap(([field, value, free]) => [
@@ -82,7 +82,7 @@ const OF_3_2 = [
   key(14, 'quicklist of one', length(1), string(ziplist(...INTEGERS))),
 ];
 
-/** No checksum was computed: eight zeros. */
+/** Eight zero bytes mean that no checksum was computed. */
 const file = (version, selected, parts) =>
   Buffer.concat([Buffer.from(`REDIS000${version}`), selected, ...parts, Buffer.of(255), Buffer.alloc(8)]);
 

@@ -1,10 +1,10 @@
 /**
- * A whole node without a machine: virtual time, files in memory, connections as objects. Nothing runs by itself.
+ * A complete node with virtual time, in-memory files and in-memory connections. It runs only when the test drives it.
  *
- *   const server = new LoneNode('maxmemory 10mb');     lines of redis.conf
+ *   const server = new TestNode('maxmemory 10mb');     lines of redis.conf
  *   const client = server.connect();
- *   client.run('PING')                                 → '+PONG\r\n'
- *   server.pass(1000)                                  a second passes, and what is due then runs
+ *   client.cmd('SET k v')                              → '+OK\r\n'
+ *   server.advance(1000)                               advances one second and runs the timers that are due
  *   server.log                                         → ['notice: …']
  */
 import type { ByteLink, Files, Host, LinkEvents, LogLevel, StreamAddress, Timer } from '../../src/base/host.js';
@@ -16,13 +16,13 @@ import { parseCommandLine } from '../../src/node/config/command-line.js';
 import { pagesWorld } from '../../src/node/config/env.js';
 import { Node } from '../../src/node/node.js';
 import { encodeRequest } from '../../src/resp/reply-reader.js';
-import { seeded } from '../golden/chance.mjs';
+import { seeded } from '../golden/seeded.mjs';
 import { LUA_MODULE } from '../scripting/lua-module.js';
 
 const START_MS = 1_700_000_000_000;
 const CONFIG_PATH = '/redis.conf';
 
-interface Due {
+interface PendingTimer {
   at: number;
   readonly everyMs: number | null;
   readonly run: () => void;
@@ -30,18 +30,18 @@ interface Due {
 
 export class TestHost implements Host {
   nowMs = 0;
-  /** Microseconds that each look at the clock takes, in a test that is about time. */
-  lookMicros = 0;
-  /** Whether that time has passed for timers, too. If not, a step ends at its time however often somebody looked. */
-  looksTakeTime = false;
-  /** By how much somebody has set the wall clock, or how long the machine has slept. */
-  wallErrorMs = 0;
+  /** Each read of the monotonic clock advances it by this many microseconds. Used to simulate slow work. */
+  clockReadMicros = 0;
+  /** Whether that extra time is kept. If false, `advance` ends exactly at its target time. */
+  keepsClockReadTime = false;
+  /** The offset of the wall clock. Simulates a clock adjustment or a suspended machine. */
+  wallOffsetMs = 0;
   heapIsShort = false;
   freeMemoryBytes = 4_000_000_000;
   readonly lines: string[] = [];
   readonly pages = new Map<string, Uint8Array>();
-  private readonly due = new Set<Due>();
-  private turn: (() => void)[] = [];
+  private readonly due = new Set<PendingTimer>();
+  private iterationCallbacks: (() => void)[] = [];
   readonly random = seeded(7);
   readonly luaModule = (): typeof LUA_MODULE => LUA_MODULE;
   readonly files: Files = new MemoryFiles(this.pages, (ms, run) => void this.after(ms, run));
@@ -65,15 +65,15 @@ export class TestHost implements Host {
   };
 
   monotonicMs(): number {
-    return (this.nowMs += this.lookMicros / 1000);
+    return (this.nowMs += this.clockReadMicros / 1000);
   }
 
   wallMs(): number {
-    return START_MS + Math.floor(this.nowMs + this.wallErrorMs);
+    return START_MS + Math.floor(this.nowMs + this.wallOffsetMs);
   }
 
   endOfIteration(run: () => void): void {
-    this.turn.push(run);
+    this.iterationCallbacks.push(run);
   }
 
   after(ms: number, run: () => void): Timer {
@@ -85,19 +85,19 @@ export class TestHost implements Host {
   }
 
   connect(_address: StreamAddress, _events: LinkEvents): ByteLink {
-    throw new Error('a lone node has no peers');
+    throw new Error('A TestNode has no peers. Use TestNetwork.');
   }
 
-  private schedule(due: Due): Timer {
+  private schedule(due: PendingTimer): Timer {
     this.due.add(due);
     return { cancel: () => void this.due.delete(due) };
   }
 
-  finishTurn(): void {
-    while (this.turn.length > 0) for (const run of this.turn.splice(0)) run();
+  finishIteration(): void {
+    while (this.iterationCallbacks.length > 0) for (const run of this.iterationCallbacks.splice(0)) run();
   }
 
-  pass(ms: number): void {
+  advance(ms: number): void {
     const end = this.nowMs + ms;
     for (;;) {
       const next = [...this.due].sort((a, b) => a.at - b.at)[0];
@@ -106,23 +106,23 @@ export class TestHost implements Host {
       if (next.everyMs === null) this.due.delete(next);
       else next.at += next.everyMs;
       next.run();
-      this.finishTurn();
+      this.finishIteration();
     }
-    this.nowMs = this.looksTakeTime ? Math.max(this.nowMs, end) : end;
+    this.nowMs = this.keepsClockReadTime ? Math.max(this.nowMs, end) : end;
   }
 }
 
-/** One client's end of a connection. */
+/** The client side of an in-memory connection. */
 export class TestConnection<C extends BaseClient = Client> implements Connection {
   readonly local = '127.0.0.1:6379';
   readonly kind = 'tcp';
   readonly descriptor: number;
   open = true;
   client: C | null = null;
-  /** Reads nothing: what is written waits. */
-  isDeaf = false;
-  private waiting: Buffer[] = [];
-  private heard: Buffer[] = [];
+  /** While true, the client does not read and the server's writes are queued. */
+  isReadPaused = false;
+  private queued: Buffer[] = [];
+  private received: Buffer[] = [];
 
   constructor(
     private readonly server: { readonly node: RespServer<C, unknown>; readonly host: TestHost },
@@ -133,26 +133,26 @@ export class TestConnection<C extends BaseClient = Client> implements Connection
   }
 
   write(bytes: Buffer): void {
-    if (this.open) (this.isDeaf ? this.waiting : this.heard).push(Buffer.from(bytes));
+    if (this.open) (this.isReadPaused ? this.queued : this.received).push(Buffer.from(bytes));
   }
 
   queuedBytes(): number {
-    return this.waiting.reduce((sum, bytes) => sum + bytes.length, 0);
+    return this.queued.reduce((sum, bytes) => sum + bytes.length, 0);
   }
 
   get unsentBytes(): number {
     return this.queuedBytes();
   }
 
-  /** Reads what was written first. */
+  /** Reads the oldest queued write. */
   readOne(): void {
-    this.heard.push(...this.waiting.splice(0, 1));
+    this.received.push(...this.queued.splice(0, 1));
   }
 
-  /** From now on it reads, and what waited has been sent. */
-  listenAgain(): void {
-    this.isDeaf = false;
-    this.heard.push(...this.waiting.splice(0));
+  /** Reads all queued writes and resumes reading. */
+  resumeReads(): void {
+    this.isReadPaused = false;
+    this.received.push(...this.queued.splice(0));
   }
 
   end(): void {
@@ -162,45 +162,45 @@ export class TestConnection<C extends BaseClient = Client> implements Connection
   close(): void {
     if (!this.open) return;
     this.open = false;
-    this.waiting = [];
+    this.queued = [];
     const { client } = this;
     if (client !== null) this.server.host.endOfIteration(() => this.server.node.gone(client));
   }
 
-  /** What has come since the last look, as latin1 text. */
+  /** Removes and returns the received output as a latin1 string. */
   take(): string {
-    return Buffer.concat(this.heard.splice(0)).toString('latin1');
+    return Buffer.concat(this.received.splice(0)).toString('latin1');
   }
 
   send(bytes: Buffer): void {
     const { node, host } = this.server;
-    if (!this.open || this.client === null) throw new Error('the connection is closed');
+    if (!this.open || this.client === null) throw new Error('The connection is closed');
     for (let at = 0; at < bytes.length; at += node.requestHandler.readBuffer.length)
       node.received(this.client, bytes.copy(node.requestHandler.readBuffer, 0, at));
-    host.finishTurn();
+    host.finishIteration();
   }
 
-  /** Says something; what is heard stays to be taken. */
-  tell(args: readonly (string | Uint8Array)[]): void {
+  /** Sends a command and leaves the reply for `take`. */
+  sendCommand(args: readonly (string | Uint8Array)[]): void {
     this.send(encodeRequest(args));
   }
 
   runBytes(args: readonly (string | Uint8Array)[]): Buffer {
-    this.tell(args);
-    return Buffer.concat(this.heard.splice(0));
+    this.sendCommand(args);
+    return Buffer.concat(this.received.splice(0));
   }
 
   run(...args: readonly (string | Uint8Array)[]): string {
     return this.runBytes(args).toString('latin1');
   }
 
-  /** Words parted by blanks. */
-  say(line: string): string {
+  /** Runs a command given as one space-separated string. */
+  cmd(line: string): string {
     return this.run(...line.split(' '));
   }
 }
 
-/** A node with these lines of redis.conf, which has not begun yet. */
+/** Creates a node from lines of redis.conf without starting it. */
 export function nodeOn(host: Host, conf: readonly string[]): Node {
   const file = Buffer.from(conf.join('\n'));
   const line = parseCommandLine(
@@ -211,7 +211,7 @@ export function nodeOn(host: Host, conf: readonly string[]): Node {
   return new Node(host, line.config);
 }
 
-export class LoneNode {
+export class TestNode {
   readonly host = new TestHost();
   readonly node: Node;
   private connections = 0;
@@ -225,8 +225,8 @@ export class LoneNode {
     return this.host.lines;
   }
 
-  pass(ms: number): void {
-    this.host.pass(ms);
+  advance(ms: number): void {
+    this.host.advance(ms);
   }
 
   connect(remote?: string): TestConnection {

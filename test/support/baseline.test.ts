@@ -16,7 +16,7 @@ import {
 } from '../conformance/ratchet.mjs';
 import { readInstances, readOutput } from '../conformance/unit.mjs';
 
-const SAID = `Starting test server at port 21079
+const SUITE_OUTPUT = `Starting test server at port 21079
 [ready]: 4242
 Testing unit/type/string
 [ok]: SET and GET an item (1 ms)
@@ -37,25 +37,25 @@ Expected '1' to be equal to '2'
 Expected '1' to be equal to '2'
 `;
 
-describe('what the harness prints', () => {
-  test('is counted once each', () => {
-    const heard = readOutput(SAID);
-    expect(heard.passed).toEqual(['SET and GET an item', 'a name (with 2 brackets)', 'SET and GET an item']);
-    expect(heard.failed.map(({ name }) => name)).toEqual(['GETEX EX option']);
-    expect(heard.failed[0]?.why).toContain("Expected '1'");
-    expect(heard.failed[0]?.why).not.toContain('WARNING');
-    expect([heard.skipped, heard.ignored]).toEqual([['BLPOP waits'], ['Not supported on external server']]);
-    expect(heard.ending).toBe('');
+describe('parsing the output of the official suite', () => {
+  test('counts each result once', () => {
+    const parsed = readOutput(SUITE_OUTPUT);
+    expect(parsed.passed).toEqual(['SET and GET an item', 'a name (with 2 brackets)', 'SET and GET an item']);
+    expect(parsed.failed.map(({ name }) => name)).toEqual(['GETEX EX option']);
+    expect(parsed.failed[0]?.why).toContain("Expected '1'");
+    expect(parsed.failed[0]?.why).not.toContain('WARNING');
+    expect([parsed.skipped, parsed.ignored]).toEqual([['BLPOP waits'], ['Not supported on external server']]);
+    expect(parsed.ending).toBe('');
   });
 
-  test('tells how a unit ended that did not come to its end', () => {
+  test('reports why a unit ended early', () => {
     expect(readOutput('[ok]: a (1 ms)\n[exception]: Executing test client: I/O error\n').ending).toContain('I/O error');
     expect(readOutput('[ok]: a (1 ms)\n').ending).toBe('ended without a word');
   });
 });
 
-test('the cluster suite prints its names with a clock, and what a check says within it', () => {
-  const heard = readInstances(
+test("the cluster suite's output is parsed despite timestamps and interleaved messages", () => {
+  const parsed = readInstances(
     '14:17:44> (init) Restart killed instances: redis/3 \u001b[0;32;49mOK\u001b[0m\n' +
       'killing stale instance 77\n' +
       '14:17:45> Cluster is up: OK\n' +
@@ -65,14 +65,14 @@ test('the cluster suite prints its names with a clock, and what a check says wit
       '14:17:52> Failover during load: ...WWOK\n' +
       '14:17:55> Waits: for ever\n',
   );
-  expect(heard.passed).toEqual([
+  expect(parsed.passed).toEqual([
     '(init) Restart killed instances',
     'Cluster is up',
     'Instance #5 is',
     'Failover during load',
   ]);
-  expect(heard.failed.map(({ name }) => name)).toEqual(['Slots are moved', 'Waits']);
-  expect(heard.failed[0]?.why).toContain('ERR no');
+  expect(parsed.failed.map(({ name }) => name)).toEqual(['Slots are moved', 'Waits']);
+  expect(parsed.failed[0]?.why).toContain('ERR no');
 });
 
 const reason = (name: string) => ({ unit: 'u', name, reason: 'why' });
@@ -164,22 +164,22 @@ describe('the checked-in lists', () => {
   });
 });
 
-describe('the files', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'sextet-ratchet-'));
-  afterAll(() => rmSync(folder, { recursive: true }));
-  const path = join(folder, 'list.txt');
+describe('list files', () => {
+  const dir = mkdtempSync(join(tmpdir(), 'sextet-ratchet-'));
+  afterAll(() => rmSync(dir, { recursive: true }));
+  const path = join(dir, 'list.txt');
 
-  test('a list reads as it was written', () => {
+  test('readList returns what writeList wrote', () => {
     const counts = new Map([
       ['u :: # of ×3 things', 1],
       ['u :: b', 2],
     ]);
     writeList(path, counts, ['head']);
     expect(readList(path)).toEqual(counts);
-    expect(readList(join(folder, 'none.txt'))).toEqual(new Map());
+    expect(readList(join(dir, 'none.txt'))).toEqual(new Map());
   });
 
-  test('a skip needs its reason', () => {
+  test('readReasons rejects an entry without a reason', () => {
     writeFileSync(path, '# head\n\n# waits\nu :: BLPOP\n');
     expect(readReasons(path)).toEqual([{ unit: 'u', name: 'BLPOP', reason: 'waits' }]);
     writeFileSync(path, '# waits\nu :: BLPOP\n\nu :: BRPOP\n');

@@ -1,8 +1,8 @@
 /**
- * The rules of the house as data: who may import whom, who is pure, how big things may grow, and who is exempt.
+ * The configuration of the lint rules: allowed imports, pure layers, size limits and exemptions.
  *
- * A new folder needs a row in LAYERS, a package a door in DOORS, a table of literals that outgrows its limit a line
- * in EXEMPT with its reason. An exemption that nothing needs any more fails the test as well.
+ * A new directory needs a row in LAYERS, and a new package needs one in PACKAGE_IMPORTERS. An exception needs a row in
+ * EXEMPT with its reason. An unused exemption fails the test.
  */
 
 export interface Layer {
@@ -34,16 +34,16 @@ export const LAYERS: ReadonlyMap<string, Layer> = new Map([
   ['acl',         layer(true,  false, 'base resp commands')],
   ['node',        layer(true,  false, ALL_BELOW_NODE)],
   ['sim',         layer(true,  false, `${ALL_BELOW_NODE} node`)],
-  ['lab',         layer(false, false, 'sim')], // of it, only sim/playback and sim/lessons
+  ['lab',         layer(false, false, 'sim')], // only sim/playback and sim/lessons
   ['server',      layer(false, false, `${ALL_BELOW_NODE} node`)],
   ['tools',       layer(false, false, `${ALL_BELOW_NODE} node sim server`)],
   ['embed',       layer(false, false, `${ALL_BELOW_NODE} node server tools`)],
   ['cli',         layer(false, false, 'base tools sim server embed')],
 ]);
 
-/** Folders that know less of a lower one than their layer may. */
-export const WINDOWS: readonly { readonly from: string; readonly sees: RegExp }[] = [
-  { from: 'src/lab/page/', sees: /^src\/(lab\/|sim\/lessons\/|sim\/playback\/(terms|link)\.js$)/ },
+/** Directories that may import only part of what their layer allows. */
+export const RESTRICTED_IMPORTS: readonly { readonly from: string; readonly mayImport: RegExp }[] = [
+  { from: 'src/lab/page/', mayImport: /^src\/(lab\/|sim\/lessons\/|sim\/playback\/(terms|link)\.js$)/ },
 ];
 
 /** The client connection layer, which must load without a node or a keyspace. */
@@ -52,20 +52,20 @@ export const CONNECTION_LAYER = {
   mustNotLoad: /^src\/(keyspace\/|node\/node$)/,
 };
 
-/** Each package has one door into the house, so that it can be exchanged in one file. */
-export const DOORS: ReadonlyMap<string, string> = new Map([
+/** The path that may import each package. Confining a package to one place keeps it replaceable. */
+export const PACKAGE_IMPORTERS: ReadonlyMap<string, string> = new Map([
   ['commander', 'src/cli/command-line.ts'],
   ['pino', 'src/server/logger.ts'],
-  ['denque', 'src/'], // a plain data structure: no door needed
+  ['denque', 'src/'], // a simple data structure, allowed everywhere
   ['vitest', 'src/embed/'], // an optional peer dependency, for `sextet/vitest`
   ['preact', 'src/lab/page/'],
   ['preact/hooks', 'src/lab/page/'],
 ]);
 
-/** What a pure folder may take of Node: types and a class without any effect. */
+/** The Node.js modules that a pure layer may import, because they have no side effects. */
 export const PURE_BUILTINS = ['node:buffer'];
 
-/** Names that reach the machine, the clock, chance or a later moment. */
+/** Globals that give access to the operating system, the clock, randomness or asynchronous execution. */
 export const IMPURE_GLOBALS: ReadonlySet<string> = new Set(
   (
     'process console performance crypto fetch require globalThis Promise ' +
@@ -73,7 +73,7 @@ export const IMPURE_GLOBALS: ReadonlySet<string> = new Set(
   ).split(' '),
 );
 
-/** Calls that differ from run to run, as `object.property`. */
+/** Nondeterministic calls, as `object.property`. */
 export const IMPURE_CALLS: ReadonlySet<string> = new Set(['Date.now', 'Math.random']);
 
 export const LIMITS = { functionLines: 70, lineWidth: 120 };
@@ -84,7 +84,7 @@ export interface Exemption {
   readonly reason: string;
 }
 
-/** One row of a table is one line, however wide: broken over lines it is no table any more. */
+/** Table rows are not wrapped, because wrapping would destroy the columns. */
 const ROWS = 'a row is one line';
 
 export const EXEMPT: readonly Exemption[] = [
@@ -92,9 +92,9 @@ export const EXEMPT: readonly Exemption[] = [
   {
     rule: 'shortFunctions',
     path: /^src\/commands\/[a-z-]+\/docs\.ts$/,
-    reason: 'one table of literals, made on demand',
+    reason: 'a table of literals that is built on demand',
   },
-  { rule: 'noTextEngines', path: /^src\/commands\/(row|docs-syntax)\.ts$/, reason: 'reads our own tables when loaded' },
+  { rule: 'noTextEngines', path: /^src\/commands\/(row|docs-syntax)\.ts$/, reason: 'parses static tables at load' },
   { rule: 'noTextEngines', path: /^src\/base\/text\.ts$/, reason: 'converts settings and log lines, never commands' },
   { rule: 'shortLines', path: /^src\/node\/config\/table\.ts$/, reason: ROWS },
   { rule: 'shortLines', path: /^test\/mutation\/(mutations|fault-rows)\.mjs$/, reason: ROWS },
