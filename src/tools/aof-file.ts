@@ -1,12 +1,13 @@
 /**
- * Append-only files, looked through part by part: one file, or all that a manifest names.
+ * Reads an append-only file in chunks, without executing its commands.
+ *
  *
  *   const file = new AofFile(path, offset, { command: (request, bytes) => …, annotation: (text, at) => … });
- *   while (file.step());                 a MiB at a time
- *   file.damage, file.soundUpTo          null, or what is wrong and where; where the sound part ends
- *   cutFile(path, file.soundUpTo)        the only thing that changes a file
+ *   while (file.step());                 reads 1 MiB per step
+ *   file.damage, file.validUpTo          the first error or null; the end of the valid prefix
+ *   truncateFile(path, file.validUpTo)   the only function that modifies a file
  *
- * No command is run. A listener that needs no more calls `stop`.
+ * Call `close` to stop before the end of the file.
  */
 import { closeSync, fstatSync, ftruncateSync, fsyncSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
 import { diagnoseFile } from '../node/persistence/file-kinds.js';
@@ -20,19 +21,19 @@ export { describeManifestError, type Manifest, type ManifestPart } from '../pers
 export type { Request } from '../resp/request.js';
 
 const PART_BYTES = 1 << 20;
-/** A manifest says so in its first line that is no comment; no other file does. */
+/** Only a manifest has this prefix on its first line that is not a comment. */
 const MANIFEST_WORD = 'file';
 const HEAD_BYTES = 64 * 1024;
 
 export interface AofListener {
-  /** A complete command, good until the listener returns, and how many bytes it takes in the file. */
+  /** Receives each complete command and its size in the file. `request` is valid only during the call. */
   command(request: Request, bytes: number): void;
   annotation(text: string, at: number): void;
 }
 
 export class AofFile {
   damage: AofError | null = null;
-  /** Size of the file when it was opened: what a server appends meanwhile is not read. */
+  /** The file size at open. Data that a server appends later is not read. */
   readonly bytes: number;
   private readonly file: number;
   private readonly reader: AofReader;
@@ -40,7 +41,7 @@ export class AofFile {
   private at: number;
   private isOver = false;
 
-  /** Begins at `offset`: behind an RDB preamble. */
+  /** Starts reading at `offset`, which skips an RDB preamble. */
   constructor(
     private readonly path: string,
     offset: number,
@@ -58,17 +59,17 @@ export class AofFile {
     return this.reader.isInMulti;
   }
 
-  /** End of the last record that is in no open transaction. */
+  /** The end offset of the last record outside an open transaction. */
   get soundUpTo(): number {
     return this.reader.okUpTo;
   }
 
-  /** Line number as redis-check-aof counts: from 1, annotations not counted. */
+  /** The line number as redis-check-aof counts it: 1-based, excluding annotations. */
   get lineNumber(): number {
     return this.reader.lineNumber;
   }
 
-  /** Looks at the next part; false when there is nothing more to look at. */
+  /** Reads the next chunk. Returns false at the end of the file or after an error. */
   step(): boolean {
     if (this.isOver) return false;
     const { reader, part } = this;
@@ -92,7 +93,6 @@ export class AofFile {
     }
   }
 
-  /** Closes the file when nothing more is to be read. */
   close(): void {
     if (!this.isOver) closeSync(this.file);
     this.isOver = true;
@@ -103,7 +103,7 @@ export function readManifest(path: string): ParsedManifest {
   return parseManifest(withFile(path, () => readFileSync(path)));
 }
 
-/** Tells the kind of a file by its first bytes; an empty file counts as commands. */
+/** Detects the file type from its first bytes. An empty file counts as an AOF. */
 export function kindOfFile(path: string): 'manifest' | 'rdb' | 'commands' {
   const head = headOf(path);
   if (isRdb(head)) return 'rdb';
@@ -111,7 +111,7 @@ export function kindOfFile(path: string): 'manifest' | 'rdb' | 'commands' {
   return lines.find((line) => !line.startsWith('#'))?.startsWith(MANIFEST_WORD) ? 'manifest' : 'commands';
 }
 
-/** A sentence about a file that is no log of commands; null if its kind is unknown. */
+/** Describes what a file is if it is not an AOF. Returns null if the type is not recognised. */
 export function otherKindOf(path: string): string | null {
   return diagnoseFile(path, headOf(path), 'log');
 }
@@ -120,7 +120,7 @@ export function sizeOf(path: string): number {
   return withFile(path, () => statSync(path).size);
 }
 
-/** Leaves the first `bytes` of a file, durably. */
+/** Truncates a file to `bytes` and fsyncs it. */
 export function cutFile(path: string, bytes: number): void {
   withFile(path, () => {
     const file = openSync(path, 'r+');

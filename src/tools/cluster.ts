@@ -1,9 +1,10 @@
 /**
- * A cluster of processes on this machine, from its folder.
+ * Starts a local cluster of server processes from its data directory.
  *
- *    folder ─▶ ports ─▶ processes ─▶ connections ─▶ formCluster() ─▶ RunningCluster
  *
- * A process that did not start it looks at it through `running/sightings.ts`.
+ *    directory ─▶ ports ─▶ processes ─▶ connections ─▶ formCluster() ─▶ RunningCluster
+ *
+ * Other processes find a running cluster through `running/discovery.ts`.
  */
 import type { Login } from './connection.js';
 import type { ClusterFolder, Description, Member } from './folder.js';
@@ -21,12 +22,12 @@ import type { Topology } from './topology.js';
 import { counted, UserError } from './trouble.js';
 
 export interface Wishes {
-  /** Number of nodes; null: as the folder says, or six with one replica each. */
+  /** The number of nodes. If null, the number in cluster.json is used, or six for a new cluster. */
   readonly nodes: number | null;
   readonly replicas: number | null;
   readonly port: number | null;
   readonly settings: readonly Setting[];
-  /** True for TLS, with certificates that are made in the folder. */
+  /** Enables TLS, with certificates generated in the data directory. */
   readonly tls?: boolean;
   readonly server: ServerCommand;
 }
@@ -34,15 +35,15 @@ export interface Wishes {
 export interface RunningCluster {
   readonly folder: ClusterFolder;
   readonly description: Description;
-  /** The running processes: one that was brought back has taken the place of the one that ended. */
+  /** The latest process of each node. A restarted process replaces the one that exited. */
   readonly processes: readonly NodeProcess[];
   readonly topology: Topology;
   readonly login: Login;
-  /** False when the nodes came back from an earlier run. */
+  /** False if the cluster was restarted from an existing data directory. */
   readonly isNew: boolean;
-  /** Starts the nodes again that have ended. */
+  /** Restarts the nodes that have exited. */
   bringBack(progress: Progress): Promise<readonly NodeProcess[]>;
-  /** Stops all. Names the nodes that had to be ended by force. */
+  /** Stops all nodes. Returns the names of those that had to be killed. */
   stop(): Promise<string[]>;
   /** Leaves the nodes running when this process ends. */
   detach(): void;
@@ -51,8 +52,8 @@ export interface RunningCluster {
 export const DEFAULT_SHAPE: Shape = { nodes: 6, replicas: 1 };
 
 /**
- * Starts what the folder describes, or a new cluster in it. None of its nodes may be running, and no other launcher
- * about to start it. If the start fails, no node is left running.
+ * Starts the cluster stored in the data directory, or creates a new one there. The caller must ensure that none of its
+ * nodes is running and that no other launcher is starting it. If the start fails, all nodes are stopped.
  */
 export async function bringUp(
   folder: ClusterFolder,
@@ -72,8 +73,8 @@ export async function bringUp(
 }
 
 /**
- * Retries with other ports: one that was free may be given to an outgoing connection before the node listens, or be
- * taken at another address.
+ * How often to retry with other ports. A free port can be assigned to an outgoing connection before the node binds it,
+ * or be in use on another address.
  */
 const RETRIES = 4;
 
@@ -118,7 +119,7 @@ async function tryToBringUp(
   }
 }
 
-/** Null also if the folder has been removed meanwhile. */
+/** Returns null if the data directory has been removed. */
 function loginOf(folder: ClusterFolder): Login | null {
   const description = folder.describe();
   return description && folder.loginOf(description);
@@ -160,7 +161,7 @@ function noteRunning(folder: ClusterFolder, crew: Crew, detached: boolean): void
   folder.noteRunning({ launcher: process.pid, detached, pids: { ...folder.running()?.pids, ...crew.pids() } });
 }
 
-/** Starts again the nodes that are missing beside those that run without a launcher, and leaves them so as well. */
+/** Restarts the missing nodes of a detached cluster and detaches them too. */
 export async function completeDetached(
   folder: ClusterFolder,
   description: Description,
@@ -189,9 +190,9 @@ async function startBeside(
   for (const { name, port } of missing) {
     const [taken] = await takenOf([port], portIsFree);
     if (taken === undefined) continue;
-    throw new UserError(`${name} cannot come back, because port ${taken} is taken by ${await whoHolds(taken)}`);
+    throw new UserError(`Cannot restart ${name}: port ${taken} is in use by ${await whoHolds(taken)}`);
   }
-  folder.prepare(description, []); // its folder may be what is missing
+  folder.prepare(description, []); // recreates deleted node directories
   progress.step(`starting ${missing.map(({ name }) => name).join(', ')}`);
   const processes = crew.start(missing);
   const others = description.members.filter((member) => !missing.includes(member));
@@ -201,7 +202,7 @@ async function startBeside(
 
 function rejectedBy(signal: AbortSignal): Promise<never> {
   return new Promise((_, reject) => {
-    const stop = () => reject(new UserError('stopped on request'));
+    const stop = () => reject(new UserError('Startup was interrupted'));
     if (signal.aborted) stop();
     signal.addEventListener('abort', stop, { once: true });
   });
@@ -212,14 +213,14 @@ function shapeOf(earlier: Description | null, wishes: Wishes, folder: ClusterFol
   const replicas = wishes.replicas ?? earlier?.replicas ?? DEFAULT_SHAPE.replicas;
   if (earlier && (nodes !== earlier.members.length || replicas !== earlier.replicas)) {
     throw new UserError(
-      `${folder.shown} holds a cluster of ${counted(earlier.members.length, 'node', 'nodes')} with ${counted(earlier.replicas, 'replica', 'replicas')} of each primary: leave --nodes and --replicas away, or give another --dir`,
+      `${folder.shown} contains a cluster of ${counted(earlier.members.length, 'node', 'nodes')} with ${counted(earlier.replicas, 'replica', 'replicas')} per primary. Omit --nodes and --replicas, or use another --dir`,
     );
   }
-  primaryCountOf({ nodes, replicas }); // refuses what cannot be
+  primaryCountOf({ nodes, replicas }); // throws if the shape is invalid
   return { nodes, replicas };
 }
 
-/** Chooses the ports, those of the last time if they are free, and claims them. */
+/** Chooses and reserves the ports, preferring those of the previous run. */
 async function settlePorts(
   earlier: Description | null,
   shape: Shape,
@@ -231,15 +232,15 @@ async function settlePorts(
   if (earlier && wanted === null && (await take(before)).length === 0) return earlier;
   const from = wanted ?? before[0] ?? DEFAULT_PORT;
   const { ports, taken } = await choosePorts(from, shape.nodes, take);
-  for (const port of taken.slice(0, 3)) progress.note(`Port ${port} is taken by ${await whoHolds(port)}.`);
-  if (taken.length > 3) progress.note(`So are ${taken.length - 3} more.`);
+  for (const port of taken.slice(0, 3)) progress.note(`Port ${port} is in use by ${await whoHolds(port)}.`);
+  if (taken.length > 3) progress.note(`Other ports in use: ${taken.length - 3}.`);
   if (taken.length > 0)
-    progress.note(`Taking ${ports[0]}-${ports.at(-1)} instead of ${from}-${portsFrom(from, shape.nodes).at(-1)}.`);
+    progress.note(`Using ports ${ports[0]}-${ports.at(-1)} instead of ${from}-${portsFrom(from, shape.nodes).at(-1)}.`);
   const members = ports.map((port, i) => ({ name: earlier?.members[i]?.name ?? `node-${i + 1}`, port }));
   return { replicas: shape.replicas, members };
 }
 
-/** `processes` have just been started, `others` run already. */
+/** Connects to all nodes and forms the cluster. `processes` were just started; `others` were already running. */
 async function formed(
   folder: ClusterFolder,
   description: Description,
@@ -261,10 +262,10 @@ async function formed(
   }
 }
 
-/** Rejects when one of the processes ends: there is no need to wait for a cluster that cannot form. */
+/** Rejects as soon as a process exits, because the cluster can then no longer form. */
 async function firstDeath(processes: readonly NodeProcess[]): Promise<never> {
   const dead = await Promise.race(processes.map(async (node) => node.ended.then(() => node)));
   throw new UserError(
-    `${dead.member.name} on port ${dead.member.port} ended. Its last lines:\n${dead.lastWords(LAST_WORDS)}`,
+    `${dead.member.name} on port ${dead.member.port} exited. Last log lines:\n${dead.lastWords(LAST_WORDS)}`,
   );
 }

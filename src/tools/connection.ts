@@ -1,8 +1,8 @@
 /**
- * A client's connection to one node: requests out, replies in the order of the requests. With TLS where it is told so.
+ * A minimal pipelining client for one node, with optional TLS.
  *
- * `ask` returns an error reply as a value; `text` and `order` throw it: they are for commands that a healthy node does
- * not refuse. A lost connection rejects everything that waits.
+ * `ask` returns error replies as values. `text` and `call` throw them, and are meant for commands that succeed on a
+ * healthy node. Losing the connection rejects all pending requests.
  */
 import { connect, type Socket } from 'node:net';
 import { encodeRequest, type Reply, ReplyError, ReplyReader } from '../resp/reply-reader.js';
@@ -10,7 +10,7 @@ import { certificateEndOf, openSecurely, type Tls, TlsObstacle } from './tls/sec
 import { UserError } from './trouble.js';
 import { pause } from './wait.js';
 
-/** A replica loads what its primary sent: mostly a matter of milliseconds. */
+/** The retry interval after -LOADING. A replica usually loads its primary's snapshot within milliseconds. */
 const LOADING_LOOK_MS = 20;
 
 export interface ClientAddress {
@@ -18,7 +18,7 @@ export interface ClientAddress {
   readonly port: number;
 }
 
-/** Login that nodes want of a client. */
+/** The password and TLS settings needed to connect to a node. */
 export interface Login {
   readonly password: string | null;
   readonly tls: Tls | null;
@@ -32,25 +32,25 @@ interface Waiting {
 type Argument = string | number | Uint8Array;
 
 export class Connection {
-  /** Moment at which the server's certificate ends; null without TLS. */
+  /** The expiry time of the server's certificate, or null without TLS. */
   readonly certificateEndsAt: number | null;
   private readonly waiting: Waiting[] = [];
   private lost: Error | null = null;
-  /** Called with what answers no command: the lines of MONITOR. */
+  /** Receives messages that are not replies to a command, such as MONITOR output. */
   onMessage: (message: Reply) => void = () => {};
-  /** Called with all that comes, before it is an answer. */
+  /** Receives the raw bytes before they are parsed. */
   onBytes: (bytes: Buffer) => void = () => {};
 
   private constructor(
     readonly address: ClientAddress,
     private readonly socket: Socket,
-    /** Says what it means if the other end closes before it has answered anything. */
+    /** The error to report if the peer closes the connection before its first reply. */
     private silence: TlsObstacle | null,
   ) {
     this.certificateEndsAt = certificateEndOf(socket);
     const reader = new ReplyReader({
       onReply: (reply) => this.heard(reply),
-      onProtocolError: (reason) => this.lose(`does not speak Redis' protocol (${reason})`),
+      onProtocolError: (reason) => this.lose(`the reply is not valid RESP (${reason})`),
     });
     socket.setNoDelay(true);
     socket.on('data', (bytes) => {
@@ -61,18 +61,18 @@ export class Connection {
     socket.on('close', () => this.lose('the connection was closed', this.silence));
   }
 
-  /**
-   * Connects without a login. Rejects when nothing listens there, and with a `TlsObstacle` when no TLS connection can
-   * be made.
-   */
+  /** Connects without authenticating. Rejects if the connection fails, with a `TlsError` if TLS is the cause. */
   static async reach(address: ClientAddress, tls: Tls | null): Promise<Connection> {
     if (tls === null) return new Connection(address, await connected(address), null);
-    // A server of Node looks at a certificate when the handshake is over, and has no way to say what is wrong with it.
-    const silence = new TlsObstacle('refuses the certificate', `${address.host}:${address.port} closed without a word`);
+    // A Node.js server verifies the client certificate after the handshake and closes without sending an alert.
+    const silence = new TlsObstacle(
+      'refuses the certificate',
+      `${address.host}:${address.port} closed the connection without a reply`,
+    );
     return new Connection(address, await openSecurely(address, tls), tls.hasCertificate ? silence : null);
   }
 
-  /** Connects and logs in. Rejects when nothing listens there, and when the password is not the right one. */
+  /** Connects and authenticates. Rejects if the connection fails or the password is wrong. */
   static async open(address: ClientAddress, login: Login | null): Promise<Connection> {
     const connection = await Connection.reach(address, login?.tls ?? null);
     if (login === null || login.password === null) return connection;
@@ -96,7 +96,7 @@ export class Connection {
     else first.resolve(reply);
   }
 
-  /** Lets this program end while it is open. */
+  /** Lets the process exit while the connection is open. */
   unref(): void {
     this.socket.unref();
   }
@@ -109,14 +109,14 @@ export class Connection {
     });
   }
 
-  /** Sends a command whose answer is text. */
+  /** Sends a command and returns its string reply. */
   async text(...args: Argument[]): Promise<string> {
     const reply = await this.order(...args);
-    if (!Buffer.isBuffer(reply)) throw new UserError(`${this.place} answered ${args.join(' ')} with something else`);
+    if (!Buffer.isBuffer(reply)) throw new UserError(`${this.place} sent a non-string reply to ${args.join(' ')}`);
     return reply.toString();
   }
 
-  /** Sends a command that is only refused while the node loads its data, and repeats it until then. */
+  /** Sends a command and retries while the node replies -LOADING. Throws on any other error reply. */
   async order(...args: Argument[]): Promise<Reply> {
     let reply = await this.ask(...args);
     while (reply instanceof ReplyError && reply.text.startsWith('LOADING ')) {
@@ -124,7 +124,7 @@ export class Connection {
       reply = await this.ask(...args);
     }
     if (!(reply instanceof ReplyError)) return reply;
-    const what = args[0] === 'AUTH' ? 'AUTH' : args.join(' '); // a password is not for the screen
+    const what = args[0] === 'AUTH' ? 'AUTH' : args.join(' '); // never print the password
     throw new UserError(`${this.place} refused ${what}: ${withoutArguments(reply)}`);
   }
 
@@ -145,7 +145,7 @@ export class Connection {
 }
 
 /**
- * Cuts the arguments off an error: a server that does not know AUTH (`rename-command`) repeats them, the password too.
+ * Strips the echoed arguments from an error. If AUTH was renamed, the "unknown command" error contains the password.
  */
 export function withoutArguments({ text }: ReplyError): string {
   return text.replace(/, with args beginning with: .*/s, '');

@@ -1,13 +1,14 @@
 /**
- * The folder of a cluster: what makes a second start bring back the same nodes.
+ * The data directory of `sextet up`. It lets a later start restore the same nodes.
+ *
  *
  *    sextet-data/
- *      cluster.json     the shape: names, ports, replicas. Stays.
- *      running.json     pids, while it runs
- *      node-1/          redis.conf, node.log, nodes.conf and what the server itself keeps
+ *      cluster.json     node names, ports and replica count
+ *      running.json     pids; exists only while the cluster runs
+ *      node-1/          redis.conf, node.log, nodes.conf and the server's data files
  *
- * Nothing in it holds a path, so the folder can be moved while the cluster is down. A node's folder does not carry its
- * port in its name: the ports change when they are taken, the node stays.
+ * It contains no absolute paths, so it can be moved while the cluster is stopped. Node directories are not named after
+ * ports, because a node gets a new port when its old one is in use.
  */
 import {
   existsSync,
@@ -50,9 +51,9 @@ export interface Description {
 
 /** Content of running.json. */
 export interface Running {
-  /** The process that stays in front, or the one that started the nodes and has gone. */
+  /** The pid of the `sextet up` process that started the nodes. It may have exited. */
   readonly launcher: number;
-  /** True if the nodes were to run on without the launcher; earlier releases did not say so. */
+  /** True if the nodes are meant to outlive the launcher. Earlier releases did not write this field. */
   readonly detached?: boolean;
   readonly pids: Readonly<Record<string, number>>;
 }
@@ -64,7 +65,7 @@ export class ClusterFolder {
     this.path = resolve(path);
   }
 
-  /** The path as a person would type it from the current folder. */
+  /** The path for messages: relative if it is inside the working directory, otherwise absolute. */
   get shown(): string {
     const fromHere = relative(process.cwd(), this.path);
     return fromHere === '' ? '.' : fromHere.startsWith('..') ? this.path : fromHere;
@@ -91,13 +92,13 @@ export class ClusterFolder {
     if (found === null) return null;
     if (isDescription(found)) return found;
     throw new UserError(
-      `${join(this.shown, 'cluster.json')} is damaged: remove ${this.shown} to start anew, or give another --dir`,
+      `${join(this.shown, 'cluster.json')} is corrupt. Remove ${this.shown} to start over, or use another --dir`,
     );
   }
 
   /**
-   * Makes what is missing, puts ports and settings in place, and leaves alone all else that is there. Returns how to
-   * take it back, for when the nodes do not even start: a mistyped setting must not stay.
+   * Creates missing files and writes the ports and settings, preserving everything else. Returns an undo function, so
+   * that a mistyped setting that prevents startup is not kept.
    */
   prepare(description: Description, settings: readonly Setting[]): () => void {
     const undo = description.members.map((member) => this.prepareMember(member, settings));
@@ -117,14 +118,14 @@ export class ClusterFolder {
     return isNew ? () => rmSync(this.folderOf(member), { recursive: true, force: true }) : restoreConf;
   }
 
-  /** CONFIG REWRITE notes where the node runs, which is another place when the folder has been moved or copied. */
+  /** Removes a `dir` that CONFIG REWRITE recorded before the data directory was moved or copied. */
   private withoutOldPlace(conf: string, member: Member): string {
     const place = valueIn(conf, 'dir');
     const isOld = place !== null && basename(place) === member.name && resolve(place) !== this.folderOf(member);
     return isOld ? without(conf, 'dir') : conf;
   }
 
-  /** The way into the members: their password, and with TLS a certificate of the same authority as theirs. */
+  /** Reads the password and TLS files needed to connect to the nodes from the first node's configuration. */
   loginOf(description: Description): Login {
     const [first] = description.members;
     if (!first || !existsSync(this.confOf(first))) return { password: null, tls: null };
@@ -137,7 +138,7 @@ export class ClusterFolder {
     return { password, tls: tlsOf({ ...papers, insecure: false }) };
   }
 
-  /** Id of the node, which its server wrote down; null before its first start. */
+  /** Reads the node id from nodes.conf. Returns null before the node's first start. */
   nodeIdOf(member: Member): string | null {
     const conf = join(this.folderOf(member), 'nodes.conf');
     if (!existsSync(conf)) return null;
@@ -152,14 +153,14 @@ export class ClusterFolder {
     return isRunning(found) ? found : null;
   }
 
-  /** Makes the folder and those above it. */
+  /** Creates the directory and its parents. */
   make(): void {
     try {
       makeDirectory(this.path);
     } catch (error) {
       const isForbidden = ['EACCES', 'EPERM', 'EROFS'].some((code) => isCode(error, code));
-      const other = isForbidden ? '; --dir names another one' : '';
-      throw new UserError(`${this.shown} cannot be the folder of a cluster: ${asFileError(error).message}${other}`);
+      const other = isForbidden ? '. Use --dir to choose another' : '';
+      throw new UserError(`Cannot use ${this.shown} as the data directory: ${asFileError(error).message}${other}`);
     }
   }
 
@@ -167,7 +168,7 @@ export class ClusterFolder {
     replaceFile(join(this.path, 'running.json'), `${JSON.stringify(running, null, 2)}\n`);
   }
 
-  /** Removes running.json, and the folder if that leaves it empty. */
+  /** Removes running.json, and the directory too if it is then empty. */
   forgetRunning(): void {
     rmSync(join(this.path, 'running.json'), { force: true });
     if (existsSync(this.path) && readdirSync(this.path).length === 0) rmdirSync(this.path);
@@ -185,8 +186,8 @@ export class ClusterFolder {
 }
 
 /**
- * Makes a folder and those above it. Node's own `recursive` never ends where the system says that an existing one is
- * missing.
+ * Creates a directory and its parents. Node's `recursive` option loops forever if mkdir returns ENOENT although the
+ * parent exists.
  */
 function makeDirectory(path: string): void {
   if (isFolder(path)) return;
@@ -194,7 +195,7 @@ function makeDirectory(path: string): void {
   try {
     mkdirSync(path);
   } catch (error) {
-    if (!isFolder(path)) throw error; // else another process was quicker
+    if (!isFolder(path)) throw error; // another process may have created it
   }
 }
 
@@ -225,7 +226,7 @@ export function isCode(error: unknown, code: string): boolean {
   return error instanceof Error && 'code' in error && error.code === code;
 }
 
-/** Changes a file, and returns a function that puts the old content back. */
+/** Replaces a file's content and returns an undo function. */
 function changeFile(path: string, text: string): () => void {
   const before = existsSync(path) ? readFileSync(path, 'utf8') : null;
   replaceFile(path, text);
@@ -233,6 +234,6 @@ function changeFile(path: string, text: string): () => void {
 }
 
 function replaceFile(path: string, text: string): void {
-  writeFileSync(`${path}.new`, text, { mode: 0o600 }); // a password may be in it
+  writeFileSync(`${path}.new`, text, { mode: 0o600 }); // may contain a password
   renameSync(`${path}.new`, path);
 }

@@ -1,10 +1,9 @@
 /**
- * Nodes as processes: started in their folders, told to stop, and their end noticed.
+ * Starts, monitors and stops node processes.
  *
- * A process writes to the node's log file by itself, so it lives on when its launcher ends; and it is a process group
- * of its own, so a Ctrl-C in the terminal reaches only the launcher, which then stops the nodes in order. A node that
- * is not detached ends with its launcher: its standard input is a line to it, on which nothing is said, and which the
- * system cuts even if the launcher is killed.
+ * Each node writes directly to its log file, so it can outlive the launcher. It has its own process group, so Ctrl-C
+ * reaches only the launcher, which then shuts the nodes down cleanly. A node that is not detached exits with the
+ * launcher: its stdin is a pipe from the launcher, which the OS closes even if the launcher is killed.
  */
 import { spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync, readFileSync, realpathSync, statSync } from 'node:fs';
@@ -18,13 +17,12 @@ import { LOCALHOST } from './ports.js';
 import { UserError } from './trouble.js';
 import { until, within } from './wait.js';
 
-/** The command that starts a server: a program and the arguments in front of the path of redis.conf. */
+/** The command that starts a server. The path of redis.conf is appended to `args`. */
 export interface ServerCommand {
   readonly program: string;
   readonly args: readonly string[];
 }
 
-/** How a process ended. */
 export interface Ending {
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
@@ -32,7 +30,7 @@ export interface Ending {
 
 export interface NodeProcess {
   readonly member: Member;
-  /** The folder that the process runs in. */
+  /** The working directory of the process. */
   readonly home: string;
   /** The path of its log file. */
   readonly log: string;
@@ -40,29 +38,29 @@ export interface NodeProcess {
   readonly ended: Promise<Ending>;
   /** Null while the process runs. */
   ending(): Ending | null;
-  /** The last lines it wrote since it was started. */
+  /** Returns the last lines that this process logged. */
   lastWords(lines: number): string;
-  /** Lets the node run on when the process of this program ends. */
+  /** Lets the node keep running after this process exits. */
   detach(): void;
-  /** Lets this program end while the node runs. The node then ends at once, and its folder goes with it. */
+  /** Lets this process exit while the node runs. The node then exits immediately and deletes its directory. */
   lend(): void;
 }
 
-/** A node reads its configuration and listens; a machine that is short of everything takes seconds for that. */
+/** Startup can take seconds on an overloaded machine. */
 const START_PATIENCE = { everyMs: 10, atMostMs: 20_000 };
-/** Enough for the block that a configuration error prints. */
+/** Enough lines to show a complete configuration error. */
 export const LAST_WORDS = 10;
-/** A node saves what it has to save before it goes. */
+/** Leaves a node time to save before it is killed. */
 const STOP_PATIENCE_MS = 10_000;
 
 /**
- * glibc gives each thread a heap of its own: 2.3 MB a node (61.8 to 59.5 MB), which are of no use here. And what it
- * once took for a buffer it keeps, unless the buffer has a mapping of its own: after a hundred clients that did not
- * read 580 MB a node stayed at 629 MB; with a fixed limit from which on there are mappings it is at 59 MB.
+ * Tunes glibc's malloc. Per-thread arenas cost 2.3 MB per node (61.8 instead of 59.5 MB) and have no benefit here.
+ * Freed buffers are returned to the OS only if they were mmapped: after 100 clients left 580 MB unread, a node stayed
+ * at 629 MB, compared with 59 MB with a fixed mmap threshold.
  */
 const FRUGAL = { MALLOC_ARENA_MAX: '1', MALLOC_MMAP_THRESHOLD_: '131072' };
 
-/** Our own server, or the program that SEXTET_SERVER_BIN names, which must take what redis-server takes. */
+/** Returns the command for sextet-server, or for SEXTET_SERVER_BIN, which must accept redis-server's arguments. */
 export function serverCommand(root: string, environment: NodeJS.ProcessEnv): ServerCommand {
   const other = environment.SEXTET_SERVER_BIN;
   if (other) return { program: other, args: [] };
@@ -82,13 +80,13 @@ export function startNode(folder: ClusterFolder, member: Member, command: Server
     windowsHide: true,
   });
   closeSync(output);
-  child.stdin?.on('error', () => {}); // it has ended: `exit` tells
+  child.stdin?.on('error', () => {}); // reported by `exit`
   let ending: Ending | null = null;
   const ended = new Promise<Ending>((resolve, reject) => {
     child.once('error', (error) => reject(new UserError(`Cannot start ${command.program}: ${error.message}`)));
     child.once('exit', (code, signal) => resolve((ending = { code, signal })));
   });
-  ended.catch(() => {}); // the part that waits for the start is told
+  ended.catch(() => {}); // `whenReady` reports the error
   return {
     member,
     home,
@@ -109,7 +107,7 @@ export function startNode(folder: ClusterFolder, member: Member, command: Server
   };
 }
 
-/** Error for a node that ended before it listened: most often its configuration is not what the server takes. */
+/** A node exited before it started listening, usually because of an invalid configuration. */
 export class NeverStarted extends UserError {}
 
 export class PortWasTaken extends NeverStarted {
@@ -121,7 +119,7 @@ export class PortWasTaken extends NeverStarted {
   }
 }
 
-/** Waits until the node listens, and connects to it. Rejects with its last words if it ends instead. */
+/** Waits until the node is ready and connects to it. Rejects with its last log lines if it exits or times out. */
 export async function whenReady(node: NodeProcess, login: Login | null): Promise<Connection> {
   const { port, name } = node.member;
   const connection = await until(async () => {
@@ -129,21 +127,21 @@ export async function whenReady(node: NodeProcess, login: Login | null): Promise
     return openIfListening(node, login);
   }, START_PATIENCE);
   if (connection instanceof Connection) return connection;
-  const lastWords = `Its last lines:\n${node.lastWords(LAST_WORDS)}`;
-  if (connection === null) throw new UserError(`${name} on port ${port} does not answer. ${lastWords}`);
-  const text = `${name} on port ${port} ended at once (${describeEnding(node.ending())}). ${lastWords}`;
+  const lastWords = `Last log lines:\n${node.lastWords(LAST_WORDS)}`;
+  if (connection === null) throw new UserError(`${name} on port ${port} is not responding. ${lastWords}`);
+  const text = `${name} on port ${port} exited during startup (${describeEnding(node.ending())}). ${lastWords}`;
   throw lastWords.includes('Address already in use') ? new PortWasTaken(text, port) : new NeverStarted(text);
 }
 
 /**
- * Connects to the node once it serves. Another server that answers at its port gets no orders, though it may refuse the
- * password: the node is about to find its port taken, and to end.
+ * Connects to the node if it is ready. If another server has the port, it is left alone even if it rejects the
+ * password: the node will fail to bind and exit.
  */
 async function openIfListening({ ended, member, home }: NodeProcess, login: Login | null): Promise<Connection | null> {
   try {
     const connection = await Connection.open({ host: LOCALHOST, port: member.port }, login);
     const [reply, server] = await Promise.all([connection.ask('PING'), connection.ask('INFO', 'server')]);
-    const isReady = Buffer.isBuffer(reply); // else -LOADING: it reads its data
+    const isReady = Buffer.isBuffer(reply); // otherwise -LOADING
     if (isReady && runsFrom(home, fieldOf(String(server), 'config_file'))) return connection;
     connection.close();
     return null;
@@ -162,13 +160,13 @@ export function describeEnding(ending: Ending | null): string {
   return ending?.signal ? `signal ${ending.signal}` : `exit code ${ending?.code}`;
 }
 
-/** A running node as a process sees it that did not start it. */
+/** Identifies a running node, which another process may have started. */
 export interface StopTarget {
   readonly port: number;
   readonly pid: number;
 }
 
-/** Asks a node to shut down, waits, and ends it by force if it does not. True if it ended by itself. */
+/** Asks a node to shut down and kills it after a timeout. Returns false if it had to be killed. */
 export async function stopNode(target: StopTarget, login: Login | null): Promise<boolean> {
   if (!isAlive(target.pid)) return true;
   await askToStop(target, login);
@@ -179,21 +177,21 @@ export async function stopNode(target: StopTarget, login: Login | null): Promise
   return false;
 }
 
-/** Sends SIGTERM, but SHUTDOWN on Windows, where SIGTERM ends a process at once. */
+/** Sends SIGTERM. On Windows, where SIGTERM kills a process immediately, sends SHUTDOWN instead. */
 async function askToStop(target: StopTarget, login: Login | null): Promise<void> {
   if (process.platform !== 'win32') return sendSignal(target.pid, 'SIGTERM');
   const connection = await Connection.open({ host: LOCALHOST, port: target.port }, login).catch(() => null);
   if (connection) await shutDown(connection);
 }
 
-/** Sends SHUTDOWN. The node closes the connection instead of an answer. */
+/** Sends SHUTDOWN. On success the node closes the connection without a reply. */
 export async function shutDown(connection: Connection): Promise<void> {
   const closing = connection.ask('SHUTDOWN').catch(() => null);
   await within(STOP_PATIENCE_MS, closing);
   connection.close();
 }
 
-/** Sends a signal to a process that may have ended a moment ago. */
+/** Sends a signal, ignoring a process that has already exited. */
 export function sendSignal(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
@@ -212,10 +210,7 @@ export function isAlive(pid: number): boolean {
   }
 }
 
-/**
- * True if the process has ended, but its parent has not asked for its exit code: in a container the first process often
- * does not.
- */
+/** True if the process has exited but has not been reaped. In a container, pid 1 often does not reap orphans. */
 function isUnburied(pid: number): boolean {
   if (process.platform !== 'linux') return false;
   const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');

@@ -1,15 +1,16 @@
 /**
- * Makes a cluster out of nodes that listen: asks what they are, does what is left (`remaining.ts`), and waits until
- * all of them say the same.
+ * Forms a cluster from running nodes: reads their state, runs the remaining setup steps (`remaining.ts`) and waits
+ * until their views converge.
  *
- *    epochs, slots ──▶ introductions, each to each ──▶ replicas follow ──▶ nodes that were not heard repeat it
  *
- * Each to each, because a chain of introductions waits for gossip at every link. Again, because a handshake carries a
- * name and no slots, and a new role is told with the next pings only, one node a second: an introduction to a node that
- * knows the other already is heard at once, with slots and role, and means nothing else. It saves 0.5 to 2 s.
- * Until it is answered, its sender lists one node more, under a made-up name: the cluster is up only after that.
+ *    epochs, slots ──▶ CLUSTER MEET for each pair ──▶ CLUSTER REPLICATE ──▶ repeat MEET where a view is stale
  *
- * Orders of one stage are sent together, to all nodes at the same time. No step waits for a fixed span.
+ * Every pair meets directly, because a chain of MEETs would wait for gossip at each hop. MEET is repeated because a
+ * handshake carries no slots, and role changes spread only with pings, at one node per second. A MEET to a node that
+ * already knows the sender delivers its slots and role immediately and has no other effect, which saves 0.5 to 2 s.
+ * Until the reply arrives, the sender lists an extra handshake node, so the cluster is not yet considered ready.
+ *
+ * The commands of each stage go to all nodes concurrently.
  */
 import type { Connection } from './connection.js';
 import { BUS_OFFSET, LOCALHOST } from './ports.js';
@@ -34,26 +35,26 @@ export interface ManagedNode {
 }
 
 export interface Progress {
-  /** Shows the step that is being done. */
+  /** Shows the current step. */
   step(text: string): void;
-  /** Something worth keeping on the screen. */
+  /** Prints a message that stays on the screen. */
   note(text: string): void;
 }
 
 const PATIENCE = { everyMs: 15, atMostMs: 30_000 };
-/** A node opens links ten times a second, so an introduction has arrived after 100 ms and a bit. */
+/** A node opens links every 100 ms, so a MEET should have arrived by this time. */
 const NUDGE_AGAIN_MS = 250;
 
-/** Brings the nodes to one healthy cluster, whatever part of it is already there. */
+/** Turns the nodes into one healthy cluster, resuming a partial setup if there is one. */
 export async function formCluster(nodes: readonly ManagedNode[], shape: Shape, progress: Progress): Promise<Topology> {
   const views = await viewsOf(nodes);
   const ports = nodes.map(({ port }) => port);
   const remaining = whatIsLeft(views, ports, shape);
   if (!isDone(remaining)) {
-    if (!views.every(isFresh)) progress.note(`The cluster of the last time needs ${describeRemaining(remaining)}.`);
+    if (!views.every(isFresh)) progress.note(`Completing the existing cluster: ${describeRemaining(remaining)}.`);
     await perform(remaining, nodes, views, progress);
   }
-  progress.step('waiting until all agree');
+  progress.step('waiting for the nodes to agree');
   return untilAllAgree(nodes, primaryCountOf(shape), progress);
 }
 
@@ -68,9 +69,7 @@ async function perform(
   progress: Progress,
 ): Promise<void> {
   const order = (place: number, ...args: (string | number)[]) => nodes[place]?.connection.order('CLUSTER', ...args);
-  progress.step(
-    remaining.slots.length > 0 ? 'giving out the slots and introducing the nodes' : 'introducing the nodes',
-  );
+  progress.step(remaining.slots.length > 0 ? 'assigning slots and connecting the nodes' : 'connecting the nodes');
   await Promise.all([
     ...remaining.epochs.map(({ node, epoch }) => order(node, 'SET-CONFIG-EPOCH', epoch)),
     ...remaining.slots.map(({ node, ranges }) =>
@@ -80,7 +79,9 @@ async function perform(
   ]);
   const { length: replicas } = remaining.follows;
   if (replicas > 0)
-    progress.step(counted(replicas, 'replica looks for its primary', 'replicas look for their primaries'));
+    progress.step(
+      counted(replicas, 'replica is connecting to its primary', 'replicas are connecting to their primaries'),
+    );
   await Promise.all(
     remaining.follows.map(async ({ replica, primary }) => {
       const follower = nodes[replica];
@@ -102,7 +103,8 @@ async function untilKnown(node: ManagedNode, id: string, other: ManagedNode | un
     const line = parseView(await node.connection.text('CLUSTER', 'NODES')).lines.get(id);
     return line && !line.flags.includes('handshake') ? line : null;
   }, PATIENCE);
-  if (!known) throw new UserError(`${node.name} does not get to know ${other?.name}: ${hintAtBus(other?.port)}`);
+  if (!known)
+    throw new UserError(`${node.name} cannot complete the handshake with ${other?.name}. ${hintAtBus(other?.port)}`);
 }
 
 async function untilAllAgree(nodes: readonly ManagedNode[], primaries: number, progress: Progress): Promise<Topology> {
@@ -114,7 +116,7 @@ async function untilAllAgree(nodes: readonly ManagedNode[], primaries: number, p
     if (strangers.some((one) => !isReplaced(one, nodes))) throw new UserError(strangerText(last.topology));
     await forget(strangers, nodes);
     if (last.open.length === 0) return last.topology;
-    progress.step(`waiting until all agree: ${last.open[0]}`);
+    progress.step(`waiting for the nodes to agree: ${last.open[0]}`);
     await nudge.unheard(last.topology.disputes);
     return null;
   }, PATIENCE);
@@ -122,25 +124,22 @@ async function untilAllAgree(nodes: readonly ManagedNode[], primaries: number, p
   throw new UserError(unfinishedText(nodes.length, primaries, last));
 }
 
-/** Adds handshakes among the members to the obstacles. One with anybody else is not ours to wait for. */
+/** Adds pending handshakes between members to the open problems. Handshakes with other nodes are ignored. */
 function withIntroductions(verdict: Verdict): Verdict {
   return { ...verdict, open: [...verdict.open, ...verdict.topology.introductions.map(describeDispute)] };
 }
 
-/** True if a node's folder is gone: a new node has its port, or no node knows its address any more. */
+/** True for a node whose directory was deleted: a new node has its port, or it is flagged `noaddr`. */
 function isReplaced({ port, flags }: NodeLine, nodes: readonly ManagedNode[]): boolean {
   return flags.includes('noaddr') || nodes.some((node) => node.port === port);
 }
 
 async function forget(strangers: readonly NodeLine[], nodes: readonly ManagedNode[]): Promise<void> {
   const orders = strangers.flatMap(({ id }) => nodes.map(({ connection }) => connection.ask('CLUSTER', 'FORGET', id)));
-  await Promise.all(orders); // a node that does not know it answers with an error
+  await Promise.all(orders); // errors for unknown ids are ignored
 }
 
-/**
- * Introduces nodes again whose role or slots another node has not heard, but not before the last introduction has had
- * its effect.
- */
+/** Repeats CLUSTER MEET where a node has a stale view of another node's role or slots, rate-limited per pair. */
 class Nudges {
   private readonly nudgedAt = new Map<string, number>();
 
@@ -167,7 +166,7 @@ function pairOf({ about, viewer }: Dispute): string {
 
 export interface Verdict {
   readonly topology: Topology;
-  /** The obstacles that remain before all is well, in words. */
+  /** Descriptions of the remaining problems. Empty if the cluster is healthy. */
   readonly open: readonly string[];
 }
 
@@ -178,7 +177,7 @@ export async function verdictOf(nodes: readonly ManagedNode[]): Promise<Verdict>
   const open = missing > 0 ? [`${missing} slots have no owner`] : [];
   open.push(...topology.disputes.map(describeDispute));
   nodes.forEach(({ port }, i) => {
-    if (states[i] !== 'ok') open.push(`${port} says cluster_state:${states[i]}`);
+    if (states[i] !== 'ok') open.push(`${port} reports cluster_state:${states[i]}`);
   });
   return { topology, open };
 }
@@ -187,7 +186,7 @@ async function stateOf({ connection }: ManagedNode): Promise<string> {
   return fieldOf(await connection.text('CLUSTER', 'INFO'), 'cluster_state');
 }
 
-/** A `name:value` line of INFO and the like; `''` where there is none. */
+/** Returns a field of INFO-style output, or '' if it is missing. */
 export function fieldOf(text: string, name: string): string {
   const line = text.split('\r\n').find((one) => one.startsWith(`${name}:`));
   return line?.slice(name.length + 1) ?? '';
@@ -195,16 +194,16 @@ export function fieldOf(text: string, name: string): string {
 
 function strangerText({ strangers }: Topology): string {
   const places = strangers.map(({ id, host, port }) => `${host}:${port} (${id.slice(0, 8)})`).join(', ');
-  return `The nodes know others that are not in this folder: ${places}. Bring those back, or make the nodes forget them with CLUSTER FORGET`;
+  return `The cluster includes nodes that are not in this data directory: ${places}. Restore them, or remove them with CLUSTER FORGET`;
 }
 
 function unfinishedText(count: number, primaries: number, last: Verdict | null): string {
   const unlinked = last?.topology.disputes.find(({ what }) => what === 'unlinked' || what === 'unknown');
   const hint = unlinked ? `\n${hintAtBus(unlinked.about.port)}` : '';
-  return `${count} nodes with ${primaries} primaries run, but are no healthy cluster after ${PATIENCE.atMostMs / 1000} s:\n${firstFew(last?.open ?? [])}${hint}`;
+  return `${count} nodes (${primaries} primaries) are running, but the cluster is not healthy after ${PATIENCE.atMostMs / 1000} s:\n${firstFew(last?.open ?? [])}${hint}`;
 }
 
 function hintAtBus(port: number | undefined): string {
   const bus = port === undefined ? '' : ` (here ${port + BUS_OFFSET})`;
-  return `nodes talk to each other on their port + ${BUS_OFFSET}${bus}; make sure that no firewall is in the way`;
+  return `The cluster bus uses the client port + ${BUS_OFFSET}${bus}; check that no firewall blocks it`;
 }

@@ -1,13 +1,13 @@
 /**
- * Finds the process that holds a port, and names it in words for people: "redis-server (pid 4242)", "macOS' AirPlay
- * Receiver, …".
+ * Identifies the process that uses a port, for messages: "redis-server (pid 4242)".
  *
- *    Linux        /proc/net/tcp  port ─▶ socket inode ─▶ /proc/<pid>/fd/*  ─▶ name of the process
- *    anywhere     the server there is asked INFO: a Redis says its version and its pid
- *    a launcher   that has taken it for nodes which do not listen yet says its pid
- *    macOS        5000 and 7000 belong to AirPlay since macOS 12
  *
- * Best effort: a process of another user shows no name, and then the text says less, never something wrong.
+ *    Linux        /proc/net/tcp  port ─▶ socket inode ─▶ /proc/<pid>/fd/*  ─▶ process name
+ *    any OS       INFO on that port returns the version and pid of a Redis server
+ *    a launcher   reports its pid for ports that it has reserved
+ *    macOS        AirPlay uses 5000 and 7000 since macOS 12
+ *
+ * This is best effort. If the process cannot be identified, as with another user's, the description is generic.
  */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -17,7 +17,7 @@ import { within } from './wait.js';
 
 const LISTENING = '0A';
 const AIRPLAY_PORTS = [5000, 7000];
-/** A server on this machine answers in microseconds; one that says nothing until then speaks another protocol. */
+/** A local Redis server replies well within this time, so silence indicates another protocol. */
 const ANSWER_MS = 300;
 
 export async function whoHolds(port: number): Promise<string> {
@@ -28,11 +28,11 @@ export async function whoHolds(port: number): Promise<string> {
   const launcher = await launcherAt(port);
   if (launcher !== null) return launcher;
   if (process.platform === 'darwin' && AIRPLAY_PORTS.includes(port)) {
-    return "most likely macOS' AirPlay Receiver (System Settings > General > AirDrop & Handoff switches it off)";
+    return "macOS' AirPlay Receiver, most likely (turn it off in System Settings > General > AirDrop & Handoff)";
   }
   return process.platform === 'win32'
-    ? `a process that "netstat -ano" names`
-    : 'a process of another user, or a closing one';
+    ? 'another process (see "netstat -ano")'
+    : 'a process of another user, or one that is exiting';
 }
 
 function processListeningOn(port: number): string | null {
@@ -46,14 +46,14 @@ function processListeningOn(port: number): string | null {
   return null;
 }
 
-/** Servers of Redis' kind show their address behind it, which the system cuts after a letter or two. */
+/** Returns the process name. Redis-like servers append their address, which the kernel truncates, so it is removed. */
 function nameOf(pid: string): string {
   return readText(`/proc/${pid}/comm`)
     .trim()
     .replace(/^(\S+-server) .*$/, '$1');
 }
 
-/** As the links in /proc/<pid>/fd name them: `socket:[12345]`. */
+/** Returns the listening sockets in the format of the links in /proc/<pid>/fd: `socket:[12345]`. */
 function inodesListening(table: string, port: number): string[] {
   const wanted = port.toString(16).toUpperCase().padStart(4, '0');
   return readText(table)
@@ -64,7 +64,7 @@ function inodesListening(table: string, port: number): string[] {
     .map((columns) => `socket:[${columns[9]}]`);
 }
 
-/** Asks for INFO and takes two lines out of the reply as text; the rest of it is of no interest. */
+/** Sends INFO and extracts the version and pid from the raw reply. */
 function redisListeningOn(port: number): Promise<string | null> {
   return new Promise((resolve) => {
     const socket = connect({ host: LOCALHOST, port });
@@ -74,7 +74,7 @@ function redisListeningOn(port: number): Promise<string | null> {
       const version = /redis_version:(\S+)/.exec(heard)?.[1];
       const pid = /process_id:(\d+)/.exec(heard)?.[1];
       const isLocked = heard.startsWith('-NOAUTH');
-      if (isLocked) resolve('a Redis server with a password');
+      if (isLocked) resolve('a password-protected Redis server');
       if (version && pid) resolve(`a Redis server ${version} (pid ${pid})`);
       if (isLocked || (version && pid)) socket.destroy();
     });

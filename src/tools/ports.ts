@@ -1,9 +1,10 @@
 /**
- * Neighbouring ports for a cluster: one for clients and one for the bus (+10000) of each node, all of them free.
+ * Finds a range of consecutive free ports for a cluster: a client port and a bus port (+10000) per node.
  *
- *    7000 … 7005 + 17000 … 17005     one is taken ─▶ 7100 … 7105 + 17100 … 17105     and so on
  *
- * The next range begins a hundred higher, so that the number stays one that people can keep in mind.
+ *    7000 … 7005 + 17000 … 17005     one is in use ─▶ 7100 … 7105 + 17100 … 17105     and so on
+ *
+ * Ranges are 100 apart, so that the port numbers stay easy to remember.
  */
 import { connect } from 'node:net';
 import { couldListen } from '../server/net/trial.js';
@@ -12,16 +13,16 @@ import { UserError } from './trouble.js';
 export const BUS_OFFSET = 10_000;
 const MAX_PORT = 65_535;
 const NEXT_RANGE = 100;
-/** Where `--port 0` looks: below the ports that systems give to outgoing connections, and so does the bus. */
+/** The range for `--port 0`. These ports and their bus ports are below the ephemeral port range. */
 const ANYWHERE = { from: 20_000, to: 22_700 };
 
-/** As in the tutorials. */
+/** The port used in the Redis Cluster tutorial. */
 export const DEFAULT_PORT = 7000;
 export const LOCALHOST = '127.0.0.1';
 
 export interface Chosen {
   readonly ports: readonly number[];
-  /** The ports that were in the way, in the order of the ranges that were tried. */
+  /** The ports found in use, in the order in which their ranges were tried. */
   readonly taken: readonly number[];
 }
 
@@ -29,12 +30,12 @@ export function portsFrom(first: number, count: number): number[] {
   return Array.from({ length: count }, (_, i) => first + i);
 }
 
-/** First ports of the ranges to try, in order. */
+/** Returns the first port of each candidate range. */
 export function rangeStarts(from: number, count: number): number[] {
   const highest = MAX_PORT - BUS_OFFSET - count + 1;
   if (from > highest) {
     throw new UserError(
-      `Port ${from} is too high: the bus takes the port ${BUS_OFFSET} higher. Give --port ${highest} or less`,
+      `Port ${from} is too high: the cluster bus uses the port + ${BUS_OFFSET}. Use --port ${highest} or lower`,
     );
   }
   const starts: number[] = [];
@@ -42,16 +43,16 @@ export function rangeStarts(from: number, count: number): number[] {
   return starts;
 }
 
-/** With a small clock's worth of chance, so that two test runs on one machine do not race for the same range. */
+/** Picks a range from a random number in [0, 1), so that concurrent test runs rarely compete for the same one. */
 export function startAnywhere(chance: number): number {
   const ranges = (ANYWHERE.to - ANYWHERE.from) / NEXT_RANGE;
   return ANYWHERE.from + Math.floor(chance * ranges) * NEXT_RANGE;
 }
 
-/** Takes all of them or none, and names those that are in the way. */
+/** Reserves all of the ports or none. Returns the unavailable ones. */
 export type TakePorts = (ports: readonly number[]) => Promise<readonly number[]>;
 
-/** The first range that is taken as a whole. */
+/** Reserves the first range that is completely free. */
 export async function choosePorts(from: number, count: number, take: TakePorts): Promise<Chosen> {
   const taken: number[] = [];
   for (const start of rangeStarts(from, count)) {
@@ -60,10 +61,10 @@ export async function choosePorts(from: number, count: number, take: TakePorts):
     if (inTheWay.length === 0) return { ports, taken };
     taken.push(...inTheWay);
   }
-  throw new UserError(`No ${count} neighbouring ports are free from ${from} on: give another --port`);
+  throw new UserError(`Cannot find ${count} consecutive free ports starting at ${from}. Use another --port`);
 }
 
-/** Ports that are not free, of the given ports and their bus ports. */
+/** Returns those of the given ports and their bus ports that are in use. */
 export async function takenOf(ports: readonly number[], isFree: (port: number) => Promise<boolean>): Promise<number[]> {
   const all = [...ports, ...ports.map((port) => port + BUS_OFFSET)];
   const free = await Promise.all(all.map(isFree));
@@ -71,9 +72,9 @@ export async function takenOf(ports: readonly number[], isFree: (port: number) =
 }
 
 /**
- * Whether a node could listen there. By listening for a moment on the loopback addresses only: on all addresses,
- * Windows would ask the user to open the firewall. On macOS that succeeds although another program listens on all
- * addresses (AirPlay does), so there we also knock.
+ * Tests a port by briefly listening on the loopback addresses; a wildcard address would trigger the Windows firewall
+ * prompt. On macOS that succeeds even if another program (AirPlay) listens on the wildcard address, so there it also
+ * tries to connect.
  */
 export async function portIsFree(port: number): Promise<boolean> {
   if (!(await couldListen(port, LOCALHOST))) return false;

@@ -1,39 +1,39 @@
 /**
- * The redis.conf of a node of ours, as text in and out. Written once, when the cluster is made; afterwards the file is
- * the user's and the server's (CONFIG REWRITE), and only the directives that someone gives are replaced in it.
+ * Generates and edits the redis.conf of a `sextet up` node. The file is generated once. After that the user and CONFIG
+ * REWRITE may edit it, so later runs replace only the directives that they set.
  *
- * It holds nothing but what makes the node a cluster node on this machine, so that it also serves as an example, and
- * no path: the node runs in its folder, from wherever it is started (`src/server/start/home.ts`).
+ * The file has only what a local cluster node needs, so it also serves as an example. It contains no paths: the node
+ * changes to the file's directory at startup (`src/server/start/home.ts`).
  */
 import { textOf } from '../node/config/file/text.js';
 import { splitArguments } from '../node/config/setting.js';
 import { HEAD_OF_OURS } from '../server/start/home.js';
 import { UserError } from './trouble.js';
 
-/** A directive and the rest of its line, as it stands in the file. */
+/** A directive name and the rest of its line, verbatim. */
 export type Setting = readonly [name: string, value: string];
 
 // biome-ignore format: a table
 const LOCAL_CLUSTER: readonly Setting[] = [
-  ['bind', '127.0.0.1 -::1'],               // for this machine only
+  ['bind', '127.0.0.1 -::1'],               // local clients only
   ['cluster-enabled', 'yes'],
   ['cluster-config-file', 'nodes.conf'],
-  ['cluster-node-timeout', '5000'],         // as in the tutorials; a failover then takes about six seconds
-  ['repl-diskless-sync-delay', '0'],        // no other replica is going to ask for the same snapshot
+  ['cluster-node-timeout', '5000'],         // as in the Redis tutorial; failover takes about 6 s
+  ['repl-diskless-sync-delay', '0'],        // no need to wait for more replicas
 ];
 
 export function newConfig(port: number, settings: readonly Setting[]): string {
   return withSettings(`${HEAD_OF_OURS}\nport ${port}\n${LOCAL_CLUSTER.map(lineOf).join('')}`, settings);
 }
 
-/** Whether the node has TLS, and clients come in with it alone. */
+/** True if the node uses TLS, in which case it has no plaintext port. */
 export function isSecure(config: string): boolean {
   return valueIn(config, 'tls-cluster') === 'yes';
 }
 
 /**
- * The settings, with the port of the node in front unless its file has it: that with TLS, if the file or the settings
- * want TLS.
+ * Prepends the node's port to the settings unless the file already has it. Uses `tls-port` if the file or the settings
+ * enable TLS.
  */
 export function withPort(config: string, settings: readonly Setting[], port: number): readonly Setting[] {
   const isTls = isSecure(withSettings(config, settings));
@@ -42,19 +42,19 @@ export function withPort(config: string, settings: readonly Setting[], port: num
   return [['port', plain], ...(encrypted === null ? [] : [['tls-port', encrypted] as const]), ...settings];
 }
 
-/** A value as it has to stand in redis.conf, whatever it is made of. */
+/** Quotes and escapes a value for redis.conf. */
 export function inQuotes(value: string): string {
   return `"${value.replaceAll(/["\\]/g, (letter) => `\\${letter}`)}"`;
 }
 
-/** The text of a file, whatever editor has saved it. */
+/** Decodes a configuration file, whichever encoding the editor saved it in. */
 export function configText(bytes: Uint8Array): string {
   return Buffer.from(textOf(bytes), 'latin1').toString('utf8');
 }
 
 /**
- * The settings in place of all lines of the same directives, at the end of the file. CONFIG REWRITE has written the
- * password into a line of the user `default` as well, which would outdo a new requirepass.
+ * Appends the settings and removes existing lines for the same directives. Setting `requirepass` also removes the `user
+ * default` line, where CONFIG REWRITE stores the old password, which would take precedence.
  */
 export function withSettings(config: string, settings: readonly Setting[]): string {
   const replaced = new Set(settings.map(([name]) => name));
@@ -65,7 +65,7 @@ export function withSettings(config: string, settings: readonly Setting[]): stri
   return `${kept.join('\n')}\n${settings.map(lineOf).join('')}`;
 }
 
-/** The file without any line of a directive. */
+/** Removes all lines of a directive. */
 export function without(config: string, name: string): string {
   return config
     .split('\n')
@@ -75,7 +75,7 @@ export function without(config: string, name: string): string {
 
 const isOfDefault = (line: string): boolean => /^\s*user\s+default(\s|$)/i.test(line);
 
-/** A password that a line of the user `default` gives it in plain letters: it counts, whatever requirepass is. */
+/** Returns a plaintext password from the `user default` line, which takes precedence over `requirepass`. */
 function ownPassword(config: string): string | undefined {
   let passwords: string[] = [];
   for (const rule of wordsOf(config.split('\n').find(isOfDefault) ?? '')) {
@@ -86,12 +86,12 @@ function ownPassword(config: string): string | undefined {
   return passwords[0];
 }
 
-/** The password that a client has to give, as far as the file tells; '' if none is needed. */
+/** Returns the default user's password according to the file, or '' if there is none. */
 export function passwordIn(config: string): string {
   return ownPassword(config) ?? valueIn(config, 'requirepass') ?? '';
 }
 
-/** The value of a directive's last line, without quotes; null where the file has no such line. */
+/** Returns the unquoted value of a directive's last line, or null if the directive is absent. */
 export function valueIn(config: string, name: string): string | null {
   const line = config
     .split('\n')
@@ -100,20 +100,20 @@ export function valueIn(config: string, name: string): string | null {
   return line === undefined ? null : wordsOf(line).slice(1).join(' ');
 }
 
-/** Without quotes and escapes, which CONFIG REWRITE puts around whatever is not a plain word. */
+/** Splits a line into arguments, removing the quotes and escapes that CONFIG REWRITE adds. */
 function wordsOf(line: string): string[] {
   const bytes = Buffer.from(line.trim()).toString('latin1');
   const words = splitArguments(bytes) ?? bytes.split(/\s+/);
   return words.map((word) => Buffer.from(word, 'latin1').toString());
 }
 
-/** `maxmemory=64mb` as people type it. The value is the rest of the line in redis.conf, quotes and all. */
+/** Parses a `--config` argument such as `maxmemory=64mb`. The value goes into redis.conf verbatim, including quotes. */
 export function parseSetting(text: string): Setting {
   const at = text.indexOf('=');
   const name = text.slice(0, Math.max(at, 0)).trim().toLowerCase();
   if (!/^[a-z][a-z0-9-]*$/.test(name)) throw new UserError(`--config takes name=value, not "${text}"`);
   const value = text.slice(at + 1).trim();
-  if (/[\r\n]/.test(value)) throw new UserError(`--config ${name} holds a line end`);
+  if (/[\r\n]/.test(value)) throw new UserError(`--config ${name} must not contain a line break`);
   if (OURS.has(name)) throw new UserError(`--config ${name} is set by "sextet up" itself${OURS.get(name)}`);
   return [name, value];
 }
@@ -128,8 +128,8 @@ const OURS = new Map([
 ]);
 
 /**
- * Adds `masterauth` where only `requirepass` is given. Otherwise replicas would never sync and nothing would ever fail
- * over, while all looks well.
+ * Adds `masterauth` if only a password is set. Without it, the cluster looks healthy but replicas never sync and
+ * failover does not work.
  */
 export function withReplicaPassword(settings: readonly Setting[]): readonly Setting[] {
   const requirepass = settings.findLast(([name]) => name === 'requirepass')?.[1];

@@ -1,14 +1,14 @@
 /**
- * Finds what is left to do until a handful of nodes is a cluster: a pure judgement over what the nodes say of
- * themselves.
+ * Computes the remaining steps to form a cluster. This is a pure function of the nodes' views.
  *
- *    fresh nodes          all of it: epochs, slots, introductions, replicas
- *    whole cluster        nothing
- *    half-made cluster    the rest: free slots go where the plan wants them, empty primaries become replicas
- *    moved to new ports   introductions only: an old acquaintance is found again by its id
  *
- * Where the nodes say something, they are right and the plan is not: after a failover node-4 may own what node-1 was
- * made for. Nodes are named by their place in the list.
+ *    fresh nodes         everything: epochs, slots, MEETs, replicas
+ *    complete cluster    nothing
+ *    partial cluster     free slots are assigned as planned, and empty primaries become replicas
+ *    new ports           only MEETs: known nodes are recognised by their ids
+ *
+ * The nodes' state takes precedence over the plan: after a failover, node-4 may own the slots planned for node-1. Nodes
+ * are identified by their index in the list.
  */
 import {
   countSlots,
@@ -29,7 +29,7 @@ export interface Remaining {
   readonly follows: readonly { readonly replica: number; readonly primary: number }[];
 }
 
-/** `ports[i]` is where the node of `views[i]` listens now. */
+/** `ports[i]` is the current port of the node with `views[i]`. */
 export function whatIsLeft(views: readonly View[], ports: readonly number[], shape: Shape): Remaining {
   const selves = views.map(selfOf);
   const free = uncoveredSlots(mergeViews(views));
@@ -46,7 +46,7 @@ export function isDone(remaining: Remaining): boolean {
   return remaining.epochs.length + remaining.slots.length + remaining.meetings.length + remaining.follows.length === 0;
 }
 
-/** True if the node has never been in any cluster: only then may it be given an epoch. */
+/** True if the node has never joined a cluster. Only such a node accepts CLUSTER SET-CONFIG-EPOCH. */
 export function isFresh(view: View): boolean {
   const self = selfOf(view);
   return view.lines.size === 1 && self.slots.length === 0 && self.configEpoch === 0;
@@ -59,8 +59,8 @@ function selfOf(view: View): NodeLine {
 }
 
 /**
- * Places of the primaries: nodes that own slots and, as long as slots are free, planned primaries that can still get
- * some.
+ * Returns the indexes of the primaries: the nodes that own slots and, while slots are unassigned, empty primaries up to
+ * the planned count.
  */
 function placesOfPrimaries(selves: readonly NodeLine[], shape: Shape, free: readonly SlotRange[]): number[] {
   const planned = primaryCountOf(shape);
@@ -75,7 +75,7 @@ function ownsSlots(node: NodeLine | undefined): boolean {
   return node?.role === 'primary' && node.slots.length > 0;
 }
 
-/** Gives free slots to the primary whose share they are by plan; slots without such a primary go to the first one. */
+/** Assigns free slots to their planned primary, or to the first primary if the planned node is not one. */
 function shareOut(free: readonly SlotRange[], primaries: readonly number[], planned: number): Remaining['slots'] {
   const shares = divideSlots(planned);
   const given = new Map<number, SlotRange[]>();
@@ -95,8 +95,8 @@ function overlap(a: SlotRange, b: SlotRange): SlotRange[] {
 }
 
 /**
- * Introductions that are still to be made, one a pair: the other side answers it with one of its own. The later node
- * begins, because the later ones are to be replicas, which must know their primaries before anything else can go on.
+ * Returns the missing MEETs, one per pair, since the handshake works in both directions. The later node sends it,
+ * because later nodes become replicas and must know their primaries first.
  */
 function missingIntroductions(views: readonly View[], ports: readonly number[]): Remaining['meetings'] {
   const meetings: { from: number; to: number }[] = [];
@@ -116,8 +116,8 @@ function knows(view: View | undefined, other: View | undefined, port: number | u
 }
 
 /**
- * Replicas still to be made: a node without slots and without a primary follows the planned primary, or else the one
- * with the fewest replicas.
+ * Assigns each primary without slots as a replica to its planned primary, or else to the primary with the fewest
+ * replicas.
  */
 function missingReplicas(
   selves: readonly NodeLine[],
@@ -142,7 +142,7 @@ function missingReplicas(
   return follows;
 }
 
-/** The steps in words, for the person who waits in front of the screen. */
+/** Summarises the remaining steps for the progress output. */
 export function describeRemaining(remaining: Remaining): string {
   const parts: string[] = [];
   const slotCount = remaining.slots.reduce((sum, { ranges }) => sum + countSlots(ranges), 0);

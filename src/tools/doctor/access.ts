@@ -1,7 +1,6 @@
 /**
- * Finds servers that cannot be talked to, and passwords that do not fit together. Passwords are the trap of tutorials:
- * with a wrong or a missing `masterauth` all slots are served and every node answers, until a primary fails and nobody
- * takes over.
+ * Checks for inaccessible servers and inconsistent passwords. A wrong or missing `masterauth` is easy to overlook: all
+ * slots are served and every node replies, until a primary fails and no replica can take over.
  */
 import type { Obstacle } from '../tls/secure.js';
 import { type Closed, field, isLoopback, type Patient, placeOf, selfOf } from './patient.js';
@@ -18,46 +17,51 @@ import {
   wrong,
 } from './finding.js';
 
-const SET_PASSWORD = 'CONFIG SET requirepass and masterauth to the same password on all of them, then CONFIG REWRITE';
-const UNPROTECT = 'CONFIG SET requirepass and masterauth on its machine, or protected-mode no behind a firewall';
+const SET_PASSWORD =
+  'set requirepass and masterauth to the same password on all servers with CONFIG SET, then run CONFIG REWRITE';
+const UNPROTECT =
+  'set requirepass and masterauth from its own host, or set protected-mode no if a firewall protects it';
 
 // biome-ignore format: a table
 const REFUSALS: readonly (readonly [start: string, what: string, remedy: string])[] = [
-  ['NOAUTH',    'asks for a password',            'give it with --password or SEXTET_PASSWORD; where it has users, --user as well'],
-  ['WRONGPASS', 'takes another password or user', `give its own with --password and --user; where nodes differ: ${SET_PASSWORD}`],
-  ["ERR wrong number of arguments for 'auth'", 'is older than Redis 6, which has no users', 'leave --user away'],
-  ['DENIED',    'is in protected mode: no other machine may talk to it, other nodes neither', UNPROTECT],
-  ['NOPERM',    'does not let this user look',    'give the password of a user with +info +config|get +cluster'],
+  ['NOAUTH',    'requires a password',            'pass --password or set SEXTET_PASSWORD; for an ACL user, also pass --user'],
+  ['WRONGPASS', 'rejected the username or password', `check --password and --user; if the nodes have different passwords, ${SET_PASSWORD}`],
+  ["ERR wrong number of arguments for 'auth'", 'is older than Redis 6 and has no ACL users', 'omit --user'],
+  ['DENIED',    'is in protected mode and rejects clients and nodes on other hosts', UNPROTECT],
+  ['NOPERM',    'denies this user the commands that doctor needs',    'authenticate as a user with +info +config|get +cluster'],
 ];
 
 const WITHOUT_TLS: Readonly<Record<Obstacle, readonly [what: string, remedy: string]>> = {
-  'asks for TLS': ['speaks TLS', 'give --tls, or its address as rediss://host:port'],
+  'asks for TLS': ['requires TLS', 'pass --tls, or use a rediss://host:port address'],
   'speaks no TLS': [
-    'speaks no TLS at this port',
-    'leave --tls away, write redis:// for rediss://, or give its tls-port',
+    'does not use TLS on this port',
+    'omit --tls, use redis:// instead of rediss://, or connect to its tls-port',
   ],
   untrusted: [
-    'has a certificate of an authority that is not known here',
-    'name the authority with --cacert FILE (its tls-ca-cert-file); --insecure trusts anybody',
+    'has a certificate from an untrusted CA',
+    'pass its tls-ca-cert-file with --cacert FILE, or skip verification with --insecure',
   ],
-  'other name': ['has a certificate for another name', 'ask it by that name, or name its authority with --cacert FILE'],
+  'other name': [
+    'has a certificate for a different host name',
+    'connect with that host name, or pass its CA with --cacert FILE',
+  ],
   'out of date': [
-    'has a certificate that is out of date',
-    'renew its tls-cert-file, and look at the clocks; --insecure looks in spite of it',
+    'has a certificate that is expired or not yet valid',
+    'renew its tls-cert-file and check the clocks, or skip verification with --insecure',
   ],
   'asks for a certificate': [
-    'asks its clients for a certificate',
-    'give one with --cert FILE and --key FILE; or set its tls-auth-clients to no',
+    'requires a client certificate',
+    'pass --cert FILE and --key FILE, or set its tls-auth-clients to no',
   ],
   'refuses the certificate': [
-    'refuses the certificate that was given',
-    'give one of an authority in its tls-ca-cert-file, with --cert and --key',
+    'rejected the client certificate',
+    'pass --cert and --key for a certificate signed by a CA in its tls-ca-cert-file',
   ],
 };
 
 /**
- * Reports servers that do not answer or refuse. Nodes that the others also consider failed are reported by
- * `members.ts`.
+ * Reports servers that are unreachable or deny access. `members.ts` reports unreachable nodes that the cluster has also
+ * flagged as failing.
  */
 export const whoDoesNotTalk: Rule = ({ patients, topology }) =>
   patients.flatMap(({ address, access }): Finding[] => {
@@ -68,41 +72,41 @@ export const whoDoesNotTalk: Rule = ({ patients, topology }) =>
     return [{ ...wrong(...describeAccess(access)), at }];
   });
 
-/** Says what keeps us out, and what to do about it. */
+/** Explains why a server is inaccessible and how to fix it. */
 export function describeAccess(access: Closed): readonly [what: string, remedy: string] {
   if (access.kind === 'insecure') return WITHOUT_TLS[access.why];
   if (access.kind === 'unreachable') {
-    const remedy = 'start it, or look whether a firewall or an address of a container is in between';
-    return [`does not answer (${access.reason})`, remedy];
+    const remedy = 'start it, or check for a firewall or a container-internal address';
+    return [`is unreachable (${access.reason})`, remedy];
   }
   const row = REFUSALS.find(([start]) => access.text.startsWith(start));
-  return row === undefined ? [`refuses to talk: ${access.text}`, 'its log may tell why'] : [row[1], row[2]];
+  return row === undefined ? [`denied access: ${access.text}`, 'check its log'] : [row[1], row[2]];
 }
 
 export const busPort: Rule = forEach((patient) => {
   if (patient.busAnswers !== false) return null;
   const port = selfOf(patient)?.busPort;
   return wrong(
-    `its bus port ${port} cannot be reached from here`,
-    `open ${port}, too, in firewalls and container mappings: without it nodes never join, or are held for failed`,
+    `its cluster bus port ${port} is unreachable from this host`,
+    `open port ${port} in firewalls and container port mappings; otherwise nodes cannot join or are marked as failed`,
   );
 });
 
-/** Warns of a password without `masterauth`, a trap of tutorials: all looks well until the first failover. */
+/** Reports `requirepass` without `masterauth`, a mistake that goes unnoticed until the first failover. */
 export const passwordWithoutMasterauth: Rule = forEach((patient, ward) => {
   const { settings, info } = patient;
   const isCopied = Number(field(info, 'connected_slaves')) > 0 || field(info, 'role') === 'slave';
   if (field(settings, 'requirepass') === '' || field(settings, 'masterauth') !== '') return null;
   if (!isClustered(patient) && !isCopied && ward.patients.length === 1) return null;
   return wrong(
-    'has requirepass but no masterauth: as a replica it can copy nothing, and no failover will work',
-    'CONFIG SET masterauth <the same password>, then CONFIG REWRITE',
+    'has requirepass but no masterauth, so it cannot sync as a replica and failover will not work',
+    'run CONFIG SET masterauth <the same password>, then CONFIG REWRITE',
   );
 });
 
 /**
- * The password that a replica will need is that of any node that may become its primary: in a cluster, of every other
- * node.
+ * Reports a `masterauth` that does not match the password of a possible primary. In a cluster, any other node can
+ * become the primary.
  */
 export const passwordsThatDiffer: Rule = (ward) => {
   const asked = ward.open.filter(({ settings }) => settings.has('requirepass'));
@@ -114,7 +118,7 @@ export const passwordsThatDiffer: Rule = (ward) => {
     const locked = others.filter(({ settings }) => ![given, ''].includes(field(settings, 'requirepass')));
     if (given === '' || locked.length === 0) continue;
     const where = some(locked.map(({ address }) => placeOf(address)));
-    const what = `its masterauth is not the requirepass of ${where}`;
+    const what = `its masterauth does not match the requirepass of ${where}`;
     findings.push({ ...wrong(what, SET_PASSWORD), at: [placeOf(patient.address)] });
   }
   return findings;
@@ -125,18 +129,18 @@ function mayLead(other: Patient, patient: Patient, place: ReturnType<typeof foll
   return place !== null && placeOf(place) === placeOf(other.address);
 }
 
-/** Reports servers without a password, although one was given or the others ask for one. */
+/** Reports servers that need no password although the user supplied one. */
 export const whoIsUnlocked: Rule = ({ open }) => {
   const unlocked = open.filter(({ isUnlocked }) => isUnlocked);
   if (unlocked.length === 0) return [];
   const at = unlocked.map(({ address }) => placeOf(address));
   const all = unlocked.length === open.length;
-  const remedy = all ? 'leave --password away' : SET_PASSWORD;
-  const what = all ? 'asks for no password, and one was given' : 'asks for no password, while the others do';
+  const remedy = all ? 'omit --password' : SET_PASSWORD;
+  const what = all ? 'requires no password, but one was given' : 'requires no password, unlike the other servers';
   return [{ ...(all ? hint(what, remedy) : wrong(what, remedy)), at }];
 };
 
-/** Warns of nodes that announce a loopback address: clients on other machines are sent to themselves. */
+/** Reports nodes that announce a loopback address, which redirects remote clients to their own host. */
 export const announcedAsLoopback: Rule = (ward) => {
   const isRemote = ward.open.some((patient) => !isLoopback(patient.address.host)) || hasRemote(ward);
   if (!isRemote) return [];
@@ -144,8 +148,8 @@ export const announcedAsLoopback: Rule = (ward) => {
     const self = selfOf(patient);
     if (self === null || !isLoopback(self.host)) return null;
     return wrong(
-      `tells others that it is ${self.host}: clients and nodes of other machines are sent to themselves`,
-      'CONFIG SET cluster-announce-ip <an address that all reach>, then CONFIG REWRITE; or CLUSTER MEET it by that one',
+      `announces the address ${self.host}, which clients and nodes on other hosts cannot reach`,
+      'run CONFIG SET cluster-announce-ip <a reachable address> and CONFIG REWRITE, or CLUSTER MEET it at that address',
     );
   })(ward);
 };

@@ -1,21 +1,21 @@
 /**
- * Compares what should be the same everywhere: versions, clocks, and the directives by which nodes decide together. A
- * difference is mostly an update that is half done, or a CONFIG SET that was forgotten at some of them.
+ * Compares what should match on all servers: versions, clocks and cluster-wide directives. A difference usually means
+ * an unfinished upgrade, or a CONFIG SET that missed some nodes.
  */
 import { field, type Patient, placeOf } from './patient.js';
 import { type Finding, hint, isClustered, type Rule, some, type Ward, wrong } from './finding.js';
 
-/** Difference of clocks that is reported: for this long, a key that has expired at one node still lives at another. */
+/** The smallest clock skew to report. For that long, a key can be expired on one node but not on another. */
 const CLOCK_MS = 1000;
 
 // biome-ignore format: a table
 const ALIKE: readonly (readonly [directive: string, why: string])[] = [
-  ['cluster-node-timeout',          'nodes find others failed at different times'],
-  ['cluster-require-full-coverage', 'some serve while others refuse'],
-  ['cluster-allow-reads-when-down', 'some serve while others refuse'],
-  ['maxmemory',                     'after a failover there may be less room than before'],
-  ['maxmemory-policy',              'after a failover other keys go than before'],
-  ['appendonly',                    'after a failover writes are kept in another way than before'],
+  ['cluster-node-timeout',          'nodes detect failures at different times'],
+  ['cluster-require-full-coverage', 'some nodes serve requests while others reject them'],
+  ['cluster-allow-reads-when-down', 'some nodes serve reads while others reject them'],
+  ['maxmemory',                     'a failover may lower the memory limit'],
+  ['maxmemory-policy',              'a failover changes which keys are evicted'],
+  ['appendonly',                    'a failover changes how writes are persisted'],
 ];
 
 export const versions: Rule = (ward) => [
@@ -24,14 +24,14 @@ export const versions: Rule = (ward) => [
     (patient) => field(patient.info, 'redis_version'),
     (list) =>
       hint(
-        `servers of different versions: ${list}`,
-        'fine during an upgrade; until it is done, use only what the oldest knows',
+        `servers run different versions: ${list}`,
+        'expected during an upgrade; until it is complete, use only features of the oldest version',
       ),
   ),
   ...differing(
     ward,
     (patient) => field(patient.info, 'sextet_version'),
-    (list) => hint(`sextet nodes of different versions: ${list}`, 'fine during an upgrade'),
+    (list) => hint(`nodes run different sextet versions: ${list}`, 'expected during an upgrade'),
   ),
 ];
 
@@ -42,12 +42,15 @@ export const directives: Rule = (ward) => {
       ward,
       ({ settings }) => field(settings, directive),
       (list) =>
-        hint(`${directive} differs: ${list}; ${why}`, `CONFIG SET ${directive} to one value, then CONFIG REWRITE`),
+        hint(
+          `${directive} differs: ${list}; ${why}`,
+          `run CONFIG SET ${directive} with the same value everywhere, then CONFIG REWRITE`,
+        ),
     ),
   );
 };
 
-/** Reports a value that differs among the servers that have one at all. */
+/** Reports a value that differs between servers. Servers without the value are ignored. */
 function differing(
   ward: Ward,
   read: (patient: Patient) => string,
@@ -62,7 +65,7 @@ function differing(
   return [{ ...say([...places].map(([value, where]) => `${value} (${some(where)})`).join(', ')), at: [] }];
 }
 
-/** Compares clocks as measured from here: half of the round trip is uncertain. */
+/** Reports clock skew. Each measurement has an uncertainty of half its round-trip time. */
 export const clocks: Rule = (ward) => {
   const told = ward.open.flatMap(({ address, clock }) => (clock ? [{ place: placeOf(address), ...clock }] : []));
   told.sort((a, b) => a.aheadMs - b.aheadMs);
@@ -71,6 +74,6 @@ export const clocks: Rule = (ward) => {
   const apartMs = fastest.aheadMs - slowest.aheadMs - fastest.errorMs - slowest.errorMs;
   if (apartMs < CLOCK_MS) return [];
   const seconds = (apartMs / 1000).toFixed(1);
-  const what = `its clock is ${seconds} s ahead of ${slowest.place}: keys expire at different times`;
-  return [{ ...wrong(what, 'let NTP (chrony, timesyncd) set the clocks of both machines'), at: [fastest.place] }];
+  const what = `its clock is ${seconds} s ahead of ${slowest.place}, so keys expire at different times`;
+  return [{ ...wrong(what, 'synchronize both hosts with NTP (chrony, timesyncd)'), at: [fastest.place] }];
 };

@@ -1,30 +1,30 @@
 /**
- * Checks replicas: primaries that have none, replicas that cannot copy, are far behind, or would go down together with
- * their primary. None of this is noticed before the first failure.
+ * Checks replication: primaries without replicas, and replicas that cannot sync, lag, or share a host with their
+ * primary. These problems go unnoticed until the first failure.
  */
 import { count, field, isLoopback, type Patient, placeOf, replicasOf, selfOf } from './patient.js';
 import { followed, forEach, hint, mib, primariesOf, primaryOf, type Rule, shownAt, wrong } from './finding.js';
 
-/** A replica says each second how far it is. */
+/** The ACK lag to report. A healthy replica sends REPLCONF ACK every second. */
 const LATE_ACK_S = 10;
-/** Less than this is a matter of a moment, whatever the primary keeps. */
+/** A lag below this is transient and is not reported, however small the backlog is. */
 const FAR_BYTES = 1024 * 1024;
 const SET_MASTERAUTH =
-  'its masterauth is wrong: CONFIG SET masterauth <the requirepass of its primary>, then CONFIG REWRITE';
+  'its masterauth is wrong: run CONFIG SET masterauth <the requirepass of its primary>, then CONFIG REWRITE';
 
 // biome-ignore format: a table
 const LINK_REMEDIES: readonly (readonly [part: string, remedy: string])[] = [
-  ['NOAUTH',       'CONFIG SET masterauth <the requirepass of its primary> there, then CONFIG REWRITE'],
+  ['NOAUTH',       'on the replica, run CONFIG SET masterauth <the requirepass of its primary>, then CONFIG REWRITE'],
   ['WRONGPASS',    SET_MASTERAUTH],
   ['invalid pass', SET_MASTERAUTH],
-  ['NOPERM',       'the user of masteruser needs +psync +replconf +ping at its primary'],
-  ['without any',  'its primary has no password: CONFIG SET masterauth "" there, or requirepass at the primary'],
+  ['NOPERM',       'grant the masteruser +psync +replconf +ping on the primary'],
+  ['without any',  'its primary has no password: clear masterauth on the replica, or set requirepass on the primary'],
 ];
-const LOOK_AT_LINK = 'look whether its primary runs and can be reached from there; its log tells each attempt';
+const LOOK_AT_LINK = 'check that its primary is running and reachable; the replica logs each attempt';
 
 /**
- * Reports replicas without a link to their primary. Our own servers say why (`master_link_error`); with Redis the
- * passwords may be the reason, which are checked elsewhere.
+ * Reports replicas whose link to the primary is down. sextet gives the reason in `master_link_error`. Redis does not,
+ * but `access.ts` checks the passwords, which are a common cause.
  */
 export const linkDown: Rule = forEach((patient) => {
   const { info } = patient;
@@ -33,27 +33,27 @@ export const linkDown: Rule = forEach((patient) => {
   const primary = placeOf(place);
   const command = field(info, 'slave_halted_command');
   if (command !== '') {
-    const where = `stopped following its primary ${primary} at offset ${field(info, 'slave_halted_offset')}`;
+    const where = `stopped replicating from its primary ${primary} at offset ${field(info, 'slave_halted_offset')}`;
     return wrong(
       `${where} and will not fail over: it cannot apply '${command}' (${field(info, 'slave_halted_error')})`,
-      'stop using that command on the primary, or replace this replica with the server version of the primary; it retries a full sync by itself',
+      'stop using that command on the primary, or run the server version of the primary on this replica; it retries a full sync automatically',
     );
   }
   if (field(info, 'master_sync_in_progress') === '1') {
     const percent = field(info, 'master_sync_perc');
     return hint(
-      `copies all data of its primary ${primary}${percent ? ` (${percent} %)` : ''}`,
-      'wait until it is done',
+      `is doing a full sync from its primary ${primary}${percent ? ` (${percent} %)` : ''}`,
+      'wait for the sync to finish',
     );
   }
   const error = field(info, 'master_link_error');
   const since = count(info, 'master_link_down_since_seconds');
   const span = since > 0 ? `, for ${since} s` : '';
   const remedy = LINK_REMEDIES.find(([part]) => error.includes(part))?.[1] ?? LOOK_AT_LINK;
-  return wrong(`cannot copy its primary ${primary}${span}${error ? `: ${error}` : ''}`, remedy);
+  return wrong(`cannot replicate from its primary ${primary}${span}${error ? `: ${error}` : ''}`, remedy);
 });
 
-/** Reports replicas that are further behind than the primary's backlog: if the link breaks, all is copied again. */
+/** Reports replicas that lag by more than the primary's backlog, so that a disconnect would force a full sync. */
 export const farBehind: Rule = forEach((patient, ward) => {
   const primary = primaryOf(patient, ward);
   if (!primary || field(patient.info, 'master_link_status') !== 'up') return null;
@@ -61,8 +61,8 @@ export const farBehind: Rule = forEach((patient, ward) => {
   const kept = Math.max(count(primary.info, 'repl_backlog_size'), FAR_BYTES);
   if (behind <= kept) return null;
   return wrong(
-    `is ${mib(behind)} behind its primary ${placeOf(primary.address)}, which keeps ${mib(kept)}: a broken link means a full sync`,
-    'look at its CPU, its disk and the network; CONFIG SET repl-backlog-size at the primary gives it more room',
+    `is ${mib(behind)} behind its primary ${placeOf(primary.address)}, whose backlog is ${mib(kept)}: a disconnect would force a full sync`,
+    'check its CPU, disk and network, or raise repl-backlog-size on the primary',
   );
 });
 
@@ -71,8 +71,8 @@ export const lateAcks: Rule = forEach(({ info }) => {
   if (late.length === 0) return null;
   const names = late.map((one) => `${field(one, 'ip')}:${field(one, 'port')} (${field(one, 'lag')} s)`);
   return wrong(
-    `its replica ${names.join(', ')} has said nothing for long`,
-    'look whether that replica hangs: a slow disk, swapping, a blocking command or script',
+    `has received no recent ACK from its replica ${names.join(', ')}`,
+    'check the replica for a slow disk, swapping, or a long-running command or script',
   );
 });
 
@@ -81,12 +81,12 @@ export const tooFewForWrites: Rule = forEach(({ info, settings }) => {
   const good = field(info, 'min_slaves_good_slaves');
   if (field(info, 'role') !== 'master' || needed === 0 || good === '' || Number(good) >= needed) return null;
   return wrong(
-    `refuses writes (NOREPLICAS): ${good} of ${needed} replicas are up to date`,
-    'bring the replicas back, or CONFIG SET min-replicas-to-write to what there is',
+    `rejects writes (NOREPLICAS): ${good} of ${needed} required replicas are up to date`,
+    'restore the replicas, or lower min-replicas-to-write with CONFIG SET',
   );
 });
 
-/** Reports primaries without replicas: as wrong if others have some, as a hint if none has, which may be intended. */
+/** Reports primaries without a replica. If the cluster has no replicas at all, this may be intended and is a hint. */
 export const withoutReplica: Rule = (ward) => {
   const serving = primariesOf(ward).filter(({ slots }) => slots.length > 0);
   const all = [...ward.topology.members.values(), ...ward.topology.strangers];
@@ -96,13 +96,13 @@ export const withoutReplica: Rule = (ward) => {
   const at = bare.map((line) => shownAt(line, ward));
   const remedy = 'redis-cli --cluster add-node <new> <any> --cluster-slave --cluster-master-id <its id>';
   return healthy.length === 0
-    ? [{ ...hint('no primary has a replica: what one of them serves is gone with it', remedy), at: [] }]
-    : [{ ...wrong('has no replica: if it fails, nobody takes over its slots', remedy), at }];
+    ? [{ ...hint('no primary has a replica, so the slots of a failed primary become unavailable', remedy), at: [] }]
+    : [{ ...wrong('has no replica to take over its slots if it fails', remedy), at }];
 };
 
 /**
- * Reports a replica on the machine of its primary. On one machine alone there is no choice; as soon as there are two,
- * there is.
+ * Reports a replica on the same host as its primary, unless the primary has another replica elsewhere. A single-host
+ * cluster gets at most a hint.
  */
 export const sameHost: Rule = (ward) => {
   const lines = [...ward.topology.members.values()];
@@ -110,8 +110,8 @@ export const sameHost: Rule = (ward) => {
   if (hosts.size === 1) {
     const [host = ''] = hosts;
     const isMeantSo = isLoopback(host) || lines.length === 1;
-    const remedy = 'spread them over three machines or more, so that a majority is left when one goes';
-    return isMeantSo ? [] : [{ ...hint(`all nodes are on ${host}, and go down with it`, remedy), at: [] }];
+    const remedy = 'spread the nodes over at least three hosts, so that a majority survives a host failure';
+    return isMeantSo ? [] : [{ ...hint(`all nodes are on ${host}, a single point of failure`, remedy), at: [] }];
   }
   return forEach((patient) => {
     const self = selfOf(patient);
@@ -119,19 +119,19 @@ export const sameHost: Rule = (ward) => {
     if (!self || !primary || primary.host !== self.host) return null;
     if (lines.some(({ host, primaryId }) => primaryId === primary.id && host !== self.host)) return null;
     return wrong(
-      `is on the same machine as its primary ${shownAt(primary, ward)}, and no other replica is elsewhere`,
-      'CLUSTER REPLICATE a primary of another machine, in exchange with another replica',
+      `is on the same host as its primary ${shownAt(primary, ward)}, which has no replica on another host`,
+      'use CLUSTER REPLICATE to swap primaries with a replica on another host',
     );
   })(ward);
 };
 
-/** Warns of a primary of Redis that keeps nothing on disk: what it forgets at a restart, its replicas forget, too. */
+/** Warns about a primary without persistence: it restarts empty, and its replicas then sync the empty dataset. */
 export const keepsNothing: Rule = forEach((patient: Patient) => {
   const { settings, info } = patient;
   const isKept = !settings.has('save') || field(settings, 'save') !== '' || field(settings, 'appendonly') === 'yes';
   if (isKept || field(info, 'role') !== 'master' || count(info, 'connected_slaves') === 0) return null;
   return hint(
-    'keeps nothing on disk (no save, no appendonly): restarted at once it comes back empty, and replicas copy that',
-    'CONFIG SET appendonly yes or save "3600 1", then CONFIG REWRITE; or never let a supervisor restart it at once',
+    'has no persistence (no save, no appendonly): after a quick restart it is empty and its replicas lose their data too',
+    'run CONFIG SET appendonly yes or save "3600 1", then CONFIG REWRITE; or disable automatic restarts',
   );
 });

@@ -1,6 +1,6 @@
 /**
- * All that the doctor knows to look for, as a table: what stands in the way of talking first, then what makes a
- * cluster, then each server by itself. The same finding at several servers is one finding.
+ * The table of all doctor checks: access first, then the cluster, then individual servers. Identical findings on
+ * several servers are merged.
  */
 import { mergeViews } from '../topology.js';
 import {

@@ -1,6 +1,6 @@
 /**
- * How the doctor gets in: with or without TLS, as which user, with which password. Where it does not, it finds out what
- * is missing: a server with TLS and one without it have no word for each other.
+ * Connects and authenticates for `sextet doctor`, and determines the cause of a failure. A TLS mismatch produces no
+ * useful error, so it is detected by retrying in the other mode.
  */
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import { type ClientAddress, Connection, withoutArguments } from '../connection.js';
@@ -8,7 +8,7 @@ import { type Tls, TlsObstacle, tlsOf } from '../tls/secure.js';
 import { within } from '../wait.js';
 import type { Closed } from './patient.js';
 
-/** A server that is well answers at once, also over an ocean. */
+/** The reply timeout. It leaves a healthy server enough time even on an intercontinental link. */
 export const ANSWER_MS = 3_000;
 
 /** Credentials and TLS files for one server. */
@@ -23,12 +23,12 @@ export interface Door {
   readonly key: Key;
 }
 
-/** The connection, or why there is none. */
+/** Returns a connection, or the reason why connecting failed. */
 export async function open(address: ClientAddress, tls: Tls | null): Promise<Connection | Closed> {
   const attempt = Connection.reach(address, tls).catch(whyNot);
   const opened = await within(ANSWER_MS, attempt);
   if (opened === null) void attempt.then((late) => late instanceof Connection && late.close());
-  const found = opened ?? { kind: 'unreachable', reason: 'no connection in time' };
+  const found = opened ?? { kind: 'unreachable', reason: 'connection timed out' };
   if (tls === null || found instanceof Connection || found.kind !== 'unreachable') return found;
   return (await speaksPlainly(address)) ? SPEAKS_NO_TLS : found;
 }
@@ -41,13 +41,13 @@ function whyNot(error: unknown): Closed {
   return { kind: 'unreachable', reason: error instanceof Error ? error.message : String(error) };
 }
 
-/** Why a server that took the connection is lost after all. */
+/** Determines why an established connection was lost. */
 export async function whyLost(error: unknown, address: ClientAddress, tls: Tls | null): Promise<Closed> {
   const access = whyNot(error);
   return access.kind === 'unreachable' && tls === null && (await speaksTls(address)) ? ASKS_FOR_TLS : access;
 }
 
-/** Tells whether the server speaks TLS. Such a server closes other connections without an answer. */
+/** Returns true if the server uses TLS. A TLS server closes plaintext connections without a reply. */
 async function speaksTls(address: ClientAddress): Promise<boolean> {
   const anybody = tlsOf({ cacert: null, cert: null, key: null, insecure: true });
   const opened = await open(address, anybody);
@@ -56,8 +56,8 @@ async function speaksTls(address: ClientAddress): Promise<boolean> {
 }
 
 /**
- * Tells whether the server speaks without TLS. Redis takes the greeting of TLS for the beginning of a request: it waits
- * for the rest, or hangs up.
+ * Returns true if the server replies in plaintext. Redis parses a TLS ClientHello as the start of a request, and then
+ * waits for the rest or closes the connection.
  */
 async function speaksPlainly(address: ClientAddress): Promise<boolean> {
   const opened = await open(address, null);
@@ -70,7 +70,7 @@ async function speaksPlainly(address: ClientAddress): Promise<boolean> {
   return reply !== null;
 }
 
-/** Logs in, and returns the text of a refusal; null if there is none, or nothing to log in with. */
+/** Sends AUTH if there are credentials. Returns the error text if it fails, otherwise null. */
 export async function logIn(
   ask: (...args: string[]) => Promise<Reply>,
   { user, password }: Key,
@@ -80,6 +80,6 @@ export async function logIn(
   const reply = await ask('AUTH', ...words, password ?? '');
   if (!(reply instanceof ReplyError)) return null;
   return password === null && reply.text.startsWith('WRONGPASS')
-    ? `NOAUTH ${user} has a password`
+    ? `NOAUTH ${user} requires a password`
     : withoutArguments(reply);
 }

@@ -1,6 +1,6 @@
 /**
- * A finding of the doctor: what is wrong, where, and what to do about it. `wrong` is for what stands in the way of a
- * client or of the next failover; a `hint` is for what a careful operator would do otherwise.
+ * A result of `sextet doctor`: the problem, the affected servers and the fix. Rank `wrong` means that clients or the
+ * next failover are affected; `hint` is a recommendation. `doctor --json` prints `Finding` as it is.
  */
 import type { ClientAddress } from '../connection.js';
 import type { NodeLine, Topology } from '../topology.js';
@@ -8,23 +8,23 @@ import { count, field, fromHere, type Patient, placeOf, selfOf } from './patient
 
 export interface Finding {
   readonly rank: 'wrong' | 'hint';
-  /** The servers that it is about, as addresses; none: about all of them together. */
+  /** The addresses of the affected servers. Empty if the finding concerns the deployment as a whole. */
   readonly at: readonly string[];
   readonly what: string;
   readonly remedy: string;
 }
 
-/** All servers that were visited, and what follows from them at once. */
+/** The reports of all inspected servers, and their merged topology. */
 export interface Ward {
   readonly patients: readonly Patient[];
-  /** Servers that answered and told their state. */
+  /** The servers that granted access and reported their state. */
   readonly open: readonly Patient[];
   readonly topology: Topology;
 }
 
 export type Rule = (ward: Ward) => Finding[];
 
-/** Applies a rule to each server that told its state; null means that there is nothing to report. */
+/** Builds a rule that checks each accessible server. The check returns null if it finds nothing. */
 export function forEach(judge: (patient: Patient, ward: Ward) => Omit<Finding, 'at'> | null): Rule {
   return (ward) =>
     ward.open.flatMap((patient) => {
@@ -36,7 +36,7 @@ export function forEach(judge: (patient: Patient, ward: Ward) => Omit<Finding, '
 export const wrong = (what: string, remedy: string) => ({ rank: 'wrong', what, remedy }) as const;
 export const hint = (what: string, remedy: string) => ({ rank: 'hint', what, remedy }) as const;
 
-/** Where a node of CLUSTER NODES is found: by the address at which it was visited, else as the line has it. */
+/** Returns the address at which a node was inspected, or else its address in CLUSTER NODES. */
 export function shownAt(line: NodeLine, { patients }: Ward): string {
   const visited = patients.find(({ view }) => view?.viewer === line.id);
   return placeOf(visited?.address ?? line);
@@ -46,12 +46,12 @@ function patientOf(id: string, { patients }: Ward): Patient | undefined {
   return patients.find(({ view }) => view?.viewer === id);
 }
 
-/** True if other nodes see this one as failed, or suspected. */
+/** True if the node is flagged FAIL or PFAIL. */
 export function isFailing({ flags }: NodeLine): boolean {
   return flags.includes('fail') || flags.includes('fail?');
 }
 
-/** All lines about a node, in all views but its own. */
+/** Returns a node's CLUSTER NODES line from every view except its own. */
 export function linesAbout(id: string, { open }: Ward): NodeLine[] {
   return open.flatMap(({ view }) => {
     const line = view && view.viewer !== id ? view.lines.get(id) : undefined;
@@ -59,7 +59,7 @@ export function linesAbout(id: string, { open }: Ward): NodeLine[] {
   });
 }
 
-/** The primaries of a cluster, among the servers that told their state. */
+/** Returns the cluster primaries among the accessible servers. */
 export function primariesOf({ topology }: Ward): NodeLine[] {
   return [...topology.members.values()].filter(({ role }) => role === 'primary');
 }
@@ -68,7 +68,7 @@ export function isClustered({ info }: Patient): boolean {
   return field(info, 'cluster_enabled') === '1';
 }
 
-/** The server that a replica copies, if it was visited. */
+/** Returns the report of a replica's primary, if it was inspected. */
 export function primaryOf(patient: Patient, ward: Ward): Patient | undefined {
   const id = selfOf(patient)?.primaryId;
   if (id) return patientOf(id, ward);
@@ -76,7 +76,7 @@ export function primaryOf(patient: Patient, ward: Ward): Patient | undefined {
   return place === null ? undefined : ward.patients.find(({ address }) => placeOf(address) === placeOf(place));
 }
 
-/** Address of the primary that this replica follows, as the replica itself says. */
+/** Returns the address of a replica's primary according to the replica's INFO. */
 export function followed({ info, address }: Patient): ClientAddress | null {
   if (field(info, 'role') !== 'slave') return null;
   return fromHere({ host: field(info, 'master_host'), port: count(info, 'master_port') }, address);
@@ -88,7 +88,7 @@ export function mib(bytes: number): string {
   return `${(bytes / MIB).toFixed(bytes < 10 * MIB ? 1 : 0)} MiB`;
 }
 
-/** `a, b and 3 more` */
+/** Abbreviates a list: `a, b, c and 3 more`. */
 export function some(places: readonly string[]): string {
   const few = places.slice(0, 3).join(', ');
   return places.length > 3 ? `${few} and ${places.length - 3} more` : few;

@@ -1,15 +1,15 @@
 /**
- * All that is known of one server: what it says of itself, and what happened when it was asked. The findings look at
- * nothing else, so a text that was captured anywhere can be judged.
+ * The data collected from one server. The rules read nothing else, so they can also run on captured output.
+ *
  *
  *    INFO ───────────┐
  *    CLUSTER INFO ───┤
- *    CLUSTER NODES ──┼──▶ Patient ──▶ the rules beside this file ──▶ findings
+ *    CLUSTER NODES ──┼──▶ ServerReport ──▶ rules ──▶ findings
  *    CONFIG GET ─────┤
  *    ACL LIST ───────┤
  *    connecting ─────┘
  *
- * A field that a server does not have (another version, a managed service without CONFIG) is '' and speaks for nothing.
+ * A missing field (another version, or a managed service without CONFIG) reads as '' and means "unknown".
  */
 import type { ClientAddress } from '../connection.js';
 import type { Obstacle } from '../tls/secure.js';
@@ -17,23 +17,23 @@ import type { NodeLine, View } from '../topology.js';
 
 export type Fields = ReadonlyMap<string, string>;
 
-/** How far the attempt to talk to a server came. */
+/** The result of connecting and authenticating. */
 export type Access =
   | { readonly kind: 'open' }
-  /** No server is there, or nothing came back. */
+  /** The connection failed or the server did not reply. */
   | { readonly kind: 'unreachable'; readonly reason: string }
-  /** The server is there, but no TLS connection can be made. */
+  /** The server is reachable, but TLS failed or only one side uses it. */
   | { readonly kind: 'insecure'; readonly why: Obstacle }
-  /** The server answered and refuses to talk: the text of its error. */
+  /** The server denied access with this error reply. */
   | { readonly kind: 'refused'; readonly text: string };
 
-/** Why there is no talking to a server. */
+/** The reason why a server is inaccessible. */
 export type Closed = Exclude<Access, { readonly kind: 'open' }>;
 
 export interface Patient {
   readonly address: ClientAddress;
   readonly access: Access;
-  /** True if we have a password and the server asks for none. */
+  /** True if a password was supplied but the server requires none. */
   readonly isUnlocked: boolean;
   readonly info: Fields;
   readonly settings: Fields;
@@ -41,15 +41,15 @@ export interface Patient {
   /** The lines of ACL LIST. */
   readonly users: readonly string[];
   readonly view: View | null;
-  /** How far the server's clock is ahead of ours, and by how much that may be wrong. */
+  /** The server's clock offset from the local clock, and the uncertainty of that measurement. */
   readonly clock: { readonly aheadMs: number; readonly errorMs: number } | null;
-  /** How long its certificate is good for, less than 0 if it has ended; null if it has shown none. */
+  /** The time until its certificate expires; negative if it has expired, null without a certificate. */
   readonly certificateLeftMs: number | null;
-  /** Whether its bus port takes connections from here; null if that was not tried. */
+  /** Whether its bus port accepts connections from this host; null if not tested. */
   readonly busAnswers: boolean | null;
 }
 
-/** `name:value` lines as INFO and CLUSTER INFO have them. */
+/** Parses the `name:value` lines of INFO and CLUSTER INFO. */
 export function fieldsOf(text: string): Fields {
   const fields = new Map<string, string>();
   for (const line of text.split('\r\n')) {
@@ -59,7 +59,7 @@ export function fieldsOf(text: string): Fields {
   return fields;
 }
 
-/** `ip=10.0.0.1,port=7003,state=online,…`: the value of a `slave0` line. */
+/** Parses the value of a `slave0` line: `ip=10.0.0.1,port=7003,state=online,…`. */
 export function pairsOf(value: string): Fields {
   return new Map(value.split(',').map((pair) => [pair.slice(0, pair.indexOf('=')), pair.slice(pair.indexOf('=') + 1)]));
 }
@@ -68,7 +68,7 @@ export function field(fields: Fields, name: string): string {
   return fields.get(name) ?? '';
 }
 
-/** 0 where there is no such field. */
+/** Returns a numeric field, or 0 if it is missing. */
 export function count(fields: Fields, name: string): number {
   return Number(fields.get(name) ?? 0);
 }
@@ -82,12 +82,12 @@ export function selfOf({ view }: Patient): NodeLine | null {
   return view?.lines.get(view.viewer) ?? null;
 }
 
-/** The addresses of the replicas that are linked to it, with what else it says of them. */
+/** Parses the `slaveN` lines of INFO, one per connected replica. */
 export function replicasOf(info: Fields): Fields[] {
   return Array.from({ length: count(info, 'connected_slaves') }, (_, i) => pairsOf(field(info, `slave${i}`)));
 }
 
-/** An address that a server named, from here: what calls itself 127.0.0.1 over there is not what is 127.0.0.1 here. */
+/** Resolves an address reported by a server. A loopback address refers to that server's host, not to this one. */
 export function fromHere(named: ClientAddress, teller: ClientAddress): ClientAddress {
   return isLoopback(named.host) ? { ...named, host: teller.host } : named;
 }

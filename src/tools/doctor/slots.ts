@@ -1,6 +1,6 @@
 /**
- * Slots: whether each has an owner that serves it, one only, and none is left on its way. A primary's own word counts;
- * for one that does not answer, the word of the others.
+ * Checks that each slot has exactly one live owner and is not left migrating or importing. Ownership comes from each
+ * primary's own view, or from the other nodes if the primary is unreachable.
  */
 import { formatRanges, rangesOf, slotsIn } from '../plan.js';
 import { uncoveredSlots } from '../topology.js';
@@ -29,12 +29,15 @@ export const withoutOwner: Rule = (ward) => {
     if (lost.length === 0 || !isFailing(line)) continue;
     const what = `has failed with slots ${formatRanges(rangesOf(lost))}, and no replica has taken over${effect}`;
     const remedy =
-      'start it again; if its data are lost: CLUSTER FAILOVER TAKEOVER at its replica, else redis-cli --cluster fix <any>';
+      'restart it; if its data is lost, run CLUSTER FAILOVER TAKEOVER on its replica, or else redis-cli --cluster fix <any>';
     findings.push({ ...wrong(what, remedy), at: [shownAt(line, ward)] });
   }
   if (missing.size > 0) {
     const what = `slots ${formatRanges(rangesOf(missing))} have no owner${effect}`;
-    findings.push({ ...wrong(what, 'redis-cli --cluster fix <any>, or CLUSTER ADDSLOTSRANGE at a primary'), at: [] });
+    findings.push({
+      ...wrong(what, 'run redis-cli --cluster fix <any>, or CLUSTER ADDSLOTSRANGE on a primary'),
+      at: [],
+    });
   }
   return findings;
 };
@@ -42,8 +45,8 @@ export const withoutOwner: Rule = (ward) => {
 function effectOf({ open }: Ward): string {
   const strict = open.filter(({ settings }) => field(settings, 'cluster-require-full-coverage') !== 'no');
   return strict.length > 0
-    ? '; meanwhile all slots are refused (cluster-require-full-coverage yes: CONFIG SET it to no to serve the others)'
-    : '; the others are served';
+    ? '; no slots are served (set cluster-require-full-coverage to no to serve the others)'
+    : '; the other slots are still served';
 }
 
 export const twoOwners: Rule = (ward) => {
@@ -56,14 +59,14 @@ export const twoOwners: Rule = (ward) => {
       if (both.length === 0) continue;
       const at = [one, other].map((line) => shownAt(line, ward));
       const epochs = `${one.configEpoch} and ${other.configEpoch}`;
-      const remedy = `the higher config epoch (${epochs}) wins when they hear each other; else redis-cli --cluster fix <any>`;
+      const remedy = `the higher config epoch (${epochs}) wins once they are connected; otherwise run redis-cli --cluster fix <any>`;
       findings.push({ ...wrong(`both claim slots ${formatRanges(rangesOf(both))}`, remedy), at });
     }
   }
   return findings;
 };
 
-/** Reports slots of a reshard that was broken off: clients get ASK and TRYAGAIN until it is completed. */
+/** Reports slots left open by an interrupted resharding. Clients get ASK and TRYAGAIN until it is completed. */
 export const openSlots: Rule = forEach((patient, ward) => {
   const moves = selfOf(patient)?.moves ?? [];
   if (moves.length === 0) return null;
@@ -73,13 +76,17 @@ export const openSlots: Rule = forEach((patient, ward) => {
     return [`${formatRanges(rangesOf(slots))} ${way === 'to' ? 'migrating' : 'importing'}`];
   });
   const place = placeOf(ward.open[0]?.address ?? patient.address);
-  return wrong(`has open slots: ${parts.join(', ')}`, `if no reshard is running: redis-cli --cluster fix ${place}`);
+  return wrong(
+    `has open slots: ${parts.join(', ')}`,
+    `if no resharding is in progress, run redis-cli --cluster fix ${place}`,
+  );
 });
 
-/** Reports a primary without slots: harmless, and mostly not intended. */
+/** Reports a primary without slots, which is harmless but rarely intended. */
 export const servesNothing: Rule = (ward) => {
   const empty = primariesOf(ward).filter(({ slots }) => slots.length === 0);
   if (ward.topology.slotsCovered === 0 || empty.length === 0) return [];
-  const remedy = 'redis-cli --cluster rebalance <any> --cluster-use-empty-masters, or CLUSTER REPLICATE a primary';
+  const remedy =
+    'run redis-cli --cluster rebalance <any> --cluster-use-empty-masters, or make it a replica with CLUSTER REPLICATE';
   return [{ rank: 'hint', what: 'is a primary without slots', remedy, at: empty.map((line) => shownAt(line, ward)) }];
 };

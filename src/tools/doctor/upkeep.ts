@@ -1,6 +1,6 @@
 /**
- * Checks what one server needs for itself: memory, disk, room for clients, a certificate that is good. Where one of the
- * first is short, writes are refused (MISCONF, OOM) while all else looks well.
+ * Checks the resources of a single server: memory, disk, client limit and certificate. A server that is out of memory
+ * or disk space rejects writes (OOM, MISCONF) but otherwise looks healthy.
  */
 import { resolve } from 'node:path';
 import { count, field } from './patient.js';
@@ -8,20 +8,20 @@ import { counted } from '../trouble.js';
 import { forEach, hint, mib, type Rule, wrong } from './finding.js';
 
 const DAY_MS = 86_400_000;
-/** An authority, or whoever signs for it, may take its time. */
+/** How early to warn, since getting a certificate signed can take a while. */
 const RENEWAL_DAYS = 30;
 
-/** Share of the machine's memory from which on the system swaps, or ends a process. */
+/** The share of system memory above which swapping or the OOM killer is likely. */
 const MEMORY_SHARE = 0.9;
 
-/** Reports a failed save: writes are refused until a save succeeds, as `stop-writes-on-bgsave-error` says. */
+/** Reports a failed save. With `stop-writes-on-bgsave-error`, writes are rejected until a save succeeds. */
 export const failedSave: Rule = forEach(({ info, settings }) => {
   if (field(info, 'rdb_last_bgsave_status') !== 'err') return null;
   const isStrict = field(settings, 'stop-writes-on-bgsave-error') !== 'no' && field(settings, 'save') !== '';
   const dir = field(settings, 'dir');
   return wrong(
-    `the last save failed${isStrict ? ', so writes are refused (MISCONF)' : ''}`,
-    `its log tells why: no room or no rights in ${dir || 'its dir'}, no memory for fork (overcommit_memory 1); then BGSAVE`,
+    `the last save failed${isStrict ? ', so writes are rejected (MISCONF)' : ''}`,
+    `check its log, the free space and permissions of ${dir || 'its dir'}, and vm.overcommit_memory; then run BGSAVE`,
   );
 });
 
@@ -30,33 +30,36 @@ export const failedAppend: Rule = forEach(({ info, settings }) => {
   const dir = field(settings, 'dir') || 'its dir';
   if (field(info, 'aof_last_write_status') === 'err') {
     return wrong(
-      'the last write to its AOF failed, so writes are refused (MISCONF)',
-      `make room in ${dir}; it goes on by itself`,
+      'the last AOF write failed, so writes are rejected (MISCONF)',
+      `free disk space in ${dir}; the server recovers automatically`,
     );
   }
   if (field(info, 'aof_last_bgrewrite_status') !== 'err') return null;
   return wrong(
-    'the last rewrite of its AOF failed: the file grows on',
-    `its log tells why, mostly no room in ${dir}; then BGREWRITEAOF`,
+    'the last AOF rewrite failed, so the file keeps growing',
+    `check its log and the free space in ${dir}, then run BGREWRITEAOF`,
   );
 });
 
-/** Reports a certificate that has ended, or is about to: from then on neither clients nor nodes trust the server. */
+/** Reports a certificate that has expired or expires soon. */
 export const certificate: Rule = forEach(({ certificateLeftMs, settings }) => {
   if (certificateLeftMs === null || certificateLeftMs > RENEWAL_DAYS * DAY_MS) return null;
   const file = field(settings, 'tls-cert-file');
   const place = file === '' ? 'its tls-cert-file' : resolve(field(settings, 'dir'), file);
-  const remedy = `put a new one into ${place}, then CONFIG SET tls-cert-file and tls-key-file: clients stay connected`;
+  const remedy = `install a new certificate at ${place}, then CONFIG SET tls-cert-file and tls-key-file; clients stay connected`;
   const days = Math.ceil(certificateLeftMs / DAY_MS);
   return days > 0
-    ? hint(`has a certificate that ends in ${counted(days, 'day', 'days')}`, remedy)
-    : wrong('has a certificate that has ended: whoever comes now does not trust it', remedy);
+    ? hint(`has a certificate that expires in ${counted(days, 'day', 'days')}`, remedy)
+    : wrong('has an expired certificate, which new connections will reject', remedy);
 });
 
 export const loading: Rule = forEach(({ info }) => {
   if (field(info, 'loading') !== '1') return null;
   const percent = field(info, 'loading_loaded_perc');
-  return hint(`loads its data${percent ? ` (${percent} %)` : ''} and answers LOADING`, 'wait until it is done');
+  return hint(
+    `is loading its dataset${percent ? ` (${percent} %)` : ''} and replies with LOADING`,
+    'wait for loading to finish',
+  );
 });
 
 export const memory: Rule = forEach(({ info }) => {
@@ -65,21 +68,21 @@ export const memory: Rule = forEach(({ info }) => {
   const room = count(info, 'total_system_memory');
   if (limit > 0 && used >= limit && policy === 'noeviction') {
     return wrong(
-      `is full (${mib(used)} of ${mib(limit)}): writes answer OOM`,
-      'CONFIG SET maxmemory higher, or maxmemory-policy allkeys-lru where keys may go; or move slots away',
+      `has reached maxmemory (${mib(used)} of ${mib(limit)}): writes fail with OOM`,
+      'raise maxmemory, set maxmemory-policy allkeys-lru if keys may be evicted, or move slots to other nodes',
     );
   }
   if (limit > 0 && policy === 'noeviction') {
     return hint(
-      `has maxmemory ${mib(limit)} without a policy: once full, writes answer OOM`,
-      'for a cache: CONFIG SET maxmemory-policy allkeys-lru; else keep an eye on used_memory',
+      `has maxmemory ${mib(limit)} and no eviction policy: at the limit, writes fail with OOM`,
+      'for a cache, run CONFIG SET maxmemory-policy allkeys-lru; otherwise monitor used_memory',
     );
   }
   const resident = count(info, 'used_memory_rss');
   if (room === 0 || resident < room * MEMORY_SHARE) return null;
   return wrong(
-    `holds ${mib(resident)} of the ${mib(room)} of its machine`,
-    'CONFIG SET maxmemory below what the machine has, or move slots away',
+    `uses ${mib(resident)} of the ${mib(room)} of memory on its host`,
+    'set maxmemory below the memory of the host, or move slots to other nodes',
   );
 });
 
@@ -87,9 +90,6 @@ export const fullOfClients: Rule = forEach(({ info }) => {
   const [connected, most] = [count(info, 'connected_clients'), count(info, 'maxclients')];
   const rejected = count(info, 'rejected_connections');
   if (rejected === 0 || most === 0) return null;
-  const what = `has turned ${rejected} clients away (maxclients ${most}, ${connected} connected)`;
-  return hint(
-    what,
-    'CONFIG SET maxclients higher (and ulimit -n), or look who does not close connections: CLIENT LIST',
-  );
+  const what = `has rejected ${rejected} connections (maxclients ${most}, ${connected} connected)`;
+  return hint(what, 'raise maxclients (and ulimit -n), or look for leaked connections with CLIENT LIST');
 });

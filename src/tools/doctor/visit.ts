@@ -1,6 +1,6 @@
 /**
- * The doctor's round: one server is asked, the others are found by what it knows (CLUSTER NODES, its primary, its
- * replicas), and so on until no new one is named. Nothing is changed anywhere, and no server is waited for long.
+ * Collects the reports for `sextet doctor`. It starts at the given servers and discovers the rest through CLUSTER NODES
+ * and INFO replication. It only reads, and every request has a timeout.
  */
 import { connect } from 'node:net';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
@@ -24,7 +24,8 @@ import {
 } from './patient.js';
 
 /**
- * Visits all servers that can be found from these. One that another server names is opened with the key of that server.
+ * Inspects all servers discoverable from these endpoints. A discovered server is contacted with the credentials of the
+ * server that listed it.
  */
 export async function visitAll(from: readonly Door[]): Promise<Patient[]> {
   const patients = new Map<string, Patient>();
@@ -35,7 +36,7 @@ export async function visitAll(from: readonly Door[]): Promise<Patient[]> {
     const visited = await Promise.all(next.map(async (door) => ({ patient: await visit(door), key: door.key })));
     for (const { patient, key } of visited) {
       const id = patient.view?.viewer;
-      if (id !== undefined && knownIds.has(id)) continue; // the same node by another name
+      if (id !== undefined && knownIds.has(id)) continue; // same node, different address
       if (id !== undefined) knownIds.add(id);
       patients.set(placeOf(patient.address), patient);
       keys.set(patient, key);
@@ -54,7 +55,7 @@ function namedBy(keys: ReadonlyMap<Patient, Key>, knownIds: ReadonlySet<string>)
   return [...named.values()];
 }
 
-/** Addresses of the members in this server's view that were not visited, or perhaps by another name. */
+/** Returns the addresses of the nodes in this server's view whose ids have not been inspected yet. */
 function membersOf({ view, address }: Patient, knownIds: ReadonlySet<string>): ClientAddress[] {
   return [...(view?.lines.values() ?? [])].flatMap(({ id, host, port, flags }) => {
     if (knownIds.has(id) || host === '' || flags.includes('noaddr') || flags.includes('handshake')) return [];
@@ -62,7 +63,7 @@ function membersOf({ view, address }: Patient, knownIds: ReadonlySet<string>): C
   });
 }
 
-/** Without a cluster: the primary that it follows, and its replicas. */
+/** Returns the primary and the replicas of a standalone server. */
 function partnersOf(patient: Patient): ClientAddress[] {
   if (patient.view !== null || patient.access.kind !== 'open') return [];
   const primary = followed(patient);
@@ -95,7 +96,7 @@ async function examine(connection: Connection, key: Key): Promise<Patient> {
   const { address } = connection;
   const ask = async (...args: string[]): Promise<Reply> => {
     const reply = await within(ANSWER_MS, connection.ask(...args));
-    if (reply === null) throw new Error(`nothing came back for ${args[0]} in ${ANSWER_MS / 1000} s`);
+    if (reply === null) throw new Error(`no reply to ${args[0]} within ${ANSWER_MS / 1000} s`);
     return reply;
   };
   const refusal = await logIn(ask, key);
@@ -125,7 +126,7 @@ async function examine(connection: Connection, key: Key): Promise<Patient> {
   return busPort ? { ...patient, ...(await seenAtBus(patient, { host: address.host, port: busPort })) } : patient;
 }
 
-/** Bulk strings, and '' for anything else: a user without the right to look sees nothing. */
+/** Returns a bulk string as text, and '' for any other reply, such as a NOPERM error. */
 function textOf(reply: Reply): string {
   return Buffer.isBuffer(reply) ? reply.toString() : '';
 }
@@ -153,7 +154,7 @@ function leftUntil(moment: number | null): number | null {
   return moment === null ? null : moment - Date.now();
 }
 
-/** Nodes may want TLS of each other where clients come without. */
+/** Probes the bus port. It also reads the certificate there, since the bus may use TLS when clients do not. */
 async function seenAtBus(
   { settings, certificateLeftMs }: Patient,
   bus: ClientAddress,

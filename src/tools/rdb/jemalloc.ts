@@ -1,7 +1,4 @@
-/**
- * Size of the block that jemalloc gives for `n` bytes: steps of 16 up to 128, then four sizes from each power of two to
- * the next.
- */
+/** Returns jemalloc's size class for `n` bytes: multiples of 16 up to 128, then four classes per power of two. */
 export function blockBytes(n: number): number {
   if (n <= 8) return 8;
   if (n <= 128) return Math.ceil(n / 16) * 16;

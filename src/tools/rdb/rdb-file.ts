@@ -1,12 +1,13 @@
 /**
- * An RDB file, looked through part by part: a listener is told of each key.
+ * Reads an RDB file in chunks and passes each key to a listener.
+ *
  *
  *   const file = new RdbFile(path, { key: (key) => …, note: (offset, text) => … });
- *   while (await file.step());           a MiB at a time; what is packed with gzip is unpacked on the way
- *   file.damage                          null, or what is wrong with it and where
+ *   while (await file.step());           reads 1 MiB per step and decompresses gzip
+ *   file.damage                          the first error and its offset, or null
  *
- * Nothing of it is loaded or changed. A value is held while it is looked at, and no two at a time, so a file may be as
- * big as it likes. Facts that are not keys come as notes, in the words of redis-check-rdb.
+ * Only one value is in memory at a time, so the file can have any size. Records other than keys are reported as notes,
+ * worded as in redis-check-rdb.
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { diagnoseFile, HEAD_BYTES, isGzip } from '../../node/persistence/file-kinds.js';
@@ -26,46 +27,46 @@ export interface RdbListener {
   note(offset: number, text: string): void;
 }
 
-/** The first thing that is wrong with a file; what stands behind it was not looked at. */
+/** The first error in a file. Reading stops there. */
 export interface RdbDamage {
   readonly reason: string;
-  /** Offset up to which the file is sound, or the end of a file that ends too early. */
+  /** The offset up to which the file is valid, or the end of a truncated file. */
   readonly offset: number;
-  /** The step of reading that failed, in the words of redis-check-rdb. */
+  /** The read step that failed, as redis-check-rdb names it. */
   readonly doing: string;
   /** The key whose value was being read. */
   readonly key: FoundKey | null;
-  /** True if the file is not damaged there, but holds something that is not known here. */
+  /** True if the content is unsupported rather than corrupt. */
   readonly isForeign: boolean;
 }
 
 const UNEXPECTED_END = 'Unexpected EOF reading RDB file';
 
-/** True if the file is not damaged: it never was an RDB file, or it is of a version that is not known. */
+/** True if the header was rejected: the file is not an RDB file or has an unsupported version. */
 export function isNotRead({ reason }: RdbDamage): boolean {
   return Object.values(HEADER_ERRORS).some((words) => reason.startsWith(words));
 }
 
-/** The number in the file, and what redis-check-rdb calls it. */
+/** Formats a value type as its number in the file and its name in redis-check-rdb. */
 export function describeType(rdbType: number): string {
   return `${typeInFile(rdbType)} (${formName(rdbType)})`;
 }
 
 export class RdbFile {
   damage: RdbDamage | null = null;
-  /** Bytes behind the end of the file proper: an AOF may begin with an RDB file. */
+  /** The number of bytes after the RDB data, as in an AOF with an RDB preamble. */
   trailingBytes = 0;
   emptyKeys = 0;
-  /** Libraries of functions, as far as the file was read. */
+  /** The number of function libraries read so far. */
   libraries = 0;
   private readonly file: number;
   private readonly inspector: RdbInspector;
   private readonly part = Buffer.allocUnsafe(PART_BYTES);
   private readBytes = 0;
   private isOver = false;
-  /** The first bytes. */
+  /** The first bytes of the file, used to detect its type. */
   private head = new Uint8Array(0);
-  /** Reader of the unpacked content; null if the file is not packed. */
+  /** The decompressed content, or null if the file is not compressed. */
   private unpacked: Unpacked | null = null;
 
   constructor(
@@ -76,22 +77,22 @@ export class RdbFile {
     this.inspector = new RdbInspector(this.visitor(), true, Date.now());
   }
 
-  /** Bytes that belong to the file proper, as far as they were looked at. */
+  /** The number of RDB bytes parsed so far. */
   get endsAt(): number {
     return this.inspector.bytesLoaded;
   }
 
-  /** A sentence about a file that is no RDB file; null if its kind is unknown. */
+  /** Describes what the file is if it is not an RDB file. Null if the type is not recognised. */
   get otherKind(): string | null {
     return this.isPacked ? null : diagnoseFile(this.path, this.head, 'rdb');
   }
 
-  /** True if the file is packed with gzip. */
+  /** True if the file is compressed with gzip. */
   get isPacked(): boolean {
     return this.unpacked !== null;
   }
 
-  /** Looks at the next part; false when there is nothing more to look at. */
+  /** Reads the next chunk. Returns false at the end of the file or after an error. */
   step(): boolean | Promise<boolean> {
     if (this.isOver) return false;
     if (this.unpacked !== null) return this.stepUnpacked(this.unpacked);
@@ -110,7 +111,7 @@ export class RdbFile {
       if (!this.isOver) this.take(done === true ? NOTHING : value);
     } catch (error) {
       if (!isPackError(error)) throw error;
-      const reason = `What is packed with gzip is damaged: ${error.message}`;
+      const reason = `The gzip data is corrupt: ${error.message}`;
       this.end({ reason, offset: this.readBytes, ...this.place() });
     }
     return !this.isOver;
@@ -138,7 +139,7 @@ export class RdbFile {
         offset,
         checksumMissing ? 'RDB file was saved with checksum disabled: no check performed.' : 'Checksum OK',
       );
-    // Of a pipe, and of what is packed, no size is known.
+    // The size of a pipe or of compressed content is unknown.
     this.trailingBytes = Math.max(fed.rest, this.unpacked === null ? fstatSync(this.file).size - offset : 0);
     this.end(null);
   }
@@ -155,7 +156,7 @@ export class RdbFile {
     this.unpacked?.stop();
   }
 
-  /** The next part: nothing at the end. The bytes are good until the next call. */
+  /** Returns the next chunk, which is empty at EOF and valid until the next call. */
   private read(): Uint8Array {
     if (this.isOver) return NOTHING;
     return this.part.subarray(
@@ -181,7 +182,7 @@ export class RdbFile {
   }
 }
 
-/** Shortens the loader's message about a wrong checksum, which names both sums: redis-check-rdb has fewer words. */
+/** Replaces the loader's checksum error, which includes both sums, with the shorter text of redis-check-rdb. */
 function wordsOf(reason: string): string {
   return reason.startsWith('Wrong RDB checksum') ? 'RDB CRC error' : reason;
 }

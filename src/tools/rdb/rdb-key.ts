@@ -1,7 +1,4 @@
-/**
- * A key of an RDB file with all that people ask of it: type and encoding, how long it is, and its memory, here and in
- * redis-server.
- */
+/** Describes a key in an RDB file: type, encoding, length, and memory usage in sextet and in redis-server. */
 import { encodingOf } from '../../commands/keys/object.js';
 import { bytesOf } from '../../commands/server/memory.js';
 import { STRING_EMBSTR, TYPE_NAMES } from '../../keyspace/entry.js';
@@ -11,21 +8,21 @@ import { RDB_TYPE_NAMES } from '../../persistence/rdb-layout.js';
 import { keySlot } from '../../slots/key-slot.js';
 import { RedisMemory } from './redis-memory.js';
 
-/** A key, and what is known of its value. The bytes of the key are good until the listener returns. */
+/** A key and its value's metadata. The key bytes are valid only during the listener call. */
 export interface RdbKey extends FoundKey {
   readonly slot: number;
   readonly type: string;
-  /** OBJECT ENCODING after loading; null for what cannot be loaded here. */
+  /** OBJECT ENCODING after loading; null if sextet cannot load the value. */
   readonly encoding: string | null;
-  /** Name of the value's form in the file, as redis-check-rdb says it. */
+  /** The name of the RDB value type, as redis-check-rdb prints it. */
   readonly form: string;
-  /** Bytes of a string, elements of everything else; null where that is not known. */
+  /** The byte length of a string or the element count of other types; null if unknown. */
   readonly length: number | null;
-  /** MEMORY USAGE after loading; null for what cannot be loaded here. */
+  /** MEMORY USAGE after loading; null if sextet cannot load the value. */
   readonly memory: number | null;
   /** MEMORY USAGE of redis-server 7.0 after loading. */
   readonly redisMemory: number;
-  /** True if `redisMemory` is only an estimate: for a module's value, a hash whose fields expire. */
+  /** True if `redisMemory` is only an estimate, as for module values and hashes with field TTLs. */
   readonly isEstimate: boolean;
 }
 
@@ -56,7 +53,7 @@ export class KeyDescriber {
   }
 }
 
-/** Written out: to spread one object into another took half of all the time. */
+/** Copies the fields explicitly, because object spread took half of the total run time. */
 function withValue(found: FoundKey, value: Value): RdbKey {
   const { key, rdbType } = found;
   return {

@@ -1,15 +1,16 @@
 /**
- * The memory that a key takes in redis-server 7.0, as its MEMORY USAGE with SAMPLES 0 counts it: 64 bits, jemalloc.
+ * Computes a key's MEMORY USAGE … SAMPLES 0 as reported by 64-bit redis-server 7.0 with jemalloc.
  *
- *   table entry + key + object │ string: beside its object up to 44 bytes, else in a block of its own
- *                              │ listpack, intset: one block          list: a head, and nodes with a block each
- *                              │ set, hash: a table, and an entry and blocks for each member
- *                              │ sorted set: the same, and a tower of links for each member
  *
- * Each block takes what jemalloc has for its size. How high the towers of a sorted set are is chance in Redis: here it
- * is their average. Checked against Debian's server by test/conformance/rdb/memory.ts: sums of sorted sets are 0.1 %
- * off, and those of hashes with long values 0.3 %, since Redis may still have two tables for one. All else is exact.
- * Redis itself only estimates streams (stream-memory.ts).
+ *   dict entry + key + object │ string: embedded in the object up to 44 bytes, otherwise a separate allocation
+ *                             │ listpack, intset: one allocation     list: a header, and nodes with a listpack each
+ *                             │ set, hash: a dict, and an entry and strings per member
+ *                             │ sorted set: the same, and a skiplist node per member
+ *
+ * Allocations are rounded up to jemalloc's size classes. Skiplist levels are random in Redis, so their average is used.
+ * test/conformance/rdb/memory.ts compares the results with Debian's server: totals differ by 0.1 % for sorted sets and
+ * by 0.3 % for hashes with long values, which Redis may still be rehashing. Everything else is exact. For streams,
+ * Redis itself only estimates (stream-memory.ts).
  */
 import { encodingOf } from '../../commands/keys/object.js';
 import { Slice } from '../../base/slice.js';
@@ -43,18 +44,18 @@ const TABLE = 56;
 const LEAST_BUCKETS = 4;
 const LIST_HEAD = 40;
 const LIST_NODE = 40;
-/** A sorted set: its table and list, and the first tower, which has all levels. */
+/** The fixed size of a sorted set: the zset, the skiplist and its header node, which has all levels. */
 const SORTED_SET = 16 + 32 + 640;
-/** A tower: its member, score and the link back, and 16 bytes a level. Each further level has a quarter of them. */
+/** A skiplist node: member, score and backward pointer, plus 16 bytes per level. A quarter reach the next level. */
 const TOWER = 24;
 const LEVEL = 16;
 const LEVELS = [1, 2, 3, 4, 5, 6, 7, 8];
 const NEXT_LEVEL = 1 / 4;
 
-/** Around each text of a value that is not built here. */
+/** The estimated overhead per string in a value that sextet cannot load. */
 const AROUND_TEXT = 16;
 
-/** Header and final zero of a text, by its length. */
+/** Returns the allocation size of an sds string, including its header and terminator. */
 function textBytes(length: number): number {
   if (length < 1 << 5) return blockBytes(length + 2);
   if (length < 1 << 8) return blockBytes(length + 4);
@@ -92,7 +93,7 @@ export class RedisMemory {
     return TABLE_ENTRY + textBytes(db.keyLength(e)) + OBJECT + this.valueBytes[db.kind(e)](db, e);
   }
 
-  /** Estimates a key whose value is not built here: its content, and what Redis adds to each part of it. */
+  /** Estimates the size of a key that sextet cannot load: its content plus an overhead per string. */
   estimate(keyLength: number, { bytes, texts }: Readonly<ContentSize>): number {
     return TABLE_ENTRY + textBytes(keyLength) + OBJECT + bytes + AROUND_TEXT * texts;
   }
@@ -122,7 +123,7 @@ export class RedisMemory {
   }
 }
 
-/** Memory of a string beside its object: a short one in the same block, an integer in the object itself. */
+/** Returns a string's size excluding its object. An embstr shares the object's allocation; an integer needs none. */
 function stringBytes(db: Database, e: number): number {
   const encoding = encodingOf(db, e);
   const length = db.valueLength(e);

@@ -1,6 +1,6 @@
 /**
- * The memory of a stream as MEMORY USAGE of redis-server 7.0 reckons it: its own structures and listpacks to the block,
- * and for each radix tree a round sum a node, some three times what the node takes.
+ * Computes a stream's MEMORY USAGE as redis-server 7.0 does: structs and listpacks exactly, and a flat amount per radix
+ * tree node, about three times the node's real size.
  */
 import { Slice } from '../../base/slice.js';
 import type { StreamType } from '../../keyspace/types/stream.js';
@@ -13,7 +13,7 @@ const STREAM = 80;
 const GROUP = 40;
 const CONSUMER = 24;
 const PENDING = 24;
-/** An id in a radix tree, and a node of one: its head, and 30 words for all else. */
+/** The size of an id in a radix tree, and of a tree node: its header plus 30 words. */
 const ID = 16;
 const NODE = 4 + 30 * 8;
 
@@ -41,7 +41,7 @@ export class StreamMemory {
     return sum;
   }
 
-  /** The tree of pending entries of a group or a consumer. */
+  /** Returns the size of the PEL radix tree of a group or consumer. */
   private pendingBytes({ groups }: StreamType, gOrC: number): number {
     const { cursor, id, tree } = this;
     for (let p = groups.seekPending(gOrC, id.min(), cursor); p !== 0; p = groups.nextPending(cursor))

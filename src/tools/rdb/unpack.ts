@@ -1,7 +1,4 @@
-/**
- * The content of a file that is packed with gzip, part by part as it is asked for. Nothing is written anywhere, and no
- * more is held than a few parts.
- */
+/** Decompresses a gzip file on demand, holding only a few chunks in memory. */
 import { pipeline, Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 
@@ -9,24 +6,24 @@ const CHUNK_BYTES = 1 << 20;
 
 export interface Unpacked {
   readonly parts: AsyncIterator<Uint8Array>;
-  /** Ends the unpacking when no more parts are needed. */
+  /** Stops decompressing before the end of the file. */
   stop(): void;
 }
 
-/** `first` was read already; `next` gives what follows, nothing at the end. */
+/** `first` is the chunk already read. `next` returns the following chunks, and an empty one at EOF. */
 export function unpack(first: Uint8Array, next: () => Uint8Array): Unpacked {
   const gunzip = createGunzip({ chunkSize: CHUNK_BYTES });
-  // An error comes out of the iterator, which is the one place where it is heard.
+  // Errors surface through the iterator, so the callback ignores them.
   pipeline(Readable.from(parts(first, next), { objectMode: false }), gunzip, () => {});
   return { parts: gunzip[Symbol.asyncIterator](), stop: () => void gunzip.destroy() };
 }
 
-/** Recognises an error of zlib about broken bytes by its code, which begins with `Z_`. */
+/** Recognises zlib errors by their `Z_` code prefix. */
 export function isPackError(error: unknown): error is Error {
   return error instanceof Error && 'code' in error && String(error.code).startsWith('Z_');
 }
 
-/** Copies: the reader uses its room again, and the stream may not be done with it. */
+/** Copies each chunk, because the reader reuses its buffer while the stream may still need the data. */
 function* parts(first: Uint8Array, next: () => Uint8Array): Generator<Buffer> {
   for (let part = first; part.length > 0; part = next()) yield Buffer.from(part);
 }

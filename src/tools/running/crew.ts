@@ -1,6 +1,6 @@
 /**
- * The nodes that this process has started and answers for. They end with it, however it ends: each has a line to it
- * (`src/server/start/launcher.ts`), which the system cuts; until they are detached.
+ * The node processes that this launcher started. Unless detached, they exit with the launcher even if it is killed,
+ * because the OS then closes their stdin pipe (`src/server/start/launcher.ts`).
  */
 import type { Login } from '../connection.js';
 import type { ClusterFolder, Member } from '../folder.js';
@@ -36,18 +36,18 @@ export class Crew {
     });
   }
 
-  /** Members whose process has ended. */
+  /** The members whose process has exited. */
   get missing(): readonly Member[] {
     return this.processes.filter(({ ending }) => ending() !== null).map(({ member }) => member);
   }
 
-  /** Stops all nodes, and returns the names of those that had to be ended by force. */
+  /** Stops all nodes. Returns the names of those that had to be killed. */
   async stop(login: Login | null): Promise<string[]> {
     const byForce: string[] = [];
     await Promise.all(
       this.alive.map(async ({ pid, member, ended }) => {
         if (!this.folder.hasFolderOf(member))
-          sendSignal(pid, 'SIGKILL'); // nothing can be saved, and it would insist
+          sendSignal(pid, 'SIGKILL'); // cannot save, so would ignore SIGTERM
         else if (!(await stopNode({ pid, port: member.port }, login))) byForce.push(member.name);
         await ended;
       }),
@@ -56,7 +56,7 @@ export class Crew {
     return byForce;
   }
 
-  /** Lets the nodes run on when this process ends. */
+  /** Lets the nodes keep running after this process exits. */
   detach(): void {
     process.off('exit', this.endAll);
     for (const node of this.processes) node.detach();

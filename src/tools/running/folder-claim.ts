@@ -1,12 +1,12 @@
 /**
- * The claim of a launcher on the folder of a cluster: at most one launcher tends a folder at a time.
+ * Ensures that at most one launcher manages a data directory at a time.
  *
- * A launcher that comes second asks the first one for what it would have done itself, which is to see to it that all
- * nodes run:
+ * A second launcher asks the first to restart any stopped nodes:
  *
- *    second            first, as soon as its cluster is up
- *      │  knocks  ──────▶ │ {"pid":4711}
- *      │                  │ starts again what has died
+ *
+ *    second            first
+ *      │ connects ──────▶ │ {"pid":4711}
+ *      │                  │ waits until its cluster is up, then restarts stopped nodes
  *      │ ◀────────────────┤ {"broughtBack":["node-3"]}
  */
 import { realpathSync } from 'node:fs';
@@ -16,12 +16,12 @@ import { within } from '../wait.js';
 import { hold, knock } from './hold.js';
 
 export interface FolderClaim {
-  /** Sets what is done for launchers that come second, once there is a cluster. */
+  /** Sets the handler for requests from other launchers. Requests wait until it is set. */
   serve(bringBack: () => Promise<readonly string[]>): void;
   drop(): void;
 }
 
-/** Claims a folder; null while another launcher tends it. */
+/** Claims a data directory. Returns null if another launcher holds it. */
 export async function claimFolder(path: string): Promise<FolderClaim | null> {
   let serve: (bringBack: () => Promise<readonly string[]>) => void = () => {};
   const served = new Promise<() => Promise<readonly string[]>>((resolve) => (serve = resolve));
@@ -44,19 +44,20 @@ function say(caller: Socket, words: object): void {
   if (!caller.destroyed) caller.write(`${JSON.stringify(words)}\n`);
 }
 
-/** The launcher that tends a folder, as far as it answered. */
+/** The response of the launcher that holds a data directory. The field names are part of the protocol. */
 export interface Tender {
   readonly pid: number;
-  /** Names of nodes; null when it went before it had a cluster. */
+  /** The names of the restarted nodes. Null if the launcher failed or exited before its cluster was up. */
   readonly broughtBack: readonly string[] | null;
   readonly trouble: string | null;
 }
 
-/** A launcher tells its pid at once, even while it starts nodes. */
+/** A launcher sends its pid immediately, even while it is starting nodes. */
 const ANSWER_MS = 10_000;
-const SUSPENDED = 'Another "sextet up" holds this folder and does not answer: was it suspended with Ctrl-Z?';
+const SUSPENDED =
+  'Another "sextet up" is using this data directory but is not responding. Was it suspended with Ctrl-Z?';
 
-/** Waits until the other launcher has its cluster. Null if no launcher tends the folder. */
+/** Waits until the other launcher's cluster is up. Returns null if no launcher holds the directory. */
 export async function askTender(path: string, onPid: (pid: number) => void): Promise<Tender | null> {
   const socket = await knock(nameOf(path));
   if (socket === null) return null;
@@ -69,7 +70,7 @@ export async function askTender(path: string, onPid: (pid: number) => void): Pro
     for (const line of lines) tender = { ...tender, ...saidIn(line) };
     if (isFirst && tender.pid !== 0) onPid(tender.pid);
   });
-  socket.on('error', () => {}); // it went: `close` follows
+  socket.on('error', () => {}); // `close` follows
   const closed = new Promise((resolve) => socket.once('close', resolve));
   await within(ANSWER_MS, closed);
   if (tender.pid === 0 && !socket.closed) {
@@ -80,7 +81,7 @@ export async function askTender(path: string, onPid: (pid: number) => void): Pro
   return tender;
 }
 
-/** The facts in a line. Whoever else holds the name, as a later version may, says none that we know. */
+/** Parses a response line. Lines that are not JSON, perhaps from a later version, are ignored. */
 function saidIn(line: string): Partial<Tender> {
   try {
     return JSON.parse(line) as Partial<Tender>;
@@ -94,7 +95,7 @@ function nameOf(path: string): string {
   return `folder ${canonical(path)}`;
 }
 
-/** The one name of a folder, whichever link leads to it, and whether it exists already or not. */
+/** Resolves symbolic links in a path, even if the directory does not exist yet. */
 function canonical(path: string): string {
   try {
     return realpathSync.native(path);

@@ -1,12 +1,12 @@
 /**
- * Names that one process of this machine can hold at a time. The system drops a name with its holder, however that one
- * ends, so nothing is ever left behind that has to be cleared away.
+ * Machine-wide named locks. The OS releases a lock when its holder exits or is killed, so locks never go stale.
  *
- *    Linux      an abstract socket, seen by all that share the network, as ports are
+ *
+ *    Linux      an abstract socket, scoped to the network namespace as ports are
  *    Windows    a named pipe
- *    macOS      a socket file, one for each user; it stays after a kill, so a lock on a file beside it decides
+ *    macOS      a socket file per user; it survives a kill, so a lock file next to it decides ownership
  *
- * A holder answers every connection: that is how others learn its pid.
+ * The holder accepts connections, which lets other processes ask for its pid.
  */
 import { createHash } from 'node:crypto';
 import { closeSync, constants, openSync, rmSync } from 'node:fs';
@@ -17,7 +17,7 @@ export interface Hold {
   drop(): void;
 }
 
-/** Takes a name; null if another process holds it. */
+/** Acquires a lock. Returns null if another process holds it. */
 export async function hold(name: string, answer: (caller: Socket) => void): Promise<Hold | null> {
   const lock = needsLock() ? openLocked(`${addressOf(name)}.lock`) : null;
   if (needsLock() && lock === null) return null;
@@ -25,7 +25,7 @@ export async function hold(name: string, answer: (caller: Socket) => void): Prom
   const callers = new Set<Socket>();
   const server = createServer((caller) => {
     callers.add(caller);
-    caller.on('error', () => {}); // gone before it heard us
+    caller.on('error', () => {}); // the peer disconnected early
     caller.on('close', () => callers.delete(caller));
     answer(caller);
   });
@@ -44,7 +44,7 @@ export async function hold(name: string, answer: (caller: Socket) => void): Prom
   };
 }
 
-/** Connects to the holder of a name; null if there is none. */
+/** Connects to the holder of a lock. Returns null if the lock is free. */
 export function knock(name: string): Promise<Socket | null> {
   return new Promise((resolve) => {
     const socket = connect(addressOf(name));
@@ -56,7 +56,7 @@ export function knock(name: string): Promise<Socket | null> {
 /** Node 20 pads an abstract socket name to this length and later versions do not. A padded name is the same in all. */
 const SUN_PATH_BYTES = 108;
 
-/** Address for a name, as a hash, because systems allow about a hundred letters and a folder's name has more. */
+/** Returns the socket address for a name. The name is hashed, because addresses are limited to about 100 bytes. */
 function addressOf(name: string): string {
   const short = `sextet-${createHash('sha256').update(name).digest('hex').slice(0, 32)}`;
   if (process.platform === 'linux') return `\0${short}`.padEnd(SUN_PATH_BYTES, '\0');
@@ -67,7 +67,7 @@ function needsLock(): boolean {
   return process.platform !== 'linux' && process.platform !== 'win32';
 }
 
-/** O_EXLOCK of the BSDs and macOS, which Node passes on but does not name. */
+/** O_EXLOCK on BSD and macOS. Node passes the flag through but has no constant for it. */
 const EXCLUSIVE_LOCK = 0x20;
 
 function openLocked(path: string): number | null {

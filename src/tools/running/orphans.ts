@@ -1,10 +1,10 @@
 /**
- * Nodes whose folder was removed while they ran. They hold their ports, and nothing on disk tells of them.
+ * Finds nodes whose directory was deleted while they were running. They still use their ports, but no file records
+ * them.
  *
- * The system knows them: each node was given its folder at its start (`NODE_VARIABLE`), which /proc keeps, and it works
- * in a folder without a name. Both together are true of no other process: neither of a node whose folder was moved, nor
- * of one that was started again at the same place. Where there is no /proc, the servers at the ports where clusters
- * begin are asked for their configuration's path.
+ * In /proc, such a node has its directory in `NODE_VARIABLE` and a deleted working directory. Requiring both excludes
+ * nodes whose directory was moved and new nodes at the same path. Without /proc, the servers on the default ports are
+ * asked for their configuration path.
  */
 import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
@@ -20,7 +20,7 @@ export interface Orphan {
   readonly pid: number;
 }
 
-/** Orphans by name. `folder` is an absolute path. */
+/** Returns the orphans of a data directory, sorted by name. The path must be absolute. */
 export async function orphansOf(folder: string): Promise<Orphan[]> {
   const found = existsSync('/proc/self/environ') ? inProc(folder) : await atUsualPorts(folder);
   return found.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
@@ -42,11 +42,11 @@ function homeGivenTo(pid: string): string | null {
     const variables = readFileSync(`/proc/${pid}/environ`, 'utf8').split('\0');
     return variables.find((one) => one.startsWith(`${NODE_VARIABLE}=`))?.slice(NODE_VARIABLE.length + 1) ?? null;
   } catch {
-    return null; // of another user, or gone
+    return null; // another user's process, or it has exited
   }
 }
 
-/** True if the process works in a removed folder: that lives on with the process, and the system marks its name. */
+/** True if the process's working directory was deleted. Linux then appends " (deleted)" to the link target. */
 function worksNowhere(pid: string): boolean {
   try {
     const folder = readlinkSync(`/proc/${pid}/cwd`);
@@ -75,7 +75,7 @@ async function askFor(port: number): Promise<{ home: string; pid: number } | nul
   return file === '' ? null : { home: dirname(file), pid: Number(fieldOf(server ?? '', 'process_id')) };
 }
 
-/** Ends orphans by force: they have no place left to save anything, and would refuse to go without. */
+/** Kills orphans. They cannot save without their directory, so they would refuse to shut down. */
 export async function endOrphans(orphans: readonly Orphan[]): Promise<void> {
   for (const { pid } of orphans) sendSignal(pid, 'SIGKILL');
   await until(async () => !orphans.some(({ pid }) => isAlive(pid)) || null, { everyMs: 10, atMostMs: 10_000 });

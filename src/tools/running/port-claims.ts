@@ -1,10 +1,10 @@
 /**
- * Ports that a launcher has taken for its nodes, before they listen there and for as long as it is in front.
+ * Reserves ports for a launcher's nodes, from before they listen until the launcher exits.
  *
- *    hold the name of each port ─▶ does anybody listen there? ─▶ start the nodes
  *
- * That a port is free says nothing about a moment later: two launchers at the same time would both find it so. A name
- * is held by one of them only.
+ *    lock each port's name ─▶ check that the ports are free ─▶ start the nodes
+ *
+ * Without the locks, two concurrent launchers could both find the same port free.
  */
 import type { Socket } from 'node:net';
 import { type Hold, hold, knock } from './hold.js';
@@ -16,7 +16,7 @@ const ANSWER_MS = 300;
 export class PortClaims {
   private readonly holds: Hold[] = [];
 
-  /** Takes all of them, with those of the bus, or none. Names those that are in the way. */
+  /** Reserves all of the ports and their bus ports, or none. Returns the unavailable ones. */
   async take(ports: readonly number[]): Promise<number[]> {
     const held = await holdAll(ports);
     if (!Array.isArray(held)) return [held.inTheWay];
@@ -31,10 +31,7 @@ export class PortClaims {
   }
 }
 
-/**
- * Takes the names from the lowest port on: of two launchers that want the same ports, the first one at the lowest gets
- * all.
- */
+/** Locks the ports in ascending order, so that one of two competing launchers gets them all. */
 async function holdAll(ports: readonly number[]): Promise<Hold[] | { inTheWay: number }> {
   const holds: Hold[] = [];
   const all = [...ports, ...ports.map((port) => port + BUS_OFFSET)].sort((a, b) => a - b);
@@ -57,7 +54,7 @@ function sayPid(caller: Socket): void {
   caller.end(String(process.pid));
 }
 
-/** The launcher that has taken a port, in words; null when none has. */
+/** Describes the launcher that has reserved a port. Returns null if there is none. */
 export async function launcherAt(port: number): Promise<string | null> {
   const socket = await knock(nameOf(port));
   if (socket === null) return null;
