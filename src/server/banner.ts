@@ -1,7 +1,7 @@
 /**
- * The first lines of a log: version, configuration, mode, port and pid.
+ * Logs the startup banner: version, configuration, mode, port and pid.
  *
- * The picture is shown on a terminal, or always with `always-show-logo yes`. Tools wait for its ` PID: n`.
+ * The logo is shown on a terminal, or with `always-show-logo yes`. Some tools wait for its ` PID: n`.
  */
 import type { Config } from '../node/config/config.js';
 import type { Log } from './logger.js';
@@ -22,7 +22,7 @@ function noFile(): string {
   return `Warning: no config file specified, using the default config. In order to specify a config file use ${TITLE} /path/to/redis.conf`;
 }
 
-/** The picture, or one line in its place. */
+/** Logs the logo or, if it is disabled, a one-line summary. */
 export function showLogo(config: Config, log: Log): void {
   const port = config.port || config.tlsPort;
   const mode = config.clusterEnabled ? 'cluster' : 'standalone';

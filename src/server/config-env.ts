@@ -1,7 +1,7 @@
 /**
- * The machine, as far as reading a configuration needs it: files, the current folder, standard input.
+ * Gives the configuration parser access to files, the working directory and stdin.
  *
- * Errors are told in the words of C, which the configuration puts into its error texts.
+ * Errors are returned as strerror() texts, which the parser includes in its messages.
  */
 import { appendFileSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
@@ -36,7 +36,7 @@ function wordsOf(action: () => void): string | null {
   }
 }
 
-/** Paths whose last part matches; a pattern in a folder's name is not looked into. */
+/** Expands a glob in the last path component. Wildcards in directory names are not supported. */
 function matching(pattern: string): string[] {
   const folder = dirname(pattern);
   const glob = new Glob(Buffer.from(basename(pattern)));

@@ -1,12 +1,13 @@
 /**
- * The end of a server that no longer knows its own state: a report in redis' frame, then exit 1.
+ * Handles fatal errors: logs a Redis-style bug report and exits with code 1.
  *
- * A half-applied, unreplicated write is worse than a failover, which a cluster is built for. SIGABRT asks for one.
+ * Exiting is safer than continuing with a half-applied, unreplicated write, since a cluster can fail over. SIGABRT also
+ * triggers the report.
  */
 import { byteString } from '../base/text.js';
 import type { Log } from './logger.js';
 
-/** `lastDeed` saves what can still be saved. */
+/** `beforeExit` persists whatever can still be saved. */
 export function reportCrashes(log: Log, lastDeed: () => void): (error: unknown) => never {
   const die = (error: unknown): never => {
     const stack = error instanceof Error ? (error.stack ?? error.message) : String(error);
@@ -17,7 +18,7 @@ export function reportCrashes(log: Log, lastDeed: () => void): (error: unknown) 
     try {
       lastDeed();
     } catch (further) {
-      log.log('warning', `At the end: ${byteString(String(further))}`);
+      log.log('warning', `Error while exiting: ${byteString(String(further))}`);
     }
     process.exit(1);
   };

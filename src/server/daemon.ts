@@ -1,8 +1,8 @@
 /**
- * Runs the server in the background, and writes the file with its pid.
+ * Implements `daemonize` and `pidfile`.
  *
- * Node cannot fork: the server is started again as a process of its own that no terminal holds, and this one ends. The
- * new one knows by its environment that it is in the background already.
+ * Node cannot fork, so the server starts a detached copy of itself and exits. An environment variable tells the copy
+ * that it is already daemonized.
  */
 import { spawn } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
@@ -13,7 +13,7 @@ import type { Log } from './logger.js';
 const MARK = 'SEXTET_IN_BACKGROUND';
 const DEFAULT_PID_FILE = '/var/run/redis.pid';
 
-/** True if this process has started another one and is to end. */
+/** Returns true if a background process was started, in which case this one must exit. */
 export function wentToBackground(config: Config): boolean {
   if (!config.daemonize || isInBackground()) return false;
   const [, script = '', ...args] = process.argv;
@@ -32,22 +32,22 @@ function isInBackground(): boolean {
   return process.env[MARK] === '1';
 }
 
-/** `dir` may have moved us since: relative paths of the command line count from here. */
+/** Captured before `dir` changes it, because relative command-line paths are resolved against it. */
 const START_FOLDER = process.cwd();
 
-/** Written where a pid file is named, and for every server in the background. */
+/** Writes the pid file if `pidfile` is set or the server is daemonized. */
 export function writePidFile(config: Config): void {
   const path = pidFileOf(config);
   if (path === '') return;
   try {
     writeFileSync(path, `${process.pid}\n`);
   } catch {
-    return; // as in Redis: a folder that is not writable does not keep the server from starting
+    return; // as in Redis, this does not prevent startup
   }
   process.on('exit', () => rmSync(path, { force: true }));
 }
 
-/** At the end of a server that ends as it should. */
+/** Called on a clean shutdown. */
 export function removePidFile(config: Config, log: Log): void {
   const path = pidFileOf(config);
   if (path === '') return;

@@ -1,10 +1,7 @@
-/**
- * Turns Node's errors about files into the words of C. Redis' log lines have those words, and the core of this program
- * knows no others.
- */
+/** Converts Node's file errors to strerror() texts, which Redis' log lines contain and the core expects. */
 import { FileError } from '../base/host.js';
 
-/** Messages for which libuv has words of its own. */
+/** The errors whose libuv message differs from strerror(). */
 const WORDS_OF_C = new Map([
   ['EBUSY', 'Device or resource busy'],
   ['EEXIST', 'File exists'],
@@ -20,8 +17,8 @@ const WORDS_OF_C = new Map([
 ]);
 
 /**
- * Some systems, and shared folders of virtual machines among their file systems, sync files and know no such thing for
- * folders. Redis looks at the first three. Anything else, EIO and ENOSPC above all, is a disk that fails.
+ * Errors that mean a file system cannot fsync directories, as with some VM shared folders. Redis checks for the first
+ * three. Any other error, notably EIO or ENOSPC, is a real disk failure.
  */
 const UNKNOWN_TO_FOLDERS = new Set(['EBADF', 'EINVAL', 'EISDIR', 'ENOSYS', 'ENOTSUP', 'EOPNOTSUPP']);
 
@@ -29,7 +26,7 @@ export function isUnknownToFolders(code: string): boolean {
   return UNKNOWN_TO_FOLDERS.has(code);
 }
 
-/** Runs `action`; if the system refuses it, the error that is thrown has the words of C. */
+/** Runs `action` and rethrows any error as a `FileError`. */
 export function attempt(action: () => void): void {
   try {
     action();
@@ -42,7 +39,7 @@ export function codeOf(error: unknown): string {
   return error instanceof Error && 'code' in error ? String(error.code) : '';
 }
 
-/** Node says `ENOENT: no such file or directory, open 'x'`; C says `No such file or directory`. */
+/** Converts Node's `ENOENT: no such file or directory, open 'x'` to `No such file or directory`. */
 export function asFileError(error: unknown): FileError {
   const code = codeOf(error);
   const known = WORDS_OF_C.get(code);

@@ -1,13 +1,13 @@
 /**
- * Writes a file beside the node, so that a slow disk holds up nothing else.
+ * Writes a file in the background, so that a slow disk does not block the event loop.
  *
- *   node ── pipe ──▶ cat ──▶ temp-<pid>.rdb          the end of the pipe is its end, whatever became of the node
- *    or ── libuv's pool ──▶ temp-<our pid>.rdb       once we are big: see `FORKS_BELOW`
  *
- * The one child that a node ever has is the system's `cat`: there in a millisecond and as small as a process can be,
- * where a second one of ours took 40 ms of a CPU and 40 MB. Syncing is a thread's business (libuv's pool), every few
- * MiB and at the end, so that the last sync is not one of gigabytes. The system tells an error of writing back to one
- * sync alone: whichever it is, it ends the file.
+ *   node ── pipe ──▶ cat ──▶ temp-<pid>.rdb          cat exits when the pipe closes, even if the node crashed
+ *    or ── libuv thread pool ──▶ temp-<own pid>.rdb  for a large process: see `MAX_RSS_FOR_FORK`
+ *
+ * `cat` starts in a millisecond and needs almost no memory, whereas a second Node process took 40 ms of CPU and 40 MB.
+ * The thread pool syncs the file every few MiB and at the end, so that the final sync is short. The OS reports a
+ * writeback error to only one sync call, so any failed sync fails the file.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { close, closeSync, constants, createWriteStream, fdatasync, fsync, openSync, renameSync } from 'node:fs';
@@ -18,18 +18,20 @@ import { asFileError } from './file-error.js';
 
 const PROGRAM = 'cat';
 const SYNC_EVERY_BYTES = 4 * 1024 * 1024;
-/** As long as what is written at a time, and a little more. */
+/** Slightly larger than a typical write. */
 const BUFFER_BYTES = 64 * 1024;
 const NEW_FILE = constants.O_WRONLY | constants.O_CREAT | constants.O_TRUNC | (constants.O_NOFOLLOW ?? 0);
 
 /**
- * Bytes of a process from which on it starts no other: to do so, the system copies the table of all its pages while it
- * stands still, and waits until the new one has dropped it: 5 ms for 107 MB and 15 for 300, or three times as much on a
- * busy machine. A server without keys has some 70.
+ * The RSS above which threads are used instead of a child. Spawning blocks the process while the OS copies and then
+ * discards its page tables: 5 ms at 107 MB and 15 ms at 300 MB, or three times that under load. An empty server uses
+ * about 70 MB.
  */
 const FORKS_BELOW = 100 * 1024 * 1024;
 
-/** Null where there is no `cat`. Windows always uses threads: it may have Git's `cat`, but no SIGUSR1 to stop it. */
+/**
+ * Returns null if `cat` is missing. Windows always uses threads: it may have Git's `cat`, but no SIGUSR1 to stop it.
+ */
 export function startWriter(
   { nameOf, syncsIncrementally }: WriterOptions,
   ended: (end: WriterResult) => void,
@@ -44,7 +46,7 @@ export function startWriter(
   }
   if (!forks) return new ThreadWriter({ pid: process.pid, path: draft, file, syncsIncrementally }, ended);
   const child = spawn(PROGRAM, [], { stdio: ['pipe', file, 'pipe'] });
-  child.on('error', () => {}); // that it could not be started is seen by its pid
+  child.on('error', () => {}); // a failed spawn is detected by the missing pid
   if (child.pid === undefined) {
     closeSync(file);
     return null;
@@ -61,13 +63,13 @@ interface Parts {
   readonly syncsIncrementally: boolean;
 }
 
-/** The part that all writers share: syncing, and the end. */
+/** The syncing and completion logic shared by both writers. */
 abstract class BesideWriter implements FileWriter {
   readonly pid: number;
   readonly path: string;
   protected readonly file: number;
   private readonly syncEveryBytes: number;
-  /** Buffers that are written, for the next bytes: new ones would make V8 collect garbage, 5 ms and more at a time. */
+  /** Buffers available for reuse. Allocating new ones would cause GC pauses of 5 ms or more. */
   private readonly idle: Uint8Array[] = [];
   private sinceSync = 0;
   private isSyncing = false;
@@ -113,13 +115,13 @@ abstract class BesideWriter implements FileWriter {
     this.letGo();
   }
 
-  /** Ends whoever writes. */
+  /** Stops the writing process, if there is one. */
   protected abstract stop(): void;
 
   /** Closes the file. Errors are ignored: a caller that needs the file has synced it. */
   protected abstract close(): void;
 
-  /** Closes the file, once no thread syncs it. */
+  /** Closes the file as soon as no sync is in progress. */
   private letGo(): void {
     this.isOver = true;
     if (!this.isSyncing) this.close();
@@ -169,7 +171,7 @@ class ProcessWriter extends BesideWriter {
     ended: (end: WriterResult) => void,
   ) {
     super(child.stdin, parts, ended);
-    child.stdin?.on('error', () => {}); // a pipe whose reader has died: `close` tells why
+    child.stdin?.on('error', () => {}); // EPIPE; `close` reports the cause
     child.stderr?.on('data', (text: Buffer) => (this.complaint += text.toString()));
     child.on('close', (code, signal) => this.closed(code, signal));
   }
@@ -203,14 +205,14 @@ class ThreadWriter extends BesideWriter {
 
   protected stop(): void {}
 
-  /** Bytes that a thread has in hand are written first: the stream sees to that. */
+  /** The stream waits for a write in progress before it closes the file. */
   protected close(): void {
     this.stream.destroy();
   }
 }
 
-/** `cat: write error: No space left on device`: its last words. */
+/** Extracts the reason from stderr, such as `cat: write error: No space left on device`. */
 function reasonIn(complaint: string): string {
   const line = complaint.trim();
-  return line.slice(line.lastIndexOf(': ') + 1).trim() || 'the writer ended';
+  return line.slice(line.lastIndexOf(': ') + 1).trim() || 'the writer process exited';
 }

@@ -1,7 +1,7 @@
 /**
- * Files of the machine, as `Files` promises them: nothing is durable before it was synced.
+ * Implements `Files` on the real file system. Nothing is durable until it is synced.
  *
- * Everything is synchronous: a node goes on when its file is written, as Redis does.
+ * As in Redis, operations block the event loop unless their name says otherwise.
  */
 import {
   close,
@@ -27,13 +27,13 @@ import { takeLock } from './lock/file-lock.js';
 import { RealLogFile, WindowsLogFile } from './log-file.js';
 import { systemPath } from './system-path.js';
 
-/** Symbolic links are not followed when a file is made: no one may lead us to write elsewhere. */
+/** O_NOFOLLOW prevents a planted symbolic link from redirecting the write. */
 const CREATE = constants.O_WRONLY | constants.O_CREAT | constants.O_TRUNC | (constants.O_NOFOLLOW ?? 0);
 
-/** A log that begins empty; what was added lands at its end even if it was cut in between. */
+/** Flags for a new AOF. O_APPEND keeps writes at the end of the file even after a truncation. */
 const NEW_LOG = CREATE | constants.O_APPEND;
 
-/** Flags to open a file only in order to keep it, whatever its kind. */
+/** Flags for merely holding a file of any type open. */
 const KEEP = constants.O_RDONLY | (constants.O_NONBLOCK ?? 0) | (constants.O_NOFOLLOW ?? 0);
 
 const APPEND = constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND | (constants.O_NOFOLLOW ?? 0);
@@ -41,7 +41,7 @@ const APPEND = constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND | (co
 export class RealFiles implements Files {
   private saidOfFolders = false;
 
-  /** `note` is told what this machine's files cannot do. */
+  /** `note` receives warnings about file system limitations. */
   constructor(
     private readonly note: (text: string) => void = () => {},
     private readonly isWindows = process.platform === 'win32',
@@ -108,7 +108,7 @@ export class RealFiles implements Files {
   }
 
   syncDirectory(path: string): void {
-    if (this.isWindows) return; // folders cannot be opened there; a rename is durable by itself
+    if (this.isWindows) return; // Windows cannot open directories for fsync
     try {
       this.withFile(path, constants.O_RDONLY, fsyncSync);
     } catch (error) {
@@ -120,8 +120,8 @@ export class RealFiles implements Files {
   private noteFolder(path: string, error: unknown): void {
     if (this.saidOfFolders) return;
     this.saidOfFolders = true;
-    const what = `The file system of folder ${path} cannot sync folders (${asFileError(error).message})`;
-    this.note(`${what}: after a power failure an older file may be there again`);
+    const what = `The file system of ${path} does not support fsync on directories (${asFileError(error).message})`;
+    this.note(`${what}: a power failure may restore an older version of a file`);
   }
 
   syncDirectoryInBackground(path: string, done: (error: FileError | null) => void): void {
@@ -189,15 +189,15 @@ export class RealFiles implements Files {
 }
 
 /**
- * Runs `action`, by which a file loses its name. A thread frees its space, which took 600 ms for 200 MB: as long as the
- * file is open here, losing the name is quick.
+ * Runs an action that unlinks a file, while holding the file open. Its blocks are then freed by the asynchronous close,
+ * off the main thread. Freeing 200 MB took 600 ms.
  */
 function letGo(path: string, action: () => void): void {
   let file: number | null = null;
   try {
     file = openSync(path, KEEP);
   } catch {
-    // nothing to wait for
+    // The file cannot be held open, usually because it does not exist.
   }
   try {
     attempt(action);
@@ -210,7 +210,7 @@ const OPEN_ELSEWHERE = new Set(['EPERM', 'EACCES', 'EBUSY']);
 const RETRIES = 20;
 const RETRY_MS = 25;
 
-/** Windows cannot replace an open file, and virus scanners and indexers open every new file for a moment. */
+/** Windows cannot replace an open file, and virus scanners and indexers briefly open every new file. */
 function retryWhileOpen(action: () => void): void {
   for (let retries = 0; ; retries++) {
     try {

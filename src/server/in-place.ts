@@ -1,11 +1,11 @@
 /**
- * A file that is written over itself, as Redis writes nodes.conf: what links to it, is mounted on it or locks it goes
- * on with the new bytes.
+ * Overwrites a file in place, as Redis does with nodes.conf, which preserves links, bind mounts and locks.
  *
- *    pad with line ends to the longer of both lengths ─▶ write all ─▶ cut off what is too much
  *
- * A reader in between, or after a crash, finds no half of an old line behind the new text. A full disk is met by the
- * first step, before anything is changed.
+ *    pad with newlines to the longer of the two lengths ─▶ write ─▶ truncate
+ *
+ * The padding ensures that no partial old line follows the new text, even after a crash. It also detects a full disk
+ * before any content changes.
  */
 import { closeSync, constants, fstatSync, ftruncateSync, openSync, writeSync } from 'node:fs';
 import type { AppendFile } from '../base/host.js';

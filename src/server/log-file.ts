@@ -1,29 +1,28 @@
 /**
- * A file that stays open and grows: the append-only file, as a descriptor.
+ * An open file descriptor for appending, used for the AOF.
  *
- * Syncing beside the commands is a thread's business (libuv's pool). Only data is synced, and the length that goes with
- * it: the time of the last change is not needed. A descriptor is closed when no thread works on it; what closing says
- * is of no interest, since a part that relies on the file has synced it.
+ * Background syncs run on libuv's thread pool. fdatasync is enough, because the modification time need not be durable.
+ * Closing waits for running syncs and ignores errors, since a caller that relies on the data has synced it.
  *
- * An error of writing back is told once, and what was to be written may be gone: the first one is kept, and is the
- * answer to every later sync.
+ * The OS reports a writeback error only once, and the data may be lost. The first error is therefore stored and
+ * returned by every later sync.
  */
 import { close, closeSync, fdatasync, fdatasyncSync, fstatSync, ftruncateSync, writeSync } from 'node:fs';
 import type { FileError, AppendFile } from '../base/host.js';
 import { asFileError, attempt } from './file-error.js';
 
-/** The runtime refuses to write 2 GiB in one piece, which may have gathered while a slow disk was waited for. */
+/** Node cannot write 2 GiB in one call, and that much can accumulate while a disk is slow. */
 const MOST_AT_ONCE = 1 << 30;
 
 export class RealLogFile implements AppendFile {
-  /** Threads that sync it. */
+  /** The number of background syncs in progress. */
   private atWork = 0;
   private isClosed = false;
   private failure: FileError | null = null;
 
   constructor(protected readonly file: number) {}
 
-  /** Writes the bytes. A short write is continued: often the next call tells why. */
+  /** Retries after a short write. Returns the number of bytes written, and throws only if none were. */
   append(bytes: Uint8Array): number {
     let written = 0;
     try {
@@ -70,7 +69,7 @@ export class RealLogFile implements AppendFile {
     if (this.atWork === 0) this.closeDescriptor();
   }
 
-  /** The position for the next write. Null: the descriptor has O_APPEND. */
+  /** The position for the next write, or null if the descriptor has O_APPEND. */
   protected endPosition(): number | null {
     return null;
   }
@@ -89,7 +88,7 @@ export class WindowsLogFile extends RealLogFile {
     return fstatSync(this.file).size;
   }
 
-  /** Closes at once: the caller may replace the file next, which fails while it is open. */
+  /** Closes synchronously: the caller may replace the file next, which fails while it is open. */
   protected override closeDescriptor(): void {
     try {
       closeSync(this.file);

@@ -1,10 +1,10 @@
 /**
- * The log, in redis' own line or as JSON.
+ * The server log, in Redis' line format or as JSON.
  *
  *   10654:M 21 Nov 2026 07:50:06.328 * Node abc joined          pid:role day month year time mark text
  *
- * role: X sentinel, C child, S replica, M primary. mark: `.` debug, `-` verbose, `*` notice, `#` warning. pino decides
- * what is logged and makes the JSON; for the line it hands over the text, and the line is made here.
+ * role: X sentinel, C child, S replica, M primary. mark: `.` debug, `-` verbose, `*` notice, `#` warning. pino filters
+ * by level and produces the JSON; `RedisLines` produces the line format.
  */
 import pino from 'pino';
 import { displayText } from '../base/text.js';
@@ -16,11 +16,11 @@ const MARKS: Record<number, string> = { 20: '.', 30: '-', 35: '*', 40: '#' };
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
 
 export interface LogOptions {
-  /** '' is standard output. */
+  /** An empty path means stdout. */
   readonly path: string;
   readonly level: LogLevel;
   readonly format: 'text' | 'json';
-  /** `M`, or `S` for a replica: asked for each line. */
+  /** Returns the role character. Called for each line. */
   readonly role: () => string;
 }
 
@@ -62,7 +62,7 @@ export class Log implements LogSink {
     for (const line of text.split('\n')) this.copy?.write(level, line);
   }
 
-  /** From now on every line goes there as well. */
+  /** Also sends all subsequent lines to `copy`. */
   copyTo(copy: LogCopy): void {
     this.copy = copy;
   }
@@ -71,13 +71,13 @@ export class Log implements LogSink {
     this.logger.level = level;
   }
 
-  /** Text as it is, without a line's head: the logo. */
+  /** Writes text without the line prefix. Used for the logo. */
   raw(text: string): void {
     this.destination.write(text);
   }
 }
 
-/** Turns what pino hands over into redis' lines. */
+/** A pino destination that writes Redis' line format. */
 class RedisLines {
   /** Filled in by pino before `write`. */
   lastLevel = 0;
@@ -89,7 +89,7 @@ class RedisLines {
     private readonly destination: { write(text: string): void },
     private readonly role: () => string,
   ) {
-    Object.assign(this, { [Symbol.for('pino.metadata')]: true }); // then pino tells level and text beside the JSON
+    Object.assign(this, { [Symbol.for('pino.metadata')]: true }); // makes pino set lastLevel and lastMsg
   }
 
   write(): void {

@@ -1,7 +1,8 @@
 /**
- * Lua 5.1 as the build has laid it beside the program; from the sources it is made of that of the package.
+ * Loads the Lua 5.1 WebAssembly module from the build output. When running from source, it patches the module of the
+ * npm package instead.
  *
- * It takes some milliseconds to compile, so that happens only at the first script.
+ * Compiling takes a few milliseconds, so it is deferred until the first script.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';

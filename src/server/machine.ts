@@ -1,19 +1,18 @@
 /**
- * The process, as far as a node may command it: to stand still, to crash, to end. And the signals that it hands on.
+ * Process control for DEBUG and SHUTDOWN (block, crash, exit), and signal handling. Simulated nodes have neither.
  *
- * DEBUG and SHUTDOWN need it; a node in a simulated world has none. Before the node is there, and for a server that
- * only prints its version, a signal ends the process at once. A terminal that goes away, or an alarm, ends nothing.
+ * Until the node exists, a shutdown signal exits immediately. On POSIX systems, SIGHUP and SIGALRM are ignored.
  */
 import { closeSync } from 'node:fs';
 import { isatty } from 'node:tty';
 import type { Machine } from '../node/machine.js';
 import type { ShutdownSignal } from '../node/admin/shutdown.js';
 
-/** `die` writes the crash report, `tidy` removes the files of the process. */
+/** `die` writes the crash report. `cleanUp` removes the pid file and the Unix socket. */
 export function realMachine(die: (error: unknown) => never, cleanUp: () => void): Machine {
   const never = new Int32Array(new SharedArrayBuffer(4));
   return {
-    block: (ms) => void Atomics.wait(never, 0, 0, ms), // nothing ever notifies: it lasts as long as it should
+    block: (ms) => void Atomics.wait(never, 0, 0, ms), // never notified, so it sleeps for `ms`
     crash: (what) => die(new Error(what)),
     cleanUp,
     exit: (code) => process.exit(code),
@@ -21,15 +20,12 @@ export function realMachine(die: (error: unknown) => never, cleanUp: () => void)
 }
 
 /**
- * Exit code for SIGUSR1, as a shell shows it: the signal ends Redis. Node would open its debugger, for anyone who can
- * reach it.
+ * The exit code that a shell shows when SIGUSR1 kills Redis. By default, Node would open its inspector to anyone who
+ * can connect.
  */
 const ENDED_BY_SIGUSR1 = 128 + 10;
 
-/**
- * Closes terminals that are gone: Node resets terminals at its end, aborts if one is gone, and leaves closed ones
- * alone.
- */
+/** Closes disconnected terminals at exit. Node resets each open terminal on exit and aborts if one is gone. */
 function forgetLostTerminals(): void {
   const terminals = [0, 1, 2].filter(isatty);
   process.on('exit', () => {
@@ -37,7 +33,7 @@ function forgetLostTerminals(): void {
   });
 }
 
-/** Returns the way to hand signals on. */
+/** Installs the signal handlers. Returns a function that sets the receiver of shutdown signals. */
 export function followSignals(): (receive: (signal: ShutdownSignal) => void) => void {
   let receive: (signal: ShutdownSignal) => void = () => process.exit(0);
   forgetLostTerminals();

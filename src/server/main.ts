@@ -1,7 +1,8 @@
 /**
- * `sextet-server`: argv → configuration → node → sockets.
+ * The entry point of `sextet-server`. Startup order:
  *
- *   command line ▸ folder ▸ log ▸ cluster's file ▸ listeners ▸ "Ready to accept connections"
+ *
+ *   command line ▸ working directory ▸ log ▸ nodes.conf ▸ listeners ▸ "Ready to accept connections"
  */
 import { rmSync } from 'node:fs';
 import type { Server } from 'node:net';
@@ -43,7 +44,7 @@ async function start(handSignalsTo: ReturnType<typeof followSignals>): Promise<v
   const { config, notes } = line;
   const supervisor = new RealSupervisor(config.supervised);
   if (supervisor.kind === 'no' && wentToBackground(config)) return;
-  let role = (): string => 'C'; // as Redis marks what is not a server yet
+  let role = (): string => 'C'; // Redis' role character before initialization
   const log = new Log({
     path: decodeText(config.logfile),
     level: config.loglevel,
@@ -103,7 +104,7 @@ async function start(handSignalsTo: ReturnType<typeof followSignals>): Promise<v
   reclaimMemory(node);
 }
 
-/** Lines that say that the server is ready. Tools wait for them. */
+/** The log lines that announce readiness. Tools wait for them. */
 function readyLines({ port, tlsPort, bind, unixsocket }: Config): string[] {
   const lines = (port !== 0 || tlsPort !== 0) && bind.length > 0 ? ['Ready to accept connections'] : [];
   if (unixsocket !== '') lines.push(`The server is now ready to accept connections at ${unixsocket}`);
@@ -111,8 +112,8 @@ function readyLines({ port, tlsPort, bind, unixsocket }: Config): string[] {
 }
 
 /**
- * A server that ends leaves no pid file and no socket behind, and takes no clients while it ends: as it ends, the
- * system may close connections before the place at which new ones arrive.
+ * Removes the pid file and the Unix socket, and closes the listeners. At exit the OS might otherwise close client
+ * connections first, and accept their reconnects.
  */
 function tidy(config: Config, log: Log, doors: readonly Server[]): void {
   removePidFile(config, log);
@@ -122,7 +123,7 @@ function tidy(config: Config, log: Log, doors: readonly Server[]): void {
   rmSync(decodeText(config.unixsocket), { force: true });
 }
 
-/** Sets the title that `ps` shows, which follows the port, the address and its own directives. */
+/** Sets the process title that `ps` shows. */
 function showTitle(config: Config): void {
   if (config.setProcTitle) process.title = displayText(procTitle(config, TITLE));
 }
@@ -134,8 +135,8 @@ function join(node: Node, log: Log): boolean {
 }
 
 /**
- * Refuses to start: a configuration that cannot be read is reported in a block on stderr, byte for byte, one that
- * cannot be opened in a line of the log.
+ * Reports a configuration error and sets the exit code. Parse errors go to stderr byte for byte, and a file that cannot
+ * be opened is reported as a log line.
  */
 function refuseConfig(stderr: string, lines: readonly string[]): void {
   const log = new Log({ path: '', level: 'notice', format: 'text', role: () => 'C' });
@@ -144,7 +145,7 @@ function refuseConfig(stderr: string, lines: readonly string[]): void {
   process.exitCode = 1;
 }
 
-/** Writes to the process that called us. That may have ended already, so errors are ignored. */
+/** Writes to stdout or stderr, ignoring errors because the reader may have exited. */
 function tell(caller: NodeJS.WriteStream, text: string | Uint8Array): void {
   caller.on('error', () => {});
   caller.write(text);

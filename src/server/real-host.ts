@@ -1,12 +1,8 @@
-/**
- * The world as it is: the machine's clocks, chance, timers, sockets and files.
- *
- * The only object through which a node touches them.
- */
+/** The production `Host`: a node's only access to real clocks, randomness, timers, sockets and files. */
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { arch, freemem, release, totalmem, type } from 'node:os';
-import { performance } from 'node:perf_hooks'; // the global one is a getter, and costs a third more
+import { performance } from 'node:perf_hooks'; // the global is a getter and a third slower
 import { byteString, decodeText } from '../base/text.js';
 import type { Files, Host, LinkEvents, LogSink, OomScores, ProcessInfo, StreamAddress, Timer } from '../base/host.js';
 import type { WasmModule } from '../base/host.js';
@@ -24,7 +20,7 @@ export class RealHost implements Host {
   readonly startWriter = startWriter;
   readonly process: ProcessInfo;
   readonly oomScores?: OomScores;
-  /** Set where the server has TLS. */
+  /** Set if the server supports TLS. */
   tls: Tls | null = null;
   private readonly pool = new Uint32Array(256);
   private drawn = 256;
@@ -52,7 +48,7 @@ export class RealHost implements Host {
     return Date.now();
   }
 
-  /** Random number from the system's source, so that hash keys and node ids cannot be guessed. */
+  /** Uses the system's CSPRNG, so that hash seeds and node ids cannot be guessed. */
   random(): number {
     if (this.drawn === this.pool.length) {
       this.pool.set(new Uint32Array(randomBytes(this.pool.byteLength).buffer.slice(0, this.pool.byteLength)));
@@ -75,7 +71,7 @@ export class RealHost implements Host {
     return { cancel: () => clearInterval(timer) };
   }
 
-  /** `tls` opens the links that are to be encrypted. */
+  /** `tls` is used if the address requires encryption. */
   connect(address: StreamAddress, events: LinkEvents, tls: Tls | null = this.tls): SocketLink {
     const isSecure = address.isSecure === true && tls !== null;
     const open = isSecure ? (place: Place) => tls.connect(place) : openPlainly;
@@ -84,12 +80,12 @@ export class RealHost implements Host {
     );
   }
 
-  /** Logs once for each address that links cannot come from it: they are opened again and again. */
+  /** Logs an unusable source address only once, because links reconnect repeatedly. */
   private connectsWithout(from: string, reason: string): void {
     if (this.missing.has(from)) return;
     this.missing.add(from);
     const what = `Cannot connect from bind-source-addr ${from}: ${reason}`;
-    this.log.log('warning', `${what}. Connections come from whichever address the system takes.`);
+    this.log.log('warning', `${what}. Using the default source address instead.`);
   }
 }
 
@@ -124,7 +120,10 @@ const OOM_SCORES: OomScores = {
   write: (pid, score) => attempt(() => writeFileSync(oomScoreFile(pid), `${score}\n`, { flag: 'r+' })),
 };
 
-/** Path of a process' OOM score. Our own is found without the pid: /proc may show another container's numbers. */
+/**
+ * Returns the path of a process's OOM score. Uses /proc/self where possible, since /proc may belong to another pid
+ * namespace.
+ */
 function oomScoreFile(pid: number): string {
   return `/proc/${pid === process.pid ? 'self' : pid}/oom_score_adj`;
 }

@@ -1,11 +1,12 @@
 /**
- * `supervised`: the program that started this server is told when it is ready.
+ * Implements `supervised`: notifies the init system when the server is ready.
  *
- *   upstart   we stop ourselves, and are told to go on
+ *
+ *   upstart   the process stops itself with SIGSTOP, and upstart resumes it
  *   systemd   STATUS=…, READY=1, STOPPING=1 ──▶ systemd-notify ──▶ $NOTIFY_SOCKET
  *
- * Node has no datagrams for unix sockets, so systemd's own program sends them. Where we are root it speaks in our name.
- * Otherwise it speaks in its own, and the unit has to allow that: NotifyAccess=all.
+ * Node does not support Unix datagram sockets, so systemd-notify sends the messages. As root it sends them with this
+ * process's pid. Otherwise it uses its own, and the unit needs NotifyAccess=all.
  */
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
@@ -16,18 +17,16 @@ import type { Log } from './logger.js';
 type Kind = Supervisor['kind'];
 
 const PROGRAM = 'systemd-notify';
-/**
- * Word in the complaint of a systemd-notify that could not wait until all was read: the message itself has been sent.
- */
+/** Appears in the error of a systemd-notify that sent its message but could not wait for it to be processed. */
 const AFTERWARDS = 'barrier';
 const TIMEOUTS =
   'Supervised by systemd. Please make sure you set appropriate values for TimeoutStartSec and TimeoutStopSec in your ' +
   'service unit.';
-const NEEDS_ACCESS = `systemd hears of this server through ${PROGRAM}: its service unit needs NotifyAccess=all.`;
+const NEEDS_ACCESS = `This server notifies systemd through ${PROGRAM}, so its service unit needs NotifyAccess=all.`;
 
 export class RealSupervisor implements Supervisor {
   readonly kind: Kind;
-  /** The obstacle to telling the supervisor; '' if there is none. */
+  /** Why the supervisor cannot be notified, or '' if it can. */
   private readonly trouble: string;
   private log: Log | null = null;
 
@@ -37,7 +36,7 @@ export class RealSupervisor implements Supervisor {
     this.kind = this.trouble === '' ? found : 'no';
   }
 
-  /** The first that is logged. With upstart this process is stopped here until upstart continues it. */
+  /** Logs the supervision mode. Under upstart, the process stops here until upstart resumes it. */
   meet(log: Log): void {
     this.log = log;
     const found = this.kind === 'upstart' ? 'Upstart' : 'Systemd';

@@ -1,12 +1,12 @@
 /**
- * Merges the views of many nodes into one. Each node tells what it believes (`CLUSTER NODES`); put side by side, the
- * beliefs give one cluster, and the places where they differ.
+ * Parses the CLUSTER NODES output of several nodes and merges it into one topology.
  *
- *    node-1's view ─┐                    ┌─ members: each as it sees itself
+ *
+ *    node-1's view ─┐                    ┌─ members: each node as it reports itself
  *    node-2's view ─┼─▶ mergeViews() ────┤
- *    node-3's view ─┘                    └─ disputes: which node sees another otherwise
+ *    node-3's view ─┘                    └─ disputes: where another node's view differs
  *
- * A node is taken at its own word about its role and its slots; what the others believe of it is compared with that.
+ * Each node is authoritative for its own role and slots.
  */
 import { countSlots, rangesOf, SLOT_COUNT, type SlotRange, slotsIn } from './plan.js';
 
@@ -18,29 +18,29 @@ export interface NodeLine {
   readonly busPort: number;
   readonly flags: readonly string[];
   readonly role: 'primary' | 'replica';
-  /** Id of the primary that a replica follows. */
+  /** The id of a replica's primary. */
   readonly primaryId: string | null;
   readonly configEpoch: number;
   readonly linked: boolean;
   readonly slots: readonly SlotRange[];
-  /** Slots on their way; only the node itself tells of them. */
+  /** Migrating and importing slots. They appear only on a node's own line. */
   readonly moves: readonly SlotMove[];
 }
 
-/** A slot that is open: `[93->-id]` goes to that node, `[93-<-id]` comes from it. */
+/** An open slot: `[93->-id]` is migrating to that node, and `[93-<-id]` is importing from it. */
 export interface SlotMove {
   readonly slot: number;
   readonly way: 'to' | 'from';
   readonly peerId: string;
 }
 
-/** All nodes as one node, the viewer, sees them. */
+/** The CLUSTER NODES output of one node, the viewer. */
 export interface View {
   readonly viewer: string;
   readonly lines: ReadonlyMap<string, NodeLine>;
 }
 
-/** A difference between how one node sees another and how that other sees itself. */
+/** A difference between the viewer's record of a node and that node's own state. */
 export interface Dispute {
   readonly viewer: NodeLine;
   readonly about: NodeLine;
@@ -52,11 +52,11 @@ export type Difference = 'unknown' | 'handshake' | 'failed' | 'suspected' | 'unl
 export interface Topology {
   /** The members by id, in the order in which their views were given. */
   readonly members: ReadonlyMap<string, NodeLine>;
-  /** Empty when all see the same, healthy cluster. */
+  /** Empty if the cluster is healthy and all views agree. */
   readonly disputes: readonly Dispute[];
-  /** Handshakes of one member with another that are under way, also where the two know each other already. */
+  /** Handshakes in progress between members, including members that already know each other. */
   readonly introductions: readonly Dispute[];
-  /** Nodes that some member knows, but that were not asked. */
+  /** Nodes that appear in a view but whose own view is missing. */
   readonly strangers: readonly NodeLine[];
   readonly slotsCovered: number;
 }
@@ -65,7 +65,7 @@ export function parseView(clusterNodes: string): View {
   const lines = clusterNodes.split('\n').filter((line) => line !== '');
   const nodes = lines.map(parseLine);
   const me = nodes.find((node) => node.flags.includes('myself'));
-  if (!me) throw new Error('a node that is not in its own CLUSTER NODES');
+  if (!me) throw new Error('CLUSTER NODES has no "myself" line');
   return { viewer: me.id, lines: new Map(nodes.map((node) => [node.id, node])) };
 }
 
@@ -100,7 +100,7 @@ function parseRange(word: string): SlotRange {
   return { from: Number(from), to: Number(to) };
 }
 
-/** `views` are of different nodes. */
+/** Each view must come from a different node. */
 export function mergeViews(views: readonly View[]): Topology {
   const members = new Map<string, NodeLine>();
   for (const view of views) {
@@ -117,7 +117,7 @@ export function mergeViews(views: readonly View[]): Topology {
   return { members, disputes, introductions, strangers: [...strangers.values()], slotsCovered: countSlots(owned) };
 }
 
-/** A node in a handshake has a made-up name, so its port tells who is meant. */
+/** A node in handshake has a random id, so it is identified by its port. */
 function introductionsOf(view: View, members: ReadonlyMap<string, NodeLine>): Dispute[] {
   const viewer = members.get(view.viewer);
   const met = [...view.lines.values()].filter(({ flags }) => flags.includes('handshake'));
@@ -151,12 +151,12 @@ function differenceBetween(seen: NodeLine | undefined, self: NodeLine): Differen
 // biome-ignore format: a table
 const WORDS: Record<Difference, string> = {
   unknown:   'does not know',
-  handshake: 'is still shaking hands with',
-  failed:    'holds for failed',
+  handshake: 'is still in a handshake with',
+  failed:    'has a FAIL flag for',
   suspected: 'suspects',
   unlinked:  'has no link to',
-  role:      'has not heard of the role of',
-  slots:     'has not heard of the slots of',
+  role:      'has an outdated role for',
+  slots:     'has outdated slots for',
 };
 
 export function describeDispute({ viewer, about, what }: Dispute): string {
@@ -167,7 +167,7 @@ function sameRanges(a: readonly SlotRange[], b: readonly SlotRange[]): boolean {
   return a.length === b.length && a.every(({ from, to }, i) => from === b[i]?.from && to === b[i]?.to);
 }
 
-/** Slots without an owner, as ranges. */
+/** Returns the ranges of slots that no member owns. */
 export function uncoveredSlots(topology: Topology): SlotRange[] {
   const free = new Set(slotsIn([{ from: 0, to: SLOT_COUNT - 1 }]));
   for (const node of topology.members.values()) {

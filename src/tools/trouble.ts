@@ -1,7 +1,7 @@
 /**
- * Errors that arise outside of this program and that a person can put right: a taken port, a folder that may not be
- * written, a node that does not start. The text is one clear sentence with what to do, and is all that people see;
- * every other error is a mistake of ours and comes with its stack.
+ * Errors that the user can fix, such as a port in use, an unwritable directory or a node that does not start. The CLI
+ * prints only the message of a `UserError`, so it should say what to do. Any other error is a bug and is printed with
+ * its stack.
  */
 import { asFileError } from '../server/file-error.js';
 
@@ -9,7 +9,7 @@ export class UserError extends Error {
   override readonly name = 'Trouble';
 }
 
-/** Does something with a file that people named; what the system refuses is said in redis-check-aof's words. */
+/** Runs a file operation and converts a failure to a `UserError`, worded as in redis-check-aof. */
 export function withFile<T>(path: string, action: () => T): T {
   try {
     return action();
@@ -18,14 +18,14 @@ export function withFile<T>(path: string, action: () => T): T {
   }
 }
 
-/** "1 node", "2 nodes". */
+/** Formats a count with its noun: "1 node", "2 nodes". */
 export function counted(count: number, one: string, many: string): string {
   return `${count} ${count === 1 ? one : many}`;
 }
 
 const FEW = 8;
 
-/** As much of a list as people read, one a line, and how much more there is. */
+/** Formats the first few items of a list, one per line, followed by the number omitted. */
 export function firstFew(list: readonly string[]): string {
   const lines = list.slice(0, FEW);
   if (list.length > FEW) lines.push(`and ${list.length - FEW} more`);

@@ -1,8 +1,8 @@
 /**
- * Waiting without fixed sleeps: a look, repeated at a short interval, until it finds what it looks for.
+ * Polling and timeout helpers.
  *
- * The interval is short because each look is a few hundred microseconds of work for a node, while a person notices
- * every hundred milliseconds; and the deadline is the caller's, who alone knows what to say at its end.
+ * Polling intervals can be short: a poll costs a node a few hundred microseconds, whereas users notice 100 ms. A
+ * timeout returns null so that the caller can report it with context.
  */
 export interface Patience {
   readonly everyMs: number;
@@ -13,10 +13,7 @@ export function pause(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));
 }
 
-/**
- * Repeats `look` until it finds something, and returns that; null when patience runs out. A look that finds nothing
- * returns null.
- */
+/** Calls `poll` until it returns a non-null value. Returns that value, or null on timeout. */
 export async function until<T>(look: () => Promise<T | null>, patience: Patience): Promise<T | null> {
   const deadline = performance.now() + patience.atMostMs;
   for (;;) {
@@ -27,9 +24,7 @@ export async function until<T>(look: () => Promise<T | null>, patience: Patience
   }
 }
 
-/**
- * Waits for the promise and returns its value, or null when that takes longer than `ms`. The promise itself goes on.
- */
+/** Returns the promise's value, or null after `ms`. The underlying operation is not cancelled. */
 export async function within<T>(ms: number, promise: Promise<T>): Promise<T | null> {
   let timer: NodeJS.Timeout | undefined;
   const tooLate = new Promise<null>((resolve) => {

@@ -1,12 +1,12 @@
 /**
- * A lock on a file that ends with the process that took it: flock(), as redis-server locks nodes.conf, so that each
- * sees the other's lock.
+ * Locks a file until the process exits. It uses flock(), as redis-server does for nodes.conf, so the two servers
+ * respect each other's locks.
  *
- *    macOS, BSD   open() takes it
- *    Linux        the program `flock` takes it for us: a lock belongs to the open file, which it inherits, and stays as
- *                 long as we have that open; no other child gets it
- *    Windows      a file beside it is opened without sharing, and is deleted when it is closed
- *    elsewhere    a file beside it names its owner (owner-file.ts)
+ *
+ *    macOS, BSD   open() with O_EXLOCK
+ *    Linux        the `flock` program locks an inherited descriptor; the lock lasts while this process keeps it open
+ *    Windows      a separate lock file, opened without sharing and deleted on close
+ *    elsewhere    a separate lock file that records its owner (owner-file.ts)
  */
 import { spawnSync } from 'node:child_process';
 import { closeSync, constants, openSync } from 'node:fs';
@@ -16,22 +16,22 @@ import { hasLivingOwner, takeOwnerFile } from './owner-file.js';
 
 type Outcome = 'taken' | 'held by another' | 'unknown here';
 
-/** The flag O_EXLOCK of fcntl.h; Node has no name for it. */
+/** O_EXLOCK from fcntl.h. Node has no constant for it. */
 const O_EXLOCK = 0x20;
 const LOCKED_BY_OPEN = new Set<NodeJS.Platform>(['darwin', 'freebsd', 'openbsd']);
-/** Longest time for the program `flock`. It does not wait for the lock: only a machine that is overloaded needs it. */
+/** The timeout for the `flock` program. It does not wait for the lock, so only an overloaded machine reaches this. */
 const FLOCK_LIMIT_MS = 10_000;
-/** Errors of a system that has no such program, or none that we may run. */
+/** Errors that mean the program is missing or not executable. */
 const NO_PROGRAM = new Set(['ENOENT', 'EACCES', 'EPERM', 'ENOEXEC']);
 
 export function takeLock(path: string): boolean {
   if (process.platform === 'win32') return lockOnWindows(path);
   const outcome = LOCKED_BY_OPEN.has(process.platform) ? lockByOpening(path) : lockByChild(path, FLOCK_LIMIT_MS);
   if (outcome === 'unknown here') return takeOwnerFile(path);
-  return outcome === 'taken' && !hasLivingOwner(path); // one that could not take this lock, or an earlier release
+  return outcome === 'taken' && !hasLivingOwner(path); // earlier releases use owner files
 }
 
-/** libuv's UV_FS_O_EXLOCK and UV_FS_O_TEMPORARY on Windows; Node has no names for them. */
+/** libuv's UV_FS_O_EXLOCK and UV_FS_O_TEMPORARY on Windows. Node has no constants for them. */
 const UNSHARED_TEMPORARY = 0x1000_0000 | 0x40;
 
 /** An owner file would not do here: Windows reuses pids quickly, so a killed node could not start again. */
@@ -58,7 +58,7 @@ function lockByOpening(path: string): Outcome {
   }
 }
 
-/** Throws where the program exists and gave no answer: the lock may be held, and two nodes would be the same one. */
+/** Throws if `flock` exists but does not finish. The lock may be held, and two nodes must never share an identity. */
 export function lockByChild(path: string, limitMs: number): Outcome {
   const file = open(path);
   if (process.platform === 'linux') {
@@ -73,7 +73,7 @@ export function lockByChild(path: string, limitMs: number): Outcome {
     }
     if (error !== undefined && !NO_PROGRAM.has(codeOf(error))) {
       closeSync(file);
-      throw new FileError(codeOf(error), `the program flock gave no answer (${codeOf(error)})`);
+      throw new FileError(codeOf(error), `the flock program did not complete (${codeOf(error)})`);
     }
   }
   closeSync(file);

@@ -1,7 +1,6 @@
 /**
- * A lock for systems without flock(): a file beside the path, made with O_EXCL, that names its owner by pid and, where
- * the system shows it, the moment that process started. A lock whose owner has ended was left behind by a kill, and is
- * taken over.
+ * A lock for systems without flock(). The lock file is created with O_EXCL and records the owner's pid and, if
+ * available, its start time. A stale lock left by a killed process is taken over.
  */
 import { closeSync, existsSync, openSync, readFileSync, realpathSync, rmSync, writeSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
@@ -19,13 +18,13 @@ export function takeOwnerFile(path: string): boolean {
     } catch (error) {
       if (codeOf(error) !== 'EEXIST') throw asFileError(error);
       if (ownerLives(lockFile)) return false;
-      rmSync(lockFile, { force: true }); // left behind by a process that was killed
+      rmSync(lockFile, { force: true }); // stale lock
     }
   }
   return false;
 }
 
-/** Whether a living process has locked the path this way. The file of a dead one is removed. */
+/** Returns true if a running process holds the owner file. Removes a stale one. */
 export function hasLivingOwner(path: string): boolean {
   const lockFile = ownerFileOf(path);
   if (!existsSync(lockFile)) return false;
@@ -62,12 +61,10 @@ function ownerLives(lockFile: string): boolean {
   } catch (error) {
     return error instanceof Error && 'code' in error && error.code === 'EPERM';
   }
-  return start === undefined || start === startOf(owner); // the pid may belong to another process by now
+  return start === undefined || start === startOf(owner); // the pid may have been reused
 }
 
-/**
- * Start time of a process, which tells two with the same pid apart, where the system shows it. A zombie counts as dead.
- */
+/** Returns a process's start time, which detects pid reuse, or '?' if it is unavailable. A zombie counts as dead. */
 function startOf(pid: number): string {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');

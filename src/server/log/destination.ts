@@ -1,18 +1,17 @@
 /**
- * Where lines of the log go: standard output, or a file.
+ * Writes log lines to stdout or a file.
  *
- * The file is opened for each line, as Redis does it: once it has been moved away, there is a new one, and logrotate
- * relies on that. It takes 8 µs; to ask whether the name still means the same file takes longer.
+ * As in Redis, the file is reopened for each line, which logrotate relies on. That takes 8 µs, less than checking
+ * whether the file was moved.
  *
- * A line that cannot be written is lost, whatever the reason: a full disk, a terminal that is closed, a pipe without a
- * reader. A pipe that is full may have room in a moment: what it does not take waits, up to a MiB, and the end of the
- * process waits for it as well, but not for long.
+ * Lines that cannot be written (full disk, closed terminal, broken pipe) are dropped. If a pipe is merely full, up to 1
+ * MiB is buffered and retried, also briefly at exit.
  */
 import { closeSync, constants, openSync, writeSync } from 'node:fs';
 import { codeOf } from '../file-error.js';
 
 const STANDARD_OUTPUT = 1;
-/** A pipe without a reader must not keep us waiting. */
+/** O_NONBLOCK keeps a FIFO without a reader from blocking the server. */
 const APPEND = constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND | (constants.O_NONBLOCK ?? 0);
 const MOST_WAITING = 1024 * 1024;
 const RETRY_MS = 50;
@@ -22,7 +21,7 @@ const NOTHING = Buffer.alloc(0);
 export class Destination {
   private waiting: Buffer = NOTHING;
 
-  /** '' is standard output. */
+  /** An empty path means stdout. */
   constructor(private readonly path: string) {
     process.on('exit', () => this.finish());
   }

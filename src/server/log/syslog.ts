@@ -1,5 +1,5 @@
 /**
- * The system's log, through the `logger` program: Node has no datagrams for unix sockets.
+ * Writes to syslog through the `logger` program, because Node does not support Unix datagram sockets.
  *
  *   <133>text ──▶ logger --prio-prefix --tag redis --id=4711 ──▶ syslog: redis[4711]: text
  */
@@ -19,7 +19,7 @@ export class Syslog {
     this.facility = facility === 'user' ? USER : LOCAL_0 + Number(facility.slice(-1));
     const words = ['--prio-prefix', '--tag', ident, `--id=${process.pid}`];
     this.program = spawn('logger', words, { stdio: ['pipe', 'ignore', 'ignore'] });
-    this.program.on('error', () => {}); // no such program: the log file still has every line
+    this.program.on('error', () => {}); // without `logger`, the regular log still works
     this.program.stdin?.on('error', () => {});
     this.program.unref();
   }

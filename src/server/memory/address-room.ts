@@ -1,21 +1,21 @@
 /**
- * Tells whether the system would give this much memory, where it sets a limit to the addresses of a process (`ulimit
- * -v`).
+ * Checks whether an allocation fits within the address-space limit (`ulimit -v`).
  *
- *   limit   │ in use │ what may be taken │ V8's own │
  *
- * Trying is no way to find out: V8 answers a refusal by collecting garbage, wants memory for that, and ends the process
- * if it gets none. Garbage still counts as in use, so it is collected before a client is refused.
+ *   limit   │ in use │ available │ reserved for V8 │
+ *
+ * Simply trying is unsafe: after a failed allocation V8 collects garbage, which needs memory too, and aborts if there
+ * is none. Garbage counts as in use, so it is collected before a request is rejected.
  */
 import { readFileSync } from 'node:fs';
 import { collect } from './reclaim.js';
 
-/** Room that the heap of a server may need to grow and to be collected. */
+/** The address space reserved for heap growth and garbage collection. */
 const V8_BYTES = 192 * 1024 * 1024;
-/** Pause after a collection that freed nothing: each one takes some ms. */
+/** The delay after a collection that did not free enough, since each takes several milliseconds. */
 const PATIENCE_MS = 250;
 
-/** Undefined if there is no limit, or none that can be read. */
+/** Returns undefined if there is no limit or it cannot be read. */
 export function addressRoom(): ((bytes: number) => boolean) | undefined {
   const limit = figure('/proc/self/limits', /^Max address space\s+(\d+)/m);
   if (limit === null) return undefined;
@@ -39,6 +39,6 @@ function figure(path: string, pattern: RegExp): number | null {
     const [, digits] = pattern.exec(readFileSync(path, 'latin1')) ?? [];
     return digits === undefined ? null : Number(digits);
   } catch {
-    return null; // not a Linux
+    return null; // not Linux
   }
 }

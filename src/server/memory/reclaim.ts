@@ -1,24 +1,24 @@
 /**
- * Gives memory back that is not used any more, even if nothing happens from now on.
+ * Forces a garbage collection to release unused buffers, even on an idle server.
  *
- *   once a second:  all array buffers − the arena − what clients hold = garbage;  much of it, twice in a row ▸ collect
- *                   still much: again after 4 s, 8 s, … a minute, since it may be in use without our knowing
  *
- * V8 collects array buffers when new ones are made. After one reply of 5 GB there may be none for hours, and the
- * process would stay at 5 GB (measured: MGET of nine values of 512 MiB, 5,176 MiB resident until the end of the
- * process). A collection takes about 5 ms with the heap of a server, so it has to be worth it.
+ *   every second:  garbage = all array buffers − arena − client buffers;  over the threshold twice in a row ▸ collect
+ *                  still over: retry after 4 s, 8 s, … 60 s, since the memory may be in use but unaccounted
+ *
+ * V8 collects array buffers only when new ones are allocated, which may not happen for hours. After an MGET of nine 512
+ * MiB values, 5,176 MiB stayed resident until exit. A collection takes about 5 ms, hence the threshold.
  */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import type { Node } from '../../node/node.js';
 
 const LOOK_EVERY_MS = 1000;
-/** Less than this is not worth a pause. */
+/** Less garbage than this does not justify a GC pause. */
 const WORTH_BYTES = 64 * 1024 * 1024;
 const MOST_PATIENCE = 60;
 
 export function reclaimMemory(node: Node): void {
-  let looks = 0; // in a row that found much
+  let looks = 0; // consecutive checks over the threshold
   let patience = 2;
   setInterval(() => {
     const garbage = process.memoryUsage().arrayBuffers - node.engine.arena.held - node.memory.clientBytes();
@@ -34,8 +34,8 @@ export function reclaimMemory(node: Node): void {
 }
 
 /**
- * Collects all garbage now. V8 shows its function only to a new context, and only with a flag. Once that is set,
- * Node's own modules are compiled without their caches; so both are made when they are needed, which is seldom.
+ * Runs a full garbage collection. V8 exposes `gc` only to contexts created after --expose-gc is set. The flag disables
+ * the code cache for Node's own modules, so it is set only when needed.
  */
 export function collect(): void {
   setFlagsFromString('--expose-gc');

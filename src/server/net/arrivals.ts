@@ -1,18 +1,18 @@
 /**
- * Many connections at once: clients that are connected already wait until all have come in.
+ * Speeds up connection bursts by deferring requests until all pending connections are accepted.
  *
- *   libuv takes ONE connection a turn of the event loop, and serves all requests of that turn before the next one:
- *   turn 1   accept A, serve A          │ here:  turn 1    accept A
- *   turn 2   accept B, serve A B        │        turn 2    accept B, keep what A sent
- *   …                                   │        …
- *   turn 50  accept …, serve all        │        turn 51   nobody came: serve all, in the order in which they sent
  *
- * So the last of fifty clients waited for fifty turns full of work (0.3 s under a pipelined load; redis takes up to a
- * thousand at once). Kept bytes are handed on after a moment at the latest, so that clients that connect without end
- * delay the others by no more than that.
+ *   libuv accepts ONE connection per event-loop iteration and serves all requests before the next:
+ *   1    accept A, serve A          │ here:  1    accept A
+ *   2    accept B, serve A B        │        2    accept B, buffer A's request
+ *   …                               │        …
+ *   50   accept …, serve all        │        51   no new connection: serve all in arrival order
+ *
+ * Without this, the last of 50 clients waited 0.3 s under a pipelined load, whereas Redis accepts up to 1000 at once.
+ * Requests are deferred for a bounded time, so a constant stream of connections cannot starve existing clients.
  */
 
-/** A connection whose bytes are kept; `received` finds them at the start of the shared buffer. */
+/** A connection whose input can be deferred. `received` reads from the start of the shared buffer. */
 interface Sender {
   received(length: number): void;
 }
@@ -22,7 +22,7 @@ const MOST_BYTES = 1024 * 1024;
 
 export class Arrivals {
   private isOn = false;
-  /** `look` will be called. */
+  /** True while `check` is scheduled. */
   private armed = false;
   private someoneCame = false;
   private since = 0;
@@ -34,7 +34,7 @@ export class Arrivals {
     private readonly mostMs = MOST_MS,
   ) {}
 
-  /** A connection came in, and there may be more. */
+  /** Records an accepted connection and starts deferring input. */
   came(): void {
     this.someoneCame = true;
     if (this.isOn) return;
@@ -49,7 +49,7 @@ export class Arrivals {
     setImmediate(this.look);
   }
 
-  /** `length` bytes stand at the start of the shared buffer. */
+  /** Delivers or defers the `length` bytes at the start of the shared buffer. */
   received(sender: Sender, length: number): void {
     if (!this.isOn) return sender.received(length);
     this.kept.push({ sender, bytes: Buffer.from(this.shared.subarray(0, length)) });
@@ -57,7 +57,7 @@ export class Arrivals {
     if (this.bytes > MOST_BYTES) this.handOn();
   }
 
-  /** Passes all kept bytes on to their connections. */
+  /** Delivers all deferred input to its connections. */
   handOn(): void {
     this.isOn = false;
     const { kept } = this;
@@ -67,7 +67,7 @@ export class Arrivals {
     for (const { sender, bytes } of kept) sender.received(bytes.copy(this.shared));
   }
 
-  /** Called when a turn ends: if no connection came in it, no more are waiting. */
+  /** Runs after each event-loop iteration. If it accepted no connection, the accept queue is empty. */
   private readonly look = (): void => {
     this.armed = false;
     if (!this.isOn) return;

@@ -1,15 +1,16 @@
 /**
- * Connections of clients without a stream of Node, for as long as they need none.
+ * Client connections that use libuv handles directly and create a net.Socket only when they need one.
  *
- *   accept ──▶ libuv's handle ──▶ reads into the shared buffer
- *                             ◀── a part of the output buffer
- *                                    └ not taken in full ──▶ libuv keeps the rest, a net.Socket what follows it
  *
- * To make a net.Socket and to end it costs twice as much as all else that a short connection does, and most clients
- * never let a reply wait. Queues and the orderly end are still Node's.
+ *   accept ──▶ libuv handle ──▶ reads into the shared buffer
+ *                           ◀── a slice of the output buffer
+ *                                  └ partial write ──▶ libuv queues the rest, and a net.Socket queues later writes
  *
- * Handles are no public interface. They are used with the versions of Node that this was tried with, where Node gives
- * them without a warning; everywhere else connections are streams from the start (sockets.ts).
+ * Creating and destroying a net.Socket costs twice as much as everything else in a short connection, and most clients
+ * never cause backpressure. Node still handles write queues and graceful shutdown.
+ *
+ * Handles are not public API. They are used only on tested Node versions that expose them without a warning. Otherwise
+ * connections are regular sockets (sockets.ts).
  *
  * HOT. bench: throughput at P = 1, visits
  */
@@ -20,7 +21,7 @@ const NEWEST_TRIED_NODE = 26;
 /** libuv's UV_EOF, the same on all systems. */
 const END_OF_FILE = -4095;
 
-/** A socket of libuv; that of a path has none of the optional parts. */
+/** A libuv socket handle. Unix socket handles lack the optional methods. */
 interface Handle {
   readonly fd: number;
   readonly writeQueueSize: number;
@@ -29,7 +30,7 @@ interface Handle {
   onconnection?: (error: number, accepted: Handle) => void;
   useUserBuffer(buffer: Buffer): void;
   readStart(): number;
-  /** Writes what the system takes now; the rest is queued under `request`. Returns 0, or the number of an error. */
+  /** Writes as much as the OS accepts and queues the rest under `request`. Returns 0 or an error number. */
   writeBuffer(request: WriteRequest, bytes: Buffer): number;
   close(closed: (this: Handle) => void): void;
   getpeername?(end: End): number;
@@ -39,12 +40,12 @@ interface Handle {
 }
 
 interface WriteRequest {
-  /** Keeps the bytes from being collected while libuv has their address. */
+  /** Keeps the buffer from being garbage-collected while libuv references it. */
   buffer?: Buffer;
   oncomplete?: (error: number) => void;
 }
 
-/** The array in which Node leaves the outcomes of reads and writes, and their places in it. */
+/** The array in which Node stores the results of reads and writes, and the indexes into it. */
 interface StreamBinding {
   readonly streamBaseState: Int32Array;
   readonly kReadBytesOrError: number;
@@ -54,7 +55,7 @@ interface StreamBinding {
 
 const NEEDED = ['streamBaseState', 'kReadBytesOrError', 'kLastWriteWasAsync', 'WriteWrap'] as const;
 
-/** All writes of one port. One that is done at once leaves its request untouched: so that serves again. */
+/** Starts the writes for one port. A write that completes synchronously leaves its request unused, so it is reused. */
 class Writes {
   private readonly outcomes: Int32Array;
   private readonly ofWaiting: number;
@@ -77,9 +78,9 @@ class Writes {
 }
 
 class BareConnection extends ClientConnection {
-  /** False from the moment at which nothing more may be written. */
+  /** False once the connection is ending or closed. */
   private isWritable = true;
-  /** Bytes that libuv has kept of a write that the system did not take in full, until all of them are gone. */
+  /** The size of the remainder of a partial write. Reset when libuv completes that write. */
   private keptBytes = 0;
   private stream: Socket | null = null;
   private hasPeerEnded = false;
@@ -144,7 +145,7 @@ class BareConnection extends ClientConnection {
     this.isWritable = false;
   }
 
-  /** Gives the handle a stream that writes and closes; reading stays here. */
+  /** Wraps the handle in a net.Socket for writing and closing. Reads still bypass it. */
   private asStream(): Socket {
     if (this.stream !== null) return this.stream;
     const { handle } = this;
@@ -179,7 +180,7 @@ function onClosed(this: Handle): void {
   this.connection.gone();
 }
 
-/** Lets the clients of a server in without streams from when it listens, if this Node allows it. */
+/** Makes a server accept clients as bare handles once it is listening, if this Node version supports it. */
 export function acceptBare(server: Server, entrance: Entrance): Server {
   const binding = streamBinding();
   if (binding === null) return server;
@@ -210,12 +211,12 @@ export function acceptBare(server: Server, entrance: Entrance): Server {
 function streamBinding(): StreamBinding | null {
   const { binding } = process as { binding?: (name: string) => Partial<StreamBinding> };
   const isTried = Number.parseInt(process.versions.node, 10) <= NEWEST_TRIED_NODE;
-  // Windows was not tried. With --pending-deprecation another function stands there, which warns.
+  // Untested on Windows. With --pending-deprecation, `process.binding` is a wrapper that prints a warning.
   if (!isTried || process.platform === 'win32' || binding?.name !== 'binding') return null;
   try {
     const found = binding('stream_wrap');
     return NEEDED.every((name) => found[name] !== undefined) ? (found as StreamBinding) : null;
   } catch {
-    return null; // Node's model of permissions forbids it
+    return null; // denied by Node's permission model
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Why a connection broke, in the words of C and of OpenSSL, which logs are searched for. Node has others, and of what
- * OpenSSL says it makes two lines, with places in its source.
+ * Describes connection errors with the strerror() and OpenSSL texts that operators search logs for. Node's own messages
+ * differ, and its OpenSSL errors span two lines and include source locations.
  */
 import type { Socket } from 'node:net';
 
@@ -18,19 +18,19 @@ const WORDS_OF_C: ReadonlyMap<string, string> = new Map([
 export const UNVERIFIED = 'certificate verify failed';
 
 interface BrokenSocket extends Socket {
-  /** With TLS: what is wrong with the certificate of the other end. */
+  /** TLS only: why the peer's certificate was rejected. */
   readonly authorizationError?: unknown;
 }
 
 interface BreakError extends NodeJS.ErrnoException {
-  /** With TLS: what OpenSSL says. */
+  /** TLS only: OpenSSL's reason string. */
   readonly reason?: string;
 }
 
 export function whyBroken(error: BreakError, { authorizationError }: BrokenSocket): string {
   const { code = '', syscall, reason, message } = error;
   if (authorizationError) return UNVERIFIED;
-  // Node says so of a handshake whose other end has left; where the system did, it names the call.
+  // Node reports EOF during a handshake as ECONNRESET. A real reset also names the system call.
   if (code === 'ECONNRESET' && syscall === undefined) return 'unexpected eof while reading';
   return WORDS_OF_C.get(code) ?? reason ?? message;
 }

@@ -1,8 +1,8 @@
 /**
- * Byte links to peers over TCP: those we open, and those that come in on the bus port.
+ * Inbound and outbound TCP links to other nodes.
  *
- * A link reports its end once, whichever side closed it, with what the system said as the reason. A link that is to
- * come from an address that this machine does not have, or not today, is opened from whichever the system takes.
+ * A link reports its closing exactly once, with the reason from the OS. If the configured source address cannot be
+ * bound, the link reconnects and lets the OS choose one.
  */
 import * as net from 'node:net';
 import type { ByteLink, LinkEvents, StreamAddress } from '../../base/host.js';
@@ -11,10 +11,10 @@ import { keepAlive } from './keep-alive.js';
 
 export class SocketLink implements ByteLink {
   private reason = '';
-  /** Bytes written while the connection may still have to be opened again. */
+  /** Data written before the connection is established, kept for a possible reconnect. */
   private early: Uint8Array[] = [];
 
-  /** `openAnew`: how to open it where there is no such address as it was to come from. */
+  /** `reconnect` opens a new socket if the source address cannot be bound. */
   constructor(
     private socket: net.Socket,
     private readonly events: LinkEvents,
@@ -51,7 +51,7 @@ export class SocketLink implements ByteLink {
     this.follow(this.socket);
   }
 
-  /** Lets the process end although the link is open. */
+  /** Lets the process exit while the link is open. */
   unref(): void {
     this.socket.unref();
   }
@@ -102,7 +102,7 @@ export class SocketLink implements ByteLink {
   }
 }
 
-/** `localAddress`: where the connection is to come from, if that matters. */
+/** The destination of a link and, optionally, its source address. */
 export interface Place {
   readonly host: string;
   readonly port: number;
@@ -111,7 +111,7 @@ export interface Place {
 
 type Opener = (place: Place) => net.Socket;
 
-/** The buffer into which all plain links that we open are read: Node would make one for each read. */
+/** The read buffer shared by all outbound plaintext links. By default, Node allocates one per read. */
 const READ_BUFFER = Buffer.allocUnsafeSlow(64 * 1024);
 
 export const openPlainly: Opener = (place) => {
@@ -123,7 +123,7 @@ export const openPlainly: Opener = (place) => {
   return socket;
 };
 
-/** `withoutSource` is told of an address that links could not be opened from, and why. */
+/** `withoutSource` is called with the reason if the source address cannot be used. */
 export function openLink(
   { host, port, from }: StreamAddress,
   events: LinkEvents,
@@ -135,19 +135,19 @@ export function openLink(
     withoutSource(from, reason);
     return open({ host, port });
   };
-  if (net.isIP(from) === 0) return new SocketLink(openAnew('it is no IP address'), events);
+  if (net.isIP(from) === 0) return new SocketLink(openAnew('not an IP address'), events);
   return new SocketLink(open({ host, port, localAddress: from }), events, openAnew);
 }
 
-/** `::ffff:10.0.0.1` is an IPv4 address in disguise. */
+/** Strips the prefix of an IPv4-mapped address such as `::ffff:10.0.0.1`. */
 function plainAddress(address: string | undefined): string {
   if (address === undefined) return '';
   return address.startsWith('::ffff:') ? address.slice(7) : address;
 }
 
 /**
- * The way in for peers. `meet` is given each one, and returns its listener. A peer that is silent for two node timeouts
- * is asked whether it is there: otherwise the link of one that lost its power would never end.
+ * Returns the handler for inbound bus connections. `meet` receives each link and returns its event listener. TCP
+ * keepalive starts after two node timeouts; without it, the link of a peer that lost power would never close.
  */
 export function busEntrance(
   meet: (link: ByteLink) => LinkEvents,
@@ -166,7 +166,7 @@ export function busEntrance(
   };
 }
 
-/** A server that listens on nothing yet. */
+/** Creates a server that is not listening yet. */
 export function createBusServer(enter: (socket: net.Socket) => void): net.Server {
   return net.createServer({ noDelay: true }, enter);
 }

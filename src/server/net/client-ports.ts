@@ -1,27 +1,28 @@
 /**
- * The addresses and ports for clients, without and with TLS, and how they change while the server runs.
+ * Manages the plaintext and TLS client listeners, including changes at run time.
  *
- *   CONFIG SET port 7001 ──▶ opens the new place ──▶ closes the old one         connections stay
- *                                  └─ cannot ──▶ an error, and nothing has changed
- *   CONFIG SET bind ::1  ──▶ closes the old addresses, whose port it needs ──▶ opens the new ones
- *                                                          cannot ──▶ an error, and the old ones come back
+ *
+ *   CONFIG SET port 7001 ──▶ open the new port ──▶ close the old one         connections stay open
+ *                                  └─ failure ──▶ error reply, nothing changes
+ *   CONFIG SET bind ::1  ──▶ close the old addresses to free the port ──▶ open the new ones
+ *                                                          failure ──▶ error reply, the old ones are reopened
  */
 import type { Server } from 'node:net';
 import type { Config } from '../../node/config/config.js';
 import { listenAtOnce, listenOn } from './listeners.js';
 
-/** A port for clients: there are two, without and with TLS. */
+/** One of the two client ports: plaintext or TLS. */
 export interface ClientPort {
   readonly directive: 'port' | 'tls-port';
   readonly kind: 'TCP' | 'TLS';
-  /** Where it is to be; 0: nowhere. */
+  /** Returns the configured port number, or 0 if it is disabled. */
   readonly wanted: () => number;
   readonly make: () => Server;
-  /** Sees to what it needs before it opens: an error for CONFIG SET, or null. */
+  /** Runs before CONFIG SET opens the port. Returns an error message or null. */
   readonly prepare?: () => string | null;
 }
 
-/** A port that is open, or about to. */
+/** A client port and its current listeners. */
 interface OpenPort extends ClientPort {
   number: number;
   servers: Server[];
@@ -39,7 +40,7 @@ export class ClientPorts {
     this.ports = ports.map((port) => ({ ...port, number: 0, servers: [] }));
   }
 
-  /** Listens as the configuration says, and from now on wherever CONFIG SET says. False: that is not possible. */
+  /** Opens the configured ports and applies later CONFIG SET changes. Returns false on failure. */
   async open(): Promise<boolean> {
     for (const port of this.ports) {
       if (!(await this.listen(port))) return false;
@@ -49,7 +50,7 @@ export class ClientPorts {
     return true;
   }
 
-  /** Number of addresses that the server listens at. */
+  /** The number of listening sockets. */
   get count(): number {
     return this.ports.reduce((count, { servers }) => count + servers.length, 0);
   }
@@ -66,7 +67,7 @@ export class ClientPorts {
   }
 
   private movePort(port: OpenPort): string | null {
-    return port.wanted() === port.number ? null : this.move(port); // it is the same once a change is undone
+    return port.wanted() === port.number ? null : this.move(port); // unchanged after a rollback
   }
 
   private moveAddresses(): string | null {
@@ -79,7 +80,7 @@ export class ClientPorts {
     return 'Failed to bind to specified addresses.';
   }
 
-  /** Opens a port where it is wanted, then closes it where it was. Returns the error for CONFIG SET. */
+  /** Opens the configured port, then closes the previous one. Returns an error for CONFIG SET, or null. */
   private move(port: OpenPort): string | null {
     const { bind, tcpBacklog } = this.config;
     const wanted = port.wanted();
@@ -94,7 +95,7 @@ export class ClientPorts {
   }
 }
 
-/** Lets nobody in any more; connections stay. */
+/** Stops accepting connections. Existing ones stay open. */
 function close(port: OpenPort): void {
   for (const server of port.servers.splice(0)) server.close();
 }

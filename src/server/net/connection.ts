@@ -1,16 +1,17 @@
 /**
- * The part that all connections of clients have in common, whatever carries their bytes.
+ * The base class of client connections.
  *
- *   ClientConnection ─┬─ bare-sockets.ts    libuv's handle alone: a server with a process of its own
- *                     └─ sockets.ts         a stream of Node: with TLS, inside of a test, and wherever else
  *
- * Addresses are asked of the system only when they are needed.
+ *   ClientConnection ─┬─ bare-sockets.ts    a bare libuv handle, for a server in its own process
+ *                     └─ sockets.ts         a net.Socket, for TLS, embedded servers and as the fallback
+ *
+ * Addresses are fetched from the OS lazily.
  */
 import type { Connection } from '../../node/connections/base-client.js';
 import type { Arrivals } from './arrivals.js';
 import type { Guest, KeepAlive } from './keep-alive.js';
 
-/** The handlers of a connection; `received` finds its bytes at the start of the shared buffer. */
+/** The handlers for connection events. `received` reads from the start of the shared buffer. */
 export interface Reception<Visitor> {
   readonly shared: Buffer;
   accept(link: Connection): Visitor | null;
@@ -19,7 +20,7 @@ export interface Reception<Visitor> {
   gone(visitor: Visitor): void;
 }
 
-/** All that the connections of one port share; `unixPath` is '' for TCP. */
+/** State shared by all connections of one listener. `unixPath` is '' for TCP. */
 export interface Entrance<Visitor = unknown> {
   readonly reception: Reception<Visitor>;
   readonly arrivals: Arrivals;
@@ -27,7 +28,7 @@ export interface Entrance<Visitor = unknown> {
   readonly unixPath: string;
 }
 
-/** Address of one end of a connection; empty once that is over. */
+/** The address of one end of a connection. Empty after the connection closes. */
 export interface End {
   readonly address?: string | undefined;
   readonly port?: number | undefined;
@@ -52,7 +53,7 @@ export abstract class ClientConnection implements Connection, Guest {
   protected abstract remoteEnd(): End;
   protected abstract localEnd(): End;
 
-  /** False if the connection was refused. */
+  /** Registers the connection with the server. Returns false if it was rejected. */
   enter(): boolean {
     const { arrivals, reception, keepAlive } = this.entrance;
     arrivals.came();
@@ -62,7 +63,7 @@ export abstract class ClientConnection implements Connection, Guest {
     return true;
   }
 
-  /** `length` bytes were read to the start of the shared buffer. */
+  /** Called after `length` bytes were read into the start of the shared buffer. */
   hasRead(length: number): void {
     this.entrance.arrivals.received(this, length);
   }
@@ -74,7 +75,7 @@ export abstract class ClientConnection implements Connection, Guest {
   }
 
   ended(): void {
-    this.entrance.arrivals.handOn(); // what it sent before its end is answered
+    this.entrance.arrivals.handOn(); // process deferred requests first
     this.entrance.reception.ended(this.visitor);
   }
 
@@ -87,7 +88,7 @@ export abstract class ClientConnection implements Connection, Guest {
     return this.entrance.unixPath === '' ? 'tcp' : 'unix';
   }
 
-  /** The peer's address; if it is first asked for after the end, it is `?:0`. */
+  /** The peer's address, or `?:0` if it is first read after the connection closed. */
   get remote(): string {
     if (this.remoteText === '') this.remoteText = this.textOf(this.remoteEnd());
     return this.remoteText;

@@ -1,5 +1,5 @@
 /**
- * The doors of a node: where clients come in, and where peers do.
+ * Opens a node's client listeners and its cluster bus listener.
  *
  *   port, tls-port, bind, unixsocket ──▶ clients ──▶ Node.accept, received, ended, gone
  *   port + 10000                     ──▶ peers   ──▶ Membership.accept
@@ -25,19 +25,19 @@ const PORT_TOO_HIGH =
   'Redis port number too high. Cluster communication port is 10,000 port numbers higher than your Redis port. ' +
   'Your Redis port number must be 55535 or less.';
 
-/** Long enough for any network; who only wanted to see what is here is gone by then. */
+/** The TLS handshake timeout. It suits any network and still frees idle probe connections. */
 const HANDSHAKE_MS = 120_000;
 
-/** Told of lines for the log, and of each door that is made, before it is open. */
+/** The dependencies of the listeners. `opened` receives each server before it starts listening. */
 export interface Porter {
   readonly tls: Tls;
-  /** True if each client has to be a socket of Node, told by the event 'connection' of its door. */
+  /** True if each client must be a net.Socket, announced by the server's 'connection' event. */
   readonly needsSockets: boolean;
   note(text: string, level?: LogLevel): void;
   opened(door: Server): void;
 }
 
-/** Opens the doors for clients. False: that is not possible, and the log says why. */
+/** Opens the client listeners. On failure, logs the reason and returns false. */
 export async function openClientPorts(node: RespServer<BaseClient, unknown>, porter: Porter): Promise<boolean> {
   const { config } = node;
   const note = (text: string): void => porter.note(text);
@@ -97,13 +97,13 @@ function made(door: Server, porter: Porter): Server {
   return door;
 }
 
-/** The part of a node that peers come to. */
+/** The part of a node that accepts bus connections. */
 export interface BusHost {
   readonly config: Config;
   readonly membership: Pick<Membership, 'accept'> | null;
 }
 
-/** Opens the port of the bus, at the same addresses as that for clients. */
+/** Opens the cluster bus port on the same addresses as the client port. */
 export async function openBusPort({ config, membership }: BusHost, porter: Porter): Promise<boolean> {
   if (membership === null) return true;
   const note = (text: string): void => porter.note(text);

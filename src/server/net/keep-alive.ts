@@ -1,45 +1,46 @@
 /**
- * `tcp-keepalive` as Redis means it: a client that was silent for that many seconds is asked, three times, a third of
- * them apart, and the connection ends if none is answered. A network that is away for less ends nothing.
+ * Implements `tcp-keepalive` as Redis does: after that many idle seconds, three probes are sent a third of that time
+ * apart, and the connection closes if none is acknowledged. Shorter network outages do not close it.
  *
- *   silent for, in s     300        400        500        600
- *   Redis, later Nodes   ?          ?          ?          end
- *   Node 20 and 22       ??????????end                            ten times, a second apart: it has no other numbers
- *   here, with those     ???        ???        ???        ?end    three of the ten at a time, and off in between
  *
- * Linux counts the questions that were not answered, and a pause does not make it forget. On other systems, and where
- * the seconds are few, a Node that knows no numbers is left to its own.
+ *   idle seconds         300        400        500        600
+ *   Redis, newer Node    ?          ?          ?          close
+ *   Node 20 and 22       ??????????close                          fixed at ten probes, one second apart
+ *   workaround here      ???        ???        ???        ?close  three probes at a time, disabled in between
+ *
+ * The workaround relies on Linux keeping its count of unacknowledged probes while keepalive is off. On other systems,
+ * and for short intervals, Node's fixed values apply.
  */
 import { Socket } from 'node:net';
 
 const QUESTIONS = 3;
-/** How long Node's own ten questions take. */
+/** The duration of Node's ten fixed probes. */
 const IN_A_ROW_SECONDS = 10;
-/** How long keep-alive stays on: three questions, a second apart. */
+/** How long keepalive stays enabled: three probes, one second apart. */
 const TURN_MS = 2500;
 
-/** A socket, with the parameters that Node 26 has. */
+/** A socket with the `setKeepAlive` signature of Node 26. */
 export interface Probed {
   setKeepAlive(isOn: boolean, delayMs?: number, everyMs?: number, questions?: number): void;
 }
 
 const knowsNumbers = Socket.prototype.setKeepAlive.length === 4;
 
-/** Leaves a connection to the system, as well as this Node can say it. */
+/** Enables OS keepalive. Older Node versions ignore the interval and the probe count. */
 export function keepAlive(socket: Probed, seconds: number): void {
   const everyMs = Math.max(1, Math.floor(seconds / QUESTIONS)) * 1000;
   socket.setKeepAlive(true, seconds * 1000, everyMs, QUESTIONS);
 }
 
-/** A connection that this process watches for silence, because the system cannot be told the numbers. */
+/** A connection whose idle time this process tracks, because Node cannot configure the probes. */
 export interface Guest extends Probed {
-  /** The round before which it was heard last. */
+  /** The value of `round` when data was last received. */
   heardAt: number;
-  /** The seconds that held when it came. */
+  /** The `tcp-keepalive` value when the connection was accepted. */
   askAfter: number;
 }
 
-/** Looks at all guests once a second: one that was silent for long enough has its turn. */
+/** Checks all connections once a second and briefly enables keepalive on those that are due. */
 export class KeepAlive {
   round = 0;
   private readonly guests = new Set<Guest>();
@@ -67,7 +68,7 @@ export class KeepAlive {
   private goRound(): void {
     this.round++;
     for (const guest of this.guests) {
-      const beyond = this.round - guest.heardAt - 1 - guest.askAfter; // the round in which it was heard is not whole
+      const beyond = this.round - guest.heardAt - 1 - guest.askAfter; // - 1: the first round is partial
       if (beyond >= 0 && beyond % Math.ceil(guest.askAfter / QUESTIONS) === 0) giveTurn(guest);
     }
   }

@@ -1,7 +1,7 @@
 /**
- * The places a server listens at: TCP for clients, a unix socket, the cluster bus.
+ * Binds TCP and Unix socket listeners.
  *
- * `bind`: an address with `-` in front may be missing on this machine; `*` and `::*` mean all of IPv4 and of IPv6.
+ * In `bind`, a `-` prefix marks an address as optional, and `*` and `::*` are the IPv4 and IPv6 wildcards.
  */
 import { spawnSync } from 'node:child_process';
 import { lookup } from 'node:dns/promises';
@@ -18,7 +18,7 @@ export type Listening = { ok: true; servers: Server[] } | { ok: false; line: str
 /** An address in `bind`. */
 interface Place {
   readonly host: string;
-  /** True if the address may be missing on this machine. */
+  /** True if the address is skipped when this host does not have it. */
   readonly optional: boolean;
 }
 
@@ -33,7 +33,7 @@ function placeOf(written: string): Place {
   return { host: ALL_ADDRESSES.get(address) ?? decodeText(address), optional };
 }
 
-/** Opens one server per address, all made by `make`; an address that cannot be opened is noted with its reason. */
+/** Listens on each address with a server from `make`, and logs the addresses that fail. */
 export async function listenOn(
   addresses: readonly string[],
   port: number,
@@ -59,17 +59,17 @@ export async function listenOn(
   return { ok: true, servers };
 }
 
-/** A machine without IPv6 listens where it can. */
+/** Errors on a host without IPv6, where the address is skipped. */
 const NO_SUCH_PROTOCOL = new Set(['EAFNOSUPPORT', 'EPROTONOSUPPORT', 'ESOCKTNOSUPPORT', 'EPFNOSUPPORT', 'ENOPROTOOPT']);
 
-/** An address that cannot be opened keeps no other one from it. */
+/** True if this error skips the address instead of failing the whole port. */
 function mayBeMissing({ optional }: Place, code = ''): boolean {
   return (optional && code === 'EADDRNOTAVAIL') || NO_SUCH_PROTOCOL.has(code);
 }
 
-/** A socket as Node itself listens with it. */
+/** Node's internal handle for a listening socket. */
 interface Handle {
-  /** 0, or the number of an error. */
+  /** Returns 0 or an error number. */
   listen(backlog: number): number;
   close(): void;
 }
@@ -79,8 +79,8 @@ const makeHandle = (net as { _createServerHandle?: MakeHandle })._createServerHa
 const IPV6_ONLY = 1;
 
 /**
- * As `listenOn`, but it is done when this returns: CONFIG SET answers at once, and whoever has heard of a new port
- * comes at once. Node has no public way to it. Null: not all could be opened, so none is.
+ * A synchronous `listenOn` for CONFIG SET, whose client may connect as soon as it has the reply. Node has no public API
+ * for this. If a required address fails, closes the others and returns null.
  */
 export function listenAtOnce(
   addresses: readonly string[],
@@ -108,7 +108,7 @@ export function listenAtOnce(
 }
 
 function openHandle(host: string, port: number, backlog: number): Handle | ListenError {
-  if (makeHandle === undefined) return { message: 'not with this version of Node while the server runs' };
+  if (makeHandle === undefined) return { message: 'this Node.js version cannot open a listener synchronously' };
   const address = isIP(host) > 0 ? host : lookUpAtOnce(host);
   const family = isIP(address);
   if (family === 0) return { syscall: 'getaddrinfo', message: '' };
@@ -122,7 +122,7 @@ function openHandle(host: string, port: number, backlog: number): Handle | Liste
 
 const LOOKUP = "require('dns').lookup(process.argv[1], 4, (_, address = '') => process.stdout.write(address));";
 
-/** The address of a name, or ''. Node looks names up in its own time, so a child process does. */
+/** Resolves a host name, or returns ''. It uses a child process because Node has no synchronous lookup. */
 function lookUpAtOnce(name: string): string {
   return (
     spawnSync(process.execPath, ['-e', LOOKUP, '--', name], { timeout: 5000, encoding: 'utf8', windowsHide: true })
@@ -144,8 +144,8 @@ async function listenAt(
 }
 
 /**
- * The socket file is never open wider than wanted, not for a moment: it is made while the umask forbids the rest. A
- * path that is too long would be cut off, and the socket be somewhere else.
+ * Listens on a Unix socket. The file is created under a umask, so it never has wider permissions than configured. An
+ * overlong path is rejected because it would be truncated silently.
  */
 export async function listenOnPath(config: Config, server: Server, note: (line: string) => void): Promise<Listening> {
   const { unixsocketperm: rights, tcpBacklog: backlog } = config;
@@ -167,22 +167,22 @@ export async function listenOnPath(config: Config, server: Server, note: (line: 
   return { ok: true, servers: [server] };
 }
 
-/** Node says EACCES, as Windows would, where there is no such folder. */
+/** Node reports a missing directory as EACCES, for consistency with Windows. Restores bind's ENOENT. */
 function asBindSays(error: NodeJS.ErrnoException, path: string): NodeJS.ErrnoException {
   if (error.code !== 'EACCES' || existsSync(dirname(path))) return error;
   return Object.assign(new Error(error.message), { code: 'ENOENT' });
 }
 
-/** Removes the socket file that an earlier server left. If that fails, listening will say why. */
+/** Removes a stale socket file. If that fails, the subsequent listen reports the error. */
 function removeOld(path: string): void {
   try {
     unlinkSync(path);
   } catch {
-    // nothing was there
+    // Usually the file does not exist.
   }
 }
 
-/** `begin` calls server.listen. The server stays open when a connection cannot be accepted: only that one is lost. */
+/** `begin` calls server.listen. Later accept errors are logged and do not close the server. */
 function listen(
   server: Server,
   note: (line: string) => void,
@@ -200,10 +200,9 @@ function listen(
   });
 }
 
-/** The reason for which an address could not be opened. */
 type ListenError = Pick<NodeJS.ErrnoException, 'code' | 'syscall' | 'message'>;
 
-/** Line of the log for an address, as `bind` has it, that could not be opened. */
+/** Formats the log line for a `bind` address that could not be opened. */
 function notListening(written: string, port: number, error: ListenError): string {
   const address = written.startsWith('-') ? written.slice(1) : written;
   return `Warning: Could not create server TCP listening socket ${address}:${port}: ${wordsOf(error)}`;
@@ -213,7 +212,7 @@ function wordsOf(error: ListenError): string {
   return error.syscall === 'getaddrinfo' ? 'Name or service not known' : `bind: ${strerror(error)}`;
 }
 
-/** In the words of the system, as far as they come up when one listens. */
+/** Returns the strerror() text for the errors that bind and accept can produce. */
 function strerror(error: ListenError): string {
   return SAYINGS[error.code ?? ''] ?? byteString(error.message);
 }

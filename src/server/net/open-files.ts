@@ -1,26 +1,23 @@
 /**
- * Limits clients to the number of files that the system lets us open: a connection beyond that would end without a
- * word.
+ * Adjusts `maxclients` to the open-file limit, beyond which connections would be dropped without an error reply.
+ * Corresponds to Redis' `adjustOpenFilesLimit`.
  *
  *   maxclients + 32 > ulimit -n ▸ maxclients = ulimit -n − 32, with Redis' warnings; CONFIG SET maxclients is refused
  *
- * Node raises the soft limit to the hard one by itself when it starts. Beyond the hard limit it cannot go, not even
- * as root. Where the limit cannot be read (it is read from /proc) nothing is done.
+ * Node raises the soft limit to the hard limit at startup and cannot raise the hard limit, even as root. Without /proc
+ * the limit is unknown and nothing is adjusted.
  */
 import { readFileSync } from 'node:fs';
 import type { LogLevel } from '../../base/host.js';
 import type { Config } from '../../node/config/config.js';
 
-/** Descriptors that a server needs beside its clients: files, listeners, the cluster bus. */
+/** Descriptors reserved for files, listeners and the cluster bus. */
 const RESERVED = 32;
 const LIMITS = '/proc/self/limits';
 
 type Note = (level: LogLevel, line: string) => void;
 
-/**
- * Lowers `maxclients` to what the limit of open files allows. False if not even one client would fit. `log` gets the
- * reason.
- */
+/** Lowers `maxclients` to fit the open-file limit. Logs the reason and returns false if no client would fit. */
 export function fitOpenFiles(config: Config, log: Note): boolean {
   const limit = readLimit();
   if (limit === null) return true;
@@ -49,12 +46,12 @@ function lower(config: Config, limit: number, log: Note): void {
   log('warning', `Current maximum open files is ${limit}. ${lowered} ${advice}`);
 }
 
-/** Files that this process may open, or null if that cannot be read. */
+/** Returns the soft limit on open files, or null if it cannot be read. */
 function readLimit(): number | null {
   try {
     const [, soft] = /^Max open files\s+(\d+)/m.exec(readFileSync(LIMITS, 'latin1')) ?? [];
     return soft === undefined ? null : Number(soft);
   } catch {
-    return null; // not a Linux
+    return null; // not Linux
   }
 }

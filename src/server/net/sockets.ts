@@ -1,13 +1,12 @@
 /**
- * Connections of clients that are streams of Node, reading into one buffer.
+ * Client connections based on net.Socket that read into one shared buffer.
  *
- * Node's public `onread` option makes a socket read into a buffer of ours and call us with the byte count: no Buffer
- * and no stream event per read. But it is only offered for client sockets (`net.connect`), not for accepted ones. An
- * accepted socket therefore gets here what that option would have set. None of it is public API, so this file is the
- * only place that touches it, and it falls back to 'data' events where a part is missing.
+ * Node's `onread` option avoids a Buffer and a stream event per read, but it is available only for outgoing sockets.
+ * This file sets the same internal fields on accepted sockets. They are not public API, so it falls back to 'data'
+ * events if they are missing.
  *
- * Nothing is made per connection that all can share: the listeners are functions of the module, which find the
- * connection under a symbol of their socket.
+ * To avoid closures per connection, the listeners are module-level functions that find the connection through a symbol
+ * on the socket.
  */
 import * as net from 'node:net';
 import { ClientConnection, type End, type Entrance } from './connection.js';
@@ -17,17 +16,17 @@ interface Handle {
   useUserBuffer?(buffer: Buffer): void;
   fd?: number;
   writeQueueSize?: number;
-  /** The socket below TLS. */
+  /** The TCP handle underneath a TLS handle. */
   _parent?: Handle;
 }
 
 const GUEST = Symbol('guest');
 
-/** A client's socket, with what is no public part of it. */
+/** A client socket, including the Node internals used here. */
 interface GuestSocket extends net.Socket {
   [GUEST]: ClientConnection;
   _handle?: Handle | null;
-  /** `writelen`: bytes of the write that is under way. */
+  /** `writelen` is the size of the write in progress. */
   _writableState?: { readonly writelen?: number };
 }
 
@@ -85,8 +84,8 @@ class SocketConnection extends ClientConnection {
 }
 
 /**
- * A connection with TLS. Its writes are over in the next turn at the earliest, though what they wrote is encrypted, and
- * gone, at once: it does not count as waiting. Else a request that came in the meantime would find its client slow.
+ * A TLS connection. Its writes complete in the next event-loop iteration at the earliest, although the data is
+ * encrypted and sent immediately. That data is not counted as queued, or the client would wrongly appear slow.
  */
 class SecureConnection extends SocketConnection {
   override enter(): boolean {
@@ -108,7 +107,7 @@ class SecureConnection extends SocketConnection {
   }
 }
 
-/** Lets a socket in as a client. */
+/** Registers an accepted socket as a client. */
 export function admit(accepted: net.Socket, entrance: Entrance): void {
   const socket = accepted as GuestSocket;
   const { shared } = entrance.reception;
@@ -123,19 +122,19 @@ export function admit(accepted: net.Socket, entrance: Entrance): void {
   socket.resume();
 }
 
-/** A server that listens on nothing yet. */
+/** Creates a server that is not listening yet. */
 export function createServer(entrance: Entrance): net.Server {
   // pauseOnConnect: no byte is read before the shared buffer is in place.
   const options = { pauseOnConnect: true, noDelay: true, allowHalfOpen: true };
   return net.createServer(options, (socket) => admit(socket, entrance));
 }
 
-/** The same for TLS, which reads from the beginning: half a connection is only of use once the handshake is over. */
+/** Creates the server for the TLS port. Sockets start reading at once and allow half-open only after the handshake. */
 export function createTlsServer(greet: (socket: net.Socket) => void): net.Server {
   return net.createServer({ noDelay: true }, greet);
 }
 
-/** A connection that breaks destroys itself; 'close' follows. */
+/** A socket destroys itself on error, and 'close' follows. */
 function onError(): void {}
 
 function onClose(this: net.Socket): void {

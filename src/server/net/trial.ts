@@ -1,10 +1,7 @@
-/**
- * Whether one could listen at a place, found out by doing it for a moment.
- * A moment later somebody else may do so: who needs the port has to be ready for that.
- */
+/** Tests whether a port is free by briefly listening on it. Another process can still take it afterwards. */
 import { createServer } from 'node:net';
 
-/** True as well where there is no such address, as on a machine without IPv6. */
+/** Also returns true if the address does not exist, as on a host without IPv6. */
 export function couldListen(port: number, host: string): Promise<boolean> {
   return new Promise((resolve) => {
     const server = createServer();

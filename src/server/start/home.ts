@@ -1,10 +1,11 @@
 /**
- * Moves a node of `sextet up` to the folder of its redis.conf, from wherever it is started.
+ * Makes a `sextet up` node run in the directory of its redis.conf, wherever it is started from.
  *
- *     ~$ sextet-server sextet-data/node-1/redis.conf      is node-1, with its nodes.conf and its data
  *
- * Redis runs in the current folder unless the file says `dir`. That stays so for every other file. Ours has no path in
- * it, so that the folder can be moved; by its first line it is known.
+ *     ~$ sextet-server sextet-data/node-1/redis.conf      starts node-1 with its nodes.conf and its data
+ *
+ * A generated file has no `dir`, so that its directory can be moved, and is recognised by its first line. With any
+ * other file the server stays in the working directory unless `dir` is set, as Redis does.
  */
 import { readFileSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
@@ -12,7 +13,7 @@ import { textOf } from '../../node/config/file/text.js';
 
 export const HEAD_OF_OURS = '# Written by "sextet up" when this cluster was made. Changes made here stay.';
 
-/** Enters that folder, and returns the arguments as they are to be read there. */
+/** Changes to the directory of a generated redis.conf and returns the arguments with its path adjusted. */
 export function atHome(argv: readonly string[]): readonly string[] {
   const [file = '-', ...options] = argv;
   if (file.startsWith('-') || !isOurs(file)) return argv;
@@ -24,6 +25,6 @@ function isOurs(file: string): boolean {
   try {
     return textOf(readFileSync(file)).startsWith(HEAD_OF_OURS);
   } catch {
-    return false; // the next reader of the file says why
+    return false; // the configuration parser reports the error
   }
 }

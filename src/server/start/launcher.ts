@@ -1,23 +1,22 @@
 /**
- * A node that was started by `sextet up` ends with it, however the launcher ends: after a `kill -9` nothing else would
- * end the node.
+ * Shuts a node down when the `sextet up` that started it exits, even after a `kill -9`.
  *
- * Its standard input is a line to the launcher. The system cuts it when the launcher has ended, and then the node goes
- * as after a SIGTERM. One word on it says that the node may stay, another one that it is to leave nothing.
+ * The node's stdin is a pipe from the launcher. When the OS closes it, the node acts as on SIGTERM. The launcher can
+ * first send `DETACHED` to keep the node running, or `LENT` to make it delete its directory and exit.
  */
 import { fstatSync, rmSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { DETACHED, LENT, NODE_VARIABLE } from './terms.js';
 
-/** Time to save. A node that cannot save in it ends as well, since no one would know that it still runs. */
+/** The time allowed for saving. After it the node exits anyway, because it would otherwise run unnoticed. */
 const PATIENCE_MS = 10_000;
 
 export function followLauncher(log: (line: string) => void, shutDown: () => void): void {
   const home = process.env[NODE_VARIABLE];
   if (home === undefined) return;
-  delete process.env[NODE_VARIABLE]; // it is not for the children of this process
-  if (fstatSync(0).isCharacterDevice()) return; // `daemonize` has cut the line already
+  delete process.env[NODE_VARIABLE]; // children must not inherit it
+  if (fstatSync(0).isCharacterDevice()) return; // `daemonize` replaced the pipe
   const line = new Socket({ fd: 0 });
   let said = '';
   line.on('data', (word) => {
@@ -27,7 +26,7 @@ export function followLauncher(log: (line: string) => void, shutDown: () => void
   line.on('close', () => {
     if (said === DETACHED) return;
     if (said === LENT) return leave(home);
-    log('The "sextet up" that started this node has gone, so it goes as well');
+    log('The "sextet up" process that started this node has exited. Shutting down.');
     shutDown();
     setTimeout(() => process.exit(1), PATIENCE_MS).unref();
   });

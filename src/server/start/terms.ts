@@ -1,12 +1,12 @@
 /**
- * The agreement between a launcher and the servers that it starts: a variable, and a word on a line. `launcher.ts`
- * beside this file follows it, `src/tools/launch.ts` is the other side.
+ * The protocol between a launcher (`src/tools/launch.ts`) and its nodes (`launcher.ts`): an environment variable and
+ * one message on stdin.
  */
 
-/** Tells a server that it is a node of ours: its folder. */
+/** Marks a server as started by a launcher. Its value is the node's directory. */
 export const NODE_VARIABLE = 'SEXTET_NODE';
 
-/** The words that can be said on the line between them: the node stays when the launcher goes. */
+/** The node keeps running after the launcher exits. */
 export const DETACHED = 'detached';
-/** The node was lent to a test: when the launcher goes, there is nothing to save, and nobody needs its folder. */
+/** The node belongs to a test. When the launcher exits, the node deletes its directory and exits without saving. */
 export const LENT = 'lent';

@@ -1,10 +1,11 @@
 /**
- * Reads what the `tls-…` directives name, and tries it out before it counts: certificates, keys, authorities, ciphers.
+ * Loads and validates the certificates, keys, CAs and ciphers of the `tls-…` directives.
  *
- *   tls-cert-file     /etc/redis/node.crt ─▶ read ─▶ OpenSSL takes it ─▶ Credentials
- *   tls-key-file      /etc/redis/node.key ─▶ read ─▶ it does not      ─▶ a line of the log that names the file
  *
- * An authority counts only if it was named: those that Node brings along would open a node to half the world.
+ *   tls-cert-file     /etc/redis/node.crt ─▶ read ─▶ OpenSSL accepts it ─▶ Credentials
+ *   tls-key-file      /etc/redis/node.key ─▶ read ─▶ OpenSSL rejects it ─▶ a log line that names the file
+ *
+ * Only the configured CAs are trusted. Node's bundled CAs would admit anyone with a public certificate.
  */
 import { constants, createPrivateKey, X509Certificate } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
@@ -15,13 +16,13 @@ import type { Config } from '../../node/config/config.js';
 import { asFileError } from '../file-error.js';
 
 export interface Credentials {
-  /** For connections that come in. */
+  /** For inbound connections. */
   readonly server: SecureContextOptions;
-  /** For those that we open. */
+  /** For outbound connections. */
   readonly client: SecureContextOptions;
 }
 
-/** Reason why there are no credentials, for the log. */
+/** An invalid TLS configuration. The message is written to the log. */
 export class TlsRefusal extends Error {}
 
 type MakeContext = (options: SecureContextOptions) => unknown;
@@ -39,7 +40,7 @@ const NO_AUTHORITY =
 const NO_PROTOCOL =
   "Invalid tls-protocols specified. Use a combination of 'TLSv1', 'TLSv1.1', 'TLSv1.2' and 'TLSv1.3'.";
 
-/** From the oldest on, each with the option that forbids it. */
+/** The protocol versions, oldest first, each with the option that disables it. */
 const PROTOCOLS = [
   ['TLSv1', constants.SSL_OP_NO_TLSv1],
   ['TLSv1.1', constants.SSL_OP_NO_TLSv1_1],
@@ -51,10 +52,10 @@ const ALLOWED_BY_DEFAULT = 'TLSv1.2 TLSv1.3';
 const TLS_1_3_SUITE = /^TLS_(?!.*_WITH_)/;
 const CERTIFICATE = /-----BEGIN (?:X509 |TRUSTED )?CERTIFICATE-----[^-]*(?:-----END [A-Z0-9 ]+-----)?/g;
 const DH_PARAMETERS = /-----BEGIN DH PARAMETERS-----([^-]+)-----END DH PARAMETERS-----/;
-/** Names under which OpenSSL looks for an authority in a folder: the hash of its own name, and a number. */
+/** The file names that OpenSSL looks up in a CA directory: the subject hash and a sequence number. */
 const AUTHORITY_FILE = /^[0-9a-f]{8}\.\d+$/;
 
-/** Throws a `TlsRefusal` if a setting is missing or wrong, or if no handshake could succeed. */
+/** Throws a `TlsConfigError` if a setting is missing or invalid, or if no handshake could succeed. */
 export function readCredentials(config: Config, makeContext: MakeContext, warn: Warn): Credentials {
   if (config.tlsCertFile === '') throw new TlsRefusal('No tls-cert-file configured!');
   if (config.tlsKeyFile === '') throw new TlsRefusal('No tls-key-file configured!');
@@ -79,7 +80,7 @@ export function readCredentials(config: Config, makeContext: MakeContext, warn: 
   return { server, client: { ...common, ...other } };
 }
 
-/** A certificate with its key. */
+/** Loads a certificate and its private key, and checks that they match. */
 function identityOf(certFile: string, keyFile: string, pass: string, makeContext: MakeContext): Identity {
   const { cert } = tried(
     (reason) => `Failed to load certificate: ${certFile}: ${reason}`,
@@ -89,7 +90,7 @@ function identityOf(certFile: string, keyFile: string, pass: string, makeContext
   return orRefuse(
     (reason) => `Failed to load private key: ${keyFile}: ${reason}`,
     () => {
-      const identity = { cert, key: read(keyFile), passphrase: decodeText(pass) }; // also '': Node's error is better
+      const identity = { cert, key: read(keyFile), passphrase: decodeText(pass) }; // '' gives a clearer error
       makeContext(identity);
       // OpenSSL keeps a certificate and a key for each algorithm, so it accepts an RSA key beside an EC certificate.
       if (!new X509Certificate(cert).checkPrivateKey(createPrivateKey(identity)))
@@ -122,7 +123,10 @@ function ciphersOf({ tlsCiphers, tlsCiphersuites }: Config, makeContext: MakeCon
   );
 }
 
-/** Before TLS 1.3 a cipher names the type of the server's key. OpenSSL refuses a list from which all are removed. */
+/**
+ * Before TLS 1.3, each cipher requires a certain key type. Removing the other types makes OpenSSL reject the list if no
+ * cipher is left.
+ */
 function checkCipherFits(config: Config, server: Identity & SecureContextOptions, makeContext: MakeContext): void {
   const type = new X509Certificate(server.cert).publicKey.asymmetricKeyType ?? '';
   const otherKeys = type.startsWith('rsa') ? '!aECDSA:!aDSS' : type === 'dsa' ? '!aRSA:!aECDSA' : '!aRSA:!aDSS';
@@ -162,7 +166,7 @@ function authoritiesOf(config: Config, warn: Warn): Buffer[] {
   return found;
 }
 
-/** Node takes what it can read, and does without the rest. */
+/** Parses each certificate in a CA file, because Node silently skips invalid ones. */
 function readAuthorities(file: string): Buffer {
   const found = read(file);
   const certificates = found.toString('latin1').match(CERTIFICATE) ?? [];
@@ -183,7 +187,7 @@ function protocolsOf(text: string): SecureContextOptions {
   };
 }
 
-/** Clients resume a session by a ticket that they keep themselves, so we remember none. */
+/** Builds the server-only options. Sessions are resumed with tickets, so there is no server-side cache. */
 function forServer(config: Config, makeContext: MakeContext): SecureContextOptions {
   const { tlsDhParamsFile, tlsSessionCacheTimeout, tlsPreferServerCiphers } = config;
   const dhparam = tlsDhParamsFile === '' ? 'auto' : readDhParameters(tlsDhParamsFile);
@@ -200,7 +204,7 @@ function forServer(config: Config, makeContext: MakeContext): SecureContextOptio
   };
 }
 
-/** Node takes anything for parameters and then does without, and where they are short, it writes to stderr. */
+/** Validates DH parameters, because Node silently ignores invalid ones and only warns on stderr about short ones. */
 function readDhParameters(file: string): Buffer {
   const found = orRefuse(
     (reason) => `Failed to load ${file}: ${reason}`,
@@ -214,9 +218,10 @@ function readDhParameters(file: string): Buffer {
 }
 
 /**
- * Whether the prime has less than 2,048 bits. In front of it stand the tag and the length of all, and its own:
+ * Returns true if the prime has fewer than 2,048 bits, judging by the DER headers of the sequence and the prime:
  *
- *    30 82 .. ..   02 82 .. ..   00 …        the length has two bytes from 256 on; the nought is for the sign
+ *
+ *    30 82 .. ..   02 82 .. ..   00 …        lengths from 256 take two bytes; the zero is the sign byte
  */
 function isShort(parameters: Buffer): boolean {
   return parameters.length < 256 || parameters[5] !== 0x82 || parameters.readUInt16BE(6) <= 256;
@@ -226,7 +231,7 @@ function read(file: string): Buffer {
   return readFileSync(decodeText(file));
 }
 
-/** Lets OpenSSL take a part of the settings, to learn which one it refuses. */
+/** Tests a subset of the options with OpenSSL, so that an error can name the directive. */
 function tried<T extends SecureContextOptions>(
   describe: (reason: string) => string,
   makeContext: MakeContext,
@@ -247,7 +252,7 @@ function orRefuse<T>(describe: (reason: string) => string, run: () => T): T {
   }
 }
 
-/** OpenSSL's reason without its place in OpenSSL, or the system's. */
+/** Returns the strerror() text, or OpenSSL's reason string without its source location. */
 function reasonOf(error: unknown): string {
   if (error instanceof Error && 'syscall' in error) return asFileError(error).message;
   if (error instanceof Error && 'reason' in error && typeof error.reason === 'string') return error.reason;

@@ -1,10 +1,11 @@
 /**
- * TLS of one server: its credentials as of now, the connections that come in, those that it opens.
+ * A server's TLS state: its current credentials, inbound handshakes and outbound connections.
  *
- *   CONFIG SET tls-cert-file new.crt ─▶ configure() ─▶ tried out ─▶ from now on each new connection has it
- *                                                                  those that are open keep what they began with
  *
- * Node's part for TLS is loaded when it is first needed: few servers have it, and all would start later.
+ *   CONFIG SET tls-cert-file new.crt ─▶ configure() ─▶ validated ─▶ used for new connections;
+ *                                                                   existing connections are unaffected
+ *
+ * `node:tls` is loaded lazily, because it slows startup and most servers do not use it.
  */
 import type { Socket } from 'node:net';
 import type * as tls from 'node:tls';
@@ -13,7 +14,7 @@ import { UNVERIFIED, whyBroken } from '../net/broken.js';
 import type { Place } from '../net/bus-links.js';
 import { type Credentials, readCredentials, TlsRefusal } from './credentials.js';
 
-/** Whether the other end has to show a certificate: `tls-auth-clients`. */
+/** Whether the peer must present a certificate, as in `tls-auth-clients`. */
 export type Asking = 'no' | 'yes' | 'optional';
 
 const UNABLE = 'Unable to update TLS configuration. Check server logs.';
@@ -38,14 +39,14 @@ export class Tls {
     return tlsPort !== 0 || tlsCluster || tlsReplication;
   }
 
-  /** Reads the credentials at the start. False: the server cannot have what is asked for, and the log says why. */
+  /** Loads the credentials at startup if TLS is enabled. On failure, logs the reason and returns false. */
   begin(): boolean {
     if (!this.isWanted || this.configure()) return true;
     this.note('Failed to configure TLS. Check logs for more info.');
     return false;
   }
 
-  /** Reads the credentials for a port that is about to open: an error for CONFIG SET, or null. */
+  /** Loads the credentials before the TLS port opens. Returns an error for CONFIG SET, or null. */
   prepare(): string | null {
     return this.found !== null || this.configure() ? null : UNABLE;
   }
@@ -65,8 +66,8 @@ export class Tls {
   }
 
   /**
-   * Opens a connection. The other end has to have a certificate of an authority that we know; its name does not count,
-   * since nodes are found by their addresses.
+   * Opens a TLS connection. The peer's certificate must be signed by a configured CA. Its host name is not checked,
+   * because nodes are addressed by IP.
    */
   connect(place: Place): tls.TLSSocket {
     const socket = nodeTls().connect({
@@ -79,25 +80,25 @@ export class Tls {
   }
 }
 
-/** A door that wants TLS: what it asks of those who come, and who hears of them. */
+/** The handshake policy and callbacks of a TLS listener. */
 export interface Door {
   asks(): Asking;
-  /** Whether one more handshake may begin beside those that are under way. Who may not is cut off. */
+  /** Whether another handshake may start, given the number in progress. If not, the connection is closed. */
   admits(underWay: number): boolean;
-  /** How long a handshake may take. */
+  /** The handshake timeout. */
   readonly patienceMs: number;
-  /** Gets each connection whose handshake has succeeded. */
+  /** Called after a successful handshake. */
   welcome(socket: tls.TLSSocket): void;
-  /** Hears why a handshake has failed. */
+  /** Called with the reason after a failed handshake. */
   failed(reason: string): void;
 }
 
-/** Greets connections that came in at a port. */
+/** Performs the TLS handshake on accepted connections. */
 export class TlsGreeter {
   private server: tls.Server | null = null;
   private madeOf: Credentials | null = null;
   private asking: Asking = 'no';
-  /** Connections that are not through with their handshake. */
+  /** The number of handshakes in progress. */
   private underWay = 0;
 
   constructor(
@@ -105,21 +106,21 @@ export class TlsGreeter {
     private readonly door: Door,
   ) {}
 
-  /** The socket must end with its peer: Node waits for the rest of a handshake although nobody is left to send it. */
+  /** The socket must not allow half-open, or Node would keep waiting for the handshake after the peer has closed. */
   greet(socket: Socket): void {
     if (!this.door.admits(this.underWay)) return void socket.destroy();
     this.underWay++;
     this.present().emit('connection', socket);
   }
 
-  /** The part of Node that does it, made anew when credentials or the question have changed. */
+  /** Returns the tls.Server, recreating it if the credentials or the client authentication mode have changed. */
   private present(): tls.Server {
     const { credentials } = this.tls;
     const asking = this.door.asks();
     if (this.server !== null && credentials === this.madeOf && asking === this.asking) return this.server;
     this.madeOf = credentials;
     this.asking = asking;
-    // Node knows no optional certificates: a missing one is as bad as a wrong one, or neither is looked at.
+    // Node has no mode for optional certificates, so an invalid one is rejected below, after the handshake.
     const request = { requestCert: asking !== 'no', rejectUnauthorized: asking === 'yes' };
     const options = { ...credentials?.server, ...request, handshakeTimeout: this.door.patienceMs };
     this.server = nodeTls().createServer(options, (secure) => {
@@ -129,7 +130,7 @@ export class TlsGreeter {
     });
     this.server.on('tlsClientError', (error, socket) => {
       this.underWay--;
-      socket.destroy(); // one whose time is up would stay
+      socket.destroy(); // a timed-out socket would stay open
       this.door.failed(whyBroken(error, socket));
     });
     return this.server;

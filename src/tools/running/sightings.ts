@@ -1,9 +1,9 @@
 /**
- * Finds the running nodes of a folder from outside, for a process that did not start them.
+ * Finds the running nodes of a data directory from a process that did not start them.
  *
- * A pid alone may belong to another process by now, and so may a port. A process counts if it works in the node's
- * folder, a server if it says that it is this node, and does not run from another folder that exists: a copy of a
- * folder has the same ids in it.
+ * Pids and ports can be reused, so neither proves identity. A process matches if its working directory is the node's. A
+ * server matches if it reports the node's id and does not run from another existing directory, since a copy of the data
+ * directory has the same ids.
  */
 import { readlinkSync, realpathSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -15,23 +15,23 @@ import { LOCALHOST } from '../ports.js';
 import { UserError } from '../trouble.js';
 import { within } from '../wait.js';
 
-/** A node of a folder, as far as it can be seen from outside. */
+/** The state of a node as seen from another process. */
 export interface Sighting {
   readonly member: Member;
-  /** Pid of the node; null if its process is not seen, or cannot be told from others. */
+  /** The node's pid, or null if its process cannot be found or identified. */
   readonly pid: number | null;
-  /** An open connection to the node, if it answers and is the one of this folder; the caller closes it. */
+  /** An open connection, if the node responded and belongs to this directory. The caller closes it. */
   readonly connection: Connection | null;
 }
 
-/** A node that is healthy answers at once; one that hangs must not hang us. */
+/** Keeps a hung node from blocking the command. */
 const ANSWER_MS = 2_000;
 
 export function isRunning({ pid, connection }: Sighting): boolean {
   return pid !== null || connection !== null;
 }
 
-/** Looks at each node of the folder: is its process there, and does it answer where it should? */
+/** Checks whether each node's process exists and whether the node responds on its port. */
 export async function lookAround(folder: ClusterFolder, description: Description): Promise<Sighting[]> {
   const pids = folder.running()?.pids ?? {};
   const login = folder.loginOf(description);
@@ -47,16 +47,16 @@ export async function lookAround(folder: ClusterFolder, description: Description
   );
 }
 
-/** Connects to a node that runs already; it may get orders. */
+/** Connects to a running node after verifying its identity. */
 export async function openRunning(folder: ClusterFolder, member: Member, login: Login | null): Promise<Connection> {
   const seen = await openOwn(member, folder.nodeIdOf(member), folder.folderOf(member), login);
   if (seen !== null) return seen.connection;
-  throw new UserError(`${member.name} should run on port ${member.port}, but does not answer there`);
+  throw new UserError(`${member.name} should be running on port ${member.port} but is not responding`);
 }
 
 interface Seen {
   readonly connection: Connection;
-  /** The pid that the server says; another container counts otherwise. */
+  /** The pid reported by the server, which may be in another pid namespace. */
   readonly pid: number;
 }
 
@@ -85,7 +85,7 @@ function runsElsewhere(configFile: string, home: string): boolean {
   return his !== null && his !== realPathOf(home);
 }
 
-/** Whether a process works in that folder, as a node does; null where the system does not tell. */
+/** Checks whether a process has this working directory. Returns null on systems other than Linux. */
 export function worksIn(pid: number, folder: string): boolean | null {
   if (process.platform !== 'linux') return null;
   try {
@@ -103,7 +103,7 @@ function realPathOf(path: string): string | null {
   }
 }
 
-/** Stops what runs of the folder. Names the nodes that had to be ended by force. */
+/** Stops the running nodes of a data directory. Returns the names of those that had to be killed. */
 export async function bringDown(
   folder: ClusterFolder,
   description: Description,

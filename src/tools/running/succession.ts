@@ -1,9 +1,10 @@
 /**
- * Finds out what becomes of the slots of a node that has ended, by asking the nodes that are left.
+ * Asks the remaining nodes what happens to the slots of a node that has exited.
  *
- *    it was a replica ───────────────────▶ nothing
- *    it had slots, and a replica is left ─▶ wait for the election ─▶ the new owner
- *    it had slots, and none is left ──────▶ no owner
+ *
+ *    replica ────────────────────▶ no change
+ *    primary with a replica ─────▶ wait for the election ─▶ the new owner
+ *    primary without a replica ──▶ the slots are not served
  */
 import { Connection, type Login } from '../connection.js';
 import type { Member } from '../folder.js';
@@ -17,14 +18,14 @@ export type Succession =
   | { readonly kind: 'taken-over'; readonly by: Member; readonly slots: string }
   | { readonly kind: 'no-heir'; readonly slots: string };
 
-/**
- * Long enough for the node timeout and an election with its delays, in all configurations for which waiting makes
- * sense.
- */
+/** Long enough for a typical node timeout plus an election. */
 const PATIENCE = { everyMs: 250, atMostMs: 60_000 };
 const ANSWER_MS = 1_000;
 
-/** `left` names the nodes that run at that moment. Null if there is nothing to tell, or no node to ask. */
+/**
+ * `left` returns the nodes that are currently running. Resolves to null if there is nothing to report or no node
+ * responds.
+ */
 export async function successionOf(
   dead: Member,
   left: () => readonly Member[],
@@ -44,7 +45,7 @@ export async function successionOf(
   const heirs = [...before.lines.values()].filter(({ primaryId, flags }) => primaryId === his.id && !isFailed(flags));
   if (heirs.length === 0) return { kind: 'no-heir', slots };
   const outcome = await until(async () => {
-    if (left().length === 0 || left().some(({ name }) => name === dead.name)) return 'settled'; // it is back
+    if (left().length === 0 || left().some(({ name }) => name === dead.name)) return 'settled'; // restarted
     const view = await viewOf(left(), login);
     const owner = [...(view?.lines.values() ?? [])].find((line) => owns(line, first.from));
     const by = all.find(({ port }) => port === owner?.port);
@@ -65,7 +66,7 @@ function owns({ slots }: NodeLine, slot: number): boolean {
   return slots.some(({ from, to }) => from <= slot && slot <= to);
 }
 
-/** The view of the first member that answers. */
+/** Returns the view of the first member that responds. */
 async function viewOf(members: readonly Member[], login: Login | null): Promise<View | null> {
   for (const { port } of members) {
     const connection = await Connection.open({ host: LOCALHOST, port }, login).catch(() => null);

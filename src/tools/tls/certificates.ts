@@ -1,16 +1,17 @@
 /**
- * An authority for this machine, and certificates that it signs: what TLS wants before anything can be tried.
+ * Generates a local CA and the certificates that it signs.
  *
- *   Certificate   SEQUENCE ┬ what is said: version, number, issuer, from … to, subject, public key, extensions
- *                          ├ how it is signed: ECDSA with SHA-256
- *                          └ the signature
  *
- * Node reads certificates and writes none; these are the few forms of DER that one needs (RFC 5280).
+ *   Certificate   SEQUENCE ┬ tbsCertificate: version, serial number, issuer, validity, subject, public key, extensions
+ *                          ├ signature algorithm: ECDSA with SHA-256
+ *                          └ signature
+ *
+ * Node can parse certificates but not create them, so this file has a minimal DER encoder (RFC 5280).
  */
 import { createHash, generateKeyPairSync, type KeyObject, randomBytes, sign } from 'node:crypto';
 import { isIPv4, isIPv6 } from 'node:net';
 
-/** A certificate with its key, both as PEM. */
+/** A certificate and its private key, in PEM format. */
 export interface Identity {
   readonly certificate: string;
   readonly key: string;
@@ -37,7 +38,7 @@ const TAG = {
 };
 const YES = Buffer.from([0x01, 0x01, 0xff]);
 
-/** Object identifiers, as they are encoded. */
+/** DER-encoded object identifiers. */
 const OID = {
   ecdsaWithSha256: '2a8648ce3d040302',
   commonName: '550403',
@@ -51,11 +52,11 @@ const OID = {
   clientAuth: '2b06010505070302',
 } as const;
 
-/** Bits of a key's use, from the left, behind the number of bits that do not count. */
+/** keyUsage bit strings. The first byte is the number of unused bits. */
 const SIGNS_CERTIFICATES = Buffer.from([0x01, 0x06]);
 const SIGNS = Buffer.from([0x07, 0x80]);
 
-/** Tags of the forms in which a host is named, and of the parts of a certificate that may be missing. */
+/** Context-specific tags for host names, the key identifier and optional certificate fields. */
 const DNS_NAME = 0x82;
 const IP_ADDRESS = 0x87;
 const KEY_ID = 0x80;
@@ -73,7 +74,7 @@ export function makeAuthority(name: string, nowMs: number, days: number): Author
   return { name, signer: privateKey, keyId, certificate, key: pemOf(privateKey) };
 }
 
-/** A certificate for a server or a client that is found at these hosts. */
+/** Issues a certificate for these hosts, valid for both server and client authentication. */
 export function certify(authority: Authority, name: string, hosts: string[], nowMs: number, days: number): Identity {
   const { privateKey, publicKey } = newKeys();
   const uses = [OID.serverAuth, OID.clientAuth].map((use) => der(TAG.oid, Buffer.from(use, 'hex')));
@@ -103,14 +104,14 @@ interface Statement {
 function signed({ issuer, name, publicKey, signer, nowMs, days, extensions }: Statement): string {
   const how = der(TAG.sequence, der(TAG.oid, Buffer.from(OID.ecdsaWithSha256, 'hex')));
   const number = randomBytes(16);
-  number[0] = (number[0]! & 0x7f) | 0x40; // positive, and without a nought in front
+  number[0] = (number[0]! & 0x7f) | 0x40; // positive, no leading zero
   const said = der(
     TAG.sequence,
-    der(part(0), der(TAG.integer, Buffer.from([2]))), // the third version
+    der(part(0), der(TAG.integer, Buffer.from([2]))), // X.509 v3
     der(TAG.integer, number),
     how,
     distinguishedName(issuer),
-    der(TAG.sequence, timeOf(nowMs - DAY_MS), timeOf(nowMs + days * DAY_MS)), // clocks of others may be behind
+    der(TAG.sequence, timeOf(nowMs - DAY_MS), timeOf(nowMs + days * DAY_MS)), // allow for clock skew
     distinguishedName(name),
     publicKey.export({ type: 'spki', format: 'der' }),
     der(part(3), der(TAG.sequence, ...extensions)),
@@ -135,7 +136,7 @@ function idOf(key: KeyObject): Buffer {
     .digest();
 }
 
-/** A value of DER: tag, length, contents. */
+/** Encodes a DER value: tag, length, contents. */
 function der(tag: number, ...parts: Uint8Array[]): Buffer {
   const contents = Buffer.concat(parts);
   const { length } = contents;
@@ -154,7 +155,7 @@ function distinguishedName(name: string): Buffer {
   return der(TAG.sequence, der(TAG.set, common));
 }
 
-/** Years have two digits up to 2049, and four from then on. */
+/** Encodes a time as UTCTime (two-digit year) up to 2049 and as GeneralizedTime afterwards. */
 function timeOf(ms: number): Buffer {
   const digits = `${new Date(ms).toISOString().slice(0, 19).replaceAll(/\D/g, '')}Z`;
   return digits < '2050' ? der(TAG.time, Buffer.from(digits.slice(2))) : der(TAG.lateTime, Buffer.from(digits));
@@ -166,7 +167,7 @@ function hostName(host: string): Buffer {
   return der(DNS_NAME, Buffer.from(host));
 }
 
-/** `::` stands for as many noughts as are missing. */
+/** Encodes an IPv6 address, expanding `::` to zero groups. */
 function bytesOfIPv6(host: string): Buffer {
   const [front = [], back = []] = host.split('::').map((side) => (side === '' ? [] : side.split(':')));
   const groups = [...front, ...Array(8 - front.length - back.length).fill('0'), ...back];

@@ -1,10 +1,11 @@
 /**
- * TLS for a cluster on this machine: certificates in its folder, made at the first start with it.
+ * Generates the certificates for `sextet up --tls` in the data directory.
  *
- *    sextet-data/tls/   ca.crt               for clients: what they are shown is signed by it
- *                       node.crt, node.key   of all nodes, by which they know each other
  *
- * The authority signs this one certificate and is forgotten: nobody can make a second one.
+ *    sextet-data/tls/   ca.crt               the CA certificate for clients
+ *                       node.crt, node.key   shared by all nodes, also to authenticate each other
+ *
+ * The CA key is discarded after signing, so no further certificates can be issued.
  */
 import { X509Certificate } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -17,7 +18,7 @@ const DAYS = 3650;
 const MONTH_MS = 30 * 86_400_000;
 const HOSTS = ['localhost', '127.0.0.1', '::1'];
 
-/** The lines of each node, which runs in a folder beside that of the certificates. Clients need none of their own. */
+/** The TLS directives for each node, with paths relative to its directory. Clients need no certificate. */
 // biome-ignore format: a table
 export const WITH_TLS: readonly Setting[] = [
   ['tls-cert-file', '../tls/node.crt'],
@@ -32,7 +33,7 @@ export function authorityIn(clusterFolder: string): string {
   return join(clusterFolder, 'tls', 'ca.crt');
 }
 
-/** Makes the certificates, unless they are there and hold for another month. */
+/** Generates the certificates unless they exist and are valid for another month. */
 export function provideCertificates(clusterFolder: string, nowMs: number): void {
   const folder = join(clusterFolder, 'tls');
   const certificate = join(folder, 'node.crt');

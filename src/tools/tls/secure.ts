@@ -1,9 +1,8 @@
 /**
- * TLS, as a client of a node speaks it: its files, the servers that it trusts, and the errors that can arise.
+ * Client-side TLS: loads the certificate files, verifies the server and classifies errors.
  *
- * A server whose authority was named with --cacert is trusted under any name, as in redis-cli: nodes are found by their
- * addresses, and certificates seldom have these. Without it the well-known authorities count, so the name has to fit
- * too.
+ * With --cacert the host name is not checked, as in redis-cli: nodes are addressed by IP, which certificates rarely
+ * list. Without it the well-known CAs are trusted, so the host name must match.
  */
 import { readFileSync } from 'node:fs';
 import { isIP, type Socket } from 'node:net';
@@ -18,7 +17,7 @@ import {
 import type { ClientAddress } from '../connection.js';
 import { UserError, withFile } from '../trouble.js';
 
-/** The options of redis-cli, by the same names. */
+/** The TLS options, named as in redis-cli. */
 export interface TlsWishes {
   readonly cacert: string | null;
   readonly cert: string | null;
@@ -29,7 +28,7 @@ export interface TlsWishes {
 export interface Tls {
   readonly context: SecureContext;
   readonly trusts: 'anybody' | 'named authority' | 'known names';
-  /** Whether there is a certificate of ours to show. */
+  /** True if a client certificate is configured. */
   readonly hasCertificate: boolean;
 }
 
@@ -43,7 +42,7 @@ export function tlsOf({ cacert, cert, key, insecure }: TlsWishes): Tls {
     };
   } catch (error) {
     const named = [cacert, cert, key].filter((path) => path !== null).join(', ');
-    throw new UserError(`${named}: no certificates and key that fit together (${reasonOf(error)})`);
+    throw new UserError(`Cannot load the TLS certificates and key from ${named}: ${reasonOf(error)}`);
   }
 }
 
@@ -51,7 +50,7 @@ function read(path: string | null): Buffer | undefined {
   return path === null ? undefined : withFile(path, () => readFileSync(path));
 }
 
-/** OpenSSL's reason without its place in OpenSSL. */
+/** Returns OpenSSL's reason string without its source location. */
 function reasonOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   return 'reason' in error && typeof error.reason === 'string' ? error.reason : error.message;
@@ -76,7 +75,7 @@ const OBSTACLES: readonly (readonly [code: RegExp, Obstacle])[] = [
   [/WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG|HTTP_REQUEST/,            'speaks no TLS'],
 ];
 
-/** Error for a server that is there, but with which TLS is not possible. */
+/** The server is reachable, but a TLS connection cannot be established. */
 export class TlsObstacle extends UserError {
   constructor(
     readonly kind: Obstacle,
@@ -85,7 +84,7 @@ export class TlsObstacle extends UserError {
     super(reason);
   }
 
-  /** null: the error has nothing to do with TLS. */
+  /** Classifies a socket error. Returns null if it is unrelated to TLS. */
   static of(error: Error): TlsObstacle | null {
     const code = 'code' in error ? String(error.code) : '';
     const row = OBSTACLES.find(([pattern]) => pattern.test(code));
@@ -93,7 +92,7 @@ export class TlsObstacle extends UserError {
   }
 }
 
-/** Moment at which the certificate ends that the other end has shown; null without TLS. */
+/** Returns the expiry time of the peer's certificate, or null without TLS. */
 export function certificateEndOf(socket: Socket): number | null {
   return socket instanceof TLSSocket ? Date.parse(socket.getPeerCertificate().valid_to) : null;
 }

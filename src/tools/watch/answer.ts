@@ -1,6 +1,6 @@
 /**
- * The answer of a running node to a question: CLUSTER EXPLAIN, which gives reasons; of Redis, which has no such
- * command, what it tells of the same subject.
+ * Answers a lab question about a live node with CLUSTER EXPLAIN. Redis lacks that command, so its answer is built from
+ * CLUSTER INFO and CLUSTER NODES.
  */
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import type { Answer, Fact, Question } from '../../sim/playback/terms.js';

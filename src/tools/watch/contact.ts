@@ -1,9 +1,9 @@
 /**
- * A node that is looked at again and again over one connection, with three commands that cost it little. Where there is
- * no connection, each look tries to get one.
+ * Polls one node over a persistent connection with three cheap commands, reconnecting when needed.
+ *
  *
  *   CLUSTER NODES ─┐
- *   CLUSTER INFO ──┼──▶ told          no answer ──▶ silent        nobody there ──▶ gone        not let in ──▶ locked
+ *   CLUSTER INFO ──┼──▶ told       timeout ──▶ silent       unreachable ──▶ gone       access denied ──▶ locked
  *   INFO ──────────┘
  */
 import { type Reply, ReplyError, textOf } from '../../resp/reply-reader.js';
@@ -25,17 +25,17 @@ export interface Told {
   readonly view: View;
   readonly cluster: Fields;
   readonly info: Fields;
-  /** How far the clock of the node is ahead of ours. */
+  /** The node's clock offset from the local clock. */
   readonly aheadMs: number;
-  /** Reasons from CLUSTER EXPLAIN, where something is wrong and the node has it. */
+  /** The CLUSTER EXPLAIN reply, if the node sees a problem and supports the command. */
   readonly explained: Reply;
 }
 
-/** A node that is well answers in a fraction of this, also from afar. */
+/** A healthy node replies well within this time, even over a WAN. */
 const PATIENCE_MS = 800;
 
 export class Contact {
-  /** Known from the node, or from another that named it. */
+  /** The node id, from the node itself or from another node's view. */
   id: string | null;
   sight: Sight = { kind: 'silent' };
   readonly keyEvents = new KeyEvents(() => enter(this.door));
@@ -51,7 +51,7 @@ export class Contact {
     this.id = id;
   }
 
-  /** A node that still owes an answer is not asked again. */
+  /** Polls the node. No new request is sent while an earlier one is pending. */
   async look(): Promise<void> {
     if (this.isClosed) return;
     this.looking ??= this.examine().finally(() => {
@@ -61,7 +61,7 @@ export class Contact {
     if (this.sight.kind === 'told') this.id = this.sight.view.viewer;
   }
 
-  /** Ends it for good: a look that is on its way leaves no connection behind. */
+  /** Closes the connection permanently, including one that a pending poll is still opening. */
   close(): void {
     this.isClosed = true;
     this.keyEvents.rest();
@@ -114,7 +114,7 @@ function sightOf(access: Closed): Sight {
   return access.kind === 'unreachable' ? { kind: 'gone', access } : { kind: 'locked', access };
 }
 
-/** A connection that is logged in, or why there is none. */
+/** Returns an authenticated connection, or the reason for the failure. */
 export async function enter({ address, key }: Door): Promise<Connection | Closed> {
   const opened = await open(address, key.tls);
   if (!(opened instanceof Connection)) return opened;

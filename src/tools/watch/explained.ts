@@ -1,5 +1,5 @@
 /**
- * CLUSTER EXPLAIN as it comes over RESP2, where a map is a list of names and values in turn:
+ * Parses a RESP2 reply of CLUSTER EXPLAIN, in which maps are flat arrays of names and values:
  *
  *   ["state", "fail", "failover", ["quorum", 2]]  ──▶  state: fail, failover: { quorum: 2 }
  */
@@ -27,7 +27,7 @@ function plain(name: string, reply: Reply, nameOf: NameOf): Fact['value'] {
   return Array.isArray(reply[0]) ? reply.map((item) => factsIn(item, nameOf)) : [factsIn(reply, nameOf)];
 }
 
-/** Ids stand alone, and inside of sentences. */
+/** Replaces every node id in a text with the node's short name. */
 export function readable(text: string, nameOf: NameOf): string {
   return text.replace(/\b[0-9a-f]{40}\b/g, nameOf);
 }
@@ -43,7 +43,7 @@ export function reasonIn(explained: Reply, nameOf: NameOf): string | null {
   return words && readable(words, nameOf);
 }
 
-/** The votes that the node asks for just now. */
+/** Returns the state of the node's current election, or null if there is none. */
 export function electionIn(explained: Reply): { epoch: number; votes: number; needed: number } | null {
   const failover = field(explained, 'failover');
   const [epoch, needed, granted] = ['election-epoch', 'quorum', 'granted-by'].map((name) => field(failover, name));

@@ -1,7 +1,7 @@
 /**
- * Keyspace events of a node whose operator has turned them on (`notify-keyspace-events` with `E`), over a connection of
- * their own. Of a busy node they are a sample: when a look has its share, the connection ends until the next look, so
- * that the node does not publish all its writes to a page that nobody could read.
+ * Receives a node's keyspace events on a separate connection, if `notify-keyspace-events` includes `E`. A busy node is
+ * only sampled: once the limit per poll is reached, the connection closes until the next poll, so that the node does
+ * not publish every write.
  */
 import { type Reply, textOf } from '../../resp/reply-reader.js';
 import { Connection } from '../connection.js';
@@ -16,23 +16,23 @@ export class KeyEvents {
   private isEntering = false;
   private isWanted = false;
 
-  /** `enter` gives a connection that is logged in, or anything else. */
+  /** `enter` resolves to an authenticated connection. Any other value means failure. */
   constructor(private readonly enter: () => Promise<unknown>) {}
 
-  /** Events since the last call, as `set user:1`. Listens from now on. */
+  /** Returns the events since the last call, such as `set user:1`, and subscribes if necessary. */
   take(): string[] {
     this.isWanted = true;
     if (!this.isEntering && (this.connection?.isLost ?? true)) void this.subscribe();
     return this.heard.splice(0);
   }
 
-  /** Does not listen until the next `take`. */
+  /** Unsubscribes until the next `take`. */
   rest(): void {
     this.isWanted = false;
     this.connection?.close();
   }
 
-  /** Failures are not told: the looks say what is wrong with a node. A connection that may not subscribe stays idle. */
+  /** Failures are ignored because polling reports them. If PSUBSCRIBE is denied, the connection stays idle. */
   private async subscribe(): Promise<void> {
     this.isEntering = true;
     const entered = await this.enter().catch(() => null);

@@ -1,6 +1,6 @@
 /**
- * Moves slots with their keys between running nodes, as `redis-cli --cluster reshard` does it. Each slot is served all
- * the time, and one that could not be moved whole stays open: `redis-cli --cluster fix` ends it.
+ * Migrates slots and their keys between live nodes, like `redis-cli --cluster reshard`. Slots stay available
+ * throughout. A failed migration leaves its slot open, which `redis-cli --cluster fix` repairs.
  */
 import type { SlotRange } from '../../sim/playback/terms.js';
 import { type Migration, migrateSlots } from '../../slots/slot-migration.js';
@@ -11,7 +11,7 @@ import { at, order } from './orders.js';
 export interface Party {
   readonly id: string;
   readonly door: Door;
-  /** Address by which the nodes know it. */
+  /** The address that other nodes use for this node. */
   readonly announced: ClientAddress;
 }
 

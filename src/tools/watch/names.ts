@@ -1,11 +1,8 @@
-/**
- * Short names for nodes: the port, which tells those of one machine apart; where two share a port, the host; where two
- * share that as well, both.
- */
+/** Chooses short node names: the port if ports are unique, otherwise the host if hosts are unique, otherwise both. */
 import { placeOf } from '../doctor/patient.js';
 import type { ClientAddress } from '../connection.js';
 
-/** The name of a node by its id; an id that is not known is its own name. */
+/** Maps a node id to its name. An unknown id is returned unchanged. */
 export type NameOf = (id: string) => string;
 
 const WAYS: readonly ((address: ClientAddress) => string)[] = [({ port }) => String(port), ({ host }) => host, placeOf];

@@ -1,6 +1,6 @@
 /**
- * Orders to a running node, each over a connection of its own: what somebody types does not disturb the looks, and
- * leaves nothing behind. What a node refuses is a `Trouble` in its words, without anything secret.
+ * Runs the lab's commands on live nodes. Each uses a new connection, so that user input cannot affect polling or leave
+ * connection state behind. Error replies become a `UserError`, with echoed arguments removed.
  */
 import { splitArguments } from '../../base/quoting.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
@@ -32,7 +32,7 @@ export async function order(connection: Connection, ...words: (string | number |
   return reply;
 }
 
-/** Ends a node without a last save. It has no answer to that but the end of the connection. */
+/** Sends SHUTDOWN NOSAVE. On success the node closes the connection without a reply. */
 export function end(door: Door): Promise<void> {
   return at(door, async (connection) => {
     const refused = await connection.ask('SHUTDOWN', 'NOSAVE').catch(() => null);
@@ -40,19 +40,19 @@ export function end(door: Door): Promise<void> {
   });
 }
 
-/** The words of a line as redis-cli reads it. */
+/** Splits a command line into arguments as redis-cli does. */
 function wordsOf(line: string): Buffer[] {
   const words = splitArguments(Buffer.from(line));
   if (words === null || words.length === 0) throw new UserError('Invalid argument(s)');
   return words;
 }
 
-/** Types a line at a node, and returns the answer as redis-cli shows it. */
+/** Runs a command line on a node and returns the reply formatted as in redis-cli. */
 export function type(door: Door, line: string): Promise<string> {
   return at(door, async (connection) => (await say(connection, wordsOf(line), false)).shown);
 }
 
-/** Sends a line, follows redirections, and returns all that was answered on the way. */
+/** Runs a command line and follows redirections. Returns the output of each hop. */
 export async function visit(door: Door, line: string): Promise<string[]> {
   const answers: string[] = [];
   let [next, isAsking] = [door, false];
@@ -82,5 +82,5 @@ async function say(connection: Connection, words: readonly Buffer[], isAsking: b
   reader.asked(words.map(String));
   connection.onBytes = (bytes) => answers.push(...reader.read(bytes));
   const reply = await within(ANSWER_MS, connection.ask(...words));
-  return { reply, shown: answers[0] ?? `(no answer within ${ANSWER_MS / 1000} s)` };
+  return { reply, shown: answers[0] ?? `(no reply within ${ANSWER_MS / 1000} s)` };
 }

@@ -1,8 +1,8 @@
 /**
- * A picture of a running cluster, from what each node has said in the same round.
+ * Builds a snapshot of a live cluster from one round of polls.
  *
- * A node is taken at its own word. One that says nothing is shown as it was; one that does not let us in, as the others
- * see it.
+ * Each node is shown as it reports itself. A node that times out keeps its previous state, and a node that denies
+ * access is shown as the other nodes see it.
  */
 import { count, field } from '../doctor/patient.js';
 import type { NodeLine } from '../topology.js';
@@ -11,7 +11,7 @@ import { electionIn, reasonIn } from './explained.js';
 import type { Contact, Told } from './contact.js';
 import type { NameOf } from './names.js';
 
-/** Answers take a while: less than this is no error of a clock. */
+/** Clock offsets are rounded to this, because network latency makes smaller ones meaningless. */
 const CLOCK_GRAIN_MS = 500;
 
 export function photographed(
@@ -89,9 +89,9 @@ function speaking({ view, cluster, info, aheadMs, explained }: Told, nameOf: Nam
   };
 }
 
-/** The reason for CLUSTERDOWN as far as Redis tells it. */
+/** Derives the reason for CLUSTERDOWN from CLUSTER INFO, for servers without CLUSTER EXPLAIN. */
 function reasonOf(cluster: Told['cluster']): string {
   const [assigned, failed] = [count(cluster, 'cluster_slots_assigned'), count(cluster, 'cluster_slots_fail')];
   if (assigned < 16_384) return `${16_384 - assigned} slots have no owner`;
-  return failed > 0 ? `the owner of ${failed} slots has failed` : 'it has no majority, or has just come back';
+  return failed > 0 ? `the owner of ${failed} slots has failed` : 'it cannot reach a majority or has just restarted';
 }

@@ -1,10 +1,11 @@
 /**
- * A running cluster as pictures and marks, for as long as somebody looks; and what one may do to it.
+ * Connects the lab to a live cluster: polls the nodes while there are listeners, and performs the user's actions.
  *
- *   first node ──▶ all that it knows ──▶ a look at each, once a second ──▶ Picture, and Marks of what has changed
  *
- * A look is three commands, and CLUSTER EXPLAIN where something is wrong and the node has it. There are four looks a
- * second while things happen. While nobody watches, nothing is sent. No node's configuration is touched.
+ *   seed node ──▶ discovered nodes ──▶ poll each once a second ──▶ a snapshot, and marks for the changes
+ *
+ * A poll is three commands, plus CLUSTER EXPLAIN if a node sees a problem. The rate rises to four polls a second while
+ * the cluster is changing. Polling never changes a node's configuration.
  */
 import { describeDeed } from '../../sim/playback/hand/deeds.js';
 import type { Answer, Deed, Mark, MarkKind, NodePicture, Question, View } from '../../sim/playback/terms.js';
@@ -25,10 +26,10 @@ import { photographed } from './photo.js';
 
 const CALM_MS = 1_000;
 const BUSY_MS = 250;
-/** Longer than it takes, with the usual timeout, from a silence to a failure and to an election. */
+/** With the default node timeout, this covers failure detection and the election. */
 const BUSY_FOR_MS = 20_000;
 const MOST_MARKS = 2_000;
-/** Lines with a password in them are not repeated. */
+/** Matches command lines that may contain a password. They are not echoed. */
 const SECRET = /\b(auth2?|requirepass|masterauth|setuser|\w*-pass)\b/i;
 
 export type Listener = (view: View) => void;
@@ -47,7 +48,7 @@ export class Watch {
     this.contacts = doors.map((door) => new Contact(door, null));
   }
 
-  /** Looks once; none of these servers may be without a cluster, and one must let us in. */
+  /** Polls once. Rejects unless at least one endpoint is an accessible cluster node. */
   static async begin(doors: readonly Door[]): Promise<Watch> {
     const watch = new Watch(doors);
     await watch.look();
@@ -55,15 +56,15 @@ export class Watch {
     if (watch.nodes.length > 0) return watch;
     watch.close();
     const [first] = closed;
-    if (first === undefined || !('access' in first.sight)) throw new UserError(`${first?.place} does not answer`);
+    if (first === undefined || !('access' in first.sight)) throw new UserError(`${first?.place} is not responding`);
     const { access } = first.sight;
     const isAlone = access.kind === 'refused' && access.text.includes('cluster support disabled');
-    if (isAlone) throw new UserError(`${first.place} is no node of a cluster`);
+    if (isAlone) throw new UserError(`${first.place} is not in cluster mode`);
     const [what, remedy] = describeAccess(access);
     throw new UserError(`${first.place} ${what}: ${remedy}`);
   }
 
-  /** Passes each new view on, at first one with all marks, until the returned function is called. */
+  /** Sends the current view with all marks, then every update. Returns a function that unsubscribes. */
   listen(listener: Listener): () => void {
     this.listeners.add(listener);
     listener(this.viewWith(this.marks));
@@ -86,7 +87,7 @@ export class Watch {
     return { picture: { atMs, nodes: this.nodes, clients: [], flights: [], ways: [] }, marks, knownUntilMs: atMs };
   }
 
-  // ── looks ─────────────────────────────────────────────────────────────────
+  // ── polling ───────────────────────────────────────────────────────────────
 
   private async keepLooking(): Promise<void> {
     if (this.isLooking) return;
@@ -119,7 +120,7 @@ export class Watch {
     );
   }
 
-  /** Keeps one contact for each node that anybody knows. True if there are new ones. */
+  /** Keeps exactly one poller per known node. Returns true if new nodes were discovered. */
   private meetOthers(): boolean {
     const lines = this.lines();
     const isKnown = ({ id, sight }: Contact) => sight.kind === 'told' || id === null || lines.has(id);
@@ -133,7 +134,7 @@ export class Watch {
     return fresh.length > 0;
   }
 
-  /** Members in the views of all, with the door that leads to them from here. */
+  /** Returns the nodes in all views, each with the endpoint to use from this host. */
   private lines(): Map<string, { line: NodeLine; door: Door }> {
     const found = new Map<string, { line: NodeLine; door: Door }>();
     for (const { sight, door } of this.contacts) {
@@ -164,15 +165,15 @@ export class Watch {
     return { atMs: this.now, kind, who, text };
   }
 
-  /** Keyspace events are not kept: they would push out what mattered, and keep the looks frequent. */
+  /** Keyspace events are not retained: they would displace important marks and keep the polling rate high. */
   private tell(...marks: readonly Mark[]): void {
     this.marks = [...this.marks, ...marks.filter(({ kind }) => kind !== 'log')].slice(-MOST_MARKS);
     for (const listener of this.listeners) listener(this.viewWith(marks));
   }
 
-  // ── deeds and questions ───────────────────────────────────────────────────
+  // ── actions and questions ─────────────────────────────────────────────────
 
-  /** Does something to the cluster. A refusal is a mark, as in a simulated one. */
+  /** Performs an action on the cluster. A rejection becomes a mark, as in the simulator. */
   async act(deed: Deed): Promise<void> {
     const who = 'node' in deed ? deed.node : null;
     const isSecret = 'line' in deed && SECRET.test(deed.line);
@@ -205,7 +206,7 @@ export class Watch {
       case 'visit':
         return visit(this.contact(deed.node).door, deed.line);
       default:
-        throw new UserError('this cannot be done to a cluster that really runs');
+        throw new UserError('this action is not available on a live cluster');
     }
   }
 
@@ -223,7 +224,7 @@ export class Watch {
   private party(name: string) {
     const { id, door } = this.contact(name);
     const line = this.lines().get(id ?? '')?.line;
-    if (line === undefined) throw new UserError(`${name} is not known to the others`);
+    if (line === undefined) throw new UserError(`${name} is not known to the other nodes`);
     return { id: line.id, door, announced: line };
   }
 }
