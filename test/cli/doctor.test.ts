@@ -51,7 +51,7 @@ test('doctor does not print the password when a server echoes it in an AUTH erro
   const { port } = await serve(() => refusal);
   const stdout = new FakeStream(false);
   expect(await doctorOn(stdout, {}, `redis://joe:secret@127.0.0.1:${port}`)).toBe(1);
-  expect(stdout.text).toContain(`127.0.0.1:${port} refuses to talk: ERR unknown command 'AUTH'`);
+  expect(stdout.text).toContain(`127.0.0.1:${port} denied access: ERR unknown command 'AUTH'`);
   expect(stdout.text).not.toContain('secret');
   closeServers();
 });

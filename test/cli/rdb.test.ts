@@ -122,7 +122,7 @@ describe('a gzip-compressed file', () => {
     const { code, lines } = await run('check-rdb', bytes);
     expect([code, lines.join('\n')]).toEqual([
       1,
-      expect.stringMatching(/\[offset \d+\] .*(gzip is damaged|EOF|integrity)/),
+      expect.stringMatching(/\[offset \d+\] .*(gzip data is corrupt|EOF|integrity)/),
     ]);
   });
 });

@@ -44,7 +44,7 @@ test.skipIf(process.platform !== 'linux')('a folder that no file system could sy
   const files = new RealFiles((text) => void notes.push(text));
   files.syncDirectory('/proc');
   files.syncDirectory('/proc');
-  expect(notes).toEqual([expect.stringContaining('folder /proc cannot sync folders (Invalid argument)')]);
+  expect(notes).toEqual([expect.stringContaining('/proc does not support fsync on directories (Invalid argument)')]);
 });
 
 test.skipIf(process.platform === 'win32')('a log takes more at once than the runtime writes in one piece', () => {

@@ -53,7 +53,7 @@ test.each([
   [undefined, []],
   ['127.0.0.1', []],
   [MISSING, [`not from ${MISSING}: Cannot assign requested address`]],
-  ['a.name', ['not from a.name: it is no IP address']],
+  ['a.name', ['not from a.name: not an IP address']],
 ])('from %s: it is up, and says all that was written before', async (from, told) => {
   expect(await visit(from)).toEqual([...told, 'up', 'bye', 'down']);
   expect([heard, cameFrom]).toEqual(['hello', '127.0.0.1']);

@@ -38,7 +38,7 @@ test.runIf(hasFlock)('a program flock that does not answer is no sign that the f
   writeFileSync(join(folder, 'flock'), '#!/bin/sh\nexec /bin/sleep 20\n', { mode: 0o755 });
   process.env.PATH = folder;
   try {
-    expect(() => lockByChild(join(folder, 'slow'), 50)).toThrow('the program flock gave no answer (ETIMEDOUT)');
+    expect(() => lockByChild(join(folder, 'slow'), 50)).toThrow('the flock program did not complete (ETIMEDOUT)');
     rmSync(join(folder, 'flock'));
     expect(lockByChild(join(folder, 'slow'), 50)).toBe('unknown here');
   } finally {

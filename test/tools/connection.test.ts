@@ -46,7 +46,7 @@ test('a lost connection rejects what waits and what comes', async () => {
 
 test('a server of another protocol is named as one', async () => {
   const connection = await Connection.open(await serve(() => 'HTTP/1.1 400 Bad Request\r\n\r\n'), null);
-  await expect(connection.ask('PING')).rejects.toThrow("does not speak Redis' protocol");
+  await expect(connection.ask('PING')).rejects.toThrow('the reply is not valid RESP');
 });
 
 test('nobody there', async () => {

@@ -37,7 +37,7 @@ test.skipIf(process.platform === 'win32')('a place where no folder can be is tol
   expect(() => new ClusterFolder(file).make()).toThrow(/File exists$/);
   expect(() => new ClusterFolder(file).make()).toThrow(UserError);
   const below = new ClusterFolder(join(file, 'data'));
-  expect(() => below.make()).toThrow(/cannot be the folder of a cluster: Not a directory$/);
+  expect(() => below.make()).toThrow(/as the data directory: Not a directory$/);
   expect(below.describe()).toBeNull();
 });
 
@@ -65,7 +65,7 @@ test.each([
 ])('a damaged description is refused: %s', (_, text) => {
   folder.prepare(TWO, []);
   writeFileSync(join(folder.path, 'cluster.json'), text);
-  expect(() => folder.describe()).toThrow('is damaged');
+  expect(() => folder.describe()).toThrow('is corrupt');
 });
 
 test('who runs is noted, and a note that was cut short is none', () => {

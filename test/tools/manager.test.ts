@@ -32,13 +32,13 @@ async function stepsOf(...nodes: ManagedNode[]) {
 test('a member that is introduced once more is listed twice, and the cluster is not up before that is over', async () => {
   const first = nodeOf(A, 7000, (look) => (look < 5 ? handshakeWith(7001) : ''));
   expect(await stepsOf(first, nodeOf(B, 7001))).toEqual([
-    'waiting until all agree',
-    'waiting until all agree: 7000 is still shaking hands with 7001',
+    'waiting for the nodes to agree',
+    'waiting for the nodes to agree: 7000 is still in a handshake with 7001',
   ]);
   expect(first.looks).toBe(5);
 });
 
 test('a handshake with a stranger holds nothing up', async () => {
   const first = nodeOf(A, 7000, () => handshakeWith(7999));
-  expect(await stepsOf(first, nodeOf(B, 7001))).toEqual(['waiting until all agree']);
+  expect(await stepsOf(first, nodeOf(B, 7001))).toEqual(['waiting for the nodes to agree']);
 });

@@ -49,7 +49,7 @@ describe('primaries and replicas', () => {
   });
 
   test('too few nodes are refused with what to do', () => {
-    expect(() => primaryCountOf({ nodes: 2, replicas: 2 })).toThrow('give --nodes 3 or more');
+    expect(() => primaryCountOf({ nodes: 2, replicas: 2 })).toThrow('Use --nodes 3 or more');
   });
 
   test('replicas are dealt out in turn', () => {

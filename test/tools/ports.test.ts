@@ -24,9 +24,9 @@ test.each<[string, number[], number, number[]]>([
 
 test('the bus must fit, too', async () => {
   expect(rangeStarts(55530, 6)).toEqual([55530]);
-  expect(() => rangeStarts(55531, 6)).toThrow('Give --port 55530 or less');
+  expect(() => rangeStarts(55531, 6)).toThrow('Use --port 55530 or lower');
   await expect(choosePorts(55500, 6, async (ports) => [...ports])).rejects.toThrow(
-    'No 6 neighbouring ports are free from 55500 on',
+    'Cannot find 6 consecutive free ports starting at 55500',
   );
 });
 

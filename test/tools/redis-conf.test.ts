@@ -81,7 +81,7 @@ describe('settings as people type them', () => {
     ['maxmemory', 'takes name=value'],
     ['=5', 'takes name=value'],
     ['a b=5', 'takes name=value'],
-    ['save=1\nport 1', 'line end'],
+    ['save=1\nport 1', 'line break'],
     ['port=7000', 'use --port'],
   ])('%j is refused', (text, why) => expect(() => parseSetting(text)).toThrow(why));
 });

@@ -67,21 +67,17 @@ test('all see the same', () => {
 
 test.each<[string, (line: string) => string, string]>([
   ['it does not know it', (line) => (line.startsWith(B) ? '' : line), '7000 does not know 7001'],
-  ['a handshake', (line) => line.replace(/^(b+ \S+) master/, '$1 handshake'), '7000 is still shaking hands with 7001'],
-  ['a failure', (line) => line.replace(/^(b+ \S+) master/, '$1 master,fail'), '7000 holds for failed 7001'],
+  ['a handshake', (line) => line.replace(/^(b+ \S+) master/, '$1 handshake'), '7000 is still in a handshake with 7001'],
+  ['a failure', (line) => line.replace(/^(b+ \S+) master/, '$1 master,fail'), '7000 has a FAIL flag for 7001'],
   ['a suspicion', (line) => line.replace(/^(b+ \S+) master/, '$1 master,fail?'), '7000 suspects 7001'],
   ['no link', (line) => line.replace(/^(b.*) connected/, '$1 disconnected'), '7000 has no link to 7001'],
-  [
-    'another role',
-    (line) => line.replace(/^(c+ \S+) slave a+/, '$1 master -'),
-    '7000 has not heard of the role of 7002',
-  ],
+  ['another role', (line) => line.replace(/^(c+ \S+) slave a+/, '$1 master -'), '7000 has an outdated role for 7002'],
   [
     'another primary',
     (line) => line.replace(/^(c+ \S+) slave a+/, `$1 slave ${B}`),
-    '7000 has not heard of the role of 7002',
+    '7000 has an outdated role for 7002',
   ],
-  ['other slots', (line) => line.replace('10922 10930', '10922'), '7000 has not heard of the slots of 7001'],
+  ['other slots', (line) => line.replace('10922 10930', '10922'), '7000 has outdated slots for 7001'],
 ])('a dispute: %s', (_, change, expected) => {
   const topology = mergeViews([parseView(viewOf(A, change)), parseView(viewOf(B)), parseView(viewOf(C))]);
   expect(topology.disputes.map(describeDispute)).toEqual([expected]);

@@ -99,7 +99,7 @@ describe('a running cluster', () => {
     await playback.act(0, { kind: 'type', node: one, line: `CONFIG SET requirepass ${PASSWORD}` });
     await playback.act(0, { kind: 'failover', node: one, how: 'PLAIN' });
     await playback.act(0, { kind: 'disk', node: one, isFull: true });
-    const marks = await marksUntil(playback, ({ text }) => text.includes('really runs'));
+    const marks = await marksUntil(playback, ({ text }) => text.includes('live cluster'));
     close();
     expect(asked[0]).toBe(`Send this to ${one}?\n\nSET a "b c"`);
     expect(marks).toEqual([
@@ -110,7 +110,7 @@ describe('a running cluster', () => {
       `deed ${one}: ${one} is told to take over`,
       `refusal ${one}: ERR You should send CLUSTER FAILOVER to a replica`,
       `deed ${one}: the disk of ${one} is full`,
-      `refusal ${one}: this cannot be done to a cluster that really runs`,
+      `refusal ${one}: this action is not available on a live cluster`,
     ]);
     expect(received.join()).not.toContain(PASSWORD);
   });
@@ -159,7 +159,7 @@ test('watching a server without cluster mode fails', async () => {
   const standalone = await serve(() => '-ERR This instance has cluster support disabled\r\n'.repeat(3));
   const key = { user: null, password: null, tls: null };
   await expect(Watch.begin([{ address: standalone, key }])).rejects.toThrow(
-    `127.0.0.1:${standalone.port} is no node of a cluster`,
+    `127.0.0.1:${standalone.port} is not in cluster mode`,
   );
 });
 
@@ -167,6 +167,6 @@ test('watching a node that requires a password fails and suggests --password', a
   const locked = await serve(redis(() => ''));
   const key = { user: null, password: null, tls: null };
   await expect(Watch.begin([{ address: locked, key }])).rejects.toThrow(
-    `127.0.0.1:${locked.port} asks for a password: give it with --password or SEXTET_PASSWORD`,
+    `127.0.0.1:${locked.port} requires a password: pass --password or set SEXTET_PASSWORD`,
   );
 });

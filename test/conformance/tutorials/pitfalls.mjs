@@ -85,7 +85,7 @@ async function trap(checks, desk, kind) {
     const { code, out } = await doctor(desk);
     expectSame(code, 1, out);
     expectMatch(out, /has requirepass but no masterauth/, 'it');
-    expectMatch(out, /fix: CONFIG SET masterauth <the same password>, then CONFIG REWRITE/, 'it');
+    expectMatch(out, /fix: run CONFIG SET masterauth <the same password>, then CONFIG REWRITE/, 'it');
   });
   await checks.check(
     'the cure helps: CONFIG SET masterauth, CONFIG REWRITE, and all replicas have their data',

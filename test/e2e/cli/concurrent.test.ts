@@ -39,7 +39,7 @@ test.runIf(process.platform === 'linux')(
     const dir = cli.newDir('refused');
     const start = cli.start('up', '--dir', dir, '--port', String(port), ...SMALL, '--config', 'bind=0.0.0.0');
     expect(await start.ended).toBe(0);
-    expect(start.err).toContain(`Port ${port + 1} is taken by`);
+    expect(start.err).toContain(`Port ${port + 1} is in use by`);
     expect(cli.status('--dir', dir).nodes[0]?.port).toBeGreaterThan(port);
     other.close();
   },

@@ -46,13 +46,15 @@ test('doctor reports a wrong masterauth, and its suggested fix resolves the prob
   const dir = six.cluster.folder.path;
   const broken = await doctor(dir);
   expect(broken.out).toContain('6 servers checked');
-  expect(broken.out).toContain('its masterauth is not the requirepass of');
+  expect(broken.out).toContain('its masterauth does not match the requirepass of');
   for (const replica of six.ports.slice(3)) {
     expect(broken.out).toMatch(
-      new RegExp(`127.0.0.1:${replica}\\S* cannot copy its primary .*invalid username-password`),
+      new RegExp(`127.0.0.1:${replica}\\S* cannot replicate from its primary .*invalid username-password`),
     );
   }
-  expect(broken.out).toContain('fix: its masterauth is wrong: CONFIG SET masterauth <the requirepass of its primary>');
+  expect(broken.out).toContain(
+    'fix: its masterauth is wrong: run CONFIG SET masterauth <the requirepass of its primary>',
+  );
   expect(broken.code).toBe(1);
   await callAll('CONFIG', 'SET', 'masterauth', PASSWORD);
   let fixed = await doctor(dir);
@@ -63,7 +65,7 @@ test('doctor reports a wrong masterauth, and its suggested fix resolves the prob
 test('doctor --port requires the password, and reports no problems with it', async () => {
   const port = String(six.ports[0]);
   const locked = await doctor('--port', port);
-  expect(locked.out).toContain(`127.0.0.1:${port} asks for a password`);
+  expect(locked.out).toContain(`127.0.0.1:${port} requires a password`);
   expect(locked.code).toBe(1);
   const findings = await doctor('--port', port, '--password', PASSWORD, '--json');
   expect(JSON.parse(findings.out)).toEqual([]);

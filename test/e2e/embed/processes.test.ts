@@ -79,7 +79,7 @@ onPosix('a subprocess cluster supports pause(), failover() and moveSlot(), and r
 });
 
 test.runIf(LONG)('starting a server that accepts no user fails after the 20-second timeout', async () => {
-  await expect(startServer({ isolation, config: { user: 'default off' } })).rejects.toThrow('does not answer');
+  await expect(startServer({ isolation, config: { user: 'default off' } })).rejects.toThrow('is not responding');
 });
 
 test('unsupported methods and invalid options are rejected', async () => {

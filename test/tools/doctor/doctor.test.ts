@@ -21,18 +21,18 @@ const ROWS: readonly Row[] = [
   // who talks
   [
     'nobody there',
-    (w) => (w.at(27104).rest = { access: { kind: 'unreachable', reason: 'no connection in time' } }),
-    'wrong 27104: does not answer (no connection in time)',
+    (w) => (w.at(27104).rest = { access: { kind: 'unreachable', reason: 'connection timed out' } }),
+    'wrong 27104: is unreachable (connection timed out)',
   ],
   [
     'a password that was not given',
     refuses(27104, 'NOAUTH Authentication required.'),
-    'wrong 27104: asks for a password',
+    'wrong 27104: requires a password',
   ],
   [
     'another password',
     refuses(27104, 'WRONGPASS invalid username-password pair or user is disabled.'),
-    'wrong 27104: takes another password',
+    'wrong 27104: rejected the username or password',
   ],
   [
     'protected mode',
@@ -42,12 +42,12 @@ const ROWS: readonly Row[] = [
   [
     'a user without rights',
     refuses(27104, "NOPERM this user has no permissions to run the 'info' command"),
-    'wrong 27104: does not let this user look',
+    'wrong 27104: denies this user the commands that doctor needs',
   ],
   [
     'some other refusal',
     refuses(27104, 'ERR max number of clients reached'),
-    'wrong 27104: refuses to talk: ERR max number of clients reached',
+    'wrong 27104: denied access: ERR max number of clients reached',
   ],
   [
     'one door is open',
@@ -55,7 +55,7 @@ const ROWS: readonly Row[] = [
       w.at(27104).rest = { isUnlocked: true };
       w.at(27104).set('settings', 'requirepass', '');
     },
-    'wrong 27104: asks for no password, while the others do',
+    'wrong 27104: requires no password, unlike the other servers',
   ],
   [
     'all doors are open',
@@ -65,7 +65,7 @@ const ROWS: readonly Row[] = [
         one.set('settings', 'requirepass', '');
       }
     },
-    'hint 27100 27101 27102 27103 27104 27105: asks for no password, and one was given',
+    'hint 27100 27101 27102 27103 27104 27105: requires no password, but one was given',
   ],
 
   // passwords
@@ -79,19 +79,19 @@ const ROWS: readonly Row[] = [
   [
     'a wrong masterauth',
     (w) => w.at(27104).set('settings', 'masterauth', 'wrong'),
-    'wrong 27104: its masterauth is not the requirepass of 127.0.0.1:27100, 127.0.0.1:27101, 127.0.0.1:27102',
+    'wrong 27104: its masterauth does not match the requirepass of 127.0.0.1:27100, 127.0.0.1:27101, 127.0.0.1:27102',
   ],
   [
     'another requirepass',
     (w) => w.at(27104).set('settings', 'requirepass', 'other'),
-    'wrong 27100 27101 27102 27103 27105: its masterauth is not the requirepass of 127.0.0.1:27104',
+    'wrong 27100 27101 27102 27103 27105: its masterauth does not match the requirepass of 127.0.0.1:27104',
   ],
 
   // slots
   [
     'slots of nobody',
     (w) => w.everywhere(/ 5461-10922/, ' 5461-10000'),
-    'wrong : slots 10001-10922 have no owner; meanwhile all slots are refused',
+    'wrong : slots 10001-10922 have no owner; no slots are served',
   ],
   [
     'slots of nobody, and the rest is served',
@@ -99,7 +99,7 @@ const ROWS: readonly Row[] = [
       w.everywhere(/ 5461-10922/, ' 5461-10000');
       for (const one of w.all) one.set('settings', 'cluster-require-full-coverage', 'no');
     },
-    'wrong : slots 10001-10922 have no owner; the others are served',
+    'wrong : slots 10001-10922 have no owner; the other slots are still served',
   ],
   [
     'a primary without a successor',
@@ -107,14 +107,14 @@ const ROWS: readonly Row[] = [
       w.dead(27105);
       w.dead(27100);
     },
-    'wrong 27100: has failed with slots 0-5460, and no replica has taken over; meanwhile',
-    'wrong 27100 27105: does not answer, and is held for failed by 4 of 4',
+    'wrong 27100: has failed with slots 0-5460, and no replica has taken over; no slots are served',
+    'wrong 27100 27105: is unreachable and is marked as failed by 4 of 4',
   ],
   [
     'a slot with two owners',
     (w) => w.at(27101).change('nodes', / 5461-10922/, ' 5460-10922'),
     'wrong 27100 27101: both claim slots 5460',
-    'wrong 27100 27102 27103 27104 27105: has not heard of the slots of 127.0.0.1:27101',
+    'wrong 27100 27102 27103 27104 27105: has outdated slots for 127.0.0.1:27101',
   ],
   [
     'open slots',
@@ -139,15 +139,15 @@ const ROWS: readonly Row[] = [
   [
     'a replica has failed',
     (w) => w.dead(27105),
-    'wrong 27105: does not answer, and is held for failed by 5 of 5',
-    'wrong 27100: has no replica: if it fails, nobody takes over its slots',
+    'wrong 27105: is unreachable and is marked as failed by 5 of 5',
+    'wrong 27100: has no replica to take over its slots if it fails',
   ],
   [
     'a node that answers here is held for failed',
     (w) => {
       for (const port of [27101, 27102]) w.at(port).change('nodes', /(:27100@\d+) master/, '$1 master,fail');
     },
-    'wrong 27100: is held for failed by 2 of 6, though it answers here',
+    'wrong 27100: is marked as failed by 2 of 6, but is reachable from this host',
   ],
   [
     'failed for others, locked for us',
@@ -155,24 +155,24 @@ const ROWS: readonly Row[] = [
       w.everywhere(/(:27104@\d+) (myself,)?slave/, '$1 $2slave,fail');
       refuses(27104, 'NOAUTH Authentication required.')(w);
     },
-    'wrong 27104: asks for a password',
-    'wrong 27104: is held for failed by 5 of 5, though it answers here',
+    'wrong 27104: requires a password',
+    'wrong 27104: is marked as failed by 5 of 5, but is reachable from this host',
     'wrong 27102: has no replica',
   ],
   [
     'a suspicion',
     (w) => w.at(27101).change('nodes', /(:27100@\d+) master/, '$1 master,fail?'),
-    'wrong 27100: is suspected to have failed by 1 of 6, though it answers here',
+    'wrong 27100: is marked as possibly failing (PFAIL) by 1 of 6, but is reachable from this host',
   ],
   [
     'a node without address',
     (w) => w.at(27101).change('nodes', /$/, `${GHOST.slice(0, 40)} :0@0 master,noaddr - 0 0 0 disconnected\n`),
-    'wrong : node ffffffff is known without an address',
+    'wrong : node ffffffff has no known address',
   ],
   [
     'a handshake with nobody',
     (w) => w.at(27101).change('nodes', /$/, `${GHOST} handshake - 0 0 0 disconnected\n`),
-    'wrong 27101: waits for a first answer of 127.0.0.1:6382 (bus 16382)',
+    'wrong 27101: is waiting for a handshake reply from 127.0.0.1:6382 (bus 16382)',
   ],
   [
     'one does not know another',
@@ -187,12 +187,12 @@ const ROWS: readonly Row[] = [
   [
     'another role',
     (w) => w.at(27101).change('nodes', /^(.*:27104@\d+) slave \w+/m, `$1 slave ${ID_27100}`),
-    'wrong 27101: has not heard of the role of 127.0.0.1:27104',
+    'wrong 27101: has an outdated role for 127.0.0.1:27104',
   ],
   [
     'another epoch',
     (w) => w.at(27101).change('nodes', /^(.*:27100@.*) 1 connected/m, '$1 8 connected'),
-    'wrong 27100: has config epoch 1, and for 1 of the others it is 8',
+    'wrong 27100: has config epoch 1, but 1 of the other nodes recorded 8',
   ],
   [
     'one epoch twice',
@@ -206,7 +206,7 @@ const ROWS: readonly Row[] = [
       one.set('info', 'cluster_enabled', '0');
       one.change('nodes', /.*/s, '');
     },
-    'wrong 27104: is no cluster node',
+    'wrong 27104: is not in cluster mode',
   ],
   [
     'a node alone',
@@ -216,7 +216,7 @@ const ROWS: readonly Row[] = [
       one?.change('nodes', /.*/s, `${ID_27100} :27100@37100 myself,master - 0 0 0 connected\n`);
       one?.set('cluster', 'cluster_slots_assigned', '0');
     },
-    'wrong 27100: is a cluster node that knows no other and serves nothing',
+    'wrong 27100: is a cluster node with no peers and no slots',
   ],
   [
     'a cluster of one',
@@ -224,18 +224,18 @@ const ROWS: readonly Row[] = [
       w.all.splice(1);
       w.all[0]?.change('nodes', /.*/s, `${ID_27100} 127.0.0.1:27100@37100 myself,master - 0 0 1 connected 0-16383\n`);
     },
-    'hint 27100: is a cluster of one node',
+    'hint 27100: is a single-node cluster',
     'hint : no primary has a replica',
   ],
   [
     'the small side of a split',
     (w) => w.at(27104).set('cluster', 'cluster_state', 'fail'),
-    'wrong 27104: says cluster_state:fail, though all slots have an owner',
+    'wrong 27104: reports cluster_state:fail although all slots are assigned',
   ],
   [
     'a closed bus port',
     (w) => (w.at(27104).rest = { busAnswers: false }),
-    'wrong 27104: its bus port 37104 cannot be reached from here',
+    'wrong 27104: its cluster bus port 37104 is unreachable from this host',
   ],
   [
     'two primaries',
@@ -243,7 +243,7 @@ const ROWS: readonly Row[] = [
       w.everywhere(/ 5461-10922/, '');
       w.everywhere(/ 0-5460/, ' 0-10922');
     },
-    'hint : 2 primaries with slots: when one fails, no majority is left',
+    'hint : 2 primaries with slots: if one fails, no majority remains',
     'hint 27101: is a primary without slots',
   ],
 
@@ -251,19 +251,19 @@ const ROWS: readonly Row[] = [
   [
     'an address of this machine, told to others',
     (w) => hosts(w, (port) => (port === 27104 ? '127.0.0.1' : `10.0.0.${port % 100}`)),
-    'wrong 27104: tells others that it is 127.0.0.1',
+    'wrong 27104: announces the address 127.0.0.1',
   ],
   ['six machines', (w) => hosts(w, (port) => `10.0.0.${port % 100}`)],
-  ['one machine', (w) => hosts(w, () => '10.0.0.1'), 'hint : all nodes are on 10.0.0.1, and go down with it'],
+  ['one machine', (w) => hosts(w, () => '10.0.0.1'), 'hint : all nodes are on 10.0.0.1, a single point of failure'],
   [
     'a replica beside its primary',
     (w) => hosts(w, (port) => `10.0.0.${port === 27105 ? 0 : port % 100}`),
-    'wrong 27105: is on the same machine as its primary 127.0.0.1:27100',
+    'wrong 27105: is on the same host as its primary 127.0.0.1:27100',
   ],
   [
     'most primaries on one machine',
     (w) => hosts(w, (port) => (port < 27102 ? '10.0.0.1' : `10.0.0.${port}`)),
-    'hint : 2 of 3 primaries are on 10.0.0.1: when it goes, no majority is left',
+    'hint : 2 of 3 primaries are on 10.0.0.1: if that host fails, no majority remains',
   ],
 ];
 

@@ -17,9 +17,9 @@ function has(users: readonly string[], settings: Readonly<Record<string, string>
   };
 }
 
-const LISTENS = 'wrong 27102: listens to other machines and asks for no password';
-const ANYBODY = 'wrong 27102: lets anybody in as ';
-const OLDER = 'hint : servers of different versions';
+const LISTENS = 'wrong 27102: accepts remote clients without a password';
+const ANYBODY = 'wrong 27102: allows full access without a password as ';
+const OLDER = 'hint : servers run different versions';
 
 const ROWS: readonly Row[] = [
   ['no password, and every address', has([OPEN], EVERYWHERE), LISTENS],
@@ -34,8 +34,8 @@ const ROWS: readonly Row[] = [
   ['no address before 7.0 means all', has([OPEN], { ...EVERYWHERE, bind: '' }, '6.2.14'), LISTENS, OLDER],
   ['nothing told of users or addresses', has([], {})],
 
-  ['another user without one', has([LOCKED, 'user al on nopass ~* &* +@all'], {}), `${ANYBODY}al, without a password`],
-  ['by a selector', has([LOCKED, 'user al on nopass resetchannels -@all (~* &* +@all)'], {}), `${ANYBODY}al,`],
+  ['another user without one', has([LOCKED, 'user al on nopass ~* &* +@all'], {}), `${ANYBODY}al`],
+  ['by a selector', has([LOCKED, 'user al on nopass resetchannels -@all (~* &* +@all)'], {}), `${ANYBODY}al`],
   ['two halves of all', has([LOCKED, 'user al on nopass ~* resetchannels -@all (~a &* +@all)'], {})],
   [
     'one that is off, and one with a password',

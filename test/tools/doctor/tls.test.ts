@@ -92,15 +92,15 @@ test('a server that does not know the certificate, and closes without a word', a
 
 const DAY_MS = 86_400_000;
 const RENEW =
-  'put a new one into its tls-cert-file, then CONFIG SET tls-cert-file and tls-key-file: clients stay connected';
+  'install a new certificate at its tls-cert-file, then CONFIG SET tls-cert-file and tls-key-file; clients stay connected';
 
 test.each([
   ['of a year', 365, []],
-  ['of 30 days', 30, [{ rank: 'hint', what: 'has a certificate that ends in 30 days', remedy: RENEW }]],
+  ['of 30 days', 30, [{ rank: 'hint', what: 'has a certificate that expires in 30 days', remedy: RENEW }]],
   [
     'that has ended',
     -1,
-    [{ rank: 'wrong', what: 'has a certificate that has ended: whoever comes now does not trust it', remedy: RENEW }],
+    [{ rank: 'wrong', what: 'has an expired certificate, which new connections will reject', remedy: RENEW }],
   ],
 ])('a certificate %s', async (_, days, found) => {
   const authority = makeAuthority('an authority', Date.now(), 2);
@@ -119,7 +119,7 @@ test('a certificate by which nodes know each other, where clients come without T
   const address = await serve((request) => answerOfNode(request, bus.port));
   const findings = diagnose(await visitAll([{ address, key: { user: null, password: null, tls: null } }]));
   const [finding] = findings.filter(({ what }) => what.includes('certificate'));
-  expect(finding?.what).toBe('has a certificate that ends in 1 day');
+  expect(finding?.what).toBe('has a certificate that expires in 1 day');
   expect(finding?.remedy).toContain('/data/tls/node.crt');
 });
 
@@ -143,5 +143,5 @@ test('a server without TLS, told from one that is not there', async () => {
 
 test('files that do not fit together', () => {
   const wishes = { cacert: null, cert: file('ours.crt'), key: file('other.key'), insecure: false };
-  expect(() => tlsOf(wishes)).toThrow(/ours\.crt, \S*other\.key: no certificates and key that fit together/);
+  expect(() => tlsOf(wishes)).toThrow(/Cannot load the TLS certificates and key from \S*ours\.crt, \S*other\.key: /);
 });
