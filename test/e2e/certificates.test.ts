@@ -1,6 +1,6 @@
 /**
- * New certificates for a cluster at work: a hundred clients write and read without a pause, and none of them notices,
- * nor do the nodes among each other. Who comes next is shown the new one.
+ * Tests certificate rotation on a cluster under load from 100 clients. Existing client, bus and replication connections
+ * must be unaffected, and new connections must get the new certificate.
  */
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
@@ -34,7 +34,7 @@ beforeAll(async () => {
     ['tls-key-file', file('first.key')],
     ['tls-cluster', 'yes'],
     ['tls-replication', 'yes'],
-    ['cluster-node-timeout', '60000'], // a machine with much to do drops no link
+    ['cluster-node-timeout', '60000'], // keeps links up under load
   );
 });
 
@@ -46,7 +46,7 @@ afterAll(async () => {
 
 const file = (name: string): string => join(folder, name);
 
-/** Puts a new certificate and its key into files of this name, and returns its fingerprint. */
+/** Writes a new certificate and key under this name and returns the fingerprint. */
 function layCertificate(name: string): string {
   const { certificate, key } = certify(authority, name, ['127.0.0.1'], Date.now(), DAYS);
   writeFileSync(file(`${name}.crt`), certificate);
@@ -60,7 +60,7 @@ async function enter(port: number): Promise<Connection> {
   return connection;
 }
 
-/** Fingerprint of what a node shows to those who come now. */
+/** Returns the fingerprint of the certificate that a new connection receives. */
 async function shownAt(port: number): Promise<string> {
   const socket = connect({ port, host: '127.0.0.1', secureContext: six.cluster.login.tls!.context });
   await once(socket, 'secureConnect');
@@ -69,7 +69,7 @@ async function shownAt(port: number): Promise<string> {
   return fingerprint256;
 }
 
-/** A client with a counter of its own, at the node that has it. */
+/** A client that increments its own counter on the node that owns the key. */
 class Counter {
   private count = 0;
 
@@ -84,7 +84,7 @@ class Counter {
     return new Counter(key, await enter(owner!.port));
   }
 
-  /** Each request is answered, and was done once. */
+  /** Checks that every request gets a reply and executes exactly once. */
   async countUntil(isOver: () => boolean): Promise<void> {
     do {
       expect(await this.connection.order('INCR', this.key)).toBe(++this.count);
@@ -93,7 +93,7 @@ class Counter {
   }
 }
 
-/** Links of the bus that a node opened before this moment and still has, and how often replicas came to it. */
+/** Returns a node's outbound bus links created before `beforeMs`, and its sync counters. */
 async function tiesOf(node: Connection, beforeMs: number): Promise<string[]> {
   const links = (await node.order('CLUSTER', 'LINKS')) as Reply[][];
   const old = links.filter(([, direction, , , , createdMs]) => `${direction}` === 'to' && Number(createdMs) < beforeMs);
@@ -101,7 +101,7 @@ async function tiesOf(node: Connection, beforeMs: number): Promise<string[]> {
   return [...old.map(([, , , id]) => `${id}`).sort(), ...(stats.match(/^sync_.*\d/gm) ?? [])];
 }
 
-test('certificates are replaced again and again, and nobody is disturbed', async () => {
+test('repeated certificate rotation does not interrupt clients, bus links or replication', async () => {
   const members = [...six.cluster.topology.members.values()];
   const nodes = await Promise.all(six.ports.map(enter));
   const begunAt = Date.now();
@@ -116,7 +116,7 @@ test('certificates are replaced again and again, and nobody is disturbed', async
     expect(await Promise.all(six.ports.map(shownAt))).toEqual(six.ports.map(() => fingerprint));
   };
   for (const name of ['second', 'third', 'third', 'first']) {
-    // also in the same files, as programs renew them
+    // 'third' is repeated to test renewal in the same files.
     let isReplaced = false;
     const counting = counters.map((counter) => counter.countUntil(() => isReplaced));
     await Promise.all([...counting, replace(name).finally(() => void (isReplaced = true))]);

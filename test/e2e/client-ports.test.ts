@@ -1,13 +1,11 @@
-/**
- * CONFIG SET port and bind on a server that runs: it moves, or says that it cannot and stays.
- */
+/** Tests CONFIG SET port and bind on a running server, which either rebinds or fails without any change. */
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Client } from '../support/client.mjs';
 import { freePort, type Server, startServer } from '../support/launcher.mjs';
 
-/** What comes back, without the last line end, or why there is no connection. */
+/** Returns the reply without its final CRLF, or the connection error. */
 async function ask(port: number, line: string): Promise<string> {
   const client = new Client(port);
   void client.write(`${line}\r\n`);
@@ -26,7 +24,7 @@ beforeAll(async () => {
 
 afterAll(() => server.stop());
 
-test('to a free port it moves', async () => {
+test('CONFIG SET port moves the listener to a free port', async () => {
   const next = await freePort();
   expect(await ask(port, `config set port ${next}`)).toBe('+OK');
   expect(await ask(next, 'ping')).toBe('+PONG');
@@ -34,7 +32,7 @@ test('to a free port it moves', async () => {
   port = next;
 });
 
-test('to a port of another it does not, and other values of the same command stay as well', async () => {
+test('CONFIG SET port fails for a port in use and rolls back the other settings', async () => {
   const taken = await freePort();
   const other = createServer().listen(taken, '127.0.0.1');
   await once(other, 'listening');
@@ -45,14 +43,14 @@ test('to a port of another it does not, and other values of the same command sta
   other.close();
 });
 
-test('to an address that is not of this machine it does not', async () => {
+test('CONFIG SET bind fails for a non-local address and keeps the listener', async () => {
   expect(await ask(port, 'config set bind 192.0.2.1')).toBe(
     "-ERR CONFIG SET failed (possibly related to argument 'bind') - Failed to bind to specified addresses.",
   );
   expect(await ask(port, 'ping')).toBe('+PONG');
 });
 
-test('to a name it moves, and past an address that may be missing', async () => {
+test('CONFIG SET bind accepts a host name and skips a missing optional address', async () => {
   for (const places of ['localhost', '"127.0.0.1 -192.0.2.1"']) {
     expect(await ask(port, `config set bind ${places}`)).toBe('+OK');
     expect(await ask(port, 'ping')).toBe('+PONG');

@@ -1,6 +1,4 @@
-/**
- * Real sockets: long pipelines, big values, clients that never read and clients that vanish, unix sockets, strangers.
- */
+/** Tests real sockets: long pipelines, large values, misbehaving clients, Unix sockets and client limits. */
 import { existsSync, statSync } from 'node:fs';
 import { connect as connectTo } from 'node:net';
 import { join } from 'node:path';
@@ -48,7 +46,7 @@ describe('pipelines keep their order', () => {
     expect((await client.readBytes(replies.length)).equals(replies)).toBe(true);
   });
 
-  test('64 MiB, of which nothing is read before all was sent', async () => {
+  test('64 MiB of requests sent before any reply is read', async () => {
     const client = connect();
     client.socket.pause();
     const value = Buffer.alloc(1000, 'v');
@@ -67,7 +65,7 @@ describe('pipelines keep their order', () => {
 });
 
 describe('big values', () => {
-  test.runIf(LONG)('512 MiB go in and out; one byte more is refused', async () => {
+  test.runIf(LONG)('a 512 MiB value can be set and read, and one more byte is rejected', async () => {
     const client = connect();
     const value = Buffer.alloc(512 * MIB, 'abcdefg');
     void client.write(`*3\r\n$3\r\nSET\r\n$3\r\nbig\r\n$${value.length}\r\n`);
@@ -87,7 +85,7 @@ describe('big values', () => {
 });
 
 describe('clients that misbehave', () => {
-  test('a hundred that never read do not stop the others', async () => {
+  test('100 clients that never read do not block other clients', async () => {
     await connect().call('SET', 'page', 'p'.repeat(60_000));
     const deaf = Array.from({ length: 100 }, () => connect());
     for (const client of deaf) client.socket.pause();
@@ -98,7 +96,7 @@ describe('clients that misbehave', () => {
     expect(await isAlive()).toBe(true);
   });
 
-  test('who vanishes in the middle of anything takes nobody along', async () => {
+  test('a client that disconnects in any state is cleaned up without a crash', async () => {
     // biome-ignore format: a list
     const moments = [
       '', '*', '*2\r\n$4\r\nECHO\r\n$1000000\r\nabc', 'PING\r\n', 'GET page\r\n'.repeat(300), 'MULTI\r\nSET a b\r\n',
@@ -123,7 +121,7 @@ describe('clients that misbehave', () => {
     expect((await client.readToEnd()).toString()).toBe('+PONG\r\n$3\r\nbye\r\n');
   });
 
-  test('HTTP is hung up on', async () => {
+  test('an HTTP request closes the connection and logs a warning', async () => {
     const client = connect();
     void client.write('GET / HTTP/1.1\r\nHost: localhost\r\n\r\n');
     expect((await client.readToEnd()).toString()).toBe('');
@@ -131,9 +129,9 @@ describe('clients that misbehave', () => {
   });
 });
 
-describe('where clients come from', () => {
+describe('listeners and client limits', () => {
   test.skipIf(process.platform === 'win32')(
-    'a unix socket is a connection like any other, for its owner alone',
+    'a Unix socket serves clients and has the mode of unixsocketperm',
     async () => {
       const path = join(server.dir, 's');
       expect(statSync(path).mode & 0o777).toBe(0o700);
@@ -145,7 +143,7 @@ describe('where clients come from', () => {
     },
   );
 
-  test.runIf(existsSync('/proc/self/limits'))('there are as many clients as files may be open', async () => {
+  test.runIf(existsSync('/proc/self/limits'))('maxclients is lowered to fit the open-file limit', async () => {
     const limited = ['sh', '-c', 'ulimit -n 40; exec "$@"', 'sh', process.execPath, SEXTET_SERVER, '{conf}'];
     const small = await startServer({ command: limited });
     const all = Array.from({ length: 12 }, () => connect({ port: small.port }));
@@ -163,7 +161,7 @@ describe('where clients come from', () => {
     await small.stop();
   });
 
-  test('one too many is told so, and room is made by who leaves', async () => {
+  test('a client over maxclients gets an error, and a disconnect frees a slot', async () => {
     const small = await startServer({ config: { maxclients: 3 } });
     const three = Array.from({ length: 3 }, () => connect({ port: small.port }));
     for (const client of three) expect(await client.call('PING')).toBe('PONG');
@@ -177,7 +175,7 @@ describe('where clients come from', () => {
   });
 });
 
-test('who has seen its connection end by SHUTDOWN finds nobody listening', async () => {
+test('the port is already closed when SHUTDOWN disconnects a client', async () => {
   const outcomes: string[] = [];
   for (let i = 0; i < tries(8); i++) {
     const leaving = await startServer();

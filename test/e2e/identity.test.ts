@@ -1,6 +1,6 @@
 /**
- * What a node is stays in nodes.conf: after a kill it comes back as itself, a second process is refused, and a damaged
- * file is left as it is.
+ * Tests node identity in nodes.conf: it survives a kill, a second process cannot use it, and a corrupt file is left
+ * untouched.
  */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -38,7 +38,7 @@ interface Started {
   readonly code: number | null;
 }
 
-/** A node in the folder: resolves when it is ready, or has ended. */
+/** Starts a node in the test directory. Resolves when it is ready or has exited. */
 function start(...more: readonly string[]): Promise<Started> {
   const args = ['--port', String(port), '--cluster-enabled', 'yes', '--cluster-port', String(busPort)];
   const child = spawn(process.execPath, [BIN, ...args, '--bind', '127.0.0.1', '--dir', folder, ...more], {
@@ -65,7 +65,7 @@ async function kill(child: ChildProcess): Promise<void> {
   await once(child, 'close');
 }
 
-test('a killed node comes back under its id, and nobody else may take its place meanwhile', async () => {
+test('a second process cannot use a locked nodes.conf, and a killed node restarts with the same id', async () => {
   const first = await start();
   expect(first.log).toContain('No cluster configuration found');
   const second = await start();
@@ -79,30 +79,27 @@ test('a killed node comes back under its id, and nobody else may take its place 
   await kill(again.child);
 });
 
-test.runIf(hasRedis)(
-  'a redis-server and a node of ours see each other’s locks, and go on from the same file',
-  async () => {
-    const ours = await start();
-    const refused = spawnSync(REDIS, asRedis(await freePort()), { encoding: 'latin1' });
-    expect(refused.stdout).toContain('is already used by a different Redis Cluster node');
-    await kill(ours.child);
-    const theirs = spawn(REDIS, asRedis(port), { stdio: ['ignore', 'pipe', 'inherit'] });
-    running.add(theirs);
-    let log = '';
-    for await (const bytes of theirs.stdout) if ((log += String(bytes)).includes(READY)) break;
-    expect(idIn(log)).toBe(idIn(ours.log));
-    expect((await start()).log).toContain('is already used by a different Redis Cluster node');
-    await kill(theirs);
-  },
-);
+test.runIf(hasRedis)('redis-server and sextet respect each other’s lock and can use the same nodes.conf', async () => {
+  const ours = await start();
+  const refused = spawnSync(REDIS, asRedis(await freePort()), { encoding: 'latin1' });
+  expect(refused.stdout).toContain('is already used by a different Redis Cluster node');
+  await kill(ours.child);
+  const theirs = spawn(REDIS, asRedis(port), { stdio: ['ignore', 'pipe', 'inherit'] });
+  running.add(theirs);
+  let log = '';
+  for await (const bytes of theirs.stdout) if ((log += String(bytes)).includes(READY)) break;
+  expect(idIn(log)).toBe(idIn(ours.log));
+  expect((await start()).log).toContain('is already used by a different Redis Cluster node');
+  await kill(theirs);
+});
 
-test('a file in a folder that is not there cannot be locked', async () => {
+test('startup fails if the directory of cluster-config-file does not exist', async () => {
   const { code, log } = await start('--cluster-config-file', 'none/nodes.conf');
   expect(code).toBe(1);
   expect(log).toContain("Can't open none/nodes.conf in order to acquire a lock: No such file or directory");
 });
 
-test('a damaged file ends the start and stays untouched', async () => {
+test('a corrupt nodes.conf aborts startup and is not modified', async () => {
   const path = join(folder, 'nodes.conf');
   const damaged = readFileSync(path, 'latin1').slice(0, 50);
   writeFileSync(path, damaged);

@@ -1,6 +1,4 @@
-/**
- * Where a server listens: what `bind` may say, a unix socket and its rights, and the lines where that cannot be.
- */
+/** Tests listeners: the forms of `bind`, Unix sockets and their permissions, and the log lines for failures. */
 import { mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
 import { networkInterfaces, tmpdir } from 'node:os';
@@ -12,7 +10,7 @@ import { stubOf } from '../support/command-runner.js';
 import { freePort } from '../support/launcher.mjs';
 
 const BACKLOG = 511;
-/** Kept for documentation: no machine has it (RFC 5737). */
+/** Reserved for documentation (RFC 5737), so no host has it. */
 const NOT_OURS = '192.0.2.1';
 
 const open: Server[] = [];
@@ -40,20 +38,20 @@ const placesOf = ({ listening }: Outcome): string[] =>
   listening.ok ? listening.servers.map((server) => (server.address() as { address: string }).address) : [];
 
 describe('bind', () => {
-  test('* is all of IPv4', async () => {
+  test('* binds all IPv4 addresses', async () => {
     expect(placesOf(await listenTo(['*'], await freePort()))).toEqual(['0.0.0.0']);
   });
 
   const hasIpv6 = Object.values(networkInterfaces()).some((all) => all?.some(({ family }) => family === 'IPv6'));
-  test.runIf(hasIpv6)('* and ::* go together, each for its own family', async () => {
+  test.runIf(hasIpv6)('* and ::* can be combined, each binding its own IP family', async () => {
     expect(placesOf(await listenTo(['*', '-::*'], await freePort()))).toEqual(['0.0.0.0', '::']);
   });
 
-  test('a name is looked up as IPv4', async () => {
+  test('a host name is resolved to IPv4', async () => {
     expect(placesOf(await listenTo(['localhost'], await freePort()))).toEqual(['127.0.0.1']);
   });
 
-  test('with - in front an address may be missing, and is noted', async () => {
+  test('a missing address with a - prefix is logged and skipped', async () => {
     const port = await freePort();
     const outcome = await listenTo([`-${NOT_OURS}`, '127.0.0.1'], port);
     expect(placesOf(outcome)).toEqual(['127.0.0.1']);
@@ -63,14 +61,14 @@ describe('bind', () => {
     ]);
   });
 
-  test('without it, nothing is listened to', async () => {
+  test('a missing address without a - prefix fails and closes the other listeners', async () => {
     const port = await freePort();
     const { listening } = await listenTo(['127.0.0.1', NOT_OURS], port);
     expect(listening).toEqual({ ok: false, line: `Failed listening on port ${port} (TCP), aborting.` });
-    expect(placesOf(await listenTo(['127.0.0.1'], port))).toEqual(['127.0.0.1']); // it was given back
+    expect(placesOf(await listenTo(['127.0.0.1'], port))).toEqual(['127.0.0.1']); // released
   });
 
-  test('a taken port is never optional', async () => {
+  test('a port in use fails even for an optional address', async () => {
     const port = await freePort();
     await listenTo(['127.0.0.1'], port);
     const { listening, notes } = await listenTo(['-127.0.0.1'], port);
@@ -80,7 +78,7 @@ describe('bind', () => {
   });
 });
 
-describe.skipIf(process.platform === 'win32')('a unix socket', () => {
+describe.skipIf(process.platform === 'win32')('a Unix socket', () => {
   async function listenToPath(unixsocket: string, unixsocketperm: number): Promise<Listening> {
     const config = stubOf<Config>('the configuration', { unixsocket, unixsocketperm, tcpBacklog: BACKLOG });
     const listening = await listenOnPath(config, createServer(), () => {});
@@ -95,7 +93,7 @@ describe.skipIf(process.platform === 'win32')('a unix socket', () => {
     return now;
   };
 
-  test('has the rights that were wanted, whatever the umask, which stays as it was', async () => {
+  test('gets the mode of unixsocketperm and leaves the umask unchanged', async () => {
     const before = umask();
     for (const rights of [0o700, 0o660, 0o777]) {
       const path = join(folder, `s${rights}`);
@@ -104,35 +102,38 @@ describe.skipIf(process.platform === 'win32')('a unix socket', () => {
     }
   });
 
-  test('has the usual rights if none were wanted', async () => {
+  test('gets the default mode if unixsocketperm is 0', async () => {
     const path = join(folder, 'usual');
     await listenToPath(path, 0);
     expect(rightsOf(path)).toBe(0o777 & ~umask());
   });
 
-  test('takes the place of what an earlier server left', async () => {
+  test('replaces a stale file', async () => {
     const path = join(folder, 'left');
     writeFileSync(path, '');
     expect((await listenToPath(path, 0)).ok).toBe(true);
   });
 
-  test('needs a folder that is there', async () => {
+  test('fails if its directory does not exist', async () => {
     expect(await listenToPath(join(folder, 'none', 's'), 0)).toEqual({
       ok: false,
       line: 'Failed opening Unix socket: bind: No such file or directory',
     });
   });
 
-  test.runIf(process.platform === 'linux')('has a path below 108 bytes: a longer one would be cut off', async () => {
-    const pathOf = (length: number): string => join(folder, 'p'.repeat(length - folder.length - 1));
-    expect((await listenToPath(pathOf(107), 0o700)).ok).toBe(true);
-    expect(await listenToPath(pathOf(108), 0o700)).toEqual({
-      ok: false,
-      line: 'Failed opening Unix socket: unix socket path too long (108), must be under 108',
-    });
-  });
+  test.runIf(process.platform === 'linux')(
+    'rejects a path of 108 bytes or more, which would be truncated',
+    async () => {
+      const pathOf = (length: number): string => join(folder, 'p'.repeat(length - folder.length - 1));
+      expect((await listenToPath(pathOf(107), 0o700)).ok).toBe(true);
+      expect(await listenToPath(pathOf(108), 0o700)).toEqual({
+        ok: false,
+        line: 'Failed opening Unix socket: unix socket path too long (108), must be under 108',
+      });
+    },
+  );
 
-  test('does not take the place of a folder', async () => {
+  test('does not replace a directory', async () => {
     const path = join(folder, 'folder');
     mkdirSync(path);
     expect(await listenToPath(path, 0)).toEqual({

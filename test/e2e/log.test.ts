@@ -1,6 +1,4 @@
-/**
- * What a server writes while it starts: in Redis' lines, or with `log-format json` as one object a line.
- */
+/** Tests the log output of a server process, in Redis' line format and with `log-format json`. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -13,7 +11,7 @@ import { freePort } from '../support/launcher.mjs';
 const BIN = join(import.meta.dirname, '../../bin/sextet-server.js');
 const READY = 'Ready to accept connections';
 
-/** The lines up to the one that says it is ready. */
+/** Starts a server and returns its log lines up to the ready message. */
 async function linesOf(...options: string[]): Promise<string[]> {
   const place = ['--port', String(await freePort()), '--bind', '127.0.0.1', '--save', ''];
   const server = spawn(process.execPath, [BIN, ...place, ...options]);
@@ -26,29 +24,32 @@ async function linesOf(...options: string[]): Promise<string[]> {
   return log.slice(0, log.indexOf('\n', log.indexOf(READY))).split('\n');
 }
 
-test('lines are those of Redis', async () => {
+test('log lines have the Redis format', async () => {
   const lines = await linesOf();
   const line = /^\d+:[CM] \d\d \w{3} \d{4} \d\d:\d\d:\d\d\.\d{3} [.*#-] \S/;
   expect(lines.filter((each) => !line.test(each))).toEqual([]);
   expect(lines.at(-1)).toMatch(/^\d+:M .* \* Ready to accept connections$/);
 });
 
-test.skipIf(process.platform === 'win32')('a unix socket has its own line, alone where there is no port', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'sextet-log-'));
-  const path = join(folder, 's');
-  const server = spawn(process.execPath, [BIN, '--port', '0', '--save', '', '--unixsocket', path]);
-  let log = '';
-  server.stdout.on('data', (bytes: Buffer) => {
-    log += bytes.toString();
-    if (log.includes(`${path}\n`)) server.kill();
-  });
-  await once(server, 'close');
-  rmSync(folder, { recursive: true });
-  expect(log).toMatch(new RegExp(`^\\d+:M .* \\* The server is now ready to accept connections at ${path}$`, 'm'));
-  expect(log).not.toContain(READY);
-});
+test.skipIf(process.platform === 'win32')(
+  'a server with only a Unix socket logs only the socket ready message',
+  async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'sextet-log-'));
+    const path = join(folder, 's');
+    const server = spawn(process.execPath, [BIN, '--port', '0', '--save', '', '--unixsocket', path]);
+    let log = '';
+    server.stdout.on('data', (bytes: Buffer) => {
+      log += bytes.toString();
+      if (log.includes(`${path}\n`)) server.kill();
+    });
+    await once(server, 'close');
+    rmSync(folder, { recursive: true });
+    expect(log).toMatch(new RegExp(`^\\d+:M .* \\* The server is now ready to accept connections at ${path}$`, 'm'));
+    expect(log).not.toContain(READY);
+  },
+);
 
-test.skipIf(process.platform === 'win32')('syslog hears who speaks, with pid, facility and priority', async () => {
+test.skipIf(process.platform === 'win32')('syslog receives the ident, pid, facility and priority', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'sextet-log-'));
   writeFileSync(join(folder, 'logger'), `#!/bin/sh\necho "$@" > ${folder}/heard\ncat >> ${folder}/heard\n`, {
     mode: 0o755,
@@ -67,24 +68,27 @@ test.skipIf(process.platform === 'win32')('syslog hears who speaks, with pid, fa
   rmSync(folder, { recursive: true });
 });
 
-test.skipIf(process.platform !== 'linux')('ps shows as much of a title as the command line had room for', async () => {
-  const port = await freePort();
-  const folder = mkdtempSync(join(tmpdir(), 'sextet-log-'));
-  const conf = join(folder, 'redis.conf');
-  writeFileSync(conf, `port ${port}\nproc-title-template "{title} {port} ${'x'.repeat(300)}"\n`);
-  const server = spawn(process.execPath, [BIN, conf, '--save', '']);
-  let log = '';
-  await new Promise<void>((resolve) => {
-    server.stdout.on('data', (bytes: Buffer) => (log += bytes.toString()).includes(READY) && resolve());
-  });
-  const shown = readFileSync(`/proc/${server.pid}/cmdline`, 'latin1').replaceAll('\0', '');
-  server.kill();
-  await once(server, 'close');
-  rmSync(folder, { recursive: true });
-  expect(shown).toMatch(new RegExp(`^sextet-server ${port} x{1,299}$`));
-});
+test.skipIf(process.platform !== 'linux')(
+  'a long process title is truncated to the space of the original command line',
+  async () => {
+    const port = await freePort();
+    const folder = mkdtempSync(join(tmpdir(), 'sextet-log-'));
+    const conf = join(folder, 'redis.conf');
+    writeFileSync(conf, `port ${port}\nproc-title-template "{title} {port} ${'x'.repeat(300)}"\n`);
+    const server = spawn(process.execPath, [BIN, conf, '--save', '']);
+    let log = '';
+    await new Promise<void>((resolve) => {
+      server.stdout.on('data', (bytes: Buffer) => (log += bytes.toString()).includes(READY) && resolve());
+    });
+    const shown = readFileSync(`/proc/${server.pid}/cmdline`, 'latin1').replaceAll('\0', '');
+    server.kill();
+    await once(server, 'close');
+    rmSync(folder, { recursive: true });
+    expect(shown).toMatch(new RegExp(`^sextet-server ${port} x{1,299}$`));
+  },
+);
 
-test.skipIf(process.platform === 'win32')('SIGABRT ends it with a report', async () => {
+test.skipIf(process.platform === 'win32')('SIGABRT logs a crash report and exits with 1', async () => {
   const server = spawn(process.execPath, [BIN, '--port', String(await freePort()), '--save', '']);
   let log = '';
   server.stdout.on('data', (bytes: Buffer) => {
@@ -96,7 +100,7 @@ test.skipIf(process.platform === 'win32')('SIGABRT ends it with a report', async
   expect(log).toContain('crashed by signal: 6');
 });
 
-test('log-format json: one object a line', async () => {
+test('log-format json writes one object per line', async () => {
   const objects = (await linesOf('--log-format', 'json')).map((line) => JSON.parse(line));
   expect(objects.at(-1)).toEqual({
     level: 'notice',
@@ -110,7 +114,7 @@ test('log-format json: one object a line', async () => {
 
 test.each([
   [
-    'a configuration file that is not there',
+    'a missing configuration file',
     ['/nowhere/redis.conf'],
     /^\d+:C .* # Fatal error, can't open config file '\/nowhere\/redis\.conf': No such file or directory\n$/,
   ],
@@ -120,17 +124,17 @@ test.each([
     /\n\d+:M .* # Can't load module from \/m\.so: server aborting\n$/,
   ],
   [
-    'users that cannot be read',
+    'an unreadable ACL file',
     ['--port', '0', '--aclfile', '/nonexistent/u.acl'],
     /:M .* # Aborting Redis startup because of ACL errors: Error/,
   ],
-])('%s ends the start with a line of the log', (_, options, line) => {
+])('%s aborts startup with a log line', (_, options, line) => {
   const { status, stdout, stderr } = spawnSync(process.execPath, [BIN, ...options], { encoding: 'utf8' });
   expect([status, stderr]).toEqual([1, '']);
   expect(stdout).toMatch(line);
 });
 
-test('a configuration on standard input is named, and quoted byte for byte', () => {
+test('an error in a configuration from stdin quotes the line byte for byte', () => {
   const input = Buffer.from('port 0\nfoo\xe9 bar\n', 'latin1');
   const { status, stdout, stderr } = spawnSync(process.execPath, [BIN, '-'], { input });
   expect(status).toBe(1);
@@ -138,10 +142,10 @@ test('a configuration on standard input is named, and quoted byte for byte', () 
   expect(stderr.toString('latin1')).toContain(">>> 'foo\xe9 bar'\n");
 });
 
-describe('nobody reads', () => {
+describe('unwritable output', () => {
   const TOOLBOX = join(import.meta.dirname, '../../bin/sextet.js');
 
-  /** The other end of its standard output is closed before it has begun to run. */
+  /** Runs a program with the read end of its stdout already closed. */
   async function unread(...call: string[]): Promise<unknown> {
     const one = spawn(process.execPath, call);
     one.stdout.destroy();
@@ -155,41 +159,43 @@ describe('nobody reads', () => {
     ['sextet-server --version', [BIN, '--version']],
     ['sextet --help', [TOOLBOX, '--help']],
     ['sextet up --help', [TOOLBOX, 'up', '--help']],
-  ])('%s ends without a word', async (_, call) => expect(await unread(...call)).toEqual({ code: 0, complaint: '' }));
+  ])('%s exits cleanly if stdout is closed', async (_, call) =>
+    expect(await unread(...call)).toEqual({ code: 0, complaint: '' }),
+  );
 
   const fullDisk = process.platform === 'linux' ? '/dev/full' : '';
 
   test.each<[string, string[]]>([
-    ['that nobody reads', []],
+    ['on a closed pipe', []],
     ['on a full disk', ['--logfile', fullDisk]],
-  ])('a server goes on with a log %s', async (_, options) => {
+  ])('a server keeps running with a log %s', async (_, options) => {
     const port = await freePort();
     const place = ['--port', String(port), '--bind', '127.0.0.1', '--save', ''];
     const server = spawn(process.execPath, [BIN, ...place, ...options]);
     server.stdout.destroy();
     const redis = new Redis(port, '127.0.0.1');
-    redis.on('error', () => {}); // it does not listen yet
-    for (let i = 0; i < 3; i++) expect(await redis.replicaof('127.0.0.1', '1')).toContain('OK'); // which is logged
+    redis.on('error', () => {}); // not listening yet
+    for (let i = 0; i < 3; i++) expect(await redis.replicaof('127.0.0.1', '1')).toContain('OK'); // writes log lines
     expect(await redis.ping()).toBe('PONG');
     redis.disconnect();
     server.kill('SIGKILL');
     await once(server, 'close');
   });
 
-  /** `script` gives it a terminal, which is gone with `script`; the shell between them tells how it ended. */
+  /** `script` provides a terminal that disappears when it is killed. The shell in between records the exit code. */
   const hasScript = process.platform === 'linux' && spawnSync('script', ['--version']).status === 0;
-  test.runIf(hasScript)('a server outlives its terminal, and ends as it should', async () => {
+  test.runIf(hasScript)('a server survives the loss of its terminal and later exits with 0', async () => {
     const port = await freePort();
     const folder = mkdtempSync(join(tmpdir(), 'sextet-log-'));
     const server = `${process.execPath} ${BIN} --port ${port} --bind 127.0.0.1 --save ''`;
     const terminal = spawn('script', ['-qc', `trap '' HUP; ${server}; echo $? > ${folder}/code`, '/dev/null']);
     const redis = new Redis(port, '127.0.0.1');
-    redis.on('error', () => {}); // it does not listen yet, and then no more
+    redis.on('error', () => {}); // before startup and after shutdown
     await redis.ping();
     terminal.kill('SIGKILL');
     await once(terminal, 'close');
     for (let i = 0; i < 3; i++) expect(await redis.replicaof('127.0.0.1', '1')).toContain('OK');
-    redis.shutdown('NOSAVE').catch(() => {}); // nobody answers
+    redis.shutdown('NOSAVE').catch(() => {}); // SHUTDOWN has no reply
     await vi.waitFor(() => expect(readFileSync(join(folder, 'code'), 'utf8')).toBe('0\n'), 20_000);
     redis.disconnect();
     rmSync(folder, { recursive: true });

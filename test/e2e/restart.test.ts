@@ -1,12 +1,12 @@
 /**
- * A whole cluster that goes and comes back: asked to shut down, or killed, amid writes and in any order. The same nodes
- * are there then, with the same slots, and every key whose write was acknowledged.
+ * Restarts a whole cluster during writes, by SHUTDOWN or SIGKILL and in random order. The nodes, their slots and every
+ * acknowledged write must survive.
  *
- * Nodes go at once and come one by one, each when the one before it reads its clients. So whoever comes first finds
- * nobody, and a replica that comes before its primary must not take its place: it does not know what it has missed.
+ * All nodes stop at once and start one at a time. The first finds no peers, and a replica that starts before its
+ * primary must not fail over, because it may have missed writes.
  *
- * Who is asked writes what waits before it goes. Who is killed has promised no more than its `appendfsync` does: with
- * `everysec` a write waits for a sync under way, two seconds at most, so there `always` is set.
+ * SHUTDOWN flushes the AOF. The SIGKILL test sets `appendfsync always`, because `everysec` can postpone a write for up
+ * to two seconds while a sync is running.
  */
 import { Cluster } from 'ioredis';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -22,10 +22,10 @@ import { ROOT, type SixProcesses, startSixProcesses } from './six-processes.js';
 
 const ORDERS = seeds(3);
 const KEYS_AT_FIRST = 400;
-/** As many as are acknowledged before the nodes go, while more are on their way. */
+/** The number of writes acknowledged before each stop. More are still in flight. */
 const KEYS_EACH_TIME = 100;
 const ON_THEIR_WAY = 20;
-/** A cluster takes two seconds until it serves again, and a machine that does much else takes more. */
+/** A restarted cluster needs two seconds before it serves requests, and longer under load. */
 const PATIENCE = { everyMs: 20, atMostMs: 30_000 };
 
 let six: SixProcesses;
@@ -55,14 +55,14 @@ function killAll(): void {
   for (const { pid, ending } of running) if (pid > 0 && ending() === null) sendSignal(pid, 'SIGKILL');
 }
 
-/** Finds its way from one node, and gives up what was on its way when it is closed. */
+/** Opens a cluster client that abandons pending commands when it is closed. */
 function openReader(): Cluster {
   const reader = new Cluster([{ host: LOCALHOST, port: six.ports[0]! }], { clusterRetryStrategy: () => null });
-  reader.on('error', () => {}); // the commands tell it, too
+  reader.on('error', () => {}); // commands reject with the same error
   return reader;
 }
 
-/** Until so many more are acknowledged. */
+/** Writes until `count` more keys are acknowledged. */
 async function write(writer: Cluster, count: number): Promise<void> {
   const enough = acknowledged.size + count;
   while (acknowledged.size < enough) await Promise.all(Array.from({ length: ON_THEIR_WAY }, () => writeOne(writer)));
@@ -73,7 +73,7 @@ async function writeOne(writer: Cluster): Promise<void> {
   if ((await writer.set(key, `value of ${key}`)) === 'OK') acknowledged.add(key);
 }
 
-/** Writes go on until nobody is there to take them. */
+/** Keeps writing while `end` stops the nodes. */
 async function endAmidWrites(end: () => Promise<void>): Promise<void> {
   const writer = openReader();
   await write(writer, KEYS_EACH_TIME);
@@ -81,14 +81,14 @@ async function endAmidWrites(end: () => Promise<void>): Promise<void> {
   const goOn = async (): Promise<void> => {
     while (goesOn) await writeOne(writer);
   };
-  for (let i = 0; i < ON_THEIR_WAY; i++) goOn().catch(() => {}); // not acknowledged; some never hear of it
+  for (let i = 0; i < ON_THEIR_WAY; i++) goOn().catch(() => {}); // unacknowledged; some never settle
   await end();
   await Promise.all(running.map(({ ended }) => ended));
   goesOn = false;
   writer.disconnect();
 }
 
-/** One by one; all of them answer when it returns. */
+/** Starts the nodes one at a time, waiting until each is ready. */
 async function comeBack(order: readonly NodeProcess[]): Promise<ManagedNode[]> {
   const server = serverCommand(ROOT, {});
   const nodes: ManagedNode[] = [];
@@ -101,21 +101,21 @@ async function comeBack(order: readonly NodeProcess[]): Promise<ManagedNode[]> {
   return nodes;
 }
 
-/** When all nodes say that all is well, and each copy follows. */
+/** Waits until the cluster is healthy and all replication links are up. */
 async function settled(nodes: readonly ManagedNode[]): Promise<Topology> {
   let open: readonly string[] = [];
   const found = await until(async () => {
     const verdict = await verdictOf(nodes);
     const links = await Promise.all(nodes.map(({ connection }) => connection.text('INFO', 'replication')));
     const down = links.filter((info) => fieldOf(info, 'master_link_status') === 'down').length;
-    open = down > 0 ? [...verdict.open, `${down} copies do not follow`] : verdict.open;
+    open = down > 0 ? [...verdict.open, `${down} replication links are down`] : verdict.open;
     return open.length === 0 ? verdict.topology : null;
   }, PATIENCE);
-  if (found === null) throw new Error(`not well again: ${open.join(', ')}`);
+  if (found === null) throw new Error(`The cluster did not recover: ${open.join(', ')}`);
   return found;
 }
 
-/** The ids of each shard, and its slots: a copy may have taken its primary's place, but not another's. */
+/** Returns the node ids and slots of each shard, ignoring which node is the primary. */
 function shardsOf(topology: Topology): unknown {
   const members = [...topology.members.values()];
   return members
@@ -135,7 +135,7 @@ function byId(a: { readonly id: string }, b: { readonly id: string }): number {
   return a.id < b.id ? -1 : 1;
 }
 
-/** Every key, through a client that finds its way; those that are not there, or not what was written. */
+/** Returns the acknowledged keys that are missing or have the wrong value. */
 async function missing(): Promise<string[]> {
   const reader = openReader();
   try {
@@ -173,7 +173,7 @@ async function syncEachWrite(nodes: readonly NodeProcess[]): Promise<void> {
   }
 }
 
-test.each(ORDERS)('all are shut down amid writes and started, in order %i', async (seed) => {
+test.each(ORDERS)('SHUTDOWN of all nodes during writes loses no acknowledged key (seed %i)', async (seed) => {
   const dice = new Random(seed);
   const order = dice.shuffle(running);
   await endAmidWrites(async () => {
@@ -182,12 +182,15 @@ test.each(ORDERS)('all are shut down amid writes and started, in order %i', asyn
   await expectAllIsThere(dice.shuffle(running));
 });
 
-test.each(ORDERS)('all are killed amid writes and started, in order %i: nobody is replaced', async (seed) => {
-  const dice = new Random(seed);
-  const before = rolesOf(lastSeen);
-  await syncEachWrite(running);
-  await endAmidWrites(async () => {
-    for (const { pid } of dice.shuffle(running)) sendSignal(pid, 'SIGKILL');
-  });
-  expect(rolesOf(await expectAllIsThere(dice.shuffle(running)))).toEqual(before);
-});
+test.each(ORDERS)(
+  'SIGKILL of all nodes during writes loses no acknowledged key and causes no failover (seed %i)',
+  async (seed) => {
+    const dice = new Random(seed);
+    const before = rolesOf(lastSeen);
+    await syncEachWrite(running);
+    await endAmidWrites(async () => {
+      for (const { pid } of dice.shuffle(running)) sendSignal(pid, 'SIGKILL');
+    });
+    expect(rolesOf(await expectAllIsThere(dice.shuffle(running)))).toEqual(before);
+  },
+);

@@ -1,6 +1,4 @@
-/**
- * Files of a real process: saved, killed, started again; the writer beside it; and redis-server with the same file.
- */
+/** Tests RDB files with real processes: restarts, the background writer, and compatibility with redis-server. */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,7 +16,7 @@ const isLinux = process.platform === 'linux';
 const folder = mkdtempSync(join(tmpdir(), 'sextet-saving-'));
 let server: Server | null = null;
 
-/** A server in the one folder of this file. */
+/** Starts a server in the directory shared by these tests. */
 async function begin(kind: 'ours' | 'real' = 'ours'): Promise<Server> {
   server = await startServer({
     kind,
@@ -33,7 +31,7 @@ async function killed(one: Server): Promise<void> {
   server = null;
 }
 
-/** The reply to one command, as a line. */
+/** Sends an inline command and returns the trimmed raw reply. */
 async function say(port: number, line: string): Promise<string> {
   const client = new Client(port);
   const reply = await client.inline(line);
@@ -59,7 +57,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-test('what was saved is there after a kill, and nothing else lies about', async () => {
+test('SAVE survives a kill and leaves no temporary files', async () => {
   const first = await begin();
   const digest = await fill(first.port);
   expect(await say(first.port, 'SAVE')).toBe('+OK');
@@ -71,7 +69,7 @@ test('what was saved is there after a kill, and nothing else lies about', async 
   expect(readdirSync(folder)).toEqual(['dump.rdb']);
 });
 
-test.runIf(isLinux)('a child exists while BGSAVE runs, and its death fails the save', async () => {
+test.runIf(isLinux)('BGSAVE fails if its child process is killed', async () => {
   const one = server ?? (await begin());
   const pid = one.process.pid ?? 0;
   const children = (): string => readFileSync(CHILDREN(pid), 'utf8').trim();
@@ -87,7 +85,7 @@ test.runIf(isLinux)('a child exists while BGSAVE runs, and its death fails the s
   expect(one.log()).toContain('Background saving terminated by signal 9');
 });
 
-test.runIf(isLinux)('the child ends with a server that is killed', async () => {
+test.runIf(isLinux)('the BGSAVE child exits when the server is killed', async () => {
   const one = server ?? (await begin());
   const pid = one.process.pid ?? 0;
   await say(one.port, 'BGSAVE');
@@ -100,8 +98,8 @@ test.runIf(isLinux)('the child ends with a server that is killed', async () => {
 
 const hasPendingSignal = (pid: number): boolean => !/^ShdPnd:\s+0+$/m.test(readFileSync(`/proc/${pid}/status`, 'utf8'));
 
-/** 300 ms a key, in which nobody is served. */
-test.runIf(isLinux)('a second SIGINT is heard when a SAVE is over, which is whole then', async () => {
+/** The save blocks the server for 300 ms per key. */
+test.runIf(isLinux)('two SIGINTs during SAVE are handled only after the save completes', async () => {
   const one = await startServer({ config: { 'rdb-key-save-delay': 300_000, loglevel: 'notice' } });
   try {
     for (const key of ['a', 'b', 'c']) await say(one.port, `SET ${key} 1`);
@@ -132,7 +130,7 @@ function isThere(pid: number): boolean {
   }
 }
 
-test.runIf(hasRedis)('redis-server loads our file, and we load what it saved', async () => {
+test.runIf(hasRedis)('redis-server and sextet load each other’s RDB files', async () => {
   const ours = server ?? (await begin());
   await say(ours.port, 'CONFIG SET rdb-key-save-delay 0');
   await say(ours.port, 'RPUSH more 1 2 3');

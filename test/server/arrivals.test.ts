@@ -1,6 +1,4 @@
-/**
- * Connections that come at once all come in before anybody is served, and nothing that was sent gets lost by it.
- */
+/** Tests that a burst of connections is accepted before any is served, and that no input is lost. */
 import { once } from 'node:events';
 import { type AddressInfo, connect, type Socket } from 'node:net';
 import { setImmediate as turn } from 'node:timers/promises';
@@ -12,7 +10,7 @@ import { createServer } from '../../src/server/net/sockets.js';
 
 const NO_END_MS = 1e9;
 
-describe('what is kept', () => {
+describe('deferred input', () => {
   const shared = Buffer.alloc(64 * 1024);
   let told: string[];
 
@@ -28,13 +26,13 @@ describe('what is kept', () => {
     arrivals.received(who, shared.write(text, 'latin1'));
   }
 
-  test('nobody came: bytes go straight on', () => {
+  test('input is delivered immediately if no connection was accepted', () => {
     const arrivals = new Arrivals(shared, NO_END_MS);
     sends(arrivals, sender('a'), 'PING');
     expect(told).toEqual(['a: PING']);
   });
 
-  test('while connections come in bytes are kept; a turn without one hands them on, in their order', async () => {
+  test('input is deferred during a burst and delivered in order after an iteration without an accept', async () => {
     const arrivals = new Arrivals(shared, NO_END_MS);
     const a = sender('a');
     const b = sender('b');
@@ -51,8 +49,8 @@ describe('what is kept', () => {
     expect(told.at(-1)).toBe('a: 4');
   });
 
-  test('whoever connects without end delays nobody for longer than that', async () => {
-    const arrivals = new Arrivals(shared, -1); // any time is too long
+  test('input is delivered after the time limit even if connections keep arriving', async () => {
+    const arrivals = new Arrivals(shared, -1); // the limit is always exceeded
     arrivals.came();
     sends(arrivals, sender('a'), 'PING');
     arrivals.came();
@@ -60,7 +58,7 @@ describe('what is kept', () => {
     expect(told).toEqual(['a: PING']);
   });
 
-  test('more than 1 MiB is not kept', () => {
+  test('input is delivered once more than 1 MiB is deferred', () => {
     const arrivals = new Arrivals(shared, NO_END_MS);
     const lengths: number[] = [];
     arrivals.came();
@@ -91,7 +89,7 @@ describe('sockets', () => {
     server.close();
   });
 
-  test('thirty that connect at once are all let in before the first is served', async () => {
+  test('30 simultaneous connections are all accepted before the first is served', async () => {
     const visitors = await visit(VISITORS, (visitor, i) => visitor.write(`${i}`));
     while (count('sent') < VISITORS) await turn();
     expect(events.slice(0, VISITORS)).toEqual(Array(VISITORS).fill('came'));
@@ -100,7 +98,7 @@ describe('sockets', () => {
     while (count('ended') < VISITORS) await turn();
   });
 
-  test('what was sent before the end is read before the end', async () => {
+  test('deferred input is delivered before the end event', async () => {
     const [visitor] = await visit(1, (visitor) => visitor.end('last words'));
     while (count('ended') < 1) await turn();
     expect(events).toEqual(['came', 'sent last words', 'ended']);

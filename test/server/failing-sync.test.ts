@@ -1,6 +1,4 @@
-/**
- * Syncs that fail, at the machine's own files: the system tells it once, and that one time decides.
- */
+/** Tests sync failures on real files. The OS reports a writeback error only once, so the first one must be final. */
 import { spawnSync } from 'node:child_process';
 import fs, { closeSync, constants, mkdtempSync, openSync, rmSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
@@ -28,7 +26,7 @@ function failOnce(): void {
 const folder = mkdtempSync(join(tmpdir(), 'sextet-sync-'));
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-test('a log that could not be synced once is never said to be durable again', async () => {
+test('after one failed sync, every later sync of the file fails', async () => {
   const log = new RealFiles().openForAppend(join(folder, 'log'), 'new');
   log.append(Buffer.from('what may be lost'));
   failOnce();
@@ -39,11 +37,11 @@ test('a log that could not be synced once is never said to be durable again', as
   log.close();
 });
 
-/** A pipe cannot be synced at all; it stands for a disk that fails while a file grows. */
+/** Syncing a FIFO always fails, which simulates a disk failure during the write. */
 test.skipIf(process.platform === 'win32').each([
   ['a process', true],
   ['threads', false],
-])('a file that is synced while it is written by %s ends with the first error', async (_, forks) => {
+])('a write by %s fails on the first incremental sync error', async (_, forks) => {
   const pipe = join(mkdtempSync(join(tmpdir(), 'sextet-sync-')), 'pipe');
   spawnSync('mkfifo', [pipe]);
   const reader = openSync(pipe, constants.O_RDONLY | constants.O_NONBLOCK);

@@ -1,6 +1,4 @@
-/**
- * Files that are written beside us: by a process, and by threads where we are too big to start one.
- */
+/** Tests the background file writer, both with a child process and with the thread pool. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -16,21 +14,21 @@ const PARTS = Array.from({ length: 100 }, (_, i) => new Uint8Array(i % 2 === 0 ?
 
 function started(forks: boolean, ended: (end: WriterResult) => void): FileWriter {
   const writer = startWriter({ nameOf, syncsIncrementally: true }, ended, forks);
-  if (writer === null) throw new Error('nobody writes');
+  if (writer === null) throw new Error('startWriter returned null');
   return writer;
 }
 
 describe.each<[string, boolean]>([
   ['a process', true],
   ['threads', false],
-])('%s', (_, forks) => {
-  test.skipIf(forks && process.platform === 'win32')('all that was written is there, in its order', async () => {
+])('writing with %s', (_, forks) => {
+  test.skipIf(forks && process.platform === 'win32')('the file contains all chunks in order', async () => {
     let path = '';
     const end = await new Promise<WriterResult>((ended) => {
       const writer = started(forks, ended);
       path = writer.path;
       expect(writer.pid === process.pid).toBe(!forks);
-      const lent = Buffer.alloc(100_000); // which the caller uses again
+      const lent = Buffer.alloc(100_000); // reused for every write
       for (const part of PARTS) {
         lent.set(part);
         writer.write(lent.subarray(0, part.length));
@@ -42,7 +40,7 @@ describe.each<[string, boolean]>([
     expect(Buffer.compare(readFileSync(path), Buffer.concat(PARTS))).toBe(0);
   });
 
-  test.skipIf(process.platform !== 'linux')('a full disk ends it, in the words of C', async () => {
+  test.skipIf(process.platform !== 'linux')('a full disk fails the write with the strerror() text', async () => {
     const end = await new Promise<WriterResult>((ended) => {
       const writer = startWriter({ nameOf: () => '/dev/full', syncsIncrementally: false }, ended, forks);
       for (const part of PARTS) writer?.write(part);
@@ -51,7 +49,7 @@ describe.each<[string, boolean]>([
     expect(end).toEqual({ kind: 'failed', step: 'write', reason: 'No space left on device' });
   });
 
-  test.skipIf(forks && process.platform === 'win32')('one that is not wanted any more says nothing', async () => {
+  test.skipIf(forks && process.platform === 'win32')('a killed writer reports no result', async () => {
     const heard: WriterResult[] = [];
     const writer = started(forks, (end) => heard.push(end));
     for (const part of PARTS) writer.write(part);
@@ -65,7 +63,7 @@ describe.each<[string, boolean]>([
   });
 });
 
-test('where the file cannot be made, the error has the words of C', () => {
+test('startWriter throws the strerror() text if the file cannot be created', () => {
   writeFileSync(join(folder, 'file'), '');
   const order = { nameOf: () => join(folder, 'file', 'below'), syncsIncrementally: false };
   expect(() => startWriter(order, () => {}, false)).toThrow(

@@ -1,6 +1,4 @@
-/**
- * Files of the machine: what the system refuses is a value of ours, in the words of C, whichever call it was.
- */
+/** Tests `RealFiles`. Every operation must convert OS errors to a `FileError` with the strerror() text. */
 import fs, { mkdtempSync, readFileSync, readlinkSync, rmSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
@@ -29,7 +27,7 @@ test.skipIf(process.platform === 'win32').each<[string, (files: Files) => unknow
   ['makeDirectory', (files) => files.makeDirectory(TOO_LONG)],
   ['syncDirectory', (files) => files.syncDirectory(TOO_LONG)],
   ['remove', (files) => files.remove(TOO_LONG)],
-])('%s', (_, call) => {
+])('%s throws a FileError for a name that is too long', (_, call) => {
   let thrown: unknown = null;
   try {
     call(new RealFiles());
@@ -39,21 +37,24 @@ test.skipIf(process.platform === 'win32').each<[string, (files: Files) => unknow
   expect(thrown).toEqual(new FileError('ENAMETOOLONG', 'File name too long'));
 });
 
-test.skipIf(process.platform !== 'linux')('a folder that no file system could sync is no error, and told once', () => {
-  const notes: string[] = [];
-  const files = new RealFiles((text) => void notes.push(text));
-  files.syncDirectory('/proc');
-  files.syncDirectory('/proc');
-  expect(notes).toEqual([expect.stringContaining('/proc does not support fsync on directories (Invalid argument)')]);
-});
+test.skipIf(process.platform !== 'linux')(
+  'syncDirectory warns once and succeeds if the file system does not support it',
+  () => {
+    const notes: string[] = [];
+    const files = new RealFiles((text) => void notes.push(text));
+    files.syncDirectory('/proc');
+    files.syncDirectory('/proc');
+    expect(notes).toEqual([expect.stringContaining('/proc does not support fsync on directories (Invalid argument)')]);
+  },
+);
 
-test.skipIf(process.platform === 'win32')('a log takes more at once than the runtime writes in one piece', () => {
+test.skipIf(process.platform === 'win32')('append writes 2 GiB, which exceeds the limit of a single write', () => {
   const log = new RealFiles().openForAppend('/dev/null', 'append');
   expect(log.append(new Uint8Array(2 ** 31))).toBe(2 ** 31);
   log.close();
 });
 
-test.skipIf(process.platform !== 'linux')('a thread frees a file that was replaced or removed', () => {
+test.skipIf(process.platform !== 'linux')('a replaced or removed file is freed by an asynchronous close', () => {
   const files = new RealFiles();
   const folder = mkdtempSync(join(tmpdir(), 'sextet-files-'));
   const [old, fresh] = [join(folder, 'old'), join(folder, 'fresh')];

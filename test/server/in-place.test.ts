@@ -1,4 +1,4 @@
-/** What is written over a file in place is the same file after it: a link, a mount or a lock does not lose it. */
+/** Tests that `overwrite` keeps the same inode, so that links, bind mounts and locks stay valid. */
 import { linkSync, mkdtempSync, readFileSync, readlinkSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,7 +15,7 @@ test.each([
   ['shorter', 'one\ntwo\nthree\n', 'a\n'],
   ['the first', '', 'one\n'],
   ['nothing', 'one\n', ''],
-])('%s', (name, before, after) => {
+])('overwrite is visible through a hard link: %s', (name, before, after) => {
   const path = join(folder, name);
   writeFileSync(path, before);
   linkSync(path, `${path} too`);
@@ -25,7 +25,7 @@ test.each([
   expect(readFileSync(`${path} too`, 'latin1')).toBe(after);
 });
 
-test.skipIf(process.platform === 'win32')('a symbolic link stays one, and what it names is written', () => {
+test.skipIf(process.platform === 'win32')('overwrite follows a symbolic link and keeps it', () => {
   const link = join(folder, 'link');
   symlinkSync('volume.conf', link);
   files.overwrite(link, Buffer.from('one\n')).close();

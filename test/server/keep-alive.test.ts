@@ -1,4 +1,4 @@
-/** When a silent connection is asked whether it is there: in turns of ours, or by the timer of the kernel. */
+/** Tests when idle connections are probed, by the kernel's timer or by the workaround for older Node versions. */
 import { readFileSync } from 'node:fs';
 import { type AddressInfo, connect, type Server, Socket } from 'node:net';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
@@ -7,7 +7,7 @@ import { type Guest, KeepAlive } from '../../src/server/net/keep-alive.js';
 
 const knowsNumbers = Socket.prototype.setKeepAlive.length === 4;
 
-describe('a client', () => {
+describe('client keepalive', () => {
   let seconds: number;
   let told: string[];
 
@@ -31,12 +31,12 @@ describe('a client', () => {
     }
   }
 
-  test.runIf(knowsNumbers)('is left to the system with all its numbers', () => {
+  test.runIf(knowsNumbers)('passes the delay, interval and probe count to the OS if Node supports them', () => {
     new KeepAlive(() => 300).came(guest());
     expect(told).toEqual(['0: true 300000 100000 3']);
   });
 
-  test.runIf(!knowsNumbers && process.platform === 'linux')('has turns of three questions, with pauses', () => {
+  test.runIf(!knowsNumbers && process.platform === 'linux')('is enabled in short bursts on older Node versions', () => {
     const rounds = new KeepAlive(() => 30);
     const one = guest();
     rounds.came(one);
@@ -50,14 +50,14 @@ describe('a client', () => {
     expect(told).toEqual(turns);
   });
 
-  test('is never asked with tcp-keepalive 0', () => {
+  test('is disabled by tcp-keepalive 0', () => {
     new KeepAlive(() => 0).came(guest());
     pass(10_000);
     expect(told).toEqual([]);
   });
 });
 
-/** Seconds until the kernel asks who is at the other end; null where it does not. Linux tells of all its sockets. */
+/** Reads the seconds until the next keepalive probe from /proc/net/tcp. Returns null if keepalive is off. */
 function asksIn(localPort: number, remotePort: number): number | null {
   const hex = (port: number): string => port.toString(16).toUpperCase().padStart(4, '0');
   const rows = readFileSync('/proc/net/tcp', 'latin1').split('\n');
@@ -66,7 +66,7 @@ function asksIn(localPort: number, remotePort: number): number | null {
   return kind === '02' ? Number.parseInt(hundredths, 16) / 100 : null;
 }
 
-test.runIf(process.platform === 'linux')('a link of the bus is asked after two node timeouts', async () => {
+test.runIf(process.platform === 'linux')('an inbound bus link is probed after two node timeouts', async () => {
   const nobody = { onUp: () => {}, onBytes: () => {}, onDown: () => {} };
   let server: Server | null = null;
   const accepted = new Promise<void>((resolve) => {

@@ -1,10 +1,10 @@
-/** Links that we open, from an address of ours that this machine may lack. */
+/** Tests outbound links with a source address that this host may not have. */
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { openLink, openPlainly } from '../../src/server/net/bus-links.js';
 
-/** Of a network that is for books alone. */
+/** An address reserved for documentation (RFC 5737). */
 const MISSING = '192.0.2.1';
 
 let server: Server;
@@ -25,7 +25,7 @@ beforeEach(async () => {
 
 afterEach(() => server.close());
 
-/** What happened to a link that says hello at once. */
+/** Opens a link, writes to it immediately, and returns its events. */
 async function visit(from: string | undefined, port = (server.address() as AddressInfo).port): Promise<string[]> {
   const story: string[] = [];
   await new Promise<void>((resolve) => {
@@ -54,16 +54,16 @@ test.each([
   ['127.0.0.1', []],
   [MISSING, [`not from ${MISSING}: Cannot assign requested address`]],
   ['a.name', ['not from a.name: not an IP address']],
-])('from %s: it is up, and says all that was written before', async (from, told) => {
+])('a link with source address %s connects and delivers data written before the connect', async (from, told) => {
   expect(await visit(from)).toEqual([...told, 'up', 'bye', 'down']);
   expect([heard, cameFrom]).toEqual(['hello', '127.0.0.1']);
 });
 
-test.runIf(process.platform === 'linux')('nor does one of the other family do', async () => {
+test.runIf(process.platform === 'linux')('a link ignores a source address of the wrong IP family', async () => {
   expect(await visit('::1')).toEqual(['not from ::1: Invalid argument', 'up', 'bye', 'down']);
 });
 
-test('nobody is there: it is tried once without the address, and the reason is that of the connection', async () => {
+test('if the retry without a source address also fails, the link reports the connect error', async () => {
   const { port } = server.address() as AddressInfo;
   server.close();
   const told = `not from ${MISSING}: Cannot assign requested address`;

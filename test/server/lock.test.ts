@@ -1,4 +1,4 @@
-/** The lock of nodes.conf: flock() where the system has it, which ends with whoever took it. */
+/** Tests the lock on nodes.conf: flock() where available, otherwise an owner file. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -15,7 +15,7 @@ const isFree = (path: string): boolean => spawnSync('flock', ['-n', path, 'true'
 
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-test.runIf(hasFlock)('a file is locked for everybody who asks the system, and no other file is made', () => {
+test.runIf(hasFlock)('lock takes an flock that other processes see, and creates no lock file', () => {
   const path = join(folder, 'taken');
   expect(new RealFiles().lock(path)).toBe(true);
   expect(isFree(path)).toBe(false);
@@ -23,7 +23,7 @@ test.runIf(hasFlock)('a file is locked for everybody who asks the system, and no
   expect(existsSync(`${path}.lock`)).toBe(false);
 });
 
-test.runIf(hasFlock)('it is free as soon as its owner is killed', async () => {
+test.runIf(hasFlock)('the lock is released when its holder is killed', async () => {
   const path = join(folder, 'inherited');
   const holder = spawn('flock', ['-n', path, 'sleep', '30'], { stdio: 'ignore', detached: true });
   while (!existsSync(path) || isFree(path)) await new Promise((resolve) => setTimeout(resolve, 5));
@@ -33,7 +33,7 @@ test.runIf(hasFlock)('it is free as soon as its owner is killed', async () => {
   expect(new RealFiles().lock(path)).toBe(true);
 });
 
-test.runIf(hasFlock)('a program flock that does not answer is no sign that the file is free', () => {
+test.runIf(hasFlock)('lockByChild throws if the flock program times out', () => {
   const { PATH } = process.env;
   writeFileSync(join(folder, 'flock'), '#!/bin/sh\nexec /bin/sleep 20\n', { mode: 0o755 });
   process.env.PATH = folder;
@@ -46,7 +46,7 @@ test.runIf(hasFlock)('a program flock that does not answer is no sign that the f
   }
 });
 
-test('where there is no flock a file names the owner, and a dead one counts no more', () => {
+test('an owner file blocks the lock only while its owner is running', () => {
   const path = join(folder, 'named');
   writeFileSync(`${path}.lock`, '999999999 1\n');
   expect(hasLivingOwner(path)).toBe(false);
@@ -54,9 +54,9 @@ test('where there is no flock a file names the owner, and a dead one counts no m
   expect(existsSync(`${path}.lock`)).toBe(true);
   writeFileSync(`${path}.lock`, `${process.ppid}\n`);
   expect(takeOwnerFile(path)).toBe(false);
-  if (process.platform !== 'win32') expect(new RealFiles().lock(path), 'nor by who has flock').toBe(false);
+  if (process.platform !== 'win32') expect(new RealFiles().lock(path), 'flock must respect an owner file').toBe(false);
 });
 
-test('a path where no file can be is told', () => {
+test('lock throws if the directory does not exist', () => {
   expect(() => new RealFiles().lock(join(folder, 'none', 'nodes.conf'))).toThrow('No such file or directory');
 });

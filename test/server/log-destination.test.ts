@@ -1,6 +1,4 @@
-/**
- * Where the lines of a log go when its file is moved or cut, when there is no room for them, and when nobody reads.
- */
+/** Tests the log destination with rotation, a full disk, and slow or missing readers. */
 import { spawnSync } from 'node:child_process';
 import {
   closeSync,
@@ -25,7 +23,7 @@ const at = (name: string): string => join(folder, name);
 beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), 'sextet-log-'))));
 afterEach(() => rmSync(folder, { recursive: true }));
 
-test('a file that was moved away is followed by a new one', () => {
+test('a new log file is created after the old one is renamed', () => {
   const log = new Destination(at('log'));
   log.write('1\n');
   renameSync(at('log'), at('log.1'));
@@ -34,7 +32,7 @@ test('a file that was moved away is followed by a new one', () => {
   expect([readFileSync(at('log.1'), 'utf8'), readFileSync(at('log'), 'utf8')]).toEqual(['1\n', '2\n3\n']);
 });
 
-test('a file that was copied and cut goes on at its beginning', () => {
+test('writing continues at the start of a truncated log file', () => {
   const log = new Destination(at('log'));
   log.write('1\n');
   truncateSync(at('log'));
@@ -42,18 +40,18 @@ test('a file that was copied and cut goes on at its beginning', () => {
   expect(readFileSync(at('log'), 'utf8')).toBe('2\n');
 });
 
-test.skipIf(process.platform !== 'linux')('a full disk takes nothing, and ends nobody', () => {
+test.skipIf(process.platform !== 'linux')('write does not throw on a full disk', () => {
   expect(() => new Destination(FULL).write('1\n')).not.toThrow();
 });
 
-test('a folder that is gone neither', () => {
+test('write does not throw if the directory is missing', () => {
   expect(() => new Destination(at('gone/log')).write('1\n')).not.toThrow();
 });
 
-describe.skipIf(process.platform === 'win32')('a pipe', () => {
+describe.skipIf(process.platform === 'win32')('logging to a FIFO', () => {
   const LINES = Array.from({ length: 3000 }, (_, i) => `${i} ${'x'.repeat(100)}\n`);
 
-  /** With a reader that has not begun to read. */
+  /** Creates a FIFO whose reader has not started reading. */
   function pipe(): { reader: number; log: Destination } {
     spawnSync('mkfifo', [at('pipe')]);
     return {
@@ -67,11 +65,11 @@ describe.skipIf(process.platform === 'win32')('a pipe', () => {
     try {
       return bytes.toString('latin1', 0, readSync(reader, bytes));
     } catch {
-      return ''; // there is nothing yet
+      return ''; // no data yet
     }
   }
 
-  test('whose reader is slow gets every line, in order', async () => {
+  test('a slow reader receives every line in order', async () => {
     const { reader, log } = pipe();
     for (const line of LINES) log.write(line);
     let heard = '';
@@ -83,7 +81,7 @@ describe.skipIf(process.platform === 'win32')('a pipe', () => {
     closeSync(reader);
   });
 
-  test('that nobody reads any more holds nobody up', () => {
+  test('write does not block or throw after the reader has closed', () => {
     const { reader, log } = pipe();
     closeSync(reader);
     expect(() => log.write('1\n')).not.toThrow();

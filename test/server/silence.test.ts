@@ -1,4 +1,4 @@
-/** What has come in time counts, though we were busy and had not read it when its time was up. */
+/** Tests that `afterSilence` counts data that arrived in time but was not read because the event loop was blocked. */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { expect, test } from 'vitest';
@@ -13,7 +13,7 @@ function beBusyFor(ms: number): void {
   while (performance.now() < until);
 }
 
-/** How a wait ends during which we do something that takes longer than it. */
+/** Blocks the event loop past the timeout, and returns the data received or 'silence'. */
 async function waitFor(answer: string): Promise<string> {
   const server = createServer();
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -35,10 +35,10 @@ async function waitFor(answer: string): Promise<string> {
   return end;
 }
 
-test('an answer that lies there unread is no silence', async () => {
+test('afterSilence does not fire if unread data is waiting', async () => {
   for (let i = 0; i < 5; i++) expect(await waitFor('hello')).toBe('hello');
 });
 
-test('where there is none it ends', async () => {
+test('afterSilence fires if no data arrives', async () => {
   expect(await waitFor('')).toBe('silence');
 });

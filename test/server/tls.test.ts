@@ -1,4 +1,4 @@
-/** TLS as clients meet it: who is let in, what changes while they are there, and what a wrong file is answered with. */
+/** Tests TLS for clients: authentication, changes at run time and configuration errors. */
 import { createPrivateKey, generateKeyPairSync } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -46,7 +46,7 @@ beforeAll(() => {
   write('node', certify(ours, 'node', HOSTS, Date.now(), DAYS));
   write('new', certify(ours, 'new', HOSTS, Date.now(), DAYS));
   writeFileSync(file('ca.crt'), ours.certificate);
-  writeFileSync(file('half.crt'), ours.certificate + others.certificate.slice(0, 300)); // the first is whole
+  writeFileSync(file('half.crt'), ours.certificate + others.certificate.slice(0, 300)); // the second is truncated
   writeFileSync(file('short.pem'), SHORT_PARAMETERS);
   writeFileSync(
     file('ed25519.key'),
@@ -68,7 +68,7 @@ function write(name: string, { certificate, key }: Identity): void {
   writeFileSync(file(`${name}.key`), key);
 }
 
-/** Ports that are free may be taken a moment later: then there are others. */
+/** Starts a TLS server, retrying if another process takes the chosen port first. */
 async function start(config: Config = {}): Promise<{ server: Server; port: number }> {
   const { ports } = await choosePorts(startAnywhere(Math.random()), 1, (some) => takenOf(some, portIsFree));
   const port = ports[0]!;
@@ -84,7 +84,7 @@ async function start(config: Config = {}): Promise<{ server: Server; port: numbe
   }
 }
 
-/** What comes back for some lines that are sent with the last words of the handshake; '' if nobody lets us in. */
+/** Sends lines right after the handshake. Returns the first reply, or '' if the connection is rejected. */
 function say(port: number, lines: string, options: ConnectionOptions = {}): Promise<string> {
   const socket = connect({ port, host: '127.0.0.1', ca: ours.certificate, ...options });
   sockets.push(socket);
@@ -102,17 +102,17 @@ test.each([
   ['yes', ['', '+PONG\r\n', '']],
   ['optional', ['+PONG\r\n', '+PONG\r\n', '']],
   ['no', ['+PONG\r\n', '+PONG\r\n', '+PONG\r\n']],
-])('tls-auth-clients %s: without a certificate, with one that is known, with one that is not', async (asks, heard) => {
+])('tls-auth-clients %s handles missing, trusted and untrusted client certificates', async (asks, heard) => {
   const { port } = await start({ 'tls-auth-clients': asks });
   const answers = [{}, papersOf(known), papersOf(stranger)].map((papers) => say(port, 'PING\r\n', papers));
   expect(await Promise.all(answers)).toEqual(heard);
 });
 
 test.each([
-  ['that is missing is answered with an alert', {}, ['ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED']],
-  ['of an unknown authority ends the connection without one', papersOf(stranger), []],
-  ['that is out of date does so too', papersOf(outdated), []],
-])('a certificate %s', async (_, papers, alerts) => {
+  ['that is missing causes a TLS alert', {}, ['ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED']],
+  ['from an unknown CA closes the connection without an alert', papersOf(stranger), []],
+  ['that has expired closes the connection without an alert', papersOf(outdated), []],
+])('a client certificate %s', async (_, papers, alerts) => {
   const { port } = await start();
   const socket = connect({ port, host: '127.0.0.1', ca: ours.certificate, ...papers });
   sockets.push(socket);
@@ -122,13 +122,13 @@ test.each([
   expect(heard.filter((code) => code.includes('ALERT'))).toEqual(alerts);
 });
 
-test('a client that knows nobody here goes away, and one without TLS is sent away', async () => {
+test('a client connects over TLSv1.2, but not if it distrusts the CA', async () => {
   const { port } = await start({ 'tls-auth-clients': 'no' });
   expect(await say(port, 'PING\r\n', { ca: others.certificate })).toBe('');
   expect(await say(port, 'PING\r\n', { minVersion: 'TLSv1.2', maxVersion: 'TLSv1.2' })).toBe('+PONG\r\n');
 });
 
-test('what the system has taken does not wait, though its write is not over: a PSYNC may follow at once', async () => {
+test('TLS data that the OS has accepted does not count as queued, so PSYNC can follow immediately', async () => {
   const waiting: number[] = [];
   const reception: Reception<Connection> = {
     shared: Buffer.alloc(64 * 1024),
@@ -150,7 +150,7 @@ test('what the system has taken does not wait, though its write is not over: a P
   server.close();
 });
 
-test('a new certificate is for those who come; the others stay', async () => {
+test('CONFIG SET tls-cert-file applies to new connections and keeps existing ones', async () => {
   const { server, port } = await start({ 'tls-auth-clients': 'no' });
   expect(await say(port, 'SET k 1\r\n')).toBe('+OK\r\n');
   const [first] = sockets;
@@ -165,7 +165,7 @@ test('a new certificate is for those who come; the others stay', async () => {
 test.each([
   ['yes', true],
   ['no', false],
-])('tls-session-caching %s: who comes back with a ticket is known again: %s', async (caching, isKnown) => {
+])('with tls-session-caching %s, session resumption is %s', async (caching, isKnown) => {
   const { port } = await start({ 'tls-auth-clients': 'no', 'tls-session-caching': caching });
   const options = { port, host: '127.0.0.1', ca: ours.certificate, maxVersion: 'TLSv1.2' } as const;
   const first = connect(options);
@@ -196,7 +196,7 @@ test.each([
   ['tls-dh-params-file', '/nowhere', 'Failed to load /nowhere: No such file or directory'],
   ['tls-dh-params-file', 'ca.crt', 'ca.crt: failed to read DH params.'],
   ['tls-dh-params-file', 'short.pem', 'short.pem: dh key too small'],
-])('CONFIG SET %s %s changes nothing and says why', async (name, value, reason) => {
+])('CONFIG SET %s %s is rejected, logs the reason and keeps the old configuration', async (name, value, reason) => {
   const { server, port } = await start({ 'tls-auth-clients': 'no' });
   const wrong = value.includes('.') ? file(value) : value;
   await expect(server.command('CONFIG', 'SET', name, wrong)).rejects.toThrow('Unable to update TLS configuration');
@@ -204,7 +204,7 @@ test.each([
   expect(await say(port, 'PING\r\n')).toBe('+PONG\r\n');
 });
 
-test('an authority that is laid into tls-ca-cert-dir counts once the directive is set again', async () => {
+test('a CA added to tls-ca-cert-dir is trusted after the directive is set again', async () => {
   const authorities = file('authorities');
   mkdirSync(authorities);
   writeFileSync(join(authorities, '00000000.0'), others.certificate);
@@ -256,9 +256,9 @@ test('the name and the passphrase of a key may be non-ASCII', async () => {
   expect(await say(port, 'PING\r\n', papersOf(known))).toBe('+PONG\r\n');
 });
 
-test('one client too many is cut off before its handshake', async () => {
+test('a connection over maxclients is closed before its handshake', async () => {
   const { server, port } = await start({ 'tls-auth-clients': 'no', maxclients: 2 });
-  expect(await server.command('PING')).toBe('PONG'); // it stays
+  expect(await server.command('PING')).toBe('PONG'); // stays connected
   expect(await say(port, 'PING\r\n')).toBe('+PONG\r\n');
   expect(await say(port, 'PING\r\n')).toBe('');
   expect(await server.command('INFO', 'stats')).toContain('rejected_connections:1\r\n');
@@ -267,15 +267,15 @@ test('one client too many is cut off before its handshake', async () => {
 test.each([
   [{ 'tls-cert-file': '' }, 'No tls-cert-file configured!'],
   [{ 'tls-ca-cert-file': '' }, 'Either tls-ca-cert-file or tls-ca-cert-dir must be specified'],
-])('with %j it does not start', async (config, reason) => {
+])('the server does not start with %j', async (config, reason) => {
   await expect(start(config)).rejects.toThrow(reason);
 });
 
-test('the port moves, and closes', async () => {
+test('CONFIG SET tls-port closes and reopens the TLS port', async () => {
   const { server, port } = await start({ 'tls-auth-clients': 'no' });
   expect(await server.command('CONFIG', 'SET', 'tls-port', 0)).toBe('OK');
   await expect.poll(() => say(port, 'PING\r\n'), SOON).toBe('');
-  // A process that is just being started has all our sockets for a moment.
+  // A child that is being spawned briefly holds copies of our sockets.
   await expect.poll(() => server.command('CONFIG', 'SET', 'tls-port', port).catch(String), SOON).toBe('OK');
   await expect.poll(() => say(port, 'PING\r\n'), SOON).toBe('+PONG\r\n');
 });
@@ -289,7 +289,7 @@ test('each client is told the port of its own kind, also once tls-cluster is off
   }
 });
 
-test('why it cannot be opened somewhere else is in the log', async () => {
+test('a failed CONFIG SET tls-port or bind logs the reason and keeps the listener', async () => {
   const { server, port } = await start({ 'tls-auth-clients': 'no' });
   const other = createPlainServer().listen(0, '127.0.0.1');
   await once(other, 'listening');

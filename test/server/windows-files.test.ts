@@ -98,7 +98,7 @@ test('the log of nodes.conf can be emptied', () => {
   log.remove();
 });
 
-test('a file can be replaced twice in one turn of the event loop', () => {
+test('a file can be replaced twice in one event-loop iteration', () => {
   for (const text of ['first', 'second']) expect(replaceFile(files, path, `${path}.new`, Buffer.from(text))).toBeNull();
   expect(readFileSync(path, 'latin1')).toBe('second');
 });

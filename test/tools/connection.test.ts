@@ -1,4 +1,4 @@
-/** A client's connection against a server of a few lines: order of replies, refusals, and what a loss does. */
+/** Tests `Connection` against a mock server: reply order, error replies and connection loss. */
 import { afterEach, expect, test } from 'vitest';
 import { Connection } from '../../src/tools/connection.js';
 import { ReplyError } from '../../src/resp/reply-reader.js';
@@ -16,7 +16,7 @@ test('replies come back in the order of the requests', async () => {
   connection.close();
 });
 
-test('a refusal is a value for who asks and an exception for who orders', async () => {
+test('ask returns an error reply and call throws it', async () => {
   const connection = await Connection.open(await serve(() => '-ERR Unknown node x\r\n'), null);
   expect(await connection.ask('CLUSTER', 'REPLICATE', 'x')).toEqual(new ReplyError('ERR Unknown node x'));
   await expect(connection.order('CLUSTER', 'REPLICATE', 'x')).rejects.toThrow(
@@ -25,7 +25,7 @@ test('a refusal is a value for who asks and an exception for who orders', async 
   connection.close();
 });
 
-test('an order waits for a node that loads its data', async () => {
+test('a command is retried while the node replies LOADING', async () => {
   const answers = ['-LOADING Redis is loading the dataset in memory\r\n', '-LOADING Redis is loading\r\n', '+OK\r\n'];
   const connection = await Connection.open(await serve(() => answers.shift() ?? null), null);
   expect(await connection.text('CLUSTER', 'NODES')).toBe('OK');
@@ -33,26 +33,26 @@ test('an order waits for a node that loads its data', async () => {
   connection.close();
 });
 
-test('a wrong password ends the opening, and is not shown', async () => {
+test('open rejects a wrong password without including it in the error', async () => {
   const opening = Connection.open(await serve(() => '-WRONGPASS no\r\n'), { password: 'secret', tls: null });
   await expect(opening).rejects.toThrow(/refused AUTH: WRONGPASS no$/);
 });
 
-test('a lost connection rejects what waits and what comes', async () => {
+test('a lost connection rejects pending and later requests', async () => {
   const connection = await Connection.open(await serve(() => null), null);
   await expect(connection.ask('PING')).rejects.toThrow('closed');
   await expect(connection.ask('PING')).rejects.toThrow('closed');
 });
 
-test('a server of another protocol is named as one', async () => {
+test('a reply in another protocol is reported as invalid RESP', async () => {
   const connection = await Connection.open(await serve(() => 'HTTP/1.1 400 Bad Request\r\n\r\n'), null);
   await expect(connection.ask('PING')).rejects.toThrow('the reply is not valid RESP');
 });
 
-test('nobody there', async () => {
+test('open rejects with ECONNREFUSED if nothing is listening', async () => {
   const address = await serve(() => '');
   closeServers();
-  // A process that is just being started has all our sockets for a moment.
+  // A child that is being spawned briefly holds copies of our sockets.
   const trouble = () => Connection.open(address, null).catch((error) => error.message);
   await expect.poll(trouble, { timeout: 10_000 }).toContain('ECONNREFUSED');
 });

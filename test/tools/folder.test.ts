@@ -1,4 +1,4 @@
-/** The folder of a cluster: prepared without a loss, taken back without a trace. */
+/** Tests the data directory of `sextet up`: preparing preserves existing content, and undoing restores it. */
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -24,14 +24,14 @@ afterEach(() => rmSync(above, { recursive: true }));
 
 const read = (...names: string[]) => readFileSync(join(folder.path, ...names), 'utf8');
 
-test('an empty folder goes when nothing runs any more', () => {
+test('clearRunning removes an otherwise empty directory', () => {
   folder.make();
   folder.noteRunning({ launcher: 1, detached: false, pids: {} });
   folder.forgetRunning();
   expect(existsSync(folder.path)).toBe(false);
 });
 
-test.skipIf(process.platform === 'win32')('a place where no folder can be is told in one sentence', () => {
+test.skipIf(process.platform === 'win32')('make throws a UserError if a file is in the way', () => {
   const file = join(above, 'file');
   writeFileSync(file, '');
   expect(() => new ClusterFolder(file).make()).toThrow(/File exists$/);
@@ -41,18 +41,18 @@ test.skipIf(process.platform === 'win32')('a place where no folder can be is tol
   expect(below.describe()).toBeNull();
 });
 
-test('folders above are made, too', () => {
+test('make creates parent directories', () => {
   const deep = new ClusterFolder(join(above, 'a', 'b', 'c'));
   deep.make();
-  deep.make(); // is no mistake
+  deep.make(); // idempotent
   expect(existsSync(deep.path)).toBe(true);
 });
 
-test.runIf(existsSync('/proc/self'))('a folder that the system does not allow ends the wait', () => {
+test.runIf(existsSync('/proc/self'))('make fails instead of looping under /proc', () => {
   expect(() => new ClusterFolder('/proc/sextet/data').make()).toThrow(/No such file or directory$/);
 });
 
-test('a description comes back as it was', () => {
+test('describe returns the description that prepare wrote', () => {
   expect(folder.describe()).toBeNull();
   folder.prepare(TWO, []);
   expect(folder.describe()).toEqual(TWO);
@@ -61,33 +61,33 @@ test('a description comes back as it was', () => {
 test.each([
   ['no JSON', '{'],
   ['no members', '{"replicas":1,"members":[]}'],
-  ['a name that leads out of the folder', '{"replicas":1,"members":[{"name":"../x","port":7000}]}'],
-])('a damaged description is refused: %s', (_, text) => {
+  ['a node name with path traversal', '{"replicas":1,"members":[{"name":"../x","port":7000}]}'],
+])('a corrupt cluster.json is rejected: %s', (_, text) => {
   folder.prepare(TWO, []);
   writeFileSync(join(folder.path, 'cluster.json'), text);
   expect(() => folder.describe()).toThrow('is corrupt');
 });
 
-test('who runs is noted, and a note that was cut short is none', () => {
+test('running returns the recorded pids, or null without running.json', () => {
   folder.make();
   expect(folder.running()).toBeNull();
   folder.noteRunning({ launcher: 1, pids: { 'node-1': 2 } });
   expect(folder.running()).toEqual({ launcher: 1, pids: { 'node-1': 2 } });
 });
 
-test('a copy does not run where the original does, after CONFIG REWRITE has noted the place', () => {
+test('prepare removes a stale dir left by CONFIG REWRITE but keeps a custom one', () => {
   folder.prepare(TWO, []);
   const conf = join(folder.path, 'node-1', 'redis.conf');
   const written = readFileSync(conf, 'utf8');
   writeFileSync(conf, `${written}dir /somewhere/else/node-1\n`);
   folder.prepare(TWO, []);
   expect(readFileSync(conf, 'utf8')).not.toContain('dir ');
-  writeFileSync(conf, `${written}dir /a/large/disk\n`); // the choice of a person
+  writeFileSync(conf, `${written}dir /a/large/disk\n`); // set by the user
   folder.prepare(TWO, []);
   expect(readFileSync(conf, 'utf8')).toContain('dir /a/large/disk\n');
 });
 
-test('a second preparation changes ports and settings and nothing else', () => {
+test('a second prepare changes only the ports and settings', () => {
   folder.prepare(TWO, [['maxmemory', '64mb']]);
   writeFileSync(join(folder.path, 'node-1', 'redis.conf'), `${read('node-1', 'redis.conf')}# mine\n`);
   const moved = { ...TWO, members: TWO.members.map(({ name, port }) => ({ name, port: port + 100 })) };
@@ -99,7 +99,7 @@ test('a second preparation changes ports and settings and nothing else', () => {
   expect(folder.describe()).toEqual(moved);
 });
 
-test('taken back, a first preparation leaves no trace and a second one the first', () => {
+test('undoing prepare restores the previous state', () => {
   folder.make();
   folder.prepare(TWO, [])();
   folder.forgetRunning();
@@ -113,7 +113,7 @@ test('taken back, a first preparation leaves no trace and a second one the first
   expect(folder.loginOf(TWO).password).toBe('a');
 });
 
-test('the password may stand in the file of the users', () => {
+test('loginOf reads the password from the ACL file', () => {
   folder.prepare(TWO, [['aclfile', 'users.acl']]);
   expect(folder.loginOf(TWO).password).toBeNull();
   writeFileSync(join(folder.path, 'node-1', 'users.acl'), 'user joe on >a\nuser default on >b ~* &* +@all\n');

@@ -1,11 +1,11 @@
-/** A server of a few lines, of this process. */
+/** A minimal in-process TCP server for tests. */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 import type { ClientAddress } from '../../src/tools/connection.js';
 
 const servers = new Set<Server>();
 
-/** Answers each chunk with what `answer` makes of it; null closes. */
+/** Starts a server that replies to each chunk with the result of `answer`. A null result closes the connection. */
 export async function serve(answer: (request: string) => string | null): Promise<ClientAddress> {
   const server = createServer((socket) => {
     socket.on('data', (bytes) => {
@@ -22,7 +22,7 @@ export async function serve(answer: (request: string) => string | null): Promise
   return { host: '127.0.0.1', port: typeof address === 'object' && address ? address.port : 0 };
 }
 
-/** Nobody listens any more when this returns. */
+/** Stops all servers from listening before it returns. */
 export function closeServers(): void {
   for (const server of servers) server.close();
   servers.clear();

@@ -1,4 +1,4 @@
-/** When a cluster counts as up: nodes that say what a script has in store for them, look after look. */
+/** Tests when `formCluster` considers a cluster ready, using mock nodes with scripted CLUSTER NODES replies. */
 import { expect, test } from 'vitest';
 import { formCluster, type ManagedNode } from '../../src/tools/manager.js';
 
@@ -9,7 +9,7 @@ const SHAPE = { nodes: 2, replicas: 0 };
 
 const handshakeWith = (port: number) => `${MADE_UP} 127.0.0.1:${port}@${port + 10000} handshake - 0 0 0 connected\n`;
 
-/** A node of a cluster that agrees; `extra` is a further line of its CLUSTER NODES, by the number of the look. */
+/** Returns a mock node of a healthy cluster. `extra` adds a CLUSTER NODES line depending on the poll count. */
 function nodeOf(id: string, port: number, extra = (_look: number) => '') {
   const flagOf = (other: string) => (other === id ? 'myself,master' : 'master');
   const lines = [
@@ -29,7 +29,7 @@ async function stepsOf(...nodes: ManagedNode[]) {
   return [...new Set(steps)];
 }
 
-test('a member that is introduced once more is listed twice, and the cluster is not up before that is over', async () => {
+test('formCluster waits for a pending handshake between members', async () => {
   const first = nodeOf(A, 7000, (look) => (look < 5 ? handshakeWith(7001) : ''));
   expect(await stepsOf(first, nodeOf(B, 7001))).toEqual([
     'waiting for the nodes to agree',
@@ -38,7 +38,7 @@ test('a member that is introduced once more is listed twice, and the cluster is 
   expect(first.looks).toBe(5);
 });
 
-test('a handshake with a stranger holds nothing up', async () => {
+test('formCluster ignores a handshake with a node outside the cluster', async () => {
   const first = nodeOf(A, 7000, () => handshakeWith(7999));
   expect(await stepsOf(first, nodeOf(B, 7001))).toEqual(['waiting for the nodes to agree']);
 });

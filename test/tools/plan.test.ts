@@ -1,4 +1,4 @@
-/** Who is to own which slots: in the cut of redis-cli --cluster create. */
+/** Tests slot and replica planning. The slot ranges match redis-cli --cluster create. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
@@ -18,11 +18,11 @@ test.each<[number, string]>([
   [5, '0-3276 3277-6553 6554-9829 9830-13106 13107-16383'],
   [6, '0-2730 2731-5460 5461-8191 8192-10922 10923-13652 13653-16383'],
   [7, '0-2340 2341-4680 4681-7021 7022-9361 9362-11702 11703-14042 14043-16383'],
-])('%i primaries', (primaries, expected) => {
+])('divideSlots matches redis-cli for %i primaries', (primaries, expected) => {
   expect(formatRanges(divideSlots(primaries))).toBe(expected);
 });
 
-test('every slot has one owner, and no share is larger than another by more than one', () => {
+test('divideSlots covers every slot once, with range sizes that differ by at most one', () => {
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 1000 }), (primaries) => {
       const ranges = divideSlots(primaries);
@@ -48,11 +48,11 @@ describe('primaries and replicas', () => {
     expect(primaryCountOf({ nodes, replicas })).toBe(primaries);
   });
 
-  test('too few nodes are refused with what to do', () => {
+  test('too few nodes produce an error that names the minimum', () => {
     expect(() => primaryCountOf({ nodes: 2, replicas: 2 })).toThrow('Use --nodes 3 or more');
   });
 
-  test('replicas are dealt out in turn', () => {
+  test('replicas are assigned round-robin', () => {
     const places = [0, 1, 2, 3, 4, 5, 6];
     expect(places.map((place) => plannedPrimaryOf(place, 3))).toEqual([null, null, null, 0, 1, 2, 0]);
   });

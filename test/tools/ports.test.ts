@@ -1,4 +1,4 @@
-/** Which range is taken, of ports that are free or not by a table; and that a real listener is seen. */
+/** Tests port range selection with a table of used ports, and the detection of real listeners. */
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { expect, test } from 'vitest';
@@ -14,15 +14,15 @@ test.each<[string, number[], number, number[]]>([
   ['all free', [], 7000, []],
   ['the first is taken', [7000], 7100, [7000]],
   ['the last is taken', [7005], 7100, [7005]],
-  ['one behind the last is taken', [7006], 7000, []],
+  ['the port after the range is taken', [7006], 7000, []],
   ['a bus port is taken', [17003], 7100, [17003]],
   ['two ranges in a row', [7001, 7104, 17104], 7200, [7001, 7104, 17104]],
-])('%s', async (_, taken, first, inTheWay) => {
+])('choosePorts picks the first free range: %s', async (_, taken, first, inTheWay) => {
   const chosen = await choosePorts(7000, 6, allBut(...taken));
   expect(chosen).toEqual({ ports: [0, 1, 2, 3, 4, 5].map((i) => first + i), taken: inTheWay });
 });
 
-test('the bus must fit, too', async () => {
+test('a range is rejected if its bus ports exceed 65535', async () => {
   expect(rangeStarts(55530, 6)).toEqual([55530]);
   expect(() => rangeStarts(55531, 6)).toThrow('Use --port 55530 or lower');
   await expect(choosePorts(55500, 6, async (ports) => [...ports])).rejects.toThrow(
@@ -30,13 +30,13 @@ test('the bus must fit, too', async () => {
   );
 });
 
-test('anywhere is below the ports of outgoing connections, with room for the bus', () => {
+test('startAnywhere keeps client and bus ports below the ephemeral range', () => {
   expect(startAnywhere(0)).toBe(20000);
   expect(startAnywhere(0.999999)).toBe(22600);
 });
 
-test.each(['127.0.0.1', '0.0.0.0'])('a listener on %s is in the way, and has a name on Linux', async (host) => {
-  let port = 0; // none that the system gives to others, as it would one of port 0
+test.each(['127.0.0.1', '0.0.0.0'])('a listener on %s is detected, with its pid on Linux', async (host) => {
+  let port = 0; // not an ephemeral port, which another process could get
   do port = startAnywhere(Math.random()) + Math.floor(Math.random() * 100);
   while (!(await portIsFree(port)));
   const server = createServer().listen(port, host);
@@ -44,6 +44,6 @@ test.each(['127.0.0.1', '0.0.0.0'])('a listener on %s is in the way, and has a n
   expect(await portIsFree(port)).toBe(false);
   if (process.platform === 'linux') expect(await whoHolds(port)).toContain(`(pid ${process.pid})`);
   server.close();
-  // A process that is just being started has all our sockets for a moment.
+  // A child that is being spawned briefly holds copies of our sockets.
   await expect.poll(() => portIsFree(port), { timeout: 10_000 }).toBe(true);
 });

@@ -1,4 +1,4 @@
-/** A node's redis.conf: what is replaced in it and what stays. */
+/** Tests generating and editing the redis.conf of a `sextet up` node. */
 import { describe, expect, test } from 'vitest';
 import {
   configText,
@@ -10,14 +10,14 @@ import {
   withSettings,
 } from '../../src/tools/redis-conf.js';
 
-test('a new one has the port, what makes a cluster node, and the settings last', () => {
+test('newConfig writes the port, the cluster directives and then the settings', () => {
   const text = newConfig(7003, [['maxmemory', '64mb']]);
   expect(valueIn(text, 'port')).toBe('7003');
   expect(valueIn(text, 'cluster-enabled')).toBe('yes');
   expect(text.endsWith('\nmaxmemory 64mb\n')).toBe(true);
 });
 
-test('a directive is replaced in all its lines, everything else stays as it is', () => {
+test('withSettings replaces every line of a directive and keeps the other lines', () => {
   const before = '# mine\nport 7000\nsave 900 1\n  SAVE 300 10\nuser joe on\n# port 1\n\n';
   expect(
     withSettings(before, [
@@ -27,7 +27,7 @@ test('a directive is replaced in all its lines, everything else stays as it is',
   ).toBe('# mine\nuser joe on\n# port 1\nport 7100\nsave ""\n');
 });
 
-test('a new password replaces what CONFIG REWRITE wrote of the old one', () => {
+test('setting requirepass removes the default user line written by CONFIG REWRITE', () => {
   const before = 'requirepass "a"\nuser default on #ca978112 ~* &* +@all\nuser defaults on\n';
   expect(withSettings(before, [['requirepass', 'b']])).toBe('user defaults on\nrequirepass b\n');
   expect(withSettings(before, [['hz', '5']])).toBe(`${before}hz 5\n`);
@@ -42,15 +42,15 @@ test.each<[string, string]>([
   ['requirepass a\nuser default on >b nopass ~* &* +@all\n', 'a'],
   ['requirepass "a\\"b\\xc3\\xbc"\n', 'a"bü'],
   ['user joe on >x\n', ''],
-])('what a client has to give: %j', (text, expected) => expect(passwordIn(text)).toBe(expected));
+])('passwordIn finds the effective password in %j', (text, expected) => expect(passwordIn(text)).toBe(expected));
 
-test('a file that an editor saved in UTF-16 is read', () => {
+test('configText decodes UTF-16', () => {
   expect(configText(Buffer.from('\ufeffport 7000\r\nmasterauth ü\r\n', 'utf16le'))).toBe(
     'port 7000\r\nmasterauth ü\r\n',
   );
 });
 
-test('a directive that is given twice stays twice', () => {
+test('withSettings keeps both values of a repeated directive', () => {
   expect(
     withSettings('', [
       ['save', '900 1'],
@@ -65,17 +65,17 @@ test.each<[string, string | null]>([
   ["requirepass 'x'\n", 'x'],
   ['requirepass a\nrequirepass b\n', 'b'],
   ['requirepassword a\n# requirepass b\n', null],
-])('the password in %j', (text, expected) => {
+])('valueIn reads requirepass from %j', (text, expected) => {
   expect(valueIn(text, 'requirepass')).toBe(expected);
 });
 
-describe('settings as people type them', () => {
+describe('parseSetting', () => {
   test.each<[string, [string, string]]>([
     ['maxmemory=64mb', ['maxmemory', '64mb']],
     ['Save=900 1', ['save', '900 1']],
     ['save=', ['save', '']],
     ['requirepass=a=b', ['requirepass', 'a=b']],
-  ])('%s', (text, expected) => expect(parseSetting(text)).toEqual(expected));
+  ])('parses %s', (text, expected) => expect(parseSetting(text)).toEqual(expected));
 
   test.each<[string, string]>([
     ['maxmemory', 'takes name=value'],
@@ -83,18 +83,18 @@ describe('settings as people type them', () => {
     ['a b=5', 'takes name=value'],
     ['save=1\nport 1', 'line break'],
     ['port=7000', 'use --port'],
-  ])('%j is refused', (text, why) => expect(() => parseSetting(text)).toThrow(why));
+  ])('rejects %j', (text, why) => expect(() => parseSetting(text)).toThrow(why));
 });
 
 test.each<[string, string[], string[]]>([
-  ['a password serves the replicas, too', ['requirepass=a'], ['requirepass=a', 'masterauth=a']],
-  ['unless they have one', ['requirepass=a', 'masterauth=b'], ['requirepass=a', 'masterauth=b']],
+  ['copies requirepass to masterauth', ['requirepass=a'], ['requirepass=a', 'masterauth=a']],
+  ['keeps an explicit masterauth', ['requirepass=a', 'masterauth=b'], ['requirepass=a', 'masterauth=b']],
   [
-    'also one of a user line',
+    'prefers the password of the default user line',
     ['requirepass=a', 'user=default on >b ~* &* +@all'],
     ['requirepass=a', 'user=default on >b ~* &* +@all', 'masterauth=b'],
   ],
-  ['none stays none', ['save='], ['save=']],
-])('%s', (_, given, expected) => {
+  ['adds nothing without a password', ['save='], ['save=']],
+])('withReplicaPassword %s', (_, given, expected) => {
   expect(withReplicaPassword(given.map(parseSetting)).map((pair) => pair.join('='))).toEqual(expected);
 });

@@ -1,4 +1,4 @@
-/** What keys take in redis-server: as its MEMORY USAGE said of the golden files (test/golden/rdb/record-memory.mjs). */
+/** Compares the computed memory usage with MEMORY USAGE recorded from Redis (test/golden/rdb/record-memory.mjs). */
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
@@ -17,13 +17,13 @@ async function reckoned(name: string): Promise<Map<string, number>> {
   return found;
 }
 
-/** The links of a sorted set are as many as chance wants; hashes with a long value may have two tables for a while. */
+/** Skiplist levels are random, and Redis may still be rehashing a hash with long values. */
 const BY_CHANCE = /zset|hash/;
 
 test.each([
   ['seven.rdb', 'memory.txt', 24],
   ['streams.rdb', 'memory-of-streams.txt', 6],
-])('each key of %s', async (name, usages, count) => {
+])('the computed size of each key in %s matches MEMORY USAGE', async (name, usages, count) => {
   const found = await reckoned(name);
   const lines = readFileSync(golden(usages), 'utf8').trim().split('\n');
   expect(lines).toHaveLength(count);
@@ -43,6 +43,6 @@ test.each([
   [321, 384],
   [4097, 5120],
   [40_961, 49_152],
-])('%i bytes are a block of %i', (bytes, block) => {
+])('jemalloc rounds %i bytes up to %i', (bytes, block) => {
   expect(blockBytes(bytes)).toBe(block);
 });

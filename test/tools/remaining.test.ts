@@ -1,4 +1,4 @@
-/** What is left to do: one row for each state in which a handful of nodes can be found. */
+/** Tests the remaining setup steps for each state that the nodes can be in. */
 import { describe, expect, test } from 'vitest';
 import { describeRemaining, isDone, type Remaining, whatIsLeft } from '../../src/tools/remaining.js';
 import { formatRanges } from '../../src/tools/plan.js';
@@ -10,14 +10,14 @@ const SHARES = ['0-5460', '5461-10922', '10923-16383'];
 
 interface Fact {
   slots?: string;
-  /** Place of the primary. */
+  /** The index of the primary. */
   follows?: number;
   port?: number;
 }
 
 const idOf = (place: number) => String(place + 1).repeat(40);
 
-/** All six views of a cluster in which each knows those that `knows` lists. */
+/** Builds the view of each node. `knows` decides which other nodes appear in it. */
 function views(facts: Fact[], knows: (viewer: number, other: number) => boolean = () => true): View[] {
   return facts.map((_, viewer) => {
     const lines = facts.flatMap((fact, place) => {
@@ -48,7 +48,7 @@ function inWords(remaining: Remaining): string[] {
   ];
 }
 
-test('fresh nodes: all of it', () => {
+test('fresh nodes need epochs, slots, MEETs and replicas', () => {
   const remaining = whatIsLeft(views(EMPTY, nobody), PORTS, SIX);
   expect(inWords(remaining)).toEqual([
     ...[0, 1, 2, 3, 4, 5].map((node) => `epoch ${node + 1} to ${node}`),
@@ -68,11 +68,11 @@ test('fresh nodes: all of it', () => {
   expect(describeRemaining(one)).toBe('1 introduction, 1 replica');
 });
 
-test('a whole cluster: nothing', () => {
+test('a complete cluster needs no steps', () => {
   expect(isDone(whatIsLeft(views(WHOLE), PORTS, SIX))).toBe(true);
 });
 
-test('a whole cluster after a failover: nothing, although the plan has it otherwise', () => {
+test('a complete cluster needs no steps after a failover has changed the planned roles', () => {
   const facts = [
     replica(3),
     primary(SHARES[1] ?? ''),
@@ -84,19 +84,19 @@ test('a whole cluster after a failover: nothing, although the plan has it otherw
   expect(isDone(whatIsLeft(views(facts), PORTS, SIX))).toBe(true);
 });
 
-describe('half-made clusters', () => {
+describe('completing a partial cluster', () => {
   test.each<[string, Fact[], string[]]>([
     ['the replicas are missing', [...SHARES.map(primary), {}, {}, {}], ['3 follows 0', '4 follows 1', '5 follows 2']],
     ['one replica is missing', WHOLE.with(4, {}), ['4 follows 1']],
-    ['the last share is missing', WHOLE.with(2, {}), ['10923-16383 to 2']],
-    ['part of a share is missing', WHOLE.with(0, primary('0-99 200-5460')), ['100-199 to 0']],
+    ['the last slot range is unassigned', WHOLE.with(2, {}), ['10923-16383 to 2']],
+    ['part of a slot range is unassigned', WHOLE.with(0, primary('0-99 200-5460')), ['100-199 to 0']],
     [
-      'a share is missing whose node follows another by now',
+      'the planned owner of unassigned slots is now a replica',
       [replica(3), primary(SHARES[1] ?? ''), primary(SHARES[2] ?? ''), primary('0-99'), replica(1), replica(2)],
       ['100-5460 to 1'],
     ],
     [
-      'an empty primary goes to who has the fewest replicas',
+      'an empty primary is assigned to the primary with the fewest replicas',
       [{}, primary(SHARES[1] ?? ''), primary(SHARES[2] ?? ''), primary(SHARES[0] ?? ''), replica(1), replica(2)],
       ['0 follows 3'],
     ],
@@ -104,12 +104,12 @@ describe('half-made clusters', () => {
     expect(inWords(whatIsLeft(views(facts), PORTS, SIX))).toEqual(expected);
   });
 
-  test('two who have not met are introduced once', () => {
+  test('a node that does not know another gets one MEET', () => {
     const apart = (viewer: number, other: number) => !(viewer === 4 && other === 1);
     expect(whatIsLeft(views(WHOLE, apart), PORTS, SIX).meetings).toEqual([{ from: 4, to: 1 }]);
   });
 
-  test('who has moved to other ports is introduced again', () => {
+  test('a node with a new port meets all others again', () => {
     const moved = PORTS.map((port) => (port === 7005 ? 7105 : port));
     const remaining = whatIsLeft(views(WHOLE), moved, SIX);
     expect(remaining.meetings.map(({ from }) => from)).toEqual([5, 5, 5, 5, 5]);
@@ -117,7 +117,7 @@ describe('half-made clusters', () => {
   });
 });
 
-test('a node that was in a cluster before gets no epoch', () => {
+test('a node that already knows other nodes gets no config epoch', () => {
   const remaining = whatIsLeft(views(EMPTY), PORTS, SIX); // they know each other
   expect(remaining.epochs).toEqual([]);
   expect(remaining.slots).toHaveLength(3);

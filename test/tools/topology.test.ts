@@ -1,4 +1,4 @@
-/** One cluster out of what its nodes say: lines as 7.0.15 prints them, and each way in which one may differ. */
+/** Tests parsing and merging CLUSTER NODES output in the format of Redis 7.0.15. */
 import { expect, test } from 'vitest';
 import { formatRanges } from '../../src/tools/plan.js';
 import { describeDispute, mergeViews, parseView, uncoveredSlots } from '../../src/tools/topology.js';
@@ -7,7 +7,7 @@ const A = 'a'.repeat(40);
 const B = 'b'.repeat(40);
 const C = 'c'.repeat(40);
 
-/** What a healthy node says; `self` gets its flag. */
+/** Returns the CLUSTER NODES output of node `self`. `change` edits the lines of the other nodes. */
 function viewOf(self: string, change: (line: string) => string = (line) => line): string {
   const lines = [
     `${A} 127.0.0.1:7000@17000 master - 0 1795259968000 1 connected 0-5460 [93-<-${B}]`,
@@ -20,7 +20,7 @@ function viewOf(self: string, change: (line: string) => string = (line) => line)
   return `${marked.join('\n')}\n`;
 }
 
-test('a line of CLUSTER NODES', () => {
+test('parseView parses all fields of a CLUSTER NODES line', () => {
   const view = parseView(viewOf(A));
   expect(view.viewer).toBe(A);
   expect(view.lines.get(B)).toEqual({
@@ -40,13 +40,13 @@ test('a line of CLUSTER NODES', () => {
     ],
     moves: [],
   });
-  expect(formatRanges(view.lines.get(A)?.slots ?? [])).toBe('0-5460'); // one on its way is not owned
+  expect(formatRanges(view.lines.get(A)?.slots ?? [])).toBe('0-5460'); // importing is not owning
   expect(view.lines.get(A)?.moves).toEqual([{ slot: 93, way: 'from', peerId: B }]);
   expect(parseView(viewOf(A).replace('-<-', '->-')).lines.get(A)?.moves).toEqual([{ slot: 93, way: 'to', peerId: B }]);
   expect(view.lines.get(C)).toMatchObject({ role: 'replica', primaryId: A, slots: [] });
 });
 
-test('a node that has not heard its own address, and an IPv6 one', () => {
+test('parseView accepts an empty host and an IPv6 host', () => {
   expect(parseView(`${A} :7000@17000 myself,master - 0 0 0 connected\n`).lines.get(A)).toMatchObject({
     host: '',
     port: 7000,
@@ -56,7 +56,7 @@ test('a node that has not heard its own address, and an IPv6 one', () => {
   });
 });
 
-test('all see the same', () => {
+test('mergeViews finds no disputes if all views agree', () => {
   const topology = mergeViews([A, B, C].map((self) => parseView(viewOf(self))));
   expect([...topology.members.keys()]).toEqual([A, B, C]);
   expect(topology.disputes).toEqual([]);
@@ -66,24 +66,28 @@ test('all see the same', () => {
 });
 
 test.each<[string, (line: string) => string, string]>([
-  ['it does not know it', (line) => (line.startsWith(B) ? '' : line), '7000 does not know 7001'],
+  ['an unknown node', (line) => (line.startsWith(B) ? '' : line), '7000 does not know 7001'],
   ['a handshake', (line) => line.replace(/^(b+ \S+) master/, '$1 handshake'), '7000 is still in a handshake with 7001'],
   ['a failure', (line) => line.replace(/^(b+ \S+) master/, '$1 master,fail'), '7000 has a FAIL flag for 7001'],
-  ['a suspicion', (line) => line.replace(/^(b+ \S+) master/, '$1 master,fail?'), '7000 suspects 7001'],
+  ['a PFAIL flag', (line) => line.replace(/^(b+ \S+) master/, '$1 master,fail?'), '7000 suspects 7001'],
   ['no link', (line) => line.replace(/^(b.*) connected/, '$1 disconnected'), '7000 has no link to 7001'],
-  ['another role', (line) => line.replace(/^(c+ \S+) slave a+/, '$1 master -'), '7000 has an outdated role for 7002'],
   [
-    'another primary',
+    'an outdated role',
+    (line) => line.replace(/^(c+ \S+) slave a+/, '$1 master -'),
+    '7000 has an outdated role for 7002',
+  ],
+  [
+    'an outdated primary',
     (line) => line.replace(/^(c+ \S+) slave a+/, `$1 slave ${B}`),
     '7000 has an outdated role for 7002',
   ],
-  ['other slots', (line) => line.replace('10922 10930', '10922'), '7000 has outdated slots for 7001'],
-])('a dispute: %s', (_, change, expected) => {
+  ['outdated slots', (line) => line.replace('10922 10930', '10922'), '7000 has outdated slots for 7001'],
+])('mergeViews reports a dispute: %s', (_, change, expected) => {
   const topology = mergeViews([parseView(viewOf(A, change)), parseView(viewOf(B)), parseView(viewOf(C))]);
   expect(topology.disputes.map(describeDispute)).toEqual([expected]);
 });
 
-test('who is known but was not asked is a stranger, unless it shakes hands', () => {
+test('a known node without a view is listed as unqueried, unless it is in handshake', () => {
   const views = [parseView(viewOf(A)), parseView(viewOf(B))];
   expect(mergeViews(views).strangers.map(({ id }) => id)).toEqual([C]);
   const shaking = (line: string) => line.replace(/^(c+ \S+) slave/, '$1 handshake');

@@ -1,6 +1,6 @@
 /**
- * Clients that keep copies of keys, against six processes of ours: node-redis with its own cache in RESP3, ioredis and
- * Debian's redis-py in RESP2, where a second connection hears what has changed.
+ * Tests client-side caching against a six-node cluster: node-redis with its built-in cache over RESP3, and ioredis and
+ * Debian's redis-py over RESP2, where a second connection receives the invalidations.
  */
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
@@ -12,11 +12,11 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { until } from '../../../src/tools/wait.js';
 import { type SixProcesses, startSixProcesses } from '../six-processes.js';
 
-/** Debian's own Python has Debian's packages. */
+/** Only the system Python sees Debian's packages. */
 const PYTHON = '/usr/bin/python3';
 const REDIS_PY = '/usr/lib/python3/dist-packages/redis/cluster.py';
 const CHANNEL = '__redis__:invalidate';
-/** Its slot is 12182, of the third primary. */
+/** Hashes to slot 12182, on the third primary. */
 const KEY = 'foo';
 const SOON = { everyMs: 20, atMostMs: 20_000 };
 
@@ -33,12 +33,12 @@ const open = (i = 2): Redis => new Redis(six.ports[i] ?? 0, '127.0.0.1', { retry
 async function openCaching(cache: BasicPooledClientSideCache) {
   const url = `redis://127.0.0.1:${six.ports[0]}`;
   const client = createCluster({ rootNodes: [{ url }], RESP: 3, clientSideCache: cache });
-  client.on('error', () => {}); // a connection that is closed on purpose
+  client.on('error', () => {}); // connections are closed on purpose
   await client.connect();
   return client;
 }
 
-test('node-redis: its cluster client answers from its cache until somebody changes a key', async () => {
+test('node-redis: the cluster client serves a key from its cache until the key changes', async () => {
   const cache = new BasicPooledClientSideCache();
   const client = await openCaching(cache);
   const other = open();
@@ -59,7 +59,7 @@ test('node-redis: its cluster client answers from its cache until somebody chang
   other.disconnect();
 });
 
-test('ioredis: one connection reads, another one hears what is old', async () => {
+test('ioredis: invalidations are redirected to a second connection', async () => {
   const [reader, listener, writer] = [open(), open(), open()];
   const heard: string[] = [];
   const id = await listener.client('ID');
@@ -72,13 +72,13 @@ test('ioredis: one connection reads, another one hears what is old', async () =>
   for (const client of [reader, listener, writer]) client.disconnect();
 });
 
-test.skipIf(!existsSync(REDIS_PY))('redis-py: the same', async () => {
+test.skipIf(!existsSync(REDIS_PY))('redis-py: invalidations are redirected to a second connection', async () => {
   const program = join(import.meta.dirname, 'redis-py.py');
   const { stdout } = await promisify(execFile)(PYTHON, [program, String(six.ports[2]), KEY]);
   expect(stdout).toBe(`[b'${KEY}'] None\n`);
 });
 
-test('node-redis: a stream is read from its cache until somebody adds to it', async () => {
+test('node-redis: a cached stream is invalidated by XADD', async () => {
   const cache = new BasicPooledClientSideCache();
   const client = await openCaching(cache);
   const other = open();
@@ -96,7 +96,7 @@ test('node-redis: a stream is read from its cache until somebody adds to it', as
   other.disconnect();
 });
 
-test('node-redis: after a failover it hears of changes from the old primary, then from the new one', async () => {
+test('node-redis: cached keys are still invalidated after a failover', async () => {
   const client = await openCaching(new BasicPooledClientSideCache());
   const heir = open(5);
   await client.set(KEY, 'before');

@@ -1,8 +1,8 @@
 /**
- * The two clients that most Node programs use, against six processes of ours: ioredis and node-redis.
+ * Tests the cluster clients of ioredis and node-redis against a six-node cluster.
  *
- * Each is given one node, finds the others, and goes where the keys are. A slot that changes its owner behind a
- * client's back shows that MOVED is followed.
+ * Each client starts from one node and discovers the rest. Moving a slot without its knowledge checks that it follows
+ * MOVED.
  */
 import { Cluster, Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -19,7 +19,7 @@ beforeAll(async () => {
 
 afterAll(() => six.stop());
 
-/** One node, without any cleverness of a cluster client. */
+/** Runs commands on one node with a non-cluster client. */
 async function askNode<T>(i: number, ask: (node: Redis) => Promise<T>): Promise<T> {
   const node = new Redis(six.ports[i]!, '127.0.0.1', { retryStrategy: () => null });
   try {
@@ -32,7 +32,7 @@ async function askNode<T>(i: number, ask: (node: Redis) => Promise<T>): Promise<
 const order = (i: number, ...words: (string | number)[]): Promise<unknown> =>
   askNode(i, (node) => node.call('CLUSTER', ...words));
 
-/** Gives a slot without keys to another primary, in the steps of a reshard: these make its epoch the higher. */
+/** Moves an empty slot with the full SETSLOT sequence, which gives the target the higher config epoch. */
 async function moveSlot(slot: number, from: number, to: number): Promise<void> {
   const [fromId, toId] = (await Promise.all([order(from, 'MYID'), order(to, 'MYID')])).map(String);
   await order(to, 'SETSLOT', slot, 'IMPORTING', fromId!);
@@ -47,12 +47,12 @@ describe('ioredis', () => {
 
   beforeAll(() => {
     client = new Cluster([{ host: '127.0.0.1', port: six.ports[0]! }], { clusterRetryStrategy: () => null });
-    client.on('error', () => {}); // the commands tell it, too
+    client.on('error', () => {}); // commands reject with the same error
   });
 
   afterAll(() => client.disconnect());
 
-  test(`${COUNT} keys, written and read back, on three primaries`, async () => {
+  test(`writes and reads ${COUNT} keys across three primaries`, async () => {
     const keys = keysOf('ioredis');
     expect(await Promise.all(keys.map((key) => client.set(key, `value of ${key}`)))).toEqual(Array(COUNT).fill('OK'));
     expect(await Promise.all(keys.map((key) => client.get(key)))).toEqual(keys.map((key) => `value of ${key}`));
@@ -62,7 +62,7 @@ describe('ioredis', () => {
     expect(Math.min(...sizes)).toBeGreaterThan(COUNT / 10);
   });
 
-  test('keys with the same tag go into one MULTI, and into one MSET', async () => {
+  test('MULTI and MSET accept keys with the same hash tag', async () => {
     const done = await client.multi().set('{cart:7}:a', '1').incr('{cart:7}:a').rpush('{cart:7}:b', 'x').exec();
     expect(done).toEqual([
       [null, 'OK'],
@@ -73,13 +73,13 @@ describe('ioredis', () => {
     expect(await client.mget('{cart:7}:a', '{cart:7}:c', '{cart:7}:d')).toEqual(['2', '3', '4']);
   });
 
-  test('keys of two slots in one command are refused', async () => {
+  test('keys in different slots fail with CROSSSLOT', async () => {
     await expect(client.mget('name', 'fruits')).rejects.toThrow(
       "CROSSSLOT Keys in request don't hash to the same slot",
     );
   });
 
-  test('a slot that moved is found through MOVED', async () => {
+  test('follows MOVED after a slot is migrated', async () => {
     expect(await client.cluster('KEYSLOT', 'moving')).toBe(14604);
     expect(await client.get('moving')).toBe(null);
     await moveSlot(14604, 2, 0);
@@ -98,27 +98,27 @@ describe('node-redis', () => {
 
   afterAll(() => client.destroy());
 
-  test(`${COUNT} keys, written and read back, begun at a replica`, async () => {
+  test(`writes and reads ${COUNT} keys with a replica as the seed node`, async () => {
     const keys = keysOf('node-redis');
     expect(await Promise.all(keys.map((key) => client.set(key, `value of ${key}`)))).toEqual(Array(COUNT).fill('OK'));
     expect(await Promise.all(keys.map((key) => client.get(key)))).toEqual(keys.map((key) => `value of ${key}`));
     expect(client.masters.map(({ port }) => port).sort()).toEqual(six.ports.slice(0, 3));
   });
 
-  test('keys with the same tag go into one MULTI, and into one MSET', async () => {
+  test('MULTI and MSET accept keys with the same hash tag', async () => {
     const done = await client.multi().set('{cart:8}:a', '1').incr('{cart:8}:a').hSet('{cart:8}:b', 'x', '1').exec();
     expect(done).toEqual(['OK', 2, 1]);
     expect(await client.mSet({ '{cart:8}:c': '3', '{cart:8}:d': '4' })).toBe('OK');
     expect(await client.mGet(['{cart:8}:a', '{cart:8}:c', '{cart:8}:d'])).toEqual(['2', '3', '4']);
   });
 
-  test('keys of two slots in one command are refused', async () => {
+  test('keys in different slots fail with CROSSSLOT', async () => {
     await expect(client.mGet(['name', 'fruits'])).rejects.toThrow(
       "CROSSSLOT Keys in request don't hash to the same slot",
     );
   });
 
-  test('a slot that moved is found through MOVED', async () => {
+  test('follows MOVED after a slot is migrated', async () => {
     expect(await client.get('tramp')).toBe(null);
     await moveSlot(5159, 0, 1);
     await expect(askNode(0, (node) => node.get('tramp'))).rejects.toThrow(`MOVED 5159 127.0.0.1:${six.ports[1]}`);

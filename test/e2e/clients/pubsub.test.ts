@@ -1,6 +1,6 @@
 /**
- * Pub/sub with the two clients that most Node programs use, over six processes of ours: messages from any node to any
- * node, and shard channels whose slot goes elsewhere.
+ * Tests pub/sub with ioredis and node-redis on a six-node cluster: delivery between all nodes, and shard channels whose
+ * slot is migrated.
  */
 import { Cluster, Redis } from 'ioredis';
 import { createClient } from 'redis';
@@ -9,7 +9,7 @@ import { until } from '../../../src/tools/wait.js';
 import { connectNodeRedis } from './node-redis.js';
 import { type SixProcesses, startSixProcesses } from '../six-processes.js';
 
-/** Its slot is 12182, of the third primary. */
+/** Hashes to slot 12182, on the third primary. */
 const CHANNEL = 'foo';
 const SLOT = 12182;
 const QUIET = { retryStrategy: () => null };
@@ -22,7 +22,7 @@ beforeAll(async () => {
 
 afterAll(() => six.stop());
 
-/** What was heard, and a wait until there is as much of it as is expected. */
+/** Collects messages and lets a test wait for a given number of them. */
 class Heard {
   readonly texts: string[] = [];
   private check = (): void => {};
@@ -41,8 +41,8 @@ class Heard {
 }
 
 /**
- * Says it again until all have heard it: a link of the bus that breaks, as on a machine that stands still for seconds,
- * takes its messages along. Nobody may hear it more often than it was said.
+ * Publishes repeatedly until every listener has the message, because a bus link can drop messages on an overloaded
+ * machine. No listener may receive it more often than it was published.
  */
 async function sayUntilHeard(say: () => Promise<unknown>, text: string, listeners: readonly Heard[]): Promise<void> {
   let said = 0;
@@ -74,7 +74,7 @@ async function moveSlot(from: number, to: number): Promise<void> {
 }
 
 describe('ioredis', () => {
-  test('who subscribes at one node hears what is published at each', async () => {
+  test('a subscriber on one node receives messages published on every node', async () => {
     const nodes = six.ports.map((port) => new Redis(port, '127.0.0.1', QUIET));
     const [listener, patterns] = [nodes[0]?.duplicate(), nodes[5]?.duplicate()] as [Redis, Redis];
     const [heard, fitting] = [new Heard(), new Heard()];
@@ -89,7 +89,7 @@ describe('ioredis', () => {
     for (const node of [...nodes, listener, patterns]) node.disconnect();
   });
 
-  test('its cluster client subscribes and publishes', async () => {
+  test('the cluster client subscribes and publishes', async () => {
     const client = new Cluster([{ host: '127.0.0.1', port: six.ports[0] ?? 0 }]);
     const heard = new Heard();
     client.on('message', (channel, text) => heard.note(`${channel} ${text}`));
@@ -102,7 +102,7 @@ describe('ioredis', () => {
 describe('node-redis', () => {
   const open = () => connectNodeRedis(six.ports[0]);
 
-  test('its cluster client subscribes to channels and patterns, and publishes', async () => {
+  test('the cluster client subscribes to channels and patterns, and publishes', async () => {
     const client = await open();
     const [heard, fitting] = [new Heard(), new Heard()];
     await client.subscribe('weather', heard.note);
@@ -113,7 +113,7 @@ describe('node-redis', () => {
     client.destroy();
   });
 
-  test('shard channels; where their slot goes, who listens is sent away and may come again', async () => {
+  test('migrating a slot unsubscribes its shard channels, and clients can subscribe on the new owner', async () => {
     const [client, speaker] = [await open(), await open()];
     const heard = new Heard();
     await client.sSubscribe(CHANNEL, heard.note);
@@ -132,7 +132,7 @@ describe('node-redis', () => {
     for (const each of [client, speaker, another]) each.destroy();
   });
 
-  test('in RESP3 one connection listens and works', async () => {
+  test('a subscribed RESP3 connection can also run commands', async () => {
     const client = await createClient({ url: `redis://127.0.0.1:${six.ports[2]}`, RESP: 3 }).connect();
     const heard = new Heard();
     await client.subscribe('both', heard.note);

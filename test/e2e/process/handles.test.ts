@@ -1,9 +1,9 @@
-/** Clients are served alike with libuv's bare handles, and by a Node that does not give them. */
+/** Tests that clients are served the same way with bare libuv handles and with the net.Socket fallback. */
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { Client } from '../../support/client.mjs';
 import { type Server, SEXTET_SERVER, startServer } from '../../support/launcher.mjs';
 
-/** Makes a server tell of each client that comes in as a socket of Node. */
+/** Makes the server log each client that is accepted as a net.Socket. */
 const TELLING = `(await import('node:diagnostics_channel')).subscribe('net.server.socket', () => console.log('a socket'))`;
 const LACKING =
   'const all = process.binding; process.binding = function binding(name) { return { ...all(name), WriteWrap: undefined } }';
@@ -15,11 +15,11 @@ const BIG_REPLY = Buffer.concat([Buffer.from(`$${BIG}\r\n`), Buffer.alloc(BIG - 
 const PATIENCE = { timeout: 60_000 };
 
 describe.each([
-  ['as it is', [], !hasHandles],
+  ['with default options', [], !hasHandles],
   ['without process.binding', [first('delete process.binding')], true],
-  ['whose binding lacks a part', [first(LACKING)], true],
-  ['that warns of process.binding', ['--pending-deprecation'], true],
-])('a Node %s', (_, options, hasSockets) => {
+  ['with an incomplete binding', [first(LACKING)], true],
+  ['with --pending-deprecation', ['--pending-deprecation'], true],
+])('Node %s', (_, options, hasSockets) => {
   let server: Server;
   let other: Client;
 
@@ -27,7 +27,7 @@ describe.each([
     return other.call('CLIENT', 'LIST');
   }
 
-  /** A client that does not read, and whose long reply waits in the server. */
+  /** Returns a client that does not read, with a large reply queued in the server. */
   async function slowClient(): Promise<Client> {
     const client = new Client(server.port);
     client.socket.pause();
@@ -46,13 +46,13 @@ describe.each([
 
   afterAll(() => server.stop());
 
-  test('knows both ends of a connection', async () => {
+  test('CLIENT LIST shows the remote and local addresses', async () => {
     expect(await clients()).toMatch(
       new RegExp(`addr=127.0.0.1:${other.socket.localPort} laddr=127.0.0.1:${server.port} `),
     );
   });
 
-  test('lets no reply overtake one that waits, and goes on behind it', async () => {
+  test('later replies stay in order after a queued large reply', async () => {
     const client = await slowClient();
     await client.write('PING\r\n');
     client.socket.resume();
@@ -62,11 +62,11 @@ describe.each([
     await untilAlone();
   });
 
-  test('keeps short replies in their order when the system takes no more of them', async () => {
+  test('short replies stay in order when the socket buffer is full', async () => {
     const client = new Client(server.port);
     client.socket.pause();
     let expected = '';
-    /** Each is asked in a turn of its own, since the other client is answered in between. */
+    /** Each request gets its own event-loop iteration, because the other client is served in between. */
     const ask = async (n: number): Promise<string> => {
       const word = `${n}.`.repeat(4000);
       expected += `$${word.length}\r\n${word}\r\n`;
@@ -83,21 +83,21 @@ describe.each([
     await untilAlone();
   });
 
-  test('answers in full a client that has ended its half', async () => {
+  test('a half-closed client receives its complete reply', async () => {
     const client = await slowClient();
     client.socket.end().resume();
     expect((await client.readToEnd()).equals(BIG_REPLY)).toBe(true);
     await untilAlone();
   });
 
-  test('forgets clients that break off, with a reply that waits and without', async () => {
+  test('reset connections are removed, with or without a queued reply', async () => {
     const [slow, quick] = [await slowClient(), new Client(server.port)];
     await quick.call('PING');
     for (const { socket } of [slow, quick]) socket.resetAndDestroy();
     await untilAlone();
   });
 
-  test('gives nobody the reply to a client whose descriptor it has got', async () => {
+  test('a client with a reused file descriptor never receives the previous client’s reply', async () => {
     const visit = async (n: number): Promise<void> => {
       const client = new Client(server.port);
       await client.write(`ECHO ${n}\r\nQUIT\r\n`);
@@ -108,7 +108,7 @@ describe.each([
     await untilAlone();
   });
 
-  test('has made sockets only where it had to, and has warned of nothing', () => {
+  test('net.Socket is used only as the fallback, without a deprecation warning', () => {
     expect(server.log().includes('a socket')).toBe(hasSockets);
     expect(server.log()).not.toContain('DeprecationWarning');
   });

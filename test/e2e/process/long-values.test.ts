@@ -1,4 +1,4 @@
-/** Long values on real sockets, whose buffers are used again: no byte of one is in another. */
+/** Tests that reusing socket buffers does not corrupt large values. */
 import { Redis } from 'ioredis';
 import { expect, onTestFinished, test } from 'vitest';
 import { type Server, startServer } from '../../support/launcher.mjs';
@@ -24,7 +24,7 @@ async function start(primary?: Server): Promise<Server> {
   return server;
 }
 
-test('of eight writers they come whole to a replica that stalls, and to the replica of that', async () => {
+test('large values from eight writers reach a stalling replica and its sub-replica intact', async () => {
   const primary = await start();
   const replica = await start(primary);
   const [first, middle, last] = [primary, replica, await start(replica)].map(clientOf) as [Redis, Redis, Redis];

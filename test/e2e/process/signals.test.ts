@@ -1,6 +1,4 @@
-/**
- * Signals to a real process that are none to end it by: what Node would do with them, and what redis does.
- */
+/** Tests that a server process handles signals as Redis does, not with Node's defaults. */
 import { afterEach, expect, test } from 'vitest';
 import { callOnce } from '../../support/client.mjs';
 import { type Server, startServer } from '../../support/launcher.mjs';
@@ -14,22 +12,22 @@ afterEach(async () => {
   server = null;
 });
 
-onPosix('SIGHUP and SIGALRM end nothing', async () => {
+onPosix('SIGHUP and SIGALRM are ignored', async () => {
   server = await startServer();
   for (const signal of ['SIGHUP', 'SIGALRM'] as const) server.process.kill(signal);
   expect(await callOnce(server.port, 'PING')).toBe('PONG');
   expect(server.process.signalCode).toBeNull();
 });
 
-onPosix('SIGUSR1 ends the process, as it ends redis, and opens no debugger', async () => {
+onPosix('SIGUSR1 terminates the process as in Redis and opens no debugger', async () => {
   server = await startServer();
   const ended = new Promise((resolve) => server?.process.once('exit', resolve));
   server.process.kill('SIGUSR1');
-  expect(await ended).toBe(138); // what a shell says of a process that this signal ended
+  expect(await ended).toBe(138); // 128 + SIGUSR1, as a shell reports it
   expect(server.log()).not.toContain('Debugger');
 });
 
-onPosix('a signal that ends it is a line of the log like any other', async () => {
+onPosix('SIGTERM is logged in the regular line format', async () => {
   server = await startServer();
   const ended = new Promise((resolve) => server?.process.once('exit', resolve));
   server.process.kill('SIGTERM');

@@ -1,4 +1,4 @@
-/** What systemd and upstart hear of a real process: a stand-in for `systemd-notify` writes down what it is given. */
+/** Tests `supervised` with a real process. A fake `systemd-notify` records its arguments. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -34,7 +34,7 @@ afterEach(async () => {
 
 const heard = (): string[] => (existsSync(heardPath) ? readFileSync(heardPath, 'utf8').split('\n') : []);
 
-onPosix.each(['systemd', 'auto'])('supervised %s: systemd hears when it is ready, and when it ends', async (who) => {
+onPosix.each(['systemd', 'auto'])('supervised %s notifies systemd of readiness and shutdown', async (who) => {
   process.env.NOTIFY_SOCKET = '@nobody-listens-there';
   server = await startServer({ args: ['--supervised', who, '--daemonize', 'yes'] });
   await expect.poll(heard).toContain('READY=1');
@@ -44,7 +44,7 @@ onPosix.each(['systemd', 'auto'])('supervised %s: systemd hears when it is ready
   await expect.poll(heard).toContain('STOPPING=1');
 });
 
-onPosix('supervised systemd, and nobody is there to hear it: it serves, and its log says so', async () => {
+onPosix('supervised systemd without NOTIFY_SOCKET logs an error and keeps serving', async () => {
   delete process.env.NOTIFY_SOCKET;
   server = await startServer({ args: ['--supervised', 'systemd'] });
   expect(server.log()).toContain('systemd supervision error: NOTIFY_SOCKET not found!');
@@ -52,7 +52,7 @@ onPosix('supervised systemd, and nobody is there to hear it: it serves, and its 
   expect(heard()).toEqual([]);
 });
 
-test.runIf(process.platform === 'linux')('supervised upstart: it stops itself, and serves when let go on', async () => {
+test.runIf(process.platform === 'linux')('supervised upstart stops the process until SIGCONT', async () => {
   process.env.UPSTART_JOB = 'sextet';
   const options = ['--port', String(await freePort()), '--dir', folder, '--save', '', '--supervised', 'upstart'];
   const child = (stopped = spawn(process.execPath, [SEXTET_SERVER, ...options], {

@@ -1,7 +1,6 @@
 /**
- * Streams and their groups as three clients use them against six processes of ours: ioredis, node-redis and Debian's
- * redis-py. Each finds the node of a stream by itself, shares the entries out, takes over what another consumer left
- * undone, and waits for an entry that somebody else adds.
+ * Tests streams and consumer groups on a six-node cluster with ioredis, node-redis and Debian's redis-py: routing,
+ * delivery to consumers, claiming pending entries and blocking reads.
  */
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
@@ -13,18 +12,18 @@ import { until } from '../../../src/tools/wait.js';
 import { connectNodeRedis, type NodeRedis } from '../clients/node-redis.js';
 import { type SixProcesses, startSixProcesses } from '../six-processes.js';
 
-/** Debian's own Python has Debian's packages. */
+/** Only the system Python sees Debian's packages. */
 const PYTHON = '/usr/bin/python3';
 const REDIS_PY = '/usr/lib/python3/dist-packages/redis/cluster.py';
 const SOON = { everyMs: 20, atMostMs: 20_000 };
 
 let six: SixProcesses;
-/** Adds what the others wait for. */
+/** Adds the entries that blocked clients wait for. */
 let other: Cluster;
 
 const openCluster = (): Cluster => {
   const client = new Cluster([{ host: '127.0.0.1', port: six.ports[0]! }], { clusterRetryStrategy: () => null });
-  client.on('error', () => {}); // the commands tell it, too
+  client.on('error', () => {}); // commands reject with the same error
   return client;
 };
 
@@ -59,7 +58,7 @@ describe('ioredis', () => {
 
   afterAll(() => client.disconnect());
 
-  test('a group shares a stream out, and one consumer takes over from another', async () => {
+  test('a group distributes entries, and XAUTOCLAIM transfers a pending one', async () => {
     const take = (consumer: string) => client.xreadgroup('GROUP', 'shop', consumer, 'COUNT', 2, 'STREAMS', KEY, '>');
     expect(await client.xgroup('CREATE', KEY, 'shop', '$', 'MKSTREAM')).toBe('OK');
     await expect(client.xgroup('CREATE', KEY, 'shop', '$')).rejects.toThrow('BUSYGROUP');
@@ -77,7 +76,7 @@ describe('ioredis', () => {
     expect(await client.xinfo('GROUPS', KEY)).toEqual([Object.entries(group).flat()]);
   });
 
-  test('who waits, alone or in a group, has the next entry at once', async () => {
+  test('XADD wakes a blocked XREAD and a blocked XREADGROUP', async () => {
     const alone = client.xread('BLOCK', 0, 'STREAMS', KEY, '$');
     await wake(KEY, '2-1');
     expect(await alone).toEqual([[KEY, [entry('2-1')]]]);
@@ -99,7 +98,7 @@ describe('node-redis', () => {
 
   afterAll(() => client.destroy());
 
-  test('a group shares a stream out, and one consumer takes over from another', async () => {
+  test('a group distributes entries, and XAUTOCLAIM transfers a pending one', async () => {
     const take = (consumer: string) => client.xReadGroup('shop', consumer, { key: KEY, id: '>' }, { COUNT: 2 });
     expect(await client.xGroupCreate(KEY, 'shop', '$', { MKSTREAM: true })).toBe('OK');
     await expect(client.xGroupCreate(KEY, 'shop', '$')).rejects.toThrow('BUSYGROUP');
@@ -119,7 +118,7 @@ describe('node-redis', () => {
     expect(await client.xInfoStream(KEY)).toMatchObject({ length: 3, groups: 1, 'last-entry': entry('1-3') });
   });
 
-  test('who waits, alone or in a group, has the next entry at once', async () => {
+  test('XADD wakes a blocked XREAD and a blocked XREADGROUP', async () => {
     const alone = client.xRead({ key: KEY, id: '$' }, { BLOCK: 0 });
     await wake(KEY, '2-1');
     expect(await alone).toEqual([{ name: KEY, messages: [entry('2-1')] }]);
@@ -130,7 +129,7 @@ describe('node-redis', () => {
   });
 });
 
-test.skipIf(!existsSync(REDIS_PY))('redis-py: the same', async () => {
+test.skipIf(!existsSync(REDIS_PY))('redis-py: consumer groups and blocking reads work', async () => {
   const KEY = 'redis-py:orders';
   const program = join(import.meta.dirname, 'redis-py.py');
   const running = promisify(execFile)(PYTHON, [program, String(six.ports[3]), KEY]);

@@ -1,6 +1,4 @@
-/**
- * Each way in which a handshake can end, at a door that has room for one: its place is free again, and only that one.
- */
+/** Tests each outcome of a TLS handshake on a listener that allows one at a time. Each must free exactly one slot. */
 import { once } from 'node:events';
 import { type AddressInfo, connect as connectPlainly, type Socket } from 'node:net';
 import { connect, type ConnectionOptions, type TLSSocket } from 'node:tls';
@@ -32,11 +30,11 @@ function papersOf({ certificate, key }: Identity): ConnectionOptions {
 
 interface Doorway {
   readonly port: number;
-  /** Resolves with the next connection that is let in. */
+  /** Resolves after the next successful handshake. */
   welcomed(): Promise<void>;
-  /** Resolves with the reason for which the next one is not. */
+  /** Resolves with the reason for the next failed handshake. */
   refused(): Promise<string>;
-  /** Resolves when the next one has come. */
+  /** Resolves on the next TCP connection. */
   came(): Promise<unknown>;
 }
 
@@ -76,19 +74,19 @@ const plainly = (port: number): Socket => followed(connectPlainly(port, '127.0.0
 const securely = (port: number, options: ConnectionOptions): TLSSocket =>
   followed(connect({ port, host: '127.0.0.1', ...options }));
 
-/** Not `once`, which fails where the socket says why. */
+/** Avoids `once`, which rejects on an 'error' event. */
 const closed = (socket: Socket): Promise<void> =>
   new Promise((resolve) => socket.resume().once('close', () => resolve()));
 
 const LONG_MS = 60_000;
 
 test.each<[string, (port: number) => Socket, string]>([
-  ['comes and goes', (port) => plainly(port).end(), 'unexpected eof while reading'],
+  ['disconnects immediately', (port) => plainly(port).end(), 'unexpected eof while reading'],
   ['speaks no TLS', (port) => plainly(port).end('PING\r\n'), 'wrong version number'],
   ['has no certificate', (port) => securely(port, { ca: ours.certificate }), 'peer did not return a certificate'],
-  ['has a wrong one', (port) => securely(port, { ...stranger }), 'certificate verify failed'],
-  ['trusts nobody here', (port) => securely(port, { ...known, ca: others.certificate }), 'unexpected eof'],
-])('who %s leaves one place free', async (_, come, reason) => {
+  ['has an untrusted certificate', (port) => securely(port, { ...stranger }), 'certificate verify failed'],
+  ['does not trust the server', (port) => securely(port, { ...known, ca: others.certificate }), 'unexpected eof'],
+])('a client that %s frees exactly one handshake slot', async (_, come, reason) => {
   const door = await openDoor(LONG_MS);
   const refused = door.refused();
   const gone = closed(come(door.port));
@@ -102,10 +100,10 @@ test.each<[string, (port: number) => Socket, string]>([
   const came = door.came();
   plainly(door.port);
   await came;
-  await closed(plainly(door.port)); // there is no second place
+  await closed(plainly(door.port)); // only one slot is free
 });
 
-test('who says nothing is sent away', async () => {
+test('a silent client is disconnected after the handshake timeout', async () => {
   const door = await openDoor(1);
   const refused = door.refused();
   const gone = closed(plainly(door.port));
@@ -113,7 +111,7 @@ test('who says nothing is sent away', async () => {
   await gone;
 });
 
-test('who breaks off a handshake leaves, too', async () => {
+test('a reset during the handshake is reported as a failure', async () => {
   const door = await openDoor(LONG_MS);
   const came = door.came();
   const socket = plainly(door.port);
@@ -123,15 +121,15 @@ test('who breaks off a handshake leaves, too', async () => {
   expect(await refused).toBe('Connection reset by peer');
 });
 
-/** What a link is told that we open to a door, when it ends. */
+/** Resolves with the reason that an outbound link reports when it closes. */
 function endOf(socket: Socket): Promise<string> {
   return new Promise((onDown) => new SocketLink(socket, { onUp: () => {}, onBytes: () => {}, onDown }));
 }
 
 test.each<[string, ConnectionOptions, string]>([
-  ['the other end is not trusted', { ...known, ca: others.certificate }, 'certificate verify failed'],
-  ['the other end misses a certificate', { ca: ours.certificate }, 'tlsv13 alert certificate required'],
-])('a link ends with a reason of one line: %s', async (_, options, reason) => {
+  ['the peer is not trusted', { ...known, ca: others.certificate }, 'certificate verify failed'],
+  ['the peer requires a certificate', { ca: ours.certificate }, 'tlsv13 alert certificate required'],
+])('an outbound link reports a one-line reason if %s', async (_, options, reason) => {
   const { port } = await openDoor(LONG_MS);
   expect(await endOf(securely(port, options))).toBe(reason);
 });

@@ -1,13 +1,13 @@
 /**
- * What the doctor finds in a cluster: six healthy servers, and what each single change of what they say makes of it. A
- * row is the change, and the findings, of which the beginning is enough.
+ * Tests the doctor's cluster checks. Each row changes the captured output of six healthy servers and lists the prefixes
+ * of the expected findings.
  */
 import { refuses, type Row, testRows, type TextWard } from './ward.js';
 
 const ID_27100 = '297a0841b26ec2ee9b6e286ef079d79cee366650';
 const GHOST = `${'f'.repeat(40)} 127.0.0.1:6382@16382`;
 
-/** All say that they are on another machine. */
+/** Rewrites each node's host in all CLUSTER NODES outputs. */
 function hosts(ward: TextWard, hostOf: (port: number) => string): void {
   for (const one of ward.all) {
     one.change('nodes', /127\.0\.0\.1:(\d+)@/g, '%$1@');
@@ -16,21 +16,17 @@ function hosts(ward: TextWard, hostOf: (port: number) => string): void {
 }
 
 const ROWS: readonly Row[] = [
-  ['all is well', () => {}],
+  ['a healthy cluster has no findings', () => {}],
 
-  // who talks
+  // access
   [
-    'nobody there',
+    'reports an unreachable server',
     (w) => (w.at(27104).rest = { access: { kind: 'unreachable', reason: 'connection timed out' } }),
     'wrong 27104: is unreachable (connection timed out)',
   ],
+  ['reports a missing password', refuses(27104, 'NOAUTH Authentication required.'), 'wrong 27104: requires a password'],
   [
-    'a password that was not given',
-    refuses(27104, 'NOAUTH Authentication required.'),
-    'wrong 27104: requires a password',
-  ],
-  [
-    'another password',
+    'reports a wrong password',
     refuses(27104, 'WRONGPASS invalid username-password pair or user is disabled.'),
     'wrong 27104: rejected the username or password',
   ],
@@ -40,17 +36,17 @@ const ROWS: readonly Row[] = [
     'wrong 27104: is in protected mode',
   ],
   [
-    'a user without rights',
+    'reports a user without the required permissions',
     refuses(27104, "NOPERM this user has no permissions to run the 'info' command"),
     'wrong 27104: denies this user the commands that doctor needs',
   ],
   [
-    'some other refusal',
+    'reports any other error reply',
     refuses(27104, 'ERR max number of clients reached'),
     'wrong 27104: denied access: ERR max number of clients reached',
   ],
   [
-    'one door is open',
+    'reports one server that requires no password',
     (w) => {
       w.at(27104).rest = { isUnlocked: true };
       w.at(27104).set('settings', 'requirepass', '');
@@ -58,7 +54,7 @@ const ROWS: readonly Row[] = [
     'wrong 27104: requires no password, unlike the other servers',
   ],
   [
-    'all doors are open',
+    'hints at an unnecessary password',
     (w) => {
       for (const one of w.all) {
         one.rest = { isUnlocked: true };
@@ -82,19 +78,19 @@ const ROWS: readonly Row[] = [
     'wrong 27104: its masterauth does not match the requirepass of 127.0.0.1:27100, 127.0.0.1:27101, 127.0.0.1:27102',
   ],
   [
-    'another requirepass',
+    'reports a different requirepass on one node',
     (w) => w.at(27104).set('settings', 'requirepass', 'other'),
     'wrong 27100 27101 27102 27103 27105: its masterauth does not match the requirepass of 127.0.0.1:27104',
   ],
 
   // slots
   [
-    'slots of nobody',
+    'reports unassigned slots',
     (w) => w.everywhere(/ 5461-10922/, ' 5461-10000'),
     'wrong : slots 10001-10922 have no owner; no slots are served',
   ],
   [
-    'slots of nobody, and the rest is served',
+    'reports unassigned slots without required full coverage',
     (w) => {
       w.everywhere(/ 5461-10922/, ' 5461-10000');
       for (const one of w.all) one.set('settings', 'cluster-require-full-coverage', 'no');
@@ -102,7 +98,7 @@ const ROWS: readonly Row[] = [
     'wrong : slots 10001-10922 have no owner; the other slots are still served',
   ],
   [
-    'a primary without a successor',
+    'reports a failed primary that no replica has replaced',
     (w) => {
       w.dead(27105);
       w.dead(27100);
@@ -143,14 +139,14 @@ const ROWS: readonly Row[] = [
     'wrong 27100: has no replica to take over its slots if it fails',
   ],
   [
-    'a node that answers here is held for failed',
+    'reports a reachable node that is marked as failed',
     (w) => {
       for (const port of [27101, 27102]) w.at(port).change('nodes', /(:27100@\d+) master/, '$1 master,fail');
     },
     'wrong 27100: is marked as failed by 2 of 6, but is reachable from this host',
   ],
   [
-    'failed for others, locked for us',
+    'reports a failed node that also denies access',
     (w) => {
       w.everywhere(/(:27104@\d+) (myself,)?slave/, '$1 $2slave,fail');
       refuses(27104, 'NOAUTH Authentication required.')(w);
@@ -160,7 +156,7 @@ const ROWS: readonly Row[] = [
     'wrong 27102: has no replica',
   ],
   [
-    'a suspicion',
+    'a PFAIL flag',
     (w) => w.at(27101).change('nodes', /(:27100@\d+) master/, '$1 master,fail?'),
     'wrong 27100: is marked as possibly failing (PFAIL) by 1 of 6, but is reachable from this host',
   ],
@@ -170,12 +166,12 @@ const ROWS: readonly Row[] = [
     'wrong : node ffffffff has no known address',
   ],
   [
-    'a handshake with nobody',
+    'reports an unanswered handshake',
     (w) => w.at(27101).change('nodes', /$/, `${GHOST} handshake - 0 0 0 disconnected\n`),
     'wrong 27101: is waiting for a handshake reply from 127.0.0.1:6382 (bus 16382)',
   ],
   [
-    'one does not know another',
+    'reports a node missing from a view',
     (w) => w.at(27101).change('nodes', /^.*:27104@.*\n/m, ''),
     'wrong 27101: does not know 127.0.0.1:27104',
   ],
@@ -185,22 +181,22 @@ const ROWS: readonly Row[] = [
     'wrong 27101: has no link to 127.0.0.1:27104',
   ],
   [
-    'another role',
+    'an outdated role',
     (w) => w.at(27101).change('nodes', /^(.*:27104@\d+) slave \w+/m, `$1 slave ${ID_27100}`),
     'wrong 27101: has an outdated role for 127.0.0.1:27104',
   ],
   [
-    'another epoch',
+    'reports an outdated config epoch',
     (w) => w.at(27101).change('nodes', /^(.*:27100@.*) 1 connected/m, '$1 8 connected'),
     'wrong 27100: has config epoch 1, but 1 of the other nodes recorded 8',
   ],
   [
-    'one epoch twice',
+    'reports a config epoch collision',
     (w) => w.everywhere(/^(.*:2710[14]@.*) 2 connected/m, '$1 1 connected'),
     'wrong 27100 27101: have the same config epoch 1',
   ],
   [
-    'no cluster node',
+    'reports a server with cluster mode disabled',
     (w) => {
       const one = w.at(27104);
       one.set('info', 'cluster_enabled', '0');
@@ -209,7 +205,7 @@ const ROWS: readonly Row[] = [
     'wrong 27104: is not in cluster mode',
   ],
   [
-    'a node alone',
+    'reports a node without peers or slots',
     (w) => {
       w.all.splice(1);
       const [one] = w.all;
@@ -219,7 +215,7 @@ const ROWS: readonly Row[] = [
     'wrong 27100: is a cluster node with no peers and no slots',
   ],
   [
-    'a cluster of one',
+    'hints at a single-node cluster',
     (w) => {
       w.all.splice(1);
       w.all[0]?.change('nodes', /.*/s, `${ID_27100} 127.0.0.1:27100@37100 myself,master - 0 0 1 connected 0-16383\n`);
@@ -228,7 +224,7 @@ const ROWS: readonly Row[] = [
     'hint : no primary has a replica',
   ],
   [
-    'the small side of a split',
+    'reports a node on the minority side of a partition',
     (w) => w.at(27104).set('cluster', 'cluster_state', 'fail'),
     'wrong 27104: reports cluster_state:fail although all slots are assigned',
   ],
@@ -247,21 +243,25 @@ const ROWS: readonly Row[] = [
     'hint 27101: is a primary without slots',
   ],
 
-  // machines
+  // hosts
   [
-    'an address of this machine, told to others',
+    'reports a loopback address announced to remote nodes',
     (w) => hosts(w, (port) => (port === 27104 ? '127.0.0.1' : `10.0.0.${port % 100}`)),
     'wrong 27104: announces the address 127.0.0.1',
   ],
-  ['six machines', (w) => hosts(w, (port) => `10.0.0.${port % 100}`)],
-  ['one machine', (w) => hosts(w, () => '10.0.0.1'), 'hint : all nodes are on 10.0.0.1, a single point of failure'],
+  ['nodes on six hosts have no findings', (w) => hosts(w, (port) => `10.0.0.${port % 100}`)],
   [
-    'a replica beside its primary',
+    'hints at a cluster on a single host',
+    (w) => hosts(w, () => '10.0.0.1'),
+    'hint : all nodes are on 10.0.0.1, a single point of failure',
+  ],
+  [
+    'reports a replica on the host of its primary',
     (w) => hosts(w, (port) => `10.0.0.${port === 27105 ? 0 : port % 100}`),
     'wrong 27105: is on the same host as its primary 127.0.0.1:27100',
   ],
   [
-    'most primaries on one machine',
+    'hints at a majority of primaries on one host',
     (w) => hosts(w, (port) => (port < 27102 ? '10.0.0.1' : `10.0.0.${port}`)),
     'hint : 2 of 3 primaries are on 10.0.0.1: if that host fails, no majority remains',
   ],

@@ -1,6 +1,6 @@
 /**
- * What the doctor says of servers that anybody may use: one of six healthy servers has other users, or listens
- * elsewhere. The lines are those of ACL LIST.
+ * Tests the doctor's checks for access without a password. Each row changes the ACL LIST output and the bind settings
+ * of one of six healthy servers.
  */
 import { type Change, type Row, testRows } from './ward.js';
 
@@ -22,23 +22,34 @@ const ANYBODY = 'wrong 27102: allows full access without a password as ';
 const OLDER = 'hint : servers run different versions';
 
 const ROWS: readonly Row[] = [
-  ['no password, and every address', has([OPEN], EVERYWHERE), LISTENS],
-  ['one address of the network', has([OPEN], { ...EVERYWHERE, bind: '127.0.0.1 10.0.0.1' }), LISTENS],
-  ['no dangerous commands', has([`${OPEN} -@dangerous`], EVERYWHERE), LISTENS],
-  ['this machine alone', has([OPEN], { ...EVERYWHERE, bind: '127.0.0.1 -::1' })],
-  ['protected mode', has([OPEN], { ...EVERYWHERE, 'protected-mode': 'yes' })],
-  ['a password', has([LOCKED], EVERYWHERE)],
-  ['a default that is off', has(['user default off nopass ~* &* +@all'], EVERYWHERE)],
-  ['a default that may do little', has(['user default on nopass resetchannels -@all +ping'], EVERYWHERE)],
-  ['no address at all', has([OPEN], { ...EVERYWHERE, bind: '' })],
-  ['no address before 7.0 means all', has([OPEN], { ...EVERYWHERE, bind: '' }, '6.2.14'), LISTENS, OLDER],
-  ['nothing told of users or addresses', has([], {})],
-
-  ['another user without one', has([LOCKED, 'user al on nopass ~* &* +@all'], {}), `${ANYBODY}al`],
-  ['by a selector', has([LOCKED, 'user al on nopass resetchannels -@all (~* &* +@all)'], {}), `${ANYBODY}al`],
-  ['two halves of all', has([LOCKED, 'user al on nopass ~* resetchannels -@all (~a &* +@all)'], {})],
+  ['reports a wildcard bind without a password', has([OPEN], EVERYWHERE), LISTENS],
   [
-    'one that is off, and one with a password',
+    'reports a non-loopback bind without a password',
+    has([OPEN], { ...EVERYWHERE, bind: '127.0.0.1 10.0.0.1' }),
+    LISTENS,
+  ],
+  ['reports an open default user even with -@dangerous', has([`${OPEN} -@dangerous`], EVERYWHERE), LISTENS],
+  ['accepts a loopback-only bind', has([OPEN], { ...EVERYWHERE, bind: '127.0.0.1 -::1' })],
+  ['protected mode', has([OPEN], { ...EVERYWHERE, 'protected-mode': 'yes' })],
+  ['accepts a default user with a password', has([LOCKED], EVERYWHERE)],
+  ['accepts a disabled default user', has(['user default off nopass ~* &* +@all'], EVERYWHERE)],
+  ['accepts a restricted default user', has(['user default on nopass resetchannels -@all +ping'], EVERYWHERE)],
+  ['accepts an empty bind', has([OPEN], { ...EVERYWHERE, bind: '' })],
+  ['reports an empty bind before Redis 7.0', has([OPEN], { ...EVERYWHERE, bind: '' }, '6.2.14'), LISTENS, OLDER],
+  ['reports nothing without ACL LIST output', has([], {})],
+
+  ['reports another user without a password', has([LOCKED, 'user al on nopass ~* &* +@all'], {}), `${ANYBODY}al`],
+  [
+    'reports full access through a selector',
+    has([LOCKED, 'user al on nopass resetchannels -@all (~* &* +@all)'], {}),
+    `${ANYBODY}al`,
+  ],
+  [
+    'accepts permissions split across selectors',
+    has([LOCKED, 'user al on nopass ~* resetchannels -@all (~a &* +@all)'], {}),
+  ],
+  [
+    'accepts a disabled user and a user with a password',
     has([LOCKED, 'user on off nopass ~* +@all', 'user al on #1 ~* +@all'], {}),
   ],
 ];

@@ -1,7 +1,4 @@
-/**
- * What the doctor finds at servers one by one and in pairs: copies, disks, memory, clocks. As in doctor.test.ts, a row
- * is one change to six healthy servers, and the findings, of which the beginning is enough.
- */
+/** Tests the doctor's checks of replication, disk, memory and clocks. The rows work as in doctor.test.ts. */
 import { expect, test } from 'vitest';
 import { diagnose } from '../../../src/tools/doctor/diagnose.js';
 import { type Row, says, testRows, TextWard } from './ward.js';
@@ -9,7 +6,7 @@ import { type Row, says, testRows, TextWard } from './ward.js';
 const ROWS: readonly Row[] = [
   // replicas
   [
-    'a link that is down, and why',
+    'reports a replication link that is down, with its error',
     says(27104, {
       info: { master_link_status: 'down', master_link_error: '-NOAUTH Authentication required.' },
     }),
@@ -28,12 +25,12 @@ const ROWS: readonly Row[] = [
     "wrong 27104: stopped replicating from its primary 127.0.0.1:27102 at offset 70 and will not fail over: it cannot apply 'hsetex'",
   ],
   [
-    'a link that is down for long',
+    'reports how long a replication link has been down',
     says(27104, { info: { master_link_status: 'down', master_link_down_since_seconds: '70' } }),
     'wrong 27104: cannot replicate from its primary 127.0.0.1:27102, for 70 s',
   ],
   [
-    'a sync',
+    'hints at a full sync in progress',
     says(27104, {
       info: { master_link_status: 'down', master_sync_in_progress: '1', master_sync_perc: '42.00' },
     }),
@@ -45,7 +42,7 @@ const ROWS: readonly Row[] = [
     'wrong 27104: is 8.6 MiB behind its primary 127.0.0.1:27102, whose backlog is 1.0 MiB',
   ],
   [
-    'a replica that says nothing',
+    'reports a replica with overdue ACKs',
     (w) => w.at(27102).change('info', /^(slave0:.*),lag=\d+/m, '$1,lag=30'),
     'wrong 27102: has received no recent ACK from its replica 127.0.0.1:27104 (30 s)',
   ],
@@ -55,23 +52,23 @@ const ROWS: readonly Row[] = [
     'wrong 27102: rejects writes (NOREPLICAS): 1 of 2 required replicas are up to date',
   ],
   [
-    'nobody has a replica',
+    'hints at a cluster without replicas',
     (w) => {
       w.all.splice(3);
       w.everywhere(/^.* slave .*\n/gm, '');
     },
     'hint : no primary has a replica',
   ],
-  ['a primary that keeps nothing', says(27102, { settings: { save: '' } }), 'hint 27102: has no persistence'],
+  ['hints at a primary without persistence', says(27102, { settings: { save: '' } }), 'hint 27102: has no persistence'],
 
-  // one by itself
+  // a single server
   [
     'a failed save',
     says(27102, { info: { rdb_last_bgsave_status: 'err' } }),
     'wrong 27102: the last save failed, so writes are rejected (MISCONF)',
   ],
   [
-    'a failed save that stops nobody',
+    'reports a failed save that does not block writes',
     says(27102, { info: { rdb_last_bgsave_status: 'err' }, settings: { 'stop-writes-on-bgsave-error': 'no' } }),
     'wrong 27102: the last save failed',
   ],
@@ -97,32 +94,39 @@ const ROWS: readonly Row[] = [
     },
     'hint 27100 27101 27102 27103 27104 27105: has maxmemory 100 MiB and no eviction policy',
   ],
-  ['a full server', says(27102, { info: { maxmemory: '1048576' } }), 'wrong 27102: has reached maxmemory'],
   [
-    'a full machine',
+    'reports a server at maxmemory',
+    says(27102, { info: { maxmemory: '1048576' } }),
+    'wrong 27102: has reached maxmemory',
+  ],
+  [
+    'reports a host that is out of memory',
     says(27102, { info: { used_memory_rss: '25276510208' } }),
     'wrong 27102: uses 24106 MiB of the 24106 MiB of memory on its host',
   ],
   [
-    'clients turned away',
+    'hints at rejected connections',
     says(27102, { info: { rejected_connections: '3' } }),
     'hint 27102: has rejected 3 connections (maxclients 10000',
   ],
 
-  // alike
+  // consistency
   [
     'a clock that is ahead',
     (w) => (w.at(27104).rest = { clock: { aheadMs: 2600, errorMs: 50 } }),
     'wrong 27104: its clock is 2.5 s ahead of 127.0.0.1:27100',
   ],
-  ['a clock that may be right', (w) => (w.at(27104).rest = { clock: { aheadMs: 2600, errorMs: 2000 } })],
+  [
+    'ignores clock skew within the measurement error',
+    (w) => (w.at(27104).rest = { clock: { aheadMs: 2600, errorMs: 2000 } }),
+  ],
   [
     'an older version',
     says(27104, { info: { redis_version: '6.2.14' } }),
     'hint : servers run different versions: 7.0.15 (127.0.0.1:27100, 127.0.0.1:27101, 127.0.0.1:27102 and 2 more)',
   ],
   [
-    'two versions of ours',
+    'hints at different sextet versions',
     (w) => {
       w.at(27103).set('info', 'sextet_version', '0.1.0');
       w.at(27104).set('info', 'sextet_version', '0.2.0');
@@ -130,7 +134,7 @@ const ROWS: readonly Row[] = [
     'hint : nodes run different sextet versions: 0.1.0 (127.0.0.1:27103), 0.2.0 (127.0.0.1:27104)',
   ],
   [
-    'another node timeout',
+    'hints at different node timeouts',
     says(27104, { settings: { 'cluster-node-timeout': '15000' } }),
     'hint : cluster-node-timeout differs: 5000',
   ],
@@ -138,7 +142,7 @@ const ROWS: readonly Row[] = [
 
 testRows(ROWS);
 
-/** A primary and its replica, without a cluster. */
+/** Returns a standalone primary and its replica. */
 function pair(): TextWard {
   const ward = new TextWard();
   ward.all.splice(0, 6, ward.at(27102), ward.at(27104));
@@ -149,7 +153,7 @@ function pair(): TextWard {
   return ward;
 }
 
-test('a primary and its replica, without a cluster', () => {
+test('a wrong masterauth is reported for a standalone replica', () => {
   expect(diagnose(pair().patients)).toEqual([]);
   const ward = pair();
   says(27104, { settings: { masterauth: 'wrong' }, info: { master_link_status: 'down' } })(ward);
@@ -159,7 +163,7 @@ test('a primary and its replica, without a cluster', () => {
   ]);
 });
 
-test('a primary and its replica on another machine, where the one follows 127.0.0.1', () => {
+test('a remote replica with master_host 127.0.0.1 is matched with the primary on its own host', () => {
   const ward = pair();
   for (const one of ward.all) one.rest = { address: { host: '10.0.0.1', port: one.port } };
   says(27104, { settings: { masterauth: 'wrong' } })(ward);
@@ -168,7 +172,7 @@ test('a primary and its replica on another machine, where the one follows 127.0.
   ]);
 });
 
-test('a server that shows nothing but INFO is judged by that', () => {
+test('servers without CONFIG GET output produce no false findings', () => {
   const ward = new TextWard();
   for (const one of ward.all) one.change('settings', /.*/s, '');
   expect(diagnose(ward.patients)).toEqual([]);

@@ -1,7 +1,4 @@
-/**
- * What the doctor says where TLS stands in the way. The certificates are made here and now, by openssl; where there is
- * none, this cannot be tested.
- */
+/** Tests the doctor's TLS diagnoses. The tests generate certificates with openssl and are skipped without it. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -44,7 +41,7 @@ afterAll(() => {
   rmSync(folder, { recursive: true });
 });
 
-/** Answers everything with the fields of a lone server. */
+/** Starts a TLS server that replies like a standalone primary. */
 async function serveSecurely(options: TlsOptions): Promise<ClientAddress> {
   const ours = { cert: readFileSync(file('ours.crt')), key: readFileSync(file('ours.key')) };
   const server = createServer({ ...ours, ...options }, (socket) => {
@@ -62,7 +59,7 @@ async function accessTo(address: ClientAddress, wishes: Partial<TlsWishes> | nul
   return patient?.access;
 }
 
-test('a server with TLS is looked at by whoever trusts it', async () => {
+test('a TLS server is accessible only with its CA or with --insecure', async () => {
   const address = await serveSecurely({});
   expect(await accessTo(address, null)).toEqual({ kind: 'insecure', why: 'asks for TLS' });
   expect(await accessTo(address, {})).toEqual({ kind: 'insecure', why: 'untrusted' });
@@ -71,16 +68,21 @@ test('a server with TLS is looked at by whoever trusts it', async () => {
   expect(await accessTo(address, { insecure: true })).toEqual({ kind: 'open' });
 });
 
-test.each(['TLSv1.2', 'TLSv1.3'] as const)('a server that asks for a certificate, by %s', async (version) => {
-  const ca = readFileSync(file('ours.crt'));
-  const versions = { minVersion: version, maxVersion: version };
-  const address = await serveSecurely({ requestCert: true, rejectUnauthorized: true, ca, ...versions });
-  const cacert = file('ours.crt');
-  expect(await accessTo(address, { cacert, cert: file('ours.crt'), key: file('ours.key') })).toEqual({ kind: 'open' });
-  expect((await accessTo(address, { cacert }))?.kind).not.toBe('open');
-});
+test.each(['TLSv1.2', 'TLSv1.3'] as const)(
+  'a %s server that requires a client certificate is accessible only with one',
+  async (version) => {
+    const ca = readFileSync(file('ours.crt'));
+    const versions = { minVersion: version, maxVersion: version };
+    const address = await serveSecurely({ requestCert: true, rejectUnauthorized: true, ca, ...versions });
+    const cacert = file('ours.crt');
+    expect(await accessTo(address, { cacert, cert: file('ours.crt'), key: file('ours.key') })).toEqual({
+      kind: 'open',
+    });
+    expect((await accessTo(address, { cacert }))?.kind).not.toBe('open');
+  },
+);
 
-test('a server that does not know the certificate, and closes without a word', async () => {
+test('a silent close after the handshake is reported as a rejected client certificate', async () => {
   const address = await serveSecurely({
     requestCert: true,
     rejectUnauthorized: true,
@@ -95,14 +97,14 @@ const RENEW =
   'install a new certificate at its tls-cert-file, then CONFIG SET tls-cert-file and tls-key-file; clients stay connected';
 
 test.each([
-  ['of a year', 365, []],
-  ['of 30 days', 30, [{ rank: 'hint', what: 'has a certificate that expires in 30 days', remedy: RENEW }]],
+  ['valid for a year', 365, []],
+  ['valid for 30 days', 30, [{ rank: 'hint', what: 'has a certificate that expires in 30 days', remedy: RENEW }]],
   [
-    'that has ended',
+    'that has expired',
     -1,
     [{ rank: 'wrong', what: 'has an expired certificate, which new connections will reject', remedy: RENEW }],
   ],
-])('a certificate %s', async (_, days, found) => {
+])('reports the expiry status of a certificate %s', async (_, days, found) => {
   const authority = makeAuthority('an authority', Date.now(), 2);
   const shown = certify(authority, 'a server', ['127.0.0.1'], Date.now() + (days - 2) * DAY_MS, 2);
   const address = await serveSecurely({ cert: shown.certificate, key: shown.key });
@@ -112,7 +114,7 @@ test.each([
   expect(findings.filter(({ what }) => what.includes('certificate'))).toEqual(found.map((one) => ({ ...one, at })));
 });
 
-test('a certificate by which nodes know each other, where clients come without TLS', async () => {
+test('reports an expiring cluster bus certificate even if clients do not use TLS', async () => {
   const authority = makeAuthority('an authority', Date.now(), 2);
   const { certificate, key } = certify(authority, 'a node', ['127.0.0.1'], Date.now(), 1);
   const bus = await serveSecurely({ cert: certificate, key, requestCert: true, rejectUnauthorized: true });
@@ -123,7 +125,7 @@ test('a certificate by which nodes know each other, where clients come without T
   expect(finding?.remedy).toContain('/data/tls/node.crt');
 });
 
-/** A cluster of one, with TLS on the bus alone. */
+/** Replies as a single-node cluster that uses TLS only on the bus. */
 function answerOfNode(request: string, busPort: number): string {
   const settings = ['dir', '/data/node-1', 'tls-cluster', 'yes', 'tls-cert-file', '../tls/node.crt'];
   if (request.includes('CONFIG')) return `*${settings.length}\r\n${settings.map(bulk).join('')}`;
@@ -134,14 +136,14 @@ function answerOfNode(request: string, busPort: number): string {
 
 const bulk = (text: string): string => `$${text.length}\r\n${text}\r\n`;
 
-test('a server without TLS, told from one that is not there', async () => {
+test('distinguishes a server without TLS from an unreachable one', async () => {
   const address = await serve((request) => (request.includes('PING') ? '+PONG\r\n' : null));
   expect(await accessTo(address, {})).toEqual({ kind: 'insecure', why: 'speaks no TLS' });
   closeServers();
   expect(await accessTo(address, {})).toMatchObject({ kind: 'unreachable' });
 });
 
-test('files that do not fit together', () => {
+test('tlsOf names both files if the certificate and key do not match', () => {
   const wishes = { cacert: null, cert: file('ours.crt'), key: file('other.key'), insecure: false };
   expect(() => tlsOf(wishes)).toThrow(/Cannot load the TLS certificates and key from \S*ours\.crt, \S*other\.key: /);
 });

@@ -1,7 +1,4 @@
-/**
- * Whom the doctor finds without a cluster: a primary names its replicas, a replica its primary. The servers are of this
- * process, and say what the test lets them say.
- */
+/** Tests the discovery of standalone primaries and replicas through INFO, using in-process mock servers. */
 import { afterEach, expect, test } from 'vitest';
 import type { ClientAddress } from '../../../src/tools/connection.js';
 import { placeOf } from '../../../src/tools/doctor/patient.js';
@@ -10,7 +7,7 @@ import { closeServers, serve } from '../little-server.js';
 
 afterEach(closeServers);
 
-/** A server whose INFO is these lines, and that shows nothing else. */
+/** Starts a server that returns these lines for INFO and an empty array for other commands. */
 function showing(info: () => readonly string[]): Promise<ClientAddress> {
   return serve((request) => {
     if (!request.includes('INFO')) return '*0\r\n';
@@ -28,7 +25,7 @@ async function foundFrom(address: ClientAddress): Promise<string[]> {
   return patients.map(({ address, access }) => `${placeOf(address)} ${access.kind}`);
 }
 
-test('a primary and its replica, from either, each once by whatever name', async () => {
+test('discovers a primary and its replica from either one, without duplicates for loopback aliases', async () => {
   const replica = await showing(() => ['role:slave', 'master_host:localhost', `master_port:${primary.port}`]);
   const slave0 = `slave0:ip=::1,port=${replica.port},state=online`;
   const primary = await showing(() => ['role:master', 'connected_slaves:1', slave0]);
@@ -37,7 +34,7 @@ test('a primary and its replica, from either, each once by whatever name', async
   expect(await foundFrom(replica)).toEqual([other, one]);
 });
 
-test('one that asks for a password, and nobody', async () => {
+test('distinguishes a server that requires a password from an unreachable one', async () => {
   const server = await serve(() => '-NOAUTH Authentication required.\r\n');
   expect(await foundFrom(server)).toEqual([`${placeOf(server)} refused`]);
   closeServers();

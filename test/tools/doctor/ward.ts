@@ -1,6 +1,6 @@
 /**
- * Six servers as the doctor finds them: what real nodes of 7.0.15 said (test/golden/doctor), and each of their texts
- * can be changed for a test. Most tests are rows: a change, and the findings.
+ * A fixture of six servers, built from the captured output of real Redis 7.0.15 nodes (test/golden/doctor). Tests edit
+ * that output and check the resulting findings.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,13 +10,13 @@ import { fieldsOf, type Patient } from '../../../src/tools/doctor/patient.js';
 import { parseView } from '../../../src/tools/topology.js';
 
 const GOLDEN = join(import.meta.dirname, '..', '..', 'golden', 'doctor');
-const PORTS = [27100, 27101, 27102, 27103, 27104, 27105]; // three primaries, and 27105, 27103, 27104 follow them
+const PORTS = [27100, 27101, 27102, 27103, 27104, 27105]; // the last three are replicas
 
 type Section = 'info' | 'nodes' | 'cluster' | 'settings';
 
 export class TextPatient {
   private readonly texts = new Map<string, string>();
-  /** What is not text: who knocked, and when. */
+  /** Overrides for the report fields that do not come from captured text. */
   rest: Partial<Patient> = {};
 
   constructor(readonly port: number) {
@@ -31,7 +31,7 @@ export class TextPatient {
     return this.texts.get(section) ?? '';
   }
 
-  /** Must change something: a test that finds nothing to change tests nothing. */
+  /** Replaces text in a section. Throws if nothing matches, because the test would then be vacuous. */
   change(section: Section, from: string | RegExp, to: string): void {
     const before = this.text(section);
     const after = before.replace(from, to);
@@ -39,7 +39,7 @@ export class TextPatient {
     this.texts.set(section, after);
   }
 
-  /** `name:value`, whatever it was, and where it was not, at the end. */
+  /** Sets a `name:value` line, appending it if it is missing. */
   set(section: Section, name: string, value: string): void {
     const line = new RegExp(`^${name}:.*$`, 'm');
     const before = this.text(section);
@@ -72,16 +72,16 @@ export class TextWard {
 
   at(port: number): TextPatient {
     const found = this.all.find((one) => one.port === port);
-    if (!found) throw new Error(`nobody at ${port}`);
+    if (!found) throw new Error(`no server on port ${port}`);
     return found;
   }
 
-  /** In the CLUSTER NODES of all, in the line that begins so. */
+  /** Applies a replacement to the CLUSTER NODES output of every server. */
   everywhere(from: RegExp, to: string): void {
     for (const one of this.all) one.change('nodes', from, to);
   }
 
-  /** Does not answer, and the others have noticed. */
+  /** Makes a server unreachable and flags it as failed in the other views. */
   dead(port: number): void {
     this.all.splice(this.all.indexOf(this.at(port)), 1);
     for (const one of this.all) one.change('nodes', new RegExp(`(:${port}@\\d+ )(master|slave)`), '$1$2,fail');
@@ -112,10 +112,10 @@ export class TextWard {
 }
 
 export type Change = (ward: TextWard) => void;
-/** The change, and what is then found: `wrong|hint ports: text`, of which the beginning is enough. */
+/** A change and the prefixes of the expected findings, in the form `wrong|hint ports: text`. */
 export type Row = readonly [name: string, change: Change, ...findings: string[]];
 
-/** One server has other values than before. */
+/** Overrides fields of one server. */
 export function says(port: number, values: Partial<Record<Section, Readonly<Record<string, string>>>>): Change {
   return (ward) => {
     for (const section of ['info', 'settings', 'cluster'] as const) {
@@ -124,7 +124,7 @@ export function says(port: number, values: Partial<Record<Section, Readonly<Reco
   };
 }
 
-/** One server answers with an error, whatever it is asked. */
+/** Makes one server deny access with this error. */
 export function refuses(port: number, text: string): Change {
   return (ward) => {
     ward.at(port).rest = { access: { kind: 'refused', text }, view: null };

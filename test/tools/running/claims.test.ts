@@ -1,7 +1,7 @@
 /**
- * Names, ports and folders that are held by one at a time, and what the second one hears.
+ * Tests the locks on names, ports and data directories, and what a second launcher receives.
  *
- * What is dropped is waited for: a process that is just being started has all our sockets for a moment.
+ * Releases are polled, because a child that is being spawned briefly holds copies of our sockets.
  */
 import { mkdtempSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -19,7 +19,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(above, { recursive: true }));
 
-test('a name is held once, answers, and is free when it is dropped', async () => {
+test('a named lock is exclusive, accepts connections and can be released', async () => {
   const held = await hold(above, (caller) => caller.end('me'));
   expect(await hold(above, () => {})).toBeNull();
   const socket = await knock(above);
@@ -30,7 +30,7 @@ test('a name is held once, answers, and is free when it is dropped', async () =>
   (await hold(above, () => {}))?.drop();
 });
 
-test('of ranges that overlap one is taken, with its bus, and the other as a whole when it is dropped', async () => {
+test('a reservation blocks overlapping client and bus ports until it is released', async () => {
   const [first, second] = [new PortClaims(), new PortClaims()];
   expect(await first.take([21_903, 21_904])).toEqual([]);
   expect(await second.take([21_902, 21_903])).toEqual([21_903]);
@@ -41,7 +41,7 @@ test('of ranges that overlap one is taken, with its bus, and the other as a whol
   second.drop();
 });
 
-test('who comes second to a folder, by whatever name, is served by the first one', async () => {
+test('a second launcher is served by the first, even through a symbolic link', async () => {
   const folder = join(above, 'not', 'there yet');
   const claim = await claimFolder(folder);
   symlinkSync(above, join(above, 'link'), 'junction');
@@ -57,14 +57,14 @@ test('who comes second to a folder, by whatever name, is served by the first one
   await expect.poll(() => askTender(folder, () => {}), SOON).toBeNull();
 });
 
-test('a first one that goes before it has a cluster leaves the folder to the second', async () => {
+test('a second launcher gets an empty result if the first exits before its cluster is up', async () => {
   const claim = await claimFolder(above);
   const asked = askTender(above, () => claim?.drop());
   expect(await asked).toMatchObject({ broughtBack: null, trouble: null });
   (await claimFolder(above))?.drop();
 });
 
-test('what is no word of a launcher is not heard', async () => {
+test('invalid lines in a launcher response are ignored', async () => {
   const strange = await hold(`folder ${realpathSync(above)}`, (caller) => void caller.end('hello\n{"pid":7}\n[1'));
   const pids: number[] = [];
   expect(await askTender(above, (pid) => pids.push(pid))).toEqual({ pid: 7, broughtBack: null, trouble: null });
@@ -72,7 +72,7 @@ test('what is no word of a launcher is not heard', async () => {
   strange?.drop();
 });
 
-test('a first one that cannot do it says why', async () => {
+test('a restart error of the first launcher is passed to the second', async () => {
   const claim = await claimFolder(above);
   claim?.serve(() => Promise.reject(new Error('the port is taken')));
   expect(await askTender(above, () => {})).toMatchObject({ trouble: 'the port is taken' });
