@@ -14,7 +14,7 @@
  */
 import { ERRORS } from '../base/errors.js';
 import { parseDouble } from '../base/numbers.js';
-import { NONE, type ValueType, WRONG } from '../keyspace/entry.js';
+import { NONE, TYPE_LIST, TYPE_STREAM, TYPE_ZSET, WRONG } from '../keyspace/entry.js';
 import type { Database } from '../keyspace/database.js';
 import type { Request } from '../resp/request.js';
 import type { ReplyWriter } from '../resp/writer.js';
@@ -31,10 +31,18 @@ export interface Wait {
   timedOut(reply: ReplyWriter): void;
 }
 
+const AWAITABLE_TYPES = [TYPE_LIST, TYPE_ZSET, TYPE_STREAM] as const;
+type AwaitableType = (typeof AWAITABLE_TYPES)[number];
+
+/** True if creating a key of this type can unblock a client. */
+export function isAwaitable(type: number): boolean {
+  return (AWAITABLE_TYPES as readonly number[]).includes(type);
+}
+
 /** Waits until any one of several keys is ready. */
 export interface KeyWait {
-  /** TYPE_LIST, TYPE_ZSET or TYPE_STREAM. A key of another type does not unblock the client. */
-  readonly type: ValueType;
+  /** A key of another type does not unblock the client. */
+  readonly type: AwaitableType;
   /** The inclusive range of arguments that are keys. */
   readonly first: number;
   readonly last: number;
@@ -86,7 +94,7 @@ export function replyNilArray(reply: ReplyWriter): void {
 
 /** Describes a value type to the generic pop commands. Each pair is indexed by LEFT or RIGHT. */
 export interface TwoEnded {
-  readonly type: ValueType;
+  readonly type: AwaitableType;
   /** The reply elements per value: 1, or 2 with a score. ZMPOP nests each pair in an array. */
   readonly width: 1 | 2;
   /** The keywords for the two ends, such as LEFT and RIGHT, or MIN and MAX. */

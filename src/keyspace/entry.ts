@@ -98,6 +98,8 @@ export const KINDS = {
 } as const satisfies Record<number, KindInfo>;
 
 export type Kind = keyof typeof KINDS;
+/** The kinds with `hasMembers`. */
+export type MemberKind = { [K in Kind]: (typeof KINDS)[K]['hasMembers'] extends true ? K : never }[Kind];
 
 /** Copies one column of KINDS into a typed array for the hot path. */
 function column(read: (info: KindInfo) => number): Uint8Array {
@@ -113,7 +115,7 @@ export const TYPE_OF_KIND = column((info) => info.type) as ArrayLike<ValueType>;
 export const RECORD_BYTES = column((info) => info.recordBytes);
 const HAS_MEMBERS = column((info) => Number(info.hasMembers));
 
-export function hasMembers(kind: Kind): boolean {
+export function hasMembers(kind: Kind): kind is MemberKind {
   return HAS_MEMBERS[kind] === 1;
 }
 

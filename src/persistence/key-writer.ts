@@ -6,7 +6,7 @@
  * A huge value can be written in chunks, and nothing may be written between them. Keys that must be written meanwhile
  * go to a side writer and are added later with `append`. HOT. `e` is the entry of a key.
  */
-import type { Kind } from '../keyspace/entry.js';
+import type { MemberKind } from '../keyspace/entry.js';
 import type { Database } from '../keyspace/database.js';
 import type { TypeValues } from '../keyspace/types/values.js';
 import type { StreamFormat } from './streams/stream-format.js';
@@ -48,7 +48,7 @@ export interface KeyWriter {
   /** Starts a large set, hash or sorted set. Each member must then be written exactly once, in any order. */
   startMembers(db: Database, e: number): void;
   /** Writes one member of the collection started by `startMembers`. */
-  member(values: TypeValues, kind: Kind, m: number): void;
+  member(values: TypeValues, kind: MemberKind, m: number): void;
   /** Starts a huge stream, which is then written part by part. */
   startStream(db: Database, e: number): StreamFormat;
   /** Appends complete keys produced by another writer. */

@@ -13,7 +13,7 @@
  * Several values can be open, each with its own writer, but only one at a time is copied to the output.
  */
 import type { Engine } from '../keyspace/engine.js';
-import { HASH, type Kind, NONE, SEG_MASK, SEG_SHIFT } from '../keyspace/entry.js';
+import { HASH, hasMembers, type MemberKind, NONE, SEG_MASK, SEG_SHIFT } from '../keyspace/entry.js';
 import type { Database } from '../keyspace/database.js';
 import { IntegerSet } from '../keyspace/scratch.js';
 import { reverse } from '../keyspace/buckets.js';
@@ -39,7 +39,7 @@ export class OpenMembers {
   /** The entry, if its key has been deleted or overwritten. It is freed once the value has been written. */
   orphan = NONE;
   isDone = false;
-  private readonly kind: Kind;
+  private readonly kind: MemberKind;
   private cursor = 0;
   private readonly early = new IntegerSet();
 
@@ -51,8 +51,10 @@ export class OpenMembers {
     readonly index: number,
     readonly writer: KeyWriter,
   ) {
+    const kind = db.kind(e);
+    if (!hasMembers(kind)) throw new Error(`values of kind ${kind} cannot be written member by member`);
     this.record = db.record(e);
-    this.kind = db.kind(e);
+    this.kind = kind;
     writer.startMembers(db, e);
   }
 

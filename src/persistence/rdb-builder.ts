@@ -268,7 +268,9 @@ export class ValueBuilder {
     if (type === TYPE.SET) return count > limits.setMaxIntsetEntries ? SET_TABLE : SET_INTSET;
     if (type === TYPE.HASH || isFieldTtlTable(type))
       return count > limits.hashMaxListpackEntries ? HASH_TABLE : HASH_LISTPACK;
-    return type === TYPE.ZSET || type === TYPE.ZSET_2 ? ZSET_TREE : LIST;
+    if (type === TYPE.ZSET || type === TYPE.ZSET_2) return ZSET_TREE;
+    if (type === TYPE.LIST || type === TYPE.LIST_QUICKLIST || type === TYPE.LIST_QUICKLIST_2) return LIST;
+    throw new Error(`no kind is defined for RDB type ${type}`);
   }
 
   /** Reads the available elements. Returns OK after the last one, or MORE, EMPTY or BAD. */
@@ -326,6 +328,7 @@ export class ValueBuilder {
     if (type === TYPE.HASH) return this.readField(input);
     if (type === TYPE.ZSET || type === TYPE.ZSET_2) return this.readMember(input);
     if (type === TYPE.LIST_QUICKLIST) return this.readZiplistNode();
+    if (type !== TYPE.LIST) throw new Error(`no element reader is defined for RDB type ${type}`);
     lists.push(entry, RIGHT, value);
     return OK;
   }

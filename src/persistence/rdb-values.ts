@@ -15,6 +15,7 @@ import {
   HASH_TABLE,
   type Kind,
   LIST,
+  type MemberKind,
   SET_INTSET,
   SET_TABLE,
   STREAM,
@@ -72,12 +73,12 @@ function listpackFormat(type: number): RdbFormat {
   return { type, isHuge: never, start: (writer, db, e) => writer.writeListpack(db, e), step: null };
 }
 
-function tableFormat(type: number): RdbFormat {
+function tableFormat(kind: MemberKind, type: number): RdbFormat {
   return {
     type,
     isHuge: hasMoreParts(MANY_MEMBERS),
     start: (writer, db, e) => writer.startTable(db, e),
-    step: (writer) => writer.stepTable(),
+    step: (writer) => writer.stepTable(kind),
   };
 }
 
@@ -97,9 +98,9 @@ const FORMATS: Record<Kind, RdbFormat> = {
     start: (writer, db, e) => writer.writeIntset(db, e),
     step: null,
   },
-  [SET_TABLE]: tableFormat(TYPE.SET),
+  [SET_TABLE]: tableFormat(SET_TABLE, TYPE.SET),
   [HASH_LISTPACK]: listpackFormat(TYPE.HASH_LISTPACK),
-  [HASH_TABLE]: tableFormat(TYPE.HASH),
+  [HASH_TABLE]: tableFormat(HASH_TABLE, TYPE.HASH),
   [ZSET_LISTPACK]: listpackFormat(TYPE.ZSET_LISTPACK),
   [ZSET_TREE]: {
     type: TYPE.ZSET_2,
@@ -248,23 +249,30 @@ export class ValueWriter {
     return false;
   }
 
-  stepTable(): boolean {
+  stepTable(kind: MemberKind): boolean {
     const { values } = this;
     const m = values.members.next(this.r, this.table);
     if (m === 0) return true;
-    this.member(values, this.kind, m);
+    this.member(values, kind, m);
     return false;
   }
 
   /** Writes a member, with its value or score if it has one. */
-  member(values: TypeValues, kind: Kind, m: number): void {
+  member(values: TypeValues, kind: MemberKind, m: number): void {
     const { out, one, two } = this;
     values.members.key(m, one);
     out.slice(one);
-    if (kind === HASH_TABLE) {
-      values.members.value(m, two);
-      out.slice(two);
-    } else if (kind === ZSET_TREE) out.double(values.tree.score(m));
+    switch (kind) {
+      case SET_TABLE:
+        return;
+      case HASH_TABLE:
+        values.members.value(m, two);
+        return out.slice(two);
+      case ZSET_TREE:
+        return out.double(values.tree.score(m));
+      default:
+        return kind satisfies never;
+    }
   }
 
   stepTree(): boolean {

@@ -5,7 +5,7 @@
  * HOT. `e` is the entry of a key.
  */
 import { viewOf } from '../base/bytes.js';
-import { EXTRA, type Kind, KIND_MASK, KIND_SHIFT } from '../keyspace/entry.js';
+import { EXTRA, KIND_MASK, KIND_SHIFT, type MemberKind } from '../keyspace/entry.js';
 import type { Database } from '../keyspace/database.js';
 import type { TypeValues } from '../keyspace/types/values.js';
 import { writeLibrary } from './functions/library-encoding.js';
@@ -125,7 +125,7 @@ export class RdbWriter implements KeyWriter {
     this.out.length(db.engine.values.members.count(db.record(e)));
   }
 
-  member(values: TypeValues, kind: Kind, m: number): void {
+  member(values: TypeValues, kind: MemberKind, m: number): void {
     this.values.member(values, kind, m);
   }
 

@@ -4,13 +4,15 @@
  * HOT. bench: SORT_1000
  */
 import { Slice } from '../../base/slice.js';
-import { TYPE_LIST, TYPE_SET } from '../../keyspace/entry.js';
+import { TYPE_LIST, TYPE_SET, type TYPE_ZSET } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
 import { RIGHT } from '../../keyspace/types/common.js';
 import { ListCursor } from '../../keyspace/types/list.js';
 import { Copies } from '../../keyspace/types/copies.js';
 
-export function elementsOf(db: Database, e: number, type: number): Copies {
+type SortableType = typeof TYPE_LIST | typeof TYPE_SET | typeof TYPE_ZSET;
+
+export function elementsOf(db: Database, e: number, type: SortableType): Copies {
   const { values } = db.engine;
   const { lists, sets, sortedSets } = values;
   const found = new Copies(values.count(db.kind(e), db.record(e)));

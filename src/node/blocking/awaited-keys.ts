@@ -9,8 +9,9 @@
  * STORE onto a string wakes no client). A stream may have something new for its readers at each XADD. Those that read
  * as a group also want to know when the group or the stream is gone. Each key is ready once, until it is taken.
  */
+import { isAwaitable } from '../../commands/blocking.js';
 import type { Engine } from '../../keyspace/engine.js';
-import { TYPE_LIST, TYPE_STREAM, TYPE_ZSET } from '../../keyspace/entry.js';
+import { TYPE_STREAM } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 
 /** The type of a key that does not exist. */
@@ -141,8 +142,4 @@ export class AwaitedKeys<W> {
     if (this.ready.size === 0) this.wake();
     this.ready.set(name, { database, key });
   }
-}
-
-function isAwaitable(type: number): boolean {
-  return type === TYPE_LIST || type === TYPE_ZSET || type === TYPE_STREAM;
 }

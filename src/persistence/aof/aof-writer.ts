@@ -10,7 +10,7 @@
  * HOT. `e` is the entry of a key, `m` a member.
  */
 import { Slice } from '../../base/slice.js';
-import { HASH_TABLE, type Kind, TYPE_OF_KIND, ZSET_TREE } from '../../keyspace/entry.js';
+import { HASH_TABLE, type MemberKind, SET_TABLE, TYPE_OF_KIND, ZSET_TREE } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
 import type { TypeValues } from '../../keyspace/types/values.js';
 import { ReplyWriter } from '../../resp/writer.js';
@@ -106,15 +106,21 @@ export class AofWriter implements KeyWriter {
     this.members.start(TYPE_OF_KIND[kind], key, db.engine.values.members.count(db.record(e)), db.expireAt(e));
   }
 
-  member(values: TypeValues, kind: Kind, m: number): void {
+  member(values: TypeValues, kind: MemberKind, m: number): void {
     const { members, one, two } = this;
     if (members === null) throw new Error('member() was called before startMembers()');
     values.members.key(m, one);
-    if (kind === HASH_TABLE) {
-      values.members.value(m, two);
-      members.field(one, two);
-    } else if (kind === ZSET_TREE) members.scored(one, values.tree.score(m));
-    else members.element(one);
+    switch (kind) {
+      case SET_TABLE:
+        return members.element(one);
+      case HASH_TABLE:
+        values.members.value(m, two);
+        return members.field(one, two);
+      case ZSET_TREE:
+        return members.scored(one, values.tree.score(m));
+      default:
+        return kind satisfies never;
+    }
   }
 
   startStream(db: Database, e: number): StreamFormat {
