@@ -1,8 +1,9 @@
 /**
- * Chance that repeats with its seed: the same numbers on every machine, in every run.
+ * A seeded pseudorandom number generator that gives the same sequence on every platform.
  *
- * sfc32 ("small fast counter"): 128 bits of state, of which 32 count, so that no seed leads into a short circle. Only
- * integer arithmetic and one division by a power of two: no machine rounds differently. Not for secrets.
+ * The algorithm is sfc32 ("small fast counter"). 32 of its 128 state bits are a counter, which rules out short cycles.
+ * It uses only integer arithmetic and a division by a power of two, so there are no rounding differences. It is not
+ * cryptographically secure.
  */
 
 export class Random {
@@ -11,14 +12,14 @@ export class Random {
   private c = 0x9e3779b9;
   private counter = 1;
 
-  /** Two seeds: a run, and which of its dice. Neighbouring ones start far apart. */
+  /** `stream` selects one of several independent sequences for the same seed. */
   constructor(seed: number, dice = 0) {
     this.a = seed | 0;
     this.b = Math.imul(dice + 1, 0x85ebca6b) | 0;
     for (let i = 0; i < 12; i++) this.bits();
   }
 
-  /** 32 bits, as a signed number. */
+  /** Returns the next 32 bits as a signed integer. */
   private bits(): number {
     const sum = (((this.a + this.b) | 0) + this.counter) | 0;
     this.counter = (this.counter + 1) | 0;
@@ -28,15 +29,15 @@ export class Random {
     return sum;
   }
 
-  /** In [0, 1). A field, so that it can be handed over as a function. */
+  /** Returns a number in [0, 1). It is an arrow function so that it can be passed as a callback. */
   readonly next = (): number => (this.bits() >>> 0) / 0x1_0000_0000;
 
-  /** A whole number in [0, n). */
+  /** Returns an integer in [0, n). */
   below(n: number): number {
     return Math.floor(this.next() * n);
   }
 
-  /** In [from, to), with a fraction. */
+  /** Returns a floating-point number in [from, to). */
   between(from: number, to: number): number {
     return from + this.next() * (to - from);
   }
@@ -46,11 +47,11 @@ export class Random {
   }
 
   pick<T>(items: readonly T[]): T {
-    if (items.length === 0) throw new Error('nothing to pick from');
+    if (items.length === 0) throw new Error('cannot pick from an empty array');
     return items[this.below(items.length)] as T;
   }
 
-  /** A new array of the same items in another order. */
+  /** Returns a shuffled copy (Fisher-Yates). */
   shuffle<T>(items: readonly T[]): T[] {
     const mixed = [...items];
     for (let i = mixed.length - 1; i > 0; i--) {

@@ -1,9 +1,10 @@
 /**
- * A run follows from its seed: a cluster is formed, things go wrong, then nothing goes wrong any more and all must be
- * well.
+ * Runs one seed: forms a cluster, injects faults under client load, heals them and checks the result.
  *
- *   form ──▶ chaos: faults as drawn, clients write ──▶ heal ──▶ converge in time ──▶ every acknowledged write is there
- *            safety rules hold after every event                liveness rules hold at the end
+ *
+ *   form ──▶ faults and client writes ──▶ heal ──▶ converge within a time limit ──▶ check every acknowledged write
+ *
+ * Safety invariants are checked after every event, and liveness invariants at the end.
  */
 import { Random } from './random.js';
 import { describeFault, type Fault } from './faults/fault.js';
@@ -42,12 +43,12 @@ const FIRST_PORT = 7001;
 const CLIENTS = 3;
 const SETTLE_MS = 3000;
 const MOVES_MS = 30_000;
-/** Until the dead are marked FAIL, 5 s of being orphaned, and some ticks and heartbeats. */
+/** Failure detection, the 5 s for which a primary must be orphaned, and slack for ticks and heartbeats. */
 const ADOPTION_MS = 2.5 * NODE_TIMEOUT_MS + 5000 + 1000;
-/** Share of the runs that end with a last stand. */
+/** The fraction of runs that end by permanently killing as many primaries as the cluster tolerates. */
 const LAST_STAND = 0.25;
 
-/** Rule 37: two node timeouts and five seconds for one dead primary, two seconds for each further one. */
+/** The time limit of invariant 37: two node timeouts plus 5 s, and 2 s for each primary after the first. */
 function convergenceMs(primaries: number): number {
   return 2 * NODE_TIMEOUT_MS + 5000 + 2000 * (primaries - 1);
 }
@@ -83,7 +84,7 @@ export function run(options: RunOptions): Outcome {
   performer.heal();
   sim.story.note('nothing goes wrong from now on');
   const isWell = sim.passUntil(() => agree(machines), convergenceMs(options.primaries));
-  if (!isWell) sim.violate('37: all agree in time', whyNot(machines));
+  if (!isWell) sim.violate('37: the cluster converges', whyNot(machines));
   comeToRest(sim, mover, clients);
   data.checkAll();
   checkQuiet(sim, ledger);
@@ -111,14 +112,15 @@ function formed(sim: Simulation, { seed, primaries, replicasEach }: RunOptions):
 
 function comeToRest(sim: Simulation, mover: Mover, clients: readonly SimClient[]): void {
   mover.finish();
-  if (!sim.passUntil(() => mover.isIdle, MOVES_MS)) sim.violate('37: slots can be moved', 'a move does not end');
+  if (!sim.passUntil(() => mover.isIdle, MOVES_MS))
+    sim.violate('37: slot migrations finish', 'a migration did not finish');
   for (const client of clients) client.stop();
   if (!sim.passUntil(() => clients.every((client) => client.isIdle), SETTLE_MS))
-    sim.violate('37: clients are answered', 'a client waits for ever');
+    sim.violate('37: clients get replies', 'a client is still waiting');
   sim.pass(SETTLE_MS);
 }
 
-/** Rule 39: all replicas of a primary die. Once they are marked FAIL, one of another primary's moves within 5 s. */
+/** Invariant 39: kills all replicas of one primary. A replica of another primary must migrate to it in time. */
 function orphan(sim: Simulation, performer: Performer): void {
   const [primary, ...others] = sim.running.filter((machine) => replicasOf(machine).length > 1);
   if (sim.violation !== null || primary === undefined || others.length === 0) return;
@@ -126,16 +128,17 @@ function orphan(sim: Simulation, performer: Performer): void {
   sim.story.note(`${dying.map(({ name }) => name).join(' ')} die: ${primary.name} has no replica left`);
   performer.bury(dying);
   const hasAnother = (): boolean => replicasOf(primary).some((id) => sim.machineOf(id)?.isRunning);
-  if (!sim.passUntil(hasAnother, ADOPTION_MS)) sim.violate('39: an orphan is adopted', `${primary.name} is not`);
+  if (!sim.passUntil(hasAnother, ADOPTION_MS))
+    sim.violate('39: an orphaned primary gets a replica', `${primary.name} has none`);
 }
 
-/** Ids of the node's replicas, by its own word; none if it is no primary. */
+/** Returns the IDs of a primary's replicas according to its own node table. Empty for a replica. */
 function replicasOf({ node }: Machine): string[] {
   const facts = node?.membership?.cluster.facts;
   return facts?.me.role === 'primary' ? facts.table.replicasOf(facts.me).map(({ id }) => id) : [];
 }
 
-/** Rule 40: as many primaries die at once as the majority can spare. Their replicas have all data, and replace them. */
+/** Invariant 40: kills as many primaries as possible while a majority remains. Their replicas must replace them. */
 function lastStand(sim: Simulation, performer: Performer, ledger: Ledger, data: DataWatch): void {
   if (sim.violation !== null) return;
   const owners = sim.running.filter(({ node }) => {
@@ -150,10 +153,10 @@ function lastStand(sim: Simulation, performer: Performer, ledger: Ledger, data: 
   const { excused } = ledger.counts;
   performer.bury(dying);
   const isWell = sim.passUntil(() => agree(sim.running), convergenceMs(dying.length));
-  if (!isWell) sim.violate('40: the dead are replaced in time', whyNot(sim.running));
+  if (!isWell) sim.violate('40: failed primaries are replaced in time', whyNot(sim.running));
   data.checkAll();
   const lost = ledger.counts.excused - excused;
-  if (lost > 0) sim.violate('28: what replicas have is not lost', `${lost} writes are gone`);
+  if (lost > 0) sim.violate('28: replicated writes survive', `${lost} writes were lost`);
 }
 
 function makeClient(sim: Simulation, index: number, ledger: Ledger, data: DataWatch, waitFor: number): SimClient {
@@ -169,7 +172,7 @@ function makeClient(sim: Simulation, index: number, ledger: Ledger, data: DataWa
   });
 }
 
-/** The state of the cluster as each node sees it, for a run in which they do not agree. */
+/** Describes each node's view of the cluster, for the report of a run that did not converge. */
 function whyNot(machines: readonly Machine[]): string {
   const words = machines.map((machine) => {
     const health = machine.node?.membership?.cluster.health;

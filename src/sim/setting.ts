@@ -1,14 +1,12 @@
 /**
- * The default setting of a run: how many nodes, how they are configured, how long things go wrong.
+ * The cluster size and configuration of a run.
  *
- * All of it is drawn from the seed, each with dice of its own: another configuration leaves the faults as they were.
+ * Both are drawn from the seed with separate generators, so changing the configuration does not change the faults.
  */
 import { Random } from './random.js';
 
 export const NODE_TIMEOUT_MS = 1000;
-/**
- * Timeouts are shorter than the defaults by the same factor as the node timeout; replicas need not wait for each other.
- */
+/** Timeouts are scaled down along with the node timeout. A full sync starts without waiting for other replicas. */
 export const CONF: readonly string[] = [
   `cluster-node-timeout ${NODE_TIMEOUT_MS}`,
   'repl-timeout 4',
@@ -25,7 +23,7 @@ export interface Outline {
 
 export const USUAL = { primaries: 3, replicasEach: 1, chaosMs: 25_000 } as const;
 
-/** Most worlds are small; some have a second replica to choose from, or enough primaries to lose two at once. */
+/** Most clusters are small. Some have two replicas per primary, or enough primaries to lose two at once. */
 // biome-ignore format: a table
 const SHAPES: readonly (readonly [share: number, shape: { primaries: number; replicasEach: number }])[] = [
   [0.74, { primaries: 3, replicasEach: 1 }],
@@ -38,24 +36,24 @@ export function usualFor(seed: number): Outline {
   return { ...USUAL, seed, ...drawn(SHAPES, new Random(seed, 3)) };
 }
 
-/** Settings that make the log be rewritten within a run, which writes some ten KiB. */
+/** A run writes only tens of KiB, so these thresholds are needed to trigger AOF rewrites. */
 const REWRITTEN_OFTEN = ['auto-aof-rewrite-min-size 4kb', 'auto-aof-rewrite-percentage 50'];
 
-/** How the nodes of a world keep their data: the first half of all worlds has an append-only file. */
+/** Persistence settings. Half of all runs use the AOF. */
 // biome-ignore format: a table
 const FILES: readonly (readonly [share: number, lines: readonly string[]])[] = [
   [0.25, ['appendonly yes', 'appendfsync always', ...REWRITTEN_OFTEN]],
   [0.25, ['appendonly yes', 'appendfsync everysec', ...REWRITTEN_OFTEN]],
-  [0.30, ['save 1 1']],                           // a restart finds the data of a moment ago, or of many
+  [0.30, ['save 1 1']],                           // a restart loads a recent or an older snapshot
   [0.20, []],
 ];
 
-/** How likely a world is to have a line in its configuration: which, and the lines. */
+/** Optional directives, each with the probability that a run uses it. */
 // biome-ignore format: a table
 const CLIMATES: readonly (readonly [share: number, lines: readonly string[]])[] = [
-  [0.40, ['cluster-replica-validity-factor 2']],  // three seconds: data can be too old within a run
-  [0.15, ['repl-diskless-sync no']],              // a full sync goes through a file
-  [0.15, ['repl-diskless-load swapdb']],          // and is loaded beside what was there
+  [0.40, ['cluster-replica-validity-factor 2']],  // 3 s, so data can become stale within a run
+  [0.15, ['repl-diskless-sync no']],              // a full sync uses an RDB file
+  [0.15, ['repl-diskless-load swapdb']],          // the old data is kept while loading
 ];
 
 /** Configuration of the nodes of this seed, the same for all. */
@@ -68,6 +66,6 @@ export function confFor(seed: number): string[] {
 function drawn<T>(table: readonly (readonly [share: number, row: T])[], dice: Random): T {
   let left = dice.next();
   const row = table.find(([share]) => (left -= share) < 0) ?? table[0];
-  if (row === undefined) throw new Error('an empty table');
+  if (row === undefined) throw new Error('cannot draw from an empty table');
   return row[1];
 }

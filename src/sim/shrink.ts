@@ -1,8 +1,8 @@
 /**
- * The fewest faults that still break a rule: a story of three lines tells more than one of thirty.
+ * Shrinks a failing run to a small set of faults that violates the same invariant.
  *
- *   halves first, then quarters, … then one by one (delta debugging): what can be left out while the same rule is still
- *   broken is left out. Every try is a whole run, so there is a limit to how many are made.
+ * Uses delta debugging: it tries to remove halves, then quarters, and finally single faults. Each attempt is a full
+ * run, so the number of attempts is limited.
  */
 import type { Fault } from './faults/fault.js';
 import { type Outcome, type RunOptions, run } from './run.js';
@@ -31,7 +31,7 @@ export function shrink(options: RunOptions, found: Outcome): Outcome {
   }
 }
 
-/** Tries without each piece of `size` faults, until one was not needed. */
+/** Tries to remove each group of `size` faults. Returns true as soon as one removal keeps the violation. */
 function leaveOutOne(faults: readonly Fault[], size: number, tryWith: (faults: readonly Fault[]) => boolean): boolean {
   for (let at = 0; at < faults.length; at += size)
     if (tryWith([...faults.slice(0, at), ...faults.slice(at + size)])) return true;

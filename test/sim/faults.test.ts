@@ -1,9 +1,9 @@
-/** Faults: from the moment in which a world is healed nothing goes wrong any more, whatever was still to last. */
+/** The fault injector. */
 import { expect, test } from 'vitest';
 import { Performer } from '../../src/sim/faults/perform.js';
 import { Simulation } from '../../src/sim/simulation/simulation.js';
 
-test('healing ends what is not over yet', () => {
+test('heal() reverts active faults and cancels scheduled ones', () => {
   const sim = new Simulation(1);
   const machine = sim.addMachine(7001, []);
   sim.addMachine(7002, []);
@@ -14,11 +14,11 @@ test('healing ends what is not over yet', () => {
     { kind: 'full', atMs: 0, forMs: 9000, machine: '7001', room: 0 },
     { kind: 'split', atMs: 2000, forMs: 9000, here: ['7001'], there: ['7002'] },
   ]);
-  const isWell = (): boolean[] => [!sim.network.isCut('7001', '7002'), machine.disk.syncMs === 0, !machine.disk.isFull];
+  const isHealthy = (): boolean[] => [!sim.network.isCut('7001', '7002'), machine.disk.syncMs === 0, !machine.disk.isFull];
   sim.pass(1000);
-  expect(isWell()).toEqual([false, false, false]);
+  expect(isHealthy()).toEqual([false, false, false]);
   performer.heal();
-  expect(isWell()).toEqual([true, true, true]);
+  expect(isHealthy()).toEqual([true, true, true]);
   sim.pass(1500);
-  expect(isWell()).toEqual([true, true, true]);
+  expect(isHealthy()).toEqual([true, true, true]);
 });

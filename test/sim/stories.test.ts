@@ -1,9 +1,9 @@
-/** Stories of a cluster, to be read: a change of behaviour is a change of text. `-u` records them anew. */
+/** Snapshots of scenario traces, so that a change in behaviour appears as a diff. Update them with `-u`. */
 import { expect, test } from 'vitest';
 import { SCENARIOS, tellScenario } from '../../src/sim/scenarios/table.js';
 
-test.each(SCENARIOS.map((scenario) => [scenario.name, scenario] as const))('%s', async (name, scenario) => {
+test.each(SCENARIOS.map((scenario) => [scenario.name, scenario] as const))('trace of %s', async (name, scenario) => {
   const { lines } = tellScenario(scenario);
-  expect(lines.filter((line) => line.startsWith('RULE BROKEN'))).toEqual([]);
-  await expect(`${lines.join('\n')}\n`).toMatchFileSnapshot(`stories/${name}.txt`);
+  expect(lines.filter((line) => line.startsWith('INVARIANT VIOLATED'))).toEqual([]);
+  await expect(`${lines.join('\n')}\n`).toMatchFileSnapshot(`traces/${name}.txt`);
 });

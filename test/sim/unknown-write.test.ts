@@ -1,4 +1,4 @@
-/** The simulator's fault `unknown-write`, and rule 41, which watches it. */
+/** The `unknown-write` fault and invariant 41, which checks its effect. */
 import { afterEach, expect, test, vi } from 'vitest';
 import { ApplyGuard } from '../../src/node/replication/apply-guard.js';
 import type { Fault } from '../../src/sim/faults/fault.js';
@@ -20,7 +20,7 @@ test('a halted replica is not elected when its primary dies, and the cluster rec
   expect(story.join('\n')).not.toContain('Failover election won');
 });
 
-test('rule 41 catches a replica that skips the write', () => {
+test('invariant 41 catches a replica that skips the write', () => {
   vi.spyOn(ApplyGuard.prototype, 'check').mockReturnValue(true);
   expect(run(options).violation?.rule).toBe('41: no write is skipped');
 });

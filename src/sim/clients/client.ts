@@ -1,11 +1,12 @@
 /**
- * A client of the cluster, as good as a good library: it remembers the owner of each slot, follows MOVED and ASK, tries
- * again when the cluster is down, and gives up on an answer that does not come.
+ * A simulated cluster client. It caches the owner of each slot, follows MOVED and ASK, retries while the cluster is
+ * down, and times out when no reply arrives.
  *
- *   think ──▶ draw a command ──▶ send to the owner ──▶ answer ──▶ think
- *                                    ▲   │ MOVED, ASK: there instead
- *                                    └───┘ CLUSTERDOWN, TRYAGAIN, LOADING …: a little later
- *   no answer in time, or the connection ends ──▶ nobody knows whether it was done: the key is left alone
+ *
+ *   think time ──▶ pick a command ──▶ send to the owner ──▶ reply ──▶ think time
+ *                                          ▲   │ MOVED, ASK: follow the redirect
+ *                                          └───┘ CLUSTERDOWN, TRYAGAIN, LOADING …: retry after a delay
+ *   timeout or disconnect ──▶ the result of a write is unknown, so its key is not written again
  */
 import { Random } from '../random.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
@@ -21,27 +22,27 @@ const PATIENCE_MS = [400, 1500] as const;
 const WAIT_MS = 300;
 const KEYS = 12;
 const MAX_TRIES = 40;
-const KINDS: readonly KeyKind[] = ['register', 'register', 'list', 'list', 'grave', 'mortal'];
+const KINDS: readonly KeyKind[] = ['register', 'register', 'list', 'list', 'deleted', 'volatile'];
 
 export interface ClientHopes {
-  /** Replicas that WAIT is to wait for; 0: never. */
+  /** The number of replicas to pass to WAIT. With 0, the client never sends WAIT. */
   readonly waitFor: number;
-  /** How many replicas the node has that serves this slot: all of them, dead or alive. */
+  /** Returns the number of replicas of a machine, including failed ones. */
   readonly replicasOf: (machine: string) => number;
-  /** WAIT has answered that `count` replicas have the write. */
+  /** Called when WAIT reports that `count` replicas have the write. */
   readonly onWaited: (write: Write, count: number, askedAtMs: number) => void;
-  /** A value was read, null where there was none. */
+  /** Called with each value that is read. `found` is null if the key does not exist. */
   readonly onRead: (key: Key, found: string | null) => void;
 }
 
-/** A request of the client, with all its tries. */
+/** One request, including its retries and redirects. */
 interface Errand {
   readonly words: readonly string[];
   readonly key: Key;
-  /** The write that is asked for; null for a read. */
+  /** Null for a read. */
   readonly write: Write | null;
   tries: number;
-  /** The conversation in which the request was sent, until it is answered; null while no node can be working on it. */
+  /** The connection on which a reply is pending. Null while no node can be executing the request. */
   asked: Talk | null;
 }
 
@@ -77,7 +78,7 @@ export class SimClient implements Party {
     this.think();
   }
 
-  /** Begins no new requests. */
+  /** Stops issuing new requests. The current one is completed. */
   stop(): void {
     this.isStopped = true;
   }
@@ -86,7 +87,7 @@ export class SimClient implements Party {
     return this.errand === null;
   }
 
-  // ── what to do ────────────────────────────────────────────────────────────
+  // ── choosing a request ────────────────────────────────────────────────────
 
   private think(): void {
     this.errand = null;
@@ -116,19 +117,19 @@ export class SimClient implements Party {
   }
 
   private write(key: Key): void {
-    const isRemoval = key.kind === 'grave' && key.writes.some(({ state }) => state === 'acknowledged');
+    const isRemoval = key.kind === 'deleted' && key.writes.some(({ state }) => state === 'acknowledged');
     const write = this.ledger.begin(key, isRemoval, this.sim.clock.now);
     if (isRemoval) key.isRetired = true;
     const { token } = write;
     if (token === null) this.begin(['DEL', key.name], key, write);
     else if (key.kind === 'list') this.begin(['APPEND', key.name, `;${token}`], key, write);
-    else if (key.kind === 'mortal') this.begin(['SET', key.name, token, 'PX', String(MORTAL_MS)], key, write);
+    else if (key.kind === 'volatile') this.begin(['SET', key.name, token, 'PX', String(MORTAL_MS)], key, write);
     else this.begin(['SET', key.name, token], key, write);
   }
 
-  // ── one errand ────────────────────────────────────────────────────────────
+  // ── sending a request ─────────────────────────────────────────────────────
 
-  /** `reader`: a node that is told READONLY, and may answer if it is a replica of the owner. */
+  /** If `reader` is given, the request goes to that node after READONLY, so a replica of the owner may serve it. */
   private begin(words: readonly string[], key: Key, write: Write | null, reader: string | null = null): void {
     const errand: Errand = { words, key, write, tries: 0, asked: null };
     this.errand = errand;
@@ -173,11 +174,11 @@ export class SimClient implements Party {
     const { write, key } = errand;
     if (write === null) {
       this.hopes.onRead(key, reply === null ? null : String(reply));
-      return this.think(); // it may have been a replica: that does not tell which node owns the slot
+      return this.think(); // a replica may have replied, so the slot cache is not updated
     }
     this.owners.set(key.slot, `${talk.host}:${talk.port}`);
     write.state = 'acknowledged';
-    write.served ??= this.placeOf(talk); // it waited at the node for the end of a pause
+    write.served ??= this.placeOf(talk); // the write was delayed by a client pause
     if (this.hopes.waitFor > 0 && this.dice.chance(0.3)) return this.wait(errand, write, talk);
     this.think();
   }
@@ -198,7 +199,7 @@ export class SimClient implements Party {
     });
   }
 
-  /** Deals with an error that says that nothing was done: another try cannot do it twice. */
+  /** Handles an error reply. The command was not executed, so a retry cannot apply it twice. */
   private refused(errand: Errand, error: ReplyError): void {
     const [, , place = ''] = error.text.split(' ');
     errand.asked = null;
@@ -213,7 +214,7 @@ export class SimClient implements Party {
     });
   }
 
-  /** Called when a connection has ended, whether an answer was due or not. */
+  /** Called when a connection closes, with or without a pending reply. */
   private lost(talk: Talk, place: string): void {
     if (this.talks.get(place) === talk) this.talks.delete(place);
     if (this.errand?.asked === talk) this.giveUp(this.errand);

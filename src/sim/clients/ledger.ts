@@ -1,25 +1,26 @@
 /**
- * The book of every write: the client that asked for it, the node that made it, whether the client was told, and
- * whether it may be lost.
+ * Records every write: which node executed it, whether it was acknowledged, and whether it may be lost.
+ *
  *
  *   sent ──▶ served by 7002 ──▶ acknowledged ──▶ WAIT: on all replicas
  *                                   │
- *                                   └── lost by a failover? only what the winner cannot have had: `excuse`
+ *                                   └── lost in a failover? allowed only with a reason: `excuse`
  *
- * Keys are written by one client each, and in three ways, so that what is found tells how far it got:
+ * Each key is written by one client, in one of four patterns. Its value then shows which writes were applied:
  *
- *   register  SET k v1, SET k v2 …        found v2: all up to it were made
- *   list      APPEND k ";v1", ";v2" …     found ";v1;v3": v2 is missing, however old it is
- *   grave     SET k v1, DEL k             found nothing: dead, and must stay so
- *   mortal    SET k v1 PX …               found nothing once its time is over, whoever is promoted
  *
- * A key whose last write was not answered is left alone: that write may still be on its way.
+ *   register  SET k v1, SET k v2 …        v2: all writes up to v2 were applied
+ *   list      APPEND k ";v1", ";v2" …     ";v1;v3": v2 was lost
+ *   deleted   SET k v1, DEL k             the key must not reappear
+ *   volatile  SET k v1 PX …               the key must be gone after its TTL, even after a failover
+ *
+ * A key whose last write got no reply is not written again, because that write may still be in flight.
  */
 import { keySlot } from '../../slots/key-slot.js';
 
-export type KeyKind = 'register' | 'list' | 'grave' | 'mortal';
+export type KeyKind = 'register' | 'list' | 'deleted' | 'volatile';
 
-/** A life of a machine: what it serves dies with it, unless it is on a disk or at a replica. */
+/** The node instance that executed a write, and when. The write dies with it unless it is persisted or replicated. */
 export interface Place {
   readonly machine: string;
   readonly life: number;
@@ -28,24 +29,24 @@ export interface Place {
 
 export interface Write {
   readonly key: Key;
-  /** The text by which the write is found in the value; a DEL has none. */
+  /** A unique string that identifies the write in the key's value. Null for DEL. */
   readonly token: string | null;
   readonly sentAtMs: number;
   state: 'open' | 'acknowledged' | 'unknown' | 'refused';
-  /** True if the last node that was asked for the write was told ASKING before. */
+  /** True if the last attempt was preceded by ASKING. */
   isAsking: boolean;
-  /** The node that changed the data; null if none did. */
+  /** The instance that executed the write, or null if none did. */
   served: Place | null;
-  /** True if WAIT said that all replicas have the write. */
+  /** True if WAIT reported that all replicas have the write. */
   isReplicated: boolean;
-  /** The reason why the write may be lost. */
+  /** The reason why losing this write is allowed, or null if it must survive. */
   excuse: string | null;
 }
 
 export class Key {
   readonly slot: number;
   readonly writes: Write[] = [];
-  /** True once nothing is written to the key any more. */
+  /** True once the key receives no further writes. */
   isRetired = false;
 
   constructor(
@@ -57,11 +58,11 @@ export class Key {
   }
 }
 
-/** Keys share some slots, so that a slot that moves has keys: `client-1:{17}:5` is in the slot of `17`. */
+/** Hash tags concentrate the keys in a few slots, so that migrated slots contain keys. */
 export const TAGS: readonly string[] = Array.from({ length: 60 }, (_, i) => `{${i}}`);
 export const TAG_SLOTS: readonly number[] = TAGS.map((tag) => keySlot(Buffer.from(tag), 0, tag.length));
 
-/** How long a mortal key lives: not beyond the end of a run. */
+/** The TTL of a volatile key. It is short enough for all such keys to expire before the run ends. */
 export const MORTAL_MS = 800;
 
 export class Ledger {
@@ -95,32 +96,32 @@ export class Ledger {
   }
 }
 
-/** Whether a write is in what was found under its key. */
+/** Returns true if `found`, the value of the write's key, reflects the write. */
 export function isIn(found: string | null, write: Write): boolean {
   const { key, token } = write;
-  if (key.kind === 'mortal') return true; // it may be over
+  if (key.kind === 'volatile') return true; // it may have expired
   if (key.kind === 'list') return token !== null && tokensOf(found).includes(token);
   const last = key.writes.findIndex((other) => other.token === found);
   const mine = key.writes.indexOf(write);
   if (found !== null) return last >= mine;
-  return key.kind === 'grave' && key.writes.some((other) => other.token === null && other.state !== 'refused');
+  return key.kind === 'deleted' && key.writes.some((other) => other.token === null && other.state !== 'refused');
 }
 
-/** The place of the last write that is in what was found, among all that were made to its key. */
+/** Returns the index in `key.writes` of the newest write that `found` contains. */
 export function newestIn(found: string, key: Key): number {
   const last = tokensOf(found).at(-1);
   return key.writes.findIndex(({ token }) => token === last);
 }
 
-/** Tells why a value cannot be right, whatever was lost: nobody wrote it, or not in this order, or twice. */
+/** Returns an error if no loss of writes can explain the value: a token is unknown, duplicated or out of order. */
 export function whyInvented(found: string | null, key: Key): string | null {
   if (found === null) return null;
   const possible = key.writes.filter((write) => write.state !== 'refused').map((write) => write.token);
   let at = -1;
   for (const token of key.kind === 'list' ? tokensOf(found) : [found]) {
     const next = possible.indexOf(token);
-    if (next < 0) return `nobody wrote "${token}"`;
-    if (next <= at) return `"${token}" is there twice, or too late`;
+    if (next < 0) return `no client wrote "${token}"`;
+    if (next <= at) return `"${token}" is duplicated or out of order`;
     at = next;
   }
   return null;

@@ -1,13 +1,12 @@
 /**
- * An operator who moves slots while all clients work, with the commands that redis-cli gives for it.
+ * A simulated operator that migrates slots under client load, with the commands that redis-cli uses.
  *
- * Whatever does not answer or refuses leaves a slot half moved; clients live with that. When all is well again `finish`
- * begins such a move again, from the node that owns the slot then.
+ * A timeout or an error leaves a slot half migrated, which clients must tolerate. After the faults end, `finish`
+ * restarts such migrations from the slot's current owner.
  *
- * As redis-cli does, MIGRATE is told to replace a key only when both values have been looked at. If they differ,
- * redis-cli stops and leaves it to a person; here the operator knows the book of all writes, and keeps the newer value.
- * A slot that is half moved goes where it was going, whatever move is asked for in between: redis-cli would not touch
- * it.
+ * As in redis-cli, MIGRATE gets REPLACE only after both values have been compared. If they differ, redis-cli stops and
+ * asks the user; this operator consults the ledger and keeps the newer value. A half-migrated slot keeps its original
+ * target, even if another migration of it is requested.
  */
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import { type Migration, type MigrationPlan, migrateCommand, migrateSlots } from '../../slots/slot-migration.js';
@@ -21,7 +20,7 @@ import { Talk } from './talk.js';
 
 interface Move {
   readonly slot: number;
-  /** The slot's owner when the move began: a node that takes over from it does not know that the slot is half moved. */
+  /** The slot's owner when the migration began. A replica that replaces it does not know about the migration. */
   source: Machine;
   from: Machine;
   to: Machine;
@@ -29,7 +28,7 @@ interface Move {
   keys: number;
 }
 
-/** One attempt at a move. A refused move starts again with a new attempt. */
+/** One attempt at a migration. After an error, the migration restarts with a new attempt. */
 interface Attempt {
   readonly move: Move;
   readonly plan: MigrationPlan & { targetId: string };
@@ -47,7 +46,7 @@ export class Mover implements Party {
   readonly address = '10.0.8.1';
   readonly aheadMs = 0;
   readonly ends = new Set<End>();
-  /** Slots that are between two nodes, or were left there. */
+  /** Slots whose migration is in progress or was abandoned halfway. */
   readonly moving = new Map<number, Move>();
   private readonly queue: Move[] = [];
   private present: Move | null = null;
@@ -70,7 +69,7 @@ export class Mover implements Party {
     if (this.present === null) this.next();
   }
 
-  /** Begins the moves again that were left half done, between the nodes that own and lead now. */
+  /** Restarts unfinished migrations, between the current primaries of the two shards. */
   finish(): void {
     for (const move of this.moving.values()) this.queue.push({ ...move, refusals: 0 });
     if (this.present === null) this.next();
@@ -100,13 +99,13 @@ export class Mover implements Party {
     this.resume({ move, plan, migration: migrateSlots(plan) });
   }
 
-  /** The primary of this machine's shard: the machine itself, or the one that it follows. */
+  /** Returns the primary of the machine's shard, which may be the machine itself. */
   private leaderOf(machine: Machine): Machine {
     const me = machine.node?.membership?.cluster.facts.me;
     return me?.role === 'replica' ? (this.sim.machineOf(me.primaryId ?? '') ?? machine) : machine;
   }
 
-  // ── one move ──────────────────────────────────────────────────────────────
+  // ── migrating one slot ────────────────────────────────────────────────────
 
   /** Sends the next step of the migration. A plan has one slot, so each step has one command. */
   private resume(attempt: Attempt, listedKeys?: readonly string[]): void {
@@ -134,7 +133,7 @@ export class Mover implements Party {
     });
   }
 
-  /** Compares keys that both nodes have. No value is replaced before it is known which of the two is newer. */
+  /** Resolves BUSYKEY: compares the keys that exist on both nodes and keeps the newer value of each. */
   private compare(attempt: Attempt, keys: readonly string[]): void {
     const { move, plan } = attempt;
     const verdicts = new Map(keys.map((name) => [name, this.newerOf(move, name)]));
@@ -148,7 +147,7 @@ export class Mover implements Party {
     this.migrate(attempt, others, migrateCommand(plan, others, { replace: true }));
   }
 
-  /** `source` also where there is no choice: nothing at one of the two, or the same. */
+  /** Returns the node with the newer value, or `source` if the values are equal or one is missing. */
   private newerOf(move: Move, name: string): 'source' | 'target' | 'unknown' {
     if (move.from.node === null || move.to.node === null) return 'unknown';
     const both = this.valuesOf(move, name);
@@ -159,7 +158,8 @@ export class Mover implements Party {
   }
 
   /**
-   * Notes what is lost when the source's heir took the whole slot: nobody can keep what only the discarded value has.
+   * Excuses the writes that only the discarded value contains. The values can diverge when a promoted replica of the
+   * source serves the whole slot.
    */
   private noteDiscarded(move: Move, name: string, keepsTarget: boolean): void {
     const { from, to, source } = move;
@@ -167,10 +167,11 @@ export class Mover implements Party {
     if (both?.key === undefined) return;
     const [kept, gone] = keepsTarget ? [both.theirs, both.mine] : [both.mine, both.theirs];
     for (const write of both.key.writes)
-      if (isIn(gone, write) && !isIn(kept, write)) write.excuse ??= `${from.name} did not know of ${to.name}'s value`;
+      if (isIn(gone, write) && !isIn(kept, write))
+        write.excuse ??= `${from.name} did not know about the value on ${to.name}`;
   }
 
-  /** The values that both nodes have for a key; null if one of them has none. */
+  /** Returns the key's value on the source and on the target, or null if either is missing. */
   private valuesOf({ from, to }: Move, name: string): { key: Key | undefined; mine: string; theirs: string } | null {
     if (from.node === null || to.node === null) return null;
     const [mine, theirs] = [readDirectly(from.node, name), readDirectly(to.node, name)];
@@ -186,15 +187,15 @@ export class Mover implements Party {
   }
 
   /**
-   * Notes writes that are lost because their slot left a primary that had restarted without them: its replicas may
-   * still have them, but do not own the slot any more.
+   * Excuses writes that were lost because the source had restarted without them. Its replicas may still have them, but
+   * their shard no longer owns the slot.
    */
   private noteForgotten(key: Key, { from, to }: Move): void {
     if (to.node === null) return;
     const found = readDirectly(to.node, key.name);
     for (const write of key.writes) {
       const isOlder = write.served !== null && write.served.atMs < (from.life?.startedAt ?? 0);
-      if (isOlder && !isIn(found, write)) write.excuse ??= `its slot left ${from.name}, which had forgotten it`;
+      if (isOlder && !isIn(found, write)) write.excuse ??= `its slot was migrated from ${from.name}, which had lost it`;
     }
   }
 
@@ -203,13 +204,13 @@ export class Mover implements Party {
     this.next();
   }
 
-  /** Notes that the new node answers for these keys from now on. */
+  /** Records that the target is now responsible for the writes to these keys. */
   private noteMoved(keys: readonly string[], move: Move): void {
     const { to } = move;
     const place = { machine: to.name, life: to.lives, atMs: this.sim.clock.now };
     for (const key of this.ledger.keys) {
       if (!keys.includes(key.name)) continue;
-      this.noteForgotten(key, move); // while it is still known when its writes were served
+      this.noteForgotten(key, move); // needs the original `served` times
       for (const write of key.writes) {
         if (write.served !== null) write.served = place;
         write.isReplicated = false;
@@ -217,7 +218,7 @@ export class Mover implements Party {
     }
   }
 
-  /** Tries a refused move some times from the start, then leaves it as it is. */
+  /** Schedules a retry of a failed migration. After MAX_REFUSALS failures the slot stays half migrated. */
   private refused(move: Move): void {
     if (this.present !== move) return;
     this.sim.story.note(`the move of slot ${move.slot} from ${move.from.name} to ${move.to.name} does not get on`);
@@ -228,7 +229,7 @@ export class Mover implements Party {
     });
   }
 
-  /** Sends a command; the answer is null if none comes in time. */
+  /** Sends a command. The reply is null after a timeout or a disconnect. */
   private ask(machine: Machine, words: readonly string[], onReply: (reply: Reply) => void): void {
     let isAnswered = false;
     const answer = (reply: Reply): void => {

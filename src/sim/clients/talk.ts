@@ -1,13 +1,12 @@
 /**
- * A client's connection to one node, over the simulated network: requests out, replies in, in order.
- * The real client's reader of replies, so that the wire is tried too.
+ * A client connection to one node over the simulated network. It parses replies with the production `ReplyReader`, so
+ * the simulation covers the wire protocol too.
  */
 import { encodeRequest, type Reply, ReplyReader } from '../../resp/reply-reader.js';
 import type { End } from '../simulation/end.js';
 import type { Network, Party } from '../simulation/network.js';
 import type { Write } from './ledger.js';
 
-/** null: the connection ended before an answer came. */
 export type OnReply = (reply: Reply) => void;
 
 export class Talk {
@@ -37,14 +36,14 @@ export class Talk {
     );
   }
 
-  /** `about` is what the world notes when the request is served. */
+  /** Sends a command. `about` tags the connection, so that invariants can tell which write a node is executing. */
   ask(words: readonly string[], about: Write | null, onReply: OnReply): void {
     this.end.tag = about;
     this.waiting.push(onReply);
     this.end.write(encodeRequest(words));
   }
 
-  /** Closes the connection; answers that are still to come are dropped. */
+  /** Closes the connection and drops pending replies. */
   close(): void {
     if (this.isOver) return;
     this.isOver = true;
@@ -58,7 +57,7 @@ export class Talk {
   }
 }
 
-/** The write that is being asked for over a connection, seen from the node's end of it. */
+/** Returns the write that the client last sent on a connection, given the node's end of it. */
 export function writeBehind(end: End): Write | null {
   const tag = end.peer?.tag ?? null;
   return tag as Write | null;

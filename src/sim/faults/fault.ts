@@ -1,8 +1,8 @@
 /**
- * The faults that the world inflicts on its machines, as data: a run's faults are drawn before it begins, can be shown,
- * and can be left out one by one until only those remain that a failure needs (`shrink.ts`).
+ * Faults as plain data. A run's faults are drawn before it starts, so they can be printed, and `shrink.ts` can remove
+ * them until only those that cause a failure remain.
  *
- * Every fault has an end. After the last one the world is whole again, and what is broken then stays a finding.
+ * Every fault is temporary. Anything that is still broken after the last one has ended is a bug.
  */
 
 export type Fault = { readonly atMs: number } & (
@@ -31,7 +31,7 @@ export type Fault = { readonly atMs: number } & (
       readonly downMs: number;
       readonly other: string;
       readonly otherDownMs: number;
-      /** True if `other` loses its power, so that its connections are not closed. */
+      /** True if `other` loses power, so that its connections are not closed. */
       readonly power: boolean;
     }
   | { readonly kind: 'crash'; readonly machine: string; readonly steps: number; readonly power: boolean }

@@ -1,7 +1,7 @@
 /**
- * Does to a world what a fault says, when it says so, and undoes it at its end.
+ * Injects each fault at its scheduled time and reverts it when it ends.
  *
- * It also acts as the supervisor of the machines: a process that has died, for whatever reason, is started again.
+ * Also acts as the process supervisor: a node that exits for any reason is restarted.
  */
 import type { Disk } from '../simulation/disk.js';
 import type { Life } from '../simulation/life.js';
@@ -12,14 +12,14 @@ import { describeFault, type Fault } from './fault.js';
 const RESTART_MS = 700;
 
 export class Performer implements Watcher {
-  /** How long a machine stays down that dies next, where a fault says so. */
+  /** The restart delay for a machine's next exit, if a fault has set one. */
   private readonly downMs = new Map<Machine, number>();
-  /** Machines that are not started again. */
+  /** Machines that are never restarted. */
   private readonly gone = new Set<Machine>();
   private isHealing = false;
-  /** Functions that end the faults which are not over yet. */
+  /** Functions that revert the active faults. */
   private readonly remedies = new Set<() => void>();
-  /** Moves slots; set by the part of the run that can. */
+  /** Starts a slot migration. Set by the owner of the migrator. */
   onReshard: (slots: readonly number[], from: string, to: string) => void = () => {};
 
   constructor(private readonly sim: Simulation) {
@@ -35,7 +35,7 @@ export class Performer implements Watcher {
       });
   }
 
-  /** Ends all faults, and starts the machines that are down. */
+  /** Ends all faults and restarts the machines that are down. */
   heal(): void {
     this.isHealing = true;
     for (const remedy of [...this.remedies]) remedy();
@@ -46,7 +46,7 @@ export class Performer implements Watcher {
     }
   }
 
-  /** Kills all of them at once; they are not started again. */
+  /** Kills the machines at the same time and never restarts them. */
   bury(machines: readonly Machine[]): void {
     for (const machine of machines) this.gone.add(machine);
     for (const machine of machines) machine.kill('kill -9');
@@ -136,7 +136,7 @@ export class Performer implements Watcher {
     }
   }
 
-  /** Acts as a primary of a later version, whose stream has commands that do not exist here. */
+  /** Acts as a primary of a later version, which replicates a command that sextet does not implement. */
   private replicateUnknownWrite(machine: Machine): void {
     const { life } = machine;
     if (life === null) return;
@@ -148,7 +148,7 @@ export class Performer implements Watcher {
     });
   }
 
-  /** Fills a disk up to `room` bytes, so that the log gets a short write first; null: all of it is free again. */
+  /** Leaves `room` bytes of free space, so that the AOF gets a short write first. Null removes the limit. */
   private fill(disk: Disk, room: number | null): void {
     disk.isFull = room === 0;
     disk.room = room;
@@ -179,7 +179,7 @@ export class Performer implements Watcher {
     });
   }
 
-  /** Undoes a fault once: at its time, or when all is healed. */
+  /** Schedules `undo`. It runs once: after `ms`, or earlier if `heal` is called. */
   private later(ms: number, undo: () => void): void {
     const remedy = (): void => {
       if (this.remedies.delete(remedy)) undo();

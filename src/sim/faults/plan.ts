@@ -1,7 +1,7 @@
 /**
- * Draws the faults of a run from its seed: first which kinds this run is about, then a handful of each.
+ * Draws the faults of a run from its seed: first the kinds of fault, then a few faults of each kind.
  *
- * Not every run gets everything: a world in which all goes wrong at once hides what a single fault can do.
+ * A run gets only some of the kinds, because too many simultaneous faults mask each other's effects.
  */
 import { SLOT_COUNT } from '../../slots/slot-set.js';
 import type { Random } from '../random.js';
@@ -10,20 +10,20 @@ import type { Fault, FaultKind } from './fault.js';
 
 export interface Ground {
   readonly machines: readonly string[];
-  /** Machines that own slots in the beginning. */
+  /** The machines that own slots at the start. */
   readonly primaries: readonly string[];
-  /** Clients and others that can be cut off too. */
+  /** Other hosts that a partition can isolate, such as clients. */
   readonly others: readonly string[];
   readonly chaosMs: number;
   readonly nodeTimeoutMs: number;
-  /** True if all machines have an append-only file. */
+  /** True if the nodes run with `appendonly yes`. */
   readonly keepsLog: boolean;
 }
 
-/** Faults that only tell something together are drawn together. */
+/** A single fault, or a combination of faults that is drawn as a unit. */
 type Drawn = Exclude<FaultKind, 'unknown-write'> | 'swizzle' | 'chorus' | 'duel' | 'late-heir' | 'old-data' | 'blink';
 
-/** How likely a run is to have faults of a kind at all, and how many it has then at most. */
+/** For each kind: the probability that a run includes it, and the maximum count in one run. */
 // biome-ignore format: a table
 const KINDS: readonly (readonly [Drawn, number, number])[] = [
   ['split',     0.45, 3],
@@ -48,7 +48,8 @@ const KINDS: readonly (readonly [Drawn, number, number])[] = [
   ['late-heir', 0.10, 1],
   ['old-data',  0.15, 1],
   ['blink',     0.20, 2],
-  // New kinds go last, so that a seed keeps the faults it had. Some nodes must keep their address for others to find.
+  // Add new kinds at the end, so that existing seeds keep their faults. Address changes are limited to one of each
+  // kind, so that some nodes stay reachable.
   ['move',      0.15, 1],
   ['swap',      0.20, 1],
 ];
@@ -56,8 +57,8 @@ const KINDS: readonly (readonly [Drawn, number, number])[] = [
 const LIKELY = 0.8;
 
 /**
- * True for faults that are likely here: with several replicas of a primary, the freshest has to win; with an
- * append-only file, its end matters.
+ * True if the configuration makes this kind especially useful: a power failure tests the AOF, and a stale replica tests
+ * the ranking among several replicas.
  */
 function isCalledFor(kind: Drawn, ground: Ground): boolean {
   if (kind === 'power') return ground.keepsLog;
@@ -162,7 +163,7 @@ function drawOne(kind: Drawn, dice: Random, ground: Ground): Fault[] {
   }
 }
 
-/** Several machines get the same order at the same moment: none of them knows of the others' new epoch. */
+/** Sends one admin command to several nodes at once, so that each picks a new epoch without knowing the others'. */
 function chorus(dice: Random, { machines }: Ground, atMs: number): Fault[] {
   const singers = dice.shuffle(machines).slice(0, 2 + dice.below(machines.length - 1));
   const how = dice.pick(['BUMP', 'BUMP', 'TAKEOVER', 'FORCE', 'PLAIN'] as const);
@@ -171,14 +172,14 @@ function chorus(dice: Random, { machines }: Ground, atMs: number): Fault[] {
   );
 }
 
-/** Two replicas stand for election without hearing of each other, and the same voters are asked in one epoch. */
+/** Two replicas that cannot reach each other request votes in the same epoch. */
 function duel(dice: Random, ground: Ground, atMs: number): Fault[] {
   const [a = '', b = ''] = dice.shuffle(replicasOf(ground));
   const orders = [a, b].map((machine) => failover(machine, 'FORCE', atMs + 100));
   return [{ kind: 'split', atMs, forMs: 2000, here: [a], there: [b] }, ...orders];
 }
 
-/** A replica does not hear that its primary's claim is a newer one now, and then no node is left to tell it. */
+/** A replica misses its primary's new config epoch, and the primary dies before it can send it again. */
 function lateHeir(dice: Random, ground: Ground, atMs: number): Fault[] {
   const [primary, heir] = aPair(dice, ground);
   const there = ground.machines.filter((name) => name !== heir);
@@ -189,7 +190,7 @@ function lateHeir(dice: Random, ground: Ground, atMs: number): Fault[] {
   ];
 }
 
-/** A replica is cut off from its primary alone, for long, before that dies: others have more, or none has enough. */
+/** A replica is disconnected from its primary for a long time before the primary dies, so its data is stale. */
 function oldData(dice: Random, ground: Ground, atMs: number): Fault[] {
   const [primary, heir] = aPair(dice, ground);
   const forMs = whole(dice.between(1000, ground.nodeTimeoutMs * 8));
@@ -204,19 +205,19 @@ function failover(machine: string, how: 'PLAIN' | 'FORCE' | 'TAKEOVER', atMs: nu
   return { kind: 'failover', atMs, machine, how };
 }
 
-/** The replicas, as they were in the beginning. */
+/** Returns the machines that start as replicas. */
 function replicasOf({ machines, primaries }: Ground): readonly string[] {
   return machines.slice(primaries.length);
 }
 
-/** A primary and one of its replicas, as in the beginning; in a world that has changed, two machines. */
+/** Picks a primary and one of its replicas by their initial roles, which may have changed by the time of the fault. */
 function aPair(dice: Random, ground: Ground): [primary: string, replica: string] {
   const replicas = replicasOf(ground);
   const at = dice.below(replicas.length);
   return [ground.primaries[at % ground.primaries.length] ?? '', replicas[at] ?? ''];
 }
 
-/** Cuts the machines off one after the other, and lets them come back in another order. */
+/** Isolates several machines one after another and reconnects them in a different order. */
 function swizzle(dice: Random, { machines, chaosMs }: Ground, startMs: number): Fault[] {
   const chosen = dice.shuffle(machines).slice(0, 2 + dice.below(machines.length - 1));
   const endMs = whole(Math.min(chaosMs, startMs + dice.between(2000, 12_000)));

@@ -1,4 +1,4 @@
-/** Rules about addresses that change or are reused: parts of rules 16 and 37 of the promises. */
+/** Invariants about addresses that change or are reused (parts of invariants 16 and 37). */
 import type { End } from '../simulation/end.js';
 import { Life } from '../simulation/life.js';
 import type { Machine } from '../simulation/machine.js';

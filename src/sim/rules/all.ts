@@ -1,6 +1,6 @@
 /**
- * All rules that watch a run, with the numbers they have in the list of promises (docs/SIMULATOR.md has the list).
- * What needs the end of a run to be judged is returned.
+ * Registers the invariants that are checked during a run. docs/SIMULATOR.md lists them by number. The returned
+ * `DataWatch` has the checks for the end of the run.
  */
 import type { Ledger } from '../clients/ledger.js';
 import type { Mover } from '../clients/mover.js';
@@ -32,25 +32,25 @@ export interface Terms {
 export function watchRules(sim: Simulation, ledger: Ledger, mover: Mover, terms: Terms): DataWatch {
   // biome-ignore format: a table
   const stepRules: readonly (readonly [string, StepRule])[] = [
-    ['1: the current epoch never falls',         currentEpochGrows],
-    ['2: config epochs never fall',              configEpochsGrow],
-    ['5: a vote has a cause',                    votesHaveCause],
+    ['1: currentEpoch never decreases',         currentEpochGrows],
+    ['2: config epochs never decrease',              configEpochsGrow],
+    ['5: only valid requests get a vote',                    votesHaveCause],
     ['6, 7: elections are won by a majority',    new Elections().isWon],
-    ['9: slots move for a reason',               slotsMoveForAReason],
-    ['10: gossip is hearsay',                    gossipIsHearsay],
-    ['11: an UPDATE is news',                    updatesAreNews],
-    ['12: stale packets do not turn back time',  staleIsIgnored],
-    ['15: strangers change nothing',             strangersChangeNothing],
-    ['16: clusters stay apart',                  clustersStayApart],
+    ['9: slots change owner for a valid reason',               slotsMoveForAReason],
+    ['10: gossip changes no role, slot or epoch',                    gossipIsHearsay],
+    ['11: an outdated UPDATE is ignored',                    updatesAreNews],
+    ['12: stale packets are ignored',  staleIsIgnored],
+    ['15: unknown senders are ignored',             strangersChangeNothing],
+    ['16: clusters do not merge',                  clustersStayApart],
     ['17: FAIL needs a quorum',                  failNeedsAQuorum],
-    ['18: FAIL ends by rule',                    failEndsByRule],
-    ['19: the forgotten stay away',              new ForgottenStayAway().check],
-    ['31: emptiness is not copied',              emptinessIsNotCopied],
-    ['1.2: the freshest goes first',             new FreshestGoesFirst().check],
+    ['18: FAIL is cleared only when allowed',                    failEndsByRule],
+    ['19: forgotten nodes are not re-added',              new ForgottenStayAway().check],
+    ['31: an empty dataset is not replicated',              emptinessIsNotCopied],
+    ['42: election delay respects replica rank',             new FreshestGoesFirst().check],
   ];
   const data = new DataWatch(sim, ledger, mover, terms.nodeTimeoutMs);
   const serving = new Serving(sim, terms.nodeTimeoutMs);
-  sim.watchers.push(new FilesKeep(sim, ledger)); // before `data` excuses what a restart has lost
+  sim.watchers.push(new FilesKeep(sim, ledger)); // before `data` excuses the writes that a restart lost
   sim.watchers.push(new CoreWatch(sim, stepRules, terms.nodeTimeoutMs), new KeptBeforeSaid(sim), serving, data);
   sim.watchers.push(new KeepsItsName(sim), new KeysGoWithSlots(sim), new StreamsGoOn(sim));
   sim.watchers.push(new SyncsFromItsPrimary(sim));

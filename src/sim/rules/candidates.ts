@@ -1,9 +1,10 @@
 /**
- * Checks which replica stands for election, and when: the delay of the promises (1.2), counted again from what the
- * candidate knew.
+ * Invariants about replicas that may replace their primary. The election delay (42) is recomputed from the candidate's
+ * own node table:
  *
- *   scheduled ──½ s──┬── 1 s for each fellow replica that tells of more data ──▶ may ask for votes
- *                    └ an order of the operator asks at once
+ *
+ *   scheduled ──500 ms──┬── 1 s for each sibling replica with a higher offset ──▶ may request votes
+ *                       └ a manual failover requests votes at once
  */
 import type { Election } from '../../gossip/failover/election.js';
 import type { Machine } from '../simulation/machine.js';
@@ -29,7 +30,7 @@ export class FreshestGoesFirst {
     const before = betterFellows(step);
     const waitedMs = now + (machine.life?.aheadMs ?? 0) - plan.atMs;
     if (Math.ceil(waitedMs) >= SETTLE_MS + before * PER_RANK_MS) return null;
-    return `it waited ${Math.round(waitedMs)} ms, although ${before} fellow replicas have more data`;
+    return `it waited only ${Math.round(waitedMs)} ms, although ${before} sibling replicas have more data`;
   };
 }
 
@@ -42,7 +43,7 @@ function betterFellows({ after }: CoreStep): number {
   return fellows.filter(({ replOffset }) => replOffset > offset).length;
 }
 
-/** 31, the other way round: a primary that came back with nothing does not make its replicas drop what they have. */
+/** 31. A replica does not discard its data to sync with a primary that restarted empty. */
 export function emptinessIsNotCopied({ event, effects, after }: CoreStep): string | null {
   if (event.kind !== 'ResyncOffered') return null;
   const { history, keysOffered, keysHeld, offsetOffered, offsetHeld, emptiedEpoch } = event.offer;
@@ -54,5 +55,5 @@ export function emptinessIsNotCopied({ event, effects, after }: CoreStep): strin
   if (!hadOurs || isRight) return null;
   if (after.options.noFailover) return null;
   const isTaken = effects.some((effect) => effect.kind === 'Resync' && effect.verdict.may);
-  return isTaken ? `${keysHeld} keys are given up for the nothing that ${primary.id} has` : null;
+  return isTaken ? `it discards ${keysHeld} keys to sync with the empty primary ${primary.id}` : null;
 }

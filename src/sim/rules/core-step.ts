@@ -1,7 +1,8 @@
 /**
- * A step of a node's cluster core, with what the node knew before it: rules about the core are functions of such steps.
+ * Checks invariants after each step of a node's cluster core.
  *
- * `CoreWatch` keeps the picture of before, for each node of the world; a rule compares it with `after` and the event.
+ * `CoreWatch` keeps a snapshot of each node's state. An invariant compares the snapshot from before the step with the
+ * event and the state after it.
  */
 import type { ClusterState } from '../../gossip/cluster-state.js';
 import type { Health, Node, NodeId, Role } from '../../gossip/node-table.js';
@@ -11,7 +12,7 @@ import { SLOT_COUNT } from '../../slots/slot-set.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Watcher, Simulation } from '../simulation/simulation.js';
 
-/** A node as the observing one knew it. */
+/** An entry of the observing node's node table. */
 export interface Sighting {
   readonly role: Role;
   readonly primaryId: NodeId | null;
@@ -41,7 +42,7 @@ export interface CoreStep {
   readonly before: Picture;
   readonly after: Readonly<ClusterState>;
   readonly nodeTimeoutMs: number;
-  /** The slots that changed hands. */
+  /** The slots whose owner changed in this step. */
   readonly changes: readonly SlotChange[];
 }
 
@@ -53,7 +54,7 @@ export interface SlotChange {
 
 const NO_CHANGES: readonly SlotChange[] = [];
 
-/** Tells what is wrong with a step, or null. */
+/** Returns a description of the violation, or null if the step is valid. */
 export type StepRule = (step: CoreStep) => string | null;
 
 const NO_SLOTS: ReadonlySet<number> = new Set();
@@ -83,7 +84,7 @@ export class CoreWatch implements Watcher {
       const what = rule(step);
       if (what !== null) sim.violate(name, `${machine.name}, on ${describeEvent(event)}: ${what}`);
     }
-    for (const { slot, to } of changes) before.owners[slot] = to; // the array goes on into the next picture
+    for (const { slot, to } of changes) before.owners[slot] = to; // the next snapshot reuses this array
     this.pictures.set(machine, takePicture(after, before));
   }
 }
@@ -128,9 +129,9 @@ function importingOf(facts: Readonly<ClusterState>): Set<number> {
   return slots;
 }
 
-// ── what rules ask of a step ────────────────────────────────────────────────
+// ── helpers for invariants ──────────────────────────────────────────────────
 
-/** The packet of this step, if it was one. */
+/** Returns the packet that caused the step, or null for other events. */
 export function packetOf({ event }: CoreStep): Packet | null {
   return event.kind === 'Received' ? event.packet : null;
 }

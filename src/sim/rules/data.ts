@@ -1,10 +1,11 @@
 /**
- * Rules 27 to 33 of the promises, and 5.4: what became of every acknowledged write.
+ * Invariants 27 to 33, 43 and 44: no acknowledged write is lost without an allowed reason.
  *
- *   a replica is promoted ──▶ look into its data: what is not there is lost now. May it be?
- *   a primary restarts    ──▶ what only it had is gone with its memory
- *   an outdated primary serves ──▶ what it takes is lost already, and only in the window of rule 22
- *   at the end            ──▶ everything acknowledged and not excused is there, and nothing else ever was
+ *
+ *   a replica is promoted    ──▶ writes that it lacks are lost; check that this is allowed
+ *   a primary restarts       ──▶ writes that were only in its memory are lost
+ *   a stale primary writes   ──▶ the write is lost; invariant 22 limits this window
+ *   the run ends             ──▶ every acknowledged write without an excuse is present, and no value is invented
  */
 import type { Effect, Event } from '../../gossip/step.js';
 import type { Node } from '../../node/node.js';
@@ -16,19 +17,19 @@ import type { Machine } from '../simulation/machine.js';
 import type { Watcher, Simulation } from '../simulation/simulation.js';
 import { readDirectly } from './found.js';
 
-/** The end of an excuse that a replica can take back. */
+/** The suffix of an excuse that is withdrawn if a promoted replica still has the write. */
 const FORGOTTEN = '(restarted)';
 
-/** The core counts whole milliseconds: up to one has passed of which it does not know. */
+/** The cluster core rounds time down to milliseconds, so its ages can be up to 1 ms too low. */
 const CLOCK_MS = 1;
 
-/** How a node came to own the slots it serves. */
+/** How a node became the serving primary of its slots. */
 export type Rise = 'restarted' | 'elected' | 'plain' | 'forced' | 'takeover';
 
 interface Source {
   readonly machine: string;
   readonly life: number;
-  /** Start of the primary's process, if all of its data was made, or read from a file, since then; else null. */
+  /** The primary's start time, if it loaded or created all of its data since then. Otherwise null. */
   readonly restartedAt: number | null;
 }
 
@@ -36,19 +37,19 @@ export class DataWatch implements Watcher {
   private readonly ordered = new Map<Machine, 'plain' | 'forced'>();
   private readonly agreed = new Map<Machine, boolean>();
   private readonly risen = new Map<Machine, Rise>();
-  /** Worth of each machine's data before this step. */
+  /** Each machine's `ClusterState.data` before the current step. */
   private readonly worth = new Map<Machine, string>();
-  /** Whether a machine stood for election, before this step, because its primary came back empty. */
+  /** Whether, before the current step, a machine was a candidate because its primary restarted empty. */
   private readonly rescues = new Map<Machine, boolean>();
-  /** When a machine was primary last, in this life. */
+  /** When the machine's current instance was last a primary. */
   private readonly ledUntil = new Map<Machine, number>();
-  /** The age of a machine's claim, and whether a majority gave it. */
+  /** Each machine's config epoch, and whether it was won in an election. */
   private readonly epochs = new Map<Machine, { epoch: number; byVotes: boolean }>();
-  /** The primary from which a replica took all of its data, in the state that it had then. */
+  /** The source of each replica's last full sync, as it was at that time. */
   private readonly copies = new Map<Machine, Source>();
-  /** The machine that a replica copies, or copied last. */
+  /** Each replica's current or most recent primary. */
   private readonly followed = new Map<Machine, string>();
-  /** When a process last died or a role last changed: WAIT's answer may be about a world of before. */
+  /** The time of the last exit, start or role change. A WAIT that spans one is not checked. */
   private unrestAt = 0;
 
   constructor(
@@ -71,7 +72,7 @@ export class DataWatch implements Watcher {
     this.agreed.delete(machine);
     this.risen.delete(machine);
     this.copies.delete(machine);
-    // Its pause for a failover is over, and a replica that cannot reach it does not know.
+    // A restart ends the primary's write pause for a manual failover, and a disconnected replica cannot know that.
     for (const replica of this.ordered.keys())
       if (this.followed.get(replica) === machine.name) this.ordered.set(replica, 'forced');
   }
@@ -93,7 +94,7 @@ export class DataWatch implements Watcher {
     }
     if (facts.me.role === 'replica') {
       if (this.risen.delete(machine)) this.ledUntil.set(machine, this.sim.clock.now);
-      const primary = this.sim.machineOf(facts.me.primaryId ?? ''); // none while it is dead
+      const primary = this.sim.machineOf(facts.me.primaryId ?? ''); // null while the primary is down
       if (primary !== null) this.followed.set(machine, primary.name);
     }
     this.agreed.set(machine, facts.manualFailover?.agreed ?? false);
@@ -111,9 +112,8 @@ export class DataWatch implements Watcher {
   }
 
   /**
-   * True if the machine copied a primary that had been restarted after this write, and so had forgotten it. The same
-   * holds for the heir of the server, if it was restarted and has copied nobody since: no memory of the write is left
-   * in its data.
+   * True if the machine synced from a primary that restarted after this write and so lost it. That primary is either
+   * the node that executed the write, or its successor if the successor has not synced since its own restart.
    */
   private isForgotten(machine: Machine, { served }: Write): boolean {
     const copy = this.copies.get(machine);
@@ -122,8 +122,10 @@ export class DataWatch implements Watcher {
     return copy.restartedAt !== null && served.atMs < copy.restartedAt;
   }
 
-  /** Notes whether a claim has a majority behind it. None knows of a claim that was made by a move of slots, an order,
-   *  or a collision of epochs. */
+  /**
+   * Records whether a config epoch was won in an election. Slot migrations, admin commands and epoch collisions create
+   * epochs without a vote.
+   */
   private noteEpoch(machine: Machine, epoch: number, event: Event, effects: readonly Effect[]): void {
     const before = this.epochs.get(machine);
     const isPromoted = effects.some((effect) => effect.kind === 'RoleChanged' && effect.role === 'primary');
@@ -131,7 +133,7 @@ export class DataWatch implements Watcher {
     this.epochs.set(machine, { epoch, byVotes: isPromoted && event.kind !== 'AdminCommand' });
   }
 
-  /** Excuses writes that are lost when a primary yields to a claim without votes: that is the price of such claims. */
+  /** Excuses the writes that are lost when a primary steps down for a config epoch that was created without a vote. */
   private stepDown(machine: Machine, winnerId: string): void {
     const winner = this.sim.machineOf(winnerId);
     if (winner?.node === undefined || winner.node === null || this.epochs.get(winner)?.byVotes !== false) return;
@@ -140,7 +142,7 @@ export class DataWatch implements Watcher {
       if (mine.length === 0) continue;
       const found = readDirectly(winner.node, key.name);
       for (const write of mine)
-        if (!isIn(found, write)) write.excuse = `${machine.name} yielded to ${winner.name}, which nobody had voted for`;
+        if (!isIn(found, write)) write.excuse = `${machine.name} was replaced by ${winner.name} without a vote`;
     }
   }
 
@@ -152,18 +154,18 @@ export class DataWatch implements Watcher {
   served(machine: Machine, _node: Node, end: End, changes: number): void {
     const write = writeBehind(end);
     if (write === null || changes === 0) return;
-    if (write.served !== null) return; // its key has been moved since
+    if (write.served !== null) return; // the key has been migrated since
     write.served = { machine: machine.name, life: machine.lives, atMs: this.sim.clock.now };
     const newer = this.newerOwner(machine, write.key.slot);
     if (newer === null) return;
-    write.excuse = `${machine.name} took it, but ${newer.name} had its slot`;
+    write.excuse = `${machine.name} accepted it, but ${newer.name} owned its slot`;
     if (this.risen.get(newer) === 'plain')
-      this.sim.violate('30: a plain failover loses nothing', `${write.token ?? 'a removal'}: ${write.excuse}`);
+      this.sim.violate('30: CLUSTER FAILOVER loses no write', `${write.token ?? 'a removal'}: ${write.excuse}`);
   }
 
   private newerOwner(machine: Machine, slot: number): Machine | null {
     const own = machine.node?.membership?.cluster.facts;
-    if (own === undefined || own.moves.importingFrom(slot) !== null) return null; // by ASK, on behalf of the owner
+    if (own === undefined || own.moves.importingFrom(slot) !== null) return null; // an ASK redirect from the owner
     const mine = own.me.configEpoch;
     const isNewer = (other: Machine): boolean => {
       const facts = other.node?.membership?.cluster.facts;
@@ -173,13 +175,14 @@ export class DataWatch implements Watcher {
     return this.sim.machines.find(isNewer) ?? null;
   }
 
-  /** Checks that a value which a client reads, at any time and at a replica as well, was written by someone. */
+  /** 44. Every value that a client reads, from a primary or a replica, was written by a client. */
   read(key: Key, found: string | null): void {
     const invented = whyInvented(found, key);
-    if (invented !== null) this.sim.violate('5.4: nothing is invented', `${key.name} was read: ${invented}`);
+    if (invented !== null)
+      this.sim.violate('44: every value was written by a client', `reading ${key.name}: ${invented}`);
   }
 
-  // ── who serves from now on, and with which data ───────────────────────────
+  // ── promotions ────────────────────────────────────────────────────────────
 
   private rise(machine: Machine, cause: Rise): void {
     this.risen.set(machine, cause);
@@ -188,10 +191,10 @@ export class DataWatch implements Watcher {
     if (lost.length > 0) this.sim.story.note(`${machine.name} serves (${cause}) without ${lost.length} writes`);
     this.judge(machine, cause, lost);
     this.findAgain(machine);
-    for (const write of lost) write.excuse = `lost when ${machine.name} rose (${cause})`;
+    for (const write of lost) write.excuse = `lost when ${machine.name} became primary (${cause})`;
   }
 
-  /** 31. A node that never had the data does not win over one that has it. 32. Nor does one whose data is too old. */
+  /** 31. A replica that never synced does not win against one that did. 32. A replica with stale data does not win. */
   private judgeWinner(machine: Machine): void {
     const { node } = machine;
     const facts = node?.membership?.cluster.facts;
@@ -200,15 +203,23 @@ export class DataWatch implements Watcher {
     const limitMs = replicaPingPeriodMs + this.nodeTimeoutMs * (replicaValidityFactor + 1);
     const ageMs = Math.min(node.replication.clusterInfo.ageMs, this.ageOfOwnData(machine));
     if (replicaValidityFactor > 0 && ageMs >= limitMs + CLOCK_MS)
-      this.sim.violate('32: old data does not win', `${machine.name} wins with data of ${Math.round(ageMs)} ms ago`);
+      this.sim.violate(
+        '32: a stale replica is not elected',
+        `${machine.name} won with data that is ${Math.round(ageMs)} ms old`,
+      );
     if (this.worth.get(machine) !== 'none') return;
     const better = this.sim.running.find((other) => this.wasSyncedWith(other, machine));
     if (better !== undefined)
-      this.sim.violate('31: no data does not win', `${machine.name} wins without data, and ${better.name} has it`);
+      this.sim.violate(
+        '31: an unsynced replica is not elected',
+        `${machine.name} won without data, although ${better.name} is synced`,
+      );
   }
 
-  /** Age of the data that a node has of its own: the time since it was primary, or since it read its file. It counts
-   *  only if its primary, which had the rest, came back empty. */
+  /**
+   * The time since the node was last a primary, or since it loaded its files. It applies only if the node's primary
+   * restarted empty.
+   */
   private ageOfOwnData(machine: Machine): number {
     if (this.rescues.get(machine) !== true) return Number.POSITIVE_INFINITY;
     return this.sim.clock.now - (this.ledUntil.get(machine) ?? machine.life?.startedAt ?? 0);
@@ -224,7 +235,7 @@ export class DataWatch implements Watcher {
     return shares && this.worth.get(other) === 'synced' && (other.node?.engine.size ?? 0) > 0;
   }
 
-  /** 27. If WAIT said how many replicas have a write, they do have it. */
+  /** 27. At least as many replicas have the write as WAIT reported. */
   waited(write: Write, count: number, askedAtMs: number): void {
     if (this.unrestAt >= askedAtMs || write.served === null) return;
     const { machine: server } = write.served;
@@ -235,12 +246,12 @@ export class DataWatch implements Watcher {
     const isSyncing = replicas.some(({ node }) => node?.isReplica && node.replication.primaryLink.stream === null);
     if (having < count && !isSyncing)
       this.sim.violate(
-        '27: WAIT tells the truth',
-        `${write.key.name} ${write.token}: ${count} said, ${having} have it`,
+        '27: WAIT does not overcount replicas',
+        `${write.key.name} ${write.token}: WAIT returned ${count}, but ${having} replicas have it`,
       );
   }
 
-  /** Takes writes back from the lost ones that a restarted primary has forgotten, but its replica still has. */
+  /** Withdraws the excuse of writes that a restarted primary lost but the promoted replica still has. */
   private findAgain(machine: Machine): void {
     const { node } = machine;
     if (node === null) return;
@@ -268,17 +279,15 @@ export class DataWatch implements Watcher {
     });
   }
 
-  /**
-   * True if `owner` is a primary that has the write: the winner served this key once, but it belongs to another shard.
-   */
+  /** True if `owner` is a primary that has the write. This happens when the key has moved to another shard. */
   private isWith(owner: Machine | null, { name }: Key, write: Write): boolean {
     const node = owner?.node ?? null;
     return node !== null && !node.isReplica && isIn(readDirectly(node, name), write);
   }
 
   /**
-   * True if the key's slot is on its way between two nodes, and a machine of another shard has the write. `shard` names
-   * the new primary and the one it replaces: what only their replicas have goes with the next sync.
+   * True if the key's slot is being migrated and a node of another shard has the write. `shard` names the new and the
+   * old primary. Their replicas do not count, because the next sync overwrites their data.
    */
   private isOnItsWay(key: Key, write: Write, shard: readonly string[]): boolean {
     if (!this.mover.moving.has(key.slot)) return false;
@@ -293,27 +302,27 @@ export class DataWatch implements Watcher {
     const name = (write: Write): string =>
       `${write.key.name} ${write.token ?? 'removed'}, served by ${write.served?.machine}`;
     const kept = atRest.find((write) => !this.isForgotten(machine, write));
-    if (cause === 'plain' && kept !== undefined) this.sim.violate('30: a plain failover loses nothing', name(kept));
+    if (cause === 'plain' && kept !== undefined) this.sim.violate('30: CLUSTER FAILOVER loses no write', name(kept));
     if (cause !== 'elected') return;
     const since = machine.life?.startedAt ?? 0;
     const promised = lost.find(
       (write) => write.isReplicated && (write.served?.atMs ?? 0) > since && !this.isForgotten(machine, write),
     );
-    if (promised !== undefined) this.sim.violate('28: no WAITed write is lost', name(promised));
+    if (promised !== undefined) this.sim.violate('28: writes confirmed by WAIT survive', name(promised));
     const late = this.keptBehind(machine, lost);
     if (late !== null)
-      this.sim.violate('29: what is lost is a suffix', `${name(late.lost)}, but ${name(late.kept)} is there`);
+      this.sim.violate('29: only the newest writes are lost', `lost ${name(late.lost)}, but kept ${name(late.kept)}`);
   }
 
-  /** Finds a write that the winner has, served by the same life as a lost one and after it. */
+  /** Finds a write that the winner has although it lacks an earlier write from the same instance. */
   private keptBehind(machine: Machine, lost: readonly Write[]): { lost: Write; kept: Write } | null {
     const { node } = machine;
     if (node === null) return null;
     for (const missing of lost) {
       const { served, key } = missing;
-      if (served === null || key.kind === 'grave') continue;
+      if (served === null || key.kind === 'deleted') continue;
       for (const other of this.ledger.keys) {
-        if (other.kind === 'grave' || !node.membership?.cluster.facts.slots.isMine(other.slot)) continue;
+        if (other.kind === 'deleted' || !node.membership?.cluster.facts.slots.isMine(other.slot)) continue;
         const found = readDirectly(node, other.name);
         const kept = other.writes.find(
           (write) => isLater(write, served.machine, served.life, served.atMs) && isIn(found, write),
@@ -324,36 +333,37 @@ export class DataWatch implements Watcher {
     return null;
   }
 
-  // ── at the end ────────────────────────────────────────────────────────────
+  // ── final checks ──────────────────────────────────────────────────────────
 
-  /** True if a clock was moved by more than a mortal key lives: set back, it keeps keys alive for longer. */
+  /** True if a wall clock is off by more than the TTL of a volatile key, which can delay its expiry. */
   private get hasWrongClock(): boolean {
     return this.sim.machines.some(({ wallErrorMs }) => Math.abs(wallErrorMs) > MORTAL_MS);
   }
 
-  /** Checks every key, as its owner has it. */
+  /** Checks the value of every key on the owner of its slot. */
   checkAll(): void {
     const map = this.sim.running[0]?.node?.membership?.cluster.facts.slots;
     for (const key of this.ledger.keys) {
       const owner = this.sim.machineOf(map?.ownerOf(key.slot) ?? '');
       if (owner?.node === null || owner === null) continue;
       const found = readDirectly(owner.node, key.name);
-      if (key.kind === 'mortal' && found !== null && !this.hasWrongClock)
-        this.sim.violate('33: the expired stay dead', `${key.name} at ${owner.name} is still ${found}`);
+      if (key.kind === 'volatile' && found !== null && !this.hasWrongClock)
+        this.sim.violate('33: expired keys do not reappear', `${key.name} at ${owner.name} is still ${found}`);
       const invented = whyInvented(found, key);
-      if (invented !== null) this.sim.violate('5.4: nothing is invented', `${key.name} at ${owner.name}: ${invented}`);
+      if (invented !== null)
+        this.sim.violate('44: every value was written by a client', `${key.name} at ${owner.name}: ${invented}`);
       const lost = key.writes.find(
         (write) => write.state === 'acknowledged' && write.excuse === null && !isIn(found, write),
       );
       if (lost === undefined) continue;
-      const where = `served by ${lost.served?.machine ?? 'nobody'} at ${Math.round(lost.served?.atMs ?? 0)} ms`;
+      const where = `served by ${lost.served?.machine ?? 'no node'} at ${Math.round(lost.served?.atMs ?? 0)} ms`;
       const what = `${key.name} (${key.kind}) ${lost.token ?? 'removal'}, ${where}, is not at ${owner.name}: ${found}`;
-      this.sim.violate('5.4: nothing acknowledged is lost', what);
+      this.sim.violate('43: no acknowledged write is lost', what);
     }
   }
 }
 
-/** True if a write was made at a node, and the client was told so, or may yet be. */
+/** True if a node executed the write, it has no excuse, and it was or may still be acknowledged. */
 function counts(write: Write): boolean {
   return write.served !== null && write.excuse === null && write.state !== 'refused';
 }

@@ -1,7 +1,6 @@
 /**
- * Rules 1, 2, 10, 11, 12 of the promises: epochs only grow, and only its own word changes what a node is.
- *
- * A step is compared with the picture of before; the packet that caused it says what it may have changed.
+ * Invariants 1, 2 and 10 to 12: epochs never decrease, and indirect or outdated information changes no node's role,
+ * slots or epoch.
  */
 import { type CoreStep, isHeartbeat, packetOf, type Sighting } from './core-step.js';
 import type { NodeId } from '../../gossip/node-table.js';
@@ -9,29 +8,28 @@ import type { NodeId } from '../../gossip/node-table.js';
 const isHardReset = ({ event }: CoreStep): boolean =>
   event.kind === 'AdminCommand' && event.command.name === 'RESET' && event.command.hard;
 
-/** 1. The cluster's clock never goes back at a node. */
+/** 1. A node's currentEpoch never decreases, except by CLUSTER RESET HARD. */
 export function currentEpochGrows(step: CoreStep): string | null {
   const { before, after } = step;
   if (after.currentEpoch >= before.currentEpoch || isHardReset(step)) return null;
-  return `the current epoch falls from ${before.currentEpoch} to ${after.currentEpoch}`;
+  return `currentEpoch decreased from ${before.currentEpoch} to ${after.currentEpoch}`;
 }
 
-/** 2. The age of a claim never falls, and nothing is newer than the clock. */
+/** 2. Config epochs never decrease. The node's own config epoch and lastVoteEpoch never exceed currentEpoch. */
 export function configEpochsGrow(step: CoreStep): string | null {
   const { before, after } = step;
   if (isHardReset(step)) return null;
   for (const [id, sighting] of before.nodes) {
     const now = id === before.myId ? after.me : after.table.get(id);
     if (now !== null && now.configEpoch < sighting.configEpoch)
-      return `the config epoch of ${id} falls from ${sighting.configEpoch} to ${now.configEpoch}`;
+      return `the config epoch of ${id} decreased from ${sighting.configEpoch} to ${now.configEpoch}`;
   }
   const { me, currentEpoch, lastVoteEpoch } = after;
-  if (me.configEpoch > currentEpoch)
-    return `my config epoch ${me.configEpoch} is above the current one, ${currentEpoch}`;
-  return lastVoteEpoch > currentEpoch ? `voted in epoch ${lastVoteEpoch}, but it is ${currentEpoch}` : null;
+  if (me.configEpoch > currentEpoch) return `its config epoch ${me.configEpoch} exceeds currentEpoch ${currentEpoch}`;
+  return lastVoteEpoch > currentEpoch ? `lastVoteEpoch ${lastVoteEpoch} exceeds currentEpoch ${currentEpoch}` : null;
 }
 
-/** 10. What a heartbeat says of third nodes never changes their role, their slots or their epoch. */
+/** 10. The gossip section of a heartbeat never changes the role, slots or config epoch of a third node. */
 export function gossipIsHearsay(step: CoreStep): string | null {
   const packet = packetOf(step);
   if (packet === null || !isHeartbeat(packet)) return null;
@@ -42,15 +40,15 @@ export function gossipIsHearsay(step: CoreStep): string | null {
     const node = after.table.get(id);
     if (node === null) continue;
     if (node.role !== sighting.role || node.configEpoch !== sighting.configEpoch)
-      return `${id} was ${describe(sighting)} and is ${describe(node)}`;
-    if (node.primaryId !== sighting.primaryId && node.primaryId !== null) return `${id} got another primary`;
+      return `${id} changed from ${describe(sighting)} to ${describe(node)}`;
+    if (node.primaryId !== sighting.primaryId && node.primaryId !== null) return `the primary of ${id} changed`;
   }
   for (const { slot, to } of step.changes)
-    if (to !== null && to !== senderId && to !== before.myId) return `slot ${slot} went to ${to}`;
+    if (to !== null && to !== senderId && to !== before.myId) return `slot ${slot} was assigned to ${to}`;
   return null;
 }
 
-/** 11. An UPDATE is news of a known node that is newer than what is known, and never of myself. */
+/** 11. An UPDATE moves slots only if it names another known node and has a higher config epoch than the known one. */
 export function updatesAreNews(step: CoreStep): string | null {
   const packet = packetOf(step);
   if (packet?.type !== 'UPDATE') return null;
@@ -59,19 +57,21 @@ export function updatesAreNews(step: CoreStep): string | null {
   const isNews = known !== undefined && nodeId !== step.before.myId && configEpoch > known.configEpoch;
   if (isNews) return null;
   const changed = step.changes.length;
-  return changed > 0 ? `an UPDATE that is no news moved ${changed} slots` : null;
+  return changed > 0 ? `an outdated UPDATE moved ${changed} slots` : null;
 }
 
-/** 12. A packet that was overtaken changes neither role nor slots of its sender. */
+/**
+ * 12. A heartbeat with an older epoch than one already received changes neither the role nor the slots of its sender.
+ */
 export function staleIsIgnored(step: CoreStep): string | null {
   const packet = packetOf(step);
   if (packet === null || !isHeartbeat(packet)) return null;
   const { senderId, currentEpoch } = packet.sender;
   const known = step.before.nodes.get(senderId);
   if (known === undefined || senderId === step.before.myId || currentEpoch >= known.heardEpoch) return null;
-  if (roleChanged(step, senderId, known)) return `it is of epoch ${currentEpoch}, and changed its sender's role`;
+  if (roleChanged(step, senderId, known)) return `a stale packet of epoch ${currentEpoch} changed its sender's role`;
   for (const { slot, from, to } of step.changes)
-    if (from === senderId || to === senderId) return `it is of epoch ${currentEpoch}, and moved slot ${slot}`;
+    if (from === senderId || to === senderId) return `a stale packet of epoch ${currentEpoch} moved slot ${slot}`;
   return null;
 }
 

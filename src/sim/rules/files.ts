@@ -1,11 +1,11 @@
 /**
- * Rules 34 and 35 of the promises: what a process finds in its files when it is started again.
+ * Invariants 34 and 35: what a node finds in its files after a restart.
  *
- *   a primary dies ──▶ is started ──▶ its files are read      35: they can be, whatever step the crash came in
- *                                          └─▶ 34: with appendfsync always everything is there that a client was told
- *                                                  of; with everysec all but the last two seconds of it
  *
- * A process that stood still could not sync, and a slow disk gives it that much more time: then everysec may lose more.
+ *   35: the files can be loaded, whichever I/O step the crash interrupted
+ *   34: with appendfsync always, every acknowledged write is there; with everysec, all but the last two seconds
+ *
+ * With everysec, a paused process or a slow or full disk may lose more.
  */
 import type { Event } from '../../gossip/step.js';
 import { isIn, type Ledger, type Write } from '../clients/ledger.js';
@@ -16,15 +16,15 @@ import { readDirectly } from './found.js';
 
 const EVERYSEC_MS = 2000;
 const SLACK_MS = 200;
-/** Longer than a sync can take: whatever it held up is over by then. */
+/** Longer than the slowest fsync, so a slow disk has no effect after this time. */
 const SLOW_FOR_MS = 6000;
 
-/** The end of a primary that kept an append-only file, as far as it matters for what may be lost. */
+/** The exit of a primary that had the AOF enabled. */
 interface End {
   readonly life: number;
   readonly fsync: string;
   readonly atMs: number;
-  /** True if the disk was slow or full, or the machine stood still. */
+  /** True if the disk was slow or full, or the process was paused. */
   readonly wasHeldUp: boolean;
 }
 
@@ -44,10 +44,10 @@ export class FilesKeep implements Watcher {
 
   died(machine: Machine, life: Life, reason: string): void {
     if (reason.startsWith('exit') && !this.loaded.has(life) && machine.disk.room === null)
-      this.sim.violate('35: what is left can be loaded', `${machine.name} does not start: ${reason}`);
+      this.sim.violate('35: files can be loaded after a crash', `${machine.name} failed to start: ${reason}`);
     const { node } = life;
     const isPrimary = node?.membership?.cluster.facts.me.role === 'primary';
-    if (!this.loaded.has(life)) return; // what its forerunner left is still to be judged
+    if (!this.loaded.has(life)) return; // the previous instance's files are still unchecked
     this.ends.delete(machine);
     if (node === null || !isPrimary || !node.config.appendonly) return;
     const now = this.sim.clock.now;
@@ -77,10 +77,10 @@ export class FilesKeep implements Watcher {
 
   private judgeLoss(machine: Machine, end: End, { key, token, served }: Write): void {
     const ageMs = Math.round(end.atMs - (served?.atMs ?? 0));
-    const what = `${machine.name} lost ${key.name} ${token ?? 'removed'}, ${ageMs} ms old when it died`;
-    if (end.fsync === 'always') this.sim.violate('34: always means always', what);
+    const what = `${machine.name} lost ${key.name} ${token ?? 'removed'}, written ${ageMs} ms before the exit`;
+    if (end.fsync === 'always') this.sim.violate('34: appendfsync always loses no write', what);
     if (end.fsync === 'everysec' && !end.wasHeldUp && ageMs > EVERYSEC_MS + SLACK_MS)
-      this.sim.violate('34: everysec loses two seconds at most', what);
+      this.sim.violate('34: appendfsync everysec loses at most two seconds', what);
   }
 }
 

@@ -1,11 +1,8 @@
-/**
- * Reads the value of a key in a node's own memory: directly, so that a node that may not serve can be asked. Looking
- * changes nothing that a client could see.
- */
+/** Reads a key directly from a node's keyspace. This has no side effects and works on a node that would redirect. */
 import { viewOf } from '../../base/bytes.js';
 import type { Node } from '../../node/node.js';
 
-/** The value of a string, null where there is no such key. */
+/** Returns the value of a string key, or null if the key does not exist. */
 export function readDirectly(node: Node, key: string): string | null {
   const bytes = Buffer.from(key);
   const database = node.engine.database(0);

@@ -1,6 +1,6 @@
 /**
- * Rules 15 to 19 of the promises: which nodes come into the table, which are called failed, and how that is taken back.
- * Counted again from what the node knows, not with the functions that it decides by.
+ * Invariants 15 to 19: which nodes enter the node table, and when FAIL is set and cleared. The conditions are
+ * recomputed from the node's state, independently of the code under test.
  */
 import type { NodeId } from '../../gossip/node-table.js';
 import { type CoreStep, packetOf } from './core-step.js';
@@ -9,7 +9,7 @@ const REPORT_VALIDITY = 2; // × node timeout
 const FAIL_UNDO = 2; // × node timeout
 const BAN_MS = 60_000;
 
-/** 15. A stranger's packet changes nothing, unless it is a MEET or the answer to our own handshake. */
+/** 15. A packet from an unknown node changes nothing, unless it is a MEET or the reply to our own handshake. */
 export function strangersChangeNothing(step: CoreStep): string | null {
   const packet = packetOf(step);
   if (packet === null || packet.type === 'MEET') return null;
@@ -17,62 +17,62 @@ export function strangersChangeNothing(step: CoreStep): string | null {
   const { senderId } = packet.sender;
   const sender = before.nodes.get(senderId);
   if (sender !== undefined && !sender.inHandshake) return null;
-  if (event.kind === 'Received' && event.link > 0) return null; // our own link: a handshake of ours
-  if (after.table.size > before.nodes.size) return 'a stranger brought a node along';
-  if (after.slots.version !== before.slotsVersion) return 'a stranger moved slots';
-  return after.currentEpoch !== before.currentEpoch ? 'a stranger set the clock' : null;
+  if (event.kind === 'Received' && event.link > 0) return null; // an outbound link: our own handshake
+  if (after.table.size > before.nodes.size) return 'an unknown sender added a node';
+  if (after.slots.version !== before.slotsVersion) return 'an unknown sender moved slots';
+  return after.currentEpoch !== before.currentEpoch ? 'an unknown sender changed currentEpoch' : null;
 }
 
-/** 16. No node of another cluster comes in, whatever address it has. */
+/** 16. A node of another cluster is never added, even if it reuses a known address. */
 export function clustersStayApart({ sim, machine, before, after }: CoreStep): string | null {
   if (after.table.size <= before.nodes.size) return null;
   for (const { id } of after.table.all()) {
     const other = sim.machineOf(id);
-    if (other !== null && other.cluster !== machine.cluster) return `${other.name} is of another cluster`;
+    if (other !== null && other.cluster !== machine.cluster) return `${other.name} belongs to another cluster`;
   }
   return null;
 }
 
 /**
- * 17. A node is failed if a majority suspects it, a known node's FAIL names it, or it has lost its address and is
- * silent; never oneself.
+ * 17. A node is marked FAIL only if a majority reports it, a known node sends FAIL for it, or it has lost its address
+ * and timed out. A node never marks itself FAIL.
  */
 export function failNeedsAQuorum(step: CoreStep): string | null {
   const { before, after, event, nodeTimeoutMs, machine } = step;
-  if (after.me.health === 'failed') return 'I call myself failed';
+  if (after.me.health === 'failed') return 'it marked itself FAIL';
   const packet = packetOf(step);
   for (const [id, sighting] of before.nodes) {
     const node = after.table.get(id);
     if (node === null || sighting.health === 'failed' || node.health !== 'failed') continue;
     if (packet?.type === 'FAIL' && packet.body.nodeId === id) {
       if (before.nodes.has(packet.sender.senderId)) continue;
-      return `${id} failed by the word of a stranger`;
+      return `${id} was marked FAIL by an unknown sender`;
     }
     const now = Math.floor((machine.life?.monotonicMs() ?? 0) as number);
     if (node.noAddress && now - node.heardAt > nodeTimeoutMs) continue;
     let reports = after.me.role === 'primary' ? 1 : 0;
     for (const at of node.failReports.values()) if (now - at <= nodeTimeoutMs * REPORT_VALIDITY) reports++;
     const quorum = Math.floor(after.voters().length / 2) + 1;
-    if (reports < quorum) return `${id} failed with ${reports} of ${quorum} reports, on ${event.kind}`;
+    if (reports < quorum) return `${id} was marked FAIL with ${reports} of ${quorum} reports, on ${event.kind}`;
   }
   return null;
 }
 
-/** 18. A node that is heard again is not failed any more: at once without slots, later with them. */
+/** 18. FAIL is cleared only by a packet from the failed node, and for a slot owner only after two node timeouts. */
 export function failEndsByRule(step: CoreStep): string | null {
   const { before, after, nodeTimeoutMs, machine } = step;
   const now = Math.floor((machine.life?.monotonicMs() ?? 0) as number);
   for (const [id, sighting] of before.nodes) {
     const node = after.table.get(id);
     if (node === null || sighting.health !== 'failed' || node.health === 'failed') continue;
-    if (packetOf(step)?.sender.senderId !== id) return `${id} is well again without having been heard`;
+    if (packetOf(step)?.sender.senderId !== id) return `FAIL was cleared for ${id} without a packet from it`;
     if (node.role === 'replica' || !before.owners.includes(id)) continue;
-    if (now - sighting.failedAt <= nodeTimeoutMs * FAIL_UNDO) return `${id}, with slots, is well again too soon`;
+    if (now - sighting.failedAt <= nodeTimeoutMs * FAIL_UNDO) return `FAIL was cleared too early for slot owner ${id}`;
   }
   return null;
 }
 
-/** 19. A node that was forgotten is not taken in again for a minute. */
+/** 19. After CLUSTER FORGET, gossip does not re-add the node for one minute. */
 export class ForgottenStayAway {
   private readonly bans = new Map<string, number>();
 
@@ -85,7 +85,7 @@ export class ForgottenStayAway {
     const isBack = ({ id }: { id: NodeId }): boolean =>
       !before.nodes.has(id) && (this.bans.get(`${machine.name} ${machine.lives} ${id}`) ?? 0) > now;
     const found = after.table.all().find(isBack);
-    return found === undefined || packetOf(step)?.sender.senderId === found.id ? null : `${found.id} is back too soon`;
+    return found === undefined || packetOf(step)?.sender.senderId === found.id ? null : `${found.id} was re-added`;
   };
 }
 

@@ -1,8 +1,10 @@
 /**
- * Checks what must hold when nothing has gone wrong for a while: rules 8, 13, 20, 25, 38 and 39 of the promises.
+ * Invariants 8, 13, 20, 25 and 37 to 39, which must hold once the cluster has been free of faults for a while:
  *
- *   every slot owner has an epoch of its own · replicas follow primaries, and nothing follows a replica
- *   replicas are in step, with equal data · a name is kept for life, and only true names are kept
+ *
+ * - Slot owners have distinct config epochs, and no replica follows another replica.
+ * - Replicas have the offset and the data of their primary, and orphaned primaries have received a replica.
+ * - Node IDs survive restarts, and nodes.conf contains no node in handshake.
  */
 import type { Cluster } from '../../gossip/cluster.js';
 import { ineligibility } from '../../gossip/failover/election.js';
@@ -14,13 +16,13 @@ import type { Watcher, Simulation } from '../simulation/simulation.js';
 import { staleAddress } from './addresses.js';
 import { readDirectly } from './found.js';
 
-/** A primary whose machine lost its power is only missed after the replication timeout of 4 s; then 38 grants 5.5 s. */
+/** A replica notices a primary's power failure only after repl-timeout (4 s) and must then resync. */
 const CATCH_UP_MS = 6000;
 
-/** Ten replicas may have to be waited for, where those with the smaller ids see no orphan: each has a turn of 2 s. */
+/** Up to ten replicas with smaller IDs may not see the orphan, and each delays replica migration by 2 s. */
 const ADOPTION_MS = 25_000;
 
-/** Waits for the cluster to catch up, and reports what is wrong and stays wrong. */
+/** Waits for the cluster to converge, then reports the problems that remain. */
 export function checkQuiet(sim: Simulation, ledger: Ledger): void {
   sim.passUntil(() => orphanLeftAlone(clustersOf(sim)) === null, ADOPTION_MS);
   sim.passUntil(() => problemsOf(sim, ledger).length === 0, CATCH_UP_MS);
@@ -31,17 +33,17 @@ function problemsOf(sim: Simulation, ledger: Ledger): (readonly [rule: string, w
   const nodes = sim.running.flatMap((machine) => (machine.node === null ? [] : [{ machine, node: machine.node }]));
   const clusters = clustersOf(sim);
   const found: [string, string | null][] = [
-    ['8: each owner of slots has its own epoch', sameEpoch(clusters)],
+    ['8: slot owners have distinct config epochs', sameEpoch(clusters)],
     ['13: replicas follow primaries', followsReplica(clusters)],
-    ['37: all know the current addresses', staleAddress(sim)],
+    ['37: all nodes have the current addresses', staleAddress(sim)],
     ['39: an orphaned primary gets a replica', orphanLeftAlone(clusters)],
   ];
   for (const { machine, node } of nodes) {
     const primary = primaryOf(sim, node);
     if (primary === null) continue;
-    found.push(['20: only true names are kept', handshakeKept(machine)]);
+    found.push(['20: handshake nodes are not saved', handshakeKept(machine)]);
     if (keepsOldData(sim, node)) continue;
-    found.push(['38: replicas are in step', notInStep(machine, node, primary)]);
+    found.push(['38: replicas catch up', notInStep(machine, node, primary)]);
     found.push(['25: replicas hold the same data', otherData(machine, node, primary, ledger)]);
   }
   return found.flatMap(([rule, what]) => (what === null ? [] : [[rule, what] as const]));
@@ -56,7 +58,7 @@ function sameEpoch(clusters: readonly Cluster[]): string | null {
   for (const { facts } of clusters) {
     if (facts.me.role !== 'primary' || facts.slots.countOf(facts.me.id) === 0) continue;
     const other = owners.get(facts.me.configEpoch);
-    if (other !== undefined) return `${other} and ${facts.me.id} are both in epoch ${facts.me.configEpoch}`;
+    if (other !== undefined) return `${other} and ${facts.me.id} both have config epoch ${facts.me.configEpoch}`;
     owners.set(facts.me.configEpoch, facts.me.id);
   }
   return null;
@@ -72,8 +74,8 @@ function followsReplica(clusters: readonly Cluster[]): string | null {
 }
 
 /**
- * Finds an orphaned primary that a replica could have joined: the replica's own primary has at least two, the orphan
- * should have some and has none.
+ * Finds an orphaned primary although a replica of another primary could migrate to it without violating
+ * cluster-migration-barrier.
  */
 function orphanLeftAlone(clusters: readonly Cluster[]): string | null {
   for (const { facts } of clusters) {
@@ -84,7 +86,7 @@ function orphanLeftAlone(clusters: readonly Cluster[]): string | null {
     if (working(me.primaryId ?? '') <= Math.max(1, options.migrationBarrier)) continue;
     const isOrphan = (id: string): boolean => slots.countOf(id) > 0 && working(id) === 0;
     const orphan = table.all().find((node) => node.role === 'primary' && node.canBeOrphaned && isOrphan(node.id));
-    if (orphan !== undefined) return `${orphan.id} has none, and ${me.id} does not go there`;
+    if (orphan !== undefined) return `${orphan.id} has no replica, and ${me.id} does not migrate to it`;
   }
   return null;
 }
@@ -95,8 +97,8 @@ function primaryOf(sim: Simulation, node: Node): Machine | null {
 }
 
 /**
- * Whether a replica keeps data that its primary has lost and that is too old or incomplete to be elected with: until
- * the primary is given a key, it waits for an operator (see gossip/failover/rescue.ts).
+ * True if a replica holds data that its primary lost, but the data is too old or incomplete for an election. The
+ * replica then waits for an operator, or until the primary gets a key (see gossip/failover/rescue.ts).
  */
 function keepsOldData(sim: Simulation, { membership }: Node): boolean {
   const facts = membership?.cluster.facts;
@@ -110,11 +112,11 @@ function notInStep(machine: Machine, node: Node, primary: Machine): string | nul
   const mine = node.replication.history;
   const theirs = primary.node.replication.history;
   if (!node.replication.primaryLink.isSynced || node.replication.primaryLink.stream === null)
-    return `${machine.name} is not connected with ${primary.name}: ${node.replication.primaryLink.follower.state}`;
-  if (mine.id !== theirs.id) return `${machine.name} has history ${mine.id}, ${primary.name} ${theirs.id}`;
+    return `${machine.name} is not connected to ${primary.name}: ${node.replication.primaryLink.follower.state}`;
+  if (mine.id !== theirs.id) return `${machine.name} has replication ID ${mine.id}, ${primary.name} has ${theirs.id}`;
   return mine.offset === theirs.offset
     ? null
-    : `${machine.name} is at ${mine.offset}, ${primary.name} at ${theirs.offset}`;
+    : `${machine.name} is at offset ${mine.offset}, ${primary.name} at ${theirs.offset}`;
 }
 
 function otherData(machine: Machine, node: Node, primary: Machine, ledger: Ledger): string | null {
@@ -122,7 +124,7 @@ function otherData(machine: Machine, node: Node, primary: Machine, ledger: Ledge
   const [mine, theirs] = [node.engine.size, primary.node.engine.size];
   if (mine !== theirs) return `${machine.name} has ${mine} keys, ${primary.name} has ${theirs}`;
   for (const { name, kind } of ledger.keys) {
-    if (kind === 'mortal') continue; // each hides it by its own clock, and those may have been set
+    if (kind === 'volatile') continue; // expiry depends on each node's wall clock, which may have jumped
     const [here, there] = [readDirectly(node, name), readDirectly(primary.node, name)];
     if (here !== there) return `${name} is ${here} at ${machine.name} and ${there} at ${primary.name}`;
   }
@@ -132,10 +134,10 @@ function otherData(machine: Machine, node: Node, primary: Machine, ledger: Ledge
 function handshakeKept(machine: Machine): string | null {
   const kept = machine.disk.page('nodes.conf');
   const text = kept === null ? '' : Buffer.from(kept.bytes).toString('latin1');
-  return text.includes('handshake') ? `${machine.name} keeps a node in handshake` : null;
+  return text.includes('handshake') ? `${machine.name} saved a handshake node in nodes.conf` : null;
 }
 
-/** 20. A node that comes back has the name it had. */
+/** 20. A node keeps its ID across restarts. */
 export class KeepsItsName implements Watcher {
   private readonly names = new Map<Machine, string>();
 
@@ -145,12 +147,12 @@ export class KeepsItsName implements Watcher {
     const id = node.membership?.cluster.myId ?? '';
     const before = this.names.get(machine);
     if (before !== undefined && before !== id)
-      this.sim.violate('20: a name is kept for life', `${machine.name} was ${before} and is ${id}`);
+      this.sim.violate('20: node IDs survive restarts', `the ID of ${machine.name} changed from ${before} to ${id}`);
     this.names.set(machine, id);
   }
 
   stepped(machine: Machine): void {
     const id = machine.node?.membership?.cluster.myId;
-    if (id !== undefined) this.names.set(machine, id); // CLUSTER RESET HARD gives a new one
+    if (id !== undefined) this.names.set(machine, id); // CLUSTER RESET HARD assigns a new ID
   }
 }

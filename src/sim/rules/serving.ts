@@ -1,8 +1,10 @@
 /**
- * Rules 21 to 24 of the promises: which node may take writes, and for how long after it lost the others.
+ * Invariants 21 to 24: which node may accept a write, and for how long after it loses contact with the majority.
  *
- *   last heard of a majority ──1.5 × node timeout + 0.2 s──▶ no write any more      (heard itself, or by gossip)
- *                              └ a pause is no excuse: after it a node must not go on as if nothing had been (23)
+ *
+ *   last contact with a majority, direct or by gossip ──1.5 × node timeout + 200 ms──▶ no more writes
+ *
+ * The limit also applies to a process that was paused (23).
  */
 import type { Event } from '../../gossip/step.js';
 import type { NodeId } from '../../gossip/node-table.js';
@@ -16,13 +18,10 @@ import type { Machine } from '../simulation/machine.js';
 import type { Watcher, Simulation } from '../simulation/simulation.js';
 
 const SLACK_MS = 200;
-/** Gossip of a pong that is further ahead than this is not believed. */
+/** A gossiped pong time that is further in the future than this is ignored. */
 const CLOCK_TOLERANCE_MS = 500;
 
-/**
- * The age of a node's claim to its slots, null while it is a replica; since when that is so, and whether an order made
- * it.
- */
+/** A primary's config epoch (null for a replica), when it got that epoch, and whether an admin command created it. */
 interface Claim {
   readonly epoch: number | null;
   readonly sinceMs: number;
@@ -30,7 +29,7 @@ interface Claim {
 }
 
 export class Serving implements Watcher {
-  /** When a machine last heard of a node, in this life. */
+  /** When the machine's current instance last had contact with each node. */
   private readonly heard = new Map<Machine, Map<NodeId, number>>();
   private readonly claims = new Map<NodeId, Claim>();
   private readonly lastMoved = new Map<number, number>();
@@ -53,7 +52,7 @@ export class Serving implements Watcher {
     const epoch = facts.me.role === 'primary' ? facts.me.configEpoch : null;
     const before = this.claims.get(facts.me.id);
     if (before?.epoch === epoch) return;
-    const hasCollided = before?.byOrder === true && before.epoch !== null; // a higher epoch, and still no vote
+    const hasCollided = before?.byOrder === true && before.epoch !== null; // a higher epoch, still without a vote
     this.claims.set(facts.me.id, { epoch, sinceMs: now, byOrder: event.kind === 'AdminCommand' || hasCollided });
   }
 
@@ -65,7 +64,7 @@ export class Serving implements Watcher {
     this.checkOwner(machine, write.key.slot);
   }
 
-  /** A slot that is moved changes its owner without a promotion. */
+  /** When the slot was last being migrated. A migration changes the owner without a promotion. */
   private movedAt(slot: number): number {
     const facts = this.sim.running.map(({ node }) => node?.membership?.cluster.facts);
     const isMoving = facts.some((one) => one?.moves.isMoving(slot));
@@ -73,8 +72,8 @@ export class Serving implements Watcher {
   }
 
   /**
-   * Notes when a node was heard. A node may trust the word of others for that, by their clocks: then it asks the node
-   * itself later.
+   * Records contact with the sender and with the nodes in its gossip section. A node may adopt gossiped pong times,
+   * which delays its own pings.
    */
   private hear(machine: Machine, { sender, body }: Packet): void {
     const heard = this.heard.get(machine);
@@ -94,16 +93,16 @@ export class Serving implements Watcher {
     return 1.5 * this.nodeTimeoutMs + SLACK_MS;
   }
 
-  /**
-   * 21. A node that takes a write owns the slot by its own word, or it takes the slot over and the client was sent
-   * here.
-   */
+  /** 21. A node accepts a write only if it owns the slot, or if it is importing the slot and the client sent ASKING. */
   private checkRight(machine: Machine, { key, token, isAsking }: Write): void {
     const facts = machine.node?.membership?.cluster.facts;
     if (facts === undefined || (facts.me.role === 'primary' && facts.slots.isMine(key.slot))) return;
     if (isAsking && facts.moves.importingFrom(key.slot) !== null) return;
     const how = isAsking ? 'after ASKING' : 'without ASKING';
-    this.sim.violate('21: only the owner serves', `${machine.name} takes ${key.name} ${token ?? 'removed'}, ${how}`);
+    this.sim.violate(
+      '21: only the slot owner accepts writes',
+      `${machine.name} takes ${key.name} ${token ?? 'removed'}, ${how}`,
+    );
   }
 
   private checkMajority(machine: Machine): void {
@@ -118,17 +117,22 @@ export class Serving implements Watcher {
     const quorum = Math.floor(voters.length / 2) + 1;
     if (reached >= quorum) return;
     const silences = voters.map(({ id }) => `${id} ${Math.round(silence(id))} ms`).join(', ');
-    const rule = machine.hasStalledWithin(this.windowMs) ? '23: no write after a stall' : '22: a minority stops';
-    this.sim.violate(rule, `${machine.name} takes a write, and heard ${reached} of ${quorum}: ${silences}`);
+    const rule = machine.hasStalledWithin(this.windowMs)
+      ? '23: no write after a long pause'
+      : '22: a minority stops accepting writes';
+    this.sim.violate(
+      rule,
+      `${machine.name} accepted a write with ${reached} of ${quorum} voters reachable: ${silences}`,
+    );
   }
 
   /**
-   * Reports a write taken although another node has had a newer claim to the slot for too long. No majority knows a
-   * claim that was made by an order: an owner that cannot hear of it may go on.
+   * 24. Reports a write to a slot that another node has owned with a higher config epoch for too long. An epoch from an
+   * admin command has no majority, so the old owner may continue until it learns of that epoch.
    */
   private checkOwner(machine: Machine, slot: number): void {
     const facts = machine.node?.membership?.cluster.facts;
-    if (facts === undefined || facts.moves.importingFrom(slot) !== null) return; // by ASK, on behalf of the owner
+    if (facts === undefined || facts.moves.importingFrom(slot) !== null) return; // an ASK redirect from the owner
     const mine = facts.me.configEpoch;
     for (const other of this.sim.machines) {
       const theirs = other.node?.membership?.cluster.facts;
@@ -138,8 +142,8 @@ export class Serving implements Watcher {
       if (claim?.byOrder && (facts.table.get(theirs.me.id)?.configEpoch ?? 0) < theirs.me.configEpoch) continue;
       const forMs = this.sim.clock.now - Math.max(claim?.sinceMs ?? 0, this.movedAt(slot));
       if (forMs <= this.windowMs) continue;
-      const whose = `${other.name} has had the newer claim to slot ${slot} for ${Math.round(forMs)} ms`;
-      this.sim.violate('24: one writer a slot', `${machine.name} takes a write, although ${whose}`);
+      const whose = `${other.name} has owned slot ${slot} with a higher epoch for ${Math.round(forMs)} ms`;
+      this.sim.violate('24: one writer per slot', `${machine.name} accepted a write, although ${whose}`);
     }
   }
 }

@@ -1,7 +1,8 @@
 /**
- * Rules 9 and 14 of the promises: for what reasons alone a slot may change hands at a node, and what goes with it.
+ * Invariants 9 and 14: when a slot may change its owner in a node's view, and what happens to its keys.
  *
- *   nobody claims it (any longer) · a newer claim · an operator's order · my own promotion · its owner is gone
+ * The valid reasons are: the slot is unclaimed, the new owner has a higher config epoch, an admin command assigns it,
+ * this node is promoted, or the old owner was forgotten or became a replica.
  */
 import type { Effect, Event } from '../../gossip/step.js';
 import type { Machine } from '../simulation/machine.js';
@@ -19,17 +20,17 @@ export function slotsMoveForAReason(step: CoreStep): string | null {
 
 function reasonAgainst(step: CoreStep, { slot, from, to }: SlotChange): string | null {
   const { before, after } = step;
-  if (to === null) return ownerStepsDown(step, from) ? null : 'although its owner did not go';
-  if (to === before.myId) return isPromotion(step) ? null : 'although I was not promoted';
+  if (to === null) return ownerStepsDown(step, from) ? null : 'although its owner is still a primary';
+  if (to === before.myId) return isPromotion(step) ? null : 'although this node was not promoted';
   if (from === null || before.abandoned.has(slot)) return null;
-  if (before.importing.has(slot)) return 'although I am importing it';
+  if (before.importing.has(slot)) return 'although this node is importing it';
   if (ownerStepsDown(step, from)) return null;
   const mine = before.nodes.get(from)?.configEpoch ?? 0;
   const theirs = claimedEpoch(step, to) ?? after.table.get(to)?.configEpoch ?? 0;
-  return theirs > mine ? null : `although its claim is of epoch ${theirs} and the owner's of ${mine}`;
+  return theirs > mine ? null : `although the claim has epoch ${theirs} and the owner has ${mine}`;
 }
 
-/** True if the owner is forgotten, or says that it is a replica. */
+/** True if the owner was forgotten or is now a replica. */
 function ownerStepsDown({ before, after }: CoreStep, owner: string | null): boolean {
   if (owner === null) return true;
   const node = owner === before.myId ? after.me : after.table.get(owner);
@@ -60,7 +61,8 @@ export class KeysGoWithSlots implements Watcher {
     if (machine.node === null || facts === undefined || facts.me.role !== 'primary') return;
     for (const slot of slots) {
       const count = facts.slots.isMine(slot) ? 0 : machine.node.engine.database(0).keysInSlot(slot);
-      if (count > 0) this.sim.violate('14: keys go with their slot', `${machine.name} keeps ${count} of slot ${slot}`);
+      if (count > 0)
+        this.sim.violate('14: keys of a lost slot are deleted', `${machine.name} keeps ${count} keys of slot ${slot}`);
     }
   }
 }

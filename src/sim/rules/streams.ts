@@ -1,9 +1,12 @@
 /**
- * Rule 26 of the promises: a replica that is told +CONTINUE has a part of that very stream, and gets all of the rest.
+ * Invariant 26: a primary replies +CONTINUE only if the replica's data is a prefix of its own replication stream.
  *
- *   replica:  ──── id, up to here ────▶│
- *   primary:  ──── first ═══════════════════ end       the same history, the byte is kept, and where both have kept the
- *                                                      stream, both have kept the same bytes
+ *
+ *   replica:  ──── replication ID, offset ────▶│
+ *   primary:  ──── first ══════════════════════════ end
+ *
+ * The replication IDs must match, the offset must be in the backlog, and the two backlogs must be equal where they
+ * overlap.
  */
 import type { Backlog } from '../../replication/backlog.js';
 import type { History } from '../../replication/history.js';
@@ -33,15 +36,18 @@ export class StreamsGoOn implements Watcher {
 
 function otherHistory(theirs: History, ours: History): string | null {
   if (theirs.id === ours.id) return null;
-  if (theirs.id !== ours.secondId) return `it has history ${theirs.id}, not ${ours.id} or ${ours.secondId}`;
+  if (theirs.id !== ours.secondId)
+    return `the replica has replication ID ${theirs.id}, not ${ours.id} or ${ours.secondId}`;
   return theirs.offset < ours.secondOffset
     ? null
-    : `it is at ${theirs.offset}, and they parted before ${ours.secondOffset}`;
+    : `the replica is at offset ${theirs.offset}, but the streams diverged before ${ours.secondOffset}`;
 }
 
 function notKept(offset: number, kept: Backlog | null): string | null {
   if (kept !== null && offset >= kept.first && offset <= kept.end) return null;
-  return kept === null ? 'nothing is kept' : `it is at ${offset}, kept is ${kept.first} to ${kept.end}`;
+  return kept === null
+    ? 'there is no backlog'
+    : `offset ${offset} is outside the backlog (${kept.first} to ${kept.end})`;
 }
 
 function otherBytes(offset: number, theirs: Backlog | null, ours: Backlog | null): string | null {
@@ -50,8 +56,8 @@ function otherBytes(offset: number, theirs: Backlog | null, ours: Backlog | null
   for (let at = Math.max(theirs.first, ours.first); at < end; ) {
     const [mine, other] = [ours.read(at), theirs.read(at)];
     const length = Math.min(mine.length, other.length, end - at);
-    if (length === 0) return `a stream has no byte ${at}`;
-    if (mine.compare(other, 0, length, 0, length) !== 0) return `the streams differ behind ${at}`;
+    if (length === 0) return `a backlog has no byte at offset ${at}`;
+    if (mine.compare(other, 0, length, 0, length) !== 0) return `the backlogs differ after offset ${at}`;
     at += length;
   }
   return null;

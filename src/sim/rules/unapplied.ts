@@ -1,6 +1,6 @@
 /**
- * Rule 41: a replica stops at a write that it cannot apply. Its offset, which it acknowledges, passes that write
- * only by a full sync. Until then it wins no election.
+ * Invariant 41: a replica stops at a write that it cannot apply. Only a full sync moves its offset past that write, and
+ * until then it cannot win an election.
  */
 import type { Effect } from '../../gossip/step.js';
 import type { Node } from '../../node/node.js';
@@ -17,7 +17,7 @@ interface UnknownWrite {
 
 export class NoWriteIsSkipped implements Watcher {
   private readonly writes: UnknownWrite[] = [];
-  /** Replicas that have met such a write since their last full sync. The log tells, not the state under test. */
+  /** Replicas that hit such a write since their last full sync. Derived from the log, not from the state under test. */
   private readonly incomplete = new Set<Machine>();
   private readonly forced = new Set<Machine>();
 

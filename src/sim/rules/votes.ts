@@ -1,6 +1,6 @@
 /**
- * Rules 3 to 7 of the promises: a vote is kept before it is given, given once, given for cause, counted by voters, and
- * no candidate wins an epoch that another has won.
+ * Invariants 3 to 7: votes are persisted before they are sent, a primary votes once per epoch and only for a valid
+ * request, a winner needs a majority, and each epoch has at most one winner.
  */
 import { parseNodesConf } from '../../gossip/nodes-conf.js';
 import type { NodeId, SavedCluster } from '../../gossip/node-table.js';
@@ -20,9 +20,9 @@ const FLAGS_AT = 2250;
 const AUTH_REQUEST = MESSAGES.findIndex(([name]) => name === 'FAILOVER_AUTH_REQUEST');
 const AUTH_ACK = MESSAGES.findIndex(([name]) => name === 'FAILOVER_AUTH_ACK');
 
-/** 3, 4. What was said is on the platter, so that a power failure cannot take it back. */
+/** 3, 4. Votes and epochs are fsynced before they are sent, so that a power failure cannot undo them. */
 export class KeptBeforeSaid implements Watcher {
-  /** The candidate to which a voter gave its vote in an epoch. */
+  /** The candidate that each voter voted for in each epoch. */
   private readonly given = new Map<string, string>();
   private readonly shownEpoch = new Map<Machine, number>();
 
@@ -44,11 +44,11 @@ export class KeptBeforeSaid implements Watcher {
     if (kept < currentEpoch)
       this.sim.violate(
         '3: a vote is durable before it is visible',
-        `${machine.name} votes in ${currentEpoch}, kept is ${kept}`,
+        `${machine.name} voted in epoch ${currentEpoch}, but ${kept} is on disk`,
       );
     const vote = `${senderId} in epoch ${currentEpoch}`;
     const other = this.given.get(vote);
-    if (other !== undefined) this.sim.violate('3: one vote an epoch', `${vote} for ${other} and for ${to}`);
+    if (other !== undefined) this.sim.violate('3: one vote per epoch', `${vote} voted for ${other} and for ${to}`);
     this.given.set(vote, to);
   }
 
@@ -60,7 +60,7 @@ export class KeptBeforeSaid implements Watcher {
     if (kept < currentEpoch)
       this.sim.violate(
         '4: a candidacy is durable before it is visible',
-        `${machine.name} asks in ${currentEpoch}, kept is ${kept}`,
+        `${machine.name} requested votes in epoch ${currentEpoch}, but ${kept} is on disk`,
       );
   }
 
@@ -74,12 +74,12 @@ export class KeptBeforeSaid implements Watcher {
     if (kept < epoch)
       this.sim.violate(
         '4: a claim is durable before it is visible',
-        `${machine.name} claims in ${epoch}, kept is ${kept}`,
+        `${machine.name} announced config epoch ${epoch}, but ${kept} is on disk`,
       );
   }
 }
 
-/** nodes.conf and its log as they would be found after the worst power failure. */
+/** Returns the state that nodes.conf and its log would hold after a worst-case power failure. */
 function savedOf({ disk }: Machine): SavedCluster | null {
   const inPlace = disk.durable(CONF) ?? new Uint8Array(0);
   const states = statesInLogs(
@@ -90,24 +90,27 @@ function savedOf({ disk }: Machine): SavedCluster | null {
   return read.ok ? read.saved : null;
 }
 
-/** 5. The voter is a primary with slots, has not voted in this epoch, and knows why a vote is needed. */
+/**
+ * 5. The voter owns slots and has not voted in this epoch. The candidate's primary has failed, or the vote is forced.
+ */
 export function votesHaveCause(step: CoreStep): string | null {
   const { before, after, effects } = step;
   const packet = packetOf(step);
   const votes = effects.some((effect) => effect.kind === 'Send' && effect.packet.type === 'FAILOVER_AUTH_ACK');
   if (!votes) return null;
-  if (packet?.type !== 'FAILOVER_AUTH_REQUEST') return 'a vote that nobody asked for';
+  if (packet?.type !== 'FAILOVER_AUTH_REQUEST') return 'voted without a request';
   const { sender } = packet;
-  if (after.me.role !== 'primary' || after.slots.countOf(after.me.id) === 0) return 'a vote of somebody who has none';
+  if (after.me.role !== 'primary' || after.slots.countOf(after.me.id) === 0)
+    return 'voted although it is not a primary with slots';
   if (sender.currentEpoch !== after.currentEpoch)
-    return `a vote for epoch ${sender.currentEpoch} in ${after.currentEpoch}`;
-  if (before.lastVoteEpoch >= after.currentEpoch) return `a second vote in epoch ${after.currentEpoch}`;
+    return `voted for epoch ${sender.currentEpoch} in epoch ${after.currentEpoch}`;
+  if (before.lastVoteEpoch >= after.currentEpoch) return `voted twice in epoch ${after.currentEpoch}`;
   const candidate = before.nodes.get(sender.senderId);
   if (candidate?.role !== 'replica' || candidate.primaryId === null)
-    return 'a vote for somebody who is no known replica';
+    return 'voted for a node that is not a known replica';
   const isForced = (sender.messageFlags & MESSAGE_FLAG.forceAck) !== 0;
   if (before.nodes.get(candidate.primaryId)?.health !== 'failed' && !isForced)
-    return 'a vote against a primary that is up';
+    return "voted although the candidate's primary has not failed";
   return newerOwner(step, packet);
 }
 
@@ -115,17 +118,17 @@ function newerOwner({ before }: CoreStep, { sender }: PacketOf<'FAILOVER_AUTH_RE
   for (const slot of slotsIn(sender.slots)) {
     const owner = before.abandoned.has(slot) ? null : (before.owners[slot] ?? null);
     const epoch = owner === null ? 0 : (before.nodes.get(owner)?.configEpoch ?? 0);
-    if (epoch > sender.configEpoch) return `a vote for slot ${slot}, which has a newer owner`;
+    if (epoch > sender.configEpoch) return `voted although slot ${slot} has an owner with a higher epoch`;
   }
   return null;
 }
 
-/** 6, 7. A promotion by election has the votes of a majority, and its epoch for itself. */
+/** 6, 7. An elected replica has the votes of a majority, and no other replica wins the same epoch. */
 export class Elections {
   private readonly votes = new Map<Machine, Map<number, Set<NodeId>>>();
   private readonly winners = new Map<number, string>();
 
-  /** Checks a promotion by election. One by an operator's order needs no votes, and its epoch may be made twice. */
+  /** A promotion by an admin command is not checked: it needs no votes, and its epoch may collide. */
   readonly isWon = (step: CoreStep): string | null => {
     const packet = packetOf(step);
     if (packet?.type === 'FAILOVER_AUTH_ACK')
@@ -138,7 +141,7 @@ export class Elections {
     const quorum = Math.floor(sizeBefore / 2) + 1;
     if (voters < quorum) return `6: promoted in epoch ${epoch} by ${voters} of ${quorum} voters`;
     const other = this.winners.get(epoch);
-    if (other !== undefined && other !== machine.name) return `7: ${other} has won epoch ${epoch} already`;
+    if (other !== undefined && other !== machine.name) return `7: ${other} has already won epoch ${epoch}`;
     this.winners.set(epoch, machine.name);
     return null;
   };

@@ -1,18 +1,18 @@
 /**
- * Two operators make a new config epoch at the same moment, without asking the other nodes. One epoch, two primaries:
- * the one with the smaller id moves on, so that of two claims to a slot one is always the newer.
+ * Two primaries run CLUSTER BUMPEPOCH during a partition and get the same config epoch. The one with the smaller node
+ * ID then takes a new epoch, so that conflicting slot claims can always be ordered.
  */
 import type { Stage } from './stage.js';
 
 export function epochCollision(stage: Stage): void {
-  stage.say('The network is cut in two, so that neither hears of the other.');
+  stage.say('The network is partitioned, so 7001 and 7002 cannot reach each other.');
   stage.cutOff(['7001', '7004'], 500);
   stage.pass(100);
   stage.at('7001', 'CLUSTER', 'BUMPEPOCH');
   stage.at('7002', 'CLUSTER', 'BUMPEPOCH');
-  stage.say('The network heals.');
+  stage.say('The partition heals.');
   const epochOf = (name: string) => stage.sim.machine(name).node?.membership?.cluster.facts.me.configEpoch;
-  stage.until('the epochs part', () => epochOf('7001') !== epochOf('7002'), 5000);
+  stage.until('the config epochs differ', () => epochOf('7001') !== epochOf('7002'), 5000);
   stage.allAgree(5000);
-  stage.say(`7001 is in epoch ${epochOf('7001')} now, 7002 in epoch ${epochOf('7002')}.`);
+  stage.say(`7001 now has config epoch ${epochOf('7001')}, and 7002 has ${epochOf('7002')}.`);
 }

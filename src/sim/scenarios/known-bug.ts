@@ -1,6 +1,6 @@
 /**
- * A bug that another server had, as a scenario that must end well here: number in the list of known bugs, name,
- * what went wrong there, the script, and the cluster it is played in if it is not three primaries with a replica each.
+ * A bug of another server, as a regression scenario. `number` groups related bugs and orders the list, and `title`
+ * describes the original bug. The default cluster has three primaries with one replica each.
  */
 import type { Setting, Stage } from './stage.js';
 

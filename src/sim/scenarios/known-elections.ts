@@ -1,20 +1,20 @@
 /**
- * Bugs that Redis or Valkey had with elections, roles and replication, as scenarios (see known-bug.ts). Most of them
- * lost data quietly, so most of these end by looking for a write.
+ * Election and replication bugs of Redis and Valkey, as scenarios (see known-bug.ts). Most of them lost data silently,
+ * so most scenarios end by reading a key.
  */
 import type { KnownBug } from './known-bug.js';
 import type { Stage } from './stage.js';
 
-/** Half of all primaries die at once: their replicas win one after the other, none is left behind. */
+/** Two of five primaries die at once. Both replicas must win an election. */
 function manyDieAtOnce(stage: Stage): void {
   const dead = ['7001', '7002'];
   for (const machine of dead) stage.kill(machine, 60_000);
   const heirs = ['7006', '7007'];
-  stage.until('both shards are served', () => heirs.every((name) => stage.isPrimary(name)), 20_000);
+  stage.until('both replicas are promoted', () => heirs.every((name) => stage.isPrimary(name)), 20_000);
   stage.allAgree(8000);
 }
 
-/** Two failovers of the same shard: the votes of the first do not count for the second. */
+/** Two failovers in one shard. Votes from the first election must not count in the second. */
 function votesAreCountedAnew(stage: Stage): void {
   for (const [dying, heir] of [
     ['7001', '7004'],
@@ -28,7 +28,7 @@ function votesAreCountedAnew(stage: Stage): void {
   }
 }
 
-/** Links of a pair overtake each other while roles change back and forth. */
+/** Heartbeats on the two links between a pair of nodes are reordered while roles change repeatedly. */
 function overtakenHeartbeats(stage: Stage): void {
   for (const [a, b] of [
     ['7001', '7004'],
@@ -48,7 +48,7 @@ function overtakenHeartbeats(stage: Stage): void {
   stage.allAgree(8000);
 }
 
-/** Two nodes are told to follow each other, before they hear of it: no node crashes or loops. */
+/** Two nodes are each configured to replicate the other. Neither may crash or loop. */
 function followEachOther(stage: Stage): void {
   const ids = new Map(['7001', '7004'].map((name) => [name, stage.id(name)]));
   stage.at('7001', 'CLUSTER', 'FLUSHSLOTS');
@@ -61,12 +61,13 @@ function followEachOther(stage: Stage): void {
   stage.pass(15_000);
 }
 
-/** The fresher of two replicas wins, whatever offset the other one has from another primary's stream. */
+/** The synced replica must win, even if its sibling has a higher offset from another primary's stream. */
 function oldHistoryLoses(stage: Stage): void {
-  for (let i = 0; i < 50; i++) stage.sim.machine('7002').command('SET', '{user:1}', 'x'.repeat(100)); // a long stream
+  // raises the offset
+  for (let i = 0; i < 50; i++) stage.sim.machine('7002').command('SET', '{user:1}', 'x'.repeat(100));
   stage.client('7001', 'SET', '{b}', 'kept');
   stage.pass(1000);
-  stage.say('7005 is to follow 7001, but cannot reach it: its data and its offset are those of another shard.');
+  stage.say('7005 is assigned to 7001 but cannot reach it. Its data and offset still come from another shard.');
   stage.cutOff(['7005'], 20_000, ['7001']);
   stage.at('7005', 'CLUSTER', 'REPLICATE', stage.id('7001'));
   stage.pass(1500);
@@ -75,20 +76,20 @@ function oldHistoryLoses(stage: Stage): void {
   stage.holds('{b}', 'kept');
 }
 
-/** A replica that never had the data stands back for the one that has it. */
+/** A replica that never synced must lose to one that did. */
 function neverSyncedLoses(stage: Stage): void {
   stage.client('7001', 'SET', '{b}', 'kept');
   stage.pass(1000);
   stage.cutOff(['7007'], 60_000, ['7001']);
   stage.fault({ kind: 'kill', atMs: 100, machine: '7007', downMs: 200 });
   stage.pass(3000);
-  stage.say('7007 came back with nothing, and cannot reach its primary.');
+  stage.say('7007 has restarted empty and cannot reach its primary.');
   stage.kill('7001', 60_000);
   stage.serves('7004', 15_000, '7002');
   stage.holds('{b}', 'kept');
 }
 
-/** A primary that comes back with nothing, before any node missed it, does not empty its replica. */
+/** A primary that restarts empty before its failure is detected must not wipe its replica. */
 function emptyPrimary(stage: Stage): void {
   stage.client('7001', 'SET', '{b}', 'kept');
   stage.pass(1000);
@@ -99,8 +100,8 @@ function emptyPrimary(stage: Stage): void {
 }
 
 /**
- * The same, but the replica is cut off, while the primary takes new writes: the replica takes the primary's data after
- * all, and then has no reason any more to stand for election against a healthy primary.
+ * As `emptyPrimary`, but the replica is partitioned while the primary accepts new writes. The replica must then sync
+ * with the primary and cancel its election.
  */
 function rescueComesTooLate(stage: Stage): void {
   stage.client('7001', 'SET', '{b}', 'old');
@@ -109,7 +110,7 @@ function rescueComesTooLate(stage: Stage): void {
   stage.until('7004 keeps its keys', () => stage.facts('7004').rescue !== null, 4000);
   stage.cutOff(['7004'], 2800);
   stage.pass(2500);
-  stage.must('7001 takes a write', stage.client('7002', 'SET', '{b}2', 'new').includes('OK'));
+  stage.must('7001 accepts a write', stage.client('7002', 'SET', '{b}2', 'new').includes('OK'));
   stage.pass(12_000);
   stage.must('7001 is still primary', stage.isPrimary('7001') && !stage.isPrimary('7004'));
   stage.holds('{b}2', 'new');
@@ -117,8 +118,8 @@ function rescueComesTooLate(stage: Stage): void {
 }
 
 /**
- * A primary that has failed comes back with an older file while its replica stands for election: that wins with what
- * it has, and not with what it could copy.
+ * A failed primary restarts from an older RDB file during its replica's election. The replica must win with its own
+ * data instead of syncing the older data.
  */
 function olderFile(stage: Stage): void {
   const failed = stage.id('7001');
@@ -127,7 +128,7 @@ function olderFile(stage: Stage): void {
   stage.client('7001', 'SET', '{b}', 'newer');
   stage.pass(500);
   stage.kill('7001', 60_000);
-  stage.until('7001 has failed', () => stage.facts('7004').table.get(failed)?.health === 'failed', 4000);
+  stage.until('7001 is marked FAIL', () => stage.facts('7004').table.get(failed)?.health === 'failed', 4000);
   stage.sim.machine('7001').boot();
   stage.serves('7004', 6000, '7002');
   stage.allAgree(6000);
@@ -135,8 +136,8 @@ function olderFile(stage: Stage): void {
 }
 
 /**
- * A primary is cut off, and its heir comes back with nothing just as the network heals: the old primary has everything
- * still, and never was in step with the heir. It does not copy the emptiness, but takes its place again.
+ * A primary is partitioned, and its promoted replica restarts empty just as the partition heals. The old primary still
+ * has the data, so it must take over again instead of syncing the empty dataset.
  */
 function emptyHeir(stage: Stage): void {
   heirDies(stage, 400);
@@ -155,15 +156,15 @@ function heirDies(stage: Stage, downMs: number): void {
 }
 
 /**
- * The limit of that: the heir is gone for longer than data may be old. The old primary keeps what it has for an
- * operator, but may not be elected; and the first key that the heir is given ends it, as no node can know that this is
- * not all there should be.
+ * The limit of that protection: the promoted replica is down for longer than the replica validity period. The old
+ * primary keeps its data for an operator but cannot be elected. Once the empty primary gets a key, the old one syncs
+ * with it, because no node can tell that data is missing.
  */
 function emptyHeirComesLate(stage: Stage): void {
   heirDies(stage, 5000);
   stage.pass(9000);
-  stage.must('7001 may not be elected', !stage.isPrimary('7001') && stage.facts('7001').rescue !== null);
-  stage.must('7001 has its key', stage.sim.machine('7001').node?.engine.size === 1);
+  stage.must('7001 is not elected', !stage.isPrimary('7001') && stage.facts('7001').rescue !== null);
+  stage.must('7001 keeps its key', stage.sim.machine('7001').node?.engine.size === 1);
   stage.client('7002', 'SET', '{b}2', 'new');
   stage.pass(3000);
   stage.must('7001 follows', stage.facts('7001').rescue === null && stage.facts('7001').data === 'synced');
@@ -172,23 +173,23 @@ function emptyHeirComesLate(stage: Stage): void {
   stage.allAgree(5000);
 }
 
-/** The heir comes back with nothing because its clients have deleted everything: the old primary gives its copy up. */
+/** The promoted replica restarts empty because clients deleted every key. The old primary must discard its copy. */
 function heirIsRightlyEmpty(stage: Stage): void {
   stage.client('7001', 'SET', '{b}', 'deleted');
   stage.pass(1000);
   stage.cutOff(['7001'], 5000);
   stage.pass(4000);
-  stage.must('7004 deletes it', stage.client('7002', 'DEL', '{b}') === ':1');
+  stage.must('7004 deletes the key', stage.client('7002', 'DEL', '{b}') === ':1');
   stage.pass(900);
   stage.kill('7004', 400);
   stage.pass(9000);
   stage.allAgree(8000);
   stage.must('7004 is still primary', stage.isPrimary('7004'));
   stage.must('{b} stays deleted', stage.client('7002', 'GET', '{b}').endsWith('$-1'));
-  stage.must('7001 has no key', stage.sim.machine('7001').node?.engine.size === 0);
+  stage.must('7001 has no keys', stage.sim.machine('7001').node?.engine.size === 0);
 }
 
-/** All wall clocks jump back by an hour, and then a primary dies: failure detection knows another clock. */
+/** All wall clocks jump back one hour, then a primary dies. Failure detection must use the monotonic clock. */
 function clockJumpsBack(stage: Stage): void {
   for (const { name } of stage.machines) stage.fault({ kind: 'clock', atMs: 0, machine: name, byMs: -3_600_000 });
   stage.pass(1000);
@@ -198,7 +199,7 @@ function clockJumpsBack(stage: Stage): void {
   stage.allAgree(8000);
 }
 
-/** Keys expire all the time while a primary hands over: its offset stands still nevertheless. */
+/** Keys keep expiring during a manual failover. The paused primary's offset must not advance. */
 function expiryDuringFailover(stage: Stage): void {
   for (let i = 0; i < 200; i++) stage.sim.machine('7001').command('SET', `{b}${i}`, 'x', 'PX', String(100 + 10 * i));
   stage.at('7004', 'CLUSTER', 'FAILOVER');
@@ -206,7 +207,7 @@ function expiryDuringFailover(stage: Stage): void {
   stage.allAgree(8000);
 }
 
-/** Roles change again and again under writes: replicas go on where they can, and hold the same data at the end. */
+/** Six manual failovers alternate with writes. No write may be lost. */
 function backAndForth(stage: Stage): void {
   for (let round = 0; round < 6; round++) {
     const heir = round % 2 === 0 ? '7004' : '7001';
@@ -217,17 +218,17 @@ function backAndForth(stage: Stage): void {
   }
   stage.allAgree(8000);
   const expected = Array.from({ length: 30 }, (_, i) => `${Math.floor(i / 5)}.${i % 5};`).join('');
-  stage.must('every write is there', stage.client('7002', 'GET', '{b}').endsWith(expected));
+  stage.must('no write is lost', stage.client('7002', 'GET', '{b}').endsWith(expected));
 }
 
-/** The link breaks in the middle of a full sync: it begins again, and ends. */
+/** The replication link is reset during a full sync. The sync must restart and complete. */
 function syncIsCut(stage: Stage): void {
   stage.client('7001', 'SET', '{b}', 'kept');
   for (let i = 0; i < 12; i++) stage.fault({ kind: 'reset', atMs: 1000 + 7 * i, a: '7001', b: '7004' });
   stage.kill('7004', 990);
   stage.pass(8000);
   const replica = stage.sim.machine('7004').node;
-  stage.must('7004 is in step', replica?.replication.primaryLink.stream != null && replica.engine.size === 1);
+  stage.must('7004 is synced', replica?.replication.primaryLink.stream != null && replica.engine.size === 1);
 }
 
 const TWO_EACH = { replicasEach: 2 };
@@ -235,20 +236,20 @@ const SHORT_LIVED = { conf: ['cluster-replica-validity-factor 2'] };
 
 // biome-ignore format: a table
 export const KNOWN_ELECTION_BUGS: readonly KnownBug[] = [
-  [6,  'redis-5857',   'elections at the same time block each other',              manyDieAtOnce, { primaries: 5 }],
-  [8,  'redis-8753',   'votes of an election won count for the next one',          votesAreCountedAnew],
-  [9,  'valkey-3084',  'heartbeats that overtake each other turn back roles',      overtakenHeartbeats],
-  [10, 'redis-11263',  'two nodes that follow each other crash',                   followEachOther],
-  [11, 'valkey-885',   'the offset of another history wins an election',           oldHistoryLoses],
-  [12, 'valkey-4317',  'a replica that never had the data wins',                   neverSyncedLoses, TWO_EACH],
-  [13, 'valkey-579',   'a primary that restarts empty empties its replicas',       emptyPrimary],
-  [13, 'late-rescue',  'a replica that took the new data goes on with its election', rescueComesTooLate],
-  [13, 'older-file',   'a primary that failed comes back with an older file, and is copied', olderFile],
-  [13, 'empty-heir',   'an heir that restarts empty empties the old primary',      emptyHeir],
-  [13, 'rightly-empty', 'keys that an heir has deleted come back with the old primary', heirIsRightlyEmpty],
-  [13, 'late-heir',    'the same, when the data is too old: where it ends',        emptyHeirComesLate, SHORT_LIVED],
-  [18, 'redis-6416',   'clocks that jump back keep the cluster down',              clockJumpsBack],
-  [19, 'redis-4027',   'expiring keys keep a failover from catching up',           expiryDuringFailover],
-  [20, 'redis-4268',   'offsets go wrong when roles change often',                 backAndForth],
-  [24, 'redis-11296',  'a sync that breaks off leaves a replica hanging',          syncIsCut],
+  [6,  'redis-5857',   'simultaneous elections block each other',              manyDieAtOnce, { primaries: 5 }],
+  [8,  'redis-8753',   'votes from a won election count in the next one',          votesAreCountedAnew],
+  [9,  'valkey-3084',  'reordered heartbeats revert role changes',      overtakenHeartbeats],
+  [10, 'redis-11263',  'two nodes that replicate each other crash',                   followEachOther],
+  [11, 'valkey-885',   'an offset from another primary wins an election',           oldHistoryLoses],
+  [12, 'valkey-4317',  'a replica that never synced wins an election',                   neverSyncedLoses, TWO_EACH],
+  [13, 'valkey-579',   'a primary that restarts empty wipes its replicas',       emptyPrimary],
+  [13, 'late-rescue',  'a replica continues its election after it has resynced', rescueComesTooLate],
+  [13, 'older-file',   'a replica syncs an older RDB file from its failed primary', olderFile],
+  [13, 'empty-heir',   'a promoted replica restarts empty and wipes the old primary',      emptyHeir],
+  [13, 'rightly-empty', 'keys deleted after a failover return with the old primary', heirIsRightlyEmpty],
+  [13, 'late-heir',    'data that is too old does not replace an empty primary',        emptyHeirComesLate, SHORT_LIVED],
+  [18, 'redis-6416',   'a backward clock jump keeps the cluster down',              clockJumpsBack],
+  [19, 'redis-4027',   'expiring keys stall a manual failover',           expiryDuringFailover],
+  [20, 'redis-4268',   'frequent role changes corrupt replication offsets',                 backAndForth],
+  [24, 'redis-11296',  'an interrupted full sync leaves a replica stuck',          syncIsCut],
 ];

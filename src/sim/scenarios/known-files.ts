@@ -1,11 +1,11 @@
 /**
- * Bugs that Redis has, or had, with the files of its data, as scenarios (see known-bug.ts): what a client was told must
- * still be there when every copy has lost its power.
+ * Persistence bugs of Redis, as scenarios (see known-bug.ts). Acknowledged writes must survive a power failure of the
+ * whole shard.
  */
 import type { KnownBug } from './known-bug.js';
 import type { Stage } from './stage.js';
 
-/** All clocks jump back by an hour: the log is still synced once a second, and not when that hour is over. */
+/** All wall clocks jump back one hour. The AOF must still be fsynced every second. */
 function clockAndLog(stage: Stage): void {
   stage.client('7001', 'SET', '{b}', 'old');
   stage.pass(3000);
@@ -13,7 +13,7 @@ function clockAndLog(stage: Stage): void {
   stage.pass(100);
   stage.client('7001', 'SET', '{b}', 'new');
   stage.pass(5000);
-  stage.say('The power fails, at the primary and at its replica.');
+  stage.say('The primary and its replica both lose power.');
   for (const machine of ['7001', '7004']) stage.fault({ kind: 'power', atMs: 0, machine, downMs: 500 });
   stage.pass(10_000);
   stage.allAgree(8000);
@@ -24,5 +24,5 @@ const SYNCED_EACH_SECOND = { conf: ['appendonly yes', 'appendfsync everysec'] };
 
 // biome-ignore format: a table
 export const KNOWN_FILE_BUGS: readonly KnownBug[] = [
-  [18, 'clock-and-log', 'a clock that jumps back ends the syncs of each second', clockAndLog, SYNCED_EACH_SECOND],
+  [18, 'clock-and-log', 'a backward clock jump stops the everysec fsync', clockAndLog, SYNCED_EACH_SECOND],
 ];

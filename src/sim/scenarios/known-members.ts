@@ -1,22 +1,19 @@
-/**
- * Bugs that Redis or Valkey had with membership and with nodes.conf, as scenarios (see known-bug.ts). Which nodes are
- * in the table depends on which were heard, and on what the disk kept.
- */
+/** Membership and nodes.conf bugs of Redis and Valkey, as scenarios (see known-bug.ts). */
 import type { Machine } from '../simulation/machine.js';
 import { CONF } from '../setting.js';
 import { addMachines, formCluster } from '../simulation/formation.js';
 import type { KnownBug } from './known-bug.js';
 import { EXTENSION_OF_7_2, type Stage } from './stage.js';
 
-/** A node of another cluster gets the address of a node that has died: no node takes it for the old one. */
+/** A node of another cluster takes the address of a dead node. No node may mistake it for the dead one. */
 function addressIsReused(stage: Stage): void {
   const { sim } = stage;
-  stage.say('A second cluster, of three. One of its nodes gets the address of 7006.');
+  stage.say('A second cluster starts. One of its nodes takes the address of 7006.');
   sim.machine('7006').losePower();
   const shape = { primaries: 3, replicasEach: 0, firstPort: 7011, conf: CONF };
   const strangers: Machine[] = addMachines(sim, shape);
   for (const machine of strangers) machine.cluster = 'theirs';
-  if (!formCluster(sim, strangers, shape)) throw new Error('the second cluster does not form');
+  if (!formCluster(sim, strangers, shape)) throw new Error('the second cluster failed to form');
   const impostor = sim.addMachine(7006, CONF, sim.machine('7006').address);
   impostor.cluster = 'theirs';
   impostor.boot();
@@ -31,7 +28,7 @@ function addressIsReused(stage: Stage): void {
   );
 }
 
-/** All forget a node: it does not come back by gossip of the nodes that forgot it last. */
+/** All nodes forget a dead node, one after another. Gossip from the later ones must not re-add it. */
 function forgottenStaysAway(stage: Stage): void {
   const id = stage.id('7006');
   stage.kill('7006', 10_000_000);
@@ -44,7 +41,7 @@ function forgottenStaysAway(stage: Stage): void {
   stage.allSay('7006', 'unknown', ({ table }) => (table.get(id) === null ? 'unknown' : 'known'));
 }
 
-/** A node is forgotten and met again and again, also while the ban lasts. */
+/** CLUSTER FORGET and CLUSTER MEET alternate for one node, also while it is blacklisted. */
 function forgottenTwice(stage: Stage): void {
   const { address, port } = stage.sim.machine('7006');
   for (let round = 0; round < 3; round++) {
@@ -58,7 +55,7 @@ function forgottenTwice(stage: Stage): void {
   stage.allSay('7006', 'known', ({ table }) => (table.get(stage.id('7006')) === null ? 'unknown' : 'known'));
 }
 
-/** The link breaks while a MEET is on its way: both sides know each other in the end, or neither. */
+/** The link is reset while a MEET is in flight. The handshake must still complete. */
 function meetIsLost(stage: Stage): void {
   const { sim } = stage;
   const fresh = sim.addMachine(7007, CONF);
@@ -70,17 +67,17 @@ function meetIsLost(stage: Stage): void {
   stage.allSay('seven nodes', '7', ({ table }) => String(table.size));
 }
 
-/** The disk is full when nodes.conf is saved: the old file stays whole, and the node comes back with it. */
+/** The disk is full when nodes.conf is saved. The old file must stay intact, so that the node can restart. */
 function diskIsFull(stage: Stage): void {
   stage.fault({ kind: 'full', atMs: 0, machine: '7001', forMs: 3000, room: 0 });
   stage.pass(100);
   stage.at('7001', 'CLUSTER', 'BUMPEPOCH');
   stage.pass(12_000);
-  stage.must('7001 is back', stage.sim.machine('7001').isRunning);
+  stage.must('7001 has restarted', stage.sim.machine('7001').isRunning);
   stage.allAgree(8000);
 }
 
-/** The power fails at each step of saving nodes.conf: what is found afterwards is whole. */
+/** The power fails at each I/O step of saving nodes.conf. The file must stay valid. */
 function powerFailsWhileSaving(stage: Stage): void {
   for (let steps = 1; steps <= 6; steps++) {
     stage.fault({ kind: 'crash', atMs: 0, machine: '7001', steps, power: true });
@@ -88,14 +85,13 @@ function powerFailsWhileSaving(stage: Stage): void {
     stage.at('7001', 'CLUSTER', 'BUMPEPOCH');
     stage.at('7001', 'CLUSTER', 'SAVECONFIG');
     stage.pass(9000);
-    stage.must('7001 is back', stage.sim.machine('7001').isRunning);
+    stage.must('7001 has restarted', stage.sim.machine('7001').isRunning);
   }
   stage.allAgree(8000);
 }
 
 /**
- * Later versions tell the others which node they were told to forget. One names itself: no node forgets it, and none
- * crashes.
+ * Since 7.2, heartbeats can list forgotten nodes. A node that lists itself must not be forgotten or crash its peers.
  */
 function forgetsItself(stage: Stage): void {
   const seconds = Buffer.from('000000000000003c', 'hex');
@@ -113,11 +109,11 @@ function forgetsItself(stage: Stage): void {
 
 // biome-ignore format: a table
 export const KNOWN_MEMBER_BUGS: readonly KnownBug[] = [
-  [14, 'redis-6174',   'two clusters merge when an address is used again',    addressIsReused],
-  [15, 'redis-3948',   'forgotten nodes come back',                           forgottenStaysAway],
-  [16, 'redis-12701',  'a node that is forgotten twice crashes the others',   forgottenTwice],
-  [21, 'redis-1604',   'a full disk leaves an empty file',                    diskIsFull],
-  [22, 'redis-3599',   'nodes.conf is damaged by a crash',                    powerFailsWhileSaving],
-  [25, 'valkey-461',   'a MEET that is lost leaves half-known nodes',         meetIsLost],
-  [26, 'valkey-4675',  'a node that tells others to forget it crashes them',  forgetsItself],
+  [14, 'redis-6174',   'two clusters merge when an address is reused',    addressIsReused],
+  [15, 'redis-3948',   'gossip re-adds forgotten nodes',                           forgottenStaysAway],
+  [16, 'redis-12701',  'forgetting a node twice crashes its peers',   forgottenTwice],
+  [21, 'redis-1604',   'a full disk leaves nodes.conf empty',                    diskIsFull],
+  [22, 'redis-3599',   'a crash corrupts nodes.conf',                    powerFailsWhileSaving],
+  [25, 'valkey-461',   'a lost MEET leaves a one-sided handshake',         meetIsLost],
+  [26, 'valkey-4675',  'a node that gossips itself as forgotten crashes peers',  forgetsItself],
 ];

@@ -1,6 +1,6 @@
 /**
- * Bugs that Redis or Valkey had with slots and epochs, as scenarios: each begins with what went wrong there, and ends
- * with what must be true here. The numbers are those of the list of known bugs.
+ * Slot and epoch bugs of Redis, Valkey and Garnet, as scenarios (see known-bug.ts). Each one reproduces the conditions
+ * of the bug and then checks the correct result.
  */
 import type { ClusterState } from '../../gossip/cluster-state.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
@@ -23,7 +23,7 @@ function moveSlot(stage: Stage, slot: number, from: string, to: string): void {
   stage.at(from, 'CLUSTER', 'SETSLOT', String(slot), 'NODE', toId);
 }
 
-/** Two nodes claim a slot, in the same epoch, and neither hears of the other. */
+/** Two nodes claim one slot in the same config epoch during a partition. */
 function twoOwners(stage: Stage): void {
   stage.cutOff(LEFT, 700);
   stage.pass(50);
@@ -36,7 +36,7 @@ function twoOwners(stage: Stage): void {
   stage.allSay('slot 7', stage.facts('7003').slots.ownerOf(7) ?? '', ownerOf(7));
 }
 
-/** Only the new owner was told, and dies before it could tell another node. */
+/** Only the target receives SETSLOT NODE, and it dies before it can announce the change. */
 function crashInSetslot(stage: Stage): void {
   const [fromId, toId] = [stage.id('7001'), stage.id('7002')];
   stage.at('7002', 'CLUSTER', 'SETSLOT', '7', 'IMPORTING', fromId);
@@ -48,10 +48,7 @@ function crashInSetslot(stage: Stage): void {
   stage.allSay('slot 7', toId, ownerOf(7));
 }
 
-/**
- * A slot is half moved when the source fails over: the target must not be left without an owner for the slot until an
- * operator helps.
- */
+/** The source of a migration fails over. The target must keep serving without help from an operator. */
 function failoverWithinMove(stage: Stage): void {
   stage.at('7002', 'CLUSTER', 'SETSLOT', '7', 'IMPORTING', stage.id('7001'));
   stage.at('7001', 'CLUSTER', 'SETSLOT', '7', 'MIGRATING', stage.id('7002'));
@@ -60,15 +57,18 @@ function failoverWithinMove(stage: Stage): void {
   stage.until('7002 serves', () => stage.isOk('7002'), 2000);
   stage.pass(4000);
   stage.must('7002 still serves', stage.isOk('7002') && !stage.sim.machine('7001').isRunning);
-  stage.must('slot 7 waits for the operator', stage.facts('7002').slots.ownerOf(7) !== stage.id('7004'));
+  stage.must(
+    '7002 keeps its owner for the importing slot 7',
+    stage.facts('7002').slots.ownerOf(7) !== stage.id('7004'),
+  );
   stage.follows('7001', 12_000);
   stage.allAgree(8000);
   stage.allSay('slot 7', stage.id('7004'), ownerOf(7));
 }
 
 /**
- * A slot is half moved when the source is replaced, but the source has got another slot in between: it stays a primary,
- * and the target must not take it for the owner of the first slot for ever.
+ * The source of a migration is replaced, but stays a primary because it has gained another slot. The target must
+ * eventually stop treating it as the owner of the first slot.
  */
 function replacedSourceLivesOn(stage: Stage): void {
   stage.at('7002', 'CLUSTER', 'SETSLOT', '7', 'IMPORTING', stage.id('7001'));
@@ -77,7 +77,7 @@ function replacedSourceLivesOn(stage: Stage): void {
   stage.serves('7004', 5000);
   stage.at('7003', 'CLUSTER', 'BUMPEPOCH');
   stage.pass(500);
-  stage.at('7004', 'CLUSTER', 'BUMPEPOCH'); // newer than what 7001 will claim
+  stage.at('7004', 'CLUSTER', 'BUMPEPOCH'); // higher than the epoch that 7001 will claim
   stage.at('7001', 'CLUSTER', 'SETSLOT', '6000', 'IMPORTING', stage.id('7002'));
   stage.at('7001', 'CLUSTER', 'SETSLOT', '6000', 'NODE', stage.id('7001'));
   stage.pass(5000);
@@ -87,32 +87,31 @@ function replacedSourceLivesOn(stage: Stage): void {
 }
 
 /**
- * A slot is half moved when the source is replaced by a replica that has not heard that a key has left. Its copy is
- * older than the one at the target: an operator who begins the move again must not put it there. redis-cli refuses to,
- * and asks a person.
+ * The source of a migration is replaced by a replica that still has a migrated key. That copy is older than the
+ * target's, so a restarted migration must not overwrite the target. redis-cli stops and asks the user here.
  */
 function olderCopyComesBack(stage: Stage): void {
   const [source, target] = [stage.sim.machine('7001'), stage.sim.machine('7002')];
-  stage.client('7001', 'SET', '{b}', 'old'); // slot 3300 is 7001's
+  stage.client('7001', 'SET', '{b}', 'old'); // 7001 owns slot 3300
   stage.pass(500);
   stage.at('7002', 'CLUSTER', 'SETSLOT', '3300', 'IMPORTING', stage.id('7001'));
   stage.at('7001', 'CLUSTER', 'SETSLOT', '3300', 'MIGRATING', stage.id('7002'));
   stage.cutOff(['7004'], 4000, ['7001']);
   stage.at('7001', 'MIGRATE', target.address, '7002', '{b}', '0', '1000');
-  stage.until('the key has left', () => source.node?.engine.size === 0, 1000);
-  stage.must('7002 takes a newer value', stage.client('7001', 'SET', '{b}', 'newer').includes('OK'));
+  stage.until('the key is migrated', () => source.node?.engine.size === 0, 1000);
+  stage.must('7002 accepts a newer value', stage.client('7001', 'SET', '{b}', 'newer').includes('OK'));
   stage.kill('7001', 5000);
   stage.serves('7004', 6000);
   stage.follows('7001', 8000);
   stage.allAgree(8000);
-  stage.say('The operator begins anew, from 7004. It has another value, and nothing is put over the newer one.');
+  stage.say('The operator restarts the migration from 7004. Its older value must not overwrite the newer one.');
   stage.mover.move([3300], stage.sim.machine('7004'), target);
   stage.until('the operator gives up', () => stage.mover.isIdle, 10_000);
-  stage.must('both are kept', ['7004', '7002'].map((name) => valueAt(stage, name)).join() === 'old,newer');
-  stage.say('Somebody looks at both.');
+  stage.must('both values are kept', ['7004', '7002'].map((name) => valueAt(stage, name)).join() === 'old,newer');
+  stage.say('The operator compares the values and deletes the older one.');
   stage.at('7004', 'DEL', '{b}');
   stage.mover.finish();
-  stage.until('the move ends', () => stage.mover.isIdle, 5000);
+  stage.until('the migration ends', () => stage.mover.isIdle, 5000);
   stage.allAgree(6000);
   stage.allSay('slot 3300', stage.id('7002'), ownerOf(3300));
   stage.holds('{b}', 'newer');
@@ -123,19 +122,19 @@ function valueAt(stage: Stage, name: string): string | null {
   return node === null ? null : readDirectly(node, '{b}');
 }
 
-/** The slot has moved; the old owner's replica, promoted later, must not take it back. */
+/** A replica of the old owner that is promoted after a migration must not reclaim the slot. */
 function moveSurvivesFailover(stage: Stage): void {
   moveSlot(stage, 7, '7001', '7002');
   stage.pass(1000);
   stage.kill('7001', 8000);
   stage.serves('7004', 6000);
-  stage.until('7001 is back', () => stage.sim.machine('7001').isRunning, 9000);
+  stage.until('7001 has restarted', () => stage.sim.machine('7001').isRunning, 9000);
   stage.pass(2000);
   stage.allAgree(6000);
   stage.allSay('slot 7', stage.id('7002'), ownerOf(7));
 }
 
-/** An old owner gives its last slot away: without leave to migrate it stays a primary. */
+/** With `cluster-allow-replica-migration no`, a primary that loses its last slot stays a primary. */
 function lastSlotLeaves(stage: Stage): void {
   for (const name of ['7001', '7004']) stage.at(name, 'CONFIG', 'SET', 'cluster-allow-replica-migration', 'no');
   stage.at('7002', 'CLUSTER', 'DELSLOTSRANGE', '0', '5460');
@@ -147,7 +146,7 @@ function lastSlotLeaves(stage: Stage): void {
   stage.allAgree(6000);
 }
 
-/** After CLUSTER FAILOVER all know the new primary's epoch, replicas as well. */
+/** After CLUSTER FAILOVER, all nodes, including replicas, must have the new primary's config epoch. */
 function epochAfterFailover(stage: Stage): void {
   stage.at('7004', 'CLUSTER', 'FAILOVER');
   stage.serves('7004', 5000);
@@ -157,8 +156,8 @@ function epochAfterFailover(stage: Stage): void {
 }
 
 /**
- * A replica's primary gets a newer epoch while the replica is cut off, and dies: the replica must learn the epoch, ask
- * again, and win.
+ * A primary gets a new config epoch while its replica is partitioned, and then dies. The replica must learn the epoch,
+ * retry the election and win.
  */
 function staleCandidate(stage: Stage): void {
   stage.cutOff(['7004'], 600);
@@ -169,18 +168,18 @@ function staleCandidate(stage: Stage): void {
   stage.serves('7004', 15_000);
 }
 
-/** The target of a move is forgotten: the slot stays where it is, and points nowhere else. */
+/** CLUSTER FORGET of a migration's target must cancel the migration and leave the slot with its owner. */
 function forgottenTarget(stage: Stage): void {
   stage.at('7001', 'CLUSTER', 'SETSLOT', '7', 'MIGRATING', stage.id('7002'));
   stage.at('7001', 'CLUSTER', 'FORGET', stage.id('7002'));
   const { slots, moves } = stage.facts('7001');
-  stage.must('slot 7 is still here', slots.ownerOf(7) === stage.id('7001'));
-  stage.must('slot 7 goes nowhere', moves.migratingTo(7) === null);
+  stage.must('7001 still owns slot 7', slots.ownerOf(7) === stage.id('7001'));
+  stage.must('slot 7 is no longer migrating', moves.migratingTo(7) === null);
 }
 
-/** Keys of a slot that has left are gone at the old owner's replica too. */
+/** The keys of a lost slot must also be deleted on the old owner's replica. */
 function keysGoEverywhere(stage: Stage): void {
-  stage.client('7001', 'SET', '{b}1', 'x'); // slot 3300 is 7001's
+  stage.client('7001', 'SET', '{b}1', 'x'); // 7001 owns slot 3300
   stage.pass(500);
   stage.at('7002', 'CLUSTER', 'DELSLOTS', '3300');
   stage.at('7002', 'CLUSTER', 'ADDSLOTS', '3300');
@@ -188,17 +187,17 @@ function keysGoEverywhere(stage: Stage): void {
   stage.pass(3000);
   stage.allAgree(6000);
   for (const name of ['7001', '7004'])
-    stage.must(`${name} has no key of the slot`, stage.sim.machine(name).node?.engine.size === 0);
+    stage.must(`${name} has no keys in the slot`, stage.sim.machine(name).node?.engine.size === 0);
 }
 
 /**
- * Half of the cluster speaks as 7.2 does: each heartbeat tells the id of a shard, and as 7.0 tells none, that of a
- * replica is not its primary's. Shards are counted by primaries here: each slot is in one of them, however often one
- * asks, after slots have moved, after a failover, and after a restart.
+ * Half of the nodes send the shard ID extension of 7.2. Nodes of 7.0 send none, so a replica's shard ID can differ from
+ * its primary's. sextet groups shards by primary, so CLUSTER SHARDS must list each slot once, also after migrations, a
+ * failover and restarts.
  */
 function mixedVersions(stage: Stage): void {
   const later = ['7003', '7004', '7005'];
-  stage.say(`${later.join(', ')} are of a later version, and tell of shards that nobody else knows.`);
+  stage.say(`${later.join(', ')} act as Redis 7.2 and send shard IDs that no other node has.`);
   stage.speakLater(later, (senderId) => ({ type: EXTENSION_OF_7_2.shardId, bytes: Buffer.from(senderId).reverse() }));
   stage.pass(3000);
   shardsAreSound(stage);
@@ -218,7 +217,7 @@ function mixedVersions(stage: Stage): void {
   stage.allSay('slot 16000', stage.id('7002'), ownerOf(16_000));
 }
 
-/** Each node tells of three shards with two nodes each, and of all slots once; asked again, it says the same. */
+/** Checks twice on each node that CLUSTER SHARDS lists three shards, six nodes and all slots. */
 function shardsAreSound(stage: Stage): void {
   for (const machine of stage.sim.running)
     for (let again = 0; again < 2; again++) {
@@ -227,11 +226,11 @@ function shardsAreSound(stage: Stage): void {
       const count = numbers.reduce((sum, slot, i) => sum + (i % 2 === 0 ? 1 - slot : slot), 0);
       const nodes = lines.filter((word) => word === 'health').length;
       const isSound = lines[0] === '*3' && nodes === 6 && count === SLOT_COUNT;
-      stage.must(`${machine.name} tells of three shards, ${nodes} nodes, ${count} slots`, isSound);
+      stage.must(`${machine.name} lists three shards (found ${nodes} nodes, ${count} slots)`, isSound);
     }
 }
 
-/** Slots behind such lines: `*4`, `:0`, `:6`, `:8`, `:5460`. */
+/** Parses the RESP array of integers that starts at line `at`, such as `*4`, `:0`, `:6`, `:8`, `:5460`. */
 function slotsBehind(lines: readonly string[], at: number): number[] {
   const count = Number(lines[at]?.slice(1));
   return lines.slice(at + 1, at + 1 + count).map((line) => Number(line.slice(1)));
@@ -240,15 +239,15 @@ function slotsBehind(lines: readonly string[], at: number): number[] {
 // biome-ignore format: a table
 export const KNOWN_SLOT_BUGS: readonly KnownBug[] = [
   [1,  'redis-1799',   'two primaries claim one slot in one epoch',            twoOwners],
-  [2,  'redis-3776',   'a primary crashes within the move of a slot',          crashInSetslot],
-  [2,  'redis-6339',   'the source of a move fails over',                      failoverWithinMove],
-  [2,  'lives-on',     'the replaced source of a move stays a primary',        replacedSourceLivesOn],
-  [2,  'older-copy',   'a move begun anew puts an older value over a newer one', olderCopyComesBack],
-  [3,  'redis-12344',  'a moved slot comes back after a failover',             moveSurvivesFailover],
+  [2,  'redis-3776',   'a primary crashes during a slot migration',          crashInSetslot],
+  [2,  'redis-6339',   'the source of a migration fails over',                      failoverWithinMove],
+  [2,  'lives-on',     'the replaced source of a migration stays a primary',        replacedSourceLivesOn],
+  [2,  'older-copy',   'a restarted migration overwrites a newer value', olderCopyComesBack],
+  [3,  'redis-12344',  'a migrated slot returns after a failover',             moveSurvivesFailover],
   [4,  'redis-3083',   'a primary without slots turns into a replica',         lastSlotLeaves],
   [5,  'redis-4335',   'replicas keep the old epoch after a failover',         epochAfterFailover],
   [7,  'redis-9548',   'a replica with an old epoch can never win',            staleCandidate],
-  [17, 'redis-12604',  'nodes of 7.0 and 7.2 in one cluster crash on SHARDS',  mixedVersions],
-  [23, 'redis-11084',  'keys of a slot that left stay at a replica',           keysGoEverywhere],
-  [27, 'garnet-494',   'forgetting the target of a move re-points the slot',   forgottenTarget],
+  [17, 'redis-12604',  'CLUSTER SHARDS crashes in a mixed 7.0 and 7.2 cluster',  mixedVersions],
+  [23, 'redis-11084',  'keys of a lost slot stay on a replica',           keysGoEverywhere],
+  [27, 'garnet-494',   'forgetting a migration target reassigns the slot',   forgottenTarget],
 ];

@@ -1,6 +1,6 @@
 /**
- * The network is cut. On one side a primary and a client, on the other side all others: for a moment both write. The
- * minority stops in time; what it took in that window is gone when the network heals.
+ * A partition separates a primary and a client from all other nodes. The primary accepts writes for a short time and
+ * then stops. Those writes are lost when the partition heals.
  */
 import { NODE_TIMEOUT_MS } from '../setting.js';
 import type { Stage } from './stage.js';
@@ -8,19 +8,19 @@ import type { Stage } from './stage.js';
 export function splitBrain(stage: Stage): void {
   stage.client('7001', 'SET', 'counter:{b}', '1');
   stage.pass(500);
-  stage.say('The network is cut: 7001 and one client here, all others there.');
+  stage.say('A partition separates 7001 and one client from all other nodes.');
   stage.cutOff(['7001'], 8000);
   stage.pass(500);
-  stage.say('For one and a half node timeouts 7001 cannot know. It takes a write that nobody else will see.');
+  stage.say('7001 needs up to 1.5 node timeouts to notice. It accepts a write that is never replicated.');
   stage.at('7001', 'SET', 'counter:{b}', '2');
   stage.pass(1.5 * NODE_TIMEOUT_MS);
-  stage.say('Now it knows that it is alone, and stops.');
+  stage.say('7001 has now detected that it is in the minority and rejects writes.');
   stage.at('7001', 'SET', 'counter:{b}', '3');
   stage.serves('7004', 4000);
-  stage.say('On the other side life goes on with what had been replicated.');
+  stage.say('The majority side continues with the data that was replicated.');
   stage.at('7004', 'GET', 'counter:{b}');
   stage.at('7004', 'SET', 'counter:{b}', '10');
-  stage.say('The network heals. The newer claim wins; 7001 gives up its data and follows.');
+  stage.say('The partition heals. The higher config epoch wins: 7001 discards its data and becomes a replica.');
   stage.follows('7001', 8000);
   stage.allAgree(5000);
   stage.client('7001', 'GET', 'counter:{b}');

@@ -1,12 +1,13 @@
 /**
- * A world that is played by a script: the cluster is formed before the story begins, then each line is a deed.
+ * The scripting API for scenarios. The constructor forms a cluster, and the scenario then drives it step by step.
+ *
  *
  *   const stage = new Stage({ seed: 1, primaries: 3, replicasEach: 1 });
- *   stage.say('A primary dies.');
- *   stage.world.machine('7001').kill('kill -9');
- *   stage.until('7004 serves', () => stage.owner('foo') === '7004', 5000);
+ *   stage.narrate('A primary dies.');
+ *   stage.kill('7001', 6000);
+ *   stage.waitForPrimary('7004', 5000);
  *
- * The rules of `rules/` watch here as well: a story in which one is broken ends with that.
+ * The invariants in `invariants/` are checked throughout, and a violation stops the simulation.
  */
 import { Ledger } from '../clients/ledger.js';
 import { Mover } from '../clients/mover.js';
@@ -30,7 +31,7 @@ export interface Setting {
 const FIRST_PORT = 7001;
 const MAX_REDIRECTIONS = 5;
 
-/** Numbers of the extensions that heartbeats of 7.2 carry and those of 7.0 do not. */
+/** Heartbeat extension types that Redis 7.2 sends and 7.0 does not. */
 export const EXTENSION_OF_7_2 = { forgottenNode: 2, shardId: 3 } as const;
 
 export class Stage {
@@ -52,13 +53,13 @@ export class Stage {
       conf: [...CONF, ...(setting.conf ?? [])],
     };
     this.machines = addMachines(sim, shape);
-    if (!formCluster(sim, this.machines, shape)) throw new Error('the cluster does not form');
+    if (!formCluster(sim, this.machines, shape)) throw new Error('the cluster failed to form');
     sim.pass(3000);
     this.faults = new Performer(sim);
     sim.story.isTold = true;
   }
 
-  /** Adds a sentence of the storyteller. */
+  /** Adds an explanatory line to the trace. */
   say(text: string): void {
     this.sim.story.lines.push('', `          ${text}`);
   }
@@ -67,22 +68,22 @@ export class Stage {
     this.sim.pass(ms);
   }
 
-  /** Waits for a condition, and fails if it does not come true in time. */
+  /** Waits for a condition and reports a violation on timeout. */
   until(what: string, condition: () => boolean, limitMs: number): void {
-    if (!this.sim.passUntil(condition, limitMs)) this.sim.violate('a story goes its way', what);
+    if (!this.sim.passUntil(condition, limitMs)) this.sim.violate('scenario expectation', what);
   }
 
-  /** Reports a violation if something does not hold at this moment. */
+  /** Reports a violation unless `holds` is true. */
   must(what: string, holds: boolean): void {
-    if (!holds) this.sim.violate('a story goes its way', what);
+    if (!holds) this.sim.violate('scenario expectation', what);
   }
 
-  /** Lets things go wrong from now on. */
+  /** Schedules faults. Their `atMs` is relative to the current time. */
   fault(...faults: readonly Fault[]): void {
     this.faults.schedule(faults);
   }
 
-  /** Adds an extension, made of the sender's id, to the heartbeats of these machines from now on. */
+  /** Adds an extension, built from the sender's ID, to all future heartbeats of these machines. */
   speakLater(names: readonly string[], extensionOf: (senderId: string) => { type: number; bytes: Uint8Array }): void {
     this.sim.network.translate = ({ party }, bytes) => {
       const decoded = decodePacket(bytes);
@@ -93,14 +94,14 @@ export class Stage {
     };
   }
 
-  // ── what many scenarios do, and wait for ────────────────────────────────
+  // ── common steps and checks ─────────────────────────────────────────────
 
-  /** Kills a machine, which is started again after the given time. */
+  /** Kills a node and restarts it after `downMs`. */
   kill(machine: string, downMs: number): void {
     this.fault({ kind: 'kill', atMs: 0, machine, downMs });
   }
 
-  /** Cuts these machines off from all others, or from those that are named. */
+  /** Partitions `here` from `there`, which defaults to all other machines. */
   cutOff(here: readonly string[], forMs: number, there = this.others(here)): void {
     this.fault({ kind: 'split', atMs: 0, forMs, here, there });
   }
@@ -109,7 +110,7 @@ export class Stage {
     return this.machines.map(({ name }) => name).filter((name) => !here.includes(name));
   }
 
-  /** Waits until a node is primary, and the cluster works as that node, or the `witness`, sees it. */
+  /** Waits until the node is a primary and the cluster state is ok on `witness`. */
   serves(name: string, limitMs: number, witness = name): void {
     this.until(`${name} serves`, () => this.isPrimary(name) && this.isOk(witness), limitMs);
   }
@@ -119,31 +120,31 @@ export class Stage {
     this.until(`${name} follows`, () => this.sim.machine(name).isRunning && !this.isPrimary(name), limitMs);
   }
 
-  /** Checks that a client finds a value that contains `part`. */
+  /** Checks that GET returns a value that contains `part`. */
   holds(key: string, part: string): void {
     this.must(`${key} has ${part}`, this.client('7002', 'GET', key).includes(part));
   }
 
-  /** Checks that all running nodes have the same view of something, and that it is the expected one. */
+  /** Checks that `view` returns the expected value on every running node. */
   allSay(what: string, expected: string, view: (facts: Readonly<ClusterState>) => string): void {
     for (const { name, node } of this.sim.running) {
       const facts = node?.membership?.cluster.facts;
       const said = facts === undefined ? 'nothing' : view(facts);
-      this.must(`${what}: ${name} says ${said} instead of ${expected}`, said === expected);
+      this.must(`${what}: ${name} reports ${said} instead of ${expected}`, said === expected);
     }
   }
 
   facts(name: string): Readonly<ClusterState> {
     const facts = this.sim.machine(name).node?.membership?.cluster.facts;
-    if (facts === undefined) throw new Error(`${name} does not run`);
+    if (facts === undefined) throw new Error(`${name} is not running`);
     return facts;
   }
 
   allAgree(limitMs: number): void {
-    this.until('all agree', () => agree(this.sim.running), limitMs);
+    this.until('all nodes agree', () => agree(this.sim.running), limitMs);
   }
 
-  /** Gives an order or a request to one machine, and tells it with its answer as a line of the story. */
+  /** Runs a command on one node and adds the command and its reply to the trace. */
   at(name: string, ...words: readonly string[]): string {
     const answer = this.ask(name, [words]);
     this.sim.story.note(`${words.join(' ')} at ${name}: ${answer}`);
@@ -155,7 +156,7 @@ export class Stage {
     return reply === null ? 'no answer' : reply.toString('latin1').trim().replaceAll('\r\n', ' ');
   }
 
-  /** Sends a request as a client that follows redirections. */
+  /** Runs a command like a cluster client, following MOVED and ASK. */
   client(first: string, ...words: readonly string[]): string {
     let place = first;
     let requests = [words];
@@ -167,7 +168,7 @@ export class Stage {
       requests = isAsk ? [['ASKING'], words] : [words];
       place = answer.slice(answer.lastIndexOf(':') + 1);
     }
-    return 'redirected for ever';
+    return 'too many redirects';
   }
 
   id(name: string): string {

@@ -1,6 +1,6 @@
 /**
- * The stories that can be told, each under a name: `sextet sim story <name>`.
- * They are snapshot tests as well (test/sim/stories), so that a change of behaviour shows as a change of text.
+ * The named scenarios of `sextet sim story <name>`. The traces of the four tutorial scenarios are also snapshot tests
+ * (test/sim/traces), so a change in behaviour appears as a diff.
  */
 import { epochCollision } from './epoch-collision.js';
 import { failover } from './failover.js';
@@ -25,9 +25,9 @@ const SIX = { seed: 1, primaries: 3, replicasEach: 1 } as const;
 // biome-ignore format: a table
 const STORIES: readonly (readonly [name: string, title: string, play: Scenario['play']])[] = [
   ['failover',        'A primary dies, and its replica takes over.',              failover],
-  ['split-brain',     'A primary is cut off with a client that goes on writing.', splitBrain],
-  ['reshard',         'A slot moves while clients use it.',                       reshard],
-  ['epoch-collision', 'Two primaries come to the same config epoch.',             epochCollision],
+  ['split-brain',     'A partitioned primary keeps receiving writes from a client.', splitBrain],
+  ['reshard',         'A slot is migrated while clients use it.',                       reshard],
+  ['epoch-collision', 'Two primaries get the same config epoch.',             epochCollision],
 ];
 
 export const SCENARIOS: readonly Scenario[] = STORIES.map(([name, title, play]) => ({
@@ -44,7 +44,7 @@ const KNOWN: readonly KnownBug[] = [
   ...KNOWN_FILE_BUGS,
 ];
 
-/** Bugs that other servers had, in the order of the list of known bugs. */
+/** Regression scenarios for bugs of other servers, sorted by number. */
 export const KNOWN_BUGS: readonly Scenario[] = [...KNOWN]
   .sort((a, b) => a[0] - b[0])
   .map(([number, name, title, play, setting]) => ({
@@ -54,11 +54,11 @@ export const KNOWN_BUGS: readonly Scenario[] = [...KNOWN]
     setting: { ...SIX, ...setting },
   }));
 
-/** The lines of a story, with its title, and the broken rule if there is one. */
+/** Runs a scenario and returns its title, its trace and any violation as lines of text. */
 export function tellScenario(scenario: Scenario): { readonly lines: string[]; readonly isBroken: boolean } {
   const stage = playScenario(scenario);
   const { violation, story } = stage.sim;
-  const end = violation === null ? [] : ['', `RULE BROKEN: ${violation.rule}: ${violation.what}`];
+  const end = violation === null ? [] : ['', `INVARIANT VIOLATED: ${violation.rule}: ${violation.what}`];
   return { lines: [scenario.title, ...story.lines, ...end], isBroken: violation !== null };
 }
 

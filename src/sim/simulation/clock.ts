@@ -1,9 +1,9 @@
 /**
- * Virtual time: what happens next, in an order that never depends on the machine.
+ * The virtual clock: a priority queue of callbacks with a deterministic order.
  *
  *   at(12.5, a)  at(12.5, b)  at(3, c)      →      c, a, b
  *
- * Time does not pass, it jumps to the next entry. Entries of one moment run in the order in which they were made.
+ * Time jumps from one entry to the next. Entries with the same time run in insertion order.
  */
 
 interface Due {
@@ -13,7 +13,7 @@ interface Due {
 }
 
 export class Clock {
-  /** Milliseconds since the beginning of this world; may have a fraction. */
+  /** Milliseconds since the start of the simulation. May be fractional. */
   now = 0;
   private readonly heap: Due[] = [];
   private made = 0;
@@ -37,7 +37,9 @@ export class Clock {
     heap[i] = due;
   }
 
-  /** Runs whatever is due by then; `stop` is asked before each entry. */
+  /**
+   * Runs all entries that are due by `end`. Returns early if `stop`, which is called before each entry, returns true.
+   */
   runUntil(end: number, stop: () => boolean): void {
     for (;;) {
       const first = this.heap[0];

@@ -1,40 +1,42 @@
 /**
- * A disk that knows what was written from what was synced.
+ * A simulated disk that distinguishes written data from synced data.
  *
- *   write, append ──▶ page cache ──sync──▶ platter          the bytes of a file
- *   new, renamed, removed ──▶ pending ──syncFolder──▶ platter          the names in a folder
  *
- * When a process is killed, the page cache lives on. When the power fails, each unsynced file has its old bytes, its
- * new ones, or a torn mixture, and of the pending changes of names a prefix has happened: what a journalling file
- * system leaves. Every call is an I/O step; a crash can be ordered for the n-th one from now. A sync that fails loses
- * what it was to write: as on real systems, later ones of the same file succeed, and do not bring it back.
+ *   write, append          ──▶ page cache ──sync───────────▶ durable      file contents
+ *   create, rename, remove ──▶ pending    ──syncDirectory──▶ durable      directory entries
+ *
+ * The page cache survives when a process is killed. After a power failure, each unsynced file has its old contents, its
+ * new contents or a torn mix, and a prefix of the pending directory changes has been applied, as on a journaling file
+ * system.
+ *
+ * Each call that modifies the disk is an I/O step, and a crash can be scheduled for the n-th step from now. A failed
+ * fsync loses its data: as on real systems, later calls succeed but do not recover it.
  */
 import { FileError, type Files, type AppendFile } from '../../base/host.js';
 import type { Random } from '../random.js';
 
 const NOTHING = new Uint8Array(0);
-/** A disk writes this many bytes as a whole, or not at all. */
+/** The unit of atomic writes, in bytes. */
 const SECTOR = 512;
 const LINE_END = 0x0a;
 
-/** A file: its bytes as a reader sees them, and those that are certain to survive a power failure (null: not even a
- *  file). */
+/** A file. `bytes` is what a read returns. `durable` is what survives a power failure, or null if never synced. */
 interface Page {
   bytes: Uint8Array;
   durable: Uint8Array | null;
-  /** True if a sync has failed. */
+  /** True if an fsync has failed. */
   hasHole?: boolean;
 }
 
 export class Disk {
   isFull = false;
-  /** Bytes that can be added before it is full; null: any number. What does not fit is a short write. */
+  /** Free space in bytes, or null for no limit. An append that does not fit is a short write. */
   room: number | null = null;
-  /** How long a sync takes: the process stands still meanwhile. */
+  /** The duration of an fsync. A synchronous one blocks the process for that long. */
   syncMs = 0;
-  /** The moment from which syncs are quick again, whether or not a process still waits for an earlier one. */
+  /** The time at which fsync becomes fast again, even if the process is still blocked in an earlier call. */
   slowUntil = Number.POSITIVE_INFINITY;
-  /** I/O steps until the process dies in the middle of one; null: no crash is ordered. */
+  /** The number of I/O steps until the process crashes, or null if no crash is scheduled. */
   crashIn: number | null = null;
   steps = 0;
   private readonly folders = new Set<string>();
@@ -48,7 +50,7 @@ export class Disk {
     return this.names.get(path) ?? null;
   }
 
-  /** The least that a power failure leaves of a file, null if that is nothing. */
+  /** Returns the synced contents of a file, or null if the file or its directory entry was never synced. */
   durable(path: string): Uint8Array | null {
     return this.durableNames.get(path)?.durable ?? null;
   }
@@ -61,7 +63,7 @@ export class Disk {
     this.pageFor(path).bytes = bytes;
   }
 
-  /** Opens a file; it stays the same file under whatever name it gets. */
+  /** Opens or creates a file. The handle stays valid across renames. */
   open(path: string): Page {
     return this.pageFor(path);
   }
@@ -105,7 +107,7 @@ export class Disk {
     this.folders.add(path);
   }
 
-  /** Folders are there as soon as they are made: a file that is found in one was made after it. */
+  /** Directories are durable as soon as they are created. */
   hasDirectory(path: string): boolean {
     return this.folders.has(path);
   }
@@ -122,7 +124,7 @@ export class Disk {
     if (this.names.has(path)) this.change((names) => names.delete(path));
   }
 
-  /** Makes all names durable, of whatever folder: they share one, as in a journal. */
+  /** Makes the pending changes of all directories durable, since they share one journal. */
   syncNames(): void {
     for (const change of this.pending.splice(0)) change(this.durableNames);
   }
@@ -132,7 +134,7 @@ export class Disk {
     this.pending.push(change);
   }
 
-  /** Lets the power fail: chance decides what is left of unsynced changes. */
+  /** Simulates a power failure. A random part of the unsynced changes survives. */
   losePower(): void {
     const kept = this.dice.below(this.pending.length + 1);
     for (const change of this.pending.splice(0).slice(0, kept)) change(this.durableNames);
@@ -158,7 +160,7 @@ export class Disk {
     }
   }
 
-  /** The first sectors are new; behind them are the old ones, or zeros where the file has grown. */
+  /** Builds a torn write: new sectors first, then old sectors, or zeros where the file has grown. */
   private torn(before: Uint8Array, after: Uint8Array): Uint8Array {
     const length = this.dice.chance(0.5) ? before.length : after.length;
     const mixed = new Uint8Array(length);
@@ -169,7 +171,7 @@ export class Disk {
   }
 }
 
-/** The files of a machine's disk as its process sees them. `step` may end the process instead of returning. */
+/** Implements `Files` on a simulated disk. `step` may crash the process instead of returning. */
 export class DiskFiles implements Files {
   constructor(
     private readonly disk: Disk,
@@ -192,7 +194,7 @@ export class DiskFiles implements Files {
     return this.disk.page(path)?.bytes.length ?? null;
   }
 
-  /** Empties the file first: a crash in between leaves nothing of what was there. */
+  /** Truncates the file first, so a crash during the write leaves it empty. */
   write(path: string, bytes: Uint8Array): void {
     this.disk.replace(path, NOTHING);
     this.step('write', path);
@@ -206,7 +208,7 @@ export class DiskFiles implements Files {
     this.disk.append(path, bytes);
   }
 
-  /** Block by block: a crash in between leaves the first ones new. A full disk takes what is no longer. */
+  /** Overwrites in place, so a crash leaves only the first sectors updated. A full disk rejects only growth. */
   overwrite(path: string, bytes: Uint8Array): AppendFile {
     const before = this.disk.page(path)?.bytes ?? NOTHING;
     if (this.disk.isFull && bytes.length > before.length) throw noSpace();
@@ -290,7 +292,7 @@ interface Holder {
   after(ms: number, run: () => void): void;
 }
 
-/** An open file: a rename or a removal does not concern it. */
+/** An open file. It is unaffected by renaming or removing its path. */
 class DiskLog implements AppendFile {
   constructor(
     private readonly disk: Disk,
@@ -328,7 +330,7 @@ class DiskLog implements AppendFile {
     }
   }
 
-  /** Syncs beside the process: at least the bytes that the file has at the beginning are durable at the end. */
+  /** Syncs without blocking the process. The bytes written before the call are durable when `done` is called. */
   syncInBackground(done: (error: FileError | null) => void): void {
     const { bytes } = this.page;
     this.holder.after(this.disk.syncMs, () => {

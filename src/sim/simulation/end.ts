@@ -1,18 +1,21 @@
 /**
- * An end of a simulated connection, and the queue of what is on its way to it.
+ * One end of a simulated TCP connection, with the queue of data in flight to it.
  *
- *   opening ──comeUp──▶ open ──FIN, close, breakOff──▶ closed          `onDown` is called once, whoever ended it
+ *
+ *   connecting ──establish──▶ open ──FIN, close, abort──▶ closed
+ *
+ * `onDown` is called once, whichever side closes the connection.
  */
 import type { ByteLink } from '../../base/host.js';
 import type { Acceptor, EndEvents, Network, Party } from './network.js';
 
-/** null: the other side has said everything. */
+/** A chunk in flight. Null `bytes` represent a FIN. */
 interface Parcel {
   readonly bytes: Buffer | null;
   readonly due: number;
 }
 
-/** Bytes that the kernels of both machines take before a writer has to wait. */
+/** The combined size of both kernels' socket buffers. Data beyond it counts as queued by the writer. */
 const KERNEL_BYTES = 512 * 1024;
 
 export class End implements ByteLink {
@@ -24,12 +27,12 @@ export class End implements ByteLink {
   events: EndEvents | null = null;
   isClosed = false;
   skew: { id: number; ms: number } | null = null;
-  /** A note of the party that opened the connection: what it is asking for. */
+  /** Set by the connecting side to describe its current request. */
   tag: unknown = null;
   private readonly early: Uint8Array[] = [];
   private inbox: Parcel[] = [];
   private inboxBytes = 0;
-  /** When the last of what is on its way here is due. */
+  /** The arrival time of the last chunk in flight to this end. */
   lastDue = 0;
   private isAwaited = false;
   private readingPaused = false;
@@ -75,9 +78,9 @@ export class End implements ByteLink {
     this.await();
   }
 
-  // ── its life ──────────────────────────────────────────────────────────────
+  // ── lifecycle ─────────────────────────────────────────────────────────────
 
-  /** The accepting side: the process takes it in, or turns it away. */
+  /** Offers an incoming connection to the listening process, which may reject it. */
   enter(acceptor: Acceptor): void {
     if (this.isClosed) return;
     this.events = acceptor(this);
@@ -94,7 +97,7 @@ export class End implements ByteLink {
     });
   }
 
-  /** Ends the connection at once; what was on its way is lost. Only this side is told. */
+  /** Closes this end immediately and drops the data in flight to it. The peer is not notified. */
   breakOff(reason: string): void {
     if (this.isClosed) return;
     this.vanish();
@@ -103,7 +106,7 @@ export class End implements ByteLink {
     this.party.deliver(() => events?.onDown(reason));
   }
 
-  /** Ends the connection without telling its own process: that has ended already. */
+  /** Closes this end without calling `onDown`, for a process that has already exited. */
   vanish(): void {
     this.isClosed = true;
     this.network.onClosed(this);
@@ -119,9 +122,9 @@ export class End implements ByteLink {
     if (peer !== null && !peer.isClosed) this.network.transmit(peer, null, 0);
   }
 
-  // ── arrivals ──────────────────────────────────────────────────────────────
+  // ── receiving ─────────────────────────────────────────────────────────────
 
-  /** Something is on its way here, and will not overtake what left before. */
+  /** Queues a chunk for delivery. It never overtakes an earlier chunk. */
   expect(bytes: Buffer | null, due: number): void {
     this.lastDue = Math.max(this.lastDue, due);
     this.inbox.push({ bytes, due: this.lastDue });
@@ -136,7 +139,7 @@ export class End implements ByteLink {
     this.network.at(first.due, () => this.arrive());
   }
 
-  /** Continues to deliver: the way is free again. */
+  /** Resumes delivery after a partition heals. */
   carryOn(): void {
     this.isAwaited = false;
     this.await();
@@ -165,7 +168,7 @@ export class End implements ByteLink {
     else this.close();
   }
 
-  /** Shows bytes as a socket does: whoever keeps them without a copy finds others in their place. */
+  /** Delivers a chunk and then overwrites its buffer, to expose receivers that keep the bytes without copying them. */
   private lend(bytes: Buffer): void {
     this.events?.onBytes(bytes);
     this.network.room.release(bytes.fill(0xff));

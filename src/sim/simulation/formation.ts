@@ -1,6 +1,6 @@
 /**
- * A cluster as an operator makes it, with the commands that redis-cli gives: slots, epochs, MEET, REPLICATE.
- * And what it means that nodes agree: all serve, and tell the same of roles, slots and epochs.
+ * Creates a cluster with the commands that redis-cli uses (slots, epochs, MEET, REPLICATE), and checks whether its
+ * nodes have converged.
  */
 import { configFingerprint as pictureOfCluster } from '../../gossip/text/fingerprint.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
@@ -17,7 +17,7 @@ export interface Shape {
 const KNOWN_IN_MS = 15_000;
 const AGREED_IN_MS = 30_000;
 
-/** Machines with primaries first; the replicas of the first primary follow, one round after the other. */
+/** Adds and boots the machines. Primaries come first, and replicas are assigned to them round-robin. */
 export function addMachines(sim: Simulation, shape: Shape): Machine[] {
   const count = shape.primaries * (1 + shape.replicasEach);
   const machines = Array.from({ length: count }, (_, i) => sim.addMachine(shape.firstPort + i, shape.conf));
@@ -45,10 +45,10 @@ export function formCluster(sim: Simulation, machines: readonly Machine[], shape
   return sim.passUntil(() => agree(machines), AGREED_IN_MS);
 }
 
-/** Gives an operator's order that must not be refused. */
+/** Runs a CLUSTER subcommand and throws unless the reply is OK. */
 export function tell(machine: Machine, ...words: readonly string[]): void {
   const answer = machine.command('CLUSTER', ...words)?.toString('latin1');
-  if (answer !== '+OK\r\n') throw new Error(`${machine.name} answers CLUSTER ${words.join(' ')} with ${answer}`);
+  if (answer !== '+OK\r\n') throw new Error(`${machine.name} replied to CLUSTER ${words.join(' ')} with ${answer}`);
 }
 
 function knows(machine: Machine, count: number): boolean {
@@ -56,13 +56,13 @@ function knows(machine: Machine, count: number): boolean {
   return table !== undefined && table.size === count && table.all().every((node) => !node.inHandshake);
 }
 
-/** True if all serve, and tell the same of roles, slots and epochs of those that own slots. */
+/** True if all nodes are in state ok and agree on roles, slots and the config epochs of slot owners. */
 export function agree(machines: readonly Machine[]): boolean {
   const pictures = machines.map(pictureOf);
   return pictures.every((picture) => picture !== null && picture === pictures[0]);
 }
 
-/** The cluster as one node sees it, null while that does not run or serve. */
+/** Returns a node's view of the cluster as a string, or null if the node is down or its cluster state is not ok. */
 export function pictureOf({ node }: Machine): string | null {
   const cluster = node?.membership?.cluster;
   return cluster === undefined ? null : pictureOfCluster(cluster);

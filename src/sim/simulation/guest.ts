@@ -1,8 +1,8 @@
 /**
- * A client's connection as its node sees it: the server's half of `src/server/net/sockets.ts`, over a simulated link.
+ * The server side of a client connection over the simulated network, the counterpart of `src/server/net/sockets.ts`.
  *
- * Bytes go the same way as from a socket: into the buffer that all reads share, then `received`. `console` is a guest
- * without a network, for orders that come from the machine itself.
+ * As with a real socket, bytes are copied into the shared read buffer before `received` is called. `console` creates a
+ * connection without a network, for commands that are run on the machine itself.
  */
 import type { Client } from '../../node/client.js';
 import type { Connection } from '../../node/connections/base-client.js';
@@ -29,7 +29,7 @@ export class Guest implements Connection {
     this.local = end_ === null ? '127.0.0.1:6379' : `${end_.localHost}:${end_.localPort}`;
   }
 
-  /** Lets a client in by network; null if it is refused. */
+  /** Accepts a network connection. Returns null if the node rejects it. */
   static enter(end: End, machine: Machine, node: Node): EndEvents | null {
     const guest = new Guest(node, end);
     guest.client = node.accept(guest);
@@ -75,7 +75,7 @@ export class Guest implements Connection {
 
   write(bytes: Buffer): void {
     if (!this.isOpen) return;
-    const copy = Buffer.from(bytes); // the node goes on writing into this buffer
+    const copy = Buffer.from(bytes); // the node reuses this buffer
     if (this.end_ === null) this.replies.push(copy);
     else this.end_.write(copy);
   }

@@ -1,8 +1,8 @@
 /**
- * The life of a node's process: the Host it runs on, from its start to its death.
+ * One instance of a node's process, from start to exit. It implements the `Host` that the node runs on.
  *
- * Whatever it asks for ends with it: timers, connections, callbacks. A process can die in the middle of an I/O step
- * (`Halt` unwinds it); what it has done until then is done, and nothing it does afterwards counts.
+ * Its timers, connections and callbacks end with it. A process can crash during an I/O step: `Halt` then unwinds the
+ * stack, earlier effects remain, and later I/O steps fail.
  */
 import type {
   ByteLink,
@@ -22,14 +22,14 @@ import type { End } from './end.js';
 import type { Machine } from './machine.js';
 import type { Party } from './network.js';
 
-/** Thrown through the node's code where its process ends. */
+/** Thrown through the node's code to terminate the simulated process. */
 export class Halt extends Error {}
 
 const DAY_ONE = 1_700_000_000_000;
 const GIGABYTE = 1024 ** 3;
 /**
- * Looks at the clock that take no time in one event of a node with Lua; each further one takes a millisecond. A script
- * is interrupted by the clock alone: if that stood, an endless one would stop the world.
+ * The number of clock reads per event that take no virtual time once Lua is loaded. Each further read takes 1 ms.
+ * Scripts are interrupted only by elapsed time, so an infinite loop would otherwise hang the simulation.
  */
 const FREE_LOOKS = 32;
 
@@ -42,11 +42,11 @@ export class Life implements Host, Party {
   readonly random: () => number;
   readonly startedAt: number;
   node: Node | null = null;
-  /** How far the current event has taken this process: a slow disk stops it in the middle. */
+  /** Virtual time that the current event has consumed so far, for example in a slow fsync. */
   aheadMs = 0;
-  /** Looks at the clock in the current event. */
+  /** The number of clock reads in the current event. */
   lookCount = 0;
-  /** Why it died, while its code still unwinds; null as long as it lives. */
+  /** The reason for the exit, set before the stack unwinds. Null while the process is running. */
   haltedBy: string | null = null;
   private hasLua = false;
   private turn: (() => void)[] = [];
@@ -145,14 +145,14 @@ export class Life implements Host, Party {
     this.machine.give(this, run);
   }
 
-  // ── its life ──────────────────────────────────────────────────────────────
+  // ── lifecycle ─────────────────────────────────────────────────────────────
 
-  /** Runs the callbacks that the event loop has for the end of each event. */
+  /** Runs the callbacks registered with `endOfIteration`. */
   finishTurn(): void {
     while (this.turn.length > 0) for (const run of this.turn.splice(0)) run();
   }
 
-  /** Several syncs of one event take their time one after the other, and the disk may get well in between. */
+  /** The fsyncs of one event add up, and the disk may become fast again between two of them. */
   private waitForDisk(ms: number): void {
     const { disk, sim } = this.machine;
     if (sim.clock.now + this.aheadMs < disk.slowUntil) this.aheadMs += ms;
@@ -167,14 +167,14 @@ export class Life implements Host, Party {
     this.halt(`crashed when about to ${what} ${path}`);
   }
 
-  /** Ends the process here and now. */
+  /** Terminates the process immediately. */
   halt(reason: string): never {
     this.haltedBy ??= reason;
     throw new Halt(reason);
   }
 
   /**
-   * Closes the connections as the kernel does it for a process that ends; a machine without power announces nothing.
+   * Closes all connections. Peers get a FIN if `isAnnounced`, as after a process exit but not after a power failure.
    */
   dropEnds(isAnnounced: boolean): void {
     for (const end of [...this.ends]) {

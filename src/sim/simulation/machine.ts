@@ -1,12 +1,13 @@
 /**
- * A machine of the world: its disk, its clock's error, and the node process that runs on it, or ran, or will run.
+ * A simulated machine: a disk, a wall-clock offset and at most one running node process.
  *
- *   event ──give──▶ paused, or busy with a slow disk? ──yes──▶ held, in order, until it can
- *                        │ no
- *                        ▼
- *                     run it, end the turn, let the world look
  *
- * kill leaves the page cache, losePower does not. A pause (SIGSTOP) keeps everything; the kernel goes on accepting.
+ *   event ──deliver──▶ paused or blocked on the disk? ──yes──▶ queued until the process resumes
+ *                           │ no
+ *                           ▼
+ *                        run it, end the event-loop iteration, notify the watchers
+ *
+ * `kill` keeps the page cache and `losePower` does not. During a pause (SIGSTOP), the kernel still accepts connections.
  */
 import { Random } from '../random.js';
 import { parseCommandLine } from '../../node/config/command-line.js';
@@ -26,9 +27,9 @@ export class Machine implements Site {
   readonly disk: Disk;
   life: Life | null = null;
   isPowered = true;
-  /** True if a crash at an I/O step takes the whole machine down. */
+  /** True if the next crash is also a power failure. */
   crashTakesPower = false;
-  /** Added to the wall clock: what an administrator or a bad time server did. */
+  /** The offset of this machine's wall clock from the simulation's time. */
   wallErrorMs: number;
   lives = 0;
   /** The cluster that the machine belongs to, if there are several. */
@@ -36,9 +37,9 @@ export class Machine implements Site {
   private busyUntil = 0;
   isExecuting = false;
   private readonly held: (() => void)[] = [];
-  /** When the held events are looked at next: a stall can end sooner than it was to. */
+  /** When the queued events are next examined. A pause can end earlier than scheduled. */
   private wakeAt = Number.POSITIVE_INFINITY;
-  /** The end of the last time that it stood still. */
+  /** The end of the most recent pause or blocking call. */
   private stalledUntil = Number.NEGATIVE_INFINITY;
 
   constructor(
@@ -67,10 +68,10 @@ export class Machine implements Site {
     return this.sim.clock.now < this.busyUntil;
   }
 
-  // ── life and death ────────────────────────────────────────────────────────
+  // ── lifecycle ─────────────────────────────────────────────────────────────
 
   boot(): void {
-    if (this.life !== null) throw new Error(`${this.name} runs already`);
+    if (this.life !== null) throw new Error(`${this.name} is already running`);
     this.isPowered = true;
     const life = new Life(this, ++this.lives);
     this.life = life;
@@ -79,7 +80,7 @@ export class Machine implements Site {
 
   /** Gives a machine that is down another address and port. It keeps its name and its disk. */
   moveTo({ address, port }: Pick<Machine, 'address' | 'port'>): void {
-    if (this.life !== null) throw new Error(`${this.name} cannot move while it runs`);
+    if (this.life !== null) throw new Error(`${this.name} cannot change its address while it is running`);
     this.sim.network.removeSite(this.address, this);
     this.address = address;
     this.port = port;
@@ -93,7 +94,7 @@ export class Machine implements Site {
       [CONFIG_PATH],
       pagesWorld((path) => (path === CONFIG_PATH ? file : null)),
     );
-    if (!line.ok || !line.run) throw new Error(`the configuration is wrong: ${line.ok ? line.print : line.stderr}`);
+    if (!line.ok || !line.run) throw new Error(`invalid configuration: ${line.ok ? line.print : line.stderr}`);
     const node = new Node(life, line.config);
     life.node = node;
     node.fatal = (reason) => life.halt(reason);
@@ -110,7 +111,7 @@ export class Machine implements Site {
     node.start();
   }
 
-  /** kill -9, or a crash: the page cache stays, the kernel closes the connections. */
+  /** Simulates kill -9 or a crash. The page cache survives, and the kernel closes the connections. */
   kill(reason: string): void {
     const { life } = this;
     if (life === null) return;
@@ -118,7 +119,7 @@ export class Machine implements Site {
     life.dropEnds(true);
   }
 
-  /** Ends the process without a word to its peers; what was not synced is at the mercy of the disk. */
+  /** Simulates a power failure. Peers are not notified, and unsynced data may be lost. */
   losePower(): void {
     const { life } = this;
     this.isPowered = false;
@@ -144,7 +145,7 @@ export class Machine implements Site {
 
   // ── time ──────────────────────────────────────────────────────────────────
 
-  /** Nothing runs here for that time; everything is still there afterwards. */
+  /** Suspends the process for `ms` without losing any state, like SIGSTOP. */
   pause(ms: number): void {
     this.standStill(ms);
     this.setWake();
@@ -160,10 +161,7 @@ export class Machine implements Site {
     this.stalledUntil = this.busyUntil;
   }
 
-  /**
-   * Gives the process an event that another event causes, such as a closed link: it comes next, and is no part of the
-   * other.
-   */
+  /** Runs an event in the process. If the process is paused or is handling another event, the event is queued. */
   give(life: Life, run: () => void): void {
     if (life !== this.life) return;
     if (this.held.length === 0 && !this.isPaused && !this.isExecuting) return this.execute(life, run);
@@ -171,7 +169,7 @@ export class Machine implements Site {
     this.setWake();
   }
 
-  /** Whether this machine stood still within the last `ms` milliseconds. */
+  /** True if the process was paused or blocked within the last `ms` milliseconds. */
   hasStalledWithin(ms: number): boolean {
     return this.sim.clock.now - this.stalledUntil <= ms;
   }
@@ -225,12 +223,12 @@ export class Machine implements Site {
     return port === node.config.port ? (end: End) => Guest.enter(end, this, node) : null;
   }
 
-  /** A command given at the machine's own console, answered at once. null if no process is there to answer. */
+  /** Runs a command locally and synchronously. Returns null if the process is down or paused. */
   command(...words: readonly string[]): Buffer | null {
     return this.commands(words);
   }
 
-  /** Gives several commands one after the other, and returns the answer to the last one. */
+  /** Runs several commands on one local connection and returns the last reply. */
   commands(...requests: readonly (readonly string[])[]): Buffer | null {
     const { life, node } = this;
     if (life === null || node === null || this.isPaused) return null;

@@ -1,15 +1,14 @@
 /**
- * A network of byte streams between parties: delay, partitions in either direction, resets, ends that are not
- * announced.
+ * A simulated TCP network with latency, one-way partitions, resets and silent connection loss.
  *
- *   write ──cut into chunks──▶ │ chunk │ chunk │ FIN │ ──lag──▶ the other end      one such queue a direction
- *                                          ▲
- *                                          └─ nothing arrives while the way from a to b is cut: TCP sends again and
- *                                             again, so nothing is lost either; it comes when the way is free
  *
- * Within a direction the order is kept. Two links of a pair have queues of their own and overtake each other. A process
- * that is killed is announced by its kernel (FIN), a machine that loses its power is not: a party that writes to it
- * later hears of it when the machine is back (RST), or never.
+ *   write ──split into chunks──▶ │ chunk │ chunk │ FIN │ ──latency──▶ peer      one queue per direction
+ *
+ * A partition delays data but does not lose it, because TCP retransmits until the partition heals. Each direction keeps
+ * its order, but two connections between the same hosts can overtake each other.
+ *
+ * When a process is killed, its kernel sends FIN. A machine that loses power sends nothing: a peer gets RST only if it
+ * writes after the machine is back.
  */
 import type { LinkEvents, StreamAddress } from '../../base/host.js';
 import { BufferPool } from '../../resp/buffer-pool.js';
@@ -17,49 +16,49 @@ import type { Random } from '../random.js';
 import type { Clock } from './clock.js';
 import { End } from './end.js';
 
-/** A party that sends and receives: a process on a machine, or a client. */
+/** The owner of connections: a node process or a client. */
 export interface Party {
-  /** Name by which cuts and delays refer to the party. */
+  /** The name by which partitions and delays refer to this party. */
   readonly name: string;
   readonly address: string;
-  /** How far this party is ahead of the world's clock within the current event. */
+  /** Virtual time that the party has consumed in the current event. */
   readonly aheadMs: number;
-  /** All open ends of this party, so that its death can end them. */
+  /** The party's open connections, which are closed when it exits. */
   readonly ends: Set<End>;
-  /** Runs the function as soon as the party can: later while it is paused, never if it is gone. */
+  /** Runs a callback in the party. It is deferred during a pause and dropped after an exit. */
   deliver(run: () => void): void;
 }
 
-/** `onEnd`: the other side says nothing more, but may still listen. Without it the end closes. */
+/** `onEnd` is called when the peer half-closes the connection. Without that handler, the connection is closed. */
 export interface EndEvents extends LinkEvents {
   onEnd?(): void;
 }
 
 export type Acceptor = (end: End) => EndEvents | null;
 
-/** A machine as the network sees it. */
+/** The network's view of a machine. */
 export interface Site {
   readonly name: string;
   readonly isPowered: boolean;
-  /** The process that a connection to this site reaches. */
+  /** The process that accepts connections, or null if none is running. */
   readonly party: Party | null;
   acceptorAt(port: number): Acceptor | null;
 }
 
-/** A link of a pair may lag behind the other one by this much: drawn once a link. */
+/** An active skew fault. Each connection draws its own extra latency, up to `maxMs`. */
 interface Skew {
   readonly id: number;
   readonly maxMs: number;
 }
 
-/** Shortest and longest time that anything takes from one machine to another when all is well. */
+/** The minimum and maximum one-way latency without faults. */
 export type Lag = readonly [minMs: number, maxMs: number];
 
-/** That of a data centre. */
+/** Typical latency within a data centre. */
 export const USUAL_LAG: Lag = [0.1, 1.5];
 const SYN_RETRY_MS = 200;
 const RETRANSMIT_MS = 200;
-/** How often in a row a packet is lost at most: the last try comes after 51 s. */
+/** The maximum number of consecutive losses of one packet. The last retransmission is sent after 51 s. */
 const MOST_LOSSES = 8;
 const FIRST_PORT = 32_768;
 const PORTS = 28_000;
@@ -73,17 +72,17 @@ export class Network {
   private readonly stuck = new Set<End>();
   private opened = 0;
   private skewCount = 0;
-  /** Room for chunks on their way, as a kernel has it: in a big cluster thousands are. */
+  /** Buffers for chunks in flight. A large cluster has thousands of them. */
   readonly room = new BufferPool();
-  /** Called with every chunk that arrives: the trace's checksum. */
+  /** Called for every chunk that arrives. Feeds the trace's checksum. */
   onArrival: (length: number, bytes: Uint8Array | null, at: End) => void = () => {};
-  /** Called with everything that sets out, as one piece, and with the time until the last of it is due. */
+  /** Called once per transmitted write, with the time until its last chunk arrives. */
   onDeparture: (to: End, bytes: Uint8Array, inMs: number) => void = () => {};
-  /** Called when an end is closed: what was on its way there will not arrive. */
+  /** Called when an end closes. Data in flight to it is dropped. */
   onClosed: (end: End) => void = () => {};
-  /** Called with everything that is written, as one piece. */
+  /** Called for every write, before it is split into chunks. */
   onWrite: (from: End, bytes: Uint8Array) => void = () => {};
-  /** Replaces written bytes by others: a scenario may let a node speak as another version does. */
+  /** Rewrites outgoing bytes, so that a scenario can imitate another server version. */
   translate: (from: End, bytes: Uint8Array) => Uint8Array = (_from, bytes) => bytes;
 
   constructor(
@@ -107,7 +106,7 @@ export class Network {
 
   // ── faults ────────────────────────────────────────────────────────────────
 
-  /** Cuts the way from `from` to `to`. Cuts add up: each has to be healed. */
+  /** Blocks traffic from `from` to `to`. Calls are counted, and each needs its own `heal`. */
   cut(from: string, to: string): void {
     const way = wayOf(from, to);
     this.cuts.set(way, (this.cuts.get(way) ?? 0) + 1);
@@ -130,19 +129,19 @@ export class Network {
     return this.cuts.size > 0 && this.cuts.has(wayOf(from, to));
   }
 
-  /** Everything from one to the other takes up to that much longer; 0 ends it. */
+  /** Adds a random latency of up to `maxMs` in one direction. 0 removes it. */
   delay(from: string, to: string, maxMs: number): void {
     if (maxMs === 0) this.delays.delete(wayOf(from, to));
     else this.delays.set(wayOf(from, to), maxMs);
   }
 
-  /** This share of the chunks from one to the other is lost, and sent again later; 0 ends it. */
+  /** Drops this fraction of the chunks in one direction; they are retransmitted later. 0 ends the loss. */
   lose(from: string, to: string, share: number): void {
     if (share === 0) this.losses.delete(wayOf(from, to));
     else this.losses.set(wayOf(from, to), share);
   }
 
-  /** Each link between the two gets a lag of its own, so that they overtake each other; 0 ends it. */
+  /** Gives each connection between two hosts its own extra latency, which reorders them. 0 removes it. */
   skew(a: string, b: string, maxMs: number): void {
     for (const way of [wayOf(a, b), wayOf(b, a)]) {
       if (maxMs === 0) this.skews.delete(way);
@@ -150,7 +149,7 @@ export class Network {
     }
   }
 
-  /** Breaks all connections between two machines. */
+  /** Resets all connections between two parties. */
   reset(a: Party, b: string): void {
     for (const end of [...a.ends]) {
       if (end.peer === null || end.peer.party.name !== b) continue;
@@ -188,9 +187,9 @@ export class Network {
     this.clock.after(this.lag(site.name, opener), () => end.comeUp());
   }
 
-  // ── for ends ──────────────────────────────────────────────────────────────
+  // ── used by Endpoint ──────────────────────────────────────────────────────
 
-  /** Puts bytes on the way to an end, in chunks of any size; null is the end of the stream. */
+  /** Sends bytes to an end in chunks of random size. Null sends a FIN. */
   transmit(to: End, bytes: Uint8Array | null, aheadMs: number): void {
     const from = to.peer as End;
     for (let at = 0; bytes !== null && at < bytes.length; ) {
@@ -210,7 +209,7 @@ export class Network {
     this.clock.at(moment, run);
   }
 
-  /** True if the head of this queue cannot arrive now: the end is told when it can. */
+  /** True if a partition blocks delivery to this end. `heal` resumes the delivery. */
   holdsBack(end: End): boolean {
     const from = (end.peer as End).party.name;
     if (!this.isCut(from, end.party.name)) return false;
@@ -218,7 +217,7 @@ export class Network {
     return true;
   }
 
-  /** A packet for a process that has ended: its machine reports that if it is up, and otherwise nothing does. */
+  /** Handles data for a closed end. Its machine replies with RST if it is powered and reachable. */
   bounce(end: End): void {
     const sender = end.peer as End;
     const site = this.sites.get(end.localHost);
@@ -231,7 +230,7 @@ export class Network {
     return this.baseLag() + (extra === 0 ? 0 : this.dice.between(0, extra)) + this.repeats(from, to);
   }
 
-  /** The time until a packet that may be lost is sent for the last time: TCP waits twice as long after each loss. */
+  /** Returns the extra delay from packet loss. TCP doubles the retransmission timeout after each loss. */
   private repeats(from: string, to: string): number {
     const share = this.losses.size === 0 ? undefined : this.losses.get(wayOf(from, to));
     if (share === undefined) return 0;

@@ -1,9 +1,8 @@
 /**
- * A world of machines: one clock, one network, one seed. Observers see what happens.
+ * A set of machines that share a virtual clock and a network. All randomness derives from one seed, so a run is
+ * identical on every platform.
  *
- *   seed ──▶ dice for everything ──▶ World ──▶ the same run, to the last byte, on every machine
- *
- * Nothing in here decides what goes wrong; `faults/` does. Nothing in here says what is right; `rules/` does.
+ * `faults/` injects failures, and `invariants/` checks correctness through the `Watcher` interface.
  */
 import type { LogLevel, WasmModule } from '../../base/host.js';
 import { Random } from '../random.js';
@@ -16,25 +15,25 @@ import { Machine } from './machine.js';
 import { type Lag, Network, USUAL_LAG } from './network.js';
 import { Story } from './story.js';
 
-/** An observer of the world. It may not change anything there. */
+/** Observes a simulation. A watcher must not change its state. */
 export interface Watcher {
   booted?(machine: Machine, node: Node): void;
   died?(machine: Machine, life: Life, reason: string): void;
-  /** The cluster core of a node took a step; its effects are not done yet. */
+  /** A node's cluster core has taken a step. The effects have not been performed yet. */
   stepped?(machine: Machine, event: Event, effects: readonly Effect[]): void;
-  /** Bytes leave a machine by this end. */
+  /** A node has written bytes to a connection. */
   sent?(machine: Machine, to: string, bytes: Uint8Array, end: End): void;
-  /** Requests were served, and made this number of changes. */
+  /** A node has executed requests, which made `changes` changes to the keyspace. */
   served?(machine: Machine, node: Node, end: End, changes: number): void;
   /** The replication stream of this primary now ends with a write that no replica can apply. */
   replicatedUnknownWrite?(node: Node): void;
   /** A node writes a line to its log. */
   logged?(machine: Machine, level: LogLevel, text: string): void;
-  /** An event of a machine is over. */
+  /** A node has finished handling an event. */
   ran?(machine: Machine, life: Life): void;
 }
 
-/** A promise of docs/SIMULATOR.md that was broken. */
+/** A violation of one of the invariants in docs/SIMULATOR.md. */
 export interface Violation {
   readonly rule: string;
   readonly what: string;
@@ -47,10 +46,10 @@ export class Simulation {
   readonly story: Story;
   readonly machines: Machine[] = [];
   readonly watchers: Watcher[] = [];
-  /** The first thing that went wrong ends the run. */
+  /** The first violation. It stops the run. */
   violation: Violation | null = null;
   events = 0;
-  /** Stock Lua 5.1, for worlds whose clients run scripts. */
+  /** The Lua 5.1 module. Needed only if clients run scripts. */
   lua: WasmModule | null = null;
 
   constructor(
@@ -75,7 +74,7 @@ export class Simulation {
 
   machine(name: string): Machine {
     const found = this.machines.find((machine) => machine.name === name);
-    if (found === undefined) throw new Error(`there is no machine ${name}`);
+    if (found === undefined) throw new Error(`unknown machine ${name}`);
     return found;
   }
 
@@ -83,7 +82,7 @@ export class Simulation {
     return this.machines.filter((machine) => machine.isRunning);
   }
 
-  /** The machine whose node has this id. */
+  /** Returns the running machine with this node ID. */
   machineOf(id: string): Machine | null {
     return this.machines.find((machine) => machine.node?.membership?.cluster.myId === id) ?? null;
   }
@@ -94,7 +93,7 @@ export class Simulation {
     this.clock.runUntil(this.clock.now + ms, () => this.violation !== null);
   }
 
-  /** True as soon as the condition holds, which is looked at ten times a second. */
+  /** Advances time until the condition holds, checking every 100 ms. Returns false on timeout. */
   passUntil(condition: () => boolean, limitMs: number): boolean {
     const end = this.clock.now + limitMs;
     while (this.clock.now < end && this.violation === null) {
@@ -110,7 +109,7 @@ export class Simulation {
     this.story.note(`VIOLATION of ${rule}: ${what}`);
   }
 
-  // ── what machines report ──────────────────────────────────────────────────
+  // ── callbacks from machines ───────────────────────────────────────────────
 
   onBoot(machine: Machine, node: Node): void {
     const { membership } = node;
@@ -160,7 +159,7 @@ export class Simulation {
   }
 }
 
-/** Machines in a network: as many as its last byte has room for. */
+/** The number of host addresses in a /24 subnet. */
 const IN_A_NETWORK = 254;
 
 function addressOf(index: number): string {

@@ -1,11 +1,15 @@
 /**
- * The events of a run, told line by line, and a checksum of all of them.
+ * The trace of a run, and a checksum of its events.
  *
- *      12.345  7004  Starting a failover election for epoch 7.            what a node logs
- *      12.345  7004  FAILOVER_AUTH_REQUEST epoch 7 → 7001 7002            what it says, heartbeats left out
- *      12.000   ·    the network is cut: 7001 | all others                what the world does to them
  *
- * A run that is only to be checked tells nothing: lines cost more than the run. The same seed can always be told later.
+ *      12.345  7004  Starting a failover election for epoch 7.            a log line
+ *      12.345  7004  FAILOVER_AUTH_REQUEST epoch 7 → 7001 7002            a bus packet (heartbeats are omitted)
+ *      12.000   ·    7001 is killed, for 6.0 s                            a note from the simulator
+ *
+ * Formatting lines costs more than the run itself, so it is off by default. Rerun a seed to get its trace.
+ *
+ * Log lines and notes enter the checksum, which lab links contain. Rewording one that a lab run can produce breaks
+ * existing links.
  */
 import type { LogLevel } from '../../base/host.js';
 import { decodePacket, type Packet } from '../../gossip/bus/packet-codec.js';
@@ -13,14 +17,14 @@ import type { Machine } from './machine.js';
 
 const SIGNATURE = 0x5243_6d62; // "RCmb"
 const TYPE_AT = 12;
-const HEARTBEATS = 3; // the first three types
+const HEARTBEATS = 3; // packet types 0 to 2: PING, PONG, MEET
 const ID = /[0-9a-f]{40}/g;
 const PRIME = 0x0100_0193;
 
 export class Story {
   readonly lines: string[] = [];
   isTold = false;
-  /** Whether the checksum covers all bytes that arrived, not only their number. */
+  /** If true, the checksum covers the contents of received chunks as well as their lengths. */
   isThorough = false;
   private sum = 0x811c_9dc5 | 0;
   private lastSent: Uint8Array | null = null;
@@ -28,12 +32,12 @@ export class Story {
 
   constructor(private readonly now: () => number) {}
 
-  /** Checksum of the events: the same for the same run, and hardly ever for another one. */
+  /** A 32-bit checksum of the events so far. Identical runs have identical checksums. */
   get checksum(): string {
     return (this.sum >>> 0).toString(16).padStart(8, '0');
   }
 
-  /** Adds a number to the checksum: a run that differs in one event differs from there on. */
+  /** Mixes a number and the current time into the checksum. */
   mix(value: number): void {
     this.sum = Math.imul(this.sum ^ (value | 0), PRIME);
     this.sum = Math.imul(this.sum ^ ((this.now() * 1000) | 0), PRIME);
@@ -47,9 +51,9 @@ export class Story {
     for (let i = 0; i < text.length; i++) this.sum = Math.imul(this.sum ^ text.charCodeAt(i), PRIME);
   }
 
-  // ── telling ───────────────────────────────────────────────────────────────
+  // ── trace lines ───────────────────────────────────────────────────────────
 
-  /** Shows this id as that machine's name from now on. */
+  /** Prints `name` in place of this node ID from now on. */
   call(id: string, name: string): void {
     this.names.set(id, name);
   }
@@ -74,7 +78,7 @@ export class Story {
     return text.replace(ID, (id) => this.names.get(id) ?? `${id.slice(0, 8)}…`);
   }
 
-  /** Tells of a packet that was sent; the same one to several receivers is one line. */
+  /** Records a sent packet. A broadcast is printed as one line. */
   sent(from: string, to: string, bytes: Uint8Array): void {
     if (!this.isTold || !isPacket(bytes)) return;
     if (typeOf(bytes) < HEARTBEATS) return;
@@ -83,7 +87,7 @@ export class Story {
       return;
     }
     const decoded = decodePacket(bytes);
-    this.tell(from, `${decoded.ok ? this.describe(decoded.packet) : 'a broken packet'} → ${to}`);
+    this.tell(from, `${decoded.ok ? this.describe(decoded.packet) : 'an invalid packet'} → ${to}`);
     this.lastSent = bytes;
   }
 
@@ -103,7 +107,7 @@ export function isPacket(bytes: Uint8Array): boolean {
   return bytes.length >= 2256 && new DataView(bytes.buffer, bytes.byteOffset).getUint32(0) === SIGNATURE;
 }
 
-/** The type of a whole packet: its number in gossip/bus/packet-layout.ts. */
+/** Returns the packet's type number, as defined in gossip/bus/packet-layout.ts. */
 export function typeOf(bytes: Uint8Array): number {
   return new DataView(bytes.buffer, bytes.byteOffset).getUint16(TYPE_AT);
 }

@@ -1,4 +1,4 @@
-/** Bugs that Redis, Valkey and others had, played in the simulator: each must end well, with all rules kept. */
+/** Regression scenarios for bugs of Redis, Valkey and Garnet. None may violate an invariant. */
 import { expect, test } from 'vitest';
 import { KNOWN_BUGS, playScenario } from '../../../src/sim/scenarios/table.js';
 
@@ -7,7 +7,7 @@ test.each(KNOWN_BUGS.map((bug) => [bug.name, bug.title, bug] as const))('%s, %s'
   expect(violation === null ? '' : `sextet sim story ${bug.name}\n${violation.rule}: ${violation.what}`).toBe('');
 });
 
-/** By these names docs/DIFFERENCES.md calls what is shown here. */
-test.each(['older-file', 'clock-and-log', 'rightly-empty'])('%s is among them', (name) => {
+/** These scenarios demonstrate deliberate differences from Redis (see docs/DIFFERENCES.md). */
+test.each(['older-file', 'clock-and-log', 'rightly-empty'])('scenario %s exists', (name) => {
   expect(KNOWN_BUGS.some((bug) => bug.name === name)).toBe(true);
 });

@@ -1,4 +1,4 @@
-/** Seeds beyond those of every run that found something: each of them a mend of the node, or of a rule. */
+/** Seeds outside the regular range that once exposed a bug in a node or in an invariant. */
 import { some } from '../../support/tries.js';
 import { holdForSeeds } from './hold.js';
 

@@ -1,4 +1,4 @@
-/** Seeds of every run of the tests, part 1 of 4: a file for each worker. */
+/** The regular seeds, part 1 of 4. Separate files run on separate workers. */
 import { holdForSeeds } from './hold.js';
 
 holdForSeeds(1, 50);

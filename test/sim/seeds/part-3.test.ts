@@ -1,4 +1,4 @@
-/** Seeds of every run of the tests, part 3 of 4: a file for each worker. */
+/** The regular seeds, part 3 of 4. Separate files run on separate workers. */
 import { holdForSeeds } from './hold.js';
 
 holdForSeeds(101, 150);

@@ -1,11 +1,11 @@
-/** Virtual time: order is all there is. */
+/** The virtual clock. */
 import { expect, test } from 'vitest';
 import { Random } from '../../../src/sim/random.js';
 import { Clock } from '../../../src/sim/simulation/clock.js';
 
 const never = (): boolean => false;
 
-test('entries run by time, those of one moment in the order in which they were made', () => {
+test('entries run in time order, and ties in insertion order', () => {
   const clock = new Clock();
   const dice = new Random(1);
   const expected: [number, number][] = [];
@@ -20,7 +20,7 @@ test('entries run by time, those of one moment in the order in which they were m
   expect(clock.now).toBe(1000);
 });
 
-test('what is due later waits, what is due in the past runs now', () => {
+test('runUntil skips later entries and runs past-due entries at the current time', () => {
   const clock = new Clock();
   const ran: string[] = [];
   clock.at(20, () => ran.push('later'));

@@ -1,4 +1,4 @@
-/** The disk: what is there after a kill, and what may be there after a power failure. */
+/** The simulated disk: power failures and I/O errors. */
 import { describe, expect, test } from 'vitest';
 import { FileError } from '../../../src/base/host.js';
 import { Random } from '../../../src/sim/random.js';
@@ -22,7 +22,7 @@ const read = (files: DiskFiles, path: string): string | null => {
   return found === null ? null : Buffer.from(found).toString();
 };
 
-/** As nodes.conf is saved, up to some step. */
+/** The steps of an atomic file replacement. */
 const SAVE: readonly ((files: DiskFiles, text: string) => void)[] = [
   (files, text) => files.write('conf.new', bytes(text)),
   (files) => files.sync('conf.new'),
@@ -38,7 +38,7 @@ function after(seed: number, steps: number): string | null {
   return read(files, 'conf');
 }
 
-describe('power fails', () => {
+describe('a power failure', () => {
   const seeds = Array.from({ length: 40 }, (_, seed) => seed);
 
   test.each([
@@ -47,12 +47,12 @@ describe('power fails', () => {
     [2, ['old']],
     [3, ['old', 'the new one']],
     [4, ['the new one']],
-  ])('after %i steps of a save', (steps, possible) => {
+  ])('after %i steps of an atomic save leaves one of %j', (steps, possible) => {
     const found = new Set(seeds.map((seed) => after(seed, steps)));
     expect([...found].sort()).toEqual(possible);
   });
 
-  test('a file written without a sync may be torn', () => {
+  test('can tear a file that was not synced', () => {
     const found = new Set(
       seeds.map((seed) => {
         const { disk, files } = machine(seed);
@@ -70,14 +70,14 @@ describe('power fails', () => {
   });
 });
 
-test('a full disk says so, and leaves half a file', () => {
+test('a write to a full disk throws and leaves a partial file', () => {
   const { disk, files } = machine(1);
   disk.isFull = true;
   expect(() => files.write('a', bytes('12345678'))).toThrow(FileError);
   expect(read(files, 'a')).toBe('1234');
 });
 
-test('what is not there cannot be synced or renamed', () => {
+test('sync and rename of a missing file fail with ENOENT', () => {
   const { files } = machine(1);
   expect(() => files.sync('a')).toThrow('No such file or directory');
   expect(() => files.rename('a', 'b')).toThrow('No such file or directory');

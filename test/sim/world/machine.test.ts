@@ -1,4 +1,4 @@
-/** A machine that stands still: what it was given meanwhile is done as soon as it goes on, and no later. */
+/** Pausing and resuming a simulated machine. */
 import { expect, test } from 'vitest';
 import type { Machine } from '../../../src/sim/simulation/machine.js';
 import { Simulation } from '../../../src/sim/simulation/simulation.js';
@@ -10,7 +10,7 @@ function started(): { sim: Simulation; machine: Machine; works: () => boolean } 
   sim.watchers.push({ ran: () => void events++ });
   machine.boot();
   sim.pass(1000);
-  /** Its node ticks ten times a second. */
+  /** True if the node handles an event within 300 ms. Its cron runs every 100 ms. */
   const works = (): boolean => {
     const before = events;
     sim.pass(300);
@@ -19,7 +19,7 @@ function started(): { sim: Simulation; machine: Machine; works: () => boolean } 
   return { sim, machine, works };
 }
 
-test('a stall that is ended early is over', () => {
+test('resume() ends a pause early', () => {
   const { sim, machine, works } = started();
   machine.pause(20_000);
   expect(works()).toBe(false);
@@ -30,7 +30,7 @@ test('a stall that is ended early is over', () => {
   expect(works()).toBe(true);
 });
 
-test('the stall of a process that was killed does not hold up the next one', () => {
+test('the pause of a killed process does not delay its replacement', () => {
   const { sim, machine, works } = started();
   machine.pause(20_000);
   sim.pass(300);
@@ -42,7 +42,7 @@ test('the stall of a process that was killed does not hold up the next one', () 
   expect(works()).toBe(true);
 });
 
-test('a disk that gets well while a process waits for it is quick from then on', () => {
+test('a slow-disk fault can end between two fsyncs of one event', () => {
   const { sim, machine } = started();
   const { disk, life } = machine;
   disk.syncMs = 600;

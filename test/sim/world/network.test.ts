@@ -1,4 +1,4 @@
-/** The network: streams keep their order, links overtake each other, cuts hold back and lose nothing. */
+/** The simulated network: ordering, partitions and connection loss. */
 import { describe, expect, test } from 'vitest';
 import { Random } from '../../../src/sim/random.js';
 import { Clock } from '../../../src/sim/simulation/clock.js';
@@ -60,10 +60,10 @@ const TEXT = 'a stream of bytes that is cut somewhere';
 const seeds = Array.from({ length: 20 }, (_, seed) => seed);
 
 describe.each(seeds)('seed %i', (seed) => {
-  test('what is written arrives in order, whatever the chunks', () => {
+  test('written bytes arrive in order, regardless of chunking', () => {
     const { bob, connect, pass } = pair(seed);
     const end = connect();
-    for (const word of TEXT.split(/(?= )/)) end.write(Buffer.from(word)); // before it is up, too
+    for (const word of TEXT.split(/(?= )/)) end.write(Buffer.from(word)); // before the connection is established
     pass(100);
     expect(bob.heard.join('')).toBe(TEXT);
     end.close();
@@ -71,7 +71,7 @@ describe.each(seeds)('seed %i', (seed) => {
     expect(bob.heard.at(-1)).toBe('down: ');
   });
 
-  test('a cut holds back, and what was held back comes in order', () => {
+  test('a partition delays data and delivers it in order after healing', () => {
     const { network, bob, connect, pass } = pair(seed);
     const end = connect();
     pass(10);
@@ -87,7 +87,7 @@ describe.each(seeds)('seed %i', (seed) => {
   });
 });
 
-test('chunks are cut in different ways', () => {
+test('different seeds split a write into different chunks', () => {
   const cuts = new Set(
     seeds.map((seed) => {
       const { bob, connect, pass } = pair(seed);
@@ -99,7 +99,7 @@ test('chunks are cut in different ways', () => {
   expect(cuts.size).toBeGreaterThan(2);
 });
 
-test('nobody listens there, nobody is there', () => {
+test('a closed port refuses a connection, and a powered-off host does not respond', () => {
   const { ann, site, connect, pass } = pair(1);
   connect(2);
   pass(10);
@@ -110,7 +110,7 @@ test('nobody listens there, nobody is there', () => {
   expect(ann.heard).toHaveLength(1);
 });
 
-test('a dead process is announced by its kernel, a machine without power only when it is back', () => {
+test('a killed process sends FIN, and a powered-off host sends RST only once it is back', () => {
   for (const announced of [true, false]) {
     const { ann, bob, site, connect, pass } = pair(1);
     const end = connect();
@@ -132,7 +132,7 @@ test('a dead process is announced by its kernel, a machine without power only wh
   }
 });
 
-test('with skew, links of a pair overtake each other', () => {
+test('skew reorders data across connections between two hosts', () => {
   const { network, bob, connect, pass } = pair(3);
   network.skew('ann', 'bob', 1000);
   const ends = Array.from({ length: 6 }, () => connect());
