@@ -90,13 +90,54 @@ export function drawUnknownWrites(random: Random, ground: Ground): Fault[] {
   return [write, { kind: 'kill', atMs: atMs + 1, machine, downMs: ground.nodeTimeoutMs * 4 }];
 }
 
+type NetworkKind = 'split' | 'cut' | 'swizzle' | 'delay' | 'skew' | 'reset';
+type MachineKind = 'kill' | 'power' | 'move' | 'swap' | 'crash' | 'pause' | 'clock' | 'full' | 'slow-sync';
+type ClusterKind = Exclude<Drawn, NetworkKind | MachineKind>;
+
+/** Values that are drawn for every fault, whether or not its kind uses them. Skipping one would change every seed. */
+interface CommonDraws {
+  readonly atMs: number;
+  readonly machine: string;
+  /** `a` and `b` are two different machines. */
+  readonly a: string;
+  readonly b: string;
+  /** Draws a duration of up to `maxMs` that ends within the fault phase. */
+  readonly span: (maxMs: number) => number;
+}
+
 function drawOne(kind: Drawn, dice: Random, ground: Ground): Fault[] {
-  const { machines, chaosMs, nodeTimeoutMs } = ground;
+  const { machines, chaosMs } = ground;
   const atMs = whole(dice.between(0, chaosMs * 0.8));
-  const left = chaosMs - atMs;
-  const span = (most: number) => whole(Math.min(left, dice.between(100, most)));
+  const span = (maxMs: number) => whole(Math.min(chaosMs - atMs, dice.between(100, maxMs)));
   const machine = dice.pick(machines);
   const [a = '', b = ''] = dice.shuffle(machines);
+  const common = { atMs, machine, a, b, span };
+  switch (kind) {
+    case 'split':
+    case 'cut':
+    case 'swizzle':
+    case 'delay':
+    case 'skew':
+    case 'reset':
+      return drawNetworkFault(kind, dice, ground, common);
+    case 'kill':
+    case 'power':
+    case 'move':
+    case 'swap':
+    case 'crash':
+    case 'pause':
+    case 'clock':
+    case 'full':
+    case 'slow-sync':
+      return drawMachineFault(kind, dice, ground, common);
+    default:
+      return drawClusterFault(kind, dice, ground, common);
+  }
+}
+
+function drawNetworkFault(kind: NetworkKind, dice: Random, ground: Ground, common: CommonDraws): Fault[] {
+  const { machines, nodeTimeoutMs } = ground;
+  const { atMs, a, b, span } = common;
   switch (kind) {
     case 'split': {
       const all = dice.shuffle([...machines, ...ground.others]);
@@ -115,6 +156,13 @@ function drawOne(kind: Drawn, dice: Random, ground: Ground): Fault[] {
       return [{ kind, atMs, forMs: span(15_000), a, b, maxMs: whole(dice.between(50, nodeTimeoutMs)) }];
     case 'reset':
       return [{ kind, atMs, a, b }];
+  }
+}
+
+function drawMachineFault(kind: MachineKind, dice: Random, ground: Ground, common: CommonDraws): Fault[] {
+  const { nodeTimeoutMs } = ground;
+  const { atMs, machine, a, b, span } = common;
+  switch (kind) {
     case 'kill':
     case 'power':
       return [{ kind, atMs, machine, downMs: span(dice.chance(0.5) ? 1500 : nodeTimeoutMs * 6) }];
@@ -136,6 +184,13 @@ function drawOne(kind: Drawn, dice: Random, ground: Ground): Fault[] {
       return [
         { kind, atMs, machine, forMs: span(8000), syncMs: whole(dice.between(5, dice.chance(0.7) ? 200 : 3000)) },
       ];
+  }
+}
+
+function drawClusterFault(kind: ClusterKind, dice: Random, ground: Ground, common: CommonDraws): Fault[] {
+  const { nodeTimeoutMs } = ground;
+  const { atMs, machine, span } = common;
+  switch (kind) {
     case 'bump':
       return [{ kind, atMs, machine }];
     case 'mass': {
