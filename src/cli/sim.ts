@@ -2,8 +2,8 @@
  * `sextet sim`: runs seeded cluster simulations with injected faults and checks their invariants. It also prints the
  * trace of a single seed, a named scenario (`sim story`) or a lab link.
  */
-import { describeFaults, type Outcome, type RunOptions, run } from '../sim/run.js';
-import { KNOWN_BUGS, type Scenario, SCENARIOS, tellScenario } from '../sim/scenarios/table.js';
+import { describeFaults, type RunResult, type RunOptions, run } from '../sim/run.js';
+import { KNOWN_BUGS, type Scenario, SCENARIOS, traceScenario } from '../sim/scenarios/table.js';
 import { NODE_TIMEOUT_MS, USUAL, usualFor } from '../sim/setting.js';
 import { shrink } from '../sim/shrink.js';
 import { MAX_NODES } from './common-options.js';
@@ -76,7 +76,7 @@ export async function runSim(options: SimOptions, terminal: Terminal): Promise<n
   }
   const optionsFor = optionsOf(options);
   if (seed !== null && from !== null) throw new UsageError('--seed and --from cannot be used together');
-  if (seed !== null) return traceSeed({ ...optionsFor(seed), isTold: true }, terminal);
+  if (seed !== null) return traceSeed({ ...optionsFor(seed), isTraced: true }, terminal);
   const plan = { optionsFor, commandFor: (one: number) => `${terminal.program} ${commandFor(one, options)}` };
   return runSeeds(plan, from ?? FIRST_SEED, seeds, terminal);
 }
@@ -117,7 +117,7 @@ function optionsOf({ nodes, replicas, minutes }: SimOptions): OptionsFor {
     const defaults = usualFor(seed);
     const { primaries, replicasEach } = fixedShape ?? { ...defaults, replicasEach: replicas ?? defaults.replicasEach };
     const chaosMs = minutes === null ? defaults.chaosMs : minutes * MINUTE;
-    return { seed, primaries, replicasEach, chaosMs, isTold: false };
+    return { seed, primaries, replicasEach, chaosMs, isTraced: false };
   };
 }
 
@@ -163,22 +163,22 @@ function seedsOf(count: number): string {
 }
 
 /** Prints the violated invariant, the minimized list of faults, and the end of the trace. */
-function report({ seed, faults }: Outcome, options: RunOptions, terminal: Terminal): void {
-  const traced = run({ ...options, seed, faults, isTold: true });
+function report({ seed, faults }: RunResult, options: RunOptions, terminal: Terminal): void {
+  const traced = run({ ...options, seed, faults, isTraced: true });
   terminal.print(`seed ${seed}: ${describeViolation(traced)}`);
   terminal.print(`minimal faults:\n${describeFaults(faults).join('\n')}`);
-  terminal.print(`end of the trace:\n${traced.story.slice(-LAST_LINES).join('\n')}`);
+  terminal.print(`end of the trace:\n${traced.trace.slice(-LAST_LINES).join('\n')}`);
 }
 
 function traceSeed(options: RunOptions, terminal: Terminal): number {
   const outcome = run(options);
-  terminal.print(outcome.story.join('\n'));
+  terminal.print(outcome.trace.join('\n'));
   terminal.print(`\nseed ${outcome.seed}: ${describeViolation(outcome)} (checksum ${outcome.checksum})`);
   return outcome.violation === null ? 0 : 1;
 }
 
-function describeViolation({ violation }: Outcome): string {
-  return violation === null ? 'all invariants hold' : `invariant ${violation.rule} violated: ${violation.what}`;
+function describeViolation({ violation }: RunResult): string {
+  return violation === null ? 'all invariants hold' : `invariant ${violation.invariant} violated: ${violation.message}`;
 }
 
 function runNamedScenario(name: string | undefined, terminal: Terminal): number {
@@ -189,7 +189,7 @@ function runNamedScenario(name: string | undefined, terminal: Terminal): number 
   }
   const scenario = findScenario(name);
   if (scenario === undefined) throw new UsageError(`unknown scenario "${name}"; run "sim story" to list them`);
-  const { lines, isBroken } = tellScenario(scenario);
+  const { lines, isBroken } = traceScenario(scenario);
   terminal.print(lines.join('\n'));
   return isBroken ? 1 : 0;
 }

@@ -13,9 +13,9 @@ export class Random {
   private counter = 1;
 
   /** `stream` selects one of several independent sequences for the same seed. */
-  constructor(seed: number, dice = 0) {
+  constructor(seed: number, stream = 0) {
     this.a = seed | 0;
-    this.b = Math.imul(dice + 1, 0x85ebca6b) | 0;
+    this.b = Math.imul(stream + 1, 0x85ebca6b) | 0;
     for (let i = 0; i < 12; i++) this.bits();
   }
 
@@ -53,11 +53,11 @@ export class Random {
 
   /** Returns a shuffled copy (Fisher-Yates). */
   shuffle<T>(items: readonly T[]): T[] {
-    const mixed = [...items];
-    for (let i = mixed.length - 1; i > 0; i--) {
+    const shuffled = [...items];
+    for (let i = shuffled.length - 1; i > 0; i--) {
       const j = this.below(i + 1);
-      [mixed[i], mixed[j]] = [mixed[j] as T, mixed[i] as T];
+      [shuffled[i], shuffled[j]] = [shuffled[j] as T, shuffled[i] as T];
     }
-    return mixed;
+    return shuffled;
   }
 }

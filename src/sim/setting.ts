@@ -14,7 +14,7 @@ export const CONF: readonly string[] = [
   'repl-diskless-sync-delay 0',
 ];
 
-export interface Outline {
+export interface RunShape {
   readonly seed: number;
   readonly primaries: number;
   readonly replicasEach: number;
@@ -32,8 +32,8 @@ const SHAPES: readonly (readonly [share: number, shape: { primaries: number; rep
   [0.04, { primaries: 4, replicasEach: 1 }],
 ];
 
-export function usualFor(seed: number): Outline {
-  return { ...USUAL, seed, ...drawn(SHAPES, new Random(seed, 3)) };
+export function usualFor(seed: number): RunShape {
+  return { ...USUAL, seed, ...drawRow(SHAPES, new Random(seed, 3)) };
 }
 
 /** A run writes only tens of KiB, so these thresholds are needed to trigger AOF rewrites. */
@@ -50,7 +50,7 @@ const FILES: readonly (readonly [share: number, lines: readonly string[]])[] = [
 
 /** Optional directives, each with the probability that a run uses it. */
 // biome-ignore format: a table
-const CLIMATES: readonly (readonly [share: number, lines: readonly string[]])[] = [
+const OPTIONAL_DIRECTIVES: readonly (readonly [share: number, lines: readonly string[]])[] = [
   [0.40, ['cluster-replica-validity-factor 2']],  // 3 s, so data can become stale within a run
   [0.15, ['repl-diskless-sync no']],              // a full sync uses an RDB file
   [0.15, ['repl-diskless-load swapdb']],          // the old data is kept while loading
@@ -58,13 +58,13 @@ const CLIMATES: readonly (readonly [share: number, lines: readonly string[]])[] 
 
 /** Configuration of the nodes of this seed, the same for all. */
 export function confFor(seed: number): string[] {
-  const dice = new Random(seed, 4);
-  const files = drawn(FILES, dice);
-  return [...CONF, ...files, ...CLIMATES.flatMap(([share, lines]) => (dice.chance(share) ? lines : []))];
+  const random = new Random(seed, 4);
+  const files = drawRow(FILES, random);
+  return [...CONF, ...files, ...OPTIONAL_DIRECTIVES.flatMap(([share, lines]) => (random.chance(share) ? lines : []))];
 }
 
-function drawn<T>(table: readonly (readonly [share: number, row: T])[], dice: Random): T {
-  let left = dice.next();
+function drawRow<T>(table: readonly (readonly [share: number, row: T])[], random: Random): T {
+  let left = random.next();
   const row = table.find(([share]) => (left -= share) < 0) ?? table[0];
   if (row === undefined) throw new Error('cannot draw from an empty table');
   return row[1];

@@ -5,20 +5,20 @@
  * run, so the number of attempts is limited.
  */
 import type { Fault } from './faults/fault.js';
-import { type Outcome, type RunOptions, run } from './run.js';
+import { type RunResult, type RunOptions, run } from './run.js';
 
 const MAX_RUNS = 80;
 
-export function shrink(options: RunOptions, found: Outcome): Outcome {
-  const rule = found.violation?.rule;
-  if (rule === undefined) return found;
+export function shrink(options: RunOptions, found: RunResult): RunResult {
+  const invariant = found.violation?.invariant;
+  if (invariant === undefined) return found;
   let best = found;
   let runs = 0;
   const tryWith = (faults: readonly Fault[]): boolean => {
     if (runs++ >= MAX_RUNS) return false;
-    const outcome = run({ ...options, faults, isTold: false });
-    if (outcome.violation?.rule !== rule) return false;
-    best = outcome;
+    const result = run({ ...options, faults, isTraced: false });
+    if (result.violation?.invariant !== invariant) return false;
+    best = result;
     return true;
   };
   if (tryWith([])) return best;

@@ -69,11 +69,11 @@ async function hunt(path, from, scenario) {
   const { run, usualFor, KNOWN_BUGS, playScenario } = await import(pathToFileURL(path).href);
   if (scenario !== undefined) {
     const { violation } = playScenario(KNOWN_BUGS.find(({ name }) => name === scenario)).sim;
-    return violation === null ? undefined : console.log(JSON.stringify({ seed: scenario, rule: violation.rule }));
+    return violation === null ? undefined : console.log(JSON.stringify({ seed: scenario, rule: violation.invariant }));
   }
   for (let seed = from; seed < from + SEEDS; seed++) {
-    const { violation } = run({ ...usualFor(seed), isTold: false });
-    if (violation !== null) return console.log(JSON.stringify({ seed, rule: violation.rule }));
+    const { violation } = run({ ...usualFor(seed), isTraced: false });
+    if (violation !== null) return console.log(JSON.stringify({ seed, rule: violation.invariant }));
   }
 }
 

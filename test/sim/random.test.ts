@@ -2,12 +2,12 @@
 import { describe, expect, test } from 'vitest';
 import { Random } from '../../src/sim/random.js';
 
-const numbers = (dice: Random, count = 5): number[] => Array.from({ length: count }, () => dice.next());
+const numbers = (random: Random, count = 5): number[] => Array.from({ length: count }, () => random.next());
 
 describe('random', () => {
   test('a seed and a stream number give a fixed sequence', () => {
-    const dice = new Random(42, 1);
-    expect(Array.from({ length: 8 }, () => dice.below(1000))).toMatchInlineSnapshot(`
+    const random = new Random(42, 1);
+    expect(Array.from({ length: 8 }, () => random.below(1000))).toMatchInlineSnapshot(`
       [
         665,
         712,
@@ -30,8 +30,8 @@ describe('random', () => {
 
   test('below(10) is uniformly distributed', () => {
     const counts = new Array<number>(10).fill(0);
-    const dice = new Random(7);
-    for (let i = 0; i < 100_000; i++) counts[dice.below(10)]! += 1;
+    const random = new Random(7);
+    for (let i = 0; i < 100_000; i++) counts[random.below(10)]! += 1;
     for (const count of counts) expect(Math.abs(count - 10_000)).toBeLessThan(500);
   });
 

@@ -9,18 +9,18 @@ const faults: Fault[] = [
   { kind: 'unknown-write', atMs: 1000, machine: '7001' },
   { kind: 'kill', atMs: 1001, machine: '7001', downMs: 4000 },
 ];
-const options = { ...USUAL, seed: 1, chaosMs: 6000, faults, isTold: true };
+const options = { ...USUAL, seed: 1, chaosMs: 6000, faults, isTraced: true };
 
 afterEach(() => vi.restoreAllMocks());
 
 test('a halted replica is not elected when its primary dies, and the cluster recovers', () => {
-  const { violation, story } = run(options);
+  const { violation, trace } = run(options);
   expect(violation).toBeNull();
-  expect(story.join('\n')).toContain('Replication stopped at offset');
-  expect(story.join('\n')).not.toContain('Failover election won');
+  expect(trace.join('\n')).toContain('Replication stopped at offset');
+  expect(trace.join('\n')).not.toContain('Failover election won');
 });
 
 test('invariant 41 catches a replica that skips the write', () => {
   vi.spyOn(ApplyGuard.prototype, 'check').mockReturnValue(true);
-  expect(run(options).violation?.rule).toBe('41: no write is skipped');
+  expect(run(options).violation?.invariant).toBe('41: no write is skipped');
 });

@@ -2,7 +2,6 @@
  * A simulated cluster client. It caches the owner of each slot, follows MOVED and ASK, retries while the cluster is
  * down, and times out when no reply arrives.
  *
- *
  *   think time ──▶ pick a command ──▶ send to the owner ──▶ reply ──▶ think time
  *                                          ▲   │ MOVED, ASK: follow the redirect
  *                                          └───┘ CLUSTERDOWN, TRYAGAIN, LOADING …: retry after a delay
@@ -10,53 +9,53 @@
  */
 import { Random } from '../random.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
-import type { End } from '../simulation/end.js';
+import type { Endpoint } from '../simulation/endpoint.js';
 import type { Party } from '../simulation/network.js';
 import type { Simulation } from '../simulation/simulation.js';
-import { type Key, type KeyKind, type Ledger, MORTAL_MS, type Place, TAGS, type Write } from './ledger.js';
-import { Talk } from './talk.js';
+import { type Key, type KeyKind, type Ledger, TTL_MS, type WriteOrigin, TAGS, type Write } from './ledger.js';
+import { SimConnection } from './connection.js';
 
 const THINK_MS = [10, 120] as const;
 const RETRY_MS = [20, 150] as const;
-const PATIENCE_MS = [400, 1500] as const;
+const TIMEOUT_MS = [400, 1500] as const;
 const WAIT_MS = 300;
 const KEYS = 12;
 const MAX_TRIES = 40;
 const KINDS: readonly KeyKind[] = ['register', 'register', 'list', 'list', 'deleted', 'volatile'];
 
-export interface ClientHopes {
+export interface ClientOptions {
   /** The number of replicas to pass to WAIT. With 0, the client never sends WAIT. */
   readonly waitFor: number;
   /** Returns the number of replicas of a machine, including failed ones. */
   readonly replicasOf: (machine: string) => number;
   /** Called when WAIT reports that `count` replicas have the write. */
-  readonly onWaited: (write: Write, count: number, askedAtMs: number) => void;
+  readonly onWaited: (write: Write, count: number, sentAtMs: number) => void;
   /** Called with each value that is read. `found` is null if the key does not exist. */
   readonly onRead: (key: Key, found: string | null) => void;
 }
 
 /** One request, including its retries and redirects. */
-interface Errand {
-  readonly words: readonly string[];
+interface ClientRequest {
+  readonly args: readonly string[];
   readonly key: Key;
   /** Null for a read. */
   readonly write: Write | null;
   tries: number;
   /** The connection on which a reply is pending. Null while no node can be executing the request. */
-  asked: Talk | null;
+  sentOn: SimConnection | null;
 }
 
 export class SimClient implements Party {
   readonly address: string;
   readonly aheadMs = 0;
-  readonly ends = new Set<End>();
-  private readonly dice: Random;
+  readonly ends = new Set<Endpoint>();
+  private readonly random: Random;
   private readonly owners = new Map<number, string>(); // slot → host:port
-  private readonly talks = new Map<string, Talk>();
+  private readonly connections = new Map<string, SimConnection>();
   private readonly keys: Key[] = [];
-  private keysMade = 0;
-  private errand: Errand | null = null;
-  private errands = 0;
+  private keyCount = 0;
+  private request: ClientRequest | null = null;
+  private requestCount = 0;
   private isStopped = false;
 
   constructor(
@@ -64,10 +63,10 @@ export class SimClient implements Party {
     readonly name: string,
     index: number,
     private readonly ledger: Ledger,
-    private readonly hopes: ClientHopes,
+    private readonly options: ClientOptions,
   ) {
     this.address = `10.0.9.${index + 1}`;
-    this.dice = new Random(sim.seed, 300 + index);
+    this.random = new Random(sim.seed, 300 + index);
   }
 
   deliver(run: () => void): void {
@@ -75,7 +74,7 @@ export class SimClient implements Party {
   }
 
   start(): void {
-    this.think();
+    this.scheduleNext();
   }
 
   /** Stops issuing new requests. The current one is completed. */
@@ -84,34 +83,34 @@ export class SimClient implements Party {
   }
 
   get isIdle(): boolean {
-    return this.errand === null;
+    return this.request === null;
   }
 
   // ── choosing a request ────────────────────────────────────────────────────
 
-  private think(): void {
-    this.errand = null;
+  private scheduleNext(): void {
+    this.request = null;
     if (this.isStopped) return;
-    this.sim.clock.after(this.dice.between(...THINK_MS), () => this.act());
+    this.sim.clock.after(this.random.between(...THINK_MS), () => this.act());
   }
 
   private act(): void {
-    if (this.isStopped || this.errand !== null) return;
-    const key = this.dice.chance(0.2) ? this.anyKey() : null;
+    if (this.isStopped || this.request !== null) return;
+    const key = this.random.chance(0.2) ? this.anyKey() : null;
     if (key === null) return this.write(this.ownKey());
-    this.begin(['GET', key.name], key, null, this.dice.chance(0.3) ? this.somebody() : null);
+    this.begin(['GET', key.name], key, null, this.random.chance(0.3) ? this.randomAddress() : null);
   }
 
   private anyKey(): Key | null {
-    return this.ledger.keys.length === 0 ? null : this.dice.pick(this.ledger.keys);
+    return this.ledger.keys.length === 0 ? null : this.random.pick(this.ledger.keys);
   }
 
   private ownKey(): Key {
-    const at = this.dice.below(KEYS);
+    const at = this.random.below(KEYS);
     const key = this.keys[at];
     if (key !== undefined && !key.isRetired) return key;
-    const name = `${this.name}:${this.dice.pick(TAGS)}:${++this.keysMade}`;
-    const fresh = this.ledger.newKey(name, this.dice.pick(KINDS));
+    const name = `${this.name}:${this.random.pick(TAGS)}:${++this.keyCount}`;
+    const fresh = this.ledger.newKey(name, this.random.pick(KINDS));
     this.keys[at] = fresh;
     return fresh;
   }
@@ -123,112 +122,118 @@ export class SimClient implements Party {
     const { token } = write;
     if (token === null) this.begin(['DEL', key.name], key, write);
     else if (key.kind === 'list') this.begin(['APPEND', key.name, `;${token}`], key, write);
-    else if (key.kind === 'volatile') this.begin(['SET', key.name, token, 'PX', String(MORTAL_MS)], key, write);
+    else if (key.kind === 'volatile') this.begin(['SET', key.name, token, 'PX', String(TTL_MS)], key, write);
     else this.begin(['SET', key.name, token], key, write);
   }
 
   // ── sending a request ─────────────────────────────────────────────────────
 
   /** If `reader` is given, the request goes to that node after READONLY, so a replica of the owner may serve it. */
-  private begin(words: readonly string[], key: Key, write: Write | null, reader: string | null = null): void {
-    const errand: Errand = { words, key, write, tries: 0, asked: null };
-    this.errand = errand;
-    const number = ++this.errands;
-    if (reader !== null) this.talkTo(reader).ask(['READONLY'], null, () => {});
-    this.send(errand, reader ?? this.owners.get(key.slot) ?? this.somebody(), false);
-    this.sim.clock.after(this.dice.between(...PATIENCE_MS), () => {
-      if (number === this.errands && this.errand === errand) this.giveUp(errand);
+  private begin(args: readonly string[], key: Key, write: Write | null, reader: string | null = null): void {
+    const request: ClientRequest = { args, key, write, tries: 0, sentOn: null };
+    this.request = request;
+    const number = ++this.requestCount;
+    if (reader !== null) this.connectionTo(reader).send(['READONLY'], null, () => {});
+    this.send(request, reader ?? this.owners.get(key.slot) ?? this.randomAddress(), false);
+    this.sim.clock.after(this.random.between(...TIMEOUT_MS), () => {
+      if (number === this.requestCount && this.request === request) this.giveUp(request);
     });
   }
 
-  private somebody(): string {
-    const { address, port } = this.dice.pick(this.sim.machines);
+  private randomAddress(): string {
+    const { address, port } = this.random.pick(this.sim.machines);
     return `${address}:${port}`;
   }
 
-  private send(errand: Errand, place: string, isAsking: boolean): void {
-    if (this.errand !== errand) return;
-    if (++errand.tries > MAX_TRIES) return this.giveUp(errand);
-    const talk = this.talkTo(place);
-    errand.asked = talk;
-    if (errand.write !== null) errand.write.isAsking = isAsking;
-    if (isAsking) talk.ask(['ASKING'], null, () => {});
-    talk.ask(errand.words, errand.write, (reply) => {
-      if (this.errand === errand) this.heard(errand, talk, reply);
+  private send(request: ClientRequest, address: string, isAsking: boolean): void {
+    if (this.request !== request) return;
+    if (++request.tries > MAX_TRIES) return this.giveUp(request);
+    const connection = this.connectionTo(address);
+    request.sentOn = connection;
+    if (request.write !== null) request.write.isAsking = isAsking;
+    if (isAsking) connection.send(['ASKING'], null, () => {});
+    connection.send(request.args, request.write, (reply) => {
+      if (this.request === request) this.onReply(request, connection, reply);
     });
   }
 
-  private talkTo(place: string): Talk {
-    const known = this.talks.get(place);
-    if (known !== undefined && !known.isOver) return known;
-    const colon = place.lastIndexOf(':');
-    const talk: Talk = new Talk(this.sim.network, this, place.slice(0, colon), Number(place.slice(colon + 1)), () =>
-      this.lost(talk, place),
+  private connectionTo(address: string): SimConnection {
+    const known = this.connections.get(address);
+    if (known !== undefined && !known.isClosed) return known;
+    const colon = address.lastIndexOf(':');
+    const connection: SimConnection = new SimConnection(
+      this.sim.network,
+      this,
+      address.slice(0, colon),
+      Number(address.slice(colon + 1)),
+      () => this.onClose(connection, address),
     );
-    this.talks.set(place, talk);
-    return talk;
+    this.connections.set(address, connection);
+    return connection;
   }
 
-  private heard(errand: Errand, talk: Talk, reply: Reply): void {
-    if (reply instanceof ReplyError) return this.refused(errand, reply);
-    const { write, key } = errand;
+  private onReply(request: ClientRequest, connection: SimConnection, reply: Reply): void {
+    if (reply instanceof ReplyError) return this.onErrorReply(request, reply);
+    const { write, key } = request;
     if (write === null) {
-      this.hopes.onRead(key, reply === null ? null : String(reply));
-      return this.think(); // a replica may have replied, so the slot cache is not updated
+      this.options.onRead(key, reply === null ? null : String(reply));
+      return this.scheduleNext(); // a replica may have replied, so the slot cache is not updated
     }
-    this.owners.set(key.slot, `${talk.host}:${talk.port}`);
+    this.owners.set(key.slot, `${connection.host}:${connection.port}`);
     write.state = 'acknowledged';
-    write.served ??= this.placeOf(talk); // the write was delayed by a client pause
-    if (this.hopes.waitFor > 0 && this.dice.chance(0.3)) return this.wait(errand, write, talk);
-    this.think();
+    write.served ??= this.originOf(connection); // the write was delayed by a client pause
+    if (this.options.waitFor > 0 && this.random.chance(0.3)) return this.wait(request, write, connection);
+    this.scheduleNext();
   }
 
-  private placeOf(talk: Talk): Place | null {
-    const machine = this.sim.machines.find(({ address }) => address === talk.host);
-    return machine === undefined ? null : { machine: machine.name, life: machine.lives, atMs: this.sim.clock.now };
+  private originOf(connection: SimConnection): WriteOrigin | null {
+    const machine = this.sim.machines.find(({ address }) => address === connection.host);
+    return machine === undefined
+      ? null
+      : { machine: machine.name, instance: machine.instanceCount, atMs: this.sim.clock.now };
   }
 
-  private wait(errand: Errand, write: Write, talk: Talk): void {
-    const askedAtMs = this.sim.clock.now;
-    talk.ask(['WAIT', String(this.hopes.waitFor), String(WAIT_MS)], null, (reply) => {
-      if (this.errand !== errand) return;
-      const all = write.served === null ? 0 : this.hopes.replicasOf(write.served.machine);
-      if (typeof reply === 'number') this.hopes.onWaited(write, reply, askedAtMs);
+  private wait(request: ClientRequest, write: Write, connection: SimConnection): void {
+    const sentAtMs = this.sim.clock.now;
+    connection.send(['WAIT', String(this.options.waitFor), String(WAIT_MS)], null, (reply) => {
+      if (this.request !== request) return;
+      const all = write.served === null ? 0 : this.options.replicasOf(write.served.machine);
+      if (typeof reply === 'number') this.options.onWaited(write, reply, sentAtMs);
       if (typeof reply === 'number' && all > 0 && reply >= all) write.isReplicated = true;
-      this.think();
+      this.scheduleNext();
     });
   }
 
   /** Handles an error reply. The command was not executed, so a retry cannot apply it twice. */
-  private refused(errand: Errand, error: ReplyError): void {
-    const [, , place = ''] = error.text.split(' ');
-    errand.asked = null;
+  private onErrorReply(request: ClientRequest, error: ReplyError): void {
+    const [, , address = ''] = error.text.split(' ');
+    request.sentOn = null;
     if (error.code === 'MOVED') {
-      this.owners.set(errand.key.slot, place);
-      return this.send(errand, place, false);
+      this.owners.set(request.key.slot, address);
+      return this.send(request, address, false);
     }
-    if (error.code === 'ASK') return this.send(errand, place, true);
-    this.sim.clock.after(this.dice.between(...RETRY_MS), () => {
-      this.owners.delete(errand.key.slot);
-      this.send(errand, this.somebody(), false);
+    if (error.code === 'ASK') return this.send(request, address, true);
+    this.sim.clock.after(this.random.between(...RETRY_MS), () => {
+      this.owners.delete(request.key.slot);
+      this.send(request, this.randomAddress(), false);
     });
   }
 
   /** Called when a connection closes, with or without a pending reply. */
-  private lost(talk: Talk, place: string): void {
-    if (this.talks.get(place) === talk) this.talks.delete(place);
-    if (this.errand?.asked === talk) this.giveUp(this.errand);
+  private onClose(connection: SimConnection, address: string): void {
+    if (this.connections.get(address) === connection) this.connections.delete(address);
+    if (this.request?.sentOn === connection) this.giveUp(this.request);
   }
 
-  private giveUp(errand: Errand): void {
-    const { write } = errand;
+  private giveUp(request: ClientRequest): void {
+    const { write } = request;
     if (write !== null && write.state === 'open') {
-      write.state = errand.asked === null ? 'refused' : 'unknown';
+      write.state = request.sentOn === null ? 'refused' : 'unknown';
       if (write.state === 'unknown') write.key.isRetired = true;
     }
-    this.owners.delete(errand.key.slot);
-    for (const talk of this.talks.values()) talk.close();
-    this.talks.clear();
-    this.think();
+    this.owners.delete(request.key.slot);
+    for (const connection of this.connections.values()) connection.close();
+    this.connections.clear();
+    this.scheduleNext();
   }
 }

@@ -1,13 +1,11 @@
 /**
  * Records every write: which node executed it, whether it was acknowledged, and whether it may be lost.
  *
- *
  *   sent ──▶ served by 7002 ──▶ acknowledged ──▶ WAIT: on all replicas
  *                                   │
  *                                   └── lost in a failover? allowed only with a reason: `excuse`
  *
  * Each key is written by one client, in one of four patterns. Its value then shows which writes were applied:
- *
  *
  *   register  SET k v1, SET k v2 …        v2: all writes up to v2 were applied
  *   list      APPEND k ";v1", ";v2" …     ";v1;v3": v2 was lost
@@ -21,9 +19,9 @@ import { keySlot } from '../../slots/key-slot.js';
 export type KeyKind = 'register' | 'list' | 'deleted' | 'volatile';
 
 /** The node instance that executed a write, and when. The write dies with it unless it is persisted or replicated. */
-export interface Place {
+export interface WriteOrigin {
   readonly machine: string;
-  readonly life: number;
+  readonly instance: number;
   readonly atMs: number;
 }
 
@@ -36,7 +34,7 @@ export interface Write {
   /** True if the last attempt was preceded by ASKING. */
   isAsking: boolean;
   /** The instance that executed the write, or null if none did. */
-  served: Place | null;
+  served: WriteOrigin | null;
   /** True if WAIT reported that all replicas have the write. */
   isReplicated: boolean;
   /** The reason why losing this write is allowed, or null if it must survive. */
@@ -63,11 +61,11 @@ export const TAGS: readonly string[] = Array.from({ length: 60 }, (_, i) => `{${
 export const TAG_SLOTS: readonly number[] = TAGS.map((tag) => keySlot(Buffer.from(tag), 0, tag.length));
 
 /** The TTL of a volatile key. It is short enough for all such keys to expire before the run ends. */
-export const MORTAL_MS = 800;
+export const TTL_MS = 800;
 
 export class Ledger {
   readonly keys: Key[] = [];
-  private made = 0;
+  private tokenCount = 0;
 
   newKey(name: string, kind: KeyKind): Key {
     const key = new Key(name, kind);
@@ -76,7 +74,7 @@ export class Ledger {
   }
 
   begin(key: Key, isRemoval: boolean, atMs: number): Write {
-    const token = isRemoval ? null : `v${++this.made}`;
+    const token = isRemoval ? null : `v${++this.tokenCount}`;
     const outcome = { state: 'open', served: null, isReplicated: false, excuse: null } as const;
     const write: Write = { key, token, sentAtMs: atMs, isAsking: false, ...outcome };
     key.writes.push(write);
@@ -102,8 +100,8 @@ export function isIn(found: string | null, write: Write): boolean {
   if (key.kind === 'volatile') return true; // it may have expired
   if (key.kind === 'list') return token !== null && tokensOf(found).includes(token);
   const last = key.writes.findIndex((other) => other.token === found);
-  const mine = key.writes.indexOf(write);
-  if (found !== null) return last >= mine;
+  const index = key.writes.indexOf(write);
+  if (found !== null) return last >= index;
   return key.kind === 'deleted' && key.writes.some((other) => other.token === null && other.state !== 'refused');
 }
 
@@ -114,7 +112,7 @@ export function newestIn(found: string, key: Key): number {
 }
 
 /** Returns an error if no loss of writes can explain the value: a token is unknown, duplicated or out of order. */
-export function whyInvented(found: string | null, key: Key): string | null {
+export function whyImpossible(found: string | null, key: Key): string | null {
   if (found === null) return null;
   const possible = key.writes.filter((write) => write.state !== 'refused').map((write) => write.token);
   let at = -1;

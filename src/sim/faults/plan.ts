@@ -8,7 +8,7 @@ import type { Random } from '../random.js';
 import { TAG_SLOTS } from '../clients/ledger.js';
 import type { Fault, FaultKind } from './fault.js';
 
-export interface Ground {
+export interface FaultContext {
   readonly machines: readonly string[];
   /** The machines that own slots at the start. */
   readonly primaries: readonly string[];
@@ -17,15 +17,22 @@ export interface Ground {
   readonly chaosMs: number;
   readonly nodeTimeoutMs: number;
   /** True if the nodes run with `appendonly yes`. */
-  readonly keepsLog: boolean;
+  readonly hasAof: boolean;
 }
 
 /** A single fault, or a combination of faults that is drawn as a unit. */
-type Drawn = Exclude<FaultKind, 'unknown-write'> | 'swizzle' | 'chorus' | 'duel' | 'late-heir' | 'old-data' | 'blink';
+type PlanKind =
+  | Exclude<FaultKind, 'unknown-write'>
+  | 'swizzle'
+  | 'chorus'
+  | 'duel'
+  | 'late-heir'
+  | 'old-data'
+  | 'blink';
 
 /** For each kind: the probability that a run includes it, and the maximum count in one run. */
 // biome-ignore format: a table
-const KINDS: readonly (readonly [Drawn, number, number])[] = [
+const KINDS: readonly (readonly [PlanKind, number, number])[] = [
   ['split',     0.45, 3],
   ['cut',       0.35, 3],
   ['swizzle',   0.15, 1],
@@ -60,17 +67,17 @@ const LIKELY = 0.8;
  * True if the configuration makes this kind especially useful: a power failure tests the AOF, and a stale replica tests
  * the ranking among several replicas.
  */
-function isCalledFor(kind: Drawn, ground: Ground): boolean {
-  if (kind === 'power') return ground.keepsLog;
-  return kind === 'old-data' && replicasOf(ground).length > ground.primaries.length;
+function isFavoured(kind: PlanKind, context: FaultContext): boolean {
+  if (kind === 'power') return context.hasAof;
+  return kind === 'old-data' && replicasOf(context).length > context.primaries.length;
 }
 
-export function drawFaults(dice: Random, ground: Ground): Fault[] {
+export function drawFaults(random: Random, context: FaultContext): Fault[] {
   const faults: Fault[] = [];
-  for (const [kind, probability, most] of KINDS) {
-    if (!dice.chance(isCalledFor(kind, ground) ? LIKELY : probability)) continue;
-    const count = 1 + dice.below(most);
-    for (let i = 0; i < count; i++) faults.push(...drawOne(kind, dice, ground));
+  for (const [kind, probability, maxCount] of KINDS) {
+    if (!random.chance(isFavoured(kind, context) ? LIKELY : probability)) continue;
+    const count = 1 + random.below(maxCount);
+    for (let i = 0; i < count; i++) faults.push(...drawOne(kind, random, context));
   }
   return faults.sort((a, b) => a.atMs - b.atMs);
 }
@@ -81,18 +88,18 @@ const UNKNOWN_WRITES_SHARE = 0.15;
  * Draws a write that replicas cannot apply; in half of the cases the primary dies before they have resynced. The caller
  * passes a separate generator, so that the other faults of a seed do not depend on this one.
  */
-export function drawUnknownWrites(random: Random, ground: Ground): Fault[] {
+export function drawUnknownWrites(random: Random, context: FaultContext): Fault[] {
   if (!random.chance(UNKNOWN_WRITES_SHARE)) return [];
-  const atMs = whole(random.between(0, ground.chaosMs * 0.8));
-  const machine = random.pick(ground.primaries);
+  const atMs = roundMs(random.between(0, context.chaosMs * 0.8));
+  const machine = random.pick(context.primaries);
   const write: Fault = { kind: 'unknown-write', atMs, machine };
   if (random.chance(0.5)) return [write];
-  return [write, { kind: 'kill', atMs: atMs + 1, machine, downMs: ground.nodeTimeoutMs * 4 }];
+  return [write, { kind: 'kill', atMs: atMs + 1, machine, downMs: context.nodeTimeoutMs * 4 }];
 }
 
 type NetworkKind = 'split' | 'cut' | 'swizzle' | 'delay' | 'skew' | 'reset';
 type MachineKind = 'kill' | 'power' | 'move' | 'swap' | 'crash' | 'pause' | 'clock' | 'full' | 'slow-sync';
-type ClusterKind = Exclude<Drawn, NetworkKind | MachineKind>;
+type ClusterKind = Exclude<PlanKind, NetworkKind | MachineKind>;
 
 /** Values that are drawn for every fault, whether or not its kind uses them. Skipping one would change every seed. */
 interface CommonDraws {
@@ -105,12 +112,12 @@ interface CommonDraws {
   readonly span: (maxMs: number) => number;
 }
 
-function drawOne(kind: Drawn, dice: Random, ground: Ground): Fault[] {
-  const { machines, chaosMs } = ground;
-  const atMs = whole(dice.between(0, chaosMs * 0.8));
-  const span = (maxMs: number) => whole(Math.min(chaosMs - atMs, dice.between(100, maxMs)));
-  const machine = dice.pick(machines);
-  const [a = '', b = ''] = dice.shuffle(machines);
+function drawOne(kind: PlanKind, random: Random, context: FaultContext): Fault[] {
+  const { machines, chaosMs } = context;
+  const atMs = roundMs(random.between(0, chaosMs * 0.8));
+  const span = (maxMs: number) => roundMs(Math.min(chaosMs - atMs, random.between(100, maxMs)));
+  const machine = random.pick(machines);
+  const [a = '', b = ''] = random.shuffle(machines);
   const common = { atMs, machine, a, b, span };
   switch (kind) {
     case 'split':
@@ -119,7 +126,7 @@ function drawOne(kind: Drawn, dice: Random, ground: Ground): Fault[] {
     case 'delay':
     case 'skew':
     case 'reset':
-      return drawNetworkFault(kind, dice, ground, common);
+      return drawNetworkFault(kind, random, context, common);
     case 'kill':
     case 'power':
     case 'move':
@@ -129,129 +136,131 @@ function drawOne(kind: Drawn, dice: Random, ground: Ground): Fault[] {
     case 'clock':
     case 'full':
     case 'slow-sync':
-      return drawMachineFault(kind, dice, ground, common);
+      return drawMachineFault(kind, random, context, common);
     default:
-      return drawClusterFault(kind, dice, ground, common);
+      return drawClusterFault(kind, random, context, common);
   }
 }
 
-function drawNetworkFault(kind: NetworkKind, dice: Random, ground: Ground, common: CommonDraws): Fault[] {
-  const { machines, nodeTimeoutMs } = ground;
+function drawNetworkFault(kind: NetworkKind, random: Random, context: FaultContext, common: CommonDraws): Fault[] {
+  const { machines, nodeTimeoutMs } = context;
   const { atMs, a, b, span } = common;
   switch (kind) {
     case 'split': {
-      const all = dice.shuffle([...machines, ...ground.others]);
-      const at = 1 + dice.below(all.length - 1);
+      const all = random.shuffle([...machines, ...context.others]);
+      const at = 1 + random.below(all.length - 1);
       return [{ kind, atMs, forMs: span(nodeTimeoutMs * 8), here: all.slice(0, at), there: all.slice(at) }];
     }
     case 'cut': {
-      const [from, to] = dice.chance(0.5) ? [[a], machines] : [machines, [a]];
-      return [{ kind, atMs, forMs: span(nodeTimeoutMs * 6), from, to: dice.chance(0.5) ? to : [b] }];
+      const [from, to] = random.chance(0.5) ? [[a], machines] : [machines, [a]];
+      return [{ kind, atMs, forMs: span(nodeTimeoutMs * 6), from, to: random.chance(0.5) ? to : [b] }];
     }
     case 'swizzle':
-      return swizzle(dice, ground, atMs);
+      return swizzle(random, context, atMs);
     case 'delay':
-      return [{ kind, atMs, forMs: span(8000), from: a, to: b, maxMs: whole(dice.between(20, nodeTimeoutMs)) }];
+      return [{ kind, atMs, forMs: span(8000), from: a, to: b, maxMs: roundMs(random.between(20, nodeTimeoutMs)) }];
     case 'skew':
-      return [{ kind, atMs, forMs: span(15_000), a, b, maxMs: whole(dice.between(50, nodeTimeoutMs)) }];
+      return [{ kind, atMs, forMs: span(15_000), a, b, maxMs: roundMs(random.between(50, nodeTimeoutMs)) }];
     case 'reset':
       return [{ kind, atMs, a, b }];
   }
 }
 
-function drawMachineFault(kind: MachineKind, dice: Random, ground: Ground, common: CommonDraws): Fault[] {
-  const { nodeTimeoutMs } = ground;
+function drawMachineFault(kind: MachineKind, random: Random, context: FaultContext, common: CommonDraws): Fault[] {
+  const { nodeTimeoutMs } = context;
   const { atMs, machine, a, b, span } = common;
   switch (kind) {
     case 'kill':
     case 'power':
-      return [{ kind, atMs, machine, downMs: span(dice.chance(0.5) ? 1500 : nodeTimeoutMs * 6) }];
+      return [{ kind, atMs, machine, downMs: span(random.chance(0.5) ? 1500 : nodeTimeoutMs * 6) }];
     case 'move':
-      return [{ kind, atMs, machine, downMs: span(nodeTimeoutMs * 3), address: `10.0.7.${1 + dice.below(254)}` }];
+      return [{ kind, atMs, machine, downMs: span(nodeTimeoutMs * 3), address: `10.0.7.${1 + random.below(254)}` }];
     case 'swap': {
       const [downMs, otherDownMs] = [span(nodeTimeoutMs), span(nodeTimeoutMs * 8)];
-      return [{ kind, atMs, machine: a, downMs, other: b, otherDownMs, power: dice.chance(0.4) }];
+      return [{ kind, atMs, machine: a, downMs, other: b, otherDownMs, power: random.chance(0.4) }];
     }
     case 'crash':
-      return [{ kind, atMs, machine, steps: 1 + dice.below(9), power: dice.chance(0.4) }];
+      return [{ kind, atMs, machine, steps: 1 + random.below(9), power: random.chance(0.4) }];
     case 'pause':
-      return [{ kind, atMs, machine, forMs: span(nodeTimeoutMs * (dice.chance(0.7) ? 2 : 10)) }];
+      return [{ kind, atMs, machine, forMs: span(nodeTimeoutMs * (random.chance(0.7) ? 2 : 10)) }];
     case 'clock':
-      return [{ kind, atMs, machine, byMs: whole(dice.between(-1, 1) * (dice.chance(0.5) ? 3_600_000 : 2000)) }];
+      return [{ kind, atMs, machine, byMs: roundMs(random.between(-1, 1) * (random.chance(0.5) ? 3_600_000 : 2000)) }];
     case 'full':
-      return [{ kind, atMs, machine, forMs: span(4000), room: dice.chance(0.5) ? 0 : dice.below(2000) }];
+      return [{ kind, atMs, machine, forMs: span(4000), room: random.chance(0.5) ? 0 : random.below(2000) }];
     case 'slow-sync':
       return [
-        { kind, atMs, machine, forMs: span(8000), syncMs: whole(dice.between(5, dice.chance(0.7) ? 200 : 3000)) },
+        { kind, atMs, machine, forMs: span(8000), syncMs: roundMs(random.between(5, random.chance(0.7) ? 200 : 3000)) },
       ];
   }
 }
 
-function drawClusterFault(kind: ClusterKind, dice: Random, ground: Ground, common: CommonDraws): Fault[] {
-  const { nodeTimeoutMs } = ground;
+function drawClusterFault(kind: ClusterKind, random: Random, context: FaultContext, common: CommonDraws): Fault[] {
+  const { nodeTimeoutMs } = context;
   const { atMs, machine, span } = common;
   switch (kind) {
     case 'bump':
       return [{ kind, atMs, machine }];
     case 'mass': {
-      const dying = dice.shuffle(ground.primaries).slice(0, Math.max(2, ground.primaries.length >> 1));
-      return [{ kind, atMs, machines: dying, downMs: span(dice.chance(0.3) ? 1500 : nodeTimeoutMs * 8) }];
+      const dying = random.shuffle(context.primaries).slice(0, Math.max(2, context.primaries.length >> 1));
+      return [{ kind, atMs, machines: dying, downMs: span(random.chance(0.3) ? 1500 : nodeTimeoutMs * 8) }];
     }
     case 'reshard': {
-      const [from = '', to = ''] = dice.shuffle(ground.primaries);
-      const share = Math.floor(SLOT_COUNT / ground.primaries.length);
-      const owned = TAG_SLOTS.filter((slot) => Math.floor(slot / share) === ground.primaries.indexOf(from));
-      return [{ kind, atMs, from, to, slots: dice.shuffle(owned).slice(0, 1 + dice.below(8)) }];
+      const [from = '', to = ''] = random.shuffle(context.primaries);
+      const share = Math.floor(SLOT_COUNT / context.primaries.length);
+      const owned = TAG_SLOTS.filter((slot) => Math.floor(slot / share) === context.primaries.indexOf(from));
+      return [{ kind, atMs, from, to, slots: random.shuffle(owned).slice(0, 1 + random.below(8)) }];
     }
     case 'failover':
-      return [{ kind, atMs, machine, how: dice.pick(['PLAIN', 'PLAIN', 'FORCE', 'TAKEOVER'] as const) }];
+      return [{ kind, atMs, machine, how: random.pick(['PLAIN', 'PLAIN', 'FORCE', 'TAKEOVER'] as const) }];
     case 'chorus':
-      return chorus(dice, ground, atMs);
+      return simultaneousCommands(random, context, atMs);
     case 'duel':
-      return duel(dice, ground, atMs);
+      return competingElections(random, context, atMs);
     case 'late-heir':
-      return lateHeir(dice, ground, atMs);
+      return missedEpoch(random, context, atMs);
     case 'old-data':
-      return oldData(dice, ground, atMs);
+      return staleReplica(random, context, atMs);
     case 'blink':
-      return [{ kind: 'kill', atMs, machine: dice.pick(ground.primaries), downMs: whole(dice.between(100, 400)) }];
+      return [
+        { kind: 'kill', atMs, machine: random.pick(context.primaries), downMs: roundMs(random.between(100, 400)) },
+      ];
   }
 }
 
 /** Sends one admin command to several nodes at once, so that each picks a new epoch without knowing the others'. */
-function chorus(dice: Random, { machines }: Ground, atMs: number): Fault[] {
-  const singers = dice.shuffle(machines).slice(0, 2 + dice.below(machines.length - 1));
-  const how = dice.pick(['BUMP', 'BUMP', 'TAKEOVER', 'FORCE', 'PLAIN'] as const);
-  return singers.map(
+function simultaneousCommands(random: Random, { machines }: FaultContext, atMs: number): Fault[] {
+  const targets = random.shuffle(machines).slice(0, 2 + random.below(machines.length - 1));
+  const how = random.pick(['BUMP', 'BUMP', 'TAKEOVER', 'FORCE', 'PLAIN'] as const);
+  return targets.map(
     (machine): Fault => (how === 'BUMP' ? { kind: 'bump', atMs, machine } : failover(machine, how, atMs)),
   );
 }
 
 /** Two replicas that cannot reach each other request votes in the same epoch. */
-function duel(dice: Random, ground: Ground, atMs: number): Fault[] {
-  const [a = '', b = ''] = dice.shuffle(replicasOf(ground));
-  const orders = [a, b].map((machine) => failover(machine, 'FORCE', atMs + 100));
-  return [{ kind: 'split', atMs, forMs: 2000, here: [a], there: [b] }, ...orders];
+function competingElections(random: Random, context: FaultContext, atMs: number): Fault[] {
+  const [a = '', b = ''] = random.shuffle(replicasOf(context));
+  const failovers = [a, b].map((machine) => failover(machine, 'FORCE', atMs + 100));
+  return [{ kind: 'split', atMs, forMs: 2000, here: [a], there: [b] }, ...failovers];
 }
 
 /** A replica misses its primary's new config epoch, and the primary dies before it can send it again. */
-function lateHeir(dice: Random, ground: Ground, atMs: number): Fault[] {
-  const [primary, heir] = aPair(dice, ground);
-  const there = ground.machines.filter((name) => name !== heir);
+function missedEpoch(random: Random, context: FaultContext, atMs: number): Fault[] {
+  const [primary, replica] = pickPair(random, context);
+  const there = context.machines.filter((name) => name !== replica);
   return [
-    { kind: 'split', atMs, forMs: 600, here: [heir], there },
+    { kind: 'split', atMs, forMs: 600, here: [replica], there },
     { kind: 'bump', atMs: atMs + 50, machine: primary },
-    { kind: 'kill', atMs: atMs + 450, machine: primary, downMs: ground.nodeTimeoutMs * 8 },
+    { kind: 'kill', atMs: atMs + 450, machine: primary, downMs: context.nodeTimeoutMs * 8 },
   ];
 }
 
 /** A replica is disconnected from its primary for a long time before the primary dies, so its data is stale. */
-function oldData(dice: Random, ground: Ground, atMs: number): Fault[] {
-  const [primary, heir] = aPair(dice, ground);
-  const forMs = whole(dice.between(1000, ground.nodeTimeoutMs * 8));
-  const downMs = ground.nodeTimeoutMs * 8;
+function staleReplica(random: Random, context: FaultContext, atMs: number): Fault[] {
+  const [primary, replica] = pickPair(random, context);
+  const forMs = roundMs(random.between(1000, context.nodeTimeoutMs * 8));
+  const downMs = context.nodeTimeoutMs * 8;
   return [
-    { kind: 'split', atMs, forMs: forMs + downMs, here: [heir], there: [primary] },
+    { kind: 'split', atMs, forMs: forMs + downMs, here: [replica], there: [primary] },
     { kind: 'kill', atMs: atMs + forMs, machine: primary, downMs },
   ];
 }
@@ -261,28 +270,28 @@ function failover(machine: string, how: 'PLAIN' | 'FORCE' | 'TAKEOVER', atMs: nu
 }
 
 /** Returns the machines that start as replicas. */
-function replicasOf({ machines, primaries }: Ground): readonly string[] {
+function replicasOf({ machines, primaries }: FaultContext): readonly string[] {
   return machines.slice(primaries.length);
 }
 
 /** Picks a primary and one of its replicas by their initial roles, which may have changed by the time of the fault. */
-function aPair(dice: Random, ground: Ground): [primary: string, replica: string] {
-  const replicas = replicasOf(ground);
-  const at = dice.below(replicas.length);
-  return [ground.primaries[at % ground.primaries.length] ?? '', replicas[at] ?? ''];
+function pickPair(random: Random, context: FaultContext): [primary: string, replica: string] {
+  const replicas = replicasOf(context);
+  const at = random.below(replicas.length);
+  return [context.primaries[at % context.primaries.length] ?? '', replicas[at] ?? ''];
 }
 
 /** Isolates several machines one after another and reconnects them in a different order. */
-function swizzle(dice: Random, { machines, chaosMs }: Ground, startMs: number): Fault[] {
-  const chosen = dice.shuffle(machines).slice(0, 2 + dice.below(machines.length - 1));
-  const endMs = whole(Math.min(chaosMs, startMs + dice.between(2000, 12_000)));
+function swizzle(random: Random, { machines, chaosMs }: FaultContext, startMs: number): Fault[] {
+  const chosen = random.shuffle(machines).slice(0, 2 + random.below(machines.length - 1));
+  const endMs = roundMs(Math.min(chaosMs, startMs + random.between(2000, 12_000)));
   return chosen.map((machine): Fault => {
-    const atMs = whole(dice.between(startMs, endMs));
-    const forMs = whole(dice.between(0, endMs - atMs));
+    const atMs = roundMs(random.between(startMs, endMs));
+    const forMs = roundMs(random.between(0, endMs - atMs));
     return { kind: 'split', atMs, forMs, here: [machine], there: machines.filter((other) => other !== machine) };
   });
 }
 
-function whole(ms: number): number {
+function roundMs(ms: number): number {
   return Math.round(ms);
 }

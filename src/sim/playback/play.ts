@@ -9,7 +9,7 @@
  */
 import type { WasmModule } from '../../base/host.js';
 import type { Lesson } from '../lessons/lesson.js';
-import { addMachines, agree, formCluster, type Shape } from '../simulation/formation.js';
+import { addMachines, agree, formCluster, type ClusterShape } from '../simulation/formation.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Lag } from '../simulation/network.js';
 import { Simulation } from '../simulation/simulation.js';
@@ -62,7 +62,7 @@ export class Play {
   constructor(plot: Plot, props: Props) {
     this.steps = plot.steps;
     this.sim = new Simulation(plot.seed, LAG);
-    this.sim.story.isThorough = true;
+    this.sim.trace.hashesContents = true;
     this.sim.lua = props.lua;
     this.film = new Film(this.sim, () => this.now);
     this.company = new Company(this.sim, this.film);
@@ -71,7 +71,7 @@ export class Play {
     this.teacher = lesson === undefined ? null : new Teacher(lesson, this.film, (deed) => this.hand.do(deed));
     this.clients = plot.clients;
     this.conf = [...CONF, ...(props.lua === null ? NO_SCRIPTS : []), ...plot.conf];
-    const shape: Shape = { ...plot, firstPort: FIRST_PORT, conf: this.conf };
+    const shape: ClusterShape = { ...plot, firstPort: FIRST_PORT, conf: this.conf };
     const machines = addMachines(this.sim, shape);
     if (plot.primaries > 0 && !(formCluster(this.sim, machines, shape) && agree(machines)))
       throw new Error('no cluster forms with this configuration');
@@ -112,7 +112,7 @@ export class Play {
   private beat(atMs: number): void {
     this.beats++;
     this.film.flights.beat();
-    this.checksums.push(this.sim.story.checksum);
+    this.checksums.push(this.sim.trace.checksum);
     if (atMs === 0) this.company.resize(this.clients);
     this.company.beat(atMs);
     this.teacher?.beat(atMs);

@@ -5,14 +5,14 @@
 import type { Stage } from './stage.js';
 
 export function epochCollision(stage: Stage): void {
-  stage.say('The network is partitioned, so 7001 and 7002 cannot reach each other.');
-  stage.cutOff(['7001', '7004'], 500);
+  stage.narrate('The network is partitioned, so 7001 and 7002 cannot reach each other.');
+  stage.partition(['7001', '7004'], 500);
   stage.pass(100);
   stage.at('7001', 'CLUSTER', 'BUMPEPOCH');
   stage.at('7002', 'CLUSTER', 'BUMPEPOCH');
-  stage.say('The partition heals.');
+  stage.narrate('The partition heals.');
   const epochOf = (name: string) => stage.sim.machine(name).node?.membership?.cluster.facts.me.configEpoch;
   stage.until('the config epochs differ', () => epochOf('7001') !== epochOf('7002'), 5000);
-  stage.allAgree(5000);
-  stage.say(`7001 now has config epoch ${epochOf('7001')}, and 7002 has ${epochOf('7002')}.`);
+  stage.waitForAgreement(5000);
+  stage.narrate(`7001 now has config epoch ${epochOf('7001')}, and 7002 has ${epochOf('7002')}.`);
 }

@@ -6,17 +6,17 @@ import type { Stage } from './stage.js';
 
 export function failover(stage: Stage): void {
   const { sim } = stage;
-  stage.say('A client writes a key. 7002 owns the slot and replicates the write to 7005.');
+  stage.narrate('A client writes a key. 7002 owns the slot and replicates the write to 7005.');
   stage.client('7001', 'SET', 'user:1', 'Ada');
   stage.pass(1000);
-  stage.say('7002 dies.');
+  stage.narrate('7002 dies.');
   stage.kill('7002', 6000);
-  stage.serves('7005', 5000, '7001');
-  stage.say('The value has survived, and new writes are redirected to 7005.');
+  stage.waitForPrimary('7005', 5000, '7001');
+  stage.narrate('The value has survived, and new writes are redirected to 7005.');
   stage.client('7001', 'GET', 'user:1');
   stage.client('7001', 'SET', 'user:1', 'Grace');
-  stage.say('7002 restarts, sees that its slots have an owner with a higher epoch, and becomes a replica.');
+  stage.narrate('7002 restarts, sees that its slots have an owner with a higher epoch, and becomes a replica.');
   stage.until('7002 has restarted', () => sim.machine('7002').isRunning, 6000);
-  stage.follows('7002', 3000);
-  stage.allAgree(5000);
+  stage.waitForReplica('7002', 3000);
+  stage.waitForAgreement(5000);
 }

@@ -2,12 +2,12 @@
  * A bug of another server, as a regression scenario. `number` groups related bugs and orders the list, and `title`
  * describes the original bug. The default cluster has three primaries with one replica each.
  */
-import type { Setting, Stage } from './stage.js';
+import type { StageOptions, Stage } from './stage.js';
 
 export type KnownBug = readonly [
   number: number,
   name: string,
   title: string,
   play: (stage: Stage) => void,
-  setting?: Partial<Setting>,
+  setting?: Partial<StageOptions>,
 ];

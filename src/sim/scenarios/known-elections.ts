@@ -9,21 +9,21 @@ import type { Stage } from './stage.js';
 function manyDieAtOnce(stage: Stage): void {
   const dead = ['7001', '7002'];
   for (const machine of dead) stage.kill(machine, 60_000);
-  const heirs = ['7006', '7007'];
-  stage.until('both replicas are promoted', () => heirs.every((name) => stage.isPrimary(name)), 20_000);
-  stage.allAgree(8000);
+  const replicas = ['7006', '7007'];
+  stage.until('both replicas are promoted', () => replicas.every((name) => stage.isPrimary(name)), 20_000);
+  stage.waitForAgreement(8000);
 }
 
 /** Two failovers in one shard. Votes from the first election must not count in the second. */
-function votesAreCountedAnew(stage: Stage): void {
-  for (const [dying, heir] of [
+function votesAreNotReused(stage: Stage): void {
+  for (const [dying, replica] of [
     ['7001', '7004'],
     ['7004', '7001'],
   ] as const) {
     stage.kill(dying, 6000);
-    stage.serves(heir, 6000);
-    stage.follows(dying, 12_000);
-    stage.allAgree(8000);
+    stage.waitForPrimary(replica, 6000);
+    stage.waitForReplica(dying, 12_000);
+    stage.waitForAgreement(8000);
     stage.pass(2000);
   }
 }
@@ -39,20 +39,20 @@ function overtakenHeartbeats(stage: Stage): void {
   ] as const)
     stage.fault({ kind: 'skew', atMs: 0, forMs: 25_000, a, b, maxMs: 400 });
   stage.pass(1000);
-  for (const heir of ['7004', '7001', '7004', '7001']) {
-    stage.client('7002', 'SET', '{b}', heir);
-    stage.at(heir, 'CLUSTER', 'FAILOVER', 'TAKEOVER');
+  for (const replica of ['7004', '7001', '7004', '7001']) {
+    stage.client('7002', 'SET', '{b}', replica);
+    stage.at(replica, 'CLUSTER', 'FAILOVER', 'TAKEOVER');
     stage.pass(4000);
   }
   stage.pass(10_000);
-  stage.allAgree(8000);
+  stage.waitForAgreement(8000);
 }
 
 /** Two nodes are each configured to replicate the other. Neither may crash or loop. */
 function followEachOther(stage: Stage): void {
   const ids = new Map(['7001', '7004'].map((name) => [name, stage.id(name)]));
   stage.at('7001', 'CLUSTER', 'FLUSHSLOTS');
-  stage.cutOff(['7001'], 800, ['7004']);
+  stage.partition(['7001'], 800, ['7004']);
   stage.at('7004', 'CLUSTER', 'FAILOVER', 'TAKEOVER');
   stage.pass(50);
   stage.at('7004', 'CLUSTER', 'FLUSHSLOTS');
@@ -67,26 +67,26 @@ function oldHistoryLoses(stage: Stage): void {
   for (let i = 0; i < 50; i++) stage.sim.machine('7002').command('SET', '{user:1}', 'x'.repeat(100));
   stage.client('7001', 'SET', '{b}', 'kept');
   stage.pass(1000);
-  stage.say('7005 is assigned to 7001 but cannot reach it. Its data and offset still come from another shard.');
-  stage.cutOff(['7005'], 20_000, ['7001']);
+  stage.narrate('7005 is assigned to 7001 but cannot reach it. Its data and offset still come from another shard.');
+  stage.partition(['7005'], 20_000, ['7001']);
   stage.at('7005', 'CLUSTER', 'REPLICATE', stage.id('7001'));
   stage.pass(1500);
   stage.kill('7001', 60_000);
-  stage.serves('7004', 12_000, '7002');
-  stage.holds('{b}', 'kept');
+  stage.waitForPrimary('7004', 12_000, '7002');
+  stage.expectValue('{b}', 'kept');
 }
 
 /** A replica that never synced must lose to one that did. */
 function neverSyncedLoses(stage: Stage): void {
   stage.client('7001', 'SET', '{b}', 'kept');
   stage.pass(1000);
-  stage.cutOff(['7007'], 60_000, ['7001']);
+  stage.partition(['7007'], 60_000, ['7001']);
   stage.fault({ kind: 'kill', atMs: 100, machine: '7007', downMs: 200 });
   stage.pass(3000);
-  stage.say('7007 has restarted empty and cannot reach its primary.');
+  stage.narrate('7007 has restarted empty and cannot reach its primary.');
   stage.kill('7001', 60_000);
-  stage.serves('7004', 15_000, '7002');
-  stage.holds('{b}', 'kept');
+  stage.waitForPrimary('7004', 15_000, '7002');
+  stage.expectValue('{b}', 'kept');
 }
 
 /** A primary that restarts empty before its failure is detected must not wipe its replica. */
@@ -95,8 +95,8 @@ function emptyPrimary(stage: Stage): void {
   stage.pass(1000);
   stage.kill('7001', 200);
   stage.pass(8000);
-  stage.allAgree(8000);
-  stage.holds('{b}', 'kept');
+  stage.waitForAgreement(8000);
+  stage.expectValue('{b}', 'kept');
 }
 
 /**
@@ -108,13 +108,13 @@ function rescueComesTooLate(stage: Stage): void {
   stage.pass(1000);
   stage.kill('7001', 200);
   stage.until('7004 keeps its keys', () => stage.facts('7004').rescue !== null, 4000);
-  stage.cutOff(['7004'], 2800);
+  stage.partition(['7004'], 2800);
   stage.pass(2500);
-  stage.must('7001 accepts a write', stage.client('7002', 'SET', '{b}2', 'new').includes('OK'));
+  stage.expect('7001 accepts a write', stage.client('7002', 'SET', '{b}2', 'new').includes('OK'));
   stage.pass(12_000);
-  stage.must('7001 is still primary', stage.isPrimary('7001') && !stage.isPrimary('7004'));
-  stage.holds('{b}2', 'new');
-  stage.allAgree(5000);
+  stage.expect('7001 is still primary', stage.isPrimary('7001') && !stage.isPrimary('7004'));
+  stage.expectValue('{b}2', 'new');
+  stage.waitForAgreement(5000);
 }
 
 /**
@@ -130,28 +130,28 @@ function olderFile(stage: Stage): void {
   stage.kill('7001', 60_000);
   stage.until('7001 is marked FAIL', () => stage.facts('7004').table.get(failed)?.health === 'failed', 4000);
   stage.sim.machine('7001').boot();
-  stage.serves('7004', 6000, '7002');
-  stage.allAgree(6000);
-  stage.holds('{b}', 'newer');
+  stage.waitForPrimary('7004', 6000, '7002');
+  stage.waitForAgreement(6000);
+  stage.expectValue('{b}', 'newer');
 }
 
 /**
  * A primary is partitioned, and its promoted replica restarts empty just as the partition heals. The old primary still
  * has the data, so it must take over again instead of syncing the empty dataset.
  */
-function emptyHeir(stage: Stage): void {
-  heirDies(stage, 400);
+function emptyPromotedReplica(stage: Stage): void {
+  promotedReplicaDies(stage, 400);
   stage.pass(9000);
-  stage.allAgree(8000);
-  stage.holds('{b}', 'kept');
+  stage.waitForAgreement(8000);
+  stage.expectValue('{b}', 'kept');
 }
 
-function heirDies(stage: Stage, downMs: number): void {
+function promotedReplicaDies(stage: Stage, downMs: number): void {
   stage.client('7001', 'SET', '{b}', 'kept');
   stage.pass(1000);
-  stage.cutOff(['7001'], 5000);
+  stage.partition(['7001'], 5000);
   stage.pass(4900);
-  stage.must('7004 has replaced 7001', stage.isPrimary('7004'));
+  stage.expect('7004 has replaced 7001', stage.isPrimary('7004'));
   stage.kill('7004', downMs);
 }
 
@@ -160,33 +160,33 @@ function heirDies(stage: Stage, downMs: number): void {
  * primary keeps its data for an operator but cannot be elected. Once the empty primary gets a key, the old one syncs
  * with it, because no node can tell that data is missing.
  */
-function emptyHeirComesLate(stage: Stage): void {
-  heirDies(stage, 5000);
+function emptyPromotedReplicaReturnsLate(stage: Stage): void {
+  promotedReplicaDies(stage, 5000);
   stage.pass(9000);
-  stage.must('7001 is not elected', !stage.isPrimary('7001') && stage.facts('7001').rescue !== null);
-  stage.must('7001 keeps its key', stage.sim.machine('7001').node?.engine.size === 1);
+  stage.expect('7001 is not elected', !stage.isPrimary('7001') && stage.facts('7001').rescue !== null);
+  stage.expect('7001 keeps its key', stage.sim.machine('7001').node?.engine.size === 1);
   stage.client('7002', 'SET', '{b}2', 'new');
   stage.pass(3000);
-  stage.must('7001 follows', stage.facts('7001').rescue === null && stage.facts('7001').data === 'synced');
-  stage.must('{b} is gone', stage.client('7002', 'GET', '{b}').endsWith('$-1'));
-  stage.holds('{b}2', 'new');
-  stage.allAgree(5000);
+  stage.expect('7001 follows', stage.facts('7001').rescue === null && stage.facts('7001').data === 'synced');
+  stage.expect('{b} is gone', stage.client('7002', 'GET', '{b}').endsWith('$-1'));
+  stage.expectValue('{b}2', 'new');
+  stage.waitForAgreement(5000);
 }
 
 /** The promoted replica restarts empty because clients deleted every key. The old primary must discard its copy. */
-function heirIsRightlyEmpty(stage: Stage): void {
+function allKeysDeleted(stage: Stage): void {
   stage.client('7001', 'SET', '{b}', 'deleted');
   stage.pass(1000);
-  stage.cutOff(['7001'], 5000);
+  stage.partition(['7001'], 5000);
   stage.pass(4000);
-  stage.must('7004 deletes the key', stage.client('7002', 'DEL', '{b}') === ':1');
+  stage.expect('7004 deletes the key', stage.client('7002', 'DEL', '{b}') === ':1');
   stage.pass(900);
   stage.kill('7004', 400);
   stage.pass(9000);
-  stage.allAgree(8000);
-  stage.must('7004 is still primary', stage.isPrimary('7004'));
-  stage.must('{b} stays deleted', stage.client('7002', 'GET', '{b}').endsWith('$-1'));
-  stage.must('7001 has no keys', stage.sim.machine('7001').node?.engine.size === 0);
+  stage.waitForAgreement(8000);
+  stage.expect('7004 is still primary', stage.isPrimary('7004'));
+  stage.expect('{b} stays deleted', stage.client('7002', 'GET', '{b}').endsWith('$-1'));
+  stage.expect('7001 has no keys', stage.sim.machine('7001').node?.engine.size === 0);
 }
 
 /** All wall clocks jump back one hour, then a primary dies. Failure detection must use the monotonic clock. */
@@ -194,31 +194,31 @@ function clockJumpsBack(stage: Stage): void {
   for (const { name } of stage.machines) stage.fault({ kind: 'clock', atMs: 0, machine: name, byMs: -3_600_000 });
   stage.pass(1000);
   stage.kill('7001', 6000);
-  stage.serves('7004', 6000);
+  stage.waitForPrimary('7004', 6000);
   stage.pass(6000);
-  stage.allAgree(8000);
+  stage.waitForAgreement(8000);
 }
 
 /** Keys keep expiring during a manual failover. The paused primary's offset must not advance. */
 function expiryDuringFailover(stage: Stage): void {
   for (let i = 0; i < 200; i++) stage.sim.machine('7001').command('SET', `{b}${i}`, 'x', 'PX', String(100 + 10 * i));
   stage.at('7004', 'CLUSTER', 'FAILOVER');
-  stage.serves('7004', 3000);
-  stage.allAgree(8000);
+  stage.waitForPrimary('7004', 3000);
+  stage.waitForAgreement(8000);
 }
 
 /** Six manual failovers alternate with writes. No write may be lost. */
 function backAndForth(stage: Stage): void {
   for (let round = 0; round < 6; round++) {
-    const heir = round % 2 === 0 ? '7004' : '7001';
+    const replica = round % 2 === 0 ? '7004' : '7001';
     for (let i = 0; i < 5; i++) stage.client('7002', 'APPEND', '{b}', `${round}.${i};`);
-    stage.at(heir, 'CLUSTER', 'FAILOVER');
-    stage.serves(heir, 5000, '7002');
+    stage.at(replica, 'CLUSTER', 'FAILOVER');
+    stage.waitForPrimary(replica, 5000, '7002');
     stage.pass(1500);
   }
-  stage.allAgree(8000);
+  stage.waitForAgreement(8000);
   const expected = Array.from({ length: 30 }, (_, i) => `${Math.floor(i / 5)}.${i % 5};`).join('');
-  stage.must('no write is lost', stage.client('7002', 'GET', '{b}').endsWith(expected));
+  stage.expect('no write is lost', stage.client('7002', 'GET', '{b}').endsWith(expected));
 }
 
 /** The replication link is reset during a full sync. The sync must restart and complete. */
@@ -228,7 +228,7 @@ function syncIsCut(stage: Stage): void {
   stage.kill('7004', 990);
   stage.pass(8000);
   const replica = stage.sim.machine('7004').node;
-  stage.must('7004 is synced', replica?.replication.primaryLink.stream != null && replica.engine.size === 1);
+  stage.expect('7004 is synced', replica?.replication.primaryLink.stream != null && replica.engine.size === 1);
 }
 
 const TWO_EACH = { replicasEach: 2 };
@@ -237,7 +237,7 @@ const SHORT_LIVED = { conf: ['cluster-replica-validity-factor 2'] };
 // biome-ignore format: a table
 export const KNOWN_ELECTION_BUGS: readonly KnownBug[] = [
   [6,  'redis-5857',   'simultaneous elections block each other',              manyDieAtOnce, { primaries: 5 }],
-  [8,  'redis-8753',   'votes from a won election count in the next one',          votesAreCountedAnew],
+  [8,  'redis-8753',   'votes from a won election count in the next one',          votesAreNotReused],
   [9,  'valkey-3084',  'reordered heartbeats revert role changes',      overtakenHeartbeats],
   [10, 'redis-11263',  'two nodes that replicate each other crash',                   followEachOther],
   [11, 'valkey-885',   'an offset from another primary wins an election',           oldHistoryLoses],
@@ -245,9 +245,9 @@ export const KNOWN_ELECTION_BUGS: readonly KnownBug[] = [
   [13, 'valkey-579',   'a primary that restarts empty wipes its replicas',       emptyPrimary],
   [13, 'late-rescue',  'a replica continues its election after it has resynced', rescueComesTooLate],
   [13, 'older-file',   'a replica syncs an older RDB file from its failed primary', olderFile],
-  [13, 'empty-heir',   'a promoted replica restarts empty and wipes the old primary',      emptyHeir],
-  [13, 'rightly-empty', 'keys deleted after a failover return with the old primary', heirIsRightlyEmpty],
-  [13, 'late-heir',    'data that is too old does not replace an empty primary',        emptyHeirComesLate, SHORT_LIVED],
+  [13, 'empty-heir',   'a promoted replica restarts empty and wipes the old primary',      emptyPromotedReplica],
+  [13, 'rightly-empty', 'keys deleted after a failover return with the old primary', allKeysDeleted],
+  [13, 'late-heir',    'data that is too old does not replace an empty primary',        emptyPromotedReplicaReturnsLate, SHORT_LIVED],
   [18, 'redis-6416',   'a backward clock jump keeps the cluster down',              clockJumpsBack],
   [19, 'redis-4027',   'expiring keys stall a manual failover',           expiryDuringFailover],
   [20, 'redis-4268',   'frequent role changes corrupt replication offsets',                 backAndForth],

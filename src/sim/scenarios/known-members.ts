@@ -8,21 +8,21 @@ import { EXTENSION_OF_7_2, type Stage } from './stage.js';
 /** A node of another cluster takes the address of a dead node. No node may mistake it for the dead one. */
 function addressIsReused(stage: Stage): void {
   const { sim } = stage;
-  stage.say('A second cluster starts. One of its nodes takes the address of 7006.');
+  stage.narrate('A second cluster starts. One of its nodes takes the address of 7006.');
   sim.machine('7006').losePower();
   const shape = { primaries: 3, replicasEach: 0, firstPort: 7011, conf: CONF };
-  const strangers: Machine[] = addMachines(sim, shape);
-  for (const machine of strangers) machine.cluster = 'theirs';
-  if (!formCluster(sim, strangers, shape)) throw new Error('the second cluster failed to form');
+  const otherCluster: Machine[] = addMachines(sim, shape);
+  for (const machine of otherCluster) machine.cluster = 'theirs';
+  if (!formCluster(sim, otherCluster, shape)) throw new Error('the second cluster failed to form');
   const impostor = sim.addMachine(7006, CONF, sim.machine('7006').address);
   impostor.cluster = 'theirs';
   impostor.boot();
-  impostor.command('CLUSTER', 'MEET', strangers[0]?.address ?? '', '7011');
+  impostor.command('CLUSTER', 'MEET', otherCluster[0]?.address ?? '', '7011');
   stage.pass(20_000);
   const names = (machine: Machine) => new Set(machine.node?.membership?.cluster.facts.table.all().map(({ id }) => id));
   const mine = names(sim.machine('7001'));
-  const theirs = names(strangers[0] as Machine);
-  stage.must(
+  const theirs = names(otherCluster[0] as Machine);
+  stage.expect(
     'no node is in both clusters',
     [...mine].every((id) => !theirs.has(id)),
   );
@@ -38,7 +38,7 @@ function forgottenStaysAway(stage: Stage): void {
     stage.pass(700);
   }
   stage.pass(90_000);
-  stage.allSay('7006', 'unknown', ({ table }) => (table.get(id) === null ? 'unknown' : 'known'));
+  stage.expectOnAll('7006', 'unknown', ({ table }) => (table.get(id) === null ? 'unknown' : 'known'));
 }
 
 /** CLUSTER FORGET and CLUSTER MEET alternate for one node, also while it is blacklisted. */
@@ -52,7 +52,7 @@ function forgottenTwice(stage: Stage): void {
   stage.pass(61_000);
   stage.at('7001', 'CLUSTER', 'MEET', address, String(port));
   stage.pass(5000);
-  stage.allSay('7006', 'known', ({ table }) => (table.get(stage.id('7006')) === null ? 'unknown' : 'known'));
+  stage.expectOnAll('7006', 'known', ({ table }) => (table.get(stage.id('7006')) === null ? 'unknown' : 'known'));
 }
 
 /** The link is reset while a MEET is in flight. The handshake must still complete. */
@@ -64,7 +64,7 @@ function meetIsLost(stage: Stage): void {
   for (let i = 0; i < 10; i++) stage.fault({ kind: 'reset', atMs: 95 + i, a: '7001', b: '7007' });
   stage.at('7001', 'CLUSTER', 'MEET', fresh.address, '7007');
   stage.pass(10_000);
-  stage.allSay('seven nodes', '7', ({ table }) => String(table.size));
+  stage.expectOnAll('seven nodes', '7', ({ table }) => String(table.size));
 }
 
 /** The disk is full when nodes.conf is saved. The old file must stay intact, so that the node can restart. */
@@ -73,8 +73,8 @@ function diskIsFull(stage: Stage): void {
   stage.pass(100);
   stage.at('7001', 'CLUSTER', 'BUMPEPOCH');
   stage.pass(12_000);
-  stage.must('7001 has restarted', stage.sim.machine('7001').isRunning);
-  stage.allAgree(8000);
+  stage.expect('7001 has restarted', stage.sim.machine('7001').isRunning);
+  stage.waitForAgreement(8000);
 }
 
 /** The power fails at each I/O step of saving nodes.conf. The file must stay valid. */
@@ -85,9 +85,9 @@ function powerFailsWhileSaving(stage: Stage): void {
     stage.at('7001', 'CLUSTER', 'BUMPEPOCH');
     stage.at('7001', 'CLUSTER', 'SAVECONFIG');
     stage.pass(9000);
-    stage.must('7001 has restarted', stage.sim.machine('7001').isRunning);
+    stage.expect('7001 has restarted', stage.sim.machine('7001').isRunning);
   }
-  stage.allAgree(8000);
+  stage.waitForAgreement(8000);
 }
 
 /**
@@ -95,16 +95,16 @@ function powerFailsWhileSaving(stage: Stage): void {
  */
 function forgetsItself(stage: Stage): void {
   const seconds = Buffer.from('000000000000003c', 'hex');
-  stage.speakLater(['7002', '7006'], (senderId) => ({
+  stage.addExtension(['7002', '7006'], (senderId) => ({
     type: EXTENSION_OF_7_2.forgottenNode,
     bytes: Buffer.concat([Buffer.from(senderId), seconds]),
   }));
   stage.pass(5000);
   stage.kill('7001', 6000);
-  stage.serves('7004', 6000);
-  stage.follows('7001', 12_000);
-  stage.allAgree(8000);
-  stage.allSay('six nodes', '6', ({ table }) => String(table.size));
+  stage.waitForPrimary('7004', 6000);
+  stage.waitForReplica('7001', 12_000);
+  stage.waitForAgreement(8000);
+  stage.expectOnAll('six nodes', '6', ({ table }) => String(table.size));
 }
 
 // biome-ignore format: a table

@@ -1,7 +1,6 @@
 /**
  * The scripting API for scenarios. The constructor forms a cluster, and the scenario then drives it step by step.
  *
- *
  *   const stage = new Stage({ seed: 1, primaries: 3, replicasEach: 1 });
  *   stage.narrate('A primary dies.');
  *   stage.kill('7001', 6000);
@@ -10,18 +9,18 @@
  * The invariants in `invariants/` are checked throughout, and a violation stops the simulation.
  */
 import { Ledger } from '../clients/ledger.js';
-import { Mover } from '../clients/mover.js';
-import { Performer } from '../faults/perform.js';
+import { SlotMigrator } from '../clients/slot-migrator.js';
+import { FaultInjector } from '../faults/injector.js';
 import { CONF, NODE_TIMEOUT_MS } from '../setting.js';
-import { watchRules } from '../rules/all.js';
-import { addMachines, agree, formCluster, type Shape } from '../simulation/formation.js';
+import { watchInvariants } from '../invariants/all.js';
+import { addMachines, agree, formCluster, type ClusterShape } from '../simulation/formation.js';
 import type { ClusterState } from '../../gossip/cluster-state.js';
 import { decodePacket, encodePacket } from '../../gossip/bus/packet-codec.js';
 import type { Fault } from '../faults/fault.js';
 import type { Machine } from '../simulation/machine.js';
 import { Simulation } from '../simulation/simulation.js';
 
-export interface Setting {
+export interface StageOptions {
   readonly seed: number;
   readonly primaries: number;
   readonly replicasEach: number;
@@ -37,16 +36,16 @@ export const EXTENSION_OF_7_2 = { forgottenNode: 2, shardId: 3 } as const;
 export class Stage {
   readonly sim: Simulation;
   readonly machines: readonly Machine[];
-  readonly faults: Performer;
-  readonly mover: Mover;
+  readonly faults: FaultInjector;
+  readonly migrator: SlotMigrator;
 
-  constructor(setting: Setting) {
+  constructor(setting: StageOptions) {
     const sim = new Simulation(setting.seed);
     this.sim = sim;
     const ledger = new Ledger();
-    this.mover = new Mover(sim, ledger);
-    watchRules(sim, ledger, this.mover, { nodeTimeoutMs: NODE_TIMEOUT_MS });
-    const shape: Shape = {
+    this.migrator = new SlotMigrator(sim, ledger);
+    watchInvariants(sim, ledger, this.migrator, { nodeTimeoutMs: NODE_TIMEOUT_MS });
+    const shape: ClusterShape = {
       primaries: setting.primaries,
       replicasEach: setting.replicasEach,
       firstPort: FIRST_PORT,
@@ -55,13 +54,13 @@ export class Stage {
     this.machines = addMachines(sim, shape);
     if (!formCluster(sim, this.machines, shape)) throw new Error('the cluster failed to form');
     sim.pass(3000);
-    this.faults = new Performer(sim);
-    sim.story.isTold = true;
+    this.faults = new FaultInjector(sim);
+    sim.trace.isEnabled = true;
   }
 
   /** Adds an explanatory line to the trace. */
-  say(text: string): void {
-    this.sim.story.lines.push('', `          ${text}`);
+  narrate(text: string): void {
+    this.sim.trace.lines.push('', `          ${text}`);
   }
 
   pass(ms: number): void {
@@ -74,7 +73,7 @@ export class Stage {
   }
 
   /** Reports a violation unless `holds` is true. */
-  must(what: string, holds: boolean): void {
+  expect(what: string, holds: boolean): void {
     if (!holds) this.sim.violate('scenario expectation', what);
   }
 
@@ -84,7 +83,7 @@ export class Stage {
   }
 
   /** Adds an extension, built from the sender's ID, to all future heartbeats of these machines. */
-  speakLater(names: readonly string[], extensionOf: (senderId: string) => { type: number; bytes: Uint8Array }): void {
+  addExtension(names: readonly string[], extensionOf: (senderId: string) => { type: number; bytes: Uint8Array }): void {
     this.sim.network.translate = ({ party }, bytes) => {
       const decoded = decodePacket(bytes);
       if (!names.includes(party.name) || !decoded.ok || !('extensions' in decoded.packet.body)) return bytes;
@@ -102,7 +101,7 @@ export class Stage {
   }
 
   /** Partitions `here` from `there`, which defaults to all other machines. */
-  cutOff(here: readonly string[], forMs: number, there = this.others(here)): void {
+  partition(here: readonly string[], forMs: number, there = this.others(here)): void {
     this.fault({ kind: 'split', atMs: 0, forMs, here, there });
   }
 
@@ -111,26 +110,26 @@ export class Stage {
   }
 
   /** Waits until the node is a primary and the cluster state is ok on `witness`. */
-  serves(name: string, limitMs: number, witness = name): void {
+  waitForPrimary(name: string, limitMs: number, witness = name): void {
     this.until(`${name} serves`, () => this.isPrimary(name) && this.isOk(witness), limitMs);
   }
 
   /** Waits until a node runs as a replica. */
-  follows(name: string, limitMs: number): void {
+  waitForReplica(name: string, limitMs: number): void {
     this.until(`${name} follows`, () => this.sim.machine(name).isRunning && !this.isPrimary(name), limitMs);
   }
 
   /** Checks that GET returns a value that contains `part`. */
-  holds(key: string, part: string): void {
-    this.must(`${key} has ${part}`, this.client('7002', 'GET', key).includes(part));
+  expectValue(key: string, part: string): void {
+    this.expect(`${key} has ${part}`, this.client('7002', 'GET', key).includes(part));
   }
 
   /** Checks that `view` returns the expected value on every running node. */
-  allSay(what: string, expected: string, view: (facts: Readonly<ClusterState>) => string): void {
+  expectOnAll(what: string, expected: string, view: (facts: Readonly<ClusterState>) => string): void {
     for (const { name, node } of this.sim.running) {
       const facts = node?.membership?.cluster.facts;
-      const said = facts === undefined ? 'nothing' : view(facts);
-      this.must(`${what}: ${name} reports ${said} instead of ${expected}`, said === expected);
+      const actual = facts === undefined ? 'nothing' : view(facts);
+      this.expect(`${what}: ${name} reports ${actual} instead of ${expected}`, actual === expected);
     }
   }
 
@@ -140,33 +139,33 @@ export class Stage {
     return facts;
   }
 
-  allAgree(limitMs: number): void {
+  waitForAgreement(limitMs: number): void {
     this.until('all nodes agree', () => agree(this.sim.running), limitMs);
   }
 
   /** Runs a command on one node and adds the command and its reply to the trace. */
-  at(name: string, ...words: readonly string[]): string {
-    const answer = this.ask(name, [words]);
-    this.sim.story.note(`${words.join(' ')} at ${name}: ${answer}`);
-    return answer;
+  at(name: string, ...args: readonly string[]): string {
+    const reply = this.send(name, [args]);
+    this.sim.trace.note(`${args.join(' ')} at ${name}: ${reply}`);
+    return reply;
   }
 
-  private ask(name: string, requests: readonly (readonly string[])[]): string {
+  private send(name: string, requests: readonly (readonly string[])[]): string {
     const reply = this.sim.machine(name).commands(...requests);
     return reply === null ? 'no answer' : reply.toString('latin1').trim().replaceAll('\r\n', ' ');
   }
 
   /** Runs a command like a cluster client, following MOVED and ASK. */
-  client(first: string, ...words: readonly string[]): string {
-    let place = first;
-    let requests = [words];
+  client(first: string, ...args: readonly string[]): string {
+    let port = first;
+    let requests = [args];
     for (let i = 0; i < MAX_REDIRECTIONS; i++) {
-      const answer = this.ask(place, requests);
-      this.sim.story.note(`a client says ${words.join(' ')} to ${place}: ${answer}`);
-      const isAsk = answer.startsWith('-ASK ');
-      if (!isAsk && !answer.startsWith('-MOVED ')) return answer;
-      requests = isAsk ? [['ASKING'], words] : [words];
-      place = answer.slice(answer.lastIndexOf(':') + 1);
+      const reply = this.send(port, requests);
+      this.sim.trace.note(`a client says ${args.join(' ')} to ${port}: ${reply}`);
+      const isAsk = reply.startsWith('-ASK ');
+      if (!isAsk && !reply.startsWith('-MOVED ')) return reply;
+      requests = isAsk ? [['ASKING'], args] : [args];
+      port = reply.slice(reply.lastIndexOf(':') + 1);
     }
     return 'too many redirects';
   }

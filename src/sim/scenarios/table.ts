@@ -11,26 +11,26 @@ import { KNOWN_MEMBER_BUGS } from './known-members.js';
 import { KNOWN_SLOT_BUGS } from './known-slots.js';
 import { reshard } from './reshard.js';
 import { splitBrain } from './split-brain.js';
-import { type Setting, Stage } from './stage.js';
+import { type StageOptions, Stage } from './stage.js';
 
 export interface Scenario {
   readonly name: string;
   readonly title: string;
-  readonly setting: Setting;
+  readonly setting: StageOptions;
   readonly play: (stage: Stage) => void;
 }
 
 const SIX = { seed: 1, primaries: 3, replicasEach: 1 } as const;
 
 // biome-ignore format: a table
-const STORIES: readonly (readonly [name: string, title: string, play: Scenario['play']])[] = [
+const TUTORIALS: readonly (readonly [name: string, title: string, play: Scenario['play']])[] = [
   ['failover',        'A primary dies, and its replica takes over.',              failover],
   ['split-brain',     'A partitioned primary keeps receiving writes from a client.', splitBrain],
   ['reshard',         'A slot is migrated while clients use it.',                       reshard],
   ['epoch-collision', 'Two primaries get the same config epoch.',             epochCollision],
 ];
 
-export const SCENARIOS: readonly Scenario[] = STORIES.map(([name, title, play]) => ({
+export const SCENARIOS: readonly Scenario[] = TUTORIALS.map(([name, title, play]) => ({
   name,
   title,
   play,
@@ -55,11 +55,11 @@ export const KNOWN_BUGS: readonly Scenario[] = [...KNOWN]
   }));
 
 /** Runs a scenario and returns its title, its trace and any violation as lines of text. */
-export function tellScenario(scenario: Scenario): { readonly lines: string[]; readonly isBroken: boolean } {
+export function traceScenario(scenario: Scenario): { readonly lines: string[]; readonly isBroken: boolean } {
   const stage = playScenario(scenario);
-  const { violation, story } = stage.sim;
-  const end = violation === null ? [] : ['', `INVARIANT VIOLATED: ${violation.rule}: ${violation.what}`];
-  return { lines: [scenario.title, ...story.lines, ...end], isBroken: violation !== null };
+  const { violation, trace } = stage.sim;
+  const end = violation === null ? [] : ['', `INVARIANT VIOLATED: ${violation.invariant}: ${violation.message}`];
+  return { lines: [scenario.title, ...trace.lines, ...end], isBroken: violation !== null };
 }
 
 export function playScenario(scenario: Scenario): Stage {

@@ -6,7 +6,7 @@
  * Time jumps from one entry to the next. Entries with the same time run in insertion order.
  */
 
-interface Due {
+interface Entry {
   readonly at: number;
   readonly order: number;
   readonly run: () => void;
@@ -15,26 +15,26 @@ interface Due {
 export class Clock {
   /** Milliseconds since the start of the simulation. May be fractional. */
   now = 0;
-  private readonly heap: Due[] = [];
-  private made = 0;
+  private readonly heap: Entry[] = [];
+  private nextOrder = 0;
 
   after(ms: number, run: () => void): void {
     this.at(this.now + ms, run);
   }
 
-  at(moment: number, run: () => void): void {
+  at(atMs: number, run: () => void): void {
     const { heap } = this;
-    const due: Due = { at: Math.max(moment, this.now), order: this.made++, run };
+    const entry: Entry = { at: Math.max(atMs, this.now), order: this.nextOrder++, run };
     let i = heap.length;
-    heap.push(due);
+    heap.push(entry);
     while (i > 0) {
       const parent = (i - 1) >> 1;
-      const above = heap[parent] as Due;
-      if (!comesFirst(due, above)) break;
+      const above = heap[parent] as Entry;
+      if (!comesFirst(entry, above)) break;
       heap[i] = above;
       i = parent;
     }
-    heap[i] = due;
+    heap[i] = entry;
   }
 
   /**
@@ -54,22 +54,22 @@ export class Clock {
 
   private takeFirst(): void {
     const { heap } = this;
-    const last = heap.pop() as Due;
+    const last = heap.pop() as Entry;
     const count = heap.length;
     if (count === 0) return;
     let i = 0;
     for (;;) {
       let child = 2 * i + 1;
       if (child >= count) break;
-      if (child + 1 < count && comesFirst(heap[child + 1] as Due, heap[child] as Due)) child++;
-      if (!comesFirst(heap[child] as Due, last)) break;
-      heap[i] = heap[child] as Due;
+      if (child + 1 < count && comesFirst(heap[child + 1] as Entry, heap[child] as Entry)) child++;
+      if (!comesFirst(heap[child] as Entry, last)) break;
+      heap[i] = heap[child] as Entry;
       i = child;
     }
     heap[i] = last;
   }
 }
 
-function comesFirst(a: Due, b: Due): boolean {
+function comesFirst(a: Entry, b: Entry): boolean {
   return a.at < b.at || (a.at === b.at && a.order < b.order);
 }

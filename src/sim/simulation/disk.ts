@@ -1,7 +1,6 @@
 /**
  * A simulated disk that distinguishes written data from synced data.
  *
- *
  *   write, append          ──▶ page cache ──sync───────────▶ durable      file contents
  *   create, rename, remove ──▶ pending    ──syncDirectory──▶ durable      directory entries
  *
@@ -21,7 +20,7 @@ const SECTOR = 512;
 const LINE_END = 0x0a;
 
 /** A file. `bytes` is what a read returns. `durable` is what survives a power failure, or null if never synced. */
-interface Page {
+interface Inode {
   bytes: Uint8Array;
   durable: Uint8Array | null;
   /** True if an fsync has failed. */
@@ -31,7 +30,7 @@ interface Page {
 export class Disk {
   isFull = false;
   /** Free space in bytes, or null for no limit. An append that does not fit is a short write. */
-  room: number | null = null;
+  freeBytes: number | null = null;
   /** The duration of an fsync. A synchronous one blocks the process for that long. */
   syncMs = 0;
   /** The time at which fsync becomes fast again, even if the process is still blocked in an earlier call. */
@@ -39,14 +38,14 @@ export class Disk {
   /** The number of I/O steps until the process crashes, or null if no crash is scheduled. */
   crashIn: number | null = null;
   steps = 0;
-  private readonly folders = new Set<string>();
-  private names = new Map<string, Page>();
-  private durableNames = new Map<string, Page>();
-  private pending: ((names: Map<string, Page>) => void)[] = [];
+  private readonly directories = new Set<string>();
+  private names = new Map<string, Inode>();
+  private durableNames = new Map<string, Inode>();
+  private pending: ((names: Map<string, Inode>) => void)[] = [];
 
-  constructor(private readonly dice: Random) {}
+  constructor(private readonly random: Random) {}
 
-  page(path: string): Page | null {
+  inode(path: string): Inode | null {
     return this.names.get(path) ?? null;
   }
 
@@ -60,63 +59,63 @@ export class Disk {
   }
 
   replace(path: string, bytes: Uint8Array): void {
-    this.pageFor(path).bytes = bytes;
+    this.inodeFor(path).bytes = bytes;
   }
 
   /** Opens or creates a file. The handle stays valid across renames. */
-  open(path: string): Page {
-    return this.pageFor(path);
+  open(path: string): Inode {
+    return this.inodeFor(path);
   }
 
   append(path: string, bytes: Uint8Array): void {
-    this.extend(this.pageFor(path), bytes);
+    this.extend(this.inodeFor(path), bytes);
   }
 
-  extend(page: Page, bytes: Uint8Array): void {
-    const longer = new Uint8Array(page.bytes.length + bytes.length);
-    longer.set(page.bytes);
-    longer.set(bytes, page.bytes.length);
-    page.bytes = longer;
+  extend(inode: Inode, bytes: Uint8Array): void {
+    const longer = new Uint8Array(inode.bytes.length + bytes.length);
+    longer.set(inode.bytes);
+    longer.set(bytes, inode.bytes.length);
+    inode.bytes = longer;
   }
 
-  private pageFor(path: string): Page {
+  private inodeFor(path: string): Inode {
     const known = this.names.get(path);
     if (known !== undefined) return known;
-    const page: Page = { bytes: NOTHING, durable: null };
-    this.change((names) => names.set(path, page));
-    return page;
+    const inode: Inode = { bytes: NOTHING, durable: null };
+    this.change((names) => names.set(path, inode));
+    return inode;
   }
 
   sync(path: string): void {
-    const page = this.pageAt(path);
-    page.durable = page.bytes.slice();
+    const inode = this.inodeAt(path);
+    inode.durable = inode.bytes.slice();
   }
 
   truncate(path: string, length: number): void {
-    const page = this.pageAt(path);
-    page.bytes = page.bytes.slice(0, length);
+    const inode = this.inodeAt(path);
+    inode.bytes = inode.bytes.slice(0, length);
   }
 
-  private pageAt(path: string): Page {
-    const page = this.names.get(path);
-    if (page === undefined) throw new FileError('ENOENT', 'No such file or directory');
-    return page;
+  private inodeAt(path: string): Inode {
+    const inode = this.names.get(path);
+    if (inode === undefined) throw new FileError('ENOENT', 'No such file or directory');
+    return inode;
   }
 
   makeDirectory(path: string): void {
-    this.folders.add(path);
+    this.directories.add(path);
   }
 
   /** Directories are durable as soon as they are created. */
   hasDirectory(path: string): boolean {
-    return this.folders.has(path);
+    return this.directories.has(path);
   }
 
   rename(from: string, to: string): void {
-    const page = this.pageAt(from);
+    const inode = this.inodeAt(from);
     this.change((names) => {
       names.delete(from);
-      names.set(to, page);
+      names.set(to, inode);
     });
   }
 
@@ -129,28 +128,28 @@ export class Disk {
     for (const change of this.pending.splice(0)) change(this.durableNames);
   }
 
-  private change(change: (names: Map<string, Page>) => void): void {
+  private change(change: (names: Map<string, Inode>) => void): void {
     change(this.names);
     this.pending.push(change);
   }
 
   /** Simulates a power failure. A random part of the unsynced changes survives. */
   losePower(): void {
-    const kept = this.dice.below(this.pending.length + 1);
+    const kept = this.random.below(this.pending.length + 1);
     for (const change of this.pending.splice(0).slice(0, kept)) change(this.durableNames);
     this.pending = [];
-    const after = new Map<string, Page>();
-    for (const [path, page] of this.durableNames) {
-      const bytes = this.remains(page);
+    const after = new Map<string, Inode>();
+    for (const [path, inode] of this.durableNames) {
+      const bytes = this.remains(inode);
       after.set(path, { bytes, durable: bytes });
     }
     this.durableNames = after;
     this.names = new Map(after);
   }
 
-  private remains({ bytes, durable }: Page): Uint8Array {
+  private remains({ bytes, durable }: Inode): Uint8Array {
     const before = durable ?? NOTHING;
-    switch (this.dice.below(3)) {
+    switch (this.random.below(3)) {
       case 0:
         return before;
       case 1:
@@ -162,9 +161,9 @@ export class Disk {
 
   /** Builds a torn write: new sectors first, then old sectors, or zeros where the file has grown. */
   private torn(before: Uint8Array, after: Uint8Array): Uint8Array {
-    const length = this.dice.chance(0.5) ? before.length : after.length;
+    const length = this.random.chance(0.5) ? before.length : after.length;
     const mixed = new Uint8Array(length);
-    const newBytes = Math.min(SECTOR * this.dice.below(Math.ceil(after.length / SECTOR) + 1), after.length, length);
+    const newBytes = Math.min(SECTOR * this.random.below(Math.ceil(after.length / SECTOR) + 1), after.length, length);
     mixed.set(before.subarray(0, length));
     mixed.set(after.subarray(0, newBytes));
     return mixed;
@@ -181,17 +180,17 @@ export class DiskFiles implements Files {
   ) {}
 
   read(path: string): Uint8Array | null {
-    return this.disk.page(path)?.bytes.slice() ?? null;
+    return this.disk.inode(path)?.bytes.slice() ?? null;
   }
 
   readPart(path: string, offset: number, length: number): Uint8Array {
-    const page = this.disk.page(path);
-    if (page === null) throw new FileError('ENOENT', 'No such file or directory');
-    return page.bytes.slice(offset, offset + length);
+    const inode = this.disk.inode(path);
+    if (inode === null) throw new FileError('ENOENT', 'No such file or directory');
+    return inode.bytes.slice(offset, offset + length);
   }
 
   size(path: string): number | null {
-    return this.disk.page(path)?.bytes.length ?? null;
+    return this.disk.inode(path)?.bytes.length ?? null;
   }
 
   /** Truncates the file first, so a crash during the write leaves it empty. */
@@ -210,7 +209,7 @@ export class DiskFiles implements Files {
 
   /** Overwrites in place, so a crash leaves only the first sectors updated. A full disk rejects only growth. */
   overwrite(path: string, bytes: Uint8Array): AppendFile {
-    const before = this.disk.page(path)?.bytes ?? NOTHING;
+    const before = this.disk.inode(path)?.bytes ?? NOTHING;
     if (this.disk.isFull && bytes.length > before.length) throw noSpace();
     const padded = new Uint8Array(Math.max(before.length, bytes.length)).fill(LINE_END);
     padded.set(before);
@@ -218,11 +217,11 @@ export class DiskFiles implements Files {
     this.disk.replace(path, padded);
     this.step('overwrite', path);
     this.disk.replace(path, bytes.slice());
-    return this.logOn(path);
+    return this.appendFileAt(path);
   }
 
   modifiedAt(path: string): number | null {
-    return this.disk.page(path) === null ? null : 0;
+    return this.disk.inode(path) === null ? null : 0;
   }
 
   sync(path: string): void {
@@ -238,12 +237,12 @@ export class DiskFiles implements Files {
 
   openForAppend(path: string, how: 'new' | 'append'): AppendFile {
     if (how === 'new') this.write(path, NOTHING);
-    return this.logOn(path);
+    return this.appendFileAt(path);
   }
 
-  private logOn(path: string): AppendFile {
+  private appendFileAt(path: string): AppendFile {
     const { disk, step, stall, after } = this;
-    return new DiskLog(disk, disk.open(path), { step: (what) => step(what, path), stall, after });
+    return new DiskAppendFile(disk, disk.open(path), { step: (what) => step(what, path), stall, after });
   }
 
   hasDirectory(path: string): boolean {
@@ -286,54 +285,54 @@ export class DiskFiles implements Files {
 }
 
 /** The process that has the file open. */
-interface Holder {
+interface FileOwner {
   step(what: string): void;
   stall(ms: number): void;
   after(ms: number, run: () => void): void;
 }
 
 /** An open file. It is unaffected by renaming or removing its path. */
-class DiskLog implements AppendFile {
+class DiskAppendFile implements AppendFile {
   constructor(
     private readonly disk: Disk,
-    private readonly page: Page,
-    private readonly holder: Holder,
+    private readonly inode: Inode,
+    private readonly owner: FileOwner,
   ) {}
 
   append(bytes: Uint8Array): number {
-    this.holder.step('append to the log');
-    const { disk, page } = this;
-    const count = disk.isFull ? 0 : Math.min(bytes.length, disk.room ?? bytes.length);
+    this.owner.step('append to the log');
+    const { disk, inode } = this;
+    const count = disk.isFull ? 0 : Math.min(bytes.length, disk.freeBytes ?? bytes.length);
     if (count === 0 && bytes.length > 0) throw noSpace();
-    if (disk.room !== null) disk.room -= count;
-    disk.extend(page, bytes.subarray(0, count));
+    if (disk.freeBytes !== null) disk.freeBytes -= count;
+    disk.extend(inode, bytes.subarray(0, count));
     return count;
   }
 
   truncate(length: number): void {
-    this.holder.step('truncate the log');
-    this.page.bytes = this.page.bytes.slice(0, length);
+    this.owner.step('truncate the log');
+    this.inode.bytes = this.inode.bytes.slice(0, length);
   }
 
   sync(): void {
     this.tryToSync();
-    this.holder.stall(this.disk.syncMs);
-    this.settle(this.page.bytes);
+    this.owner.stall(this.disk.syncMs);
+    this.settle(this.inode.bytes);
   }
 
   private tryToSync(): void {
     try {
-      this.holder.step('sync the log');
+      this.owner.step('sync the log');
     } catch (error) {
-      if (error instanceof FileError) this.page.hasHole = true;
+      if (error instanceof FileError) this.inode.hasHole = true;
       throw error;
     }
   }
 
   /** Syncs without blocking the process. The bytes written before the call are durable when `done` is called. */
   syncInBackground(done: (error: FileError | null) => void): void {
-    const { bytes } = this.page;
-    this.holder.after(this.disk.syncMs, () => {
+    const { bytes } = this.inode;
+    this.owner.after(this.disk.syncMs, () => {
       done(this.triedToSync(bytes));
     });
   }
@@ -350,7 +349,7 @@ class DiskLog implements AppendFile {
   }
 
   private settle(bytes: Uint8Array): void {
-    if (this.page.hasHole !== true) this.page.durable = bytes;
+    if (this.inode.hasHole !== true) this.inode.durable = bytes;
   }
 
   close(): void {}

@@ -7,7 +7,7 @@ import { SLOT_COUNT } from '../../slots/slot-set.js';
 import type { Machine } from './machine.js';
 import type { Simulation } from './simulation.js';
 
-export interface Shape {
+export interface ClusterShape {
   readonly primaries: number;
   readonly replicasEach: number;
   readonly firstPort: number;
@@ -18,7 +18,7 @@ const KNOWN_IN_MS = 15_000;
 const AGREED_IN_MS = 30_000;
 
 /** Adds and boots the machines. Primaries come first, and replicas are assigned to them round-robin. */
-export function addMachines(sim: Simulation, shape: Shape): Machine[] {
+export function addMachines(sim: Simulation, shape: ClusterShape): Machine[] {
   const count = shape.primaries * (1 + shape.replicasEach);
   const machines = Array.from({ length: count }, (_, i) => sim.addMachine(shape.firstPort + i, shape.conf));
   for (const machine of machines) machine.boot();
@@ -26,29 +26,29 @@ export function addMachines(sim: Simulation, shape: Shape): Machine[] {
 }
 
 /** Forms the cluster. True when all nodes agree on the members and their roles. */
-export function formCluster(sim: Simulation, machines: readonly Machine[], shape: Shape): boolean {
+export function formCluster(sim: Simulation, machines: readonly Machine[], shape: ClusterShape): boolean {
   const primaries = machines.slice(0, shape.primaries);
-  for (const [i, machine] of machines.entries()) tell(machine, 'SET-CONFIG-EPOCH', String(i + 1));
+  for (const [i, machine] of machines.entries()) clusterCommand(machine, 'SET-CONFIG-EPOCH', String(i + 1));
   for (const [i, machine] of primaries.entries()) {
     const from = Math.floor((i * SLOT_COUNT) / primaries.length);
     const to = Math.floor(((i + 1) * SLOT_COUNT) / primaries.length) - 1;
-    tell(machine, 'ADDSLOTSRANGE', String(from), String(to));
+    clusterCommand(machine, 'ADDSLOTSRANGE', String(from), String(to));
   }
   const [first, ...others] = machines;
-  for (const other of others) if (first) tell(first, 'MEET', other.address, String(other.port));
+  for (const other of others) if (first) clusterCommand(first, 'MEET', other.address, String(other.port));
   const known = sim.passUntil(() => machines.every((machine) => knows(machine, machines.length)), KNOWN_IN_MS);
   if (!known) return false;
   for (const [i, machine] of machines.slice(shape.primaries).entries()) {
     const primary = primaries[i % primaries.length]?.node?.membership?.cluster.myId;
-    tell(machine, 'REPLICATE', primary ?? '');
+    clusterCommand(machine, 'REPLICATE', primary ?? '');
   }
   return sim.passUntil(() => agree(machines), AGREED_IN_MS);
 }
 
 /** Runs a CLUSTER subcommand and throws unless the reply is OK. */
-export function tell(machine: Machine, ...words: readonly string[]): void {
-  const answer = machine.command('CLUSTER', ...words)?.toString('latin1');
-  if (answer !== '+OK\r\n') throw new Error(`${machine.name} replied to CLUSTER ${words.join(' ')} with ${answer}`);
+export function clusterCommand(machine: Machine, ...args: readonly string[]): void {
+  const reply = machine.command('CLUSTER', ...args)?.toString('latin1');
+  if (reply !== '+OK\r\n') throw new Error(`${machine.name} replied to CLUSTER ${args.join(' ')} with ${reply}`);
 }
 
 function knows(machine: Machine, count: number): boolean {
@@ -58,12 +58,12 @@ function knows(machine: Machine, count: number): boolean {
 
 /** True if all nodes are in state ok and agree on roles, slots and the config epochs of slot owners. */
 export function agree(machines: readonly Machine[]): boolean {
-  const pictures = machines.map(pictureOf);
-  return pictures.every((picture) => picture !== null && picture === pictures[0]);
+  const views = machines.map(clusterViewOf);
+  return views.every((view) => view !== null && view === views[0]);
 }
 
 /** Returns a node's view of the cluster as a string, or null if the node is down or its cluster state is not ok. */
-export function pictureOf({ node }: Machine): string | null {
+export function clusterViewOf({ node }: Machine): string | null {
   const cluster = node?.membership?.cluster;
   return cluster === undefined ? null : pictureOfCluster(cluster);
 }

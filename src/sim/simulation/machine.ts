@@ -1,7 +1,6 @@
 /**
  * A simulated machine: a disk, a wall-clock offset and at most one running node process.
  *
- *
  *   event ──deliver──▶ paused or blocked on the disk? ──yes──▶ queued until the process resumes
  *                           │ no
  *                           ▼
@@ -14,10 +13,10 @@ import { parseCommandLine } from '../../node/config/command-line.js';
 import { pagesWorld } from '../../node/config/env.js';
 import { Node } from '../../node/node.js';
 import { Disk } from './disk.js';
-import { Guest } from './guest.js';
-import type { End } from './end.js';
+import { ServerConnection } from './server-connection.js';
+import type { Endpoint } from './endpoint.js';
 import type { Acceptor, Site } from './network.js';
-import { Halt, Life } from './life.js';
+import { Halt, Instance } from './instance.js';
 import type { Simulation } from './simulation.js';
 
 const CONFIG_PATH = '/redis.conf';
@@ -25,18 +24,18 @@ const CONFIG_PATH = '/redis.conf';
 export class Machine implements Site {
   readonly name: string;
   readonly disk: Disk;
-  life: Life | null = null;
+  instance: Instance | null = null;
   isPowered = true;
   /** True if the next crash is also a power failure. */
   crashTakesPower = false;
   /** The offset of this machine's wall clock from the simulation's time. */
   wallErrorMs: number;
-  lives = 0;
+  instanceCount = 0;
   /** The cluster that the machine belongs to, if there are several. */
   cluster = 'ours';
   private busyUntil = 0;
   isExecuting = false;
-  private readonly held: (() => void)[] = [];
+  private readonly queued: (() => void)[] = [];
   /** When the queued events are next examined. A pause can end earlier than scheduled. */
   private wakeAt = Number.POSITIVE_INFINITY;
   /** The end of the most recent pause or blocking call. */
@@ -51,17 +50,17 @@ export class Machine implements Site {
     public address: string,
   ) {
     this.name = String(port);
-    const dice = new Random(sim.seed, 500 + index);
-    this.disk = new Disk(dice);
-    this.wallErrorMs = Math.floor(dice.between(-100, 100));
+    const random = new Random(sim.seed, 500 + index);
+    this.disk = new Disk(random);
+    this.wallErrorMs = Math.floor(random.between(-100, 100));
   }
 
   get node(): Node | null {
-    return this.life?.node ?? null;
+    return this.instance?.node ?? null;
   }
 
   get isRunning(): boolean {
-    return this.life !== null && this.life.haltedBy === null;
+    return this.instance !== null && this.instance.haltedBy === null;
   }
 
   get isPaused(): boolean {
@@ -71,23 +70,23 @@ export class Machine implements Site {
   // ── lifecycle ─────────────────────────────────────────────────────────────
 
   boot(): void {
-    if (this.life !== null) throw new Error(`${this.name} is already running`);
+    if (this.instance !== null) throw new Error(`${this.name} is already running`);
     this.isPowered = true;
-    const life = new Life(this, ++this.lives);
-    this.life = life;
-    this.give(life, () => this.start(life));
+    const instance = new Instance(this, ++this.instanceCount);
+    this.instance = instance;
+    this.deliver(instance, () => this.start(instance));
   }
 
   /** Gives a machine that is down another address and port. It keeps its name and its disk. */
   moveTo({ address, port }: Pick<Machine, 'address' | 'port'>): void {
-    if (this.life !== null) throw new Error(`${this.name} cannot change its address while it is running`);
+    if (this.instance !== null) throw new Error(`${this.name} cannot change its address while it is running`);
     this.sim.network.removeSite(this.address, this);
     this.address = address;
     this.port = port;
     this.sim.network.addSite(address, this);
   }
 
-  private start(life: Life): void {
+  private start(instance: Instance): void {
     const conf = [`port ${this.port}`, 'cluster-enabled yes', 'protected-mode no', 'save ""', ...this.conf];
     const file = Buffer.from(conf.join('\n'));
     const line = parseCommandLine(
@@ -95,17 +94,17 @@ export class Machine implements Site {
       pagesWorld((path) => (path === CONFIG_PATH ? file : null)),
     );
     if (!line.ok || !line.run) throw new Error(`invalid configuration: ${line.ok ? line.print : line.stderr}`);
-    const node = new Node(life, line.config);
-    life.node = node;
-    node.fatal = (reason) => life.halt(reason);
+    const node = new Node(instance, line.config);
+    instance.node = node;
+    node.fatal = (reason) => instance.halt(reason);
     node.machine = {
-      block: (ms) => void (life.aheadMs += ms),
+      block: (ms) => void (instance.aheadMs += ms),
       cleanUp: () => {},
-      crash: (what) => life.halt(what),
-      exit: (code) => life.halt(`exit ${code}`),
+      crash: (what) => instance.halt(what),
+      exit: (code) => instance.halt(`exit ${code}`),
     };
     const refusal = node.join();
-    if (refusal?.at(-1)?.endsWith('No space left on device')) return life.halt('nodes.conf cannot be written');
+    if (refusal?.at(-1)?.endsWith('No space left on device')) return instance.halt('nodes.conf cannot be written');
     if (refusal !== null) throw new Error(`the node does not start: ${refusal.join(' ')}`);
     this.sim.onBoot(this, node);
     node.start();
@@ -113,20 +112,20 @@ export class Machine implements Site {
 
   /** Simulates kill -9 or a crash. The page cache survives, and the kernel closes the connections. */
   kill(reason: string): void {
-    const { life } = this;
-    if (life === null) return;
-    this.end(life, reason);
-    life.dropEnds(true);
+    const { instance } = this;
+    if (instance === null) return;
+    this.end(instance, reason);
+    instance.dropEnds(true);
   }
 
   /** Simulates a power failure. Peers are not notified, and unsynced data may be lost. */
   losePower(): void {
-    const { life } = this;
+    const { instance } = this;
     this.isPowered = false;
     this.disk.losePower();
-    if (life === null) return;
-    this.end(life, 'the power failed');
-    life.dropEnds(false);
+    if (instance === null) return;
+    this.end(instance, 'the power failed');
+    instance.dropEnds(false);
   }
 
   private crash(reason: string): void {
@@ -135,19 +134,19 @@ export class Machine implements Site {
     this.losePower();
   }
 
-  private end(life: Life, reason: string): void {
-    life.haltedBy ??= reason;
-    this.life = null;
-    this.held.length = 0;
+  private end(instance: Instance, reason: string): void {
+    instance.haltedBy ??= reason;
+    this.instance = null;
+    this.queued.length = 0;
     this.busyUntil = 0;
-    this.sim.onDeath(this, life, reason);
+    this.sim.onDeath(this, instance, reason);
   }
 
   // ── time ──────────────────────────────────────────────────────────────────
 
   /** Suspends the process for `ms` without losing any state, like SIGSTOP. */
   pause(ms: number): void {
-    this.standStill(ms);
+    this.block(ms);
     this.setWake();
   }
 
@@ -156,16 +155,16 @@ export class Machine implements Site {
     this.setWake();
   }
 
-  private standStill(ms: number): void {
+  private block(ms: number): void {
     this.busyUntil = Math.max(this.busyUntil, this.sim.clock.now + ms);
     this.stalledUntil = this.busyUntil;
   }
 
   /** Runs an event in the process. If the process is paused or is handling another event, the event is queued. */
-  give(life: Life, run: () => void): void {
-    if (life !== this.life) return;
-    if (this.held.length === 0 && !this.isPaused && !this.isExecuting) return this.execute(life, run);
-    this.held.push(run);
+  deliver(instance: Instance, run: () => void): void {
+    if (instance !== this.instance) return;
+    if (this.queued.length === 0 && !this.isPaused && !this.isExecuting) return this.execute(instance, run);
+    this.queued.push(run);
     this.setWake();
   }
 
@@ -186,33 +185,33 @@ export class Machine implements Site {
   }
 
   private wake(): void {
-    while (this.held.length > 0 && this.life !== null && !this.isPaused)
-      this.execute(this.life, this.held.shift() as () => void);
-    if (this.held.length > 0) this.setWake();
+    while (this.queued.length > 0 && this.instance !== null && !this.isPaused)
+      this.execute(this.instance, this.queued.shift() as () => void);
+    if (this.queued.length > 0) this.setWake();
   }
 
-  private execute(life: Life, run: () => void): void {
-    life.aheadMs = 0;
-    life.lookCount = 0;
+  private execute(instance: Instance, run: () => void): void {
+    instance.aheadMs = 0;
+    instance.clockReads = 0;
     this.isExecuting = true;
     try {
       run();
-      life.finishTurn();
+      instance.finishIteration();
     } catch (error) {
       if (!(error instanceof Halt)) this.sim.onException(this, error);
-      life.haltedBy ??= String(error);
+      instance.haltedBy ??= String(error);
     }
     this.isExecuting = false;
-    if (life.haltedBy !== null) return this.crash(life.haltedBy);
-    if (life.aheadMs > 0) this.standStill(life.aheadMs);
-    life.aheadMs = 0;
-    this.sim.onEvent(this, life);
+    if (instance.haltedBy !== null) return this.crash(instance.haltedBy);
+    if (instance.aheadMs > 0) this.block(instance.aheadMs);
+    instance.aheadMs = 0;
+    this.sim.onEvent(this, instance);
   }
 
   // ── Site ──────────────────────────────────────────────────────────────────
 
-  get party(): Life | null {
-    return this.life;
+  get party(): Instance | null {
+    return this.instance;
   }
 
   acceptorAt(port: number): Acceptor | null {
@@ -220,27 +219,27 @@ export class Machine implements Site {
     if (node === null) return null;
     const { membership } = node;
     if (port === membership?.busPort) return (end) => membership.accept(end);
-    return port === node.config.port ? (end: End) => Guest.enter(end, this, node) : null;
+    return port === node.config.port ? (end: Endpoint) => ServerConnection.accept(end, this, node) : null;
   }
 
   /** Runs a command locally and synchronously. Returns null if the process is down or paused. */
-  command(...words: readonly string[]): Buffer | null {
-    return this.commands(words);
+  command(...args: readonly string[]): Buffer | null {
+    return this.commands(args);
   }
 
   /** Runs several commands on one local connection and returns the last reply. */
   commands(...requests: readonly (readonly string[])[]): Buffer | null {
-    const { life, node } = this;
-    if (life === null || node === null || this.isPaused) return null;
+    const { instance, node } = this;
+    if (instance === null || node === null || this.isPaused) return null;
     let reply: Buffer | null = null;
-    this.give(life, () => {
-      const operator = Guest.console(node);
-      for (const words of requests) {
-        operator.say(words);
-        life.finishTurn();
-        reply = operator.heard();
+    this.deliver(instance, () => {
+      const operator = ServerConnection.console(node);
+      for (const args of requests) {
+        operator.send(args);
+        instance.finishIteration();
+        reply = operator.takeReplies();
       }
-      operator.leave();
+      operator.disconnect();
     });
     return reply;
   }

@@ -1,7 +1,6 @@
 /**
  * A simulated TCP network with latency, one-way partitions, resets and silent connection loss.
  *
- *
  *   write ──split into chunks──▶ │ chunk │ chunk │ FIN │ ──latency──▶ peer      one queue per direction
  *
  * A partition delays data but does not lose it, because TCP retransmits until the partition heals. Each direction keeps
@@ -14,7 +13,7 @@ import type { LinkEvents, StreamAddress } from '../../base/host.js';
 import { BufferPool } from '../../resp/buffer-pool.js';
 import type { Random } from '../random.js';
 import type { Clock } from './clock.js';
-import { End } from './end.js';
+import { Endpoint } from './endpoint.js';
 
 /** The owner of connections: a node process or a client. */
 export interface Party {
@@ -24,17 +23,17 @@ export interface Party {
   /** Virtual time that the party has consumed in the current event. */
   readonly aheadMs: number;
   /** The party's open connections, which are closed when it exits. */
-  readonly ends: Set<End>;
+  readonly ends: Set<Endpoint>;
   /** Runs a callback in the party. It is deferred during a pause and dropped after an exit. */
   deliver(run: () => void): void;
 }
 
 /** `onEnd` is called when the peer half-closes the connection. Without that handler, the connection is closed. */
-export interface EndEvents extends LinkEvents {
+export interface EndpointEvents extends LinkEvents {
   onEnd?(): void;
 }
 
-export type Acceptor = (end: End) => EndEvents | null;
+export type Acceptor = (end: Endpoint) => EndpointEvents | null;
 
 /** The network's view of a machine. */
 export interface Site {
@@ -55,11 +54,11 @@ interface Skew {
 export type Lag = readonly [minMs: number, maxMs: number];
 
 /** Typical latency within a data centre. */
-export const USUAL_LAG: Lag = [0.1, 1.5];
+export const DEFAULT_LAG: Lag = [0.1, 1.5];
 const SYN_RETRY_MS = 200;
 const RETRANSMIT_MS = 200;
 /** The maximum number of consecutive losses of one packet. The last retransmission is sent after 51 s. */
-const MOST_LOSSES = 8;
+const MAX_LOSSES = 8;
 const FIRST_PORT = 32_768;
 const PORTS = 28_000;
 
@@ -69,26 +68,26 @@ export class Network {
   private readonly delays = new Map<string, number>();
   private readonly losses = new Map<string, number>();
   private readonly skews = new Map<string, Skew>();
-  private readonly stuck = new Set<End>();
+  private readonly stuck = new Set<Endpoint>();
   private opened = 0;
   private skewCount = 0;
   /** Buffers for chunks in flight. A large cluster has thousands of them. */
-  readonly room = new BufferPool();
+  readonly buffers = new BufferPool();
   /** Called for every chunk that arrives. Feeds the trace's checksum. */
-  onArrival: (length: number, bytes: Uint8Array | null, at: End) => void = () => {};
+  onArrival: (length: number, bytes: Uint8Array | null, at: Endpoint) => void = () => {};
   /** Called once per transmitted write, with the time until its last chunk arrives. */
-  onDeparture: (to: End, bytes: Uint8Array, inMs: number) => void = () => {};
+  onDeparture: (to: Endpoint, bytes: Uint8Array, inMs: number) => void = () => {};
   /** Called when an end closes. Data in flight to it is dropped. */
-  onClosed: (end: End) => void = () => {};
+  onClosed: (end: Endpoint) => void = () => {};
   /** Called for every write, before it is split into chunks. */
-  onWrite: (from: End, bytes: Uint8Array) => void = () => {};
+  onWrite: (from: Endpoint, bytes: Uint8Array) => void = () => {};
   /** Rewrites outgoing bytes, so that a scenario can imitate another server version. */
-  translate: (from: End, bytes: Uint8Array) => Uint8Array = (_from, bytes) => bytes;
+  translate: (from: Endpoint, bytes: Uint8Array) => Uint8Array = (_from, bytes) => bytes;
 
   constructor(
     private readonly clock: Clock,
-    private readonly dice: Random,
-    private readonly usualLag: Lag = USUAL_LAG,
+    private readonly random: Random,
+    private readonly baseLagRange: Lag = DEFAULT_LAG,
   ) {}
 
   addSite(address: string, site: Site): void {
@@ -108,44 +107,44 @@ export class Network {
 
   /** Blocks traffic from `from` to `to`. Calls are counted, and each needs its own `heal`. */
   cut(from: string, to: string): void {
-    const way = wayOf(from, to);
-    this.cuts.set(way, (this.cuts.get(way) ?? 0) + 1);
+    const direction = directionOf(from, to);
+    this.cuts.set(direction, (this.cuts.get(direction) ?? 0) + 1);
   }
 
   heal(from: string, to: string): void {
-    const way = wayOf(from, to);
-    const left = (this.cuts.get(way) ?? 0) - 1;
-    if (left > 0) this.cuts.set(way, left);
-    else this.cuts.delete(way);
+    const direction = directionOf(from, to);
+    const left = (this.cuts.get(direction) ?? 0) - 1;
+    if (left > 0) this.cuts.set(direction, left);
+    else this.cuts.delete(direction);
     if (left > 0) return;
     for (const end of [...this.stuck]) {
       if (end.peer?.party.name !== from || end.party.name !== to) continue;
       this.stuck.delete(end);
-      this.clock.after(this.dice.between(0, RETRANSMIT_MS), () => end.carryOn());
+      this.clock.after(this.random.between(0, RETRANSMIT_MS), () => end.resumeDelivery());
     }
   }
 
   isCut(from: string, to: string): boolean {
-    return this.cuts.size > 0 && this.cuts.has(wayOf(from, to));
+    return this.cuts.size > 0 && this.cuts.has(directionOf(from, to));
   }
 
   /** Adds a random latency of up to `maxMs` in one direction. 0 removes it. */
   delay(from: string, to: string, maxMs: number): void {
-    if (maxMs === 0) this.delays.delete(wayOf(from, to));
-    else this.delays.set(wayOf(from, to), maxMs);
+    if (maxMs === 0) this.delays.delete(directionOf(from, to));
+    else this.delays.set(directionOf(from, to), maxMs);
   }
 
   /** Drops this fraction of the chunks in one direction; they are retransmitted later. 0 ends the loss. */
   lose(from: string, to: string, share: number): void {
-    if (share === 0) this.losses.delete(wayOf(from, to));
-    else this.losses.set(wayOf(from, to), share);
+    if (share === 0) this.losses.delete(directionOf(from, to));
+    else this.losses.set(directionOf(from, to), share);
   }
 
   /** Gives each connection between two hosts its own extra latency, which reorders them. 0 removes it. */
   skew(a: string, b: string, maxMs: number): void {
-    for (const way of [wayOf(a, b), wayOf(b, a)]) {
-      if (maxMs === 0) this.skews.delete(way);
-      else this.skews.set(way, { id: ++this.skewCount, maxMs });
+    for (const direction of [directionOf(a, b), directionOf(b, a)]) {
+      if (maxMs === 0) this.skews.delete(direction);
+      else this.skews.set(direction, { id: ++this.skewCount, maxMs });
     }
   }
 
@@ -154,22 +153,22 @@ export class Network {
     for (const end of [...a.ends]) {
       if (end.peer === null || end.peer.party.name !== b) continue;
       const { peer } = end;
-      end.breakOff('Connection reset by peer');
-      peer.breakOff('Connection reset by peer');
+      end.abort('Connection reset by peer');
+      peer.abort('Connection reset by peer');
     }
   }
 
   // ── connections ───────────────────────────────────────────────────────────
 
-  connect(party: Party, address: StreamAddress, events: EndEvents): End {
+  connect(party: Party, address: StreamAddress, events: EndpointEvents): Endpoint {
     const local = FIRST_PORT + (this.opened++ % PORTS);
-    const end = new End(this, party, [party.address, local], [address.host, address.port]);
+    const end = new Endpoint(this, party, [party.address, local], [address.host, address.port]);
     end.events = events;
     this.clock.after(party.aheadMs + this.baseLag(), () => this.attempt(end));
     return end;
   }
 
-  private attempt(end: End): void {
+  private attempt(end: Endpoint): void {
     if (end.isClosed) return;
     const site = this.sites.get(end.remoteHost);
     const opener = end.party.name;
@@ -179,79 +178,79 @@ export class Network {
     }
     const acceptor = site.acceptorAt(end.remotePort);
     if (acceptor === null || site.party === null)
-      return this.clock.after(this.baseLag(), () => end.breakOff('Connection refused'));
-    const far = new End(this, site.party, [end.remoteHost, end.remotePort], [end.localHost, end.localPort]);
+      return this.clock.after(this.baseLag(), () => end.abort('Connection refused'));
+    const far = new Endpoint(this, site.party, [end.remoteHost, end.remotePort], [end.localHost, end.localPort]);
     end.peer = far;
     far.peer = end;
-    site.party.deliver(() => far.enter(acceptor));
-    this.clock.after(this.lag(site.name, opener), () => end.comeUp());
+    site.party.deliver(() => far.accept(acceptor));
+    this.clock.after(this.lag(site.name, opener), () => end.establish());
   }
 
   // ── used by Endpoint ──────────────────────────────────────────────────────
 
   /** Sends bytes to an end in chunks of random size. Null sends a FIN. */
-  transmit(to: End, bytes: Uint8Array | null, aheadMs: number): void {
-    const from = to.peer as End;
+  transmit(to: Endpoint, bytes: Uint8Array | null, aheadMs: number): void {
+    const from = to.peer as Endpoint;
     for (let at = 0; bytes !== null && at < bytes.length; ) {
       const rest = bytes.length - at;
-      const size = this.dice.chance(0.6) ? rest : 1 + this.dice.below(rest);
+      const size = this.random.chance(0.6) ? rest : 1 + this.random.below(rest);
       const due = this.clock.now + aheadMs + this.lag(from.party.name, to.party.name) + this.skewOf(to);
-      const chunk = this.room.take(size);
+      const chunk = this.buffers.take(size);
       chunk.set(bytes.subarray(at, at + size));
-      to.expect(chunk, due);
+      to.enqueue(chunk, due);
       at += size;
     }
-    if (bytes === null) to.expect(null, this.clock.now + aheadMs + this.lag(from.party.name, to.party.name));
+    if (bytes === null) to.enqueue(null, this.clock.now + aheadMs + this.lag(from.party.name, to.party.name));
     else this.onDeparture(to, bytes, to.lastDue - this.clock.now);
   }
 
-  at(moment: number, run: () => void): void {
-    this.clock.at(moment, run);
+  at(atMs: number, run: () => void): void {
+    this.clock.at(atMs, run);
   }
 
   /** True if a partition blocks delivery to this end. `heal` resumes the delivery. */
-  holdsBack(end: End): boolean {
-    const from = (end.peer as End).party.name;
+  isBlocked(end: Endpoint): boolean {
+    const from = (end.peer as Endpoint).party.name;
     if (!this.isCut(from, end.party.name)) return false;
     this.stuck.add(end);
     return true;
   }
 
   /** Handles data for a closed end. Its machine replies with RST if it is powered and reachable. */
-  bounce(end: End): void {
-    const sender = end.peer as End;
+  bounce(end: Endpoint): void {
+    const sender = end.peer as Endpoint;
     const site = this.sites.get(end.localHost);
     if (!site?.isPowered || this.isCut(site.name, sender.party.name)) return;
-    this.clock.after(this.baseLag(), () => sender.breakOff('Connection reset by peer'));
+    this.clock.after(this.baseLag(), () => sender.abort('Connection reset by peer'));
   }
 
   private lag(from: string, to: string): number {
-    const extra = this.delays.size === 0 ? 0 : (this.delays.get(wayOf(from, to)) ?? 0);
-    return this.baseLag() + (extra === 0 ? 0 : this.dice.between(0, extra)) + this.repeats(from, to);
+    const extra = this.delays.size === 0 ? 0 : (this.delays.get(directionOf(from, to)) ?? 0);
+    return this.baseLag() + (extra === 0 ? 0 : this.random.between(0, extra)) + this.retransmitDelay(from, to);
   }
 
   /** Returns the extra delay from packet loss. TCP doubles the retransmission timeout after each loss. */
-  private repeats(from: string, to: string): number {
-    const share = this.losses.size === 0 ? undefined : this.losses.get(wayOf(from, to));
+  private retransmitDelay(from: string, to: string): number {
+    const share = this.losses.size === 0 ? undefined : this.losses.get(directionOf(from, to));
     if (share === undefined) return 0;
     let lost = 0;
-    while (lost < MOST_LOSSES && this.dice.chance(share)) lost++;
+    while (lost < MAX_LOSSES && this.random.chance(share)) lost++;
     return RETRANSMIT_MS * (2 ** lost - 1);
   }
 
   private baseLag(): number {
-    return this.dice.between(...this.usualLag);
+    return this.random.between(...this.baseLagRange);
   }
 
-  private skewOf(to: End): number {
+  private skewOf(to: Endpoint): number {
     if (this.skews.size === 0) return 0;
-    const skew = this.skews.get(wayOf((to.peer as End).party.name, to.party.name));
+    const skew = this.skews.get(directionOf((to.peer as Endpoint).party.name, to.party.name));
     if (skew === undefined) return 0;
-    if (to.skew?.id !== skew.id) to.skew = { id: skew.id, ms: this.dice.between(0, skew.maxMs) };
+    if (to.skew?.id !== skew.id) to.skew = { id: skew.id, ms: this.random.between(0, skew.maxMs) };
     return to.skew.ms;
   }
 }
 
-function wayOf(from: string, to: string): string {
+function directionOf(from: string, to: string): string {
   return `${from}>${to}`;
 }

@@ -9,41 +9,41 @@ import { Random } from '../random.js';
 import type { Effect, Event } from '../../gossip/step.js';
 import type { Node } from '../../node/node.js';
 import { Clock } from './clock.js';
-import type { End } from './end.js';
-import { Life } from './life.js';
+import type { Endpoint } from './endpoint.js';
+import { Instance } from './instance.js';
 import { Machine } from './machine.js';
-import { type Lag, Network, USUAL_LAG } from './network.js';
-import { Story } from './story.js';
+import { type Lag, Network, DEFAULT_LAG } from './network.js';
+import { Trace } from './trace.js';
 
 /** Observes a simulation. A watcher must not change its state. */
 export interface Watcher {
   booted?(machine: Machine, node: Node): void;
-  died?(machine: Machine, life: Life, reason: string): void;
+  died?(machine: Machine, instance: Instance, reason: string): void;
   /** A node's cluster core has taken a step. The effects have not been performed yet. */
   stepped?(machine: Machine, event: Event, effects: readonly Effect[]): void;
   /** A node has written bytes to a connection. */
-  sent?(machine: Machine, to: string, bytes: Uint8Array, end: End): void;
+  sent?(machine: Machine, to: string, bytes: Uint8Array, end: Endpoint): void;
   /** A node has executed requests, which made `changes` changes to the keyspace. */
-  served?(machine: Machine, node: Node, end: End, changes: number): void;
+  served?(machine: Machine, node: Node, end: Endpoint, changes: number): void;
   /** The replication stream of this primary now ends with a write that no replica can apply. */
   replicatedUnknownWrite?(node: Node): void;
   /** A node writes a line to its log. */
   logged?(machine: Machine, level: LogLevel, text: string): void;
   /** A node has finished handling an event. */
-  ran?(machine: Machine, life: Life): void;
+  ran?(machine: Machine, instance: Instance): void;
 }
 
 /** A violation of one of the invariants in docs/SIMULATOR.md. */
 export interface Violation {
-  readonly rule: string;
-  readonly what: string;
+  readonly invariant: string;
+  readonly message: string;
   readonly atMs: number;
 }
 
 export class Simulation {
   readonly clock = new Clock();
   readonly network: Network;
-  readonly story: Story;
+  readonly trace: Trace;
   readonly machines: Machine[] = [];
   readonly watchers: Watcher[] = [];
   /** The first violation. It stops the run. */
@@ -54,13 +54,13 @@ export class Simulation {
 
   constructor(
     readonly seed: number,
-    lag: Lag = USUAL_LAG,
+    lag: Lag = DEFAULT_LAG,
   ) {
     this.network = new Network(this.clock, new Random(seed, 1), lag);
-    this.story = new Story(() => this.clock.now);
+    this.trace = new Trace(() => this.clock.now);
     this.network.onArrival = (length, bytes) => {
-      this.story.mix(length);
-      if (bytes !== null) this.story.mixBytes(bytes);
+      this.trace.mix(length);
+      if (bytes !== null) this.trace.mixBytes(bytes);
     };
     this.network.onWrite = (end, bytes) => this.onWrite(end, bytes);
   }
@@ -103,10 +103,10 @@ export class Simulation {
     return condition();
   }
 
-  violate(rule: string, what: string): void {
+  violate(invariant: string, message: string): void {
     if (this.violation !== null) return;
-    this.violation = { rule, what: this.story.readable(what), atMs: this.clock.now };
-    this.story.note(`VIOLATION of ${rule}: ${what}`);
+    this.violation = { invariant, message: this.trace.readable(message), atMs: this.clock.now };
+    this.trace.note(`VIOLATION of ${invariant}: ${message}`);
   }
 
   // ── callbacks from machines ───────────────────────────────────────────────
@@ -114,7 +114,7 @@ export class Simulation {
   onBoot(machine: Machine, node: Node): void {
     const { membership } = node;
     if (membership !== null) {
-      this.story.call(membership.cluster.myId, `‹${machine.name}›`);
+      this.trace.setName(membership.cluster.myId, `‹${machine.name}›`);
       membership.onStep = (event, effects) => {
         for (const watcher of this.watchers) watcher.stepped?.(machine, event, effects);
       };
@@ -122,9 +122,9 @@ export class Simulation {
     for (const watcher of this.watchers) watcher.booted?.(machine, node);
   }
 
-  onDeath(machine: Machine, life: Life, reason: string): void {
-    this.story.note(`${machine.name} is gone: ${reason}`);
-    for (const watcher of this.watchers) watcher.died?.(machine, life, reason);
+  onDeath(machine: Machine, instance: Instance, reason: string): void {
+    this.trace.note(`${machine.name} is gone: ${reason}`);
+    for (const watcher of this.watchers) watcher.died?.(machine, instance, reason);
   }
 
   onException(machine: Machine, error: unknown): void {
@@ -132,7 +132,7 @@ export class Simulation {
     this.violate('0: no node throws', `${machine.name}: ${stack}`);
   }
 
-  onRequest(machine: Machine, node: Node, end: End, run: () => void): void {
+  onRequest(machine: Machine, node: Node, end: Endpoint, run: () => void): void {
     const before = node.engine.dirty;
     run();
     const changes = node.engine.dirty - before;
@@ -140,28 +140,28 @@ export class Simulation {
   }
 
   onLog(machine: Machine, level: LogLevel, text: string): void {
-    this.story.log(machine, level, text);
+    this.trace.log(machine, level, text);
     for (const watcher of this.watchers) watcher.logged?.(machine, level, text);
   }
 
-  onEvent(machine: Machine, life: Life): void {
+  onEvent(machine: Machine, instance: Instance): void {
     this.events++;
-    for (const watcher of this.watchers) watcher.ran?.(machine, life);
+    for (const watcher of this.watchers) watcher.ran?.(machine, instance);
   }
 
-  private onWrite(end: End, bytes: Uint8Array): void {
+  private onWrite(end: Endpoint, bytes: Uint8Array): void {
     const { party } = end;
-    if (!(party instanceof Life) || party.machine.life !== party) return;
+    if (!(party instanceof Instance) || party.machine.instance !== party) return;
     const { machine } = party;
     const to = this.network.nameAt(end.remoteHost);
-    this.story.sent(machine.name, to, bytes);
+    this.trace.sent(machine.name, to, bytes);
     for (const watcher of this.watchers) watcher.sent?.(machine, to, bytes, end);
   }
 }
 
 /** The number of host addresses in a /24 subnet. */
-const IN_A_NETWORK = 254;
+const HOSTS_PER_SUBNET = 254;
 
 function addressOf(index: number): string {
-  return `10.${Math.floor(index / IN_A_NETWORK)}.0.${(index % IN_A_NETWORK) + 1}`;
+  return `10.${Math.floor(index / HOSTS_PER_SUBNET)}.0.${(index % HOSTS_PER_SUBNET) + 1}`;
 }

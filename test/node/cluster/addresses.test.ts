@@ -28,7 +28,7 @@ test.each([
 ])('a replica keeps its keys and replaces a primary whose address is reused: %s', (_, conf, power) => {
   const stage = cluster(['cluster-node-timeout 4000', ...conf]);
   reuseAddress(stage, FOREVER_MS, power);
-  stage.serves('7004', 10_000);
+  stage.waitForPrimary('7004', 10_000);
   expect(stage.sim.violation).toBeNull();
   expect(stage.at('7004', 'GET', KEY_OF_7001)).toBe('$4 kept');
 });
@@ -49,7 +49,7 @@ test('two primaries that swap addresses within the node timeout are not failed o
   const stage = cluster(['cluster-node-timeout 10000', 'appendonly yes', 'appendfsync always']);
   reuseAddress(stage, 2000);
   stage.pass(15_000);
-  stage.allAgree(1000);
+  stage.waitForAgreement(1000);
   expect(stage.sim.violation).toBeNull();
   expect([stage.isPrimary('7001'), stage.isPrimary('7002')]).toEqual([true, true]);
   expect(stage.at('7004', 'INFO', 'replication')).toMatch(/master_host:10.0.0.2 .* master_link_status:up/);

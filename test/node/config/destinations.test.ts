@@ -100,13 +100,13 @@ describe('cluster-announce-ip', () => {
     stage.pass(500);
     expect(stage.sim.violation).toBeNull();
     expect(stage.at('7001', 'CLUSTER', 'NODES')).toContain('10.0.0.1:7001@17001 myself');
-    expect(stage.sim.story.lines.join('\n')).toContain('cluster-announce-ip is ignored');
+    expect(stage.sim.trace.lines.join('\n')).toContain('cluster-announce-ip is ignored');
   });
 });
 
 test('an address in nodes.conf that no packet can hold is dropped', () => {
   const stage = new Stage({ seed: 1, primaries: 3, replicasEach: 0 });
-  const nodesConf = Buffer.from(stage.sim.machine('7001').disk.page('nodes.conf')!.bytes).toString();
+  const nodesConf = Buffer.from(stage.sim.machine('7001').disk.inode('nodes.conf')!.bytes).toString();
   const saved = nodesConf.replaceAll(/10\.0\.0\.[13]/g, POD_NAME);
   const read = parseNodesConf(Buffer.from(saved));
   if (!read.ok) throw new Error(read.fault.why);

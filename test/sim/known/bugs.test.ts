@@ -4,7 +4,9 @@ import { KNOWN_BUGS, playScenario } from '../../../src/sim/scenarios/table.js';
 
 test.each(KNOWN_BUGS.map((bug) => [bug.name, bug.title, bug] as const))('%s, %s', (_name, _title, bug) => {
   const { violation } = playScenario(bug).sim;
-  expect(violation === null ? '' : `sextet sim story ${bug.name}\n${violation.rule}: ${violation.what}`).toBe('');
+  expect(violation === null ? '' : `sextet sim story ${bug.name}\n${violation.invariant}: ${violation.message}`).toBe(
+    '',
+  );
 });
 
 /** These scenarios demonstrate deliberate differences from Redis (see docs/DIFFERENCES.md). */

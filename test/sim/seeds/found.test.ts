@@ -1,7 +1,7 @@
 /** Seeds outside the regular range that once exposed a bug in a node or in an invariant. */
 import { some } from '../../support/tries.js';
-import { holdForSeeds } from './hold.js';
+import { testSeeds } from './test-seeds.js';
 
 const FOUND = [222, 348, 444, 458, 615, 826, 887, 60_606, 60_677, 60_757, 61_280, 61_307, 61_591, 61_855, 61_935];
 
-for (const seed of some(FOUND, 5)) holdForSeeds(seed, seed);
+for (const seed of some(FOUND, 5)) testSeeds(seed, seed);

@@ -1,4 +1,4 @@
 /** The regular seeds, part 2 of 4. Separate files run on separate workers. */
-import { holdForSeeds } from './hold.js';
+import { testSeeds } from './test-seeds.js';
 
-holdForSeeds(51, 100);
+testSeeds(51, 100);

@@ -84,7 +84,7 @@ test('a dead primary: why it is thought dead, and names inside of sentences', ()
 test('votes, and the new owner of a slot', () => {
   const { stage, ask } = sixNodes(3);
   loseFirst(stage);
-  stage.serves('7004', 8000);
+  stage.waitForPrimary('7004', 8000);
   stage.pass(100);
   expect(ask({ about: 'cluster', node: '7002' })).toMatchObject({ votes: [{ candidate: '7004', verdict: 'granted' }] });
   expect(ask({ about: 'slot', node: '7002', slot: 0 })).toMatchObject({ owner: '7004', words: '7004 serves the slot' });
@@ -113,7 +113,7 @@ test('whoever asks changes nothing', () => {
         ask({ about: 'node', node, other: '7001' });
       }
     }
-    return stage.sim.story.lines;
+    return stage.sim.trace.lines;
   };
   expect(play(true)).toEqual(play(false));
 });

@@ -5,7 +5,7 @@
  *   SET a 1 ──▶ 7001 ── MOVED 15495 …:7003 ──▶ 7003 ── ASK … ──▶ 7002, ASKING first ──▶ OK
  */
 import { encodeRequest } from '../../../resp/reply-reader.js';
-import type { End } from '../../simulation/end.js';
+import type { Endpoint } from '../../simulation/endpoint.js';
 import type { Party } from '../../simulation/network.js';
 import type { Simulation } from '../../simulation/simulation.js';
 import { CliReader } from '../hand/cli-reader.js';
@@ -19,14 +19,14 @@ const MAX_REDIRECTIONS = 16;
 
 /** A connection, and the answers that it owes. */
 interface Line {
-  readonly end: End;
+  readonly end: Endpoint;
   readonly reader: CliReader;
   readonly waiting: ((answer: string | null) => void)[];
 }
 
 export class Courier implements Party {
   readonly aheadMs = 0;
-  readonly ends = new Set<End>();
+  readonly ends = new Set<Endpoint>();
   private readonly lines = new Map<string, Line>();
 
   constructor(

@@ -7,7 +7,7 @@
  * Nothing is lost while nobody serves the slot. What the same process has no more was deleted by somebody.
  */
 import { keySlot } from '../../../slots/key-slot.js';
-import { readDirectly } from '../../rules/found.js';
+import { readDirectly } from '../../rules/read-directly.js';
 import type { Machine } from '../../simulation/machine.js';
 import type { Simulation } from '../../simulation/simulation.js';
 
@@ -66,8 +66,8 @@ export class Promises {
   }
 }
 
-function processOf({ name, lives }: Machine): string {
-  return `${name}/${lives}`;
+function processOf({ name, instanceCount }: Machine): string {
+  return `${name}/${instanceCount}`;
 }
 
 function factsOf(machine: Machine) {

@@ -7,9 +7,9 @@
  * So a picture of any moment looks at a tenth of a second of flights, and not at all of them. Bytes are kept for a
  * while only: whoever wants older ones plays the run again.
  */
-import type { End } from '../../simulation/end.js';
+import type { Endpoint } from '../../simulation/endpoint.js';
 import type { Network } from '../../simulation/network.js';
-import { isPacket, typeOf } from '../../simulation/story.js';
+import { isPacket, typeOf } from '../../simulation/trace.js';
 import type { Flight, Look } from '../terms.js';
 
 interface Beat {
@@ -48,7 +48,7 @@ export class Flights {
   private readonly overAt: number[] = [];
   private readonly beats: Beat[] = [];
   private readonly aloft = new Set<number>();
-  private readonly expected = new Map<End, Expected[]>();
+  private readonly expected = new Map<Endpoint, Expected[]>();
   private oldest = 0;
 
   constructor(
@@ -67,7 +67,7 @@ export class Flights {
 
   // ── as it happens ─────────────────────────────────────────────────────────
 
-  private leave(to: End, bytes: Uint8Array, dueMs: number): void {
+  private leave(to: Endpoint, bytes: Uint8Array, dueMs: number): void {
     const now = this.now();
     const id = this.flights.length;
     const [from, there] = [to.peer?.party.name ?? '', to.party.name];
@@ -80,7 +80,7 @@ export class Flights {
       this.bytes[this.oldest] = null;
   }
 
-  private expect(at: End, flight: Expected): void {
+  private expect(at: Endpoint, flight: Expected): void {
     const queue = this.expected.get(at);
     if (queue === undefined) this.expected.set(at, [flight]);
     else queue.push(flight);
@@ -92,7 +92,7 @@ export class Flights {
     return this.isNode(to) ? 'stream' : 'reply';
   }
 
-  private arrive(at: End, length: number): void {
+  private arrive(at: Endpoint, length: number): void {
     const queue = this.expected.get(at) ?? [];
     for (let first = queue[0]; first !== undefined && length > 0; first = queue[0]) {
       const part = Math.min(length, first.missing);
@@ -105,7 +105,7 @@ export class Flights {
   }
 
   /** Gives up what was on its way to an end that is closed: it flies on, and is lost. */
-  private drop(end: End): void {
+  private drop(end: Endpoint): void {
     for (const { id } of this.expected.get(end) ?? [])
       this.overAt[id] = Math.max(this.now(), (this.flights[id] as Flight).dueAtMs);
     this.expected.delete(end);

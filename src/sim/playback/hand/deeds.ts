@@ -108,7 +108,7 @@ export class Hand {
     }
     if (deed.kind === 'disk') {
       machine.disk.isFull = deed.isFull;
-      machine.disk.room = deed.isFull ? 0 : null;
+      machine.disk.freeBytes = deed.isFull ? 0 : null;
       return null;
     }
     if (deed.kind === 'visit') return this.visit(machine, deed.line);
@@ -136,11 +136,11 @@ export class Hand {
 
   private type(machine: Machine, line: string): Refusal {
     this.film.mark('typed', machine.name, line);
-    const { life } = machine;
-    if (life === null) return `${machine.name} is dead`;
+    const { instance } = machine;
+    if (instance === null) return `${machine.name} is dead`;
     let session = this.sessions.get(machine);
     if (session === undefined || session.isOver) {
-      session = new Session(machine, life);
+      session = new Session(machine, instance);
       this.sessions.set(machine, session);
     }
     const fault = session.type(this.film.withIds(line));

@@ -3,26 +3,26 @@
  * effect, and an answer may come much later than its line.
  */
 import { splitArguments } from '../../../base/quoting.js';
-import { Guest } from '../../simulation/guest.js';
-import type { Life } from '../../simulation/life.js';
+import { ServerConnection } from '../../simulation/server-connection.js';
+import type { Instance } from '../../simulation/instance.js';
 import type { Machine } from '../../simulation/machine.js';
 import { CliReader } from './cli-reader.js';
 
 export class Session {
-  private readonly guest: Guest;
+  private readonly guest: ServerConnection;
   private readonly reader = new CliReader();
 
   constructor(
     private readonly machine: Machine,
-    private readonly life: Life,
+    private readonly life: Instance,
   ) {
     if (life.node === null) throw new Error(`${machine.name} has no node yet`);
-    this.guest = Guest.console(life.node);
+    this.guest = ServerConnection.console(life.node);
   }
 
   /** A node that was started again knows nothing of its old connections. */
   get isOver(): boolean {
-    return this.machine.life !== this.life;
+    return this.machine.instance !== this.life;
   }
 
   /** Sends a line as redis-cli reads it. Returns why not in its words, or null. */
@@ -31,13 +31,13 @@ export class Session {
     if (words === null) return 'Invalid argument(s)';
     if (words.length === 0) return null;
     this.reader.asked(words.map(String));
-    this.machine.give(this.life, () => this.guest.say(words));
+    this.machine.deliver(this.life, () => this.guest.send(words));
     return null;
   }
 
   /** Answers that have come since. */
   heard(): string[] {
-    const bytes = this.guest.heard();
+    const bytes = this.guest.takeReplies();
     return bytes.length === 0 ? [] : this.reader.read(bytes);
   }
 }

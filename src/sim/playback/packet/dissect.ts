@@ -4,7 +4,7 @@
  */
 import { HEADER } from '../../../gossip/bus/packet-layout.js';
 import { readRecord } from '../../../gossip/bus/record.js';
-import { isPacket } from '../../simulation/story.js';
+import { isPacket } from '../../simulation/trace.js';
 import { CliReader } from '../hand/cli-reader.js';
 import type { Flight, Look, PacketField, PacketPicture } from '../terms.js';
 import { fieldsOfPacket, type Readable } from './bus-fields.js';

@@ -37,7 +37,7 @@ export function serverWithAof(
 }
 
 export function textOf(disk: Disk, path: string): string {
-  return Buffer.from(disk.page(path)?.bytes ?? new Uint8Array(0)).toString('latin1');
+  return Buffer.from(disk.inode(path)?.bytes ?? new Uint8Array(0)).toString('latin1');
 }
 
 /** Encodes a command as it appears in the AOF. */

@@ -146,7 +146,7 @@ describe('appendfsync everysec', () => {
     expect(syncs(server.steps)).toBe(2);
     server.pass(5000);
     expect(syncs(server.steps)).toBe(2);
-    expect(server.disk.durable(INCR)).toEqual(server.disk.page(INCR)?.bytes);
+    expect(server.disk.durable(INCR)).toEqual(server.disk.inode(INCR)?.bytes);
   });
 
   test('postpones writes during a slow fsync for at most two seconds', () => {
@@ -189,7 +189,7 @@ describe('a full disk', () => {
     server.say('SET k 1');
     server.pass(10);
     const before = textOf(server.disk, INCR);
-    server.disk.room = 10;
+    server.disk.freeBytes = 10;
     expect(server.say('SET k 2')).toBe('+OK\r\n'); // as in Redis, this write succeeds and later ones fail
     expect(textOf(server.disk, INCR)).toBe(before);
     expect(server.log.at(-1)).toBe(
@@ -201,7 +201,7 @@ describe('a full disk', () => {
     expect(server.field('aof_last_write_status')).toBe('err');
     server.pass(1100);
     expect(server.say('SET k 3')).toBe(MISCONF);
-    server.disk.room = null;
+    server.disk.freeBytes = null;
     server.pass(1100);
     expect(server.log.at(-1)).toBe('warning: AOF write error looks solved, Redis can write again.');
     expect(server.say('SET k 3')).toBe('+OK\r\n');
@@ -217,7 +217,7 @@ describe('a full disk', () => {
     server.say('SET k 1');
     server.pass(10);
     isStubborn = true;
-    server.disk.room = 10;
+    server.disk.freeBytes = 10;
     server.say('SET k 2');
     expect(textOf(server.disk, INCR)).toBe(SELECT + written('SET k 1') + written('SET k 2').slice(0, 10));
     expect(server.log.at(-1)).toBe(
@@ -225,7 +225,7 @@ describe('a full disk', () => {
         'time it starts.  ftruncate: Operation not permitted',
     );
     expect(server.say('SET k 3')).toBe(MISCONF);
-    server.disk.room = null;
+    server.disk.freeBytes = null;
     server.pass(1100);
     expect(server.say('SET k 3')).toBe('+OK\r\n');
     expect(textOf(server.disk, INCR)).toBe(SELECT + ['1', '2', '3'].map((n) => written(`SET k ${n}`)).join(''));

@@ -106,7 +106,7 @@ describe('BGREWRITEAOF', () => {
     ]);
     server.say('CONFIG SET aof-disable-auto-gc no');
     expect(manifestOf(server)).toHaveLength(2);
-    expect(server.disk.page(INCR)).toBeNull();
+    expect(server.disk.inode(INCR)).toBeNull();
   });
 });
 
@@ -161,7 +161,7 @@ describe('CONFIG SET appendonly', () => {
     expect(server.field('aof_enabled')).toBe('1');
     server.say('SET d 1');
     expect(textOf(server.disk, `${AOF_DIR}temp-appendonly.aof.incr`)).toBe(written('SELECT 0') + written('SET d 1'));
-    expect(server.disk.page(MANIFEST)).toBeNull();
+    expect(server.disk.inode(MANIFEST)).toBeNull();
     server.pass(1000);
     expect(manifestOf(server)).toHaveLength(2);
     expect(textOf(server.disk, INCR)).toBe(written('SELECT 0') + written('SET d 1'));
@@ -256,7 +256,7 @@ test.each<[string, string]>([
 describe('a failed rewrite', () => {
   test('is the result while an AOF write is pending, so that no command is applied twice', () => {
     const server = serverWithAof(['auto-aof-rewrite-min-size 1', 'auto-aof-rewrite-percentage 1']);
-    server.disk.room = 10;
+    server.disk.freeBytes = 10;
     server.say('INCR n');
     expect(server.say('BGREWRITEAOF')).toMatch(/^-ERR Can't execute an AOF background rewriting\./);
     expect(server.log.at(-1)).toBe("warning: Can't rewrite the AOF while a failed write to it is still pending");
@@ -264,7 +264,7 @@ describe('a failed rewrite', () => {
     const lines = server.log.length;
     server.pass(1000); // no automatic rewrite is attempted either
     expect([server.field('aof_rewrites'), server.log.length]).toEqual(['0', lines]);
-    server.disk.room = null;
+    server.disk.freeBytes = null;
     server.pass(1100);
     expect(Number(server.field('aof_rewrites'))).toBeGreaterThan(0);
     expectSameAfterStart(server);

@@ -4,21 +4,21 @@
  * Also acts as the process supervisor: a node that exits for any reason is restarted.
  */
 import type { Disk } from '../simulation/disk.js';
-import type { Life } from '../simulation/life.js';
+import type { Instance } from '../simulation/instance.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Watcher, Simulation } from '../simulation/simulation.js';
 import { describeFault, type Fault } from './fault.js';
 
 const RESTART_MS = 700;
 
-export class Performer implements Watcher {
+export class FaultInjector implements Watcher {
   /** The restart delay for a machine's next exit, if a fault has set one. */
   private readonly downMs = new Map<Machine, number>();
   /** Machines that are never restarted. */
   private readonly gone = new Set<Machine>();
   private isHealing = false;
   /** Functions that revert the active faults. */
-  private readonly remedies = new Set<() => void>();
+  private readonly reverts = new Set<() => void>();
   /** Starts a slot migration. Set by the owner of the migrator. */
   onReshard: (slots: readonly number[], from: string, to: string) => void = () => {};
 
@@ -30,29 +30,29 @@ export class Performer implements Watcher {
     for (const fault of faults)
       this.sim.clock.at(this.sim.clock.now + fault.atMs, () => {
         if (this.isHealing) return;
-        this.sim.story.note(describeFault(fault));
-        this.perform(fault);
+        this.sim.trace.note(describeFault(fault));
+        this.inject(fault);
       });
   }
 
   /** Ends all faults and restarts the machines that are down. */
   heal(): void {
     this.isHealing = true;
-    for (const remedy of [...this.remedies]) remedy();
+    for (const revert of [...this.reverts]) revert();
     for (const machine of this.sim.machines) {
       machine.disk.crashIn = null;
       if (machine.isPaused) machine.resume();
-      if (machine.life === null) this.bootIn(machine, 0);
+      if (machine.instance === null) this.bootIn(machine, 0);
     }
   }
 
   /** Kills the machines at the same time and never restarts them. */
-  bury(machines: readonly Machine[]): void {
+  killPermanently(machines: readonly Machine[]): void {
     for (const machine of machines) this.gone.add(machine);
     for (const machine of machines) machine.kill('kill -9');
   }
 
-  died(machine: Machine, _life: Life, _reason: string): void {
+  died(machine: Machine, _instance: Instance, _reason: string): void {
     if (this.gone.has(machine)) return;
     const downMs = this.isHealing ? RESTART_MS : (this.downMs.get(machine) ?? RESTART_MS);
     this.downMs.delete(machine);
@@ -61,13 +61,13 @@ export class Performer implements Watcher {
 
   private bootIn(machine: Machine, ms: number): void {
     this.sim.clock.after(ms, () => {
-      if (machine.life !== null) return;
-      this.sim.story.note(`${machine.name} is started`);
+      if (machine.instance !== null) return;
+      this.sim.trace.note(`${machine.name} is started`);
       machine.boot();
     });
   }
 
-  private perform(fault: Fault): void {
+  private inject(fault: Fault): void {
     const { network } = this.sim;
     switch (fault.kind) {
       case 'cut':
@@ -77,13 +77,13 @@ export class Performer implements Watcher {
         return this.cut(fault.there, fault.here, fault.forMs);
       case 'delay':
         network.delay(fault.from, fault.to, fault.maxMs);
-        return this.later(fault.forMs, () => network.delay(fault.from, fault.to, 0));
+        return this.revertAfter(fault.forMs, () => network.delay(fault.from, fault.to, 0));
       case 'skew':
         network.skew(fault.a, fault.b, fault.maxMs);
-        return this.later(fault.forMs, () => network.skew(fault.a, fault.b, 0));
+        return this.revertAfter(fault.forMs, () => network.skew(fault.a, fault.b, 0));
       case 'reset': {
-        const { life } = this.sim.machine(fault.a);
-        return life === null ? undefined : network.reset(life, fault.b);
+        const { instance } = this.sim.machine(fault.a);
+        return instance === null ? undefined : network.reset(instance, fault.b);
       }
       case 'mass':
         for (const name of fault.machines) this.kill(this.sim.machine(name), fault.downMs);
@@ -91,11 +91,11 @@ export class Performer implements Watcher {
       case 'reshard':
         return this.onReshard(fault.slots, fault.from, fault.to);
       default:
-        return this.performOn(this.sim.machine(fault.machine), fault);
+        return this.injectOn(this.sim.machine(fault.machine), fault);
     }
   }
 
-  private performOn(machine: Machine, fault: Extract<Fault, { machine: string }>): void {
+  private injectOn(machine: Machine, fault: Extract<Fault, { machine: string }>): void {
     switch (fault.kind) {
       case 'kill':
         return this.kill(machine, fault.downMs);
@@ -118,11 +118,11 @@ export class Performer implements Watcher {
         return;
       case 'full':
         this.fill(machine.disk, fault.room);
-        return this.later(fault.forMs, () => this.fill(machine.disk, null));
+        return this.revertAfter(fault.forMs, () => this.fill(machine.disk, null));
       case 'slow-sync':
         machine.disk.syncMs = fault.syncMs;
         machine.disk.slowUntil = this.sim.clock.now + fault.forMs;
-        return this.later(fault.forMs, () => void (machine.disk.syncMs = 0));
+        return this.revertAfter(fault.forMs, () => void (machine.disk.syncMs = 0));
       case 'unknown-write':
         return this.replicateUnknownWrite(machine);
       case 'bump':
@@ -138,10 +138,10 @@ export class Performer implements Watcher {
 
   /** Acts as a primary of a later version, which replicates a command that sextet does not implement. */
   private replicateUnknownWrite(machine: Machine): void {
-    const { life } = machine;
-    if (life === null) return;
-    machine.give(life, () => {
-      const { node } = life;
+    const { instance } = machine;
+    if (instance === null) return;
+    machine.deliver(instance, () => {
+      const { node } = instance;
       if (node === null || node.isReplica || node.replication.backlog === null || node.checks.pause !== null) return;
       node.dispatcher.propagation.command('FUTURE.SET', 'key', 'value');
       for (const watcher of this.sim.watchers) watcher.replicatedUnknownWrite?.(node);
@@ -151,7 +151,7 @@ export class Performer implements Watcher {
   /** Leaves `room` bytes of free space, so that the AOF gets a short write first. Null removes the limit. */
   private fill(disk: Disk, room: number | null): void {
     disk.isFull = room === 0;
-    disk.room = room;
+    disk.freeBytes = room;
   }
 
   private kill(machine: Machine, downMs: number): void {
@@ -172,19 +172,19 @@ export class Performer implements Watcher {
 
   private cut(from: readonly string[], to: readonly string[], forMs: number): void {
     const { network } = this.sim;
-    const ways = from.flatMap((a) => to.filter((b) => b !== a).map((b) => [a, b] as const));
-    for (const [a, b] of ways) network.cut(a, b);
-    this.later(forMs, () => {
-      for (const [a, b] of ways) network.heal(a, b);
+    const directions = from.flatMap((a) => to.filter((b) => b !== a).map((b) => [a, b] as const));
+    for (const [a, b] of directions) network.cut(a, b);
+    this.revertAfter(forMs, () => {
+      for (const [a, b] of directions) network.heal(a, b);
     });
   }
 
   /** Schedules `undo`. It runs once: after `ms`, or earlier if `heal` is called. */
-  private later(ms: number, undo: () => void): void {
-    const remedy = (): void => {
-      if (this.remedies.delete(remedy)) undo();
+  private revertAfter(ms: number, undo: () => void): void {
+    const revert = (): void => {
+      if (this.reverts.delete(revert)) undo();
     };
-    this.remedies.add(remedy);
-    this.sim.clock.after(ms, remedy);
+    this.reverts.add(revert);
+    this.sim.clock.after(ms, revert);
   }
 }

@@ -1,7 +1,6 @@
 /**
  * Invariants 8, 13, 20, 25 and 37 to 39, which must hold once the cluster has been free of faults for a while:
  *
- *
  * - Slot owners have distinct config epochs, and no replica follows another replica.
  * - Replicas have the offset and the data of their primary, and orphaned primaries have received a replica.
  * - Node IDs survive restarts, and nodes.conf contains no node in handshake.
@@ -13,8 +12,8 @@ import type { Node } from '../../node/node.js';
 import type { Ledger } from '../clients/ledger.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Watcher, Simulation } from '../simulation/simulation.js';
-import { staleAddress } from './addresses.js';
-import { readDirectly } from './found.js';
+import { staleAddress } from '../invariants/addresses.js';
+import { readDirectly } from './read-directly.js';
 
 /** A replica notices a primary's power failure only after repl-timeout (4 s) and must then resync. */
 const CATCH_UP_MS = 6000;
@@ -23,10 +22,10 @@ const CATCH_UP_MS = 6000;
 const ADOPTION_MS = 25_000;
 
 /** Waits for the cluster to converge, then reports the problems that remain. */
-export function checkQuiet(sim: Simulation, ledger: Ledger): void {
+export function checkSteadyState(sim: Simulation, ledger: Ledger): void {
   sim.passUntil(() => orphanLeftAlone(clustersOf(sim)) === null, ADOPTION_MS);
   sim.passUntil(() => problemsOf(sim, ledger).length === 0, CATCH_UP_MS);
-  for (const [rule, what] of problemsOf(sim, ledger)) sim.violate(rule, what);
+  for (const [invariant, what] of problemsOf(sim, ledger)) sim.violate(invariant, what);
 }
 
 function problemsOf(sim: Simulation, ledger: Ledger): (readonly [rule: string, what: string])[] {
@@ -43,10 +42,10 @@ function problemsOf(sim: Simulation, ledger: Ledger): (readonly [rule: string, w
     if (primary === null) continue;
     found.push(['20: handshake nodes are not saved', handshakeKept(machine)]);
     if (keepsOldData(sim, node)) continue;
-    found.push(['38: replicas catch up', notInStep(machine, node, primary)]);
+    found.push(['38: replicas catch up', notCaughtUp(machine, node, primary)]);
     found.push(['25: replicas hold the same data', otherData(machine, node, primary, ledger)]);
   }
-  return found.flatMap(([rule, what]) => (what === null ? [] : [[rule, what] as const]));
+  return found.flatMap(([invariant, what]) => (what === null ? [] : [[invariant, what] as const]));
 }
 
 function clustersOf(sim: Simulation): Cluster[] {
@@ -107,7 +106,7 @@ function keepsOldData(sim: Simulation, { membership }: Node): boolean {
   return why === 'data-too-old' || why === 'replication-halted';
 }
 
-function notInStep(machine: Machine, node: Node, primary: Machine): string | null {
+function notCaughtUp(machine: Machine, node: Node, primary: Machine): string | null {
   if (primary.node === null) return null;
   const mine = node.replication.history;
   const theirs = primary.node.replication.history;
@@ -132,13 +131,13 @@ function otherData(machine: Machine, node: Node, primary: Machine, ledger: Ledge
 }
 
 function handshakeKept(machine: Machine): string | null {
-  const kept = machine.disk.page('nodes.conf');
+  const kept = machine.disk.inode('nodes.conf');
   const text = kept === null ? '' : Buffer.from(kept.bytes).toString('latin1');
   return text.includes('handshake') ? `${machine.name} saved a handshake node in nodes.conf` : null;
 }
 
 /** 20. A node keeps its ID across restarts. */
-export class KeepsItsName implements Watcher {
+export class NodeIdWatcher implements Watcher {
   private readonly names = new Map<Machine, string>();
 
   constructor(private readonly sim: Simulation) {}

@@ -1,16 +1,15 @@
 /**
  * One end of a simulated TCP connection, with the queue of data in flight to it.
  *
- *
  *   connecting ──establish──▶ open ──FIN, close, abort──▶ closed
  *
  * `onDown` is called once, whichever side closes the connection.
  */
 import type { ByteLink } from '../../base/host.js';
-import type { Acceptor, EndEvents, Network, Party } from './network.js';
+import type { Acceptor, EndpointEvents, Network, Party } from './network.js';
 
 /** A chunk in flight. Null `bytes` represent a FIN. */
-interface Parcel {
+interface Chunk {
   readonly bytes: Buffer | null;
   readonly due: number;
 }
@@ -18,23 +17,23 @@ interface Parcel {
 /** The combined size of both kernels' socket buffers. Data beyond it counts as queued by the writer. */
 const KERNEL_BYTES = 512 * 1024;
 
-export class End implements ByteLink {
+export class Endpoint implements ByteLink {
   readonly localHost: string;
   readonly localPort: number;
   readonly remoteHost: string;
   readonly remotePort: number;
-  peer: End | null = null;
-  events: EndEvents | null = null;
+  peer: Endpoint | null = null;
+  events: EndpointEvents | null = null;
   isClosed = false;
   skew: { id: number; ms: number } | null = null;
   /** Set by the connecting side to describe its current request. */
   tag: unknown = null;
   private readonly early: Uint8Array[] = [];
-  private inbox: Parcel[] = [];
+  private inbox: Chunk[] = [];
   private inboxBytes = 0;
   /** The arrival time of the last chunk in flight to this end. */
   lastDue = 0;
-  private isAwaited = false;
+  private isScheduled = false;
   private readingPaused = false;
 
   constructor(
@@ -65,7 +64,7 @@ export class End implements ByteLink {
   close(): void {
     if (this.isClosed) return;
     if (this.peer !== null) this.network.transmit(this.peer, null, this.party.aheadMs);
-    this.breakOff('');
+    this.abort('');
   }
 
   pauseReading(): void {
@@ -75,39 +74,39 @@ export class End implements ByteLink {
   resumeReading(): void {
     if (!this.readingPaused) return;
     this.readingPaused = false;
-    this.await();
+    this.scheduleDelivery();
   }
 
   // ── lifecycle ─────────────────────────────────────────────────────────────
 
   /** Offers an incoming connection to the listening process, which may reject it. */
-  enter(acceptor: Acceptor): void {
+  accept(acceptor: Acceptor): void {
     if (this.isClosed) return;
     this.events = acceptor(this);
     if (this.events === null) this.close();
   }
 
-  comeUp(): void {
+  establish(): void {
     if (this.isClosed) return;
     this.party.deliver(() => {
       if (this.isClosed) return;
       const { peer } = this;
-      for (const bytes of this.early.splice(0)) this.network.transmit(peer as End, bytes, this.party.aheadMs);
+      for (const bytes of this.early.splice(0)) this.network.transmit(peer as Endpoint, bytes, this.party.aheadMs);
       this.events?.onUp();
     });
   }
 
   /** Closes this end immediately and drops the data in flight to it. The peer is not notified. */
-  breakOff(reason: string): void {
+  abort(reason: string): void {
     if (this.isClosed) return;
-    this.vanish();
+    this.discard();
     const { events } = this;
     this.events = null;
     this.party.deliver(() => events?.onDown(reason));
   }
 
   /** Closes this end without calling `onDown`, for a process that has already exited. */
-  vanish(): void {
+  discard(): void {
     this.isClosed = true;
     this.network.onClosed(this);
     this.inbox = [];
@@ -116,49 +115,49 @@ export class End implements ByteLink {
   }
 
   /** Closes the connection as the kernel does for a process that was killed. */
-  orphan(): void {
+  closeOnExit(): void {
     const { peer } = this;
-    this.vanish();
+    this.discard();
     if (peer !== null && !peer.isClosed) this.network.transmit(peer, null, 0);
   }
 
   // ── receiving ─────────────────────────────────────────────────────────────
 
   /** Queues a chunk for delivery. It never overtakes an earlier chunk. */
-  expect(bytes: Buffer | null, due: number): void {
+  enqueue(bytes: Buffer | null, due: number): void {
     this.lastDue = Math.max(this.lastDue, due);
     this.inbox.push({ bytes, due: this.lastDue });
     this.inboxBytes += bytes?.length ?? 0;
-    this.await();
+    this.scheduleDelivery();
   }
 
-  private await(): void {
+  private scheduleDelivery(): void {
     const first = this.inbox[0];
-    if (first === undefined || this.isAwaited || (this.readingPaused && !this.isClosed)) return;
-    this.isAwaited = true;
+    if (first === undefined || this.isScheduled || (this.readingPaused && !this.isClosed)) return;
+    this.isScheduled = true;
     this.network.at(first.due, () => this.arrive());
   }
 
   /** Resumes delivery after a partition heals. */
-  carryOn(): void {
-    this.isAwaited = false;
-    this.await();
+  resumeDelivery(): void {
+    this.isScheduled = false;
+    this.scheduleDelivery();
   }
 
   private arrive(): void {
     if (this.readingPaused && !this.isClosed) {
-      this.isAwaited = false;
+      this.isScheduled = false;
       return;
     }
-    if (this.network.holdsBack(this)) return;
-    this.isAwaited = false;
-    const parcel = this.inbox.shift();
-    if (parcel === undefined) return;
-    if (this.isClosed) return parcel.bytes === null ? undefined : this.network.bounce(this);
-    this.inboxBytes -= parcel.bytes?.length ?? 0;
-    this.network.onArrival(parcel.bytes?.length ?? -1, parcel.bytes, this);
-    this.party.deliver(() => this.take(parcel.bytes));
-    this.await();
+    if (this.network.isBlocked(this)) return;
+    this.isScheduled = false;
+    const chunk = this.inbox.shift();
+    if (chunk === undefined) return;
+    if (this.isClosed) return chunk.bytes === null ? undefined : this.network.bounce(this);
+    this.inboxBytes -= chunk.bytes?.length ?? 0;
+    this.network.onArrival(chunk.bytes?.length ?? -1, chunk.bytes, this);
+    this.party.deliver(() => this.take(chunk.bytes));
+    this.scheduleDelivery();
   }
 
   private take(bytes: Buffer | null): void {
@@ -171,6 +170,6 @@ export class End implements ByteLink {
   /** Delivers a chunk and then overwrites its buffer, to expose receivers that keep the bytes without copying them. */
   private lend(bytes: Buffer): void {
     this.events?.onBytes(bytes);
-    this.network.room.release(bytes.fill(0xff));
+    this.network.buffers.release(bytes.fill(0xff));
   }
 }

@@ -8,11 +8,11 @@ import type { Client } from '../../node/client.js';
 import type { Connection } from '../../node/connections/base-client.js';
 import type { Node } from '../../node/node.js';
 import { encodeRequest } from '../../resp/reply-reader.js';
-import type { End } from './end.js';
+import type { Endpoint } from './endpoint.js';
 import type { Machine } from './machine.js';
-import type { EndEvents } from './network.js';
+import type { EndpointEvents } from './network.js';
 
-export class Guest implements Connection {
+export class ServerConnection implements Connection {
   readonly kind = 'tcp';
   readonly descriptor = 9;
   readonly remote: string;
@@ -23,29 +23,29 @@ export class Guest implements Connection {
 
   private constructor(
     private readonly node: Node,
-    private readonly end_: End | null,
+    private readonly end_: Endpoint | null,
   ) {
     this.remote = end_ === null ? '127.0.0.1:40000' : `${end_.remoteHost}:${end_.remotePort}`;
     this.local = end_ === null ? '127.0.0.1:6379' : `${end_.localHost}:${end_.localPort}`;
   }
 
   /** Accepts a network connection. Returns null if the node rejects it. */
-  static enter(end: End, machine: Machine, node: Node): EndEvents | null {
-    const guest = new Guest(node, end);
-    guest.client = node.accept(guest);
-    if (guest.client === null) return null;
+  static accept(end: Endpoint, machine: Machine, node: Node): EndpointEvents | null {
+    const connection = new ServerConnection(node, end);
+    connection.client = node.accept(connection);
+    if (connection.client === null) return null;
     return {
       onUp: () => {},
-      onBytes: (bytes) => machine.sim.onRequest(machine, node, end, () => guest.receive(bytes)),
-      onEnd: () => guest.client !== null && node.ended(guest.client),
-      onDown: () => guest.client !== null && node.gone(guest.client),
+      onBytes: (bytes) => machine.sim.onRequest(machine, node, end, () => connection.receive(bytes)),
+      onEnd: () => connection.client !== null && node.ended(connection.client),
+      onDown: () => connection.client !== null && node.gone(connection.client),
     };
   }
 
-  static console(node: Node): Guest {
-    const guest = new Guest(node, null);
-    guest.client = node.accept(guest);
-    return guest;
+  static console(node: Node): ServerConnection {
+    const connection = new ServerConnection(node, null);
+    connection.client = node.accept(connection);
+    return connection;
   }
 
   private receive(bytes: Uint8Array): void {
@@ -59,15 +59,15 @@ export class Guest implements Connection {
 
   // ── console ───────────────────────────────────────────────────────────────
 
-  say(words: readonly (string | Uint8Array)[]): void {
-    this.receive(encodeRequest(words));
+  send(args: readonly (string | Uint8Array)[]): void {
+    this.receive(encodeRequest(args));
   }
 
-  heard(): Buffer {
+  takeReplies(): Buffer {
     return Buffer.concat(this.replies.splice(0));
   }
 
-  leave(): void {
+  disconnect(): void {
     if (this.client !== null && !this.client.gone) this.node.gone(this.client);
   }
 

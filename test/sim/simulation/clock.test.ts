@@ -7,11 +7,11 @@ const never = (): boolean => false;
 
 test('entries run in time order, and ties in insertion order', () => {
   const clock = new Clock();
-  const dice = new Random(1);
+  const random = new Random(1);
   const expected: [number, number][] = [];
   const ran: [number, number][] = [];
   for (let i = 0; i < 500; i++) {
-    const at = dice.below(50);
+    const at = random.below(50);
     expected.push([at, i]);
     clock.at(at, () => ran.push([clock.now, i]));
   }

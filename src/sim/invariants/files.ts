@@ -1,7 +1,6 @@
 /**
  * Invariants 34 and 35: what a node finds in its files after a restart.
  *
- *
  *   35: the files can be loaded, whichever I/O step the crash interrupted
  *   34: with appendfsync always, every acknowledged write is there; with everysec, all but the last two seconds
  *
@@ -9,10 +8,10 @@
  */
 import type { Event } from '../../gossip/step.js';
 import { isIn, type Ledger, type Write } from '../clients/ledger.js';
-import type { Life } from '../simulation/life.js';
+import type { Instance } from '../simulation/instance.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Watcher, Simulation } from '../simulation/simulation.js';
-import { readDirectly } from './found.js';
+import { readDirectly } from '../rules/read-directly.js';
 
 const EVERYSEC_MS = 2000;
 const SLACK_MS = 200;
@@ -20,17 +19,17 @@ const SLACK_MS = 200;
 const SLOW_FOR_MS = 6000;
 
 /** The exit of a primary that had the AOF enabled. */
-interface End {
-  readonly life: number;
+interface PrimaryExit {
+  readonly instance: number;
   readonly fsync: string;
   readonly atMs: number;
   /** True if the disk was slow or full, or the process was paused. */
   readonly wasHeldUp: boolean;
 }
 
-export class FilesKeep implements Watcher {
-  private readonly ends = new Map<Machine, End>();
-  private readonly loaded = new Set<Life>();
+export class PersistenceWatcher implements Watcher {
+  private readonly exits = new Map<Machine, PrimaryExit>();
+  private readonly loaded = new Set<Instance>();
   private readonly slowAt = new Map<Machine, number>();
 
   constructor(
@@ -42,48 +41,51 @@ export class FilesKeep implements Watcher {
     if (machine.disk.syncMs > 0) this.slowAt.set(machine, this.sim.clock.now);
   }
 
-  died(machine: Machine, life: Life, reason: string): void {
-    if (reason.startsWith('exit') && !this.loaded.has(life) && machine.disk.room === null)
+  died(machine: Machine, instance: Instance, reason: string): void {
+    if (reason.startsWith('exit') && !this.loaded.has(instance) && machine.disk.freeBytes === null)
       this.sim.violate('35: files can be loaded after a crash', `${machine.name} failed to start: ${reason}`);
-    const { node } = life;
+    const { node } = instance;
     const isPrimary = node?.membership?.cluster.facts.me.role === 'primary';
-    if (!this.loaded.has(life)) return; // the previous instance's files are still unchecked
-    this.ends.delete(machine);
+    if (!this.loaded.has(instance)) return; // the previous instance's files are still unchecked
+    this.exits.delete(machine);
     if (node === null || !isPrimary || !node.config.appendonly) return;
     const now = this.sim.clock.now;
     const slowAt = this.slowAt.get(machine) ?? Number.NEGATIVE_INFINITY;
-    const wasHeldUp = now - slowAt < SLOW_FOR_MS || machine.hasStalledWithin(EVERYSEC_MS) || machine.disk.room !== null;
-    this.ends.set(machine, { life: life.number, fsync: node.config.appendfsync, atMs: now, wasHeldUp });
+    const wasHeldUp =
+      now - slowAt < SLOW_FOR_MS || machine.hasStalledWithin(EVERYSEC_MS) || machine.disk.freeBytes !== null;
+    this.exits.set(machine, { instance: instance.number, fsync: node.config.appendfsync, atMs: now, wasHeldUp });
   }
 
   stepped(machine: Machine, event: Event): void {
-    if (event.kind !== 'Loaded' || machine.life === null) return;
-    this.loaded.add(machine.life);
-    const end = this.ends.get(machine);
-    if (end !== undefined) this.judge(machine, end);
+    if (event.kind !== 'Loaded' || machine.instance === null) return;
+    this.loaded.add(machine.instance);
+    const exit = this.exits.get(machine);
+    if (exit !== undefined) this.checkLosses(machine, exit);
   }
 
-  private judge(machine: Machine, end: End): void {
+  private checkLosses(machine: Machine, exit: PrimaryExit): void {
     const { node } = machine;
     if (node === null) return;
     for (const key of this.ledger.keys) {
-      const mine = key.writes.filter((write) => isOf(write, machine, end));
+      const mine = key.writes.filter((write) => isOf(write, machine, exit));
       if (mine.length === 0) continue;
       const found = readDirectly(node, key.name);
       const lost = mine.find((write) => !isIn(found, write));
-      if (lost !== undefined) this.judgeLoss(machine, end, lost);
+      if (lost !== undefined) this.checkLoss(machine, exit, lost);
     }
   }
 
-  private judgeLoss(machine: Machine, end: End, { key, token, served }: Write): void {
-    const ageMs = Math.round(end.atMs - (served?.atMs ?? 0));
+  private checkLoss(machine: Machine, exit: PrimaryExit, { key, token, served }: Write): void {
+    const ageMs = Math.round(exit.atMs - (served?.atMs ?? 0));
     const what = `${machine.name} lost ${key.name} ${token ?? 'removed'}, written ${ageMs} ms before the exit`;
-    if (end.fsync === 'always') this.sim.violate('34: appendfsync always loses no write', what);
-    if (end.fsync === 'everysec' && !end.wasHeldUp && ageMs > EVERYSEC_MS + SLACK_MS)
+    if (exit.fsync === 'always') this.sim.violate('34: appendfsync always loses no write', what);
+    if (exit.fsync === 'everysec' && !exit.wasHeldUp && ageMs > EVERYSEC_MS + SLACK_MS)
       this.sim.violate('34: appendfsync everysec loses at most two seconds', what);
   }
 }
 
-function isOf({ state, excuse, served }: Write, machine: Machine, end: End): boolean {
-  return state === 'acknowledged' && excuse === null && served?.machine === machine.name && served.life === end.life;
+function isOf({ state, excuse, served }: Write, machine: Machine, exit: PrimaryExit): boolean {
+  return (
+    state === 'acknowledged' && excuse === null && served?.machine === machine.name && served.instance === exit.instance
+  );
 }

@@ -1,7 +1,6 @@
 /**
  * Invariant 26: a primary replies +CONTINUE only if the replica's data is a prefix of its own replication stream.
  *
- *
  *   replica:  ──── replication ID, offset ────▶│
  *   primary:  ──── first ══════════════════════════ end
  *
@@ -10,20 +9,20 @@
  */
 import type { Backlog } from '../../replication/backlog.js';
 import type { History } from '../../replication/history.js';
-import { Life } from '../simulation/life.js';
-import type { End } from '../simulation/end.js';
+import { Instance } from '../simulation/instance.js';
+import type { Endpoint } from '../simulation/endpoint.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Watcher, Simulation } from '../simulation/simulation.js';
 
 const CONTINUE = Buffer.from('+CONTINUE');
 
-export class StreamsGoOn implements Watcher {
+export class PartialResyncWatcher implements Watcher {
   constructor(private readonly sim: Simulation) {}
 
-  sent(machine: Machine, to: string, bytes: Uint8Array, end: End): void {
+  sent(machine: Machine, to: string, bytes: Uint8Array, end: Endpoint): void {
     if (bytes[0] !== CONTINUE[0] || !CONTINUE.equals(bytes.subarray(0, CONTINUE.length))) return;
     const asking = end.peer?.party;
-    const replica = asking instanceof Life && asking.haltedBy === null ? asking.node?.replication : undefined;
+    const replica = asking instanceof Instance && asking.haltedBy === null ? asking.node?.replication : undefined;
     const primary = machine.node?.replication;
     if (replica === undefined || primary === undefined) return;
     const wrong =

@@ -10,13 +10,13 @@
  */
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import { type Migration, type MigrationPlan, migrateCommand, migrateSlots } from '../../slots/slot-migration.js';
-import type { End } from '../simulation/end.js';
+import type { Endpoint } from '../simulation/endpoint.js';
 import type { Machine } from '../simulation/machine.js';
-import { readDirectly } from '../rules/found.js';
+import { readDirectly } from '../rules/read-directly.js';
 import type { Party } from '../simulation/network.js';
 import type { Simulation } from '../simulation/simulation.js';
 import { isIn, type Key, type Ledger, newestIn } from './ledger.js';
-import { Talk } from './talk.js';
+import { SimConnection } from './connection.js';
 
 interface Move {
   readonly slot: number;
@@ -35,21 +35,21 @@ interface Attempt {
   readonly migration: Migration<string>;
 }
 
-const PATIENCE_MS = 3000;
+const TIMEOUT_MS = 3000;
 const MIGRATE_TIMEOUT_MS = 1000;
 const BATCH = 5;
 const MAX_REFUSALS = 4;
 const RETRY_MS = 200;
 
-export class Mover implements Party {
+export class SlotMigrator implements Party {
   readonly name = 'operator';
   readonly address = '10.0.8.1';
   readonly aheadMs = 0;
-  readonly ends = new Set<End>();
+  readonly ends = new Set<Endpoint>();
   /** Slots whose migration is in progress or was abandoned halfway. */
   readonly moving = new Map<number, Move>();
   private readonly queue: Move[] = [];
-  private present: Move | null = null;
+  private current: Move | null = null;
 
   constructor(
     private readonly sim: Simulation,
@@ -61,28 +61,28 @@ export class Mover implements Party {
   }
 
   get isIdle(): boolean {
-    return this.present === null && this.queue.length === 0;
+    return this.current === null && this.queue.length === 0;
   }
 
   move(slots: readonly number[], from: Machine, to: Machine): void {
     for (const slot of slots) this.queue.push({ slot, source: from, from, to, refusals: 0, keys: 0 });
-    if (this.present === null) this.next();
+    if (this.current === null) this.next();
   }
 
   /** Restarts unfinished migrations, between the current primaries of the two shards. */
   finish(): void {
     for (const move of this.moving.values()) this.queue.push({ ...move, refusals: 0 });
-    if (this.present === null) this.next();
+    if (this.current === null) this.next();
   }
 
   private next(): void {
     const move = this.queue.shift() ?? null;
-    this.present = move;
+    this.current = move;
     if (move === null) return;
     const owner = this.sim.running.find((machine) => owns(machine, move.slot));
     const half = this.moving.get(move.slot);
-    move.from = owner ?? this.leaderOf(move.from);
-    move.to = this.leaderOf(half?.to ?? move.to);
+    move.from = owner ?? this.primaryOf(move.from);
+    move.to = this.primaryOf(half?.to ?? move.to);
     move.source = half?.source ?? move.from;
     if (move.from === move.to) return this.done(move);
     this.moving.set(move.slot, move);
@@ -100,7 +100,7 @@ export class Mover implements Party {
   }
 
   /** Returns the primary of the machine's shard, which may be the machine itself. */
-  private leaderOf(machine: Machine): Machine {
+  private primaryOf(machine: Machine): Machine {
     const me = machine.node?.membership?.cluster.facts.me;
     return me?.role === 'replica' ? (this.sim.machineOf(me.primaryId ?? '') ?? machine) : machine;
   }
@@ -114,7 +114,7 @@ export class Mover implements Party {
     if (done) return this.completed(move);
     const [args = []] = step.commands;
     if (step.kind === 'move-keys') return this.migrate(attempt, step.keys, args);
-    this.ask(step.node === 'source' ? move.from : move.to, args, (reply) => {
+    this.send(step.node === 'source' ? move.from : move.to, args, (reply) => {
       // A target that is down has no ID. Both nodes get the same SETSLOT NODE, even if it crashes in between.
       if (step.kind !== 'assign') plan.targetId = idOf(move.to);
       if (step.kind !== 'list-keys') return isOk(reply) ? this.resume(attempt) : this.refused(move);
@@ -124,9 +124,9 @@ export class Mover implements Party {
 
   private migrate(attempt: Attempt, keys: readonly string[], args: readonly string[]): void {
     const { move } = attempt;
-    this.ask(move.from, args, (answer) => {
-      if (answer instanceof ReplyError && answer.text.includes('BUSYKEY')) return this.compare(attempt, keys);
-      if (!isOk(answer)) return this.refused(move);
+    this.send(move.from, args, (reply) => {
+      if (reply instanceof ReplyError && reply.text.includes('BUSYKEY')) return this.compare(attempt, keys);
+      if (!isOk(reply)) return this.refused(move);
       this.noteMoved(keys, move);
       move.keys += keys.length;
       this.resume(attempt);
@@ -138,7 +138,7 @@ export class Mover implements Party {
     const { move, plan } = attempt;
     const verdicts = new Map(keys.map((name) => [name, this.newerOf(move, name)]));
     if ([...verdicts.values()].includes('unknown')) return this.refused(move);
-    for (const name of keys) this.noteDiscarded(move, name, verdicts.get(name) === 'target');
+    for (const name of keys) this.excuseDiscarded(move, name, verdicts.get(name) === 'target');
     const outdated = keys.filter((name) => verdicts.get(name) === 'target');
     for (const name of outdated) if (move.from.command('DEL', name) === null) return this.refused(move);
     this.noteMoved(outdated, move);
@@ -151,38 +151,41 @@ export class Mover implements Party {
   private newerOf(move: Move, name: string): 'source' | 'target' | 'unknown' {
     if (move.from.node === null || move.to.node === null) return 'unknown';
     const both = this.valuesOf(move, name);
-    if (both === null || both.mine === both.theirs) return 'source';
-    const { key, mine, theirs } = both;
+    if (both === null || both.onSource === both.onTarget) return 'source';
+    const { key, onSource, onTarget } = both;
     if (key === undefined) return 'unknown';
-    return newestIn(theirs, key) > newestIn(mine, key) ? 'target' : 'source';
+    return newestIn(onTarget, key) > newestIn(onSource, key) ? 'target' : 'source';
   }
 
   /**
    * Excuses the writes that only the discarded value contains. The values can diverge when a promoted replica of the
    * source serves the whole slot.
    */
-  private noteDiscarded(move: Move, name: string, keepsTarget: boolean): void {
+  private excuseDiscarded(move: Move, name: string, keepsTarget: boolean): void {
     const { from, to, source } = move;
     const both = from === source ? null : this.valuesOf(move, name);
     if (both?.key === undefined) return;
-    const [kept, gone] = keepsTarget ? [both.theirs, both.mine] : [both.mine, both.theirs];
+    const [kept, gone] = keepsTarget ? [both.onTarget, both.onSource] : [both.onSource, both.onTarget];
     for (const write of both.key.writes)
       if (isIn(gone, write) && !isIn(kept, write))
         write.excuse ??= `${from.name} did not know about the value on ${to.name}`;
   }
 
   /** Returns the key's value on the source and on the target, or null if either is missing. */
-  private valuesOf({ from, to }: Move, name: string): { key: Key | undefined; mine: string; theirs: string } | null {
+  private valuesOf(
+    { from, to }: Move,
+    name: string,
+  ): { key: Key | undefined; onSource: string; onTarget: string } | null {
     if (from.node === null || to.node === null) return null;
-    const [mine, theirs] = [readDirectly(from.node, name), readDirectly(to.node, name)];
-    if (mine === null || theirs === null) return null;
-    return { key: this.ledger.keys.find((known) => known.name === name), mine, theirs };
+    const [onSource, onTarget] = [readDirectly(from.node, name), readDirectly(to.node, name)];
+    if (onSource === null || onTarget === null) return null;
+    return { key: this.ledger.keys.find((known) => known.name === name), onSource, onTarget };
   }
 
   private completed(move: Move): void {
     const { slot, from, to, keys } = move;
-    this.sim.story.note(`slot ${slot} has moved from ${from.name} to ${to.name} with ${keys} keys`);
-    for (const key of this.ledger.keys) if (key.slot === slot) this.noteForgotten(key, move);
+    this.sim.trace.note(`slot ${slot} has moved from ${from.name} to ${to.name} with ${keys} keys`);
+    for (const key of this.ledger.keys) if (key.slot === slot) this.excuseLostInRestart(key, move);
     this.done(move);
   }
 
@@ -190,11 +193,11 @@ export class Mover implements Party {
    * Excuses writes that were lost because the source had restarted without them. Its replicas may still have them, but
    * their shard no longer owns the slot.
    */
-  private noteForgotten(key: Key, { from, to }: Move): void {
+  private excuseLostInRestart(key: Key, { from, to }: Move): void {
     if (to.node === null) return;
     const found = readDirectly(to.node, key.name);
     for (const write of key.writes) {
-      const isOlder = write.served !== null && write.served.atMs < (from.life?.startedAt ?? 0);
+      const isOlder = write.served !== null && write.served.atMs < (from.instance?.startedAt ?? 0);
       if (isOlder && !isIn(found, write)) write.excuse ??= `its slot was migrated from ${from.name}, which had lost it`;
     }
   }
@@ -207,12 +210,12 @@ export class Mover implements Party {
   /** Records that the target is now responsible for the writes to these keys. */
   private noteMoved(keys: readonly string[], move: Move): void {
     const { to } = move;
-    const place = { machine: to.name, life: to.lives, atMs: this.sim.clock.now };
+    const origin = { machine: to.name, life: to.instanceCount, atMs: this.sim.clock.now };
     for (const key of this.ledger.keys) {
       if (!keys.includes(key.name)) continue;
-      this.noteForgotten(key, move); // needs the original `served` times
+      this.excuseLostInRestart(key, move); // needs the original `served` times
       for (const write of key.writes) {
-        if (write.served !== null) write.served = place;
+        if (write.served !== null) write.served = origin;
         write.isReplicated = false;
       }
     }
@@ -220,27 +223,29 @@ export class Mover implements Party {
 
   /** Schedules a retry of a failed migration. After MAX_REFUSALS failures the slot stays half migrated. */
   private refused(move: Move): void {
-    if (this.present !== move) return;
-    this.sim.story.note(`the move of slot ${move.slot} from ${move.from.name} to ${move.to.name} does not get on`);
-    this.present = null;
+    if (this.current !== move) return;
+    this.sim.trace.note(`the move of slot ${move.slot} from ${move.from.name} to ${move.to.name} does not get on`);
+    this.current = null;
     if (++move.refusals < MAX_REFUSALS) this.queue.push(move);
     this.sim.clock.after(RETRY_MS, () => {
-      if (this.present === null) this.next();
+      if (this.current === null) this.next();
     });
   }
 
   /** Sends a command. The reply is null after a timeout or a disconnect. */
-  private ask(machine: Machine, words: readonly string[], onReply: (reply: Reply) => void): void {
-    let isAnswered = false;
-    const answer = (reply: Reply): void => {
-      if (isAnswered) return;
-      isAnswered = true;
-      talk.close();
+  private send(machine: Machine, args: readonly string[], onReply: (reply: Reply) => void): void {
+    let isSettled = false;
+    const settle = (reply: Reply): void => {
+      if (isSettled) return;
+      isSettled = true;
+      connection.close();
       onReply(reply);
     };
-    const talk: Talk = new Talk(this.sim.network, this, machine.address, machine.port, () => answer(null));
-    talk.ask(words, null, answer);
-    this.sim.clock.after(PATIENCE_MS, () => answer(null));
+    const connection: SimConnection = new SimConnection(this.sim.network, this, machine.address, machine.port, () =>
+      settle(null),
+    );
+    connection.send(args, null, settle);
+    this.sim.clock.after(TIMEOUT_MS, () => settle(null));
   }
 }
 

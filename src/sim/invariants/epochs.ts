@@ -2,7 +2,7 @@
  * Invariants 1, 2 and 10 to 12: epochs never decrease, and indirect or outdated information changes no node's role,
  * slots or epoch.
  */
-import { type CoreStep, isHeartbeat, packetOf, type Sighting } from './core-step.js';
+import { type CoreStep, isHeartbeat, packetOf, type NodeEntry } from './core-step.js';
 import type { NodeId } from '../../gossip/node-table.js';
 
 const isHardReset = ({ event }: CoreStep): boolean =>
@@ -19,10 +19,10 @@ export function currentEpochGrows(step: CoreStep): string | null {
 export function configEpochsGrow(step: CoreStep): string | null {
   const { before, after } = step;
   if (isHardReset(step)) return null;
-  for (const [id, sighting] of before.nodes) {
+  for (const [id, entry] of before.nodes) {
     const now = id === before.myId ? after.me : after.table.get(id);
-    if (now !== null && now.configEpoch < sighting.configEpoch)
-      return `the config epoch of ${id} decreased from ${sighting.configEpoch} to ${now.configEpoch}`;
+    if (now !== null && now.configEpoch < entry.configEpoch)
+      return `the config epoch of ${id} decreased from ${entry.configEpoch} to ${now.configEpoch}`;
   }
   const { me, currentEpoch, lastVoteEpoch } = after;
   if (me.configEpoch > currentEpoch) return `its config epoch ${me.configEpoch} exceeds currentEpoch ${currentEpoch}`;
@@ -30,18 +30,18 @@ export function configEpochsGrow(step: CoreStep): string | null {
 }
 
 /** 10. The gossip section of a heartbeat never changes the role, slots or config epoch of a third node. */
-export function gossipIsHearsay(step: CoreStep): string | null {
+export function gossipChangesNoOwnership(step: CoreStep): string | null {
   const packet = packetOf(step);
   if (packet === null || !isHeartbeat(packet)) return null;
   const { before, after } = step;
   const { senderId } = packet.sender;
-  for (const [id, sighting] of before.nodes) {
+  for (const [id, entry] of before.nodes) {
     if (id === senderId || id === before.myId) continue;
     const node = after.table.get(id);
     if (node === null) continue;
-    if (node.role !== sighting.role || node.configEpoch !== sighting.configEpoch)
-      return `${id} changed from ${describe(sighting)} to ${describe(node)}`;
-    if (node.primaryId !== sighting.primaryId && node.primaryId !== null) return `the primary of ${id} changed`;
+    if (node.role !== entry.role || node.configEpoch !== entry.configEpoch)
+      return `${id} changed from ${describe(entry)} to ${describe(node)}`;
+    if (node.primaryId !== entry.primaryId && node.primaryId !== null) return `the primary of ${id} changed`;
   }
   for (const { slot, to } of step.changes)
     if (to !== null && to !== senderId && to !== before.myId) return `slot ${slot} was assigned to ${to}`;
@@ -49,7 +49,7 @@ export function gossipIsHearsay(step: CoreStep): string | null {
 }
 
 /** 11. An UPDATE moves slots only if it names another known node and has a higher config epoch than the known one. */
-export function updatesAreNews(step: CoreStep): string | null {
+export function outdatedUpdateIsIgnored(step: CoreStep): string | null {
   const packet = packetOf(step);
   if (packet?.type !== 'UPDATE') return null;
   const { nodeId, configEpoch } = packet.body;
@@ -75,11 +75,11 @@ export function staleIsIgnored(step: CoreStep): string | null {
   return null;
 }
 
-function roleChanged({ after }: CoreStep, id: NodeId, before: Sighting): boolean {
+function roleChanged({ after }: CoreStep, id: NodeId, before: NodeEntry): boolean {
   const node = after.table.get(id);
   return node !== null && (node.role !== before.role || node.primaryId !== before.primaryId);
 }
 
-function describe({ role, configEpoch }: Pick<Sighting, 'role' | 'configEpoch'>): string {
+function describe({ role, configEpoch }: Pick<NodeEntry, 'role' | 'configEpoch'>): string {
   return `${role} in epoch ${configEpoch}`;
 }

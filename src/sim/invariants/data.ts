@@ -1,7 +1,6 @@
 /**
  * Invariants 27 to 33, 43 and 44: no acknowledged write is lost without an allowed reason.
  *
- *
  *   a replica is promoted    ──▶ writes that it lacks are lost; check that this is allowed
  *   a primary restarts       ──▶ writes that were only in its memory are lost
  *   a stale primary writes   ──▶ the write is lost; invariant 22 limits this window
@@ -9,13 +8,13 @@
  */
 import type { Effect, Event } from '../../gossip/step.js';
 import type { Node } from '../../node/node.js';
-import { isIn, type Key, type Ledger, MORTAL_MS, whyInvented, type Write } from '../clients/ledger.js';
-import { writeBehind } from '../clients/talk.js';
-import type { Mover } from '../clients/mover.js';
-import type { End } from '../simulation/end.js';
+import { isIn, type Key, type Ledger, TTL_MS, whyImpossible, type Write } from '../clients/ledger.js';
+import { pendingWriteOf } from '../clients/connection.js';
+import type { SlotMigrator } from '../clients/slot-migrator.js';
+import type { Endpoint } from '../simulation/endpoint.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Watcher, Simulation } from '../simulation/simulation.js';
-import { readDirectly } from './found.js';
+import { readDirectly } from '../rules/read-directly.js';
 
 /** The suffix of an excuse that is withdrawn if a promoted replica still has the write. */
 const FORGOTTEN = '(restarted)';
@@ -24,25 +23,25 @@ const FORGOTTEN = '(restarted)';
 const CLOCK_MS = 1;
 
 /** How a node became the serving primary of its slots. */
-export type Rise = 'restarted' | 'elected' | 'plain' | 'forced' | 'takeover';
+export type PromotionCause = 'restarted' | 'elected' | 'plain' | 'forced' | 'takeover';
 
 interface Source {
   readonly machine: string;
-  readonly life: number;
+  readonly instance: number;
   /** The primary's start time, if it loaded or created all of its data since then. Otherwise null. */
   readonly restartedAt: number | null;
 }
 
-export class DataWatch implements Watcher {
-  private readonly ordered = new Map<Machine, 'plain' | 'forced'>();
+export class DataWatcher implements Watcher {
+  private readonly manualFailovers = new Map<Machine, 'plain' | 'forced'>();
   private readonly agreed = new Map<Machine, boolean>();
-  private readonly risen = new Map<Machine, Rise>();
+  private readonly promotions = new Map<Machine, PromotionCause>();
   /** Each machine's `ClusterState.data` before the current step. */
-  private readonly worth = new Map<Machine, string>();
+  private readonly dataStates = new Map<Machine, string>();
   /** Whether, before the current step, a machine was a candidate because its primary restarted empty. */
   private readonly rescues = new Map<Machine, boolean>();
   /** When the machine's current instance was last a primary. */
-  private readonly ledUntil = new Map<Machine, number>();
+  private readonly primaryUntil = new Map<Machine, number>();
   /** Each machine's config epoch, and whether it was won in an election. */
   private readonly epochs = new Map<Machine, { epoch: number; byVotes: boolean }>();
   /** The source of each replica's last full sync, as it was at that time. */
@@ -50,65 +49,66 @@ export class DataWatch implements Watcher {
   /** Each replica's current or most recent primary. */
   private readonly followed = new Map<Machine, string>();
   /** The time of the last exit, start or role change. A WAIT that spans one is not checked. */
-  private unrestAt = 0;
+  private topologyChangedAt = 0;
 
   constructor(
     private readonly sim: Simulation,
     private readonly ledger: Ledger,
-    private readonly mover: Mover,
+    private readonly migrator: SlotMigrator,
     private readonly nodeTimeoutMs: number,
   ) {}
 
   died(): void {
-    this.unrestAt = this.sim.clock.now;
+    this.topologyChangedAt = this.sim.clock.now;
   }
 
   booted(machine: Machine): void {
-    this.unrestAt = this.sim.clock.now;
-    this.worth.delete(machine);
+    this.topologyChangedAt = this.sim.clock.now;
+    this.dataStates.delete(machine);
     this.rescues.delete(machine);
-    this.ledUntil.delete(machine);
-    this.ordered.delete(machine);
+    this.primaryUntil.delete(machine);
+    this.manualFailovers.delete(machine);
     this.agreed.delete(machine);
-    this.risen.delete(machine);
+    this.promotions.delete(machine);
     this.copies.delete(machine);
     // A restart ends the primary's write pause for a manual failover, and a disconnected replica cannot know that.
-    for (const replica of this.ordered.keys())
-      if (this.followed.get(replica) === machine.name) this.ordered.set(replica, 'forced');
+    for (const replica of this.manualFailovers.keys())
+      if (this.followed.get(replica) === machine.name) this.manualFailovers.set(replica, 'forced');
   }
 
   stepped(machine: Machine, event: Event, effects: readonly Effect[]): void {
     const facts = machine.node?.membership?.cluster.facts;
     if (facts === undefined) return;
     if (event.kind === 'AdminCommand' && event.command.name === 'FAILOVER' && event.command.how !== 'takeover')
-      this.ordered.set(machine, event.command.how === 'agreed' ? 'plain' : 'forced');
+      this.manualFailovers.set(machine, event.command.how === 'agreed' ? 'plain' : 'forced');
     const isTaken = effects.some((effect) => effect.kind === 'Resync' && effect.verdict.may);
     if (isTaken) this.noteCopy(machine, facts.me.primaryId);
     this.noteEpoch(machine, facts.me.configEpoch, event, effects);
     for (const effect of effects) {
       if (effect.kind === 'RoleChanged' && effect.role === 'replica') this.stepDown(machine, effect.primary.id);
-      if (effect.kind === 'RoleChanged') this.unrestAt = this.sim.clock.now;
-      if (effect.kind === 'RoleChanged' && effect.role === 'primary') this.rise(machine, this.causeOf(machine, event));
+      if (effect.kind === 'RoleChanged') this.topologyChangedAt = this.sim.clock.now;
+      if (effect.kind === 'RoleChanged' && effect.role === 'primary')
+        this.onPromotion(machine, this.causeOf(machine, event));
       if (effect.kind === 'StateChanged' && effect.state === 'ok' && facts.me.role === 'primary')
-        if (!this.risen.has(machine)) this.rise(machine, 'restarted');
+        if (!this.promotions.has(machine)) this.onPromotion(machine, 'restarted');
     }
     if (facts.me.role === 'replica') {
-      if (this.risen.delete(machine)) this.ledUntil.set(machine, this.sim.clock.now);
+      if (this.promotions.delete(machine)) this.primaryUntil.set(machine, this.sim.clock.now);
       const primary = this.sim.machineOf(facts.me.primaryId ?? ''); // null while the primary is down
       if (primary !== null) this.followed.set(machine, primary.name);
     }
     this.agreed.set(machine, facts.manualFailover?.agreed ?? false);
-    this.worth.set(machine, facts.data);
+    this.dataStates.set(machine, facts.data);
     this.rescues.set(machine, facts.rescue !== null);
   }
 
   private noteCopy(machine: Machine, primaryId: string | null): void {
     const primary = this.sim.machineOf(primaryId ?? '');
-    if (primary === null || primary.life === null) return;
-    const { name, lives: life, node } = primary;
+    if (primary === null || primary.instance === null) return;
+    const { name, instanceCount: instance, node } = primary;
     const keepsAll = node?.config.appendonly === true && node.config.appendfsync === 'always';
-    const restartedAt = keepsAll || this.copies.has(primary) ? null : primary.life.startedAt;
-    this.copies.set(machine, { machine: name, life, restartedAt });
+    const restartedAt = keepsAll || this.copies.has(primary) ? null : primary.instance.startedAt;
+    this.copies.set(machine, { machine: name, instance, restartedAt });
   }
 
   /**
@@ -118,7 +118,7 @@ export class DataWatch implements Watcher {
   private isForgotten(machine: Machine, { served }: Write): boolean {
     const copy = this.copies.get(machine);
     if (copy === undefined || served === null) return false;
-    if (served.machine === copy.machine) return served.life < copy.life;
+    if (served.machine === copy.machine) return served.instance < copy.instance;
     return copy.restartedAt !== null && served.atMs < copy.restartedAt;
   }
 
@@ -146,20 +146,20 @@ export class DataWatch implements Watcher {
     }
   }
 
-  private causeOf(machine: Machine, event: Event): Rise {
+  private causeOf(machine: Machine, event: Event): PromotionCause {
     if (event.kind === 'AdminCommand') return 'takeover';
-    return this.agreed.get(machine) === true ? (this.ordered.get(machine) ?? 'forced') : 'elected';
+    return this.agreed.get(machine) === true ? (this.manualFailovers.get(machine) ?? 'forced') : 'elected';
   }
 
-  served(machine: Machine, _node: Node, end: End, changes: number): void {
-    const write = writeBehind(end);
+  served(machine: Machine, _node: Node, end: Endpoint, changes: number): void {
+    const write = pendingWriteOf(end);
     if (write === null || changes === 0) return;
     if (write.served !== null) return; // the key has been migrated since
-    write.served = { machine: machine.name, life: machine.lives, atMs: this.sim.clock.now };
+    write.served = { machine: machine.name, instance: machine.instanceCount, atMs: this.sim.clock.now };
     const newer = this.newerOwner(machine, write.key.slot);
     if (newer === null) return;
     write.excuse = `${machine.name} accepted it, but ${newer.name} owned its slot`;
-    if (this.risen.get(newer) === 'plain')
+    if (this.promotions.get(newer) === 'plain')
       this.sim.violate('30: CLUSTER FAILOVER loses no write', `${write.token ?? 'a removal'}: ${write.excuse}`);
   }
 
@@ -177,25 +177,25 @@ export class DataWatch implements Watcher {
 
   /** 44. Every value that a client reads, from a primary or a replica, was written by a client. */
   read(key: Key, found: string | null): void {
-    const invented = whyInvented(found, key);
+    const invented = whyImpossible(found, key);
     if (invented !== null)
       this.sim.violate('44: every value was written by a client', `reading ${key.name}: ${invented}`);
   }
 
   // ── promotions ────────────────────────────────────────────────────────────
 
-  private rise(machine: Machine, cause: Rise): void {
-    this.risen.set(machine, cause);
-    if (cause === 'elected') this.judgeWinner(machine);
+  private onPromotion(machine: Machine, cause: PromotionCause): void {
+    this.promotions.set(machine, cause);
+    if (cause === 'elected') this.checkWinner(machine);
     const lost = this.missingAt(machine);
-    if (lost.length > 0) this.sim.story.note(`${machine.name} serves (${cause}) without ${lost.length} writes`);
-    this.judge(machine, cause, lost);
-    this.findAgain(machine);
+    if (lost.length > 0) this.sim.trace.note(`${machine.name} serves (${cause}) without ${lost.length} writes`);
+    this.checkLosses(machine, cause, lost);
+    this.withdrawExcuses(machine);
     for (const write of lost) write.excuse = `lost when ${machine.name} became primary (${cause})`;
   }
 
   /** 31. A replica that never synced does not win against one that did. 32. A replica with stale data does not win. */
-  private judgeWinner(machine: Machine): void {
+  private checkWinner(machine: Machine): void {
     const { node } = machine;
     const facts = node?.membership?.cluster.facts;
     if (node === null || facts === undefined) return;
@@ -207,7 +207,7 @@ export class DataWatch implements Watcher {
         '32: a stale replica is not elected',
         `${machine.name} won with data that is ${Math.round(ageMs)} ms old`,
       );
-    if (this.worth.get(machine) !== 'none') return;
+    if (this.dataStates.get(machine) !== 'none') return;
     const better = this.sim.running.find((other) => this.wasSyncedWith(other, machine));
     if (better !== undefined)
       this.sim.violate(
@@ -222,7 +222,7 @@ export class DataWatch implements Watcher {
    */
   private ageOfOwnData(machine: Machine): number {
     if (this.rescues.get(machine) !== true) return Number.POSITIVE_INFINITY;
-    return this.sim.clock.now - (this.ledUntil.get(machine) ?? machine.life?.startedAt ?? 0);
+    return this.sim.clock.now - (this.primaryUntil.get(machine) ?? machine.instance?.startedAt ?? 0);
   }
 
   private wasSyncedWith(other: Machine, winner: Machine): boolean {
@@ -232,12 +232,12 @@ export class DataWatch implements Watcher {
     const shares = this.ledger.keys.some(
       (key) => slots?.isMine(key.slot) && facts.slots.ownerOf(key.slot) === facts.me.primaryId,
     );
-    return shares && this.worth.get(other) === 'synced' && (other.node?.engine.size ?? 0) > 0;
+    return shares && this.dataStates.get(other) === 'synced' && (other.node?.engine.size ?? 0) > 0;
   }
 
   /** 27. At least as many replicas have the write as WAIT reported. */
   waited(write: Write, count: number, askedAtMs: number): void {
-    if (this.unrestAt >= askedAtMs || write.served === null) return;
+    if (this.topologyChangedAt >= askedAtMs || write.served === null) return;
     const { machine: server } = write.served;
     const replicas = this.sim.running.filter(({ name }) => name !== server);
     const having = replicas.filter(
@@ -252,7 +252,7 @@ export class DataWatch implements Watcher {
   }
 
   /** Withdraws the excuse of writes that a restarted primary lost but the promoted replica still has. */
-  private findAgain(machine: Machine): void {
+  private withdrawExcuses(machine: Machine): void {
     const { node } = machine;
     if (node === null) return;
     for (const key of this.ledger.keys) {
@@ -275,7 +275,7 @@ export class DataWatch implements Watcher {
       const missing = key.writes.filter((write) => counts(write) && !isIn(found, write));
       const owner = this.sim.machineOf(slots.ownerOf(key.slot) ?? '');
       const isElsewhere = (write: Write): boolean => owner !== machine && this.isWith(owner, key, write);
-      return missing.filter((write) => !isElsewhere(write) && !this.isOnItsWay(key, write, names));
+      return missing.filter((write) => !isElsewhere(write) && !this.isBeingMigrated(key, write, names));
     });
   }
 
@@ -289,33 +289,33 @@ export class DataWatch implements Watcher {
    * True if the key's slot is being migrated and a node of another shard has the write. `shard` names the new and the
    * old primary. Their replicas do not count, because the next sync overwrites their data.
    */
-  private isOnItsWay(key: Key, write: Write, shard: readonly string[]): boolean {
-    if (!this.mover.moving.has(key.slot)) return false;
-    const leaderOf = (one: Machine): string => (one.node?.isReplica && this.followed.get(one)) || one.name;
-    const others = this.sim.running.filter((one) => !shard.includes(one.name) && !shard.includes(leaderOf(one)));
+  private isBeingMigrated(key: Key, write: Write, shard: readonly string[]): boolean {
+    if (!this.migrator.moving.has(key.slot)) return false;
+    const primaryOf = (one: Machine): string => (one.node?.isReplica && this.followed.get(one)) || one.name;
+    const others = this.sim.running.filter((one) => !shard.includes(one.name) && !shard.includes(primaryOf(one)));
     return others.some(({ node }) => node !== null && isIn(readDirectly(node, key.name), write));
   }
 
-  private judge(machine: Machine, cause: Rise, lost: readonly Write[]): void {
-    const atRest = lost.filter(({ key }) => !this.mover.moving.has(key.slot));
+  private checkLosses(machine: Machine, cause: PromotionCause, lost: readonly Write[]): void {
+    const atRest = lost.filter(({ key }) => !this.migrator.moving.has(key.slot));
     if (atRest.length === 0) return;
     const name = (write: Write): string =>
       `${write.key.name} ${write.token ?? 'removed'}, served by ${write.served?.machine}`;
     const kept = atRest.find((write) => !this.isForgotten(machine, write));
     if (cause === 'plain' && kept !== undefined) this.sim.violate('30: CLUSTER FAILOVER loses no write', name(kept));
     if (cause !== 'elected') return;
-    const since = machine.life?.startedAt ?? 0;
+    const since = machine.instance?.startedAt ?? 0;
     const promised = lost.find(
       (write) => write.isReplicated && (write.served?.atMs ?? 0) > since && !this.isForgotten(machine, write),
     );
     if (promised !== undefined) this.sim.violate('28: writes confirmed by WAIT survive', name(promised));
-    const late = this.keptBehind(machine, lost);
+    const late = this.findLaterWrite(machine, lost);
     if (late !== null)
       this.sim.violate('29: only the newest writes are lost', `lost ${name(late.lost)}, but kept ${name(late.kept)}`);
   }
 
   /** Finds a write that the winner has although it lacks an earlier write from the same instance. */
-  private keptBehind(machine: Machine, lost: readonly Write[]): { lost: Write; kept: Write } | null {
+  private findLaterWrite(machine: Machine, lost: readonly Write[]): { lost: Write; kept: Write } | null {
     const { node } = machine;
     if (node === null) return null;
     for (const missing of lost) {
@@ -325,7 +325,7 @@ export class DataWatch implements Watcher {
         if (other.kind === 'deleted' || !node.membership?.cluster.facts.slots.isMine(other.slot)) continue;
         const found = readDirectly(node, other.name);
         const kept = other.writes.find(
-          (write) => isLater(write, served.machine, served.life, served.atMs) && isIn(found, write),
+          (write) => isLater(write, served.machine, served.instance, served.atMs) && isIn(found, write),
         );
         if (kept !== undefined && kept.token !== null && found?.includes(kept.token)) return { lost: missing, kept };
       }
@@ -337,7 +337,7 @@ export class DataWatch implements Watcher {
 
   /** True if a wall clock is off by more than the TTL of a volatile key, which can delay its expiry. */
   private get hasWrongClock(): boolean {
-    return this.sim.machines.some(({ wallErrorMs }) => Math.abs(wallErrorMs) > MORTAL_MS);
+    return this.sim.machines.some(({ wallErrorMs }) => Math.abs(wallErrorMs) > TTL_MS);
   }
 
   /** Checks the value of every key on the owner of its slot. */
@@ -349,7 +349,7 @@ export class DataWatch implements Watcher {
       const found = readDirectly(owner.node, key.name);
       if (key.kind === 'volatile' && found !== null && !this.hasWrongClock)
         this.sim.violate('33: expired keys do not reappear', `${key.name} at ${owner.name} is still ${found}`);
-      const invented = whyInvented(found, key);
+      const invented = whyImpossible(found, key);
       if (invented !== null)
         this.sim.violate('44: every value was written by a client', `${key.name} at ${owner.name}: ${invented}`);
       const lost = key.writes.find(
@@ -368,6 +368,6 @@ function counts(write: Write): boolean {
   return write.served !== null && write.excuse === null && write.state !== 'refused';
 }
 
-function isLater({ served }: Write, machine: string, life: number, atMs: number): boolean {
-  return served !== null && served.machine === machine && served.life === life && served.atMs > atMs;
+function isLater({ served }: Write, machine: string, instance: number, atMs: number): boolean {
+  return served !== null && served.machine === machine && served.instance === instance && served.atMs > atMs;
 }

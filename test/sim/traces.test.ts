@@ -1,9 +1,9 @@
 /** Snapshots of scenario traces, so that a change in behaviour appears as a diff. Update them with `-u`. */
 import { expect, test } from 'vitest';
-import { SCENARIOS, tellScenario } from '../../src/sim/scenarios/table.js';
+import { SCENARIOS, traceScenario } from '../../src/sim/scenarios/table.js';
 
 test.each(SCENARIOS.map((scenario) => [scenario.name, scenario] as const))('trace of %s', async (name, scenario) => {
-  const { lines } = tellScenario(scenario);
+  const { lines } = traceScenario(scenario);
   expect(lines.filter((line) => line.startsWith('INVARIANT VIOLATED'))).toEqual([]);
   await expect(`${lines.join('\n')}\n`).toMatchFileSnapshot(`traces/${name}.txt`);
 });

@@ -1,20 +1,20 @@
 /** Invariants about addresses that change or are reused (parts of invariants 16 and 37). */
-import type { End } from '../simulation/end.js';
-import { Life } from '../simulation/life.js';
+import type { Endpoint } from '../simulation/endpoint.js';
+import { Instance } from '../simulation/instance.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Watcher, Simulation } from '../simulation/simulation.js';
 
 const PSYNC = Buffer.from('\r\nPSYNC\r\n');
 
 /** 16. A replica sends PSYNC only to the node whose ID is that of its primary. */
-export class SyncsFromItsPrimary implements Watcher {
+export class SyncSourceWatcher implements Watcher {
   constructor(private readonly sim: Simulation) {}
 
-  sent(machine: Machine, to: string, bytes: Uint8Array, end: End): void {
+  sent(machine: Machine, to: string, bytes: Uint8Array, end: Endpoint): void {
     const wanted = machine.node?.membership?.cluster.facts.following?.id;
     if (wanted === undefined || !PSYNC.equals(bytes.subarray(6, 6 + PSYNC.length))) return; // after `*3\r\n$5`
     const peer = end.peer?.party;
-    const found = peer instanceof Life ? peer.node?.membership?.cluster.myId : undefined;
+    const found = peer instanceof Instance ? peer.node?.membership?.cluster.myId : undefined;
     if (found !== undefined && found !== wanted)
       this.sim.violate('16: a replica syncs only from its primary', `${machine.name} asks ${to}, not ${wanted}`);
   }

@@ -1,7 +1,6 @@
 /**
  * The trace of a run, and a checksum of its events.
  *
- *
  *      12.345  7004  Starting a failover election for epoch 7.            a log line
  *      12.345  7004  FAILOVER_AUTH_REQUEST epoch 7 → 7001 7002            a bus packet (heartbeats are omitted)
  *      12.000   ·    7001 is killed, for 6.0 s                            a note from the simulator
@@ -21,11 +20,11 @@ const HEARTBEATS = 3; // packet types 0 to 2: PING, PONG, MEET
 const ID = /[0-9a-f]{40}/g;
 const PRIME = 0x0100_0193;
 
-export class Story {
+export class Trace {
   readonly lines: string[] = [];
-  isTold = false;
+  isEnabled = false;
   /** If true, the checksum covers the contents of received chunks as well as their lengths. */
-  isThorough = false;
+  hashesContents = false;
   private sum = 0x811c_9dc5 | 0;
   private lastSent: Uint8Array | null = null;
   private readonly names = new Map<string, string>();
@@ -44,7 +43,8 @@ export class Story {
   }
 
   mixBytes(bytes: Uint8Array): void {
-    if (this.isThorough) for (let i = 0; i < bytes.length; i++) this.sum = Math.imul(this.sum ^ (bytes[i] ?? 0), PRIME);
+    if (this.hashesContents)
+      for (let i = 0; i < bytes.length; i++) this.sum = Math.imul(this.sum ^ (bytes[i] ?? 0), PRIME);
   }
 
   private mixText(text: string): void {
@@ -54,24 +54,24 @@ export class Story {
   // ── trace lines ───────────────────────────────────────────────────────────
 
   /** Prints `name` in place of this node ID from now on. */
-  call(id: string, name: string): void {
+  setName(id: string, name: string): void {
     this.names.set(id, name);
   }
 
   log(machine: Machine, level: LogLevel, text: string): void {
     this.mixText(text);
-    if (this.isTold && level !== 'debug' && level !== 'verbose') this.tell(machine.name, text);
+    if (this.isEnabled && level !== 'debug' && level !== 'verbose') this.addLine(machine.name, text);
   }
 
   note(text: string): void {
     this.mixText(text);
-    if (this.isTold) this.tell(' ·  ', text);
+    if (this.isEnabled) this.addLine(' ·  ', text);
   }
 
-  tell(who: string, text: string): void {
+  addLine(source: string, text: string): void {
     this.lastSent = null;
     const stamp = (this.now() / 1000).toFixed(3).padStart(8);
-    this.lines.push(`${stamp}  ${who}  ${this.readable(text)}`);
+    this.lines.push(`${stamp}  ${source}  ${this.readable(text)}`);
   }
 
   readable(text: string): string {
@@ -80,14 +80,14 @@ export class Story {
 
   /** Records a sent packet. A broadcast is printed as one line. */
   sent(from: string, to: string, bytes: Uint8Array): void {
-    if (!this.isTold || !isPacket(bytes)) return;
+    if (!this.isEnabled || !isPacket(bytes)) return;
     if (typeOf(bytes) < HEARTBEATS) return;
     if (this.lastSent === bytes) {
       this.lines[this.lines.length - 1] += ` ${to}`;
       return;
     }
     const decoded = decodePacket(bytes);
-    this.tell(from, `${decoded.ok ? this.describe(decoded.packet) : 'an invalid packet'} → ${to}`);
+    this.addLine(from, `${decoded.ok ? this.describe(decoded.packet) : 'an invalid packet'} → ${to}`);
     this.lastSent = bytes;
   }
 

@@ -8,14 +8,14 @@ import type { History } from '../../replication/history.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Watcher, Simulation } from '../simulation/simulation.js';
 
-const RULE = '41: no write is skipped';
+const INVARIANT = '41: no write is skipped';
 
 interface UnknownWrite {
   readonly replicationId: string;
   readonly endOffset: number;
 }
 
-export class NoWriteIsSkipped implements Watcher {
+export class SkippedWriteWatcher implements Watcher {
   private readonly writes: UnknownWrite[] = [];
   /** Replicas that hit such a write since their last full sync. Derived from the log, not from the state under test. */
   private readonly incomplete = new Set<Machine>();
@@ -42,7 +42,7 @@ export class NoWriteIsSkipped implements Watcher {
     const isPromoted = effects.some((effect) => effect.kind === 'RoleChanged' && effect.role === 'primary');
     const isByOperator = event.kind === 'AdminCommand' || this.forced.has(machine);
     if (isPromoted && this.incomplete.delete(machine) && !isByOperator)
-      this.sim.violate(RULE, `${machine.name} is elected without a write that it could not apply`);
+      this.sim.violate(INVARIANT, `${machine.name} is elected without a write that it could not apply`);
     if (machine.node?.membership?.cluster.facts.manualFailover?.agreed) this.forced.add(machine);
     else this.forced.delete(machine);
   }
@@ -53,7 +53,7 @@ export class NoWriteIsSkipped implements Watcher {
     const { history } = node.replication;
     for (const write of this.writes)
       if (stream.startOffset < write.endOffset && contains(history, write))
-        this.sim.violate(RULE, `${name} is at ${history.offset}, past the write that ends at ${write.endOffset}`);
+        this.sim.violate(INVARIANT, `${name} is at ${history.offset}, past the write that ends at ${write.endOffset}`);
   }
 }
 

@@ -9,7 +9,7 @@ import { MESSAGE_FLAG, MESSAGES } from '../../gossip/bus/packet-layout.js';
 import { slotsIn } from '../../slots/slot-set.js';
 import { LOG_SUFFIXES, statesInLogs } from '../../node/cluster/state-record.js';
 import type { Machine } from '../simulation/machine.js';
-import { isPacket, typeOf } from '../simulation/story.js';
+import { isPacket, typeOf } from '../simulation/trace.js';
 import type { Watcher, Simulation } from '../simulation/simulation.js';
 import { type CoreStep, isPromotion, packetOf } from './core-step.js';
 
@@ -21,7 +21,7 @@ const AUTH_REQUEST = MESSAGES.findIndex(([name]) => name === 'FAILOVER_AUTH_REQU
 const AUTH_ACK = MESSAGES.findIndex(([name]) => name === 'FAILOVER_AUTH_ACK');
 
 /** 3, 4. Votes and epochs are fsynced before they are sent, so that a power failure cannot undo them. */
-export class KeptBeforeSaid implements Watcher {
+export class DurableVotesWatcher implements Watcher {
   /** The candidate that each voter voted for in each epoch. */
   private readonly given = new Map<string, string>();
   private readonly shownEpoch = new Map<Machine, number>();

@@ -18,25 +18,25 @@ import type {
 import { Random } from '../random.js';
 import type { Node } from '../../node/node.js';
 import { DiskFiles } from './disk.js';
-import type { End } from './end.js';
+import type { Endpoint } from './endpoint.js';
 import type { Machine } from './machine.js';
 import type { Party } from './network.js';
 
 /** Thrown through the node's code to terminate the simulated process. */
 export class Halt extends Error {}
 
-const DAY_ONE = 1_700_000_000_000;
+const START_WALL_MS = 1_700_000_000_000;
 const GIGABYTE = 1024 ** 3;
 /**
  * The number of clock reads per event that take no virtual time once Lua is loaded. Each further read takes 1 ms.
  * Scripts are interrupted only by elapsed time, so an infinite loop would otherwise hang the simulation.
  */
-const FREE_LOOKS = 32;
+const FREE_CLOCK_READS = 32;
 
-export class Life implements Host, Party {
+export class Instance implements Host, Party {
   readonly name: string;
   readonly address: string;
-  readonly ends = new Set<End>();
+  readonly ends = new Set<Endpoint>();
   readonly files: Files;
   readonly log: LogSink;
   readonly random: () => number;
@@ -45,11 +45,11 @@ export class Life implements Host, Party {
   /** Virtual time that the current event has consumed so far, for example in a slow fsync. */
   aheadMs = 0;
   /** The number of clock reads in the current event. */
-  lookCount = 0;
+  clockReads = 0;
   /** The reason for the exit, set before the stack unwinds. Null while the process is running. */
   haltedBy: string | null = null;
   private hasLua = false;
-  private turn: (() => void)[] = [];
+  private iterationCallbacks: (() => void)[] = [];
 
   constructor(
     readonly machine: Machine,
@@ -59,8 +59,8 @@ export class Life implements Host, Party {
     this.name = machine.name;
     this.address = machine.address;
     this.startedAt = sim.clock.now;
-    const dice = new Random(sim.seed, 1000 * (machine.index + 1) + number);
-    this.random = dice.next;
+    const random = new Random(sim.seed, 1000 * (machine.index + 1) + number);
+    this.random = random.next;
     this.files = new DiskFiles(
       machine.disk,
       (what, path) => this.ioStep(what, path),
@@ -80,16 +80,16 @@ export class Life implements Host, Party {
   }
 
   monotonicMs(): number {
-    if (this.hasLua && this.machine.isExecuting && ++this.lookCount > FREE_LOOKS) this.aheadMs++;
+    if (this.hasLua && this.machine.isExecuting && ++this.clockReads > FREE_CLOCK_READS) this.aheadMs++;
     return this.machine.sim.clock.now + this.aheadMs - this.startedAt;
   }
 
   wallMs(): number {
-    return Math.floor(DAY_ONE + this.machine.sim.clock.now + this.aheadMs + this.machine.wallErrorMs);
+    return Math.floor(START_WALL_MS + this.machine.sim.clock.now + this.aheadMs + this.machine.wallErrorMs);
   }
 
   endOfIteration(run: () => void): void {
-    this.turn.push(run);
+    this.iterationCallbacks.push(run);
   }
 
   after(ms: number, run: () => void): Timer {
@@ -133,23 +133,23 @@ export class Life implements Host, Party {
     cpu: () => ({ user: 1, system: 1, childrenUser: 0, childrenSystem: 0 }),
   };
 
-  private madeUpId = '';
+  private cachedRunId = '';
   private runId(): string {
-    while (this.madeUpId.length < 40) this.madeUpId += Math.floor(this.random() * 16).toString(16);
-    return this.madeUpId;
+    while (this.cachedRunId.length < 40) this.cachedRunId += Math.floor(this.random() * 16).toString(16);
+    return this.cachedRunId;
   }
 
   // ── Party ─────────────────────────────────────────────────────────────────
 
   deliver(run: () => void): void {
-    this.machine.give(this, run);
+    this.machine.deliver(this, run);
   }
 
   // ── lifecycle ─────────────────────────────────────────────────────────────
 
   /** Runs the callbacks registered with `endOfIteration`. */
-  finishTurn(): void {
-    while (this.turn.length > 0) for (const run of this.turn.splice(0)) run();
+  finishIteration(): void {
+    while (this.iterationCallbacks.length > 0) for (const run of this.iterationCallbacks.splice(0)) run();
   }
 
   /** The fsyncs of one event add up, and the disk may become fast again between two of them. */
@@ -178,8 +178,8 @@ export class Life implements Host, Party {
    */
   dropEnds(isAnnounced: boolean): void {
     for (const end of [...this.ends]) {
-      if (isAnnounced) end.orphan();
-      else end.vanish();
+      if (isAnnounced) end.closeOnExit();
+      else end.discard();
     }
   }
 }

@@ -1,7 +1,6 @@
 /**
  * Invariants 21 to 24: which node may accept a write, and for how long after it loses contact with the majority.
  *
- *
  *   last contact with a majority, direct or by gossip ──1.5 × node timeout + 200 ms──▶ no more writes
  *
  * The limit also applies to a process that was paused (23).
@@ -12,8 +11,8 @@ import type { Packet } from '../../gossip/bus/packet-codec.js';
 import { FLAG } from '../../gossip/bus/packet-layout.js';
 import type { Node } from '../../node/node.js';
 import type { Write } from '../clients/ledger.js';
-import { writeBehind } from '../clients/talk.js';
-import type { End } from '../simulation/end.js';
+import { pendingWriteOf } from '../clients/connection.js';
+import type { Endpoint } from '../simulation/endpoint.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Watcher, Simulation } from '../simulation/simulation.js';
 
@@ -25,12 +24,12 @@ const CLOCK_TOLERANCE_MS = 500;
 interface Claim {
   readonly epoch: number | null;
   readonly sinceMs: number;
-  readonly byOrder: boolean;
+  readonly byCommand: boolean;
 }
 
-export class Serving implements Watcher {
+export class ServingWatcher implements Watcher {
   /** When the machine's current instance last had contact with each node. */
-  private readonly heard = new Map<Machine, Map<NodeId, number>>();
+  private readonly lastContact = new Map<Machine, Map<NodeId, number>>();
   private readonly claims = new Map<NodeId, Claim>();
   private readonly lastMoved = new Map<number, number>();
 
@@ -40,26 +39,26 @@ export class Serving implements Watcher {
   ) {}
 
   booted(machine: Machine): void {
-    this.heard.set(machine, new Map());
+    this.lastContact.set(machine, new Map());
   }
 
   stepped(machine: Machine, event: Event): void {
     const { now } = this.sim.clock;
-    if (event.kind === 'Received') this.hear(machine, event.packet);
+    if (event.kind === 'Received') this.recordContact(machine, event.packet);
     if (event.kind === 'AdminCommand' && event.command.name === 'SETSLOT') this.lastMoved.set(event.command.slot, now);
     const facts = machine.node?.membership?.cluster.facts;
     if (facts === undefined) return;
     const epoch = facts.me.role === 'primary' ? facts.me.configEpoch : null;
     const before = this.claims.get(facts.me.id);
     if (before?.epoch === epoch) return;
-    const hasCollided = before?.byOrder === true && before.epoch !== null; // a higher epoch, still without a vote
-    this.claims.set(facts.me.id, { epoch, sinceMs: now, byOrder: event.kind === 'AdminCommand' || hasCollided });
+    const hasCollided = before?.byCommand === true && before.epoch !== null; // a higher epoch, still without a vote
+    this.claims.set(facts.me.id, { epoch, sinceMs: now, byCommand: event.kind === 'AdminCommand' || hasCollided });
   }
 
-  served(machine: Machine, _node: Node, end: End, changes: number): void {
-    const write = writeBehind(end);
+  served(machine: Machine, _node: Node, end: Endpoint, changes: number): void {
+    const write = pendingWriteOf(end);
     if (write === null || changes === 0) return;
-    this.checkRight(machine, write);
+    this.checkOwnership(machine, write);
     this.checkMajority(machine);
     this.checkOwner(machine, write.key.slot);
   }
@@ -75,17 +74,17 @@ export class Serving implements Watcher {
    * Records contact with the sender and with the nodes in its gossip section. A node may adopt gossiped pong times,
    * which delays its own pings.
    */
-  private hear(machine: Machine, { sender, body }: Packet): void {
-    const heard = this.heard.get(machine);
-    const { life } = machine;
-    if (heard === undefined || life === null) return;
+  private recordContact(machine: Machine, { sender, body }: Packet): void {
+    const lastContact = this.lastContact.get(machine);
+    const { instance } = machine;
+    if (lastContact === undefined || instance === null) return;
     const { now } = this.sim.clock;
-    heard.set(sender.senderId, now);
+    lastContact.set(sender.senderId, now);
     if (body.kind !== 'gossip') return;
     for (const { nodeId, pongReceivedSec, flags } of body.entries) {
-      const at = now - (life.wallMs() - pongReceivedSec * 1000);
+      const at = now - (instance.wallMs() - pongReceivedSec * 1000);
       const isVouched = (flags & (FLAG.suspected | FLAG.failed)) === 0 && at <= now + CLOCK_TOLERANCE_MS;
-      if (isVouched && at > (heard.get(nodeId) ?? 0)) heard.set(nodeId, at);
+      if (isVouched && at > (lastContact.get(nodeId) ?? 0)) lastContact.set(nodeId, at);
     }
   }
 
@@ -94,7 +93,7 @@ export class Serving implements Watcher {
   }
 
   /** 21. A node accepts a write only if it owns the slot, or if it is importing the slot and the client sent ASKING. */
-  private checkRight(machine: Machine, { key, token, isAsking }: Write): void {
+  private checkOwnership(machine: Machine, { key, token, isAsking }: Write): void {
     const facts = machine.node?.membership?.cluster.facts;
     if (facts === undefined || (facts.me.role === 'primary' && facts.slots.isMine(key.slot))) return;
     if (isAsking && facts.moves.importingFrom(key.slot) !== null) return;
@@ -107,21 +106,21 @@ export class Serving implements Watcher {
 
   private checkMajority(machine: Machine): void {
     const facts = machine.node?.membership?.cluster.facts;
-    const heard = this.heard.get(machine);
-    if (facts === undefined || heard === undefined) return;
+    const lastContact = this.lastContact.get(machine);
+    if (facts === undefined || lastContact === undefined) return;
     const { now } = this.sim.clock;
     const voters = facts.voters();
     const silence = (id: NodeId): number =>
-      id === facts.me.id ? 0 : now - (heard.get(id) ?? Number.NEGATIVE_INFINITY);
+      id === facts.me.id ? 0 : now - (lastContact.get(id) ?? Number.NEGATIVE_INFINITY);
     const reached = voters.filter(({ id }) => silence(id) <= this.windowMs).length;
     const quorum = Math.floor(voters.length / 2) + 1;
     if (reached >= quorum) return;
     const silences = voters.map(({ id }) => `${id} ${Math.round(silence(id))} ms`).join(', ');
-    const rule = machine.hasStalledWithin(this.windowMs)
+    const invariant = machine.hasStalledWithin(this.windowMs)
       ? '23: no write after a long pause'
       : '22: a minority stops accepting writes';
     this.sim.violate(
-      rule,
+      invariant,
       `${machine.name} accepted a write with ${reached} of ${quorum} voters reachable: ${silences}`,
     );
   }
@@ -139,7 +138,7 @@ export class Serving implements Watcher {
       if (other === machine || theirs === undefined || !theirs.slots.isMine(slot)) continue;
       if (theirs.me.role !== 'primary' || theirs.me.configEpoch <= mine) continue;
       const claim = this.claims.get(theirs.me.id);
-      if (claim?.byOrder && (facts.table.get(theirs.me.id)?.configEpoch ?? 0) < theirs.me.configEpoch) continue;
+      if (claim?.byCommand && (facts.table.get(theirs.me.id)?.configEpoch ?? 0) < theirs.me.configEpoch) continue;
       const forMs = this.sim.clock.now - Math.max(claim?.sinceMs ?? 0, this.movedAt(slot));
       if (forMs <= this.windowMs) continue;
       const whose = `${other.name} has owned slot ${slot} with a higher epoch for ${Math.round(forMs)} ms`;

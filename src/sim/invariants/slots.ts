@@ -44,7 +44,7 @@ function claimedEpoch(step: CoreStep, claimant: string): number | null {
 }
 
 /** 14. A primary that loses a slot keeps none of its keys. */
-export class KeysGoWithSlots implements Watcher {
+export class LostSlotsWatcher implements Watcher {
   private readonly lost = new Map<Machine, readonly number[]>();
 
   constructor(private readonly sim: Simulation) {}

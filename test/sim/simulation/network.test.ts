@@ -2,14 +2,14 @@
 import { describe, expect, test } from 'vitest';
 import { Random } from '../../../src/sim/random.js';
 import { Clock } from '../../../src/sim/simulation/clock.js';
-import type { End } from '../../../src/sim/simulation/end.js';
+import type { Endpoint } from '../../../src/sim/simulation/endpoint.js';
 import { Network, type Party } from '../../../src/sim/simulation/network.js';
 
-class Person implements Party {
+class TestParty implements Party {
   readonly aheadMs = 0;
-  readonly ends = new Set<End>();
-  readonly heard: string[] = [];
-  accepted: End | null = null;
+  readonly ends = new Set<Endpoint>();
+  readonly received: string[] = [];
+  accepted: Endpoint | null = null;
 
   constructor(
     readonly name: string,
@@ -24,9 +24,9 @@ class Person implements Party {
 function pair(seed: number) {
   const clock = new Clock();
   const network = new Network(clock, new Random(seed));
-  const ann = new Person('ann', '10.0.0.1');
-  const bob = new Person('bob', '10.0.0.2');
-  const site = { name: 'bob', isPowered: true, party: bob as Person | null, isOpen: true };
+  const ann = new TestParty('ann', '10.0.0.1');
+  const bob = new TestParty('bob', '10.0.0.2');
+  const site = { name: 'bob', isPowered: true, party: bob as TestParty | null, isOpen: true };
   network.addSite(bob.address, {
     ...site,
     get isPowered() {
@@ -48,11 +48,11 @@ function pair(seed: number) {
   return { network, ann, bob, site, connect, pass };
 }
 
-function events(person: Person) {
+function events(party: TestParty) {
   return {
-    onUp: () => void person.heard.push('up'),
-    onBytes: (bytes: Uint8Array) => void person.heard.push(Buffer.from(bytes).toString()),
-    onDown: (reason: string) => void person.heard.push(`down: ${reason}`),
+    onUp: () => void party.received.push('up'),
+    onBytes: (bytes: Uint8Array) => void party.received.push(Buffer.from(bytes).toString()),
+    onDown: (reason: string) => void party.received.push(`down: ${reason}`),
   };
 }
 
@@ -65,10 +65,10 @@ describe.each(seeds)('seed %i', (seed) => {
     const end = connect();
     for (const word of TEXT.split(/(?= )/)) end.write(Buffer.from(word)); // before the connection is established
     pass(100);
-    expect(bob.heard.join('')).toBe(TEXT);
+    expect(bob.received.join('')).toBe(TEXT);
     end.close();
     pass(100);
-    expect(bob.heard.at(-1)).toBe('down: ');
+    expect(bob.received.at(-1)).toBe('down: ');
   });
 
   test('a partition delays data and delivers it in order after healing', () => {
@@ -79,11 +79,11 @@ describe.each(seeds)('seed %i', (seed) => {
     end.write(Buffer.from('one '));
     end.write(Buffer.from('two'));
     pass(10_000);
-    expect(bob.heard).toEqual([]);
+    expect(bob.received).toEqual([]);
     bob.accepted?.write(Buffer.from('the other way is free'));
     network.heal('ann', 'bob');
     pass(1000);
-    expect(bob.heard.join('')).toBe('one two');
+    expect(bob.received.join('')).toBe('one two');
   });
 });
 
@@ -93,7 +93,7 @@ test('different seeds split a write into different chunks', () => {
       const { bob, connect, pass } = pair(seed);
       connect().write(Buffer.from(TEXT));
       pass(100);
-      return bob.heard.length;
+      return bob.received.length;
     }),
   );
   expect(cuts.size).toBeGreaterThan(2);
@@ -103,11 +103,11 @@ test('a closed port refuses a connection, and a powered-off host does not respon
   const { ann, site, connect, pass } = pair(1);
   connect(2);
   pass(10);
-  expect(ann.heard).toEqual(['down: Connection refused']);
+  expect(ann.received).toEqual(['down: Connection refused']);
   site.isPowered = false;
   connect();
   pass(60_000);
-  expect(ann.heard).toHaveLength(1);
+  expect(ann.received).toHaveLength(1);
 });
 
 test('a killed process sends FIN, and a powered-off host sends RST only once it is back', () => {
@@ -116,19 +116,19 @@ test('a killed process sends FIN, and a powered-off host sends RST only once it 
     const end = connect();
     pass(10);
     const { accepted } = bob;
-    if (announced) accepted?.orphan();
-    else accepted?.vanish();
+    if (announced) accepted?.closeOnExit();
+    else accepted?.discard();
     site.isPowered = announced;
     pass(10_000);
-    expect(ann.heard).toEqual(announced ? ['up', 'down: '] : ['up']);
+    expect(ann.received).toEqual(announced ? ['up', 'down: '] : ['up']);
     if (announced) continue;
     end.write(Buffer.from('are you there?'));
     pass(10_000);
-    expect(ann.heard).toEqual(['up']);
+    expect(ann.received).toEqual(['up']);
     site.isPowered = true;
     end.write(Buffer.from('and now?'));
     pass(10);
-    expect(ann.heard).toEqual(['up', 'down: Connection reset by peer']);
+    expect(ann.received).toEqual(['up', 'down: Connection reset by peer']);
   }
 });
 
@@ -137,9 +137,9 @@ test('skew reorders data across connections between two hosts', () => {
   network.skew('ann', 'bob', 1000);
   const ends = Array.from({ length: 6 }, () => connect());
   pass(10);
-  bob.heard.length = 0;
+  bob.received.length = 0;
   for (const [i, end] of ends.entries()) end.write(Buffer.from(String(i)));
   pass(2000);
-  expect(bob.heard).toHaveLength(6);
-  expect(bob.heard).not.toEqual(['0', '1', '2', '3', '4', '5']);
+  expect(bob.received).toHaveLength(6);
+  expect(bob.received).not.toEqual(['0', '1', '2', '3', '4', '5']);
 });

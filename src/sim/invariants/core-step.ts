@@ -13,7 +13,7 @@ import type { Machine } from '../simulation/machine.js';
 import type { Watcher, Simulation } from '../simulation/simulation.js';
 
 /** An entry of the observing node's node table. */
-export interface Sighting {
+export interface NodeEntry {
   readonly role: Role;
   readonly primaryId: NodeId | null;
   readonly configEpoch: number;
@@ -23,11 +23,11 @@ export interface Sighting {
   readonly inHandshake: boolean;
 }
 
-export interface Picture {
+export interface StateSnapshot {
   readonly myId: NodeId;
   readonly currentEpoch: number;
   readonly lastVoteEpoch: number;
-  readonly nodes: ReadonlyMap<NodeId, Sighting>;
+  readonly nodes: ReadonlyMap<NodeId, NodeEntry>;
   readonly slotsVersion: number;
   readonly owners: (NodeId | null)[];
   readonly abandoned: ReadonlySet<number>;
@@ -39,7 +39,7 @@ export interface CoreStep {
   readonly machine: Machine;
   readonly event: Event;
   readonly effects: readonly Effect[];
-  readonly before: Picture;
+  readonly before: StateSnapshot;
   readonly after: Readonly<ClusterState>;
   readonly nodeTimeoutMs: number;
   /** The slots whose owner changed in this step. */
@@ -55,43 +55,43 @@ export interface SlotChange {
 const NO_CHANGES: readonly SlotChange[] = [];
 
 /** Returns a description of the violation, or null if the step is valid. */
-export type StepRule = (step: CoreStep) => string | null;
+export type StepInvariant = (step: CoreStep) => string | null;
 
 const NO_SLOTS: ReadonlySet<number> = new Set();
 
-export class CoreWatch implements Watcher {
-  private readonly pictures = new Map<Machine, Picture>();
+export class CoreWatcher implements Watcher {
+  private readonly snapshots = new Map<Machine, StateSnapshot>();
 
   constructor(
     private readonly sim: Simulation,
-    private readonly rules: readonly (readonly [name: string, rule: StepRule])[],
+    private readonly invariants: readonly (readonly [name: string, rule: StepInvariant])[],
     private readonly nodeTimeoutMs: number,
   ) {}
 
   booted(machine: Machine): void {
     const facts = machine.node?.membership?.cluster.facts;
-    if (facts !== undefined) this.pictures.set(machine, takePicture(facts, null));
+    if (facts !== undefined) this.snapshots.set(machine, takeSnapshot(facts, null));
   }
 
   stepped(machine: Machine, event: Event, effects: readonly Effect[]): void {
     const after = machine.node?.membership?.cluster.facts;
-    const before = this.pictures.get(machine);
+    const before = this.snapshots.get(machine);
     if (after === undefined || before === undefined) return;
     const { sim, nodeTimeoutMs } = this;
     const changes = before.slotsVersion === after.slots.version ? NO_CHANGES : changesOf(before, after);
     const step: CoreStep = { sim, machine, event, effects, before, after, nodeTimeoutMs, changes };
-    for (const [name, rule] of this.rules) {
-      const what = rule(step);
+    for (const [name, invariant] of this.invariants) {
+      const what = invariant(step);
       if (what !== null) sim.violate(name, `${machine.name}, on ${describeEvent(event)}: ${what}`);
     }
     for (const { slot, to } of changes) before.owners[slot] = to; // the next snapshot reuses this array
-    this.pictures.set(machine, takePicture(after, before));
+    this.snapshots.set(machine, takeSnapshot(after, before));
   }
 }
 
-function takePicture(facts: Readonly<ClusterState>, before: Picture | null): Picture {
-  const nodes = new Map<NodeId, Sighting>();
-  for (const node of facts.table.all()) nodes.set(node.id, sightingOf(node));
+function takeSnapshot(facts: Readonly<ClusterState>, before: StateSnapshot | null): StateSnapshot {
+  const nodes = new Map<NodeId, NodeEntry>();
+  for (const node of facts.table.all()) nodes.set(node.id, entryOf(node));
   const { version } = facts.slots;
   return {
     myId: facts.me.id,
@@ -105,7 +105,7 @@ function takePicture(facts: Readonly<ClusterState>, before: Picture | null): Pic
   };
 }
 
-function sightingOf({ role, primaryId, configEpoch, heardEpoch, health, failedAt, inHandshake }: Node): Sighting {
+function entryOf({ role, primaryId, configEpoch, heardEpoch, health, failedAt, inHandshake }: Node): NodeEntry {
   return { role, primaryId, configEpoch, heardEpoch, health, failedAt, inHandshake };
 }
 
@@ -113,7 +113,7 @@ function ownersOf(facts: Readonly<ClusterState>): (NodeId | null)[] {
   return Array.from({ length: SLOT_COUNT }, (_, slot) => facts.slots.ownerOf(slot));
 }
 
-function changesOf(before: Picture, { slots }: Readonly<ClusterState>): SlotChange[] {
+function changesOf(before: StateSnapshot, { slots }: Readonly<ClusterState>): SlotChange[] {
   const changes: SlotChange[] = [];
   for (let slot = 0; slot < SLOT_COUNT; slot++) {
     const from = before.owners[slot] ?? null;

@@ -44,12 +44,12 @@ test('the pause of a killed process does not delay its replacement', () => {
 
 test('a slow-disk fault can end between two fsyncs of one event', () => {
   const { sim, machine } = started();
-  const { disk, life } = machine;
+  const { disk, instance } = machine;
   disk.syncMs = 600;
   disk.slowUntil = sim.clock.now + 1000;
-  machine.give(life!, () => {
-    life!.files.write('a', Buffer.from('a'));
-    for (let i = 0; i < 8; i++) life!.files.sync('a');
+  machine.deliver(instance!, () => {
+    instance!.files.write('a', Buffer.from('a'));
+    for (let i = 0; i < 8; i++) instance!.files.sync('a');
   });
   sim.pass(1100);
   expect(machine.isPaused).toBe(true);

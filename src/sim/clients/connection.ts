@@ -3,23 +3,23 @@
  * the simulation covers the wire protocol too.
  */
 import { encodeRequest, type Reply, ReplyReader } from '../../resp/reply-reader.js';
-import type { End } from '../simulation/end.js';
+import type { Endpoint } from '../simulation/endpoint.js';
 import type { Network, Party } from '../simulation/network.js';
 import type { Write } from './ledger.js';
 
 export type OnReply = (reply: Reply) => void;
 
-export class Talk {
-  isOver = false;
+export class SimConnection {
+  isClosed = false;
   private readonly waiting: OnReply[] = [];
-  private readonly end: End;
+  private readonly end: Endpoint;
 
   constructor(
     network: Network,
     party: Party,
     readonly host: string,
     readonly port: number,
-    private readonly onOver: () => void,
+    private readonly onClose: () => void,
   ) {
     const reader = new ReplyReader({
       onReply: (reply) => this.waiting.shift()?.(reply),
@@ -31,34 +31,34 @@ export class Talk {
       {
         onUp: () => {},
         onBytes: (bytes) => reader.feed(Buffer.from(bytes)),
-        onDown: () => this.over(),
+        onDown: () => this.onDisconnect(),
       },
     );
   }
 
   /** Sends a command. `about` tags the connection, so that invariants can tell which write a node is executing. */
-  ask(words: readonly string[], about: Write | null, onReply: OnReply): void {
+  send(args: readonly string[], about: Write | null, onReply: OnReply): void {
     this.end.tag = about;
     this.waiting.push(onReply);
-    this.end.write(encodeRequest(words));
+    this.end.write(encodeRequest(args));
   }
 
   /** Closes the connection and drops pending replies. */
   close(): void {
-    if (this.isOver) return;
-    this.isOver = true;
+    if (this.isClosed) return;
+    this.isClosed = true;
     this.end.close();
   }
 
-  private over(): void {
-    if (this.isOver) return;
-    this.isOver = true;
-    this.onOver();
+  private onDisconnect(): void {
+    if (this.isClosed) return;
+    this.isClosed = true;
+    this.onClose();
   }
 }
 
 /** Returns the write that the client last sent on a connection, given the node's end of it. */
-export function writeBehind(end: End): Write | null {
+export function pendingWriteOf(end: Endpoint): Write | null {
   const tag = end.peer?.tag ?? null;
   return tag as Write | null;
 }

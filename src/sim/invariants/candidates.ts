@@ -2,7 +2,6 @@
  * Invariants about replicas that may replace their primary. The election delay (42) is recomputed from the candidate's
  * own node table:
  *
- *
  *   scheduled ──500 ms──┬── 1 s for each sibling replica with a higher offset ──▶ may request votes
  *                       └ a manual failover requests votes at once
  */
@@ -13,7 +12,7 @@ import type { CoreStep } from './core-step.js';
 const SETTLE_MS = 500;
 const PER_RANK_MS = 1000;
 
-export class FreshestGoesFirst {
+export class ElectionDelayWatcher {
   private readonly scheduled = new Map<Machine, { election: Election; atMs: number }>();
 
   readonly check = (step: CoreStep): string | null => {
@@ -24,27 +23,27 @@ export class FreshestGoesFirst {
     const known = this.scheduled.get(machine);
     const plan = known?.election === election ? known : { election, atMs: now };
     this.scheduled.set(machine, plan);
-    const isByOrder = after.manualFailover !== null;
+    const isManual = after.manualFailover !== null;
     const asks = effects.some((effect) => effect.kind === 'Log' && effect.text.startsWith('Starting a failover'));
-    if (!asks || isByOrder) return null;
-    const before = betterFellows(step);
-    const waitedMs = now + (machine.life?.aheadMs ?? 0) - plan.atMs;
+    if (!asks || isManual) return null;
+    const before = siblingsAhead(step);
+    const waitedMs = now + (machine.instance?.aheadMs ?? 0) - plan.atMs;
     if (Math.ceil(waitedMs) >= SETTLE_MS + before * PER_RANK_MS) return null;
     return `it waited only ${Math.round(waitedMs)} ms, although ${before} sibling replicas have more data`;
   };
 }
 
-function betterFellows({ after }: CoreStep): number {
+function siblingsAhead({ after }: CoreStep): number {
   const { me, table } = after;
   const primary = table.primaryOf(me);
   if (primary === null) return 0;
   const offset = after.announcedOffset();
-  const fellows = table.replicasOf(primary).filter((node) => node.id !== me.id && !node.noFailover);
-  return fellows.filter(({ replOffset }) => replOffset > offset).length;
+  const siblings = table.replicasOf(primary).filter((node) => node.id !== me.id && !node.noFailover);
+  return siblings.filter(({ replOffset }) => replOffset > offset).length;
 }
 
 /** 31. A replica does not discard its data to sync with a primary that restarted empty. */
-export function emptinessIsNotCopied({ event, effects, after }: CoreStep): string | null {
+export function emptyDatasetIsNotSynced({ event, effects, after }: CoreStep): string | null {
   if (event.kind !== 'ResyncOffered') return null;
   const { history, keysOffered, keysHeld, offsetOffered, offsetHeld, emptiedEpoch } = event.offer;
   if (history === 'shared' || keysOffered > 0 || keysHeld === 0) return null;

@@ -10,7 +10,7 @@ const FAIL_UNDO = 2; // × node timeout
 const BAN_MS = 60_000;
 
 /** 15. A packet from an unknown node changes nothing, unless it is a MEET or the reply to our own handshake. */
-export function strangersChangeNothing(step: CoreStep): string | null {
+export function unknownSenderIsIgnored(step: CoreStep): string | null {
   const packet = packetOf(step);
   if (packet === null || packet.type === 'MEET') return null;
   const { before, after, event } = step;
@@ -24,7 +24,7 @@ export function strangersChangeNothing(step: CoreStep): string | null {
 }
 
 /** 16. A node of another cluster is never added, even if it reuses a known address. */
-export function clustersStayApart({ sim, machine, before, after }: CoreStep): string | null {
+export function clustersDoNotMerge({ sim, machine, before, after }: CoreStep): string | null {
   if (after.table.size <= before.nodes.size) return null;
   for (const { id } of after.table.all()) {
     const other = sim.machineOf(id);
@@ -41,14 +41,14 @@ export function failNeedsAQuorum(step: CoreStep): string | null {
   const { before, after, event, nodeTimeoutMs, machine } = step;
   if (after.me.health === 'failed') return 'it marked itself FAIL';
   const packet = packetOf(step);
-  for (const [id, sighting] of before.nodes) {
+  for (const [id, entry] of before.nodes) {
     const node = after.table.get(id);
-    if (node === null || sighting.health === 'failed' || node.health !== 'failed') continue;
+    if (node === null || entry.health === 'failed' || node.health !== 'failed') continue;
     if (packet?.type === 'FAIL' && packet.body.nodeId === id) {
       if (before.nodes.has(packet.sender.senderId)) continue;
       return `${id} was marked FAIL by an unknown sender`;
     }
-    const now = Math.floor((machine.life?.monotonicMs() ?? 0) as number);
+    const now = Math.floor((machine.instance?.monotonicMs() ?? 0) as number);
     if (node.noAddress && now - node.heardAt > nodeTimeoutMs) continue;
     let reports = after.me.role === 'primary' ? 1 : 0;
     for (const at of node.failReports.values()) if (now - at <= nodeTimeoutMs * REPORT_VALIDITY) reports++;
@@ -59,31 +59,31 @@ export function failNeedsAQuorum(step: CoreStep): string | null {
 }
 
 /** 18. FAIL is cleared only by a packet from the failed node, and for a slot owner only after two node timeouts. */
-export function failEndsByRule(step: CoreStep): string | null {
+export function failIsClearedCorrectly(step: CoreStep): string | null {
   const { before, after, nodeTimeoutMs, machine } = step;
-  const now = Math.floor((machine.life?.monotonicMs() ?? 0) as number);
-  for (const [id, sighting] of before.nodes) {
+  const now = Math.floor((machine.instance?.monotonicMs() ?? 0) as number);
+  for (const [id, entry] of before.nodes) {
     const node = after.table.get(id);
-    if (node === null || sighting.health !== 'failed' || node.health === 'failed') continue;
+    if (node === null || entry.health !== 'failed' || node.health === 'failed') continue;
     if (packetOf(step)?.sender.senderId !== id) return `FAIL was cleared for ${id} without a packet from it`;
     if (node.role === 'replica' || !before.owners.includes(id)) continue;
-    if (now - sighting.failedAt <= nodeTimeoutMs * FAIL_UNDO) return `FAIL was cleared too early for slot owner ${id}`;
+    if (now - entry.failedAt <= nodeTimeoutMs * FAIL_UNDO) return `FAIL was cleared too early for slot owner ${id}`;
   }
   return null;
 }
 
 /** 19. After CLUSTER FORGET, gossip does not re-add the node for one minute. */
-export class ForgottenStayAway {
+export class ForgottenNodesWatcher {
   private readonly bans = new Map<string, number>();
 
   readonly check = (step: CoreStep): string | null => {
     const { event, machine, sim, before, after } = step;
     const { now } = sim.clock;
     if (event.kind === 'AdminCommand' && event.command.name === 'FORGET' && isGone(step, event.command.nodeId))
-      this.bans.set(`${machine.name} ${machine.lives} ${event.command.nodeId}`, now + BAN_MS);
+      this.bans.set(`${machine.name} ${machine.instanceCount} ${event.command.nodeId}`, now + BAN_MS);
     if (this.bans.size === 0 || after.table.size <= before.nodes.size) return null;
     const isBack = ({ id }: { id: NodeId }): boolean =>
-      !before.nodes.has(id) && (this.bans.get(`${machine.name} ${machine.lives} ${id}`) ?? 0) > now;
+      !before.nodes.has(id) && (this.bans.get(`${machine.name} ${machine.instanceCount} ${id}`) ?? 0) > now;
     const found = after.table.all().find(isBack);
     return found === undefined || packetOf(step)?.sender.senderId === found.id ? null : `${found.id} was re-added`;
   };

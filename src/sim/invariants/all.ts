@@ -1,0 +1,75 @@
+/**
+ * Registers the invariants that are checked during a run. docs/SIMULATOR.md lists them by number. The returned
+ * `DataWatch` has the checks for the end of the run.
+ */
+import type { Ledger } from '../clients/ledger.js';
+import type { SlotMigrator } from '../clients/slot-migrator.js';
+import type { Simulation } from '../simulation/simulation.js';
+import { SyncSourceWatcher } from './addresses.js';
+import { emptyDatasetIsNotSynced, ElectionDelayWatcher } from './candidates.js';
+import { CoreWatcher, type StepInvariant } from './core-step.js';
+import { DataWatcher } from './data.js';
+import {
+  configEpochsGrow,
+  currentEpochGrows,
+  gossipChangesNoOwnership,
+  staleIsIgnored,
+  outdatedUpdateIsIgnored,
+} from './epochs.js';
+import {
+  clustersDoNotMerge,
+  failIsClearedCorrectly,
+  failNeedsAQuorum,
+  ForgottenNodesWatcher,
+  unknownSenderIsIgnored,
+} from './members.js';
+import { PersistenceWatcher } from './files.js';
+import { ServingWatcher } from './serving.js';
+import { NodeIdWatcher } from '../rules/steady-state.js';
+import { PartialResyncWatcher } from './streams.js';
+import { LostSlotsWatcher, slotsMoveForAReason } from './slots.js';
+import { SkippedWriteWatcher } from './unapplied.js';
+import { Elections, DurableVotesWatcher, votesHaveCause } from './votes.js';
+
+export interface InvariantOptions {
+  readonly nodeTimeoutMs: number;
+}
+
+export function watchInvariants(
+  sim: Simulation,
+  ledger: Ledger,
+  migrator: SlotMigrator,
+  options: InvariantOptions,
+): DataWatcher {
+  // biome-ignore format: a table
+  const stepInvariants: readonly (readonly [string, StepInvariant])[] = [
+    ['1: currentEpoch never decreases',         currentEpochGrows],
+    ['2: config epochs never decrease',              configEpochsGrow],
+    ['5: only valid requests get a vote',                    votesHaveCause],
+    ['6, 7: elections are won by a majority',    new Elections().isWon],
+    ['9: slots change owner for a valid reason',               slotsMoveForAReason],
+    ['10: gossip changes no role, slot or epoch',                    gossipChangesNoOwnership],
+    ['11: an outdated UPDATE is ignored',                    outdatedUpdateIsIgnored],
+    ['12: stale packets are ignored',  staleIsIgnored],
+    ['15: unknown senders are ignored',             unknownSenderIsIgnored],
+    ['16: clusters do not merge',                  clustersDoNotMerge],
+    ['17: FAIL needs a quorum',                  failNeedsAQuorum],
+    ['18: FAIL is cleared only when allowed',                    failIsClearedCorrectly],
+    ['19: forgotten nodes are not re-added',              new ForgottenNodesWatcher().check],
+    ['31: an empty dataset is not replicated',              emptyDatasetIsNotSynced],
+    ['42: election delay respects replica rank',             new ElectionDelayWatcher().check],
+  ];
+  const data = new DataWatcher(sim, ledger, migrator, options.nodeTimeoutMs);
+  const serving = new ServingWatcher(sim, options.nodeTimeoutMs);
+  sim.watchers.push(new PersistenceWatcher(sim, ledger)); // before `data` excuses the writes that a restart lost
+  sim.watchers.push(
+    new CoreWatcher(sim, stepInvariants, options.nodeTimeoutMs),
+    new DurableVotesWatcher(sim),
+    serving,
+    data,
+  );
+  sim.watchers.push(new NodeIdWatcher(sim), new LostSlotsWatcher(sim), new PartialResyncWatcher(sim));
+  sim.watchers.push(new SyncSourceWatcher(sim));
+  sim.watchers.push(new SkippedWriteWatcher(sim));
+  return data;
+}
