@@ -70,7 +70,7 @@ export function run(options: RunOptions): RunResult {
     primaries: machines.slice(0, options.primaries).map(({ name }) => name),
     chaosMs: options.chaosMs,
     nodeTimeoutMs: NODE_TIMEOUT_MS,
-    keepsLog: confFor(options.seed).includes('appendonly yes'),
+    hasAof: confFor(options.seed).includes('appendonly yes'),
   };
   const faults =
     options.faults ??

@@ -210,7 +210,7 @@ export class SlotMigrator implements Party {
   /** Records that the target is now responsible for the writes to these keys. */
   private noteMoved(keys: readonly string[], move: Move): void {
     const { to } = move;
-    const origin = { machine: to.name, life: to.instanceCount, atMs: this.sim.clock.now };
+    const origin = { machine: to.name, instance: to.instanceCount, atMs: this.sim.clock.now };
     for (const key of this.ledger.keys) {
       if (!keys.includes(key.name)) continue;
       this.excuseLostInRestart(key, move); // needs the original `served` times
